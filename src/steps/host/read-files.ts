@@ -10,7 +10,7 @@ import type { Tree } from './tree.ts'
 export interface Reading {
   /** Where the digests are noted; without it they are only printed. */
   readonly marks?: Marks
-  /** The node writes into these files, so they may vanish. */
+  /** The node of the source runs, so a file may have vanished there, and never have come to a peer. */
   readonly running?: boolean
   /** The chain runs on this host: its node comes first on processor and disk. */
   readonly gently?: boolean
@@ -29,8 +29,9 @@ export function readFiles(
 ): Command {
   const argv = script(
     // Within the function $$ names another process: that of the shell around it.
-    `${readFilesText}\nif [ "$4" != still ]; then ${gentlyText}; fi\nread_files "$@"`,
+    `${readFilesText}\nif [ "$5" = gently ]; then ${gentlyText}; fi\nread_files "$@"`,
     ...readWords(tree, reading),
+    reading.gently === true ? 'gently' : 'fast',
   )
   const options = {
     stdin: paths.map((path) => `${path}\n`).join(''),
@@ -44,11 +45,11 @@ export function readFiles(
 }
 
 /** Arguments of the shell function `read_files`. */
-export const readWords = (tree: Tree, { marks, running, gently }: Reading): string[] => [
+export const readWords = (tree: Tree, { marks, running }: Reading): string[] => [
   tree.root,
   marks?.file ?? '',
   marks?.scope ?? '',
-  running === true ? 'running' : gently === true ? 'gently' : 'still',
+  running === true ? 'running' : 'still',
 ]
 
 /**

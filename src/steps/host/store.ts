@@ -31,15 +31,18 @@ export const storeIsLocked = 75
 export interface Unpacking {
   /** Owner of the files; empty: as in the stream. */
   readonly owner: string
-  /** Files to remove first, few enough for a command line. */
-  readonly remove?: readonly string[]
   /** In the window: prints what has changed since a list, as `listChanges` does, and after the write what was written. */
-  readonly told?: { readonly marks: Marks; readonly since: string }
+  readonly told?: {
+    readonly marks: Marks
+    readonly since: string
+    /** Files to remove first, few enough for a command line. */
+    readonly remove: readonly string[]
+  }
   readonly timeoutMs: number
 }
 
 /** Writes a tar stream into a tree under its own lock, so that nothing can open a store meanwhile. */
-export function unpackStore(tree: Tree, { owner, remove = [], told, timeoutMs }: Unpacking): Command {
+export function unpackStore(tree: Tree, { owner, told, timeoutMs }: Unpacking): Command {
   const marks = told?.marks ?? { file: '', scope: '' }
   const words = [...readWords(tree, { marks }), ...changesWords(tree, marks, told?.since ?? '')]
   return changes(
@@ -78,7 +81,7 @@ printf '%s\\n' "$written"`,
       owner,
       told === undefined ? '' : 'told',
       ...words,
-      ...remove,
+      ...(told?.remove ?? []),
     ),
     { timeoutMs, outputBytesMax: listingBytesMax },
   )

@@ -1,9 +1,10 @@
 import { readChanges } from '../host/manifest.ts'
+import { standInCommand } from '../host/store.ts'
 import { PassProgress } from '../prepare/seeding/pass-progress.ts'
 import { marksOf, type StoreOptions } from '../prepare/seeding/store-list.ts'
 import { wanted } from '../prepare/seeding/store-pass.ts'
-import { copyFiles, dropTooMany, streamsOf } from '../prepare/seeding/store-stream.ts'
-import { fact, type Host, type StepContext } from '../step.ts'
+import { type Changed, copyFiles, dropTooMany, streamsOf } from '../prepare/seeding/store-stream.ts'
+import { fact, type StepContext } from '../step.ts'
 import { listAll } from './listed-ahead.ts'
 import { openIn, type Stores, withChanges } from './stores.ts'
 
@@ -15,20 +16,28 @@ export interface LastCopy {
   readonly stores: Stores
 }
 
+/** The command that writes removes a few files too, which saves the window a round trip. */
+const removesInCopy = ({ change }: Changed) => change.toCopy.length > 0 && standInCommand(change.toRemove)
+
 /** The pass while the chain stands still. All peers get the changes at once; each reads them and lists what has changed in its store. */
 export async function lastPass(context: StepContext, ahead: Stores | null): Promise<LastCopy> {
   const { source, nodes } = context
   const options: StoreOptions = { source: 'still', invocation: fact(context, 'fence').invocation }
   const stores = ahead ?? (await listAll(context, 'still'))
   const manifests = Object.fromEntries(nodes.map(({ spec }) => [spec.name, openIn(stores, spec.name)]))
-  const { groups, alone } = wanted(context, manifests[source.spec.name] ?? new Map(), manifests)
-  await dropTooMany(context, options, alone)
+  const { groups, tooMany } = wanted(context, manifests[source.spec.name] ?? new Map(), manifests)
+  await dropTooMany(
+    context,
+    options,
+    tooMany.filter((one) => !removesInCopy(one)),
+  )
   const streams = groups.flatMap((group) => streamsOf(group, new Map()))
   const sizes = streams.map(({ bytes }) => bytes)
   const progress = new PassProgress(context, 'last copy', sizes)
-  const told = (peer: Host) => ({
-    marks: marksOf(context, peer, options),
-    since: stores.before[peer.spec.name]?.id ?? '',
+  const told = (to: Changed) => ({
+    marks: marksOf(context, to.peer, options),
+    since: stores.before[to.peer.spec.name]?.id ?? '',
+    remove: removesInCopy(to) ? to.change.toRemove : [],
   })
   const moved = await Promise.all(
     streams.map((stream, k) =>

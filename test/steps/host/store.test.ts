@@ -122,7 +122,11 @@ test('in the window a peer says what has changed since a list, and what it wrote
   writeFileSync(`${lockDir(to)}/a name`, 'somebody wrote here')
   const pack = packStore(storeTree(from), ['data/testapp/000002.sst'], true, 1_000)
   const write = (since: string) => {
-    const unpack = unpackStore(storeTree(to), { owner: '', told: { marks, since }, timeoutMs: 1_000 })
+    const unpack = unpackStore(storeTree(to), {
+      owner: '',
+      told: { marks, since, remove: [] },
+      timeoutMs: 1_000,
+    })
     const all = `set -o pipefail; ${render(pack)} | ${render(unpack)}`
     return spawnSync('bash', ['-c', all], { input: pack.stdin as string, encoding: 'utf8' })
   }

@@ -12,9 +12,10 @@ import type { Manifest, ManifestEntry } from '../../host/manifest.ts'
 import { isMostlyHole, type Parts, partOf } from '../../host/read-parts.ts'
 import { syncStore } from '../../host/store.ts'
 import type { Host } from '../../step.ts'
+import { unlessRemoved, wasRemoved } from './removed-file.ts'
 import { readPartsOn } from './store-digests.ts'
 import { type CopyContext, isBesideChain, timeoutFor, treeOn } from './store-list.ts'
-import { type CopyOptions, type Lost, move, ownerOn, type Stream } from './store-stream.ts'
+import { type CopyOptions, type Lost, type Moved, move, ownerOn, type Stream } from './store-stream.ts'
 
 /**
  * One command moves this much of a file. If a way breaks, the others lose no more than that. The hosts still have it in memory
@@ -22,16 +23,36 @@ import { type CopyOptions, type Lost, move, ownerOn, type Stream } from './store
  */
 const rangeBytes = 1024 ** 3
 
-/**
- * Copies one large file in ranges, and continues where an interrupted copy has come to on all of these peers. `there` is what each
- * peer has, by node name. Returns the bytes that were moved to all of them.
- */
+interface LargeCopy {
+  readonly path: string
+  readonly entry: ManifestEntry
+  /** What each peer has, by node name. */
+  readonly there: Readonly<Record<string, Manifest>>
+}
+
+type Copied = Pick<Moved, 'bytes' | 'lost'>
+
+/** Copies one large file, unless its database removes it meanwhile. Returns the bytes that were moved to all peers. */
 export async function copyLargeFile(
   context: CopyContext,
   options: CopyOptions,
   stream: Stream,
-  { path, entry, there }: { path: string; entry: ManifestEntry; there: Readonly<Record<string, Manifest>> },
-): Promise<{ readonly bytes: number; readonly lost: readonly Lost[] }> {
+  file: LargeCopy,
+): Promise<Copied> {
+  const copied = await unlessRemoved(context, options, file.path, copyRanges(context, options, stream, file))
+  if (copied === null) return { bytes: 0, lost: [] }
+  // A stream that ends early looks like a broken way.
+  const isCutShort = copied.lost.length > 0 && (await wasRemoved(context, options, file.path))
+  return isCutShort ? { ...copied, lost: [] } : copied
+}
+
+/** Continues where an interrupted copy has come to on all of these peers. */
+async function copyRanges(
+  context: CopyContext,
+  options: CopyOptions,
+  stream: Stream,
+  { path, entry, there }: LargeCopy,
+): Promise<Copied> {
   const { source } = context
   const part = partOf(path, entry)
   const first = begunOf(path, entry, stream.to, there)
@@ -51,16 +72,15 @@ export async function copyLargeFile(
     if (size === 0) continue
     const timeoutMs = timeoutFor(context, size, options.source)
     const before = passed
-    const [moved] = await Promise.all([
-      move(
-        context,
-        { ...options, onBytes: (now) => options.onBytes(before + now) },
-        { ...stream, to, ways: waysTo(stream, to), bytes: size },
-        packRanges(treeOn(options, source), path, { ranges: within, gently }, timeoutMs),
-        ({ peer }) => unpackRanges(treeOn(options, peer), part, { ranges: within, to: next }, timeoutMs),
-      ),
-      reading,
-    ])
+    const moved = await move(
+      context,
+      { ...options, onBytes: (now) => options.onBytes(before + now) },
+      { ...stream, to, ways: waysTo(stream, to), bytes: size },
+      packRanges(treeOn(options, source), path, { ranges: within, gently }, timeoutMs),
+      ({ peer }) => unpackRanges(treeOn(options, peer), part, { ranges: within, to: next }, timeoutMs),
+    )
+    // Only now, so that no write still holds the lock of a peer when this throws.
+    await reading
     passed += size
     bytes += moved.bytes
     lost.push(...moved.lost)
@@ -68,7 +88,7 @@ export async function copyLargeFile(
     if (isMostlyHole(entry)) continue
     const hosts = to.map(({ peer }) => peer)
     reading = readBehind(context, options, hosts, parts)
-    // Awaited beside the next range, or at the end.
+    // Awaited after the next range, or at the end.
     reading.catch(() => undefined)
   }
   await reading

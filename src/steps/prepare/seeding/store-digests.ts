@@ -6,10 +6,10 @@ import { readFiles } from '../../host/read-files.ts'
 import { isMostlyHole, type Parts, partOf, readParts } from '../../host/read-parts.ts'
 import type { Host } from '../../step.ts'
 import { PassProgress } from './pass-progress.ts'
+import { unlessRemoved } from './removed-file.ts'
 import {
   type CopyContext,
   isBesideChain,
-  isRunning,
   marksOf,
   type StoreOptions,
   timeoutFor,
@@ -99,7 +99,8 @@ export async function digestsOf(
   const gently = isBesideChain(context, host, options)
   const reading = {
     marks: marksOf(context, host, options),
-    running: isRunning(context, host, options),
+    // A file that a peer lacks is only copied again, but a source that rests must have all of its own.
+    running: host === context.source ? options.source === 'hot' : options.source !== 'still',
     gently,
   }
   if (context.onPaper) {
@@ -124,7 +125,8 @@ export async function digestsOf(
     const entry = manifest.get(path)
     if (bytes > sliceMax && entry !== undefined && !isMostlyHole(entry))
       for (const parts of partsOf(path, entry, sliceMax)) {
-        await readPartsOn(context, host, options, parts, 'missing')
+        const read = readPartsOn(context, host, options, parts, 'missing')
+        if ((await unlessRemoved(context, options, path, read)) === null) break
         await noteRead(parts.to - parts.from)
       }
     const timeoutMs = timeoutFor(context, bytes, options.source)

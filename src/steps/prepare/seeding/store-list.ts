@@ -70,7 +70,7 @@ export function marksOf(context: CopyContext, host: Host, options: StoreOptions)
 }
 
 /** The node writes into the files that are read. */
-export const isRunning = (context: CopyContext, host: Host, { source }: StoreOptions): boolean =>
+const isRunning = (context: CopyContext, host: Host, { source }: StoreOptions): boolean =>
   source === 'hot' && host === context.source
 
 /** The chain runs on this host, so the limits of the runbook count there, and the node comes first. */

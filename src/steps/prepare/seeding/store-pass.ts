@@ -42,8 +42,8 @@ export async function copyPass(context: CopyContext, options: PassOptions): Prom
   const manifests = await compared(context, options, listed, isSettled)
   const manifestMs = context.now() - startedMs
   const here = manifests[source.spec.name] ?? new Map()
-  const { groups, alone } = wanted(context, here, manifests)
-  await dropTooMany(context, options, alone)
+  const { groups, tooMany } = wanted(context, here, manifests)
+  await dropTooMany(context, options, tooMany)
   const inAll = groups.reduce((sum, { bytes, to }) => sum + bytes * to.length, 0)
   const ways = (await options.ways?.open(inAll)) ?? new Map()
   const streams = groups.flatMap((group) => streamsOf(group, ways))
@@ -79,26 +79,24 @@ export async function copyPass(context: CopyContext, options: PassOptions): Prom
   }
 }
 
-/** Groups the peers by the files that they lack, and lists those that only have files too many. */
+/** Groups the peers by the files that they lack, and lists those that have files too many. */
 export function wanted(
   context: Pick<CopyContext, 'peers'>,
   here: Manifest,
   manifests: Readonly<Record<string, Manifest>>,
 ) {
   const groups = new Map<string, Omit<Group, 'to'> & { readonly to: Changed[] }>()
-  const alone: Changed[] = []
+  const tooMany: Changed[] = []
   for (const peer of context.peers) {
     const change = withoutBegun(difference(here, manifests[peer.spec.name] ?? new Map()), here)
-    if (change.toCopy.length === 0) {
-      if (change.toRemove.length > 0) alone.push({ peer, change })
-      continue
-    }
+    if (change.toRemove.length > 0) tooMany.push({ peer, change })
+    if (change.toCopy.length === 0) continue
     const key = change.toCopy.join('\0')
     const group = groups.get(key) ?? { paths: change.toCopy, to: [], bytes: bytesOf(change.toCopy, here) }
     group.to.push({ peer, change })
     groups.set(key, group)
   }
-  return { groups: [...groups.values()], alone }
+  return { groups: [...groups.values()], tooMany }
 }
 
 /** Keeps an interrupted copy of a large file as long as the source has the same version of it. */

@@ -38,7 +38,6 @@ export async function copyPieces(
   const lost: Lost[] = []
   let [to, bytes, passed] = [stream.to, 0, 0]
   let reading: Promise<unknown> = Promise.resolve()
-  let isFirst = true
   for (const paths of piecesOf(stream.paths, here, known.isSettled)) {
     if (to.length === 0) break
     const piece = { ...stream, paths, to, ways: waysTo(stream, to), bytes: bytesOf(paths, here) }
@@ -50,10 +49,9 @@ export async function copyPieces(
     const [moved] = await Promise.all([
       isLarge
         ? copyLargeFile(context, own, piece, { path, entry, there: known.manifests })
-        : copyFiles(context, own, isFirst ? piece : withoutRemovals(piece)),
+        : copyFiles(context, own, piece),
       reading,
     ])
-    isFirst = false
     passed += piece.bytes - begunIn(piece, here, known)
     bytes += moved.bytes
     lost.push(...moved.lost)
@@ -84,11 +82,6 @@ function piecesOf(paths: readonly string[], here: Manifest, isSettled: Known['is
   const small = paths.filter((path) => !isLarge(path))
   return [...slicesOf(small, here, pieceBytes), ...paths.filter(isLarge).map((path) => [path])]
 }
-
-const withoutRemovals = (piece: Stream): Stream => ({
-  ...piece,
-  to: piece.to.map(({ peer, change }) => ({ peer, change: { ...change, toRemove: [] } })),
-})
 
 async function readBehind(
   context: CopyContext,

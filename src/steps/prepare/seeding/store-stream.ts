@@ -6,14 +6,7 @@ import { fromInlet, sendOn, sentReader } from '../../host/direct-stream.ts'
 import type { Difference } from '../../host/manifest.ts'
 import type { Way } from '../../host/run-key.ts'
 import { serviceUser } from '../../host/service-user.ts'
-import {
-  dropFromStore,
-  packStore,
-  standInCommand,
-  storeIsLocked,
-  type Unpacking,
-  unpackStore,
-} from '../../host/store.ts'
+import { dropFromStore, packStore, storeIsLocked, type Unpacking, unpackStore } from '../../host/store.ts'
 import type { Host } from '../../step.ts'
 import { type CopyContext, ended, type StoreOptions, timeoutFor, treeOn } from './store-list.ts'
 
@@ -84,21 +77,20 @@ export async function dropTooMany(
 export const ownerOn = (context: CopyContext, { tree }: StoreOptions, peer: Host): string =>
   tree?.owner(peer) ?? serviceUser(context, peer.spec)
 
-/** Copies whole files as one archive; `told` is what each peer lists at the end. */
+/** Copies whole files as one archive; `told` is what each peer does besides in the window. */
 export function copyFiles(
   context: CopyContext,
   options: CopyOptions,
   stream: Stream,
-  told?: (peer: Host) => Unpacking['told'],
+  told?: (to: Changed) => Unpacking['told'],
 ): Promise<Moved> {
   const timeoutMs = timeoutFor(context, stream.bytes, options.source)
   // Beside a running chain a file may change meanwhile. The next pass sees that.
   const pack = packStore(treeOn(options, context.source), stream.paths, options.source === 'still', timeoutMs)
   return move(context, options, stream, pack, ({ peer, change }) => {
-    const asked = told?.(peer)
+    const asked = told?.({ peer, change })
     return unpackStore(treeOn(options, peer), {
       owner: ownerOn(context, options, peer),
-      remove: standInCommand(change.toRemove) ? change.toRemove : [],
       timeoutMs,
       ...(asked === undefined ? {} : { told: asked }),
     })
