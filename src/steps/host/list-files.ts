@@ -43,32 +43,46 @@ const listWords = (tree: Tree, { marks, looksOnly, running }: Listing): string[]
 ]
 
 /** In a shell: puts the names that `find` leaves out into `$@`. */
-const leaveOutText = `set -f -- -name ''
+export const leaveOutText = `set -f -- -name ''
   for name in $out; do set -- "$@" -o -name "$name"; done
   set +f`
 
-/** One find and one awk, whatever the number of files. */
+/** Two changes within one tick of a file system's clock get the same time. Some file systems count whole seconds. */
+const tickSeconds = 0.05
+const coarseTickSeconds = 2
+
+/**
+ * One find and one awk, whatever the number of files. It keeps two lists for `listChanges`. `MARKS.told` has all files.
+ * `MARKS.rest` has the directories in place of their tables; it is empty if the node runs or a directory has just changed.
+ */
 const listFilesText = `
 list_files() (
-  root=$1 dir=$2 out=$3 marks=$4 scope=$5 state=$6 keep=$7 told= now=0 known=/dev/null
+  root=$1 dir=$2 out=$3 marks=$4 scope=$5 state=$6 keep=$7 told= rest= now=0 known=/dev/null
   [ -d "$root/$dir" ] || exit 0
   cd "$root"
   ${leaveOutText}
   if [ -n "$marks" ] && [ -e "$marks" ]; then known=$marks; fi
   if [ -n "$keep" ]; then
-    told=$marks.new
+    told=$marks.new rest=$marks.rest
     [ -d "\${marks%/*}" ] || mkdir -p "\${marks%/*}"
   fi
   read -r boot < /proc/sys/kernel/random/boot_id
   read -r id < /proc/sys/kernel/random/uuid
-  if [ "$state" = running ]; then now=$(date +%s); fi
-  export LC_ALL=C boot scope id told now
-  { find "$dir" '(' "$@" ')' -prune -o -type f -printf '${fileFormat}' || [ "$state" = running ]; echo end; } |
+  began=$(date +%s.%N)
+  if [ "$state" = running ]; then now=\${began%.*}; fi
+  export LC_ALL=C boot scope id told rest now began
+  { find "$dir" '(' "$@" ')' -prune -o -type f -printf '${fileFormat}' -o -type d -printf 'd${fileFormat}' || [ "$state" = running ]; echo end; } |
   awk -F '\\t' '${dataBytesText}
     part == 1 && $0 == "end" { isWhole = 1; next }
+    part == 1 && /^d/ {
+      resting[++r] = substr($0, 2); split($1, at, ":")
+      if (ENVIRON["began"] - at[2] < (at[2] ~ /[.]0*$/ ? ${coarseTickSeconds} : ${tickSeconds})) isStirring = 1
+      next
+    }
+    part == 1 && $3 !~ /[.]${immutableSuffix}$/ { resting[++r] = $0 }
     part == 1 { line[++n] = $0; split($1, at, ":"); wanted["w" at[1] ":" at[3] ":" at[4]]; wanted["c" at[1] ":" at[2] ":" at[4]]; next }
     $1 in wanted && ($3 == boot || $3 == scope) { digest[$1] = $2 }
-    BEGIN { boot = ENVIRON["boot"]; scope = ENVIRON["scope"]; told = ENVIRON["told"] }
+    BEGIN { boot = ENVIRON["boot"]; scope = ENVIRON["scope"]; told = ENVIRON["told"]; rest = ENVIRON["rest"] }
     END {
       if (!isWhole) exit 1
       print "# " ENVIRON["id"] " " ENVIRON["now"]
@@ -80,59 +94,12 @@ list_files() (
         print at[4] "\\t" dataBytes(file[2], at[4]) "\\t" known "\\t" at[3] "\\t" file[3]
         if (told != "") print (file[3] ~ /[.]${immutableSuffix}$/ ? file[3] : line[k]) > told
       }
+      if (rest == "") exit
+      printf "" > rest
+      if (isStirring || ENVIRON["now"] != 0) exit
+      print "# " ENVIRON["id"] > rest
+      for (k = 1; k <= r; k++) print resting[k] > rest
     }
   ' part=1 - part=2 "$known"
   if [ -n "$told" ]; then mv -f "$told" "$marks.told"; fi
-)`.trim()
-
-/**
- * Prints `= ID` and what has changed since the list with that id: files that are new or changed, without a digest, and `- PATH` for each
- * that is gone. Tables are compared by name alone, because the database writes each of them once. So ten thousand of them cost the
- * window some hundredths of a second. Exits with 1 if the host keeps another list.
- */
-export const listChanges = (tree: Tree, marks: Marks, since: string): Command =>
-  reads(
-    `list what has changed in ${tree.what}`,
-    script(`${listChangesText}\nlist_changes "$@"`, ...changesWords(tree, marks, since)),
-    { outputBytesMax: listingBytesMax },
-  )
-
-/** Arguments of the shell function `list_changes`. */
-export const changesWords = (tree: Tree, { file }: Marks, since: string): string[] => [
-  tree.root,
-  tree.dir,
-  tree.leftOut.join(' '),
-  file,
-  since,
-]
-
-/** `diff` compares the names ten times as fast as awk, which then gets only the lines that differ. */
-export const listChangesText = `
-list_changes() (
-  root=$1 dir=$2 out=$3 marks=$4 since=$5
-  cd "$root"
-  ${leaveOutText}
-  export LC_ALL=C since
-  { find "$dir" '(' "$@" ')' -prune -o -type f '(' -name '*.${immutableSuffix}' -printf '%p\\n' -o -printf '${fileFormat}' ')'; echo end; } |
-  { diff --speed-large-files "$marks.told" - || [ $? = 1 ]; } |
-  awk -F '\\t' '${dataBytesText}
-    $0 == "< # " ENVIRON["since"] { isSince = 1; next }
-    $0 == "> end" { isWhole = 1; next }
-    /^< / { old[substr($0, 3)]; next }
-    /^> / { line[++n] = substr($0, 3) }
-    END {
-      if (!isSince || !isWhole) exit 1
-      print "= " ENVIRON["since"]
-      for (k = 1; k <= n; k++) {
-        isName = split(line[k], file, "\\t") == 1
-        now[isName ? file[1] : file[3]]
-        # It only stands elsewhere in the directory.
-        if (line[k] in old) continue
-        split(file[1], at, ":")
-        if (isName) print "0\\t0\\tunread\\t0\\t" file[1]
-        else print at[4] "\\t" dataBytes(file[2], at[4]) "\\tunread\\t" at[3] "\\t" file[3]
-      }
-      for (gone in old) { if (split(gone, file, "\\t") == 3) gone = file[3]; if (!(gone in now)) print "-\\t" gone }
-    }
-  '
 )`.trim()

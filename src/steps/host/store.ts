@@ -1,7 +1,7 @@
 import { type Command, changes, reads, script } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
 import { gentlyText } from './digest-text.ts'
-import { changesWords, listChangesText } from './list-files.ts'
+import { changesWords, listChangesText } from './list-changes.ts'
 import { listingBytesMax, type Marks } from './manifest.ts'
 import { readFilesText, readWords } from './read-files.ts'
 import { lockDir, type Tree } from './tree.ts'
@@ -31,7 +31,7 @@ export const storeIsLocked = 75
 export interface Unpacking {
   /** Owner of the files; empty: as in the stream. */
   readonly owner: string
-  /** In the window: prints what has changed since a list, as `listChanges` does, and after the write what was written. */
+  /** In the window: prints what has changed since a list, as `listChanges` does, then what was removed and written. */
   readonly told?: {
     readonly marks: Marks
     readonly since: string
@@ -56,12 +56,12 @@ cd "$root"
 [ -d "$lock" ] || mkdir -p "$lock"
 exec 9< "$lock"
 flock -n -E ${storeIsLocked} 9
-if [ $# -gt ${words.length} ]; then
-  ( shift ${words.length}; rm -f -- "$@" )
-fi
 if [ -n "$told" ]; then
-  # The names are read while the stream comes. What tar writes meanwhile is listed once more below.
-  ( shift 4; list_changes "$1" "$2" "$3" "$4" "$5" ) &
+  # Before anything is written, while the directories still have their times.
+  ( shift 4; list_changes "$1" "$2" "$3" "$4" "$5" )
+fi
+if [ $# -gt ${words.length} ]; then
+  ( shift ${words.length}; rm -f -- "$@"; for path in "$@"; do printf '%s\\t%s\\n' - "$path"; done )
 fi
 written=$(tar --format=gnu --sparse --overwrite --quoting-style=literal -xvpf -)
 if [ -z "$told" ]; then
@@ -72,9 +72,7 @@ fi
 if [ -n "$owner" ]; then
   printf '%s\\n' "$written" | while IFS= read -r path; do printf '%s\\n' "$path" "\${path%/*}"; done | xargs -d '\\n' -r chown -h -- "$owner"
 fi
-written=$(printf '%s\\n' "$written" | read_files "$1" "$2" "$3" "$4")
-wait $!
-printf '%s\\n' "$written"`,
+printf '%s\\n' "$written" | read_files "$1" "$2" "$3" "$4"`,
       tree.root,
       tree.dir,
       tree.lock,

@@ -1,5 +1,5 @@
 import { must } from '../ask.ts'
-import { listChanges } from '../host/list-files.ts'
+import { listChanges } from '../host/list-changes.ts'
 import { type Manifest, type ManifestEntry, readChanges, unread } from '../host/manifest.ts'
 import { storeTree } from '../host/tree.ts'
 import { digestsOf } from '../prepare/seeding/store-digests.ts'

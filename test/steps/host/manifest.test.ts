@@ -19,7 +19,8 @@ import {
 import { expect, test } from 'vitest'
 import type { NodeSpec } from '../../../src/runbook/load.ts'
 import { partBytes } from '../../../src/steps/host/digest-text.ts'
-import { type Listing, listChanges } from '../../../src/steps/host/list-files.ts'
+import { listChanges } from '../../../src/steps/host/list-changes.ts'
+import type { Listing } from '../../../src/steps/host/list-files.ts'
 import {
   difference,
   type ManifestEntry,

@@ -113,7 +113,7 @@ test('equal content with other holes is equal after the holes are dug', () => {
   expect(difference(manifest(one, true), manifest(other, true)).toCopy).toEqual([])
 })
 
-test('in the window a peer says what has changed since a list, and what it wrote with digests', () => {
+test('in the window a peer says what has changed since a list, what it removed, and what it wrote with digests', () => {
   const dir = scratch()
   const [from, to] = [storeIn(scratch()), storeIn(dir)]
   const marks = { file: `${dir}/evha/marks`, scope: 'one' }
@@ -124,7 +124,7 @@ test('in the window a peer says what has changed since a list, and what it wrote
   const write = (since: string) => {
     const unpack = unpackStore(storeTree(to), {
       owner: '',
-      told: { marks, since, remove: [] },
+      told: { marks, since, remove: ['data/testapp/000001.sst'] },
       timeoutMs: 1_000,
     })
     const all = `set -o pipefail; ${render(pack)} | ${render(unpack)}`
@@ -132,6 +132,7 @@ test('in the window a peer says what has changed since a list, and what it wrote
   }
   const sha256 = createHash('sha256').update('the last blocks').digest('hex')
   expect([...readChanges(write(id).stdout)].sort()).toEqual([
+    ['data/testapp/000001.sst', null],
     ['data/testapp/000002.sst', expect.objectContaining({ digest: `full:${sha256}` })],
     ['data/testapp/a name', expect.objectContaining({ digest: unread })],
   ])
