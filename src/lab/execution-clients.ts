@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { executionRpc } from '../evnode/execution-rpc.ts'
 import { urlTarget } from '../evnode/json-rpc.ts'
+import { aloneFlags } from './execution/command-line.ts'
 import { labGenesis } from './genesis.ts'
 import type { Host } from './host.ts'
 import { readJournalLines } from './journal-files.ts'
@@ -96,6 +97,7 @@ After=network-online.target
 ExecStart=${join(hostFiles(dir).bin, 'ev-reth')} node --chain ${execution.genesisFile} --datadir ${execution.dataDir} \\
   --http --http.addr ${eth.hostname} --http.port ${eth.port} \\
   --authrpc.addr ${engine.hostname} --authrpc.port ${engine.port} --authrpc.jwtsecret ${execution.jwtSecretFile} \\
+  ${aloneFlags} \\
   --engine.persistence-threshold 0 --engine.memory-block-buffer-target 0
 Restart=on-failure
 RestartSec=1s

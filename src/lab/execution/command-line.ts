@@ -14,4 +14,13 @@ export const clientOptions = {
   // The stand-in always writes each block to the disk before it answers, whatever these options are.
   'engine.persistence-threshold': flag('0'),
   'engine.memory-block-buffer-target': flag('0'),
+  // The stand-in has neither P2P nor IPC.
+  addr: flag(''),
+  port: flag(''),
+  nat: flag(''),
+  'disable-discovery': { type: 'boolean' },
+  ipcdisable: { type: 'boolean' },
 } as const
+
+/** Without these, real clients on one machine want the same port and socket, and look for peers in the internet. */
+export const aloneFlags = '--addr 127.0.0.1 --port 0 --nat none --disable-discovery --ipcdisable'
