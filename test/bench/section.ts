@@ -1,10 +1,15 @@
 /** The sections that other modes write into the page of `script/bench compare`. */
 export const sshHeading = '## Time of a command on a host'
 export const evmHeading = '## An EVM chain'
+export const scaleHeading = '## As the store grows'
+const clusterHeading = '## The life of a cluster'
 
 /** The new page, with the old page's sections of other modes. */
 export const withOldSections = (page: string, old: string) =>
-  [evmHeading, sshHeading].reduce((sum, heading) => withSection(sum, sectionOf(old, heading)), page)
+  [evmHeading, sshHeading, clusterHeading, scaleHeading].reduce(
+    (sum, heading) => withSection(sum, sectionOf(old, heading)),
+    page,
+  )
 
 /** A section with its heading, up to the next heading of the same level or the end; empty without such a section. */
 export function sectionOf(page: string, heading: string): string {

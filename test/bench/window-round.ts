@@ -40,10 +40,10 @@ const blocksBefore = 350
 /** The first blocks of a chain may come late. */
 const firstBlocks = 5
 
-/** Judges a finished migration by the nodes' blocks. */
-export async function windowIn(hosts: Hosts, report: Report): Promise<WholeRound> {
+/** Judges a finished migration by the nodes' blocks, from the height `began` on. */
+export async function windowIn(hosts: Hosts, report: Report, began = firstBlocks): Promise<WholeRound> {
   const first = report.firstClusterHeight ?? 0
-  const from = Math.max(firstBlocks, first - blocksBefore)
+  const from = Math.max(began, first - blocksBefore)
   const chains = await settled(hosts, from, first)
   const longest = longestOf(chains)
   const sameAs = (one: Chain) =>

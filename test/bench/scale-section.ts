@@ -1,0 +1,109 @@
+import { counted, quantile } from './figures.ts'
+import { atMost, type Goal, goalTable } from './goals.ts'
+import { machine } from './page.ts'
+import { scaleHeading } from './section.ts'
+import { type SizeName, sizeNames, sizes } from './store-sizes.ts'
+import type { WholeRound } from './window-round.ts'
+
+export interface ScaleRound extends WholeRound {
+  readonly size: SizeName
+  /** The sequencer was restarted while the cutover gate waited. */
+  readonly restarts: boolean
+  readonly real: boolean
+  readonly seedMs: number
+  readonly memoryMb: number
+  /** The worst error of the remaining time, as a part of it; null for a copy of less than a minute. */
+  readonly remainingError: number | null
+}
+
+type Figure = 'gapMs' | 'ownMs' | 'predictedMs' | 'seedMs' | 'memoryMb' | 'longestBeforeMs'
+
+const ratioMax = 1.1
+const memoryMaxMb = 200
+const remainingMaxPercent = 33
+
+/** The section of the page, from any number of rounds. */
+export function scaleSection(rounds: readonly ScaleRound[]): string {
+  const node = rounds.every(({ real }) => real)
+    ? 'the real test application'
+    : 'the stand-in, not the real node'
+  const rows = [false, true].flatMap((restarts) =>
+    sizeNames.flatMap((size) => rowOf(nameOf(size, restarts), ofKind(rounds, size, restarts))),
+  )
+  return `${scaleHeading}
+
+Written by \`script/bench scale --write\`, with **${node}**, on one machine: ${machine()}.
+Each round is a migration on three new [test hosts](dev/host-tier.md) that share its disk. Blocks of 1 s. The stores ran in turn.
+
+- A store grows by files beside the database, which evha copies and proves as tables and the node never opens: these rows show what
+  size costs evha. Only the row of tables has them in the database, 4 KB each, and shows [what they cost the node](window.md#many-tables).
+- "Restarted": the sequencer was restarted while the cutover gate waited. The longest time between two blocks is that restart.
+- Gap and blocks are from the times in the blocks; prediction and own part are from the report. Figures are the median (lowest to
+  highest); memory and the time between blocks are the highest of all rounds.
+
+| store | rounds | gap, ms | predicted, ms | evha's own part, ms | seeding to two hosts, s | memory, MB | longest time between two blocks before, ms |
+|---|---|---|---|---|---|---|---|
+${rows.join('\n')}
+
+${goalTable(goals(rounds))}`
+}
+
+const nameOf = (size: SizeName, restarts: boolean) => `${sizes[size].says}${restarts ? ', restarted' : ''}`
+
+const ofKind = (rounds: readonly ScaleRound[], size: SizeName, restarts: boolean) =>
+  rounds.filter((one) => one.size === size && one.restarts === restarts)
+
+const all = (rounds: readonly ScaleRound[], figure: Figure) => rounds.map((one) => one[figure])
+const middle = (rounds: readonly ScaleRound[], figure: Figure) => quantile(all(rounds, figure), 0.5)
+const highest = (rounds: readonly ScaleRound[], figure: Figure) => quantile(all(rounds, figure), 1)
+
+function rowOf(name: string, rounds: readonly ScaleRound[]): string[] {
+  if (rounds.length === 0) return []
+  const cells = [
+    name,
+    rounds.length,
+    counted(all(rounds, 'gapMs')),
+    Math.round(middle(rounds, 'predictedMs')),
+    counted(all(rounds, 'ownMs')),
+    Math.round(middle(rounds, 'seedMs') / 1_000),
+    Math.round(highest(rounds, 'memoryMb')),
+    highest(rounds, 'longestBeforeMs'),
+  ]
+  return [`| ${cells.join(' | ')} |`]
+}
+
+function ratios(rounds: readonly ScaleRound[], size: SizeName, restarts: boolean): Goal[] {
+  const [large, small] = [ofKind(rounds, size, restarts), ofKind(rounds, '4M', restarts)]
+  const ratio = (what: string, figure: Figure) =>
+    atMost(
+      `${what}: ${nameOf(size, restarts)} / ${nameOf('4M', restarts)}`,
+      middle(large, figure) / middle(small, figure),
+      ratioMax,
+      'x',
+    )
+  return [ratio('gap', 'gapMs'), ratio('own part', 'ownMs')]
+}
+
+function goals(rounds: readonly ScaleRound[]): Goal[] {
+  const errors = rounds.flatMap(({ remainingError }) => remainingError ?? [])
+  const whole = rounds.filter(({ voting, forks }) => voting === 3 && forks === 0).length
+  return [
+    ...[false, true].flatMap((restarts) => [
+      ...ratios(rounds, '10G', restarts),
+      ...ratios(rounds, '20000', restarts),
+    ]),
+    atMost('memory', highest(rounds, 'memoryMb'), memoryMaxMb, 'MB'),
+    atMost(
+      `error of the remaining time from the second minute on, worst of ${errors.length} copies`,
+      100 * quantile(errors, 1),
+      remainingMaxPercent,
+      '%',
+    ),
+    {
+      what: 'three of three voting, no fork',
+      goal: 'every round',
+      seen: `${whole} of ${rounds.length}`,
+      held: whole === rounds.length,
+    },
+  ].filter(({ seen }) => !seen.startsWith('NaN'))
+}

@@ -1,0 +1,46 @@
+// The stores of `script/bench scale`, and how the sequencer's store grows to each.
+import { join } from 'node:path'
+import { did, type Hosts, hostsDir } from '../hosts/hosts.ts'
+import { addTables } from './badger-tables.ts'
+
+const data = '/var/lib/ev-node/data'
+const gib = 1024 ** 3
+
+export const sizeNames = ['4M', '1G', '10G', '10Gx1', '20000', 'tables'] as const
+export type SizeName = (typeof sizeNames)[number]
+
+interface Size {
+  readonly says: string
+  grow(hosts: Hosts): Promise<unknown>
+}
+
+/** Files that evha takes for tables and that the node never opens. Their bytes cannot be compressed. */
+const ballast = (files: number, fileBytes: number) => (hosts: Hosts) =>
+  did(
+    hosts,
+    'node-1',
+    `mkdir -p ${data}/ballast && cd ${data}/ballast &&
+     openssl enc -aes-128-ctr -nosalt -K 00112233445566778899aabbccddeeff -iv 00 < /dev/zero 2> /dev/null |
+       head -c ${files * fileBytes} | split -b ${fileBytes} -a 6 --numeric-suffixes=1 --additional-suffix=.sst - '' &&
+     touch -d '1 hour ago' *.sst && chown -R ev-node: .`,
+  )
+
+/** Tables of the real node's own database. */
+const tables = (count: number) => async (hosts: Hosts) => {
+  await did(hosts, 'node-1', 'systemctl stop ev-node.service')
+  addTables(join(hostsDir, 'm', 'node-1', 'root', data, 'testapp'), count)
+  await did(
+    hosts,
+    'node-1',
+    `cd ${data}/testapp && touch -d '1 hour ago' *.sst && chown -R ev-node: . && systemctl start ev-node.service`,
+  )
+}
+
+export const sizes: Readonly<Record<SizeName, Size>> = {
+  '4M': { says: '4 MB', grow: () => Promise.resolve() },
+  '1G': { says: '1 GB', grow: ballast(16, gib / 16) },
+  '10G': { says: '10 GB', grow: ballast(160, gib / 16) },
+  '10Gx1': { says: '10 GB in one file', grow: ballast(1, 10 * gib) },
+  '20000': { says: '20,000 files', grow: ballast(20_000, 4_096) },
+  tables: { says: '10,000 tables that the node opens', grow: tables(10_000) },
+}
