@@ -40,7 +40,7 @@ list_changes() (
     echo "= $since"
     exit 0
   fi
-  { find "$dir" '(' "$@" ')' -prune -o -type f '(' -name '*.${immutableSuffix}' -printf '%p\\n' -o -printf "$format" ')'; echo end; } |
+  { find "$dir" -name '*.${immutableSuffix}' -type f -print -o '(' "$@" ')' -prune -o -type f -printf "$format"; echo end; } |
   { diff --speed-large-files "$marks.told" - || [ $? = 1 ]; } |
   awk -F '\\t' '${dataBytesText}
     $0 == "< # " ENVIRON["since"] { isSince = 1; next }
