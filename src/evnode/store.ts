@@ -9,6 +9,11 @@ export const neverCopied = ['LOCK'] as const
 /** Suffix of the database's tables, which it writes once and never changes. */
 export const immutableSuffix = 'sst'
 
+export const isTable = (path: string) => path.endsWith(`.${immutableSuffix}`)
+
+/** The time to open and close a database, for each table that is not in the host's memory (node.md: Opening a store). */
+export const openingMsPerTable = 0.3
+
 /**
  * Suffix of its value logs, which are numbered. The database only appends to the newest one of a directory, and starts
  * a new one when that is full and at every opening. So all older ones are finished (badger v4.5.1, value.go `open` and
@@ -28,7 +33,7 @@ export function doneWith(paths: Iterable<string>): (path: string) => boolean {
     if (dir !== undefined) newest.set(dir, Math.max(newest.get(dir) ?? 0, Number(number)))
   }
   return (path) => {
-    if (path.endsWith(`.${immutableSuffix}`)) return true
+    if (isTable(path)) return true
     const [, dir = '', number] = log.exec(path) ?? []
     return number !== undefined && Number(number) < (newest.get(dir) ?? 0)
   }

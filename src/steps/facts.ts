@@ -1,7 +1,7 @@
 import type { Decision } from '../base/names.ts'
 import type { ExecutionClient } from '../evnode/execution.ts'
 import type { Standstill } from './chain/standstill.ts'
-import type { Part, Replay } from './gates/prediction.ts'
+import type { Opening, Part, Replay } from './gates/prediction.ts'
 
 /** A block as the run records it. */
 export interface Head {
@@ -32,6 +32,8 @@ export interface LastPass {
   readonly at: string
   /** The invocation of the source's unit then; absent in older journals. */
   readonly invocation?: string
+  /** The number of tables in the source's store; absent in older journals. */
+  readonly tables?: number
 }
 
 /** The state of the execution clients at the end of a warm-up. */
@@ -139,6 +141,8 @@ export interface Facts {
     readonly predictedP95Ms: number
     readonly parts: readonly Part[]
     readonly pass: LastPass
+    /** Absent where the store has few tables. */
+    readonly opening?: Opening
     readonly warmedUp?: WarmedUp
     /** Absent in older journals. */
     readonly tried?: Tried

@@ -6,6 +6,7 @@ import { stuck } from '../../src/steps/ask.ts'
 import type { Facts } from '../../src/steps/facts.ts'
 import { steps } from '../../src/steps/registry.ts'
 import { confirm, driveWith, type Lab, migrate, withLab } from './lab.ts'
+import { layOldTables } from './old-tables.ts'
 
 const anHourMs = 3_600_000
 
@@ -46,15 +47,6 @@ test('a copy that is old when the gate opens is updated before the gate is shown
 
 const tables = 80
 
-/** Gives the sequencer a longer chain: tables to which its database writes no more. */
-async function grown(lab: Lab): Promise<void> {
-  const made = await lab.on(
-    'node-1',
-    `cd var/lib/ev-node/data && mkdir old && for k in $(seq ${tables}); do echo $k > old/$k.sst; done && touch -d '1 hour ago' old/*`,
-  )
-  expect(made.code, made.stderr).toBe(0)
-}
-
 /** How many files a host has read so far: each leaves a line there. */
 function readOn(lab: Lab, name: string, run: string): number {
   const marks = join(lab.root, name, 'var/lib/evha/runs', run, 'marks')
@@ -63,7 +55,7 @@ function readOn(lab: Lab, name: string, run: string): number {
 
 test('after a restart of the sequencer the gate copies again, and the window reads no table for a second time', () =>
   withLab(3, async (lab) => {
-    await grown(lab)
+    await layOldTables(lab, tables)
     const { report } = await migrate(lab)
     expect(report.outcome).toBe('waiting')
     const before = readOn(lab, 'node-1', report.run)
@@ -79,7 +71,7 @@ test('after a restart of the sequencer the gate copies again, and the window rea
 
 test('after an attempt that went back no host reads its tables for a second time', () =>
   withLab(3, async (lab) => {
-    await grown(lab)
+    await layOldTables(lab, tables)
     const goesBack = { weighCommit: { verify: () => Promise.reject(stuck('the test goes back here')) } }
     const end = await driveWith(lab, goesBack)
     expect(end, end.failure?.message).toMatchObject({ outcome: 'returned', exitCode: 5 })

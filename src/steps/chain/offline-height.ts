@@ -29,13 +29,22 @@ export async function whyStoreIsMute(context: StepContext<MemberFacts>, host: Ho
   return read.kind === 'unreadable' ? whyNot(read) : null
 }
 
-async function askStore(context: StepContext<MemberFacts>, host: Host): Promise<OfflineHeight> {
+/** The program opens every table, and a long chain has tens of thousands (node.md: Opening a store). */
+const answerMaxMs = 120_000
+
+export async function askStore(
+  context: StepContext<MemberFacts>,
+  host: Host,
+  timeoutMs = answerMaxMs,
+): Promise<OfflineHeight> {
   const { spec } = host
   // The database may rewrite its own files when it opens, so this counts as a change although no block is touched.
-  const asked = changes(`ask the store of ${spec.name} for its height`, heightQuestion(context, spec))
+  const asked = changes(`ask the store of ${spec.name} for its height`, heightQuestion(context, spec), {
+    timeoutMs,
+  })
   const answer = await ask(context, host, asked)
   return readOfflineHeight(`${answer.stdout}\n${answer.stderr}`)
 }
 
-const whyNot = (read: Exclude<OfflineHeight, { kind: 'height' }>) =>
+export const whyNot = (read: Exclude<OfflineHeight, { kind: 'height' }>) =>
   read.kind === 'locked' ? 'somebody holds its lock' : read.said

@@ -9,6 +9,8 @@ import { type MemberStart, otherStamp, startMember } from '../host/start-member.
 import type { CommonContext, Host } from '../step.ts'
 
 const startTimeoutMs = 20_000
+/** A store opens this many times slower from the disk than from memory (node.md: Opening a store). */
+const slowOpening = 3
 /** A restarted node replays the blocks that its client lacks, and waits for its peers (node.md: P2P wait). */
 export const backTimeoutMs = 180_000
 /** After this many failed starts a node cannot come up with its present files. */
@@ -28,6 +30,8 @@ const untilRaftStarts = ({ address, raftPort }: NodeSpec): WaitsFor => ({
 export interface Starting extends MemberStart {
   /** The first look comes this long after the start, because looking costs the host time too. */
   readonly firstLookMs?: number
+  /** What its store took to open before; the limit of the start grows with it. */
+  readonly openingMs?: number
 }
 
 /** Starts a member and waits until its Raft part has started from the kept directory. */
@@ -60,14 +64,15 @@ export async function seenUp(
   context: CommonContext,
   host: Host,
   begun: Begun | undefined,
-  { firstLookMs = 0 }: Starting,
+  { firstLookMs = 0, openingMs = 0 }: Starting,
 ): Promise<Started> {
   const { name, unit: unitName } = host.spec
   const { startedAtMs = 0, startedHereMs } = begun ?? {}
   const onPaper = { invocation: '', startedAtMs, raftStartedAtMs: startedAtMs }
   if (!context.onPaper) await context.sleep(firstLookMs)
+  const timeoutMs = startTimeoutMs + slowOpening * openingMs
   let wasDown = false
-  const seen = await until(context, { timeoutMs: startTimeoutMs, everyMs: 30, onPaper }, async () => {
+  const seen = await until(context, { timeoutMs, everyMs: 30, onPaper }, async () => {
     const look = showUnitAndLog(unitName, untilRaftStarts(host.spec))
     const { unit, listens, events } = readUnitLook(await must(context, host, look))
     const fatal = events.find((event) => event.kind === 'fatal')
@@ -91,6 +96,7 @@ export async function seenUp(
       raftStartedAtMs: raft?.atMs ?? startedAtMs + context.now() - (startedHereMs ?? context.now()),
     }
   })
-  if (seen === null) throw stuck(`${name}: the node did not start Raft within ${startTimeoutMs / 1000} s`)
+  if (seen === null)
+    throw stuck(`${name}: the node did not start Raft within ${Math.round(timeoutMs / 1000)} s`)
   return seen
 }

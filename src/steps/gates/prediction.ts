@@ -47,6 +47,17 @@ export interface JustMeasured {
   readonly pass: Pick<LastPass, 'lastPassMs' | 'manifestMs'>
   /** On a chain with execution clients: the blocks that the client farthest behind has to replay. */
   readonly replay?: Replay
+  readonly opening?: Opening
+}
+
+/** What a store of many tables costs the node (node.md: Opening a store). */
+export interface Opening {
+  readonly tables: number
+  /** To open and close it once, on the slowest peer. */
+  readonly ms: number
+  readonly source: Source
+  /** ISO. */
+  readonly at: string
 }
 
 export interface Replay {
@@ -82,15 +93,16 @@ function usual(
 /** The window, part by part. The sum is the predicted gap, from the last old block to the first cluster block. */
 export function predictWindow(
   context: Pick<StepContext, 'facts' | 'seen'>,
-  { roundMs, pass, replay }: JustMeasured,
+  { roundMs, pass, replay, opening }: JustMeasured,
 ): readonly Part[] {
   const smoke = fact(context, 'smoke')
   const defaults = usual(fact(context, 'check').blockTimeMs)
   const startMs = Math.max(...Object.values(smoke.startMs))
   const measured: Partial<Record<WindowPart, number>> = {
-    // The last pass of the seeding was like the window's: little to list and little to move.
-    sync: pass.lastPassMs,
-    proof: pass.manifestMs,
+    // The window asks for the changes in one round, and has about as much to move as the last pass.
+    sync: roundMs + movingMs(pass),
+    // The digests come with the copy, so only the execution clients may be left to ask.
+    proof: roundMs,
     // A start from an interrupted run is not measured again.
     ...(startMs === 0 ? {} : { warm: startMs }),
     // The round itself, the change of the decision file, the permits and the start take about one round each.
@@ -106,14 +118,35 @@ export function predictWindow(
       : context.seen.find(({ times }) => times.some((one) => one[name] !== undefined))
     // The node's own parts take about the same time on the same hosts; the parts that depend on the data were just
     // measured.
-    if (seen !== undefined && (fresh === undefined || name === 'warm' || name === 'decision'))
-      return { name, ...spread(seen.times.flatMap((one) => one[name] ?? [])), source: seen.from }
+    if (seen !== undefined && (fresh === undefined || name === 'warm' || name === 'decision')) {
+      const part = { name, ...spread(seen.times.flatMap((one) => one[name] ?? [])), source: seen.from }
+      // Only a window of this chain had its tables.
+      return seen.from === 'rehearsal' ? withOpening(part, opening) : part
+    }
     if (fresh !== undefined)
-      return { name, p50Ms: fresh, p95Ms: Math.round(fresh * 1.5) + 200, source: 'measured here' }
+      return withOpening(
+        { name, p50Ms: fresh, p95Ms: Math.round(fresh * 1.5) + 200, source: 'measured here' },
+        opening,
+      )
     const [p50Ms, p95Ms] = defaults[name]
-    return { name, p50Ms, p95Ms, source: 'default' }
+    return withOpening({ name, p50Ms, p95Ms, source: 'default' }, opening)
   })
 }
+
+/** A pass without its list of all files, which the window makes before the stop. */
+export const movingMs = ({ lastPassMs, manifestMs }: JustMeasured['pass']) =>
+  Math.max(0, lastPassMs - manifestMs)
+
+/** The sequencer closes its store, a copy is opened and closed for its height, and the last member opens its own. */
+const openingsIn: Readonly<Partial<Record<WindowPart, number>>> = { stop: 0.5, warm: 1, produce: 0.5 }
+
+function withOpening(part: Part, opening: Opening | undefined): Part {
+  const ms = (opening?.ms ?? 0) * (openingsIn[part.name] ?? 0)
+  return { ...part, p50Ms: part.p50Ms + Math.round(ms), p95Ms: part.p95Ms + Math.round(ms * 1.5) }
+}
+
+export const openingInWords = ({ tables, ms, source }: Opening) =>
+  `the node opens and closes ${tables} tables in ${seconds(ms)} (${source}), and the window has that twice`
 
 /**
  * The parts with the replay that is really left instead of the predicted one: the chain stands still, so it is known.

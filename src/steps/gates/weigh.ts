@@ -6,21 +6,29 @@ import { headOf } from '../chain/head.ts'
 import { lazyMs, lazyWords } from '../chain/lazy.ts'
 import { leadsInWords } from '../cluster/who-leads.ts'
 import { measureAll, roundMaxMs } from '../commit/round.ts'
-import type { ClientStands, LastPass, Weighed } from '../facts.ts'
+import type { ClientStands, Weighed } from '../facts.ts'
 import { lookAtGround } from '../host/look.ts'
-import { catchUp, invocationOf } from '../prepare/seeding/seed-data.ts'
 import { keepTried } from '../prepare/trial/try-again.ts'
 import { done, fact, looksOnly, type Step, type StepContext } from '../step.ts'
 import { distances, distancesInWords, replayLeft } from '../warm-up/distances.ts'
 import { hasClients, keepWarm } from '../warm-up/warm-up.ts'
 import { notedBefore } from '../window/stop-source.ts'
 import { boundDigest, planFields } from './digest.ts'
+import { keepCopiesFresh, lastPassOf } from './fresh-copies.ts'
 import { poolRows } from './pool.ts'
-import { predictWindow, replayInWords, seconds, sumP50, sumP95, windowParts } from './prediction.ts'
+import {
+  type Opening,
+  openingInWords,
+  type Part,
+  predictWindow,
+  replayInWords,
+  seconds,
+  sumP50,
+  sumP95,
+  windowParts,
+} from './prediction.ts'
 import { refuseUnstartable } from './startable.ts'
 
-/** An older copy is updated before the gate is shown, because a gate may wait for days while the chain runs on. */
-const copyFreshMs = 60_000
 /** A sequencer that was just restarted answers within some seconds. */
 const headMs = 10_000
 
@@ -33,16 +41,10 @@ export const weighCutover: Step<'weighCutover'> = {
   ],
   ...looksOnly,
   apply: async (context) => {
-    const last = lastPassOf(context, undefined)
     const warmedUp = hasClients(context) ? { warmedUp: await keepWarm(context) } : {}
     // A dry run has no trial and no pass that could be old.
-    if (context.onPaper) return { pass: last, ...warmedUp }
-    const seen = { ...warmedUp, tried: await keepTried(context) }
-    const isFresh = context.now() - Date.parse(last.at) <= copyFreshMs
-    // A restarted node has written into files that were equal.
-    if (isFresh && last.invocation === (await invocationOf(context))) return { pass: last, ...seen }
-    context.tell('copying the latest changes once more; the chain runs')
-    return { pass: await catchUp(context), ...seen }
+    if (context.onPaper) return { pass: lastPassOf(context), ...warmedUp }
+    return { ...warmedUp, tried: await keepTried(context), ...(await keepCopiesFresh(context)) }
   },
   verify: async (context, measured) => {
     const { source, runbook, peers } = context
@@ -53,16 +55,19 @@ export const weighCutover: Step<'weighCutover'> = {
         'check that the chain runs, then `evha resume`',
       )
     const [roundMs, daHeight] = await Promise.all([roundOf(context), daHead(context)])
-    const pass = lastPassOf(context, measured?.pass)
+    const pass = measured?.pass ?? lastPassOf(context)
+    const { opening } = measured ?? context.facts.weighCutover ?? {}
+    const opened = opening === undefined ? {} : { opening }
     const clients = hasClients(context) ? await distances(context) : null
     const replay = clients === null ? null : replayLeft(context, clients)
-    const parts = predictWindow(context, { roundMs, pass, ...(replay === null ? {} : { replay }) })
+    const parts = predictWindow(context, { roundMs, pass, ...opened, ...(replay === null ? {} : { replay }) })
     const p95 = sumP95(parts)
     const budgetMs = runbook.window.budgetSeconds * 1_000
-    if (p95 > budgetMs) throw overBudget(p95, budgetMs)
+    if (p95 > budgetMs) throw overBudget(parts, budgetMs, opening)
     const { warmedUp, tried } = measured ?? {}
     return done({
       pass,
+      ...opened,
       daHeight,
       ...(warmedUp === undefined ? {} : { warmedUp }),
       ...(tried === undefined ? {} : { tried }),
@@ -76,6 +81,7 @@ export const weighCutover: Step<'weighCutover'> = {
           'seeded',
           `${peers.length}/${peers.length}, ${ago(context.now() - Date.parse(pass.at))}; the last pass moved ${pass.lastPassBytes} bytes`,
         ],
+        ...(opening === undefined ? [] : [['store', openingInWords(opening)] as const]),
         ...(clients === null ? [] : [['clients', distancesInWords(clients)] as const]),
         ['window', `predicted ${seconds(sumP50(parts))} (p95 ${seconds(p95)}), budget ${seconds(budgetMs)}`],
         ...parts.map(
@@ -100,13 +106,6 @@ export const weighCutover: Step<'weighCutover'> = {
   },
 }
 
-/** The newest pass over the peers: a new one, the one of an earlier weighing, or the last one of the seeding. */
-function lastPassOf({ facts }: StepContext, fresh: LastPass | undefined): LastPass {
-  const seeded = fact({ facts }, 'seedData')
-  const weighed = facts.weighCutover?.pass
-  return fresh ?? (weighed !== undefined && Date.parse(weighed.at) > Date.parse(seeded.at) ? weighed : seeded)
-}
-
 /** The duration of one look at all hosts, ms, of which the decision consists. Throws when a peer could not start. */
 async function roundOf(context: StepContext): Promise<number> {
   const startedMs = context.now()
@@ -116,9 +115,11 @@ async function roundOf(context: StepContext): Promise<number> {
   return tookMs
 }
 
-function overBudget(p95Ms: number, budgetMs: number): EvhaError {
+function overBudget(parts: readonly Part[], budgetMs: number, opening: Opening | undefined): EvhaError {
+  const slowest = parts.reduce((one, other) => (other.p95Ms > one.p95Ms ? other : one))
+  const tables = opening === undefined ? '' : `; ${openingInWords(opening)}`
   return blocked(
-    `the chain would stand still for up to ${seconds(p95Ms)} (p95), longer than the budget of ${seconds(budgetMs)}`,
+    `the chain would stand still for up to ${seconds(sumP95(parts))} (p95), longer than the budget of ${seconds(budgetMs)}; the slowest part is "${windowParts[slowest.name]}" with ${seconds(slowest.p95Ms)}${tables}`,
     'make the slow part faster, then `evha resume`, which copies the latest changes and predicts the window again; or type `evha abort`, raise window.budgetSeconds in the runbook, and begin again',
   )
 }

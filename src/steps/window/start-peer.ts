@@ -18,6 +18,7 @@ type PeerStart = Pick<MemberStart, 'permit' | 'stamp'>
 export const startingOf = (context: StepContext, peer: Host, options: PeerStart = {}): Starting => ({
   ...options,
   ...(clientOf(context, peer) === null ? {} : { beside: warmUpUnit(peer.spec) }),
+  openingMs: context.facts.weighCutover?.opening?.ms ?? 0,
   firstLookMs: Math.min(firstLookMaxMs, (context.facts.smoke?.startMs[peer.spec.name] ?? 0) * firstLookShare),
 })
 

@@ -24,8 +24,8 @@ test('every part names the origin of its figure', () => {
     ['block', 120, 'default'],
     ['stop', 350, 'default'],
     ['height', 250, 'default'],
-    ['sync', 180, 'measured here'],
-    ['proof', 60, 'measured here'],
+    ['sync', 160, 'measured here'],
+    ['proof', 40, 'measured here'],
     ['warm', 900, 'measured here'],
     ['decision', 160, 'measured here'],
     ['produce', 3_100, 'default'],
@@ -45,7 +45,7 @@ test("a rehearsal's time for the node counts more than the usual time, and less 
   const rehearsal: SeenWindows = { from: 'rehearsal', times: [{ stop: 900, produce: 2_000, sync: 5_000 }] }
   expect(partOf([rehearsal], 'stop')).toMatchObject({ p50Ms: 900, source: 'rehearsal' })
   // The rehearsal had other data.
-  expect(partOf([rehearsal], 'sync')).toMatchObject({ p50Ms: 180, source: 'measured here' })
+  expect(partOf([rehearsal], 'sync')).toMatchObject({ p50Ms: 160, source: 'measured here' })
   const here: SeenWindows = { from: 'measured here', times: [{ stop: 400 }] }
   expect(partOf([here, rehearsal], 'stop')).toMatchObject({ p50Ms: 400, source: 'measured here' })
   expect(partOf([here, rehearsal], 'produce')).toMatchObject({ p50Ms: 2_000, source: 'rehearsal' })
@@ -74,7 +74,7 @@ test('the worst of several samples bounds p95 from below', () => {
 
 test('p95 of the whole is between the sum of the medians and the sum of all p95', () => {
   const parts = predict([])
-  expect(sumP50(parts)).toBe(5_120)
+  expect(sumP50(parts)).toBe(5_080)
   expect(sumP95(parts)).toBeGreaterThan(sumP50(parts))
   expect(sumP95(parts)).toBeLessThan(parts.reduce((sum, { p95Ms }) => sum + p95Ms, 0))
 })
@@ -94,7 +94,7 @@ test('the missing blocks of clients are a separate part, only on a chain with cl
     p95Ms: 110 + (12 + 2) * 300,
     source: 'measured here',
   })
-  expect(sumP50(parts)).toBe(5_120 + 3_110)
+  expect(sumP50(parts)).toBe(5_080 + 3_110)
   expect(partOf([], 'replay')).toBeUndefined()
 })
 
@@ -122,4 +122,23 @@ test('a known rest of the replay replaces its prediction, and nothing else', () 
   expect(withReplayLeft(predict([]), known)).toEqual(predict([]))
   expect(replayInWords(known)).toBe('12 blocks at most, about 3.1 s (measured here)')
   expect(replayInWords({ ...known, blocks: 0 })).toBe('nothing')
+})
+
+test('the list of all files is not predicted, because it is made before the stop', () => {
+  const pass = { lastPassMs: 20_120, manifestMs: 20_000 }
+  expect(predictWindow({ facts, seen: [] }, { roundMs: 40, pass })).toEqual(predict([]))
+})
+
+test.each([
+  ['no earlier window', [], 6_000],
+  ['a rehearsal, which had a new chain', ['rehearsal'], 6_000],
+  ['a window of this chain, which has them already', ['earlier run'], 0],
+] as const)('the openings of a store with many tables, after %s', (_what, sources, moreMs) => {
+  const seen = sources.map((from) => ({ from, times: [{ stop: 400, warm: 600, produce: 2_000 }] }))
+  const opening = { tables: 10_000, ms: 3_000, source: 'measured here', at: '' } as const
+  const parts = predictWindow(
+    { facts, seen },
+    { roundMs: 40, pass: { lastPassMs: 180, manifestMs: 60 }, opening },
+  )
+  expect(sumP50(parts) - sumP50(predict(seen))).toBe(moreMs)
 })

@@ -2,6 +2,7 @@ import { must, onEach, stuck } from '../../ask.ts'
 import { clientCopy } from '../../client-copy/copy.ts'
 import { endDeadMan } from '../../dead-man/commands.ts'
 import type { Facts, LastPass } from '../../facts.ts'
+import { movingMs } from '../../gates/prediction.ts'
 import { takePermit } from '../../host/permits.ts'
 import { isUp, readUnit, showUnit } from '../../host/systemd.ts'
 import { done, notYet, type Step, type StepContext } from '../../step.ts'
@@ -56,8 +57,18 @@ export const seedData: Step<'seedData'> = {
       : measured
   },
   verify: async (context, measured) => {
-    const { bytes, passes, lastPassBytes, lastPassMs, manifestMs, at, invocation, warmedUp, copiedClients } =
-      measured ?? {}
+    const {
+      bytes,
+      passes,
+      lastPassBytes,
+      lastPassMs,
+      manifestMs,
+      at,
+      invocation,
+      tables,
+      warmedUp,
+      copiedClients,
+    } = measured ?? {}
     if (at === undefined) return notYet('the copy has not ended; it continues where it stopped')
     const followed = hasClients(context) ? await warmUp.verify(context, warmedUp) : null
     if (followed?.done === false) return followed
@@ -69,6 +80,7 @@ export const seedData: Step<'seedData'> = {
       manifestMs: manifestMs ?? 0,
       at,
       ...(invocation === undefined ? {} : { invocation }),
+      ...(tables === undefined ? {} : { tables }),
       ...(followed === null ? {} : { warmedUp: followed.output }),
       ...(copiedClients === undefined ? {} : { copiedClients }),
     })
@@ -103,7 +115,7 @@ async function untilShort(
   const fitsMs = runbook.window.budgetSeconds * 1_000 * budgetShare
   for (let number = 1; ; number++) {
     const last = await pass(number)
-    if (number === passesMax || (number >= atLeast && last.lastPassMs <= fitsMs)) return last
+    if (number === passesMax || (number >= atLeast && movingMs(last) <= fitsMs)) return last
   }
 }
 
@@ -125,7 +137,7 @@ export const catchUp = (context: StepContext): Promise<LastPass> =>
 /** One pass while the chain runs, reported in one line. */
 async function hotPass(context: StepContext, named: string, ways: DirectWays): Promise<LastPass> {
   const invocation = await invocationOf(context)
-  const { bytes, files, ms, copyMs, manifestMs } = await copyPass(context, {
+  const { bytes, files, tables, ms, copyMs, manifestMs } = await copyPass(context, {
     source: 'hot',
     invocation,
     ways,
@@ -137,6 +149,7 @@ async function hotPass(context: StepContext, named: string, ways: DirectWays): P
     manifestMs,
     at: new Date(context.now()).toISOString(),
     invocation,
+    tables,
   }
 }
 

@@ -33,6 +33,7 @@ export async function snapshotPass(
 const together = (one: Pass, other: Pass): Pass => ({
   bytes: one.bytes + other.bytes,
   files: one.files + other.files,
+  tables: other.tables,
   manifestMs: one.manifestMs + other.manifestMs,
   copyMs: one.copyMs + other.copyMs,
   ms: one.ms + other.ms,

@@ -1,3 +1,4 @@
+import { isTable } from '../../../evnode/store.ts'
 import { type Difference, difference, type Listed, type Manifest } from '../../host/manifest.ts'
 import { isPart, partOf } from '../../host/read-parts.ts'
 import type { DirectWays } from './direct-ways.ts'
@@ -11,9 +12,11 @@ import { type Changed, dropTooMany, type Group, streamsOf, timesLeaving } from '
 export interface Pass {
   readonly bytes: number
   readonly files: number
-  /** Until evha knew what to copy. */
+  /** How many tables the source has. */
+  readonly tables: number
+  /** Until evha knew what to copy, and by which way. */
   readonly manifestMs: number
-  /** Until all of it had arrived: the window will take as long for the same. */
+  /** Until all of it had arrived. */
   readonly copyMs: number
   /** Until it was also read again and on the disk. */
   readonly ms: number
@@ -40,12 +43,12 @@ export async function copyPass(context: CopyContext, options: PassOptions): Prom
   const ofSource = listed[source.spec.name]
   const isSettled = ofSource === undefined ? () => true : settledIn(ofSource)
   const manifests = await compared(context, options, listed, isSettled)
-  const manifestMs = context.now() - startedMs
   const here = manifests[source.spec.name] ?? new Map()
   const { groups, tooMany } = wanted(context, here, manifests)
   await dropTooMany(context, options, tooMany)
   const inAll = groups.reduce((sum, { bytes, to }) => sum + bytes * to.length, 0)
   const ways = (await options.ways?.open(inAll)) ?? new Map()
+  const manifestMs = context.now() - startedMs
   const streams = groups.flatMap((group) => streamsOf(group, ways))
   const what = options.tree === undefined ? 'copying' : `copying ${treeOn(options, source).what}`
   const known = { manifests, isSettled }
@@ -73,6 +76,7 @@ export async function copyPass(context: CopyContext, options: PassOptions): Prom
   return {
     bytes: moved.reduce((sum, { bytes }) => sum + bytes, rest?.bytes ?? 0),
     files: groups.reduce((sum, { paths, to }) => sum + paths.length * to.length, 0),
+    tables: [...here.keys()].filter(isTable).length,
     manifestMs,
     copyMs: copiedAtMs - startedMs + (rest?.copyMs ?? 0),
     ms: context.now() - startedMs,
