@@ -11,6 +11,9 @@ export const immutableSuffix = 'sst'
 
 export const isTable = (path: string) => path.endsWith(`.${immutableSuffix}`)
 
+/** Fewer tables cost a window less time than the start of a node varies. */
+export const manyTables = 500
+
 /** The time to open and close a database, for each table that is not in the host's memory (node.md: Opening a store). */
 export const openingMsPerTable = 0.3
 
@@ -37,6 +40,30 @@ export function doneWith(paths: Iterable<string>): (path: string) => boolean {
     const [, dir = '', number] = log.exec(path) ?? []
     return number !== undefined && Number(number) < (newest.get(dir) ?? 0)
   }
+}
+
+/** A stop writes one table for each memtable, and a busy database has a few of these. */
+const nextFilesEach = 4
+
+/** The names that the databases will give their next tables and logs: each kind is numbered within its directory. */
+export function nextFiles(paths: Iterable<string>): string[] {
+  const numbered = new RegExp(`^(.*/)(\\d+)\\.(${immutableSuffix}|${valueLogSuffix})$`)
+  const newest = new Map<string, Record<string, number>>()
+  for (const path of paths) {
+    const [, dir, number, suffix = ''] = numbered.exec(path) ?? []
+    if (dir === undefined) continue
+    const kinds = newest.get(dir) ?? { [immutableSuffix]: 0, [valueLogSuffix]: 0 }
+    kinds[suffix] = Math.max(kinds[suffix] ?? 0, Number(number))
+    newest.set(dir, kinds)
+  }
+  return [...newest].flatMap(([dir, kinds]) =>
+    Object.entries(kinds).flatMap(([suffix, last]) =>
+      Array.from(
+        { length: nextFilesEach },
+        (_, k) => `${dir}${String(last + k + 1).padStart(6, '0')}.${suffix}`,
+      ),
+    ),
+  )
 }
 
 /**

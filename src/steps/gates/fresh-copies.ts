@@ -1,7 +1,8 @@
+import { manyTables } from '../../evnode/store.ts'
 import type { Facts, LastPass } from '../facts.ts'
 import { catchUp, invocationOf } from '../prepare/seeding/seed-data.ts'
 import { fact, type StepContext } from '../step.ts'
-import { manyTables, openCopies } from './open-copies.ts'
+import { openCopies } from './open-copies.ts'
 
 /** An older copy is updated before the gate is shown, because a gate may wait for days while the chain runs on. */
 const copyFreshMs = 60_000

@@ -4,9 +4,6 @@ import { askStore, whyNot } from '../chain/offline-height.ts'
 import type { Host, StepContext } from '../step.ts'
 import type { Opening } from './prediction.ts'
 
-/** Fewer tables cost the node less time than its start varies. */
-export const manyTables = 500
-
 /** The first opening reads the index of each table from the disk. */
 const openingMaxMs = 600_000
 
@@ -24,12 +21,13 @@ export async function openCopies(context: StepContext, tables: number): Promise<
   return { at, tables, ms: Math.round(tables * openingMsPerTable), source: 'default' }
 }
 
-/** The second opening is like that of the window. Null if the copy does not open. */
+/** The quicker of two openings is like that of the window: it did not wait for the disk. Null if the copy does not open. */
 async function openingMs(context: StepContext, peer: Host): Promise<number | null> {
-  const first = await askStore(context, peer, openingMaxMs)
   const startedMs = context.now()
+  const first = await askStore(context, peer, openingMaxMs)
+  const againMs = context.now()
   const read = first.kind === 'height' ? await askStore(context, peer, openingMaxMs) : first
-  if (read.kind === 'height') return context.now() - startedMs
+  if (read.kind === 'height') return Math.min(againMs - startedMs, context.now() - againMs)
   context.tell(
     `${peer.spec.name}: its copy did not open (${whyNot(read)}); that happens if the sequencer wrote during the pass, so evha goes on without this figure`,
   )

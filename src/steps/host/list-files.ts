@@ -103,3 +103,23 @@ list_files() (
   ' part=1 - part=2 "$known"
   if [ -n "$told" ]; then mv -f "$told" "$marks.told"; fi
 )`.trim()
+
+/** Prints the line of `listFiles` for each of these few files that is there, without a digest. */
+export const lookAtFiles = (tree: Tree, paths: readonly string[]): Command =>
+  reads(
+    `look at the newest files of ${tree.what}`,
+    script(
+      `cd "$1"
+shift
+for path in "$@"; do
+  shift
+  if [ -f "$path" ]; then set -- "$@" "$path"; fi
+done
+[ $# -gt 0 ] || exit 0
+found=$(LC_ALL=C find "$@" -maxdepth 0 -printf '%s\\t%b\\t%T@\\t%p\\n')
+printf '%s\\n' "$found" | awk -F '\\t' '${dataBytesText}
+    { print $1 "\\t" dataBytes($2, $1) "\\tunread\\t" $3 "\\t" $4 }'`,
+      tree.root,
+      ...paths,
+    ),
+  )

@@ -2,7 +2,6 @@ import { done, notYet, type Step } from '../step.ts'
 import { endFullNodes } from '../warm-up/end.ts'
 import { hasClients } from '../warm-up/warm-up.ts'
 import { lastPass } from './last-pass.ts'
-import { withChanges } from './stores.ts'
 
 /** The last pass. The source is locked by its guard, so the peers start from what is copied now. */
 export const finalSync: Step<'finalSync'> = {
@@ -22,20 +21,16 @@ export const finalSync: Step<'finalSync'> = {
     delete fresh.listed
     // Nothing is copied to their stores. If something went wrong there, evha says so once the copy has ended.
     const ended = hasClients(context) ? endFullNodes(context) : Promise.resolve()
-    const [pass, full, digested] = await Promise.allSettled([
-      lastPass(context, ahead?.stores ?? null),
+    const [pass, full] = await Promise.allSettled([
+      lastPass(context, ahead),
       ended,
-      ahead?.read,
       // This try began when the guard took the lock. The next step judges it, and it must have ended by then.
       fresh.fence?.refusal,
     ])
     if (pass.status === 'rejected') throw pass.reason
     if (full.status === 'rejected') throw full.reason
     const { bytes, files, stores } = pass.value
-    // Files that were copied before their digest was known are proved like all others.
-    const read = digested.status === 'fulfilled' ? (digested.value ?? null) : null
-    const { name } = context.source.spec
-    fresh.stores = { attempt, stores: read === null ? stores : withChanges(stores, name, read) }
+    fresh.stores = { attempt, stores }
     return { bytes, files }
   },
   // The next step compares the content. A pass whose end was not seen is made again.

@@ -5,7 +5,7 @@ import { marksOf, type StoreOptions } from '../prepare/seeding/store-list.ts'
 import { wanted } from '../prepare/seeding/store-pass.ts'
 import { type Changed, copyFiles, dropTooMany, streamsOf } from '../prepare/seeding/store-stream.ts'
 import { fact, type StepContext } from '../step.ts'
-import { listAll } from './listed-ahead.ts'
+import { type ListedAhead, listAll } from './listed-ahead.ts'
 import { openIn, type Stores, withChanges } from './stores.ts'
 
 /** What the window's pass moved. */
@@ -19,8 +19,27 @@ export interface LastCopy {
 /** The command that writes removes a few files too, which saves the window a round trip. */
 const removesInCopy = ({ change }: Changed) => change.toCopy.length > 0 && standInCommand(change.toRemove)
 
-/** The pass while the chain stands still. All peers get the changes at once; each reads them and lists what has changed in its store. */
-export async function lastPass(context: StepContext, ahead: Stores | null): Promise<LastCopy> {
+/** The pass while the chain stands still. It is made once more if it began with likely changes that were not all. */
+export async function lastPass(context: StepContext, ahead: ListedAhead | null): Promise<LastCopy> {
+  const copying = copyChanges(context, ahead?.stores ?? null)
+  // Nothing may still read the source when a failed copy sends the run back.
+  const [read = null, corrected = null] = await Promise.all([
+    ahead?.read,
+    ahead?.corrected,
+    copying.catch(() => null),
+  ])
+  const copy = await copying
+  if (corrected !== null) {
+    context.tell('the database has changed more than its newest files; copying the changes once more')
+    const again = await lastPass(context, corrected)
+    return { ...again, bytes: copy.bytes + again.bytes }
+  }
+  // Files that were copied before their digest was known are proved like all others.
+  return read === null ? copy : { ...copy, stores: withChanges(copy.stores, context.source.spec.name, read) }
+}
+
+/** All peers get the changes at once; each reads them and lists what has changed in its store. */
+async function copyChanges(context: StepContext, ahead: Stores | null): Promise<LastCopy> {
   const { source, nodes } = context
   const options: StoreOptions = { source: 'still', invocation: fact(context, 'fence').invocation }
   const stores = ahead ?? (await listAll(context, 'still'))

@@ -1,10 +1,11 @@
 import { must } from '../ask.ts'
 import { listChanges } from '../host/list-changes.ts'
-import { type Manifest, type ManifestEntry, readChanges, unread } from '../host/manifest.ts'
+import { type Changes, type Manifest, type ManifestEntry, readChanges, unread } from '../host/manifest.ts'
 import { storeTree } from '../host/tree.ts'
 import { digestsOf } from '../prepare/seeding/store-digests.ts'
 import { listStores, marksOf, type StoreOptions } from '../prepare/seeding/store-list.ts'
 import { fact, type StepContext } from '../step.ts'
+import { likelyChanges, wereAll } from './likely-changes.ts'
 import { openIn, type Stores, storesOf, withChanges } from './stores.ts'
 
 /** What the stop listed for the pass that follows it. */
@@ -13,6 +14,8 @@ export interface ListedAhead {
   readonly stores: Stores | null
   /** The digests that `stores` lacks of the source's files. Never rejects; null if they could not be read. */
   readonly read: Promise<Manifest | null>
+  /** If `stores` has only the likely changes: what to copy after them, null if they were all. Never rejects. */
+  readonly corrected?: Promise<ListedAhead | null>
 }
 
 /** Up to this much evha copies at once; for more it first asks by digest whether the peer has it. */
@@ -24,28 +27,48 @@ export async function listAll(context: StepContext, source: StoreOptions['source
   return storesOf(context.source, await listStores(context, context.nodes, { source, invocation }))
 }
 
-/**
- * What has changed on the source since, now that its guard holds the lock. If only little has no digest, evha copies it without
- * waiting, and compares all digests with those of the copies afterwards. Never rejects.
- */
+const stillOf = (context: StepContext): StoreOptions => ({
+  source: 'still',
+  invocation: fact(context, 'fence').invocation,
+})
+
+/** What has changed on the source since, now that its guard holds the lock. Never rejects. */
 export async function listAhead(context: StepContext, before: Stores): Promise<ListedAhead> {
-  try {
-    const { source, peers } = context
-    const { name } = source.spec
-    const still = { source: 'still', invocation: fact(context, 'fence').invocation } as const
-    const since = before.before[name]?.id ?? ''
-    const changes = listChanges(storeTree(source.spec), marksOf(context, source, still), since)
-    const stores = withChanges(before, name, readChanges(await must(context, source, changes)))
-    const manifest = openIn(stores, name)
-    const paths = [...manifest].filter(([, { digest }]) => digest === unread).map(([path]) => path)
-    const read = digestsOf(context, source, still, { manifest, paths }).catch(() => null)
-    const there = peers.map(({ spec }) => openIn(stores, spec.name))
-    if (perhapsEqualBytes(manifest, there) <= perhapsEqualBytesMax) return { stores, read }
-    const known = await read
-    return { stores: known === null ? stores : withChanges(stores, name, known), read }
-  } catch {
-    return { stores: null, read: Promise.resolve(null) }
-  }
+  const asked = before.likely.length === 0 ? null : likelyChanges(context, before.likely).catch(() => null)
+  const whole = allChanges(context, before).catch(() => null)
+  const likely = await asked
+  if (likely === null) return withDigests(context, before, await whole)
+  const ahead = await withDigests(context, before, likely)
+  const corrected = whole.then((all) =>
+    all !== null && wereAll(likely, all) ? null : withDigests(context, before, all),
+  )
+  return { ...ahead, corrected }
+}
+
+async function allChanges(context: StepContext, { before }: Stores): Promise<Changes> {
+  const { source } = context
+  const since = before[source.spec.name]?.id ?? ''
+  const list = listChanges(storeTree(source.spec), marksOf(context, source, stillOf(context)), since)
+  return readChanges(await must(context, source, list))
+}
+
+/** If only little has no digest, evha copies it without waiting, and compares all digests with those of the copies afterwards. */
+async function withDigests(
+  context: StepContext,
+  before: Stores,
+  changes: Changes | null,
+): Promise<ListedAhead> {
+  if (changes === null) return { stores: null, read: Promise.resolve(null) }
+  const { source, peers } = context
+  const { name } = source.spec
+  const stores = withChanges(before, name, changes)
+  const manifest = openIn(stores, name)
+  const paths = [...manifest].filter(([, { digest }]) => digest === unread).map(([path]) => path)
+  const read = digestsOf(context, source, stillOf(context), { manifest, paths }).catch(() => null)
+  const there = peers.map(({ spec }) => openIn(stores, spec.name))
+  if (perhapsEqualBytes(manifest, there) <= perhapsEqualBytesMax) return { stores, read }
+  const known = await read
+  return { stores: known === null ? stores : withChanges(stores, name, known), read }
 }
 
 /** Files without a digest that a peer has in the same size: they may have changed in place, or not at all. */
