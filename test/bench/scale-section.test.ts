@@ -14,6 +14,7 @@ const round = (seen: Partial<ScaleRound>): ScaleRound => ({
   memoryMb: 100,
   longestBeforeMs: 1_004,
   remainingError: null,
+  sentAfterKill: null,
   voting: 3,
   forks: 0,
   copiedBytes: 0,
@@ -32,7 +33,12 @@ test('a large store is held against the small one of its own kind, and a missed 
     '| own part: 20,000 files, restarted / 4 MB, restarted | <= 1.1 x | 0.96 x | yes |',
   )
   expect(section).toContain('| 3 of 4 | **no** |')
-  expect(section).not.toMatch(/10 GB|remaining time/)
+  expect(section).not.toMatch(/10 GB|remaining time|after the kill/)
+})
+
+test('a killed copy that began again misses its goal', () => {
+  const section = scaleSection([0.4, 1].map((sentAfterKill) => round({ size: 'killed', sentAfterKill })))
+  expect(section).toContain('sent after the kill | <= 45 % | 100 % | **no** |')
 })
 
 test('the section stays in a new page of the comparison', () => {

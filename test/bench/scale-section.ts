@@ -14,6 +14,8 @@ export interface ScaleRound extends WholeRound {
   readonly memoryMb: number
   /** The worst error of the remaining time, as a part of it; null for a copy of less than a minute. */
   readonly remainingError: number | null
+  /** What a peer received after evha was killed, as a part of the file; null if it was not killed. */
+  readonly sentAfterKill: number | null
 }
 
 type Figure = 'gapMs' | 'ownMs' | 'predictedMs' | 'seedMs' | 'memoryMb' | 'longestBeforeMs'
@@ -21,6 +23,7 @@ type Figure = 'gapMs' | 'ownMs' | 'predictedMs' | 'seedMs' | 'memoryMb' | 'longe
 const ratioMax = 1.1
 const memoryMaxMb = 200
 const remainingMaxPercent = 33
+const sentAfterKillMaxPercent = 45
 
 /** The section of the page, from any number of rounds. */
 export function scaleSection(rounds: readonly ScaleRound[]): string {
@@ -38,6 +41,7 @@ Each round is a migration on three new [test hosts](dev/host-tier.md) that share
 - A store grows by files beside the database, which evha copies and proves as tables and the node never opens: these rows show what
   size costs evha. Only the row of tables has them in the database, 4 KB each, and shows [what they cost the node](window.md#many-tables).
 - "Restarted": the sequencer was restarted while the cutover gate waited. The longest time between two blocks is that restart.
+- "Killed": evha got SIGKILL during the copy, and \`evha resume\` went on. The network counters of the peers say what was sent; 40 % were left.
 - Gap and blocks are from the times in the blocks; prediction and own part are from the report. Figures are the median (lowest to
   highest); memory and the time between blocks are the highest of all rounds.
 
@@ -86,6 +90,7 @@ function ratios(rounds: readonly ScaleRound[], size: SizeName, restarts: boolean
 
 function goals(rounds: readonly ScaleRound[]): Goal[] {
   const errors = rounds.flatMap(({ remainingError }) => remainingError ?? [])
+  const sent = rounds.flatMap(({ sentAfterKill }) => sentAfterKill ?? [])
   const whole = rounds.filter(({ voting, forks }) => voting === 3 && forks === 0).length
   return [
     ...[false, true].flatMap((restarts) => [
@@ -93,6 +98,12 @@ function goals(rounds: readonly ScaleRound[]): Goal[] {
       ...ratios(rounds, '20000', restarts),
     ]),
     atMost('memory', highest(rounds, 'memoryMb'), memoryMaxMb, 'MB'),
+    atMost(
+      'part of the 5 GB that was sent after the kill',
+      100 * quantile(sent, 1),
+      sentAfterKillMaxPercent,
+      '%',
+    ),
     atMost(
       `error of the remaining time from the second minute on, worst of ${errors.length} copies`,
       100 * quantile(errors, 1),

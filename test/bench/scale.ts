@@ -8,6 +8,7 @@ import { confirm, did, type Hosts, realNode, until, withHosts } from '../hosts/h
 import { peakMbIn, tellsPeak } from '../peak-memory.ts'
 import { keepReport } from './kept-reports.ts'
 import { keepRounds, keptRounds } from './kept-rounds.ts'
+import { killDuringCopy } from './killed-copy.ts'
 import { noteRemaining, type Told, worstError } from './remaining.ts'
 import { type ScaleRound, scaleSection } from './scale-section.ts'
 import { withSection } from './section.ts'
@@ -22,21 +23,25 @@ async function produces(hosts: Hosts): Promise<void> {
   )
 }
 
+type Planned = Pick<ScaleRound, 'size' | 'restarts'>
+
 interface Seen {
   readonly report: Report
   readonly memoryMb: number
   readonly remaining: readonly Told[]
+  readonly sentAfterKill: number | null
 }
 
-async function migrated(hosts: Hosts, restarts: boolean): Promise<Seen> {
+async function migrated(hosts: Hosts, { size, restarts }: Planned): Promise<Seen> {
   const peaks: number[] = []
   const evha = async (...args: string[]) => {
     const ended = await hosts.evha(...args, '--json')
     peaks.push(peakMbIn(ended.stderr))
     return ended
   }
+  const sentSince = size === 'killed' ? await killDuringCopy(hosts) : null
   const remaining = noteRemaining(hosts.stateDir)
-  await evha('migrate', hosts.runbook)
+  await (sentSince === null ? evha('migrate', hosts.runbook) : evha('resume'))
   const told = remaining()
   if (restarts) {
     await did(hosts, 'node-1', 'systemctl restart ev-node.service')
@@ -45,10 +50,9 @@ async function migrated(hosts: Hosts, restarts: boolean): Promise<Seen> {
   const { stdout, stderr } = await evha('resume', ...confirm(hosts, 'cutover', 'commit', 'finish'))
   const report = JSON.parse(stdout) as Report
   if (report.outcome !== 'migrated') throw new Error(stderr)
-  return { report, memoryMb: Math.max(...peaks), remaining: told }
+  const sentAfterKill = (await sentSince?.()) ?? null
+  return { report, memoryMb: Math.max(...peaks), remaining: told, sentAfterKill }
 }
-
-type Planned = Pick<ScaleRound, 'size' | 'restarts'>
 
 async function roundOn(hosts: Hosts, { size, restarts }: Planned): Promise<ScaleRound> {
   await sizes[size].grow(hosts)
@@ -56,9 +60,9 @@ async function roundOn(hosts: Hosts, { size, restarts }: Planned): Promise<Scale
   await did(hosts, 'node-1', 'sync')
   await produces(hosts)
   const began = await heightOf(hosts, 'node-1')
-  const { report, memoryMb, remaining } = await migrated(hosts, restarts)
+  const { report, memoryMb, remaining, sentAfterKill } = await migrated(hosts, { size, restarts })
   keepReport(hosts, report)
-  const seeding = report.steps.find(({ state }) => state === 'seedData')
+  const seeding = report.steps.findLast(({ state }) => state === 'seedData')
   const seedMs = seeding?.durationMs ?? Number.NaN
   const seededMs = Date.parse(seeding?.startedAt ?? '')
   return {
@@ -68,6 +72,7 @@ async function roundOn(hosts: Hosts, { size, restarts }: Planned): Promise<Scale
     real: realNode,
     seedMs,
     memoryMb,
+    sentAfterKill,
     remainingError: worstError(remaining, seededMs, seededMs + seedMs),
   }
 }

@@ -5,8 +5,10 @@ import { addTables } from './badger-tables.ts'
 
 const data = '/var/lib/ev-node/data'
 const gib = 1024 ** 3
+export const ballastDir = `${data}/ballast`
+export const killedFileBytes = 5 * gib
 
-export const sizeNames = ['4M', '1G', '10G', '10Gx1', '20000', 'tables'] as const
+export const sizeNames = ['4M', '1G', '10G', '10Gx1', 'killed', '20000', 'tables'] as const
 export type SizeName = (typeof sizeNames)[number]
 
 interface Size {
@@ -19,7 +21,7 @@ const ballast = (files: number, fileBytes: number) => (hosts: Hosts) =>
   did(
     hosts,
     'node-1',
-    `mkdir -p ${data}/ballast && cd ${data}/ballast &&
+    `mkdir -p ${ballastDir} && cd ${ballastDir} &&
      openssl enc -aes-128-ctr -nosalt -K 00112233445566778899aabbccddeeff -iv 00 < /dev/zero 2> /dev/null |
        head -c ${files * fileBytes} | split -b ${fileBytes} -a 6 --numeric-suffixes=1 --additional-suffix=.sst - '' &&
      touch -d '1 hour ago' *.sst && chown -R ev-node: .`,
@@ -41,6 +43,7 @@ export const sizes: Readonly<Record<SizeName, Size>> = {
   '1G': { says: '1 GB', grow: ballast(16, gib / 16) },
   '10G': { says: '10 GB', grow: ballast(160, gib / 16) },
   '10Gx1': { says: '10 GB in one file', grow: ballast(1, 10 * gib) },
+  killed: { says: '5 GB in one file, evha killed at 60 %', grow: ballast(1, killedFileBytes) },
   '20000': { says: '20,000 files', grow: ballast(20_000, 4_096) },
   tables: { says: '10,000 tables that the node opens', grow: tables(10_000) },
 }
