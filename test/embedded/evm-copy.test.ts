@@ -131,7 +131,10 @@ nightlyTest(
         expect(gone.code, gone.stderr).toBe(5)
         for (const { name, execution } of lab.hosts.slice(1)) {
           expect((await lab.on(name, `systemctl is-active ${clientUnit}`)).code, name).toBe(0)
-          expect(await headOf(execution?.ethUrl ?? ''), name).toBeGreaterThanOrEqual(worthCopying)
+          // An abort does not wait until a client has opened its database.
+          await expect
+            .poll(() => headOf(execution?.ethUrl ?? ''), { timeout: 60_000, message: name })
+            .toBeGreaterThanOrEqual(worthCopying)
         }
         expect(names.map((name) => identityOf(lab, name))).toEqual(identities)
         expect(await processOf(lab, 'node-1')).toBe(sourceClient)
