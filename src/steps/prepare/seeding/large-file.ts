@@ -123,6 +123,7 @@ async function readBehind(
   peers: readonly Host[],
   parts: Parts,
 ): Promise<void> {
+  const startedMs = context.now()
   await Promise.all([
     readPartsOn(context, context.source, options, parts, 'all'),
     onEach(peers, async (peer) => {
@@ -131,6 +132,7 @@ async function readBehind(
       await must(context, peer, syncStore(treeOn(options, peer), timeoutMs))
     }),
   ])
+  options.onRead?.(context.now() - startedMs)
 }
 
 /** The ways to the peers that are left. */

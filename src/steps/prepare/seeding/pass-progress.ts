@@ -1,4 +1,5 @@
 import { sizeInWords } from '../../../base/byte-words.ts'
+import { median } from '../../../base/median.ts'
 import { duration } from '../../../base/time-words.ts'
 import type { StepContext } from '../../step.ts'
 
@@ -11,6 +12,7 @@ export class PassProgress {
   readonly #what: string
   readonly #total: number
   readonly #moved: number[]
+  readonly #readMs: number[] = []
   readonly #startedMs: number
   #toldMs: number
 
@@ -33,12 +35,19 @@ export class PassProgress {
     this.#context.passing(this.#line(nowMs))
   }
 
+  /** Notes how long the digests and the sync of one piece took. */
+  read(ms: number): void {
+    this.#readMs.push(ms)
+  }
+
   #line(nowMs: number): string {
     const moved = this.#moved.reduce((sum, one) => sum + one, 0)
     const perSecond = (moved / (nowMs - this.#startedMs)) * 1_000
     // Headers and block padding come on top of the content.
     const left = Math.max(0, this.#total - moved)
-    const eta = perSecond > 0 ? `, about ${duration(Math.ceil(left / perSecond) * 1_000)} left` : ''
+    // Each piece is read beside the copy of the next, so the rate has all but the last.
+    const leftSeconds = Math.ceil(left / perSecond + median(this.#readMs) / 1_000)
+    const eta = perSecond > 0 ? `, about ${duration(leftSeconds * 1_000)} left` : ''
     return `${this.#what}: ${sizeInWords(moved)} of ${sizeInWords(Math.max(this.#total, moved))} at ${sizeInWords(Math.round(perSecond))}/s${eta}`
   }
 }

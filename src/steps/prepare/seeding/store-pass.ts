@@ -62,7 +62,12 @@ export async function copyPass(context: CopyContext, options: PassOptions): Prom
     streams.map((stream, k) =>
       copyPieces(
         context,
-        { ...options, leaving, onBytes: (bytes) => progress.moved(k, bytes) },
+        {
+          ...options,
+          leaving,
+          onBytes: (bytes) => progress.moved(k, bytes),
+          onRead: (ms) => progress.read(ms),
+        },
         stream,
         known,
       ),

@@ -21,3 +21,15 @@ test('each second a pass reports its progress, its speed and the remaining time'
   progress.moved(0, 36 * mib)
   expect(told.at(-1)).toBe('copying: 40.0 MiB of 40.0 MiB at 10.0 MiB/s, about 0 ms left')
 })
+
+test('the remaining time includes the digests and the sync of the last piece', () => {
+  let nowMs = 0
+  const told: string[] = []
+  const progress = new PassProgress({ now: () => nowMs, passing: (text) => told.push(text) }, 'copying', [
+    100 * mib,
+  ])
+  for (const ms of [4_000, 30_000, 5_000]) progress.read(ms)
+  nowMs = 90_000
+  progress.moved(0, 90 * mib)
+  expect(told).toEqual(['copying: 90.0 MiB of 100.0 MiB at 1.0 MiB/s, about 15.0 s left'])
+})
