@@ -13,6 +13,8 @@ export interface ExecutionBlock {
   readonly stateRoot: string
   /** The receiver of its fees, in lower case; '' when the client does not report it. */
   readonly feeRecipient: string
+  /** When it was made, to the second; absent when the client does not report it. */
+  readonly timeMs?: number
 }
 
 /** Questions to one execution client; none changes anything. */
@@ -101,9 +103,11 @@ function blockIn(result: unknown): ExecutionBlock | undefined {
   const number = quantity(result['number'])
   const hash = hashIn(result['hash'])
   const stateRoot = stateIn(result['stateRoot'])
+  const seconds = quantity(result['timestamp'])
+  const time = seconds === undefined ? {} : { timeMs: seconds * 1_000 }
   return number === undefined || hash === undefined || stateRoot === undefined
     ? undefined
-    : { number, hash, stateRoot, feeRecipient: addressIn(result['miner']) }
+    : { number, hash, stateRoot, feeRecipient: addressIn(result['miner']), ...time }
 }
 
 const addressIn = (value: unknown) =>

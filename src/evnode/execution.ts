@@ -12,6 +12,9 @@ export const replayMsPerBlock = 270
  */
 export const replayBeginsMs = 110
 
+/** The time of a client's first block after its start (node.md: ev-reth). */
+export const firstClientBlock = { usualMs: 2_800, slowMs: 24_000 } as const
+
 /** The flags of an EVM node about its execution client; an absent flag has its default (node.md: Client settings). */
 export interface ExecutionClient {
   /** `--evm.eth-url`. */

@@ -1,23 +1,12 @@
 // Sequencers whose journal has nothing about their blocks: N and the warm nodes are proved without it.
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { readJournalLines } from '../../src/lab/journal-files.ts'
 import { hostFiles } from '../../src/lab/layout.ts'
 import type { Report } from '../../src/run/api.ts'
 import { nextBlockOf, setWindow } from './chain.ts'
 import { confirm, type Lab, withLab } from './lab.ts'
-
-/** Adds a drop-in to the live sequencer's unit, and restarts it. */
-async function restartedWith(lab: Lab, settings: string): Promise<void> {
-  const dropIns = `${lab.root}/node-1/etc/systemd/system/ev-node.service.d`
-  mkdirSync(dropIns, { recursive: true })
-  writeFileSync(`${dropIns}/own.conf`, `[Service]\n${settings}\n`)
-  const { code, stderr } = await lab.on(
-    'node-1',
-    'systemctl daemon-reload && systemctl restart ev-node.service',
-  )
-  expect(code, stderr).toBe(0)
-}
+import { restartedLazily, restartedWith } from './restarted.ts'
 
 /** Migrates up to and including `finish`, with one window. */
 async function migrated(lab: Lab): Promise<Report> {
@@ -49,11 +38,8 @@ test('a sequencer that logs to a file is migrated, and its members log there too
 test('a lazy chain is migrated right after a restart, with a soak shorter than the time between two blocks', () =>
   withLab(3, async (lab) => {
     setWindow(lab, { soakSeconds: 1 })
-    const unit = readFileSync(`${lab.root}/node-1/etc/systemd/system/ev-node.service`, 'utf8')
-    const [start = ''] = /^ExecStart=(?:.*\\\n)*.*$/m.exec(unit) ?? []
-    const lazily = `${start} --evnode.node.lazy_mode --evnode.node.lazy_block_interval 8s`
     expect(await nextBlockOf(lab, 'node-1', 15_000)).not.toBeNull()
-    await restartedWith(lab, `ExecStart=\n${lazily}`)
+    await restartedLazily(lab, '8s')
     const report = await migrated(lab)
     expect(report.firstClusterHeight).toBe((report.lastOldHeight ?? 0) + 1)
   }))

@@ -13,8 +13,8 @@ const memoryFlags = ['--engine.persistence-threshold', '--engine.memory-block-bu
 const backFlag = '--engine.always-process-payload-attributes-on-canonical-head'
 
 /**
- * Prints `client`, then `FLAG=VALUE`, for each process with an Engine API. Prints only the requested flags, because a
- * command line may hold a key.
+ * Prints `client`, `started=SECONDS`, then `FLAG=VALUE`, for each process with an Engine API. Prints only the requested
+ * flags, because a command line may hold a key.
  */
 export const lookForClients = () =>
   reads(
@@ -22,13 +22,14 @@ export const lookForClients = () =>
     script(
       `for cmdline in $(grep -lza -e '^--authrpc[.]' /proc/[0-9]*/cmdline 2>/dev/null); do
   echo client
+  awk '$1 == "btime" { boot = $2 } sub(/.*[)] /, "") { printf "started=%.2f\\n", boot + $20 / 100 }' /proc/stat "\${cmdline%/*}/stat" 2>/dev/null || true
   tr '\\0' '\\n' < "$cmdline" 2>/dev/null | awk -v flags=" $* " '
     { at = index($0, "="); name = at ? substr($0, 1, at - 1) : $0 }
     name ~ /^--/ && index(flags, " " substr(name, 3) " ") { if (!at && name !~ /canonical-head$/) { getline; $0 = name "=" $0 }; print }'
 done
 true`,
       // Without dashes, because the search would otherwise find this shell.
-      ...['--authrpc.port', ...memoryFlags, backFlag].map((flag) => flag.slice(2)),
+      ...['--authrpc.addr', '--authrpc.port', ...memoryFlags, backFlag].map((flag) => flag.slice(2)),
     ),
   )
 
@@ -40,20 +41,33 @@ export interface ClientStart {
   readonly goesBack: boolean
 }
 
-/** The flags of the client with this Engine API; null when no such process was found. */
-export function clientStart(
-  printed: string,
-  { engineUrl }: Pick<ExecutionClient, 'engineUrl'>,
-): ClientStart | null {
-  const port = urlTarget(engineUrl)?.port
-  for (const one of printed.split(/^client$/m).slice(1)) {
-    const value = new Map(
-      one.split('\n').map((line) => [line.replace(/=.*/, ''), line.replace(/^[^=]*=/, '')]),
+type Engine = Pick<ExecutionClient, 'engineUrl'>
+
+function printedOf(printed: string, { engineUrl }: Engine): ReadonlyMap<string, string> | undefined {
+  const engine = urlTarget(engineUrl)
+  const onPort = printed
+    .split(/^client$/m)
+    .slice(1)
+    .map(
+      (one) => new Map(one.split('\n').map((line) => [line.replace(/=.*/, ''), line.replace(/^[^=]*=/, '')])),
     )
-    if (Number(value.get('--authrpc.port') ?? usualEnginePort) !== port) continue
-    return { keepsHead: memoryFlags.every((flag) => value.get(flag) === '0'), goesBack: value.has(backFlag) }
-  }
-  return null
+    .filter((value) => Number(value.get('--authrpc.port') ?? usualEnginePort) === engine?.port)
+  // Clients that share a machine may differ by their address alone.
+  return onPort.find((value) => value.get('--authrpc.addr') === engine?.host) ?? onPort[0]
+}
+
+/** When the client with this Engine API started at the latest; null when no such process was found. */
+export function clientStartedMs(printed: string, client: Engine): number | null {
+  const seconds = printedOf(printed, client)?.get('started')
+  // The kernel rounds the time of its boot down.
+  return seconds === undefined ? null : (Number(seconds) + 1) * 1_000
+}
+
+/** The flags of the client with this Engine API; null when no such process was found. */
+export function clientStart(printed: string, client: Engine): ClientStart | null {
+  const value = printedOf(printed, client)
+  if (value === undefined) return null
+  return { keepsHead: memoryFlags.every((flag) => value.get(flag) === '0'), goesBack: value.has(backFlag) }
 }
 
 /** The same asked of a host. */

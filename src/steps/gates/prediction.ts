@@ -1,6 +1,6 @@
 import { median } from '../../base/median.ts'
 import { type WindowPart, windowPartNames } from '../../base/names.ts'
-import { replayBeginsMs } from '../../evnode/execution.ts'
+import { firstClientBlock, replayBeginsMs } from '../../evnode/execution.ts'
 import { lazyMs } from '../chain/lazy.ts'
 import type { LastPass } from '../facts.ts'
 import { fact, type StepContext } from '../step.ts'
@@ -144,6 +144,14 @@ function withOpening(part: Part, opening: Opening | undefined): Part {
   const ms = (opening?.ms ?? 0) * (openingsIn[part.name] ?? 0)
   return { ...part, p50Ms: part.p50Ms + Math.round(ms), p95Ms: part.p95Ms + Math.round(ms * 1.5) }
 }
+
+/** The parts if the leader's execution client may still have its first block to do. */
+export const withColdClient = (parts: readonly Part[]): readonly Part[] =>
+  parts.map((part) =>
+    part.name === 'produce'
+      ? { ...part, p50Ms: part.p50Ms + firstClientBlock.usualMs, p95Ms: part.p95Ms + firstClientBlock.slowMs }
+      : part,
+  )
 
 export const openingInWords = ({ tables, ms, source }: Opening) =>
   `the node opens and closes ${tables} tables in ${seconds(ms)} (${source}), and the window has that twice`

@@ -13,11 +13,11 @@ import { done, fact, looksOnly, type Step, type StepContext } from '../step.ts'
 import { distances, distancesInWords, replayLeft } from '../warm-up/distances.ts'
 import { hasClients, keepWarm } from '../warm-up/warm-up.ts'
 import { notedBefore } from '../window/stop-source.ts'
+import { coldClients, coldInWords } from './cold-clients.ts'
 import { boundDigest, planFields } from './digest.ts'
 import { keepCopiesFresh, lastPassOf } from './fresh-copies.ts'
 import { poolRows } from './pool.ts'
 import {
-  type Opening,
   openingInWords,
   type Part,
   predictWindow,
@@ -26,6 +26,7 @@ import {
   sumP50,
   sumP95,
   windowParts,
+  withColdClient,
 } from './prediction.ts'
 import { refuseUnstartable } from './startable.ts'
 
@@ -60,10 +61,16 @@ export const weighCutover: Step<'weighCutover'> = {
     const opened = opening === undefined ? {} : { opening }
     const clients = hasClients(context) ? await distances(context) : null
     const replay = clients === null ? null : replayLeft(context, clients)
-    const parts = predictWindow(context, { roundMs, pass, ...opened, ...(replay === null ? {} : { replay }) })
+    const usual = predictWindow(context, { roundMs, pass, ...opened, ...(replay === null ? {} : { replay }) })
+    const cold = await coldClients(context)
+    const parts = cold.length === 0 ? usual : withColdClient(usual)
+    const delays = [
+      ...(opening === undefined ? [] : [['store', openingInWords(opening)] as const]),
+      ...(cold.length === 0 ? [] : [['just started', coldInWords(cold)] as const]),
+    ]
     const p95 = sumP95(parts)
     const budgetMs = runbook.window.budgetSeconds * 1_000
-    if (p95 > budgetMs) throw overBudget(parts, budgetMs, opening)
+    if (p95 > budgetMs) throw overBudget(parts, budgetMs, delays)
     const { warmedUp, tried } = measured ?? {}
     return done({
       pass,
@@ -81,7 +88,7 @@ export const weighCutover: Step<'weighCutover'> = {
           'seeded',
           `${peers.length}/${peers.length}, ${ago(context.now() - Date.parse(pass.at))}; the last pass moved ${pass.lastPassBytes} bytes`,
         ],
-        ...(opening === undefined ? [] : [['store', openingInWords(opening)] as const]),
+        ...delays,
         ...(clients === null ? [] : [['clients', distancesInWords(clients)] as const]),
         ['window', `predicted ${seconds(sumP50(parts))} (p95 ${seconds(p95)}), budget ${seconds(budgetMs)}`],
         ...parts.map(
@@ -115,11 +122,11 @@ async function roundOf(context: StepContext): Promise<number> {
   return tookMs
 }
 
-function overBudget(parts: readonly Part[], budgetMs: number, opening: Opening | undefined): EvhaError {
+function overBudget(parts: readonly Part[], budgetMs: number, delays: Weighed['evidence']): EvhaError {
   const slowest = parts.reduce((one, other) => (other.p95Ms > one.p95Ms ? other : one))
-  const tables = opening === undefined ? '' : `; ${openingInWords(opening)}`
+  const why = delays.map(([, words]) => `; ${words}`).join('')
   return blocked(
-    `the chain would stand still for up to ${seconds(sumP95(parts))} (p95), longer than the budget of ${seconds(budgetMs)}; the slowest part is "${windowParts[slowest.name]}" with ${seconds(slowest.p95Ms)}${tables}`,
+    `the chain would stand still for up to ${seconds(sumP95(parts))} (p95), longer than the budget of ${seconds(budgetMs)}; the slowest part is "${windowParts[slowest.name]}" with ${seconds(slowest.p95Ms)}${why}`,
     'make the slow part faster, then `evha resume`, which copies the latest changes and predicts the window again; or type `evha abort`, raise window.budgetSeconds in the runbook, and begin again',
   )
 }

@@ -1,6 +1,11 @@
 import { spawn } from 'node:child_process'
 import { expect, onTestFinished, test } from 'vitest'
-import { clientStart, lookForClients, startFindings } from '../../../src/steps/chain/client-start.ts'
+import {
+  clientStart,
+  clientStartedMs,
+  lookForClients,
+  startFindings,
+} from '../../../src/steps/chain/client-start.ts'
 import { locally } from '../host/locally.ts'
 
 /** Starts a sleeping process with a client's command line. */
@@ -31,6 +36,16 @@ test('reports for each client whether a crash loses its newest blocks, and reads
     { keepsHead: false, goesBack: false },
     null,
   ])
+})
+
+test("a client's start is that of its process", () => {
+  const beforeMs = Date.now()
+  client('--authrpc.port', '61005')
+  const { stdout } = locally(lookForClients())
+  // A start is counted in hundredths of a second.
+  expect(clientStartedMs(stdout, at(61005))).toBeGreaterThan(beforeMs - 100)
+  expect(clientStartedMs(stdout, at(61005))).toBeLessThan(Date.now() + 10_000)
+  expect(clientStartedMs(stdout, at(61006))).toBeNull()
 })
 
 test('check says what a crash of a client costs, and names the hook that drains it', () => {

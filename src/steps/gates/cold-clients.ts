@@ -1,0 +1,31 @@
+import { must, onEach } from '../ask.ts'
+import { clientHeadOf } from '../chain/client-head.ts'
+import { clientStartedMs, lookForClients } from '../chain/client-start.ts'
+import { clientOf, executionOf } from '../chain/execution.ts'
+import type { Host, StepContext } from '../step.ts'
+
+/** For one question to a client on its own host. */
+const timeoutMs = 3_000
+
+/**
+ * The peers whose execution client has no block from after its start, so its slow first block may fall into the window
+ * (node.md: ev-reth). The warm-up leaves such a client only if it was just restarted, or if the chain is lazy.
+ */
+export async function coldClients(context: StepContext): Promise<readonly string[]> {
+  if (context.onPaper) return []
+  const cold = await onEach(context.peers, (peer) => isCold(context, peer))
+  return context.peers.map(({ spec }) => spec.name).filter((name) => cold[name])
+}
+
+async function isCold(context: StepContext, peer: Host): Promise<boolean> {
+  const client = clientOf(context, peer)
+  if (client === null) return false
+  const startedMs = clientStartedMs(await must(context, peer, lookForClients()), client)
+  const head = await clientHeadOf(context, peer)
+  if (startedMs === null || head === null) return false
+  const newest = await executionOf(context, peer, timeoutMs)?.block(head)
+  return newest?.kind === 'ok' && newest.value.timeMs !== undefined && newest.value.timeMs < startedMs
+}
+
+export const coldInWords = (names: readonly string[]) =>
+  `${names.join(', ')}: the execution client has had no new block since its start, and its first one takes seconds. To save them, let the chain make a block first`
