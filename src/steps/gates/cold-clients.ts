@@ -1,5 +1,4 @@
 import { must, onEach } from '../ask.ts'
-import { clientHeadOf } from '../chain/client-head.ts'
 import { clientStartedMs, lookForClients } from '../chain/client-start.ts'
 import { clientOf, executionOf } from '../chain/execution.ts'
 import type { Host, StepContext } from '../step.ts'
@@ -21,9 +20,8 @@ async function isCold(context: StepContext, peer: Host): Promise<boolean> {
   const client = clientOf(context, peer)
   if (client === null) return false
   const startedMs = clientStartedMs(await must(context, peer, lookForClients()), client)
-  const head = await clientHeadOf(context, peer)
-  if (startedMs === null || head === null) return false
-  const newest = await executionOf(context, peer, timeoutMs)?.block(head)
+  if (startedMs === null) return false
+  const newest = await executionOf(context, peer, timeoutMs)?.latest()
   return newest?.kind === 'ok' && newest.value.timeMs !== undefined && newest.value.timeMs < startedMs
 }
 

@@ -19,6 +19,9 @@ export type Manifest = ReadonlyMap<string, ManifestEntry>
 /** The digest of a file whose content was not read. */
 export const unread = 'unread'
 
+export const unreadIn = (manifest: Manifest): string[] =>
+  [...manifest].filter(([, { digest }]) => digest === unread).map(([path]) => path)
+
 /** A manifest, and the id under which the host keeps it, so that a later list holds only the changes. */
 export interface Listed {
   /** '' if the host keeps none. */

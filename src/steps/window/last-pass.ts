@@ -1,11 +1,11 @@
 import { readChanges } from '../host/manifest.ts'
 import { standInCommand } from '../host/store.ts'
 import { PassProgress } from '../prepare/seeding/pass-progress.ts'
-import { marksOf, type StoreOptions } from '../prepare/seeding/store-list.ts'
+import { marksOf } from '../prepare/seeding/store-list.ts'
 import { wanted } from '../prepare/seeding/store-pass.ts'
 import { type Changed, copyFiles, dropTooMany, streamsOf } from '../prepare/seeding/store-stream.ts'
-import { fact, type StepContext } from '../step.ts'
-import { type ListedAhead, listAll } from './listed-ahead.ts'
+import type { StepContext } from '../step.ts'
+import { type ListedAhead, listAll, stillOf } from './listed-ahead.ts'
 import { openIn, type Stores, withChanges } from './stores.ts'
 
 /** What the window's pass moved. */
@@ -22,7 +22,7 @@ const removesInCopy = ({ change }: Changed) => change.toCopy.length > 0 && stand
 /** The pass while the chain stands still. It is made once more if it began with likely changes that were not all. */
 export async function lastPass(context: StepContext, ahead: ListedAhead | null): Promise<LastCopy> {
   const copying = copyChanges(context, ahead?.stores ?? null)
-  // Nothing may still read the source when a failed copy sends the run back.
+  // A failed copy throws below, after the list and the digests that began beside it have ended.
   const [read = null, corrected = null] = await Promise.all([
     ahead?.read,
     ahead?.corrected,
@@ -41,7 +41,7 @@ export async function lastPass(context: StepContext, ahead: ListedAhead | null):
 /** All peers get the changes at once; each reads them and lists what has changed in its store. */
 async function copyChanges(context: StepContext, ahead: Stores | null): Promise<LastCopy> {
   const { source, nodes } = context
-  const options: StoreOptions = { source: 'still', invocation: fact(context, 'fence').invocation }
+  const options = stillOf(context)
   const stores = ahead ?? (await listAll(context, 'still'))
   const manifests = Object.fromEntries(nodes.map(({ spec }) => [spec.name, openIn(stores, spec.name)]))
   const { groups, tooMany } = wanted(context, manifests[source.spec.name] ?? new Map(), manifests)

@@ -3,7 +3,7 @@
 import { manyTables, nextFiles } from '../../evnode/store.ts'
 import { must } from '../ask.ts'
 import { lookAtFiles } from '../host/list-files.ts'
-import { type Changes, type Manifest, readManifest, unread } from '../host/manifest.ts'
+import { type Changes, type Manifest, readManifest, unreadIn } from '../host/manifest.ts'
 import { standInCommand } from '../host/store.ts'
 import { storeTree } from '../host/tree.ts'
 import type { StepContext } from '../step.ts'
@@ -11,8 +11,7 @@ import type { StepContext } from '../step.ts'
 /** The files that the node still wrote before its stop, and the next ones. Empty if the whole list is as quick. */
 export function likelyPaths(before: Manifest): readonly string[] {
   if (before.size < manyTables) return []
-  const unfinished = [...before].filter(([, { digest }]) => digest === unread).map(([path]) => path)
-  const paths = [...unfinished, ...nextFiles(before.keys())]
+  const paths = [...unreadIn(before), ...nextFiles([...before.keys()])]
   return standInCommand(paths) ? paths : []
 }
 

@@ -1,6 +1,13 @@
 import { must } from '../ask.ts'
 import { listChanges } from '../host/list-changes.ts'
-import { type Changes, type Manifest, type ManifestEntry, readChanges, unread } from '../host/manifest.ts'
+import {
+  type Changes,
+  type Manifest,
+  type ManifestEntry,
+  readChanges,
+  unread,
+  unreadIn,
+} from '../host/manifest.ts'
 import { storeTree } from '../host/tree.ts'
 import { digestsOf } from '../prepare/seeding/store-digests.ts'
 import { listStores, marksOf, type StoreOptions } from '../prepare/seeding/store-list.ts'
@@ -27,13 +34,15 @@ export async function listAll(context: StepContext, source: StoreOptions['source
   return storesOf(context.source, await listStores(context, context.nodes, { source, invocation }))
 }
 
-const stillOf = (context: StepContext): StoreOptions => ({
+/** How the window treats the stopped sequencer's store. */
+export const stillOf = (context: StepContext): StoreOptions => ({
   source: 'still',
   invocation: fact(context, 'fence').invocation,
 })
 
 /** What has changed on the source since, now that its guard holds the lock. Never rejects. */
 export async function listAhead(context: StepContext, before: Stores): Promise<ListedAhead> {
+  // A list that fails is replaced by a fuller one; the last is the pass's own, which throws.
   const asked = before.likely.length === 0 ? null : likelyChanges(context, before.likely).catch(() => null)
   const whole = allChanges(context, before).catch(() => null)
   const likely = await asked
@@ -63,7 +72,7 @@ async function withDigests(
   const { name } = source.spec
   const stores = withChanges(before, name, changes)
   const manifest = openIn(stores, name)
-  const paths = [...manifest].filter(([, { digest }]) => digest === unread).map(([path]) => path)
+  const paths = unreadIn(manifest)
   const read = digestsOf(context, source, stillOf(context), { manifest, paths }).catch(() => null)
   const there = peers.map(({ spec }) => openIn(stores, spec.name))
   if (perhapsEqualBytes(manifest, there) <= perhapsEqualBytesMax) return { stores, read }

@@ -8,6 +8,7 @@ import { storeTree } from '../host/tree.ts'
 import { wholly } from '../prepare/seeding/store-digests.ts'
 import { listStores, passTimeoutMs } from '../prepare/seeding/store-list.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../step.ts'
+import { stillOf } from './listed-ahead.ts'
 import { peersNeeded, proveClients } from './prove-clients.ts'
 import { openIn, type Stores, sha256Of, storesOf } from './stores.ts'
 import { tryTheFence } from './try-the-fence.ts'
@@ -124,7 +125,7 @@ function asThePassLeftThem(context: StepContext): Stores | null {
 
 /** Manifests of all nodes. If they differ only in the holes of files, evha makes the holes equal first. */
 async function equalise(context: StepContext): Promise<Record<string, Listed>> {
-  const options = { source: 'still', invocation: fact(context, 'fence').invocation } as const
+  const options = stillOf(context)
   const all = async () => wholly(context, options, await listStores(context, context.nodes, options))
   const asis = await all()
   const here = asis[context.source.spec.name]?.manifest ?? new Map()

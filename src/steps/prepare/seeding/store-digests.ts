@@ -1,7 +1,14 @@
 import { doneWith } from '../../../evnode/store.ts'
 import { must, onEach } from '../../ask.ts'
 import { partBytes } from '../../host/digest-text.ts'
-import { type Listed, type Manifest, type ManifestEntry, readManifest, unread } from '../../host/manifest.ts'
+import {
+  type Listed,
+  type Manifest,
+  type ManifestEntry,
+  readManifest,
+  unread,
+  unreadIn,
+} from '../../host/manifest.ts'
 import { readFiles } from '../../host/read-files.ts'
 import { isMostlyHole, type Parts, partOf, readParts } from '../../host/read-parts.ts'
 import type { Host } from '../../step.ts'
@@ -191,7 +198,7 @@ export async function wholly(
   const hosts = context.nodes.filter(({ spec }) => listed[spec.name] !== undefined)
   return onEach(hosts, async (host) => {
     const list = listed[host.spec.name] ?? { id: '', seconds: 0, manifest: new Map() }
-    const paths = [...list.manifest].filter(([, { digest }]) => digest === unread).map(([path]) => path)
+    const paths = unreadIn(list.manifest)
     return { ...list, manifest: await digestsOf(context, host, options, { manifest: list.manifest, paths }) }
   })
 }
