@@ -43,6 +43,7 @@ Each round is a migration on three new [test hosts](dev/host-tier.md) that share
 - "Restarted": the sequencer was restarted while the cutover gate waited. The longest time between two blocks is that restart.
 - "Killed": evha got SIGKILL during the copy, and \`evha resume\` went on. The network counters of the peers say what was sent; 40 % were left.
   Seeding and memory are those of the resumed run.
+- The remaining time is read each second, until 10 s before the seeding ends. Its error is a part of the time that was really left.
 - Gap and blocks are from the times in the blocks; prediction and own part are from the report. Figures are the median (lowest to
   highest); memory and the time between blocks are the highest of all rounds.
 

@@ -123,7 +123,7 @@ async function readBehind(
   peers: readonly Host[],
   parts: Parts,
 ): Promise<void> {
-  const startedMs = context.now()
+  const ended = options.onReading?.()
   await Promise.all([
     readPartsOn(context, context.source, options, parts, 'all'),
     onEach(peers, async (peer) => {
@@ -132,7 +132,7 @@ async function readBehind(
       await must(context, peer, syncStore(treeOn(options, peer), timeoutMs))
     }),
   ])
-  options.onRead?.(context.now() - startedMs)
+  ended?.()
 }
 
 /** The ways to the peers that are left. */

@@ -1,7 +1,7 @@
 import { sizeInWords } from '../../../base/byte-words.ts'
-import { median } from '../../../base/median.ts'
 import { duration } from '../../../base/time-words.ts'
 import type { StepContext } from '../../step.ts'
+import { TimeLeft } from './time-left.ts'
 
 /** A line of progress at most this often. */
 const tellEveryMs = 1_000
@@ -12,7 +12,7 @@ export class PassProgress {
   readonly #what: string
   readonly #total: number
   readonly #moved: number[]
-  readonly #readMs: number[] = []
+  readonly #left = new TimeLeft()
   readonly #startedMs: number
   #toldMs: number
 
@@ -30,24 +30,26 @@ export class PassProgress {
   moved(k: number, bytes: number): void {
     this.#moved[k] = bytes
     const nowMs = this.#context.now()
+    const moved = this.#moved.reduce((sum, one) => sum + one, 0)
+    this.#left.moved(nowMs - this.#startedMs, moved)
     if (nowMs - this.#toldMs < tellEveryMs) return
     this.#toldMs = nowMs
-    this.#context.passing(this.#line(nowMs))
+    this.#context.passing(this.#line(moved))
   }
 
-  /** Notes how long the digests and the sync of one piece took. */
-  read(ms: number): void {
-    this.#readMs.push(ms)
+  /** The digests and the sync of a piece begin. The returned function notes their end. */
+  reading(): () => void {
+    const ended = this.#left.reading(this.#context.now() - this.#startedMs)
+    return () => ended(this.#context.now() - this.#startedMs)
   }
 
-  #line(nowMs: number): string {
-    const moved = this.#moved.reduce((sum, one) => sum + one, 0)
-    const perSecond = (moved / (nowMs - this.#startedMs)) * 1_000
+  #line(moved: number): string {
     // Headers and block padding come on top of the content.
-    const left = Math.max(0, this.#total - moved)
-    // Each piece is read beside the copy of the next, so the rate has all but the last.
-    const leftSeconds = Math.ceil(left / perSecond + median(this.#readMs) / 1_000)
-    const eta = perSecond > 0 ? `, about ${duration(leftSeconds * 1_000)} left` : ''
-    return `${this.#what}: ${sizeInWords(moved)} of ${sizeInWords(Math.max(this.#total, moved))} at ${sizeInWords(Math.round(perSecond))}/s${eta}`
+    const total = Math.max(this.#total, moved)
+    const leftMs = this.#left.msFor(total - moved)
+    const eta =
+      leftMs === null ? '' : `, about ${duration(Math.max(1, Math.round(leftMs / 1_000)) * 1_000)} left`
+    const perSecond = Math.round(this.#left.bytesPerMs * 1_000)
+    return `${this.#what}: ${sizeInWords(moved)} of ${sizeInWords(total)} at ${sizeInWords(perSecond)}/s${eta}`
   }
 }

@@ -66,7 +66,7 @@ export async function copyPass(context: CopyContext, options: PassOptions): Prom
           ...options,
           leaving,
           onBytes: (bytes) => progress.moved(k, bytes),
-          onRead: (ms) => progress.read(ms),
+          onReading: () => progress.reading(),
         },
         stream,
         known,

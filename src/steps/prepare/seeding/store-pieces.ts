@@ -91,7 +91,7 @@ async function readBehind(
 ): Promise<void> {
   const manifest = manifests[context.source.spec.name] ?? new Map()
   const peers = to.map(({ peer }) => peer)
-  const startedMs = context.now()
+  const ended = options.onReading?.()
   await Promise.all([
     // The window reads files that are not finished yet, so a plan names them, too.
     digestsOf(context, context.source, options, {
@@ -103,5 +103,5 @@ async function readBehind(
       await must(context, peer, syncStore(treeOn(options, peer), timeoutFor(context, bytes, options.source)))
     }),
   ])
-  options.onRead?.(context.now() - startedMs)
+  ended?.()
 }

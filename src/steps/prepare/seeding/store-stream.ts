@@ -47,8 +47,8 @@ export interface CopyOptions extends StoreOptions {
   /** How many times bytes leave the source's host at once, over all streams: they share the limit. */
   readonly leaving: number
   readonly onBytes: (bytes: number) => void
-  /** A copied piece was read for its digests and brought to the disk, in this time. */
-  readonly onRead?: (ms: number) => void
+  /** The digests and the sync of a copied piece begin. The returned function notes their end. */
+  readonly onReading?: () => () => void
 }
 
 /** What a stream moved, and the peers whose way broke: they need another copy. */

@@ -16,10 +16,10 @@ test('each second a pass reports its progress, its speed and the remaining time'
   nowMs = 2_000
   progress.moved(1, 4 * mib)
   progress.moved(0, 6 * mib)
-  expect(told).toEqual(['copying: 6.0 MiB of 40.0 MiB at 3.0 MiB/s, about 12.0 s left'])
+  expect(told).toEqual(['copying: 6.0 MiB of 40.0 MiB at 3.0 MiB/s, about 11.0 s left'])
   nowMs = 4_000
   progress.moved(0, 36 * mib)
-  expect(told.at(-1)).toBe('copying: 40.0 MiB of 40.0 MiB at 10.0 MiB/s, about 0 ms left')
+  expect(told.at(-1)).toBe('copying: 40.0 MiB of 40.0 MiB at 10.0 MiB/s, about 1.0 s left')
 })
 
 test('the remaining time includes the digests and the sync of the last piece', () => {
@@ -28,8 +28,14 @@ test('the remaining time includes the digests and the sync of the last piece', (
   const progress = new PassProgress({ now: () => nowMs, passing: (text) => told.push(text) }, 'copying', [
     100 * mib,
   ])
-  for (const ms of [4_000, 30_000, 5_000]) progress.read(ms)
-  nowMs = 90_000
-  progress.moved(0, 90 * mib)
-  expect(told).toEqual(['copying: 90.0 MiB of 100.0 MiB at 1.0 MiB/s, about 15.0 s left'])
+  const copyUntil = (seconds: number) => {
+    nowMs = seconds * 1_000
+    progress.moved(0, seconds * mib)
+  }
+  copyUntil(50)
+  const ended = progress.reading()
+  copyUntil(55)
+  ended()
+  copyUntil(90)
+  expect(told.at(-1)).toBe('copying: 90.0 MiB of 100.0 MiB at 1.0 MiB/s, about 15.0 s left')
 })
