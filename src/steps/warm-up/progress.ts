@@ -23,6 +23,7 @@ export class Following {
   /** Only looks from the catching up: at the head, the pace is the chain's. */
   readonly #catchingUp: Distance[] = []
   #last: Distance | null = null
+  #reached = 0
   #movedAtMs: number
   #endsBefore: number | undefined
 
@@ -31,8 +32,12 @@ export class Following {
   }
 
   saw(distance: Distance): void {
-    if (this.#last === null || reached(distance) > reached(this.#last)) this.#movedAtMs = distance.atMs
+    if (this.#last === null) this.#movedAtMs = distance.atMs
     this.#last = distance
+    // An answer after none is no progress.
+    if (distance.node === null || distance.client === null) return
+    if (reached(distance) > this.#reached) this.#movedAtMs = distance.atMs
+    this.#reached = reached(distance)
     if (behind(distance) < paceBlocksMin) return
     this.#catchingUp.push(distance)
     while ((this.#catchingUp[0]?.atMs ?? 0) < distance.atMs - paceWindowMs) this.#catchingUp.shift()

@@ -61,3 +61,10 @@ test.each([
 ])('%i ms are shown as %s', (ms, text) => {
   expect(spanText(ms)).toBe(text)
 })
+
+test('a node that answers again at the same block has made no progress', () => {
+  const one = new Following(0)
+  for (const [k, node] of [null, 300, null, 300].entries()) one.saw(at(k * 1_000, 900, node, 300))
+  expect(one.stalledMs(3_000)).toBe(2_000)
+  expect(followingText(new Map([['node-2', one]]), 1_000)).toBe('execution clients follow: node-2 300 of 900')
+})
