@@ -28,9 +28,16 @@ export async function lastPass(context: StepContext, ahead: ListedAhead | null):
     ahead?.corrected,
     copying.catch(() => null),
   ])
-  const copy = await copying
+  const copy = await copying.catch(async (thrown: unknown) => {
+    await corrected?.read
+    throw thrown
+  })
   if (corrected !== null) {
-    context.tell('the database has changed more than its newest files; copying the changes once more')
+    const why =
+      corrected.stores === null
+        ? 'evha could not list all changes of the store'
+        : 'the database has changed more than its newest files'
+    context.tell(`${why}; copying the changes once more`)
     const again = await lastPass(context, corrected)
     return { ...again, bytes: copy.bytes + again.bytes }
   }
