@@ -40,6 +40,7 @@ Each round is a migration on three new [test hosts](dev/host-tier.md) that share
 
 - A store grows by files beside the database, which evha copies and proves as tables and the node never opens: these rows show what
   size costs evha. Only the row of tables has them in the database, 4 KB each, and shows [what they cost the node](window.md#many-tables).
+- The chain runs during the seeding. So a large store has more new blocks in its memtable at the stop, and the window copies those.
 - "Restarted": the sequencer was restarted while the cutover gate waited. The longest time between two blocks is that restart.
 - "Killed": evha got SIGKILL during the copy, and \`evha resume\` went on. The network counters of the peers say what was sent; 40 % were left.
   Seeding and memory are those of the resumed run.
