@@ -33,7 +33,7 @@ test('a large store is held against the small one of its own kind, and a missed 
     '| own part: 20,000 files, restarted / 4 MB, restarted | <= 1.1 x | 0.96 x | yes |',
   )
   expect(section).toContain('| 3 of 4 | **no** |')
-  expect(section).not.toMatch(/10 GB|remaining time|after the kill/)
+  expect(section).not.toMatch(/10 GB|error of the remaining time|after the kill/)
 })
 
 test('a killed copy that began again misses its goal', () => {
