@@ -59,3 +59,13 @@ test('there is no time before the first byte', () => {
   left.moved(2_000, 0)
   expect(left.msFor(1_000)).toBeNull()
 })
+
+test('one slow sync does not change the time for the last piece', () => {
+  const left = new TimeLeft()
+  for (const [k, tookMs] of [4_000, 30_000, 5_000].entries()) {
+    const atMs = (k + 1) * 60_000
+    left.moved(atMs, (k + 1) * pieceBytes)
+    left.reading(atMs)(atMs + tookMs)
+  }
+  expect(left.msFor(0)).toBe(5_000)
+})
