@@ -6,16 +6,9 @@ import { basename, join } from 'node:path'
 import { exchange } from '../../src/evnode/exchange.ts'
 import { offlineHeightArgv } from '../../src/evnode/store.ts'
 import { copyChain, copyData } from '../lab/standin/copy-chain.ts'
-import {
-  lastLine,
-  memberFlags,
-  type Place,
-  placeFor,
-  RunningNode,
-  reaches,
-  singleFlags,
-  until,
-} from '../lab/standin/stand.ts'
+import { lastLine, RunningNode } from '../lab/standin/running-node.ts'
+import { memberFlags, type Place, placeFor, reaches, singleFlags } from '../lab/standin/place.ts'
+import { until } from '../lab/standin/until.ts'
 import { type Ended, outputOf } from '../output-of.ts'
 import type { RunningDa, Subject } from './subject.ts'
 

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { join, resolve } from 'node:path'
 import { startDa } from '../../src/lab/da/da.ts'
-import { until } from '../lab/standin/stand.ts'
+import { until } from '../lab/standin/until.ts'
 
 /** A running data availability node. */
 export interface RunningDa {

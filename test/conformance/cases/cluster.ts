@@ -4,15 +4,9 @@ import { join } from 'node:path'
 import { readLog } from '../../../src/evnode/logs.ts'
 import { readOfflineHeight } from '../../../src/evnode/store.ts'
 import { leaderOf } from '../../lab/standin/leader.ts'
-import {
-  hashAt,
-  heightOf,
-  type Place,
-  type RunningNode,
-  reaches,
-  rpcOf,
-  until,
-} from '../../lab/standin/stand.ts'
+import { hashAt, heightOf, type Place, reaches, rpcOf } from '../../lab/standin/place.ts'
+import { type RunningNode } from '../../lab/standin/running-node.ts'
+import { until } from '../../lab/standin/until.ts'
 import { aCase, type Case } from '../case.ts'
 import { at, type Ground } from '../ground.ts'
 import { NotReachable, type Observation } from '../observation.ts'

@@ -3,16 +3,9 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { explainError } from '../../../src/evnode/errors.ts'
-import {
-  hashAt,
-  heightOf,
-  memberFlags,
-  type Place,
-  type RunningNode,
-  reaches,
-  rpcOf,
-  until,
-} from '../../lab/standin/stand.ts'
+import { hashAt, heightOf, memberFlags, type Place, reaches, rpcOf } from '../../lab/standin/place.ts'
+import { type RunningNode } from '../../lab/standin/running-node.ts'
+import { until } from '../../lab/standin/until.ts'
 import { aCase, type Case } from '../case.ts'
 import { at, type Ground } from '../ground.ts'
 import { NotReachable } from '../observation.ts'

@@ -4,7 +4,7 @@ import { readConfig } from '../../../src/evnode/config.ts'
 import { readGenesis } from '../../../src/evnode/genesis.ts'
 import { peerIdOf } from '../../../src/evnode/peer-id.ts'
 import { readSigner } from '../../../src/evnode/signer.ts'
-import { lastLine } from '../../lab/standin/stand.ts'
+import { lastLine } from '../../lab/standin/running-node.ts'
 import { aCase, type Case } from '../case.ts'
 import { shapeOf } from '../observation.ts'
 

@@ -1,6 +1,6 @@
 import { existsSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { heightOf, type Place, reaches } from '../../lab/standin/stand.ts'
+import { heightOf, type Place, reaches } from '../../lab/standin/place.ts'
 import { aCase, type Case } from '../case.ts'
 import { at, type Ground } from '../ground.ts'
 import { sameHashes } from './cluster.ts'

@@ -1,6 +1,7 @@
 import { objectOr } from '../../../src/evnode/json.ts'
 import { peerIdOf } from '../../../src/evnode/peer-id.ts'
-import { type Place, reaches, rpcOf, until } from '../../lab/standin/stand.ts'
+import { type Place, reaches, rpcOf } from '../../lab/standin/place.ts'
+import { until } from '../../lab/standin/until.ts'
 import { aCase, type Case } from '../case.ts'
 import type { Ground } from '../ground.ts'
 import { type Observation, type Seen, shapeOf } from '../observation.ts'

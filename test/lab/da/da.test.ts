@@ -9,7 +9,7 @@ import { type Da, startDa } from '../../../src/lab/da/da.ts'
 import { submitBlobs } from '../../../src/lab/standin/chain/da-client.ts'
 import { signBlock } from '../../../src/lab/standin/chain/signed-block.ts'
 import { withDir } from '../standin/scratch-dir.ts'
-import { until } from '../standin/stand.ts'
+import { until } from '../standin/until.ts'
 
 const hex = namespaceHexOf('test-ns')
 const namespace = Buffer.from(hex, 'hex').toString('base64')

@@ -6,7 +6,9 @@ import { bootstrapAll, chainFor, startAll } from './chain.ts'
 import { contentsOf, differing } from './contents.ts'
 import { leaderOf } from './leader.ts'
 import { said } from './said.ts'
-import { hashAt, heightOf, type Place, reaches, rpcOf, until, withScratch } from './stand.ts'
+import { hashAt, heightOf, type Place, reaches, rpcOf } from './place.ts'
+import { until } from './until.ts'
+import { withScratch } from './stand.ts'
 
 async function sameChain(places: readonly Place[], from: number, to: number): Promise<void> {
   for (let height = from; height <= to; height += 1) {

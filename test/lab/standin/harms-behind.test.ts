@@ -8,7 +8,9 @@ import { RaftDir } from '../../../src/lab/standin/raft/raft-dir.ts'
 import { bootstrapAll, chainFor, startAll } from './chain.ts'
 import { copyData } from './copy-chain.ts'
 import { leaderOf } from './leader.ts'
-import { heightOf, memberFlags, type Place, reaches, type Scratch, until, withScratch } from './stand.ts'
+import { heightOf, memberFlags, type Place, reaches } from './place.ts'
+import { type Scratch, withScratch } from './stand.ts'
+import { until } from './until.ts'
 
 const patient = ['--evnode.raft.heartbeat_timeout', '4s', '--evnode.raft.election_timeout', '4s']
 

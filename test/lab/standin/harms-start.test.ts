@@ -6,7 +6,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { bootstrapAll, chainFor } from './chain.ts'
 import { said } from './said.ts'
-import { memberFlags, singleFlags, until, withScratch } from './stand.ts'
+import { memberFlags, singleFlags } from './place.ts'
+import { until } from './until.ts'
+import { withScratch } from './stand.ts'
 
 test('a node that a leader contacts before its bootstrap fails, then and at every start', () =>
   withScratch(async (scratch) => {

@@ -13,7 +13,9 @@ import { Service } from '../../../src/lab/service.ts'
 import { isUp, readUnit } from '../../../src/steps/host/systemd.ts'
 import { bootstrapAll, chainFor } from './chain.ts'
 import { said } from './said.ts'
-import { memberFlags, type Place, reaches, type Scratch, standinMain, until, withScratch } from './stand.ts'
+import { memberFlags, type Place, reaches } from './place.ts'
+import { type Scratch, standinMain, withScratch } from './stand.ts'
+import { until } from './until.ts'
 
 /** The node as a single program, as units need it. */
 function program(scratch: Scratch): string {

@@ -1,4 +1,5 @@
-import { type Place, rpcOf, until } from './stand.ts'
+import { type Place, rpcOf } from './place.ts'
+import { until } from './until.ts'
 
 /** The only member that says it leads; waits until there is exactly one. */
 export async function leaderOf(places: readonly Place[]): Promise<Place> {

@@ -4,7 +4,9 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { fixture } from '../../evnode/fixture.ts'
 import { said } from './said.ts'
-import { lastLine, placeFor, type Scratch, singleFlags, withScratch } from './stand.ts'
+import { lastLine } from './running-node.ts'
+import { placeFor, singleFlags } from './place.ts'
+import { type Scratch, withScratch } from './stand.ts'
 
 async function refused(scratch: Scratch, home: string, flags: readonly string[]): Promise<string> {
   const node = scratch.start(home, flags)

@@ -9,7 +9,8 @@ import { readSigner } from '../../../src/evnode/signer.ts'
 import { ChainStore } from '../../../src/lab/standin/chain/chain-store.ts'
 import { packedBytes } from './contents.ts'
 import { said } from './said.ts'
-import { hashAt, placeFor, reaches, rpcOf, type Scratch, singleFlags, withScratch } from './stand.ts'
+import { hashAt, placeFor, reaches, rpcOf, singleFlags } from './place.ts'
+import { type Scratch, withScratch } from './stand.ts'
 
 async function sequencer(scratch: Scratch, name = 'single') {
   const home = await scratch.newHome(name)

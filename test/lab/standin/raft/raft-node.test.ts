@@ -7,7 +7,7 @@ import { RaftDir } from '../../../../src/lab/standin/raft/raft-dir.ts'
 import type { Entry } from '../../../../src/lab/standin/raft/raft-log.ts'
 import { RaftNode } from '../../../../src/lab/standin/raft/raft-node.ts'
 import { withDir } from '../scratch-dir.ts'
-import { until } from '../stand.ts'
+import { until } from '../until.ts'
 
 const timing = { heartbeatMs: 350, electionMs: 1_000, leaseMs: 175, sendMs: 200 }
 
