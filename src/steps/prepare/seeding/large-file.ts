@@ -9,9 +9,8 @@ import {
   unpackRanges,
 } from '../../host/large-files.ts'
 import type { Manifest, ManifestEntry } from '../../host/manifest.ts'
-import { isMostlyHole, type Parts, partOf } from '../../host/read-parts.ts'
-import { syncStore } from '../../host/store.ts'
-import type { Host } from '../../step.ts'
+import { isMostlyHole, partOf } from '../../host/read-parts.ts'
+import { readBehind } from './read-behind.ts'
 import { unlessRemoved, wasRemoved } from './removed-file.ts'
 import { readPartsOn } from './store-digests.ts'
 import { type CopyContext, isBesideChain, timeoutFor, treeOn } from './store-list.ts'
@@ -86,10 +85,9 @@ async function copyRanges(
     lost.push(...moved.lost)
     to = to.filter(({ peer }) => !moved.lost.some((one) => one.peer === peer))
     if (isMostlyHole(entry)) continue
-    const hosts = to.map(({ peer }) => peer)
-    reading = readBehind(context, options, hosts, parts)
-    // Awaited after the next range, or at the end.
-    reading.catch(() => undefined)
+    reading = readBehind(context, options, { to, bytes: parts.to - parts.from }, (host) =>
+      readPartsOn(context, host, options, host === source ? parts : { ...parts, file: part }, 'all'),
+    )
   }
   await reading
   await onEach(
@@ -115,25 +113,6 @@ export function begunOf(
 
 /** The end of the last part that is whole there. */
 const wholeParts = (bytes: number): number => Math.floor(bytes / partBytes) * partBytes
-
-/** Reads on all hosts what was just copied, and brings it to the disks of the peers. */
-async function readBehind(
-  context: CopyContext,
-  options: CopyOptions,
-  peers: readonly Host[],
-  parts: Parts,
-): Promise<void> {
-  const ended = options.onReading?.()
-  await Promise.all([
-    readPartsOn(context, context.source, options, parts, 'all'),
-    onEach(peers, async (peer) => {
-      await readPartsOn(context, peer, options, { ...parts, file: parts.name }, 'all')
-      const timeoutMs = timeoutFor(context, parts.to - parts.from, options.source)
-      await must(context, peer, syncStore(treeOn(options, peer), timeoutMs))
-    }),
-  ])
-  ended?.()
-}
 
 /** The ways to the peers that are left. */
 export const waysTo = ({ ways }: Stream, to: Stream['to']): Stream['ways'] =>

@@ -1,10 +1,9 @@
-import { must, onEach } from '../../ask.ts'
 import type { Manifest } from '../../host/manifest.ts'
 import { largeFileBytes } from '../../host/read-parts.ts'
-import { syncStore } from '../../host/store.ts'
 import { begunOf, copyLargeFile, waysTo } from './large-file.ts'
+import { readBehind } from './read-behind.ts'
 import { bytesOf, digestsOf, slicesOf } from './store-digests.ts'
-import { type CopyContext, timeoutFor, treeOn } from './store-list.ts'
+import type { CopyContext } from './store-list.ts'
 import { type CopyOptions, copyFiles, type Lost, type Stream } from './store-stream.ts'
 
 /** This much is copied before it is read. Both hosts still have it in memory then, so no disk reads it twice. */
@@ -56,9 +55,11 @@ export async function copyPieces(
     bytes += moved.bytes
     lost.push(...moved.lost)
     to = to.filter(({ peer }) => !moved.lost.some((one) => one.peer === peer))
-    reading = readBehind(context, options, { ...piece, to }, known)
-    // Awaited beside the next piece, or at the end.
-    reading.catch(() => undefined)
+    // The window reads the source's files that are not finished yet, so a plan names them, too.
+    const settled = context.onPaper ? paths : paths.filter(known.isSettled)
+    reading = readBehind(context, options, { ...piece, to }, (host) =>
+      digestsOf(context, host, options, { manifest: here, paths: host === context.source ? settled : paths }),
+    )
   }
   const copiedAtMs = context.now()
   await reading
@@ -81,27 +82,4 @@ function piecesOf(paths: readonly string[], here: Manifest, isSettled: Known['is
   const isLarge = (path: string) => isLargeFile(path, here, isSettled)
   const small = paths.filter((path) => !isLarge(path))
   return [...slicesOf(small, here, pieceBytes), ...paths.filter(isLarge).map((path) => [path])]
-}
-
-async function readBehind(
-  context: CopyContext,
-  options: CopyOptions,
-  { paths, to, bytes }: Stream,
-  { manifests, isSettled }: Known,
-): Promise<void> {
-  const manifest = manifests[context.source.spec.name] ?? new Map()
-  const peers = to.map(({ peer }) => peer)
-  const ended = options.onReading?.()
-  await Promise.all([
-    // The window reads files that are not finished yet, so a plan names them, too.
-    digestsOf(context, context.source, options, {
-      manifest,
-      paths: context.onPaper ? paths : paths.filter(isSettled),
-    }),
-    onEach(peers, async (peer) => {
-      await digestsOf(context, peer, options, { manifest, paths })
-      await must(context, peer, syncStore(treeOn(options, peer), timeoutFor(context, bytes, options.source)))
-    }),
-  ])
-  ended?.()
 }
