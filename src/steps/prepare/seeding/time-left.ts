@@ -20,7 +20,7 @@ const start: Mark = { ms: 0, bytes: 0, aloneMs: 0, aloneBytes: 0 }
  */
 export class TimeLeft {
   #now = start
-  /** Where the last pieces began. */
+  /** Where the last pieces began. Nothing is read beside the first piece, so it counts only until the second has arrived. */
   #pieces: readonly Mark[] = [start]
   #readMs: readonly number[] = []
   #reading = 0
@@ -42,13 +42,17 @@ export class TimeLeft {
     this.moved(fromMs, this.#now.bytes)
     // A large file arrives once more as a whole, after its last range.
     const isNew = this.#now.bytes > (this.#pieces.at(-1) ?? start).bytes
-    if (isNew) this.#pieces = [...this.#pieces.slice(-piecesKept), this.#now]
+    if (isNew) this.#pieces = [...this.#pieces.slice(this.#isInSecond ? 1 : -piecesKept), this.#now]
     this.#reading += 1
     return (untilMs) => {
       this.moved(untilMs, this.#now.bytes)
       this.#reading -= 1
       if (isNew) this.#readMs = [...this.#readMs, untilMs - fromMs].slice(-piecesKept)
     }
+  }
+
+  get #isInSecond(): boolean {
+    return this.#pieces.length === 2 && this.#pieces[0] === start
   }
 
   get bytesPerMs(): number {
@@ -61,7 +65,14 @@ export class TimeLeft {
     if (!(this.bytesPerMs > 0)) return null
     const rest = this.#restOfPiece(bytes)
     // The last piece is read after the copy, and no speed includes that.
-    return rest.ms + (bytes - rest.bytes) / this.bytesPerMs + median(this.#readMs)
+    return rest.ms + (bytes - rest.bytes) * this.#msPerByteUntil(rest) + median(this.#readMs)
+  }
+
+  /** The pace of whole pieces, up to the end that is expected for the current one. */
+  #msPerByteUntil(rest: Pick<Mark, 'ms' | 'bytes'>): number {
+    const from = this.#pieces[this.#isInSecond ? 1 : 0] ?? start
+    const bytes = this.#now.bytes + rest.bytes - from.bytes
+    return bytes > 0 ? (this.#now.ms + rest.ms - from.ms) / bytes : 1 / this.bytesPerMs
   }
 
   #restOfPiece(bytesMax: number): Pick<Mark, 'ms' | 'bytes'> {

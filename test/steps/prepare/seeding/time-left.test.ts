@@ -2,13 +2,13 @@ import { expect, test } from 'vitest'
 import { TimeLeft } from '../../../../src/steps/prepare/seeding/time-left.ts'
 
 const pieceBytes = 1_000
-const readMs = 6_000
 
 /** Copies pieces at `speed` bytes a second, and reads each beside the next. Returns the worst error from `fromMs` on. */
 function worstError(
   total: number,
   fromMs: number,
   speed: (isReading: boolean, ms: number) => number,
+  readMs = 6_000,
 ): number {
   const left = new TimeLeft()
   const said: (readonly [number, number])[] = []
@@ -31,6 +31,10 @@ function worstError(
 
 test('the time is right where reading a piece holds up the copy of the next', () => {
   expect(worstError(10_000, 60_000, (isReading) => (isReading ? 0 : 100))).toBeLessThan(0.1)
+})
+
+test('the first piece, beside which nothing was read, does not make the time of slow pieces too short', () => {
+  expect(worstError(10_000, 60_000, (isReading) => (isReading ? 0 : 40), 20_000)).toBeLessThan(0.05)
 })
 
 test('the time is right where reading costs the copy nothing', () => {
