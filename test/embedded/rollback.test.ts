@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { appendFileSync, existsSync, readdirSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { EvhaError } from '../../src/base/errors.ts'
 import type { Report } from '../../src/run/api.ts'
@@ -22,14 +22,19 @@ test('gate by gate: nothing continues without an approval, and a command that co
     await migratesAgain(lab)
   }))
 
-/** The peers still have everything from the first migration. */
+/** The peers still have everything from the first migration, its digests too. */
 async function migratesAgain(lab: Lab): Promise<void> {
   const checked = await lab.evha('check', lab.runbook)
   expect(checked.code, checked.stdout).toBe(0)
   expect(checked.stdout).toMatch(/node-2\n +notes +an earlier migration left its copy of the data/)
   expect(checked.stdout).not.toContain('exists already')
+  const runs = `${lab.root}/node-2/var/lib/evha/runs`
+  const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')
+  const noted = `w1:1.0:1\tfull:${'0'.repeat(64)}\t${boot}`
+  appendFileSync(`${runs}/${readdirSync(runs)[0]}/marks`, noted)
   const again = await migrate(lab, 'cutover', 'commit', 'finish')
   expect(again.report, again.stderr).toMatchObject({ outcome: 'migrated', nodesVoting: 3 })
+  expect(readFileSync(`${runs}/${again.report.run}/marks`, 'utf8')).toContain(noted)
   expect(lab.signedTwice()).toEqual([])
 }
 

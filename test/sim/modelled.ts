@@ -4,6 +4,7 @@ import type { NodeSpec } from '../../src/runbook/load.ts'
 import { lookAtSize } from '../../src/steps/cluster/data-bytes.ts'
 import { lookAtReturn } from '../../src/steps/drill/strike.ts'
 import { lookAtBinary } from '../../src/steps/host/binary.ts'
+import { keepEarlierDigests } from '../../src/steps/host/earlier-digests.ts'
 import { surveyGround } from '../../src/steps/host/ground.ts'
 import { emptiedIn, snapshotTree, takeSnapshot } from '../../src/steps/host/snapshot.ts'
 import { surveyHost } from '../../src/steps/prepare/check/survey.ts'
@@ -51,6 +52,8 @@ export function modelledScripts(spec: NodeSpec): ReadonlyMap<string, Model> {
     [textOf(takeSnapshot(spec)), snapshot],
     [textOf(emptiedIn(spec)), () => ok()],
     [textOf(lookAtSize(spec)), () => ok('65536\n')],
+    // No simulated host has had an earlier migration.
+    [textOf(keepEarlierDigests({ file: '' })), () => ok()],
     [startScript, startJob],
     [attachScript, tellJob],
     [killScript, killJob],

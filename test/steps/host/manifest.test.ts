@@ -19,6 +19,7 @@ import {
 import { expect, test } from 'vitest'
 import type { NodeSpec } from '../../../src/runbook/load.ts'
 import { partBytes } from '../../../src/steps/host/digest-text.ts'
+import { keepEarlierDigests } from '../../../src/steps/host/earlier-digests.ts'
 import { listChanges } from '../../../src/steps/host/list-changes.ts'
 import type { Listing } from '../../../src/steps/host/list-files.ts'
 import {
@@ -43,7 +44,10 @@ function storeIn(dir: string): NodeSpec {
   return spec
 }
 
-const marksIn = (dir: string, scope = 'one'): Marks => ({ file: `${dir}/evha/runs/r/marks`, scope })
+const marksIn = (dir: string, scope = 'one', run = 'r'): Marks => ({
+  file: `${dir}/evha/runs/${run}/marks`,
+  scope,
+})
 
 /**
  * All digests, and the files that were read for them. A program that comes first on PATH notes each call of the reader.
@@ -124,6 +128,48 @@ test('after a reboot of the host everything is read again, because a power cut m
   expect(noted).toContain(boot)
   writeFileSync(marks.file, noted.replaceAll(boot, 'the boot before'))
   expect(content(spec, dir, { marks }).read).toContain(table)
+})
+
+/** The marks of a run that begins with those of the run before. */
+function marksAfter(dir: string, run: string): Marks {
+  const marks = marksIn(dir, 'one', run)
+  expect(locally(keepEarlierDigests(marks))).toMatchObject({ code: 0, stderr: '' })
+  return marks
+}
+
+test('a later run reads no table again that has stayed as it was, but every other file', () => {
+  const dir = scratch()
+  const spec = storeIn(dir)
+  const rewritten = 'data/testapp/000002.sst'
+  writeFileSync(`${spec.home}/${rewritten}`, 'before')
+  expect(content(spec, dir, { marks: marksAfter(dir, 'first') }).read).toContain(table)
+  writeFileSync(`${spec.home}/${rewritten}`, 'after!')
+  const { read, manifest } = content(spec, dir, { marks: marksAfter(dir, 'second') })
+  expect([table, rewritten, manifestFile].filter((path) => read.includes(path))).toEqual([
+    rewritten,
+    manifestFile,
+  ])
+  expect(manifest).toEqual(contentHere(storeTree(spec)))
+  utimesSync(marksIn(dir, 'one', 'first').file, 0, 0)
+  expect(content(spec, dir, { marks: marksAfter(dir, 'third') }).read).not.toContain('.sst')
+})
+
+test('a run that is resumed keeps its own digests', () => {
+  const dir = scratch()
+  const spec = storeIn(dir)
+  content(spec, dir, { marks: marksAfter(dir, 'first') })
+  content(spec, dir, { marks: marksAfter(dir, 'second') })
+  expect(content(spec, dir, { marks: marksAfter(dir, 'second') }).read).toBe('')
+})
+
+test('a later run keeps no digest of an earlier boot, and none that was cut off', () => {
+  const dir = scratch()
+  const marks = marksIn(dir)
+  content(storeIn(dir), dir, { marks })
+  const [line = ''] = readFileSync(marks.file, 'utf8').match(/^w.*/m) ?? []
+  expect(line).toContain('full:')
+  writeFileSync(marks.file, `${line.replace(/[^\t]*$/, 'the boot before')}\n${line.slice(0, -1)}`)
+  expect(readFileSync(marksAfter(dir, 'second').file, 'utf8')).toBe('')
 })
 
 test('all value logs of a database except the newest are final', () => {

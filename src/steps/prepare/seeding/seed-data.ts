@@ -3,12 +3,13 @@ import { clientCopy } from '../../client-copy/copy.ts'
 import { endDeadMan } from '../../dead-man/commands.ts'
 import type { Facts, LastPass } from '../../facts.ts'
 import { movingMs } from '../../gates/prediction.ts'
+import { keepEarlierDigests } from '../../host/earlier-digests.ts'
 import { takePermit } from '../../host/permits.ts'
 import { isUp, readUnit, showUnit } from '../../host/systemd.ts'
 import { done, notYet, type Step, type StepContext } from '../../step.ts'
 import { hasClients, warmUp } from '../../warm-up/warm-up.ts'
 import { closeWays, type DirectWays, directWays } from './direct-ways.ts'
-import { passTimeoutMs } from './store-list.ts'
+import { marksOf, passTimeoutMs } from './store-list.ts'
 import { copyPass } from './store-pass.ts'
 
 /** The first pass moves everything, the second what changed meanwhile. More follow until one is short enough for the window. */
@@ -120,6 +121,10 @@ async function untilShort(
 }
 
 async function copyPasses(context: StepContext, ways: DirectWays): Promise<Facts['seedData']> {
+  // After a rollback all hosts have most of the store, and have read it.
+  await onEach(context.nodes, (host) =>
+    must(context, host, keepEarlierDigests(marksOf(context, host, { source: 'hot' }))),
+  )
   let [bytes, passes] = [0, 0]
   const last = await untilShort(context, passesMin, async (number) => {
     const pass = await hotPass(context, `pass ${number}`, ways)
