@@ -84,12 +84,11 @@ export function goalsOf(rounds: readonly Round[]): Goal[] {
 }
 
 export function atMost(what: string, seen: number, most: number, unit: 'ms' | 'MB' | 'x' | '%'): Goal {
-  return {
-    what,
-    goal: `<= ${most} ${unit}`,
-    seen: `${unit === 'x' ? seen.toFixed(2) : Math.round(seen)} ${unit}`,
-    held: seen <= most,
-  }
+  const digits = unit === 'x' ? 2 : 0
+  const rounded = Number(seen.toFixed(digits))
+  // A figure that misses its goal must not look like the goal.
+  const shown = seen > most && rounded <= most ? rounded + 10 ** -digits : rounded
+  return { what, goal: `<= ${most} ${unit}`, seen: `${shown.toFixed(digits)} ${unit}`, held: seen <= most }
 }
 
 export function goalTable(goals: readonly Goal[]): string {
