@@ -1,13 +1,14 @@
 // Kills evha in the middle of the copy of one large file. The hosts' own counters say what is sent after that.
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { did, type Hosts, hostsDir, until } from '../hosts/hosts.ts'
+import { did, type Hosts, until } from '../hosts/hosts.ts'
 import { ballastDir, killedFileBytes } from './store-sizes.ts'
 
 const killedAt = 0.6
+const copyMaxMs = 900_000
 
-function copiedBytes(host: string): number {
-  const dir = join(hostsDir, 'm', host, 'root', ballastDir)
+function copiedBytes(hosts: Hosts, host: string): number {
+  const dir = join(hosts.dir, 'm', host, 'root', ballastDir)
   const [part] = existsSync(dir) ? readdirSync(dir) : []
   return part === undefined ? 0 : statSync(join(dir, part)).size
 }
@@ -25,8 +26,11 @@ export async function killDuringCopy(hosts: Hosts): Promise<() => Promise<number
   const received = () => Promise.all(peers.map((peer) => receivedBytes(hosts, peer)))
   const before = await received()
   const migration = hosts.start('migrate', hosts.runbook)
-  await until('most of the copy', async () =>
-    peers.every((peer) => copiedBytes(peer) >= killedAt * killedFileBytes) ? true : undefined,
+  await until(
+    'most of the copy',
+    async () =>
+      peers.every((peer) => copiedBytes(hosts, peer) >= killedAt * killedFileBytes) ? true : undefined,
+    copyMaxMs,
   )
   migration.kill('SIGKILL')
   await migration.ended

@@ -1,3 +1,4 @@
+import { median } from '../../src/base/median.ts'
 import { counted, quantile } from './figures.ts'
 import { atMost, type Goal, goalTable } from './goals.ts'
 import { machine } from './page.ts'
@@ -5,10 +6,19 @@ import { scaleHeading } from './section.ts'
 import { type SizeName, sizeNames, sizes } from './store-sizes.ts'
 import type { WholeRound } from './window-round.ts'
 
+/** Migrations after a rollback; `restarted`: the sequencer restarts while the cutover gate waits. */
+export const laterKinds = ['again', 'restarted'] as const
+const kinds = ['first', ...laterKinds] as const
+export type Kind = (typeof kinds)[number]
+
+/** These stores are held against the first of them. */
+export const comparedSizes = ['4M', '20000', '10G'] as const
+
 export interface ScaleRound extends WholeRound {
   readonly size: SizeName
-  /** The sequencer was restarted while the cutover gate waited. */
-  readonly restarts: boolean
+  readonly kind: Kind
+  /** Rounds of one turn and kind had their windows one right after the other; 0 for a first migration. */
+  readonly turn: number
   readonly real: boolean
   readonly seedMs: number
   readonly memoryMb: number
@@ -30,18 +40,21 @@ export function scaleSection(rounds: readonly ScaleRound[]): string {
   const node = rounds.every(({ real }) => real)
     ? 'the real test application'
     : 'the stand-in, not the real node'
-  const rows = [false, true].flatMap((restarts) =>
-    sizeNames.flatMap((size) => rowOf(nameOf(size, restarts), ofKind(rounds, size, restarts))),
+  const rows = kinds.flatMap((kind) =>
+    sizeNames.flatMap((size) => rowOf(nameOf(size, kind), ofKind(rounds, size, kind))),
   )
   return `${scaleHeading}
 
 Written by \`script/bench scale --write\`, with **${node}**, on one machine: ${machine()}.
-Each round is a migration on three new [test hosts](dev/host-tier.md) that share its disk. Blocks of 1 s. The stores ran in turn.
+Each store has three [test hosts](dev/host-tier.md) of its own, and all share the machine's disk. Blocks of 1 s. A round is one migration.
 
+- The first migration of a store copies it to empty peers, while no other store is copied.
+- The stores of 4 MB, 20,000 files and 10 GB all wait at the cutover gate before their windows run, one right after the other. So their
+  chains are about as old, and they meet the machine in the same state. Its speed changes by more than 1.1 x, most after a long copy.
+- "Again": the same hosts after a rollback, in turns. The order of the windows rotates. A ratio is the median of the turns' own ratios.
+- "Restarted": the same, and the sequencer was restarted while the cutover gate waited. The longest time between two blocks is that restart.
 - A store grows by files beside the database, which evha copies and proves as tables and the node never opens: these rows show what
   size costs evha. Only the row of tables has them in the database, 4 KB each, and shows [what they cost the node](window.md#many-tables).
-- The chain runs during the seeding. So a large store has more new blocks in its memtable at the stop, and the window copies those.
-- "Restarted": the sequencer was restarted while the cutover gate waited. The longest time between two blocks is that restart.
 - "Killed": evha got SIGKILL during the copy, and \`evha resume\` went on. The network counters of the peers say what was sent; 40 % were left.
   Seeding and memory are those of the resumed run.
 - The remaining time is read each second, until 10 s before the seeding ends. Its error is a part of the time that was really left.
@@ -55,10 +68,10 @@ ${rows.join('\n')}
 ${goalTable(goals(rounds))}`
 }
 
-const nameOf = (size: SizeName, restarts: boolean) => `${sizes[size].says}${restarts ? ', restarted' : ''}`
+const nameOf = (size: SizeName, kind: Kind) => `${sizes[size].says}${kind === 'first' ? '' : `, ${kind}`}`
 
-const ofKind = (rounds: readonly ScaleRound[], size: SizeName, restarts: boolean) =>
-  rounds.filter((one) => one.size === size && one.restarts === restarts)
+const ofKind = (rounds: readonly ScaleRound[], size: SizeName, kind: Kind) =>
+  rounds.filter((one) => one.size === size && one.kind === kind)
 
 const all = (rounds: readonly ScaleRound[], figure: Figure) => rounds.map((one) => one[figure])
 const middle = (rounds: readonly ScaleRound[], figure: Figure) => quantile(all(rounds, figure), 0.5)
@@ -79,16 +92,22 @@ function rowOf(name: string, rounds: readonly ScaleRound[]): string[] {
   return [`| ${cells.join(' | ')} |`]
 }
 
-function ratios(rounds: readonly ScaleRound[], size: SizeName, restarts: boolean): Goal[] {
-  const [large, small] = [ofKind(rounds, size, restarts), ofKind(rounds, '4M', restarts)]
+const [small, ...large] = comparedSizes
+
+function ratios(rounds: readonly ScaleRound[], size: SizeName, kind: Kind): Goal[] {
+  const pairs = ofKind(rounds, size, kind).flatMap((one) =>
+    ofKind(rounds, small, kind)
+      .filter(({ turn }) => turn === one.turn)
+      .map((base) => [one, base] as const),
+  )
   const ratio = (what: string, figure: Figure) =>
     atMost(
-      `${what}: ${nameOf(size, restarts)} / ${nameOf('4M', restarts)}`,
-      middle(large, figure) / middle(small, figure),
+      `${what}: ${nameOf(size, kind)} / ${nameOf(small, kind)}`,
+      median(pairs.map(([one, base]) => one[figure] / base[figure])),
       ratioMax,
       'x',
     )
-  return [ratio('gap', 'gapMs'), ratio('own part', 'ownMs')]
+  return pairs.length === 0 ? [] : [ratio('gap', 'gapMs'), ratio('own part', 'ownMs')]
 }
 
 function goals(rounds: readonly ScaleRound[]): Goal[] {
@@ -96,10 +115,7 @@ function goals(rounds: readonly ScaleRound[]): Goal[] {
   const sent = rounds.flatMap(({ sentAfterKill }) => sentAfterKill ?? [])
   const whole = rounds.filter(({ voting, forks }) => voting === 3 && forks === 0).length
   return [
-    ...[false, true].flatMap((restarts) => [
-      ...ratios(rounds, '10G', restarts),
-      ...ratios(rounds, '20000', restarts),
-    ]),
+    ...laterKinds.flatMap((kind) => large.flatMap((size) => ratios(rounds, size, kind))),
     atMost('memory', highest(rounds, 'memoryMb'), memoryMaxMb, 'MB'),
     atMost(
       'part of the 5 GB that was sent after the kill',

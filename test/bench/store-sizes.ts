@@ -1,6 +1,6 @@
 // The stores of `script/bench scale`, and how the sequencer's store grows to each.
 import { join } from 'node:path'
-import { did, type Hosts, hostsDir } from '../hosts/hosts.ts'
+import { did, type Hosts } from '../hosts/hosts.ts'
 import { addTables } from './badger-tables.ts'
 
 const data = '/var/lib/ev-node/data'
@@ -30,7 +30,7 @@ const ballast = (files: number, fileBytes: number) => (hosts: Hosts) =>
 /** Tables of the real node's own database. */
 const tables = (count: number) => async (hosts: Hosts) => {
   await did(hosts, 'node-1', 'systemctl stop ev-node.service')
-  addTables(join(hostsDir, 'm', 'node-1', 'root', data, 'testapp'), count)
+  addTables(join(hosts.dir, 'm', 'node-1', 'root', data, 'testapp'), count)
   await did(
     hosts,
     'node-1',

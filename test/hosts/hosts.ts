@@ -59,10 +59,20 @@ interface Wish extends Partial<Patience> {
   readonly compose?: boolean
   /** No chain, no service user and no passphrase exist yet. */
   readonly bare?: boolean
+  /** Names a further set of hosts, which runs beside the usual one in a network of its own. */
+  readonly set?: string
 }
 
 /** Docker's own files on the hosts, installed by `script/hosts able`. */
 const dockerEnv = { EVHA_HOSTS_DOCKER: process.env['EVHA_DOCKER'] ?? '/var/tmp/evha-docker' }
+
+const dirOf = ({ set }: Wish) => (set === undefined ? hostsDir : `${hostsDir}-${set}`)
+
+/** What tells `script/hosts` which hosts are meant. */
+const envOf = (wish: Wish): Record<string, string> => ({
+  ...(wish.compose === true ? dockerEnv : {}),
+  ...(wish.set === undefined ? {} : { EVHA_HOSTS_DIR: dirOf(wish), EVHA_HOSTS_NETNS: basename(dirOf(wish)) }),
+})
 
 /** Machines with their own systemd and sshd, a live single sequencer on node-1, and DA beside them. */
 export interface Hosts {
@@ -70,6 +80,8 @@ export interface Hosts {
   readonly application: Application
   readonly runbook: string
   readonly stateDir: string
+  /** Where `script/hosts` keeps these machines. */
+  readonly dir: string
   readonly names: readonly string[]
   /** Runs on a host as root, over its sshd. */
   on(host: string, command: string, stdin?: string): Promise<Ended>
@@ -119,7 +131,7 @@ export async function withHosts(
   try {
     const up = await run(script, ['up', String(count)], {
       timeoutMs: upTimeoutMs,
-      env: wish.compose === true ? dockerEnv : {},
+      env: envOf(wish),
     }).ended
     if (up.code !== 0) throw new Error(`script/hosts up: ${up.stderr}`)
     if (wish.compose === true) await (wish.evm === true ? foundEvmStack(hosts) : foundStack(hosts))
@@ -133,7 +145,7 @@ export async function withHosts(
     if (thrown instanceof Error) thrown.message = `${thrown.message}\n\n${await toldBy(hosts)}`
     throw thrown
   } finally {
-    await run(script, ['down'], { timeoutMs: downTimeoutMs }).ended
+    await run(script, ['down'], { timeoutMs: downTimeoutMs, env: envOf(wish) }).ended
     rmSync(stateDir, { recursive: true, force: true })
   }
 }
@@ -159,14 +171,14 @@ async function toldBy(hosts: Hosts): Promise<string> {
 export function hostsOf(count: number, stateDir: string, wish: Wish = {}): Hosts {
   const { onMs, evhaMs } = { ...usual, ...wish }
   const names = Array.from({ length: count }, (_, k) => `node-${k + 1}`)
-  const within = (args: readonly string[], env = {}) =>
+  const [dir, env] = [dirOf(wish), envOf(wish)]
+  const within = (args: readonly string[], more = {}) =>
     run(script, ['within', process.execPath, main, ...args, '--state-dir', stateDir], {
-      env,
+      env: { ...env, ...more },
       timeoutMs: evhaMs,
     })
   const start = (...args: string[]) => within(args)
   const typed = async (what: string, ...words: readonly string[]) => {
-    const env = wish.compose === true ? dockerEnv : {}
     const ended = await run(script, [what, ...words], { timeoutMs: faultTimeoutMs, env }).ended
     if (ended.code !== 0) throw new Error(`script/hosts ${what} ${words.join(' ')}: ${ended.stderr}`)
   }
@@ -175,8 +187,10 @@ export function hostsOf(count: number, stateDir: string, wish: Wish = {}): Hosts
     application: wish.evm === true ? evm : testapp,
     runbook: join(stateDir, 'runbook.yaml'),
     stateDir,
+    dir,
     names,
-    on: (host, command, stdin = '') => run(script, ['exec', host, command], { stdin, timeoutMs: onMs }).ended,
+    on: (host, command, stdin = '') =>
+      run(script, ['exec', host, command], { stdin, env, timeoutMs: onMs }).ended,
     start,
     evha: async (...args) => {
       const ended = await start(...args).ended
@@ -189,7 +203,7 @@ export function hostsOf(count: number, stateDir: string, wish: Wish = {}): Hosts
     rpcPort: wish.compose === true ? 17_331 : 7331,
     signedLog: wish.compose === true ? '/var/lib/ev-node/signed.log' : '/var/log/ev-node/signed.log',
     file(host, path) {
-      const machine = join(hostsDir, 'm', host)
+      const machine = join(dir, 'm', host)
       // With Docker, this directory is on a disk of its own.
       const isOnDisk = wish.compose === true && path.startsWith('/var/lib/')
       const at = isOnDisk ? join(machine, path.slice('/var/'.length)) : join(machine, 'root', path)
@@ -213,15 +227,15 @@ const writtenAddressOf = (host: string): string =>
 export const homeOf = (host: string): string =>
   ({ 'node-4': '/var/lib/sequencer', 'node-5': '/var/lib/chain' })[host] ?? '/var/lib/ev-node'
 
-function runbookOf({ chain, names, application }: Hosts, isBare: boolean): string {
+function runbookOf({ chain, dir, names, application }: Hosts, isBare: boolean): string {
   const nodes = names.map((name) =>
     [
       `  - name: ${name}`,
       '    ssh:',
       `      host: "${writtenAddressOf(name)}"`,
       `      user: ${name === 'node-2' ? operator.name : 'root'}`,
-      `      identityFile: ${hostsDir}/operator_key`,
-      `      knownHostsFile: ${hostsDir}/known_hosts`,
+      `      identityFile: ${dir}/operator_key`,
+      `      knownHostsFile: ${dir}/known_hosts`,
       `    address: "${writtenAddressOf(name)}"`,
       `    home: ${homeOf(name)}`,
       ...(application === evm ? [`    execution: { ethUrl: "${ethUrlOf(name)}" }`] : []),
@@ -274,12 +288,16 @@ export function signedTwice(hosts: Hosts): number[] {
 }
 
 /** Repeats a question until there is an answer. */
-export async function until<T>(what: string, ask: () => Promise<T | undefined>): Promise<T> {
-  const deadlineMs = Date.now() + waitMaxMs
+export async function until<T>(
+  what: string,
+  ask: () => Promise<T | undefined>,
+  waitMs = waitMaxMs,
+): Promise<T> {
+  const deadlineMs = Date.now() + waitMs
   for (;;) {
     const answer = await ask()
     if (answer !== undefined) return answer
-    if (Date.now() > deadlineMs) throw new Error(`waited ${waitMaxMs / 1_000} s in vain for ${what}`)
+    if (Date.now() > deadlineMs) throw new Error(`waited ${waitMs / 1_000} s in vain for ${what}`)
     await new Promise((wake) => setTimeout(wake, 50))
   }
 }

@@ -1,7 +1,7 @@
 import { expect } from 'vitest'
 import { memberFlags, type Place, placeFor, reaches, singleFlags } from './place.ts'
-import { type RunningNode } from './running-node.ts'
-import { type Scratch } from './stand.ts'
+import type { RunningNode } from './running-node.ts'
+import type { Scratch } from './stand.ts'
 
 /** A chain from a single sequencer, and places for members with equal stores. */
 export async function chainFor(

@@ -5,10 +5,10 @@ import { difference } from '../../../src/steps/host/manifest.ts'
 import { bootstrapAll, chainFor, startAll } from './chain.ts'
 import { contentsOf, differing } from './contents.ts'
 import { leaderOf } from './leader.ts'
-import { said } from './said.ts'
 import { hashAt, heightOf, type Place, reaches, rpcOf } from './place.ts'
-import { until } from './until.ts'
+import { said } from './said.ts'
 import { withScratch } from './stand.ts'
+import { until } from './until.ts'
 
 async function sameChain(places: readonly Place[], from: number, to: number): Promise<void> {
   for (let height = from; height <= to; height += 1) {

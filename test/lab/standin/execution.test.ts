@@ -2,8 +2,8 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { ClientProcess, genesisOf } from '../execution/client.ts'
 import { makeBlock } from '../execution/make-block.ts'
-import { evmMain, type Scratch, withScratch } from './stand.ts'
 import { memberFlags, placeFor, reaches, rpcOf, singleFlags } from './place.ts'
+import { evmMain, type Scratch, withScratch } from './stand.ts'
 import { until } from './until.ts'
 
 /** A test's nodes and their clients, which end with the test. */

@@ -7,8 +7,8 @@ import { configProblems } from '../../../src/evnode/config-problems.ts'
 import { dangerousNames } from '../../../src/evnode/environment.ts'
 import { type Member, raftChanges } from '../../../src/evnode/raft-changes.ts'
 import { nodeTiming, timingAsked } from '../../../src/evnode/timing.ts'
-import { said } from './said.ts'
 import { memberFlags, placeFor, reaches, rpcOf, singleFlags } from './place.ts'
+import { said } from './said.ts'
 import { type Scratch, withScratch } from './stand.ts'
 
 async function last(scratch: Scratch, home: string, flags: readonly string[], env = {}): Promise<string> {

@@ -10,10 +10,10 @@ import { opened } from '../../../src/lab/standin/chain/da-client.ts'
 import { SignatureWatch } from '../../../src/steps/watch/signatures.ts'
 import { bootstrapAll, chainFor, startAll } from './chain.ts'
 import { differing } from './contents.ts'
-import { said } from './said.ts'
 import { hashAt, memberFlags, type Place, reaches, rpcOf, singleFlags } from './place.ts'
-import { until } from './until.ts'
+import { said } from './said.ts'
 import { withScratch } from './stand.ts'
+import { until } from './until.ts'
 
 test('a stale store that leads signs heights again', () =>
   withScratch(async (scratch) => {

@@ -11,8 +11,8 @@ import { readSurvey } from '../../../src/steps/prepare/check/survey.ts'
 import { nodeIn } from '../../steps/host/locally.ts'
 import { bootstrapAll, chainFor, startAll } from './chain.ts'
 import { copyData } from './copy-chain.ts'
-import { type Env, type Scratch, withScratch } from './stand.ts'
 import { heightOf, memberFlags, type Place, placeFor, reaches, rpcOf, singleFlags } from './place.ts'
+import { type Env, type Scratch, withScratch } from './stand.ts'
 import { until } from './until.ts'
 
 /** Lets node-1 lead, because the others wait ten times as long for a leader before they start an election. */

@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { bootstrapAll, chainFor } from './chain.ts'
-import { said } from './said.ts'
 import { memberFlags, singleFlags } from './place.ts'
-import { until } from './until.ts'
+import { said } from './said.ts'
 import { withScratch } from './stand.ts'
+import { until } from './until.ts'
 
 test('a node that a leader contacts before its bootstrap fails, then and at every start', () =>
   withScratch(async (scratch) => {

@@ -5,8 +5,8 @@ import { isNightly } from '../../nightly.ts'
 import { bootstrapAll, chainFor, startAll } from './chain.ts'
 import { leaderOf } from './leader.ts'
 import { hashAt, heightOf, type Place } from './place.ts'
-import { until } from './until.ts'
 import { withScratch } from './stand.ts'
+import { until } from './until.ts'
 
 const kills = isNightly ? 40 : 3
 const blockMs = 100

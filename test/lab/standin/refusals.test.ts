@@ -3,9 +3,9 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { fixture } from '../../evnode/fixture.ts'
-import { said } from './said.ts'
-import { lastLine } from './running-node.ts'
 import { placeFor, singleFlags } from './place.ts'
+import { lastLine } from './running-node.ts'
+import { said } from './said.ts'
 import { type Scratch, withScratch } from './stand.ts'
 
 async function refused(scratch: Scratch, home: string, flags: readonly string[]): Promise<string> {

@@ -8,8 +8,8 @@ import { readGenesis } from '../../../src/evnode/genesis.ts'
 import { readSigner } from '../../../src/evnode/signer.ts'
 import { ChainStore } from '../../../src/lab/standin/chain/chain-store.ts'
 import { packedBytes } from './contents.ts'
-import { said } from './said.ts'
 import { hashAt, placeFor, reaches, rpcOf, singleFlags } from './place.ts'
+import { said } from './said.ts'
 import { type Scratch, withScratch } from './stand.ts'
 
 async function sequencer(scratch: Scratch, name = 'single') {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { placeFor, reaches, rpcOf, singleFlags } from '../place.ts'
-import { until } from '../until.ts'
 import { withScratch } from '../stand.ts'
+import { until } from '../until.ts'
 
 test('a transaction gets into a block and changes the state root, also after a restart', () =>
   withScratch(async (scratch) => {
