@@ -26,14 +26,14 @@ async function evhaUntil(hosts: Hosts, outcome: Report['outcome'], ...args: stri
   return { report, memoryMb: peakMbIn(stderr) }
 }
 
-/** Approves cutover and commit, and measures the window. */
-export type Approve = () => Promise<ScaleRound>
+/** Approves cutover and commit, measures the window, and rolls back. */
+export type Migrate = () => Promise<ScaleRound>
 
 /** Brings a migration to its cutover gate. */
 export async function atTheGate(
   hosts: Hosts,
   planned: Pick<ScaleRound, 'size' | 'kind' | 'turn'>,
-): Promise<Approve> {
+): Promise<Migrate> {
   const began = await produces(hosts)
   const sentSince = planned.size === 'killed' ? await killDuringCopy(hosts) : null
   const noted = noteRemaining(hosts.stateDir)
@@ -54,10 +54,14 @@ export async function atTheGate(
     const seeding = report.steps.findLast(({ state }) => state === 'seedData')
     const seedMs = seeding?.durationMs ?? Number.NaN
     const seededMs = Date.parse(seeding?.startedAt ?? '')
+    const sentAfterKill = (await sentSince?.()) ?? null
+    const window = await windowIn(hosts, report, began)
+    // A cluster that ran on would slow the windows of other stores by a tenth.
+    await evhaUntil(hosts, 'rolledBack', 'rollback', ...confirm(hosts, 'rollback'))
     return {
       ...planned,
-      sentAfterKill: (await sentSince?.()) ?? null,
-      ...(await windowIn(hosts, report, began)),
+      ...window,
+      sentAfterKill,
       real: realNode,
       seedMs,
       memoryMb: Math.max(waiting.memoryMb, memoryMb),
@@ -65,6 +69,3 @@ export async function atTheGate(
     }
   }
 }
-
-export const rollBack = (hosts: Hosts): Promise<unknown> =>
-  evhaUntil(hosts, 'rolledBack', 'rollback', ...confirm(hosts, 'rollback'))

@@ -49,8 +49,8 @@ Written by \`script/bench scale --write\`, with **${node}**, on one machine: ${m
 Each store has three [test hosts](dev/host-tier.md) of its own, and all share the machine's disk. Blocks of 1 s. A round is one migration.
 
 - The first migration of a store copies it to empty peers, while no other store is copied.
-- The stores of 4 MB, 20,000 files and 10 GB all wait at the cutover gate before their windows run, one right after the other. So their
-  chains are about as old, and they meet the machine in the same state. Its speed changes by more than 1.1 x, most after a long copy.
+- The stores of 4 MB, 20,000 files and 10 GB all wait at the cutover gate before their windows run. Each is rolled back before the
+  next. So their chains are about as old, and they meet the machine in the same state. Its speed changes by more than 1.1 x.
 - "Again": the same hosts after a rollback, in turns. The order of the windows rotates. A ratio is the median of the turns' own ratios.
 - "Restarted": the same, and the sequencer was restarted while the cutover gate waited. The longest time between two blocks is that restart.
 - A store grows by files beside the database, which evha copies and proves as tables and the node never opens: these rows show what

@@ -4,7 +4,7 @@ import { parseArgs } from 'node:util'
 import { did, type Hosts, realNode, withHosts } from '../hosts/hosts.ts'
 import { tellsPeak } from '../peak-memory.ts'
 import { keepRounds, keptRounds } from './kept-rounds.ts'
-import { type Approve, atTheGate, rollBack } from './scale-round.ts'
+import { atTheGate, type Migrate } from './scale-round.ts'
 import { comparedSizes, type Kind, laterKinds, type ScaleRound, scaleSection } from './scale-section.ts'
 import { withSection } from './section.ts'
 import { type SizeName, sizeNames, sizes } from './store-sizes.ts'
@@ -56,23 +56,20 @@ function withStores(
   return withHosts(3, grow, { set: size, onMs: 900_000, evhaMs: 3_600_000 })
 }
 
-/** The windows follow each other closely, so that all meet the machine in the same state. */
-async function windows(gates: readonly Approve[], first: number): Promise<void> {
-  for (const approve of [...gates.slice(first), ...gates.slice(0, first)]) keep(await approve())
+/** The windows follow each other, so that all meet the machine in the same state. */
+async function windows(gates: readonly Migrate[], first: number): Promise<void> {
+  for (const migrate of [...gates.slice(first), ...gates.slice(0, first)]) keep(await migrate())
 }
 
 /** Each copy has the machine to itself. The store that was copied last has the first window. */
 async function migrateFirst(stores: readonly Store[]): Promise<void> {
-  const gates: Approve[] = []
+  const gates: Migrate[] = []
   for (const { size, hosts } of stores) gates.push(await atTheGate(hosts, { size, kind: 'first', turn: 0 }))
   await windows(gates, gates.length - 1)
 }
 
 async function migrateAgain(stores: readonly Store[], kind: Kind, turn: number): Promise<void> {
-  const gates = stores.map(async ({ size, hosts }) => {
-    await rollBack(hosts)
-    return atTheGate(hosts, { size, kind, turn })
-  })
+  const gates = stores.map(({ size, hosts }) => atTheGate(hosts, { size, kind, turn }))
   await windows(await Promise.all(gates), turn % stores.length)
 }
 
