@@ -10,7 +10,8 @@ import { warmUpUnit } from '../warm-up/place.ts'
  * and here a few do: on two cores a third of that time was seen.
  */
 const firstLookShare = 0.25
-const firstLookMaxMs = 600
+/** The real node is up after 0.25 s at the earliest. A longer wait, after a trial on a busy host, would make the chain wait too. */
+const firstLookMaxMs = 200
 
 type PeerStart = Pick<MemberStart, 'permit' | 'stamp'>
 
