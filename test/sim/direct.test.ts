@@ -3,8 +3,11 @@ import { expect, test } from 'vitest'
 import { authorizedKeys } from './direct.ts'
 import { simulate } from './simulate.ts'
 
+/** One simulated source in ten has no ssh client, and relays. With this seed it has one. */
+const seed = 3
+
 /** How many streams came in from another host, and how many keys were found in a peer's file. */
-async function seeded(seed: number, faults: Parameters<typeof simulate>[0]['faults'] = []) {
+async function seeded(faults: Parameters<typeof simulate>[0]['faults'] = []) {
   let streams = 0
   let keysSeen = 0
   const seen = await simulate({
@@ -30,7 +33,7 @@ async function seeded(seed: number, faults: Parameters<typeof simulate>[0]['faul
 }
 
 test('hosts without a fault send to each other, and no key is left', async () => {
-  const { seen, streams, keysSeen } = await seeded(1)
+  const { seen, streams, keysSeen } = await seeded()
   expect(seen.broken).toEqual([])
   expect(seen.state).toBe('done')
   expect([streams > 0, keysSeen > 0]).toEqual([true, true])
@@ -39,7 +42,7 @@ test('hosts without a fault send to each other, and no key is left', async () =>
 test('wherever evha dies during the seeding, its next process ends the seeding, and no key is left', async () => {
   for (let nth = 1; nth < 60; nth += 13) {
     const fault = { kind: 'kill after it', state: 'seedData', nth } as const
-    const { seen } = await seeded(1, [fault])
+    const { seen } = await seeded([fault])
     expect(seen.broken, `at point ${nth}`).toEqual([])
     // The window itself may return to the old sequencer, because a copy can be torn there too.
     expect(['done', 'window.returned'], `at point ${nth}`).toContain(seen.state)
