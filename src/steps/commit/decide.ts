@@ -4,7 +4,7 @@ import { commitDecision, sourceChanged } from '../host/commit-decision.ts'
 import { parseDecision, readDecisionFile } from '../host/decision.ts'
 import { done, fact, notYet, type Step, type StepContext } from '../step.ts'
 import { keyOf } from '../window/arm.ts'
-import { measureAll, refuseSpentBudget, roundMaxMs } from './round.ts'
+import { isRecent, measureAll, refuseSpentBudget, roundMaxMs } from './round.ts'
 import { hostsNamed } from './start-quorum.ts'
 
 export const decide: Step<'decide'> = {
@@ -79,7 +79,5 @@ async function disarmWarm(context: StepContext): Promise<void> {
 async function measuredLately(context: StepContext): Promise<number> {
   refuseSpentBudget(context, context.now())
   const { roundAtMs } = fact(context, 'weighCommit')
-  const ageMs = context.now() - (roundAtMs ?? 0)
-  if (roundAtMs !== null && ageMs >= 0 && ageMs <= roundMaxMs / 2) return roundAtMs
-  return measureAll(context)
+  return roundAtMs !== null && isRecent(roundAtMs, context.now()) ? roundAtMs : measureAll(context)
 }

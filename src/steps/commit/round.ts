@@ -10,6 +10,15 @@ import { guardDir } from '../window/stop-source.ts'
 /** The decision rests on measurements from one round, which may not be older than this. */
 export const roundMaxMs = 2_000
 
+/** What the decision is expected to need after its round. If it needs more, it repeats the round. */
+const decidingMs = 500
+
+/** True if a round that began then will still count at the decision. */
+export function isRecent(roundAtMs: number, nowMs: number): boolean {
+  const ageMs = nowMs - roundAtMs
+  return ageMs >= 0 && ageMs <= roundMaxMs - decidingMs
+}
+
 /** A slow round is repeated whole, because nothing is decided yet. */
 const roundsMax = 3
 

@@ -5,7 +5,7 @@ import { daHead } from '../chain/da.ts'
 import { headOf } from '../chain/head.ts'
 import { lazyMs, lazyWords } from '../chain/lazy.ts'
 import { leadsInWords } from '../cluster/who-leads.ts'
-import { measureAll, roundMaxMs } from '../commit/round.ts'
+import { isRecent, measureAll } from '../commit/round.ts'
 import type { ClientStands, Weighed } from '../facts.ts'
 import { lookAtGround } from '../host/look.ts'
 import { keepTried } from '../prepare/trial/try-again.ts'
@@ -170,8 +170,7 @@ export const weighCommit: Step<'weighCommit'> = {
 /** When the round beside the warm start began; null when it is too old for the gate, or there was none. */
 function roundWhenWarm({ fresh, attempt, now }: StepContext): number | null {
   if (fresh.warm?.attempt !== attempt) return null
-  const ageMs = now() - fresh.warm.roundAtMs
-  return ageMs >= 0 && ageMs <= roundMaxMs / 2 ? fresh.warm.roundAtMs : null
+  return isRecent(fresh.warm.roundAtMs, now()) ? fresh.warm.roundAtMs : null
 }
 
 export const weighFinish: Step<'weighFinish'> = {

@@ -62,8 +62,8 @@ export const warmPeers: Step<'warmPeers'> = {
   },
 }
 
-/** Pause between two rounds, so that the last one is recent when the warm nodes are up. */
-const roundPauseMs = 500
+/** Pause between two rounds: the last one is recent when the warm nodes are up, and most starts share their host with only one. */
+const roundPauseMs = 1_000
 
 interface Rounds {
   /** When the last round began, epoch ms; null if there was none, or if something was wrong in it. */

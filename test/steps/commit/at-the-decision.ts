@@ -21,14 +21,14 @@ export interface Shown {
 }
 
 /**
- * The window right before the decision, with a fresh round; `other` replaces what one host shows. A look takes
+ * The window right before the decision, with a round of `ageMs` ago; `other` replaces what one host shows. A look takes
  * `tookMs`, the journal `keptMs`.
  */
 export function atTheDecision(
   other: Readonly<Record<string, Shown>> = {},
-  { guard = 'running', tookMs = 0, keptMs = 0 } = {},
+  { guard = 'running', tookMs = 0, keptMs = 0, ageMs = 0 } = {},
 ) {
-  let nowMs = 0
+  let nowMs = ageMs
   let rounds = 0
   const nodes = names.map((name): Host => {
     const spec = { ...nodeIn('/d'), name, address: '127.0.0.11' }

@@ -90,6 +90,16 @@ test('a warm node that is already up is checked with the others', async () => {
   )
 })
 
+test.each([
+  [1_400, 0],
+  [1_600, 1],
+  [-1, 1],
+])('after a round that is %i ms old, the decision makes %i more', async (ageMs, rounds) => {
+  const decision = atTheDecision({}, { ageMs })
+  await decide.apply(decision.context)
+  expect(decision.rounds()).toBe(rounds)
+})
+
 test('a fresh round counts for the decision; one that grew old during the journal write is repeated', async () => {
   for (const [keptMs, rounds] of [
     [roundMaxMs, 0],
