@@ -1,22 +1,13 @@
 // One migration of `script/bench scale`, in its parts: up to the cutover gate, the window, and the way back.
 import type { Report } from '../../src/run/api.ts'
-import { heightOf } from '../hosts/blocks.ts'
-import { confirm, did, type Hosts, realNode, until } from '../hosts/hosts.ts'
+import { makesBlocks } from '../hosts/blocks.ts'
+import { confirm, did, type Hosts, realNode } from '../hosts/hosts.ts'
 import { peakMbIn } from '../peak-memory.ts'
 import { keepReport } from './kept-reports.ts'
 import { killDuringCopy } from './killed-copy.ts'
 import { noteRemaining, worstError } from './remaining.ts'
 import type { ScaleRound } from './scale-section.ts'
 import { windowIn } from './window-round.ts'
-
-/** Waits until the sequencer has made two more blocks, and returns its height. */
-async function produces(hosts: Hosts): Promise<number> {
-  const before = await until('the head', () => heightOf(hosts, 'node-1'))
-  return until('new blocks', async () => {
-    const height = (await heightOf(hosts, 'node-1')) ?? 0
-    return height > before + 1 ? height : undefined
-  })
-}
 
 /** Runs evha, and throws unless the run has this outcome afterwards. */
 async function evhaUntil(hosts: Hosts, outcome: Report['outcome'], ...args: string[]) {
@@ -34,14 +25,14 @@ export async function atTheGate(
   hosts: Hosts,
   planned: Pick<ScaleRound, 'size' | 'kind' | 'turn'>,
 ): Promise<Migrate> {
-  const began = await produces(hosts)
+  const began = await makesBlocks(hosts, 'node-1')
   const sentSince = planned.size === 'killed' ? await killDuringCopy(hosts) : null
   const noted = noteRemaining(hosts.stateDir)
   const first = sentSince === null ? ['migrate', hosts.runbook] : ['resume']
   const waiting = await evhaUntil(hosts, 'waiting', ...first).finally(noted)
   if (planned.kind === 'restarted') {
     await did(hosts, 'node-1', 'systemctl restart ev-node.service')
-    await produces(hosts)
+    await makesBlocks(hosts, 'node-1')
   }
   return async () => {
     const { report, memoryMb } = await evhaUntil(

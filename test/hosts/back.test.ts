@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect } from 'vitest'
 import type { StepName } from '../../src/base/names.ts'
 import type { Report } from '../../src/run/api.ts'
-import { chainOf, heightOf } from './blocks.ts'
+import { chainOf, makesBlocks } from './blocks.ts'
 import { changesOf, filesOf } from './files.ts'
 import { deadMan, dropIn, permitDropIn, unit, wants } from './found-chain.ts'
 import { confirm, type Hosts, homeOf, migrate, type Started, signedTwice, until, withHosts } from './hosts.ts'
@@ -209,12 +209,4 @@ async function begun(hosts: Hosts, step: StepName, going: Started, attempt = 1):
 
 async function shown(hosts: Hosts, host: string, properties: string): Promise<string> {
   return (await hosts.on(host, `systemctl show ev-node.service --property=${properties}`)).stdout
-}
-
-async function makesBlocks(hosts: Hosts, host: string): Promise<void> {
-  const from = await until(`${host} to serve`, () => heightOf(hosts, host))
-  await until(
-    `new blocks of ${host}`,
-    async () => ((await heightOf(hosts, host)) ?? 0) > from + 1 || undefined,
-  )
 }

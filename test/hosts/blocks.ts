@@ -1,5 +1,5 @@
 import { expect } from 'vitest'
-import type { Hosts } from './hosts.ts'
+import { type Hosts, until } from './hosts.ts'
 
 // Asks on the host itself and without evha, because evha's output is compared with it.
 const asking = `const [from, port] = process.argv.slice(1).map(Number)
@@ -45,6 +45,15 @@ export async function chainOf(hosts: Hosts, host: string, from: number): Promise
 export async function heightOf(hosts: Hosts, host: string): Promise<number | undefined> {
   const chain = await chainOf(hosts, host, Number.MAX_SAFE_INTEGER)
   return chain?.head
+}
+
+/** Waits until a host has two more blocks, and returns its height. */
+export async function makesBlocks(hosts: Hosts, host: string): Promise<number> {
+  const from = await until(`${host} to serve`, () => heightOf(hosts, host))
+  return until(`new blocks of ${host}`, async () => {
+    const height = (await heightOf(hosts, host)) ?? 0
+    return height > from + 1 ? height : undefined
+  })
 }
 
 /** Proves that every host serves the same blocks from the first on. */
