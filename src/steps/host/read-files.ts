@@ -101,7 +101,10 @@ read_files() (
     part == 1 { if ($4 == ENVIRON["boot"] " " ENVIRON["scope"]) known[$1, $2] = $3; next }
     { split($1, at, ":"); size = at[4] + 0 }
     { data += $2 * 512 < size ? $2 * 512 : size }
-    $3 ~ /[.]${valueLogSuffix}$/ { dir = $3; sub("/[^/]*$", "", dir); if (!(dir in logs)) print dir > (ENVIRON["scratch"] "/log-dirs"); logs[dir] }
+    $3 ~ /[.]${valueLogSuffix}$/ {
+      print $3 > (ENVIRON["scratch"] "/logs")
+      dir = $3; sub("/[^/]*$", "", dir); if (!(dir in logs)) print dir > (ENVIRON["scratch"] "/log-dirs"); logs[dir]
+    }
     size > 1048576 && $2 * 1024 < size { print "holes\\t" $3; pieces++; next }
     size >= ${largeFileBytes} {
       name = partOf($3, at[3], at[4])
@@ -130,8 +133,9 @@ read_files() (
     done < "$scratch/large" >> "$scratch/sums"
   fi
   logs=/dev/null
-  if [ -e "$scratch/log-dirs" ]; then
-    logs=$scratch/logs
+  if [ -e "$scratch/logs" ]; then logs=$scratch/logs; fi
+  # Looking for a newer log reads the names of all tables, which takes longer than reading a small log once more.
+  if [ -e "$scratch/log-dirs" ] && [ -e "$scratch/much" ]; then
     while IFS= read -r dir; do printf '%s\\n' "$dir"/*.${valueLogSuffix}; done < "$scratch/log-dirs" > "$logs"
   fi
   if [ -n "$marks" ] && [ ! -d "\${marks%/*}" ]; then mkdir -p "\${marks%/*}"; fi

@@ -28,7 +28,9 @@ import {
   type Marks,
   readChanges,
   unread,
+  unreadIn,
 } from '../../../src/steps/host/manifest.ts'
+import { readFiles } from '../../../src/steps/host/read-files.ts'
 import { partOf, readParts } from '../../../src/steps/host/read-parts.ts'
 import { lockDir, storeTree } from '../../../src/steps/host/tree.ts'
 import { contentHere, listedHere } from './listed-here.ts'
@@ -181,6 +183,20 @@ test('all value logs of a database except the newest are final', () => {
   content(spec, dir, { marks: marksIn(dir, 'one') })
   const { read } = content(spec, dir, { marks: marksIn(dir, 'two') })
   expect(logs.filter((path) => read.includes(path))).toEqual(logs.slice(1))
+})
+
+test.each([
+  ['a large log is final if its directory has a newer one', 17 * 1024 ** 2, false],
+  ['a small log is read again rather than the names of its directory', 6, true],
+])('read alone, %s', (_what, bytes, isReadAgain) => {
+  const dir = scratch()
+  const spec = storeIn(dir)
+  const [tree, older] = [storeTree(spec), 'data/testapp/000009.vlog']
+  writeFileSync(`${spec.home}/${older}`, Buffer.alloc(bytes, 'values'))
+  writeFileSync(`${lockDir(spec)}/000012.vlog`, 'values')
+  expect(locally(readFiles(tree, [older], { marks: marksIn(dir, 'one') })).code).toBe(0)
+  const { manifest } = listedHere(tree, { marks: marksIn(dir, 'two') })
+  expect(unreadIn(manifest).includes(older)).toBe(isReadAgain)
 })
 
 test('if a digest were kept after a change of the file, a peer with other content would count as equal', () => {
