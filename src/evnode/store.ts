@@ -27,14 +27,14 @@ export const valueLogSuffix = 'vlog'
 /** Suffix of the logs of its memtables. The database only appends to them (badger v4.5.1, memtable.go `writeEntry`). */
 export const memtableSuffix = 'mem'
 
-/** Matches the directory and the number of a file of this kind. */
-const numbered = (suffix: string) => new RegExp(`^(.*/)(\\d+)\\.${suffix}$`)
+/** Matches the directory and the number of a value log. */
+const valueLog = new RegExp(`^(.*/)(\\d+)\\.${valueLogSuffix}$`)
 
-/** The highest number among the files of one kind, by directory. */
-function newestOf(paths: Iterable<string>, kind: RegExp): ReadonlyMap<string, number> {
+/** The highest number among the value logs, by directory. */
+function newestLogs(paths: Iterable<string>): ReadonlyMap<string, number> {
   const newest = new Map<string, number>()
   for (const path of paths) {
-    const [, dir, number] = kind.exec(path) ?? []
+    const [, dir, number] = valueLog.exec(path) ?? []
     if (dir !== undefined) newest.set(dir, Math.max(newest.get(dir) ?? 0, Number(number)))
   }
   return newest
@@ -42,31 +42,12 @@ function newestOf(paths: Iterable<string>, kind: RegExp): ReadonlyMap<string, nu
 
 /** Selects the files that their databases no longer change; `paths` must have all files of the directory tree. */
 export function doneWith(paths: Iterable<string>): (path: string) => boolean {
-  const log = numbered(valueLogSuffix)
-  const newest = newestOf(paths, log)
+  const newest = newestLogs(paths)
   return (path) => {
     if (isTable(path)) return true
-    const [, dir = '', number] = log.exec(path) ?? []
+    const [, dir = '', number] = valueLog.exec(path) ?? []
     return number !== undefined && Number(number) < (newest.get(dir) ?? 0)
   }
-}
-
-/** A stop writes one table for each memtable, and a busy database has a few of these. */
-const nextFilesEach = 4
-
-/** The names that the databases will give their next tables and logs: each kind is numbered within its directory. */
-export function nextFiles(paths: readonly string[]): string[] {
-  const tables = newestOf(paths, numbered(immutableSuffix))
-  const logs = newestOf(paths, numbered(valueLogSuffix))
-  const after = (dir: string, suffix: string, last = 0) =>
-    Array.from(
-      { length: nextFilesEach },
-      (_, k) => `${dir}${String(last + k + 1).padStart(6, '0')}.${suffix}`,
-    )
-  return [...new Set([...tables.keys(), ...logs.keys()])].flatMap((dir) => [
-    ...after(dir, immutableSuffix, tables.get(dir)),
-    ...after(dir, valueLogSuffix, logs.get(dir)),
-  ])
 }
 
 /**

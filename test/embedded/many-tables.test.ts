@@ -10,8 +10,6 @@ import type { StepContext } from '../../src/steps/step.ts'
 import { confirm, driveWith, type Lab, migrate, withLab } from './lab.ts'
 import { layOldTables } from './old-tables.ts'
 
-const onceMore = 'the database has changed more than its newest files'
-
 /** Puts a line of shell before each question to a stopped store. The returned function takes it away. */
 function beforeOpening(lab: Lab, line: string): () => void {
   const fault = join(lab.root, 'fault')
@@ -62,40 +60,23 @@ test('a copy that does not open is named, and a gate that is answered soon opens
     expect(code, stderr).toBe(4)
     expect(stderr).toContain('node-2: its copy did not open (file does not exist for table 7)')
     mend()
-    const said = await expectMigrated(lab)
-    expect(said).not.toContain('tables of each copy')
-    expect(said).not.toContain(onceMore)
+    expect(await expectMigrated(lab)).not.toContain('tables of each copy')
   }))
 
-test.each([
-  ['reaches the peers, because the whole list corrects the likely changes', true],
-  ['would be lacking on the members without the whole list', false],
-])('a table that is merged right before the stop %s', (_what, isGuarded) =>
+test('a table that is merged right before the stop reaches the peers', () =>
   withLab(3, async (lab) => {
     await layOldTables(lab, manyTables)
     const table = (node: string, number: number) =>
       join(hostFiles(join(lab.root, node)).home, `data/old/${number}.sst`)
-    const apply = async (context: StepContext) => {
+    const apply = (context: StepContext) => {
       const startDetached: StepContext['hands']['startDetached'] = (...words) => {
         renameSync(table('node-1', 7), table('node-1', 9_000))
         return context.hands.startDetached(...words)
       }
-      const stopped = await steps.stopSource.apply({ ...context, hands: { ...context.hands, startDetached } })
-      const { listed } = context.fresh
-      if (!isGuarded && listed !== undefined)
-        context.fresh.listed = {
-          ...listed,
-          ahead: listed.ahead.then(({ stores, read }) => ({ stores, read })),
-        }
-      return stopped
+      return steps.stopSource.apply({ ...context, hands: { ...context.hands, startDetached } })
     }
-    const said: string[] = []
-    const sync = (context: StepContext) =>
-      steps.finalSync.apply({ ...context, tell: (text) => said.push(text) })
-    const end = await driveWith(lab, { stopSource: { apply }, finalSync: { apply: sync } })
+    const end = await driveWith(lab, { stopSource: { apply } })
     expect(end.outcome, end.failure?.message).toBe('migrated')
-    expect(said.join().includes(onceMore)).toBe(isGuarded)
     for (const peer of ['node-2', 'node-3'])
-      expect([7, 9_000].filter((number) => existsSync(table(peer, number)))).toEqual([isGuarded ? 9_000 : 7])
-  }),
-)
+      expect([7, 9_000].filter((number) => existsSync(table(peer, number)))).toEqual([9_000])
+  }))

@@ -47,7 +47,7 @@ import {
 } from '../../src/evnode/rpc-answers.ts'
 import { seenFromHost } from '../../src/evnode/seen-from-host.ts'
 import { readSigner } from '../../src/evnode/signer.ts'
-import { isTable, nextFiles, readOfflineHeight, storeAmong } from '../../src/evnode/store.ts'
+import { isTable, readOfflineHeight, storeAmong } from '../../src/evnode/store.ts'
 import { specifiersOf, withSpecifiers } from '../../src/evnode/surroundings.ts'
 import { parseUnit } from '../../src/evnode/unit-file.ts'
 import { fullNodeUnit } from '../../src/evnode/unit-full-node.ts'
@@ -150,7 +150,7 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
     readOfflineHeight,
     'current height 39 is already less than or equal to rollback height 1',
   ],
-  ['isTable and nextFiles', (text) => [isTable(text), nextFiles([text])], 'testapp/000041.sst'],
+  ['isTable', isTable, 'testapp/000041.sst'],
   ['daTarget', daTarget, 'http://user@[::1]:7980/path?x'],
   ['raftUnit', (text) => raftUnit(parseUnit(text), { home: '/h', address: own, passphraseFile: '/p' }), unit],
   [

@@ -1,5 +1,5 @@
 import { type Command, reads, script } from '../../base/command.ts'
-import { immutableSuffix } from '../../evnode/store.ts'
+import { differingText } from './kept-list.ts'
 import { dataBytesText, fileFormat, leaveOutText } from './list-files.ts'
 import { listingBytesMax, type Marks } from './manifest.ts'
 import type { Tree } from './tree.ts'
@@ -25,8 +25,8 @@ export const changesWords = (tree: Tree, { file }: Marks, since: string): string
   since,
 ]
 
-/** `diff` compares the names ten times as fast as awk, which then gets only the lines that differ. */
 export const listChangesText = `
+${differingText}
 list_changes() (
   root=$1 dir=$2 out=$3 marks=$4 since=$5
   cd "$root"
@@ -40,24 +40,26 @@ list_changes() (
     echo "= $since"
     exit 0
   fi
-  { find "$dir" -name '*.${immutableSuffix}' -type f -print -o '(' "$@" ')' -prune -o -type f -printf "$format"; echo end; } |
-  { diff --speed-large-files "$marks.told" - || [ $? = 1 ]; } |
+  read -r id < "$marks.told" && [ "$id" = "# $since" ] && lines=$(differing "$marks.told") || exit 1
+  set -f
+  IFS='
+' new=
+  { for line in $lines; do
+      case $line in '> '*) new=$new$IFS\${line#> } ;; *) printf '%s\\n' "$line" ;; esac
+    done
+    { [ -z "$new" ] || find $new '(' "$@" ')' -prune -o -type f -printf "$format"; } && echo end
+  } |
   awk -F '\\t' '${dataBytesText}
-    $0 == "< # " ENVIRON["since"] { isSince = 1; next }
-    $0 == "> end" { isWhole = 1; next }
+    $0 == "end" { isWhole = 1; next }
     /^< / { old[substr($0, 3)]; next }
-    /^> / { line[++n] = substr($0, 3) }
+    { line[++n] = $0 }
     END {
-      if (!isSince || !isWhole) exit 1
+      if (!isWhole) exit 1
       print "= " ENVIRON["since"]
       for (k = 1; k <= n; k++) {
-        isName = split(line[k], file, "\\t") == 1
-        now[isName ? file[1] : file[3]]
-        # It only stands elsewhere in the directory.
-        if (line[k] in old) continue
-        split(file[1], at, ":")
-        if (isName) print "0\\t0\\tunread\\t0\\t" file[1]
-        else print at[4] "\\t" dataBytes(file[2], at[4]) "\\tunread\\t" at[3] "\\t" file[3]
+        split(line[k], file, "\\t"); split(file[1], at, ":")
+        now[file[3]]
+        if (!(line[k] in old)) print at[4] "\\t" dataBytes(file[2], at[4]) "\\tunread\\t" at[3] "\\t" file[3]
       }
       for (gone in old) { if (split(gone, file, "\\t") == 3) gone = file[3]; if (!(gone in now)) print "-\\t" gone }
     }

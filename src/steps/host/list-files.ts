@@ -1,5 +1,6 @@
 import { type Command, changes, reads, script } from '../../base/command.ts'
 import { immutableSuffix } from '../../evnode/store.ts'
+import { inOrderText } from './kept-list.ts'
 import { listingBytesMax, type Marks } from './manifest.ts'
 import type { Tree } from './tree.ts'
 
@@ -52,10 +53,11 @@ const tickSeconds = 0.05
 const coarseTickSeconds = 2
 
 /**
- * One find and one awk, whatever the number of files. It keeps two lists for `listChanges`. `MARKS.told` has all files.
+ * The same few programs, whatever the number of files. It keeps two lists for `listChanges`. `MARKS.told` has all files.
  * `MARKS.rest` has the directories in place of their tables; it is empty if the node runs or a directory has just changed.
  */
 const listFilesText = `
+${inOrderText}
 list_files() (
   root=$1 dir=$2 out=$3 marks=$4 scope=$5 state=$6 keep=$7 told= rest= now=0 known=/dev/null
   [ -d "$root/$dir" ] || exit 0
@@ -75,7 +77,7 @@ list_files() (
   awk -F '\\t' '${dataBytesText}
     part == 1 && $0 == "end" { isWhole = 1; next }
     part == 1 && /^d/ {
-      resting[++r] = substr($0, 2); split($1, at, ":")
+      resting[++r] = substr($0, 2); dirs[++d] = $3; split($1, at, ":")
       if (ENVIRON["began"] - at[2] < (at[2] ~ /[.]0*$/ ? ${coarseTickSeconds} : ${tickSeconds})) isStirring = 1
       next
     }
@@ -87,6 +89,7 @@ list_files() (
       if (!isWhole) exit 1
       print "# " ENVIRON["id"] " " ENVIRON["now"]
       if (told != "") print "# " ENVIRON["id"] > told
+      for (k = 1; told != "" && k <= d; k++) print dirs[k] "/" > told
       for (k = 1; k <= n; k++) {
         split(line[k], file, "\\t"); split(file[1], at, ":")
         written = "w" at[1] ":" at[3] ":" at[4]; changed = "c" at[1] ":" at[2] ":" at[4]
@@ -101,25 +104,7 @@ list_files() (
       for (k = 1; k <= r; k++) print resting[k] > rest
     }
   ' part=1 - part=2 "$known"
-  if [ -n "$told" ]; then mv -f "$told" "$marks.told"; fi
+  [ -n "$told" ] || exit 0
+  in_order "$told" > "$marks.told"
+  rm -f "$told"
 )`.trim()
-
-/** Prints the line of `listFiles` for each of these few files that is there, without a digest. */
-export const lookAtFiles = (tree: Tree, paths: readonly string[]): Command =>
-  reads(
-    `look at the newest files of ${tree.what}`,
-    script(
-      `cd "$1"
-shift
-for path in "$@"; do
-  shift
-  if [ -f "$path" ]; then set -- "$@" "$path"; fi
-done
-[ $# -gt 0 ] || exit 0
-found=$(LC_ALL=C find "$@" -maxdepth 0 -printf '%s\\t%b\\t%T@\\t%p\\n')
-printf '%s\\n' "$found" | awk -F '\\t' '${dataBytesText}
-    { print $1 "\\t" dataBytes($2, $1) "\\tunread\\t" $3 "\\t" $4 }'`,
-      tree.root,
-      ...paths,
-    ),
-  )

@@ -19,28 +19,12 @@ export interface LastCopy {
 /** The command that writes removes a few files too, which saves the window a round trip. */
 const removesInCopy = ({ change }: Changed) => change.toCopy.length > 0 && standInCommand(change.toRemove)
 
-/** The pass while the chain stands still. It is made once more if it began with likely changes that were not all. */
+/** The pass while the chain stands still. */
 export async function lastPass(context: StepContext, ahead: ListedAhead | null): Promise<LastCopy> {
   const copying = copyChanges(context, ahead?.stores ?? null)
-  // A failed copy throws below, after the list and the digests that began beside it have ended.
-  const [read = null, corrected = null] = await Promise.all([
-    ahead?.read,
-    ahead?.corrected,
-    copying.catch(() => null),
-  ])
-  const copy = await copying.catch(async (thrown: unknown) => {
-    await corrected?.read
-    throw thrown
-  })
-  if (corrected !== null) {
-    const why =
-      corrected.stores === null
-        ? 'evha could not list all changes of the store'
-        : 'the database has changed more than its newest files'
-    context.tell(`${why}; copying the changes once more`)
-    const again = await lastPass(context, corrected)
-    return { ...again, bytes: copy.bytes + again.bytes }
-  }
+  // A failed copy throws below, after the digests that began beside it have ended.
+  const [read = null] = await Promise.all([ahead?.read, copying.catch(() => null)])
+  const copy = await copying
   // Files that were copied before their digest was known are proved like all others.
   return read === null ? copy : { ...copy, stores: withChanges(copy.stores, context.source.spec.name, read) }
 }

@@ -12,17 +12,13 @@ import { storeTree } from '../host/tree.ts'
 import { digestsOf } from '../prepare/seeding/store-digests.ts'
 import { listStores, marksOf, type StoreOptions } from '../prepare/seeding/store-list.ts'
 import { fact, type StepContext } from '../step.ts'
-import { likelyChanges, wereAll } from './likely-changes.ts'
 import { openIn, type Stores, storesOf, withChanges } from './stores.ts'
 
 /** What the stop listed for the pass that follows it. */
 export interface ListedAhead {
-  /** Null if they could not be listed. */
-  readonly stores: Stores | null
+  readonly stores: Stores
   /** The digests that `stores` lacks of the source's files. Never rejects; null if they could not be read. */
   readonly read: Promise<Manifest | null>
-  /** If `stores` has only the likely changes: what to copy after them, null if they were all. Never rejects. */
-  readonly corrected?: Promise<ListedAhead | null>
 }
 
 /** Up to this much evha copies at once; for more it first asks by digest whether the peer has it. */
@@ -40,18 +36,11 @@ export const stillOf = (context: StepContext): StoreOptions => ({
   invocation: fact(context, 'fence').invocation,
 })
 
-/** What has changed on the source since, now that its guard holds the lock. Never rejects. */
-export async function listAhead(context: StepContext, before: Stores): Promise<ListedAhead> {
-  // A list that fails is replaced by a fuller one; the last is the pass's own, which throws.
-  const asked = before.likely.length === 0 ? null : likelyChanges(context, before.likely).catch(() => null)
-  const whole = allChanges(context, before).catch(() => null)
-  const likely = await asked
-  if (likely === null) return withDigests(context, before, await whole)
-  const ahead = await withDigests(context, before, likely)
-  const corrected = whole.then((all) =>
-    all !== null && wereAll(likely, all) ? null : withDigests(context, before, all),
-  )
-  return { ...ahead, corrected }
+/** What has changed on the source since, now that its guard holds the lock. Never rejects; null if it is not known. */
+export async function listAhead(context: StepContext, before: Stores): Promise<ListedAhead | null> {
+  // If this list fails, the pass makes a whole one, which throws.
+  const changes = await allChanges(context, before).catch(() => null)
+  return changes === null ? null : withDigests(context, before, changes)
 }
 
 async function allChanges(context: StepContext, { before }: Stores): Promise<Changes> {
@@ -62,12 +51,7 @@ async function allChanges(context: StepContext, { before }: Stores): Promise<Cha
 }
 
 /** If only little has no digest, evha copies it without waiting, and compares all digests with those of the copies afterwards. */
-async function withDigests(
-  context: StepContext,
-  before: Stores,
-  changes: Changes | null,
-): Promise<ListedAhead> {
-  if (changes === null) return { stores: null, read: Promise.resolve(null) }
+async function withDigests(context: StepContext, before: Stores, changes: Changes): Promise<ListedAhead> {
   const { source, peers } = context
   const { name } = source.spec
   const stores = withChanges(before, name, changes)

@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto'
 import { type Changes, difference, type Listed, type Manifest, type ManifestEntry } from '../host/manifest.ts'
 import type { Host } from '../step.ts'
-import { likelyPaths } from './likely-changes.ts'
 
 /**
  * The stores of all nodes in the window. Most files are the same on all nodes, and evha compares them before the chain stops. After
@@ -12,8 +11,6 @@ export interface Stores {
   readonly before: Readonly<Record<string, Listed>>
   /** Files that differed between nodes, or that have changed on one of them since. */
   readonly open: ReadonlySet<string>
-  /** Files of the source that the stop is likely to change. */
-  readonly likely: readonly string[]
   /** sha256 over the source's list before the stop. */
   readonly sha256: string
   /** What has changed since, by node name. */
@@ -27,7 +24,7 @@ export function storesOf(source: Host, before: Readonly<Record<string, Listed>>)
     const { toCopy, toRemove } = difference(here, manifest)
     for (const path of [...toCopy, ...toRemove]) open.add(path)
   }
-  return { before, open, likely: likelyPaths(here), sha256: digestOf(here, ''), changes: {} }
+  return { before, open, sha256: digestOf(here, ''), changes: {} }
 }
 
 /** The same stores with what has changed on one node since. */

@@ -1,7 +1,20 @@
-import { mkdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs'
+import {
+  appendFileSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs'
+import { dirname } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { isTable } from '../../../src/evnode/store.ts'
 import { listChanges } from '../../../src/steps/host/list-changes.ts'
-import { readChanges } from '../../../src/steps/host/manifest.ts'
+import { type Changes, type Manifest, readChanges } from '../../../src/steps/host/manifest.ts'
 import { lockDir, storeTree } from '../../../src/steps/host/tree.ts'
 import { listedHere, withTools } from './listed-here.ts'
 import { aMomentLater, locally, nodeIn, scratch } from './locally.ts'
@@ -23,9 +36,11 @@ function listedAfter(seconds: number, running = false) {
   const since = (list: string) => locally(withTools(listChanges(tree, marks, list), bin))
   return {
     db,
+    id,
     since,
     changed: () => [...readChanges(since(id).stdout).keys()].sort(),
-    wasWalked: () => !readFileSync(`${dir}/last-find`, 'utf8').includes('-maxdepth 0'),
+    tool,
+    wasWalked: () => readFileSync(`${dir}/last-find`, 'utf8').includes('-prune'),
   }
 }
 
@@ -69,3 +84,61 @@ test.each<[string, (db: string) => void, string[]]>([
   change(store.db)
   expect(store.changed()).toEqual(names.map((name) => `data/testapp/${name}`))
 })
+
+test('names that could not all be read are no list, because the unread ones would count as gone', () => {
+  const store = listedAfter(60, true)
+  store.tool('ls', '/bin/ls "$@" | head -n 4; exit 2')
+  expect(store.since(store.id).code).toBe(1)
+})
+
+test('a new name with a newline is no list', () => {
+  const store = listedAfter(60, true)
+  writeFileSync(`${store.db}/two\nlines`, 'blocks')
+  expect(store.since(store.id).code).toBe(1)
+})
+
+const oddNames = ['1.sst', '2.sst', '*.sst', '> 3.sst', 'a log', 'end', 'deep:', '# log', '-', 'LOCK']
+const someFiles = fc.uniqueArray(
+  fc
+    .tuple(
+      fc.constantFrom('', 'testapp/', 'executor/', 'testapp/de ep/'),
+      fc.oneof(
+        fc.constantFrom(...oddNames),
+        fc.integer({ min: 4, max: 30 }).map((k) => `${k}.sst`),
+      ),
+    )
+    .map(([dir, name]) => `data/${dir}${name}`),
+  { maxLength: 60, size: 'max' },
+)
+
+test('the changes are what a second whole list differs by, in whatever order the host has the names', () => {
+  fc.assert(
+    fc.property(someFiles, someFiles, someFiles, fc.boolean(), (first, gone, written, isReordered) => {
+      const dir = scratch()
+      const tree = storeTree(nodeIn(dir))
+      const write = (path: string) => {
+        mkdirSync(dirname(`${tree.root}/${path}`), { recursive: true })
+        appendFileSync(`${tree.root}/${path}`, 'blocks')
+      }
+      for (const path of ['data/testapp/MANIFEST', ...first]) write(path)
+      const marks = { file: `${dir}/evha/marks`, scope: 'one' }
+      const before = listedHere(tree, { marks, running: true })
+      for (const path of gone) rmSync(`${tree.root}/${path}`, { force: true })
+      if (gone.length % 3 === 0) rmSync(`${tree.root}/data/executor`, { recursive: true, force: true })
+      // The database never writes a table twice.
+      for (const path of written) if (!(isTable(path) && first.includes(path))) write(path)
+      if (isReordered)
+        writeFileSync(`${dir}/ls`, '#!/bin/sh\nshift\nexec /bin/ls -arN "$@"\n', { mode: 0o755 })
+      const said = locally(withTools(listChanges(tree, marks, before.id), dir))
+      expect(readChanges(said.stdout)).toEqual(changesBetween(before.manifest, listedHere(tree).manifest))
+    }),
+    { seed: 24, numRuns: 40 },
+  )
+})
+
+const changesBetween = (before: Manifest, now: Manifest): Changes =>
+  new Map(
+    [...new Set([...before.keys(), ...now.keys()])]
+      .filter((path) => !isDeepStrictEqual(before.get(path), now.get(path)))
+      .map((path) => [path, now.get(path) ?? null]),
+  )
