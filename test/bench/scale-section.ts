@@ -1,7 +1,7 @@
-import { median } from '../../src/base/median.ts'
 import { counted, quantile } from './figures.ts'
 import { atMost, type Goal, goalTable } from './goals.ts'
 import { machine } from './page.ts'
+import { ratioOf } from './ratio.ts'
 import { scaleHeading } from './section.ts'
 import { type SizeName, sizeNames, sizes } from './store-sizes.ts'
 import type { WholeRound } from './window-round.ts'
@@ -51,7 +51,9 @@ Each store has three [test hosts](dev/host-tier.md) of its own, and all share th
 - The first migration of a store copies it to empty peers, while no other store is copied.
 - The stores of 4 MB, 20,000 files and 10 GB all wait at the cutover gate before their windows run. Each is rolled back before the
   next. So their chains are about as old, and they meet the machine in the same state. Its speed changes by more than 1.1 x.
-- "Again": the same hosts after a rollback, in turns. The order of the windows rotates. A ratio is the median of the turns' own ratios.
+- "Again": the same hosts after a rollback, in turns. The order of the windows rotates.
+- Each turn gives one ratio. The figure is their Hodges-Lehmann estimate: the median of the geometric means of all pairs of them.
+  Its 90 % confidence interval is in brackets.
 - "Restarted": the same, and the sequencer was restarted while the cutover gate waited. The longest time between two blocks is that restart.
 - A store grows by files beside the database, which evha copies and proves as tables and the node never opens: these rows show what
   size costs evha. Only the row of tables has them in the database, 4 KB each, and shows [what they cost the node](window.md#many-tables).
@@ -59,7 +61,7 @@ Each store has three [test hosts](dev/host-tier.md) of its own, and all share th
   Seeding and memory are those of the resumed run.
 - The remaining time is read each second, until 10 s before the seeding ends. Its error is a part of the time that was really left.
 - Gap and blocks are from the times in the blocks; prediction and own part are from the report. Figures are the median (lowest to
-  highest); memory and the time between blocks are the highest of all rounds.
+  highest); memory and the time between blocks are the highest of all rounds. A round ends at the finish gate.
 
 | store | rounds | gap, ms | predicted, ms | evha's own part, ms | seeding to two hosts, s | memory, MB | longest time between two blocks before, ms |
 |---|---|---|---|---|---|---|---|
@@ -100,13 +102,12 @@ function ratios(rounds: readonly ScaleRound[], size: SizeName, kind: Kind): Goal
       .filter(({ turn }) => turn === one.turn)
       .map((base) => [one, base] as const),
   )
-  const ratio = (what: string, figure: Figure) =>
-    atMost(
-      `${what}: ${nameOf(size, kind)} / ${nameOf(small, kind)}`,
-      median(pairs.map(([one, base]) => one[figure] / base[figure])),
-      ratioMax,
-      'x',
-    )
+  const ratio = (what: string, figure: Figure): Goal => {
+    const { middle, between } = ratioOf(pairs.map(([one, base]) => one[figure] / base[figure]))
+    const goal = atMost(`${what}: ${nameOf(size, kind)} / ${nameOf(small, kind)}`, middle, ratioMax, 'x')
+    const interval = between === null ? '' : ` (${between.map((end) => end.toFixed(2)).join(' to ')})`
+    return { ...goal, seen: goal.seen + interval }
+  }
   return pairs.length === 0 ? [] : [ratio('gap', 'gapMs'), ratio('own part', 'ownMs')]
 }
 
