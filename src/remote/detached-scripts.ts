@@ -17,13 +17,13 @@ leads() {
   case $1 in Z|X|x) return 1 ;; esac
   [ "\${20}" = "$want" ]
 }
-# A living leader answers for its group: looking at every process of a host takes a tenth of a second and more.
+# A living leader answers for its group, which saves a look at every process of the host.
 alive() {
   group= start= booted=
   { read -r group start booted <"$1/job"; } 2>/dev/null || return 1
   read -r boot </proc/sys/kernel/random/boot_id
   [ "$booted" = "$boot" ] || return 1
-  leads "$group" "$start" || { same "$group" "$start" && [ -n "$(members "$group")" ]; }
+  leads "$group" "$start" || { same "$group" "$start" && has_members "$group"; }
 }
 tell() {
   if [ -e "$1/exit" ]; then
@@ -83,12 +83,13 @@ fi
 tell "$dir" 65536
 `
 
-/** $1 run directory, $2 how many tenths of a second to wait for the end, $3 how many bytes of output to print. */
+/** $1 run directory, $2 how many milliseconds to wait for the end, $3 how many bytes of output to print. */
 export const attachScript = `${shared}
-tries=$2
-while [ "$tries" -gt 0 ] && [ ! -e "$1/exit" ] && alive "$1"; do
+clock
+ends=$((now + $2))
+while [ "$now" -lt "$ends" ] && [ ! -e "$1/exit" ] && alive "$1"; do
   sleep 0.1
-  tries=$((tries - 1))
+  clock
 done
 tell "$1" "$3"
 `
@@ -98,7 +99,7 @@ export const killScript = `${shared}
 mkdir -p -- "$1" && exec 9>"$1/lock" && flock -w 10 9 || { echo "cannot lock $1" >&2; exit 1; }
 end_it() {
   alive "$1" || return 0
-  stop_group "$group" "$start" 50 50 || { echo "something of group $group is still running" >&2; exit 1; }
+  stop_group "$group" "$start" 5000 5000 || { echo "something of group $group is still running" >&2; exit 1; }
 }
 end_it "$1"
 if [ ! -e "$1/exit" ]; then

@@ -64,11 +64,9 @@ export function killCommand(dir: string): Command {
 }
 
 function lookCommand(dir: string, waitMs: number, outputBytesMax: number): Command {
-  // Without a wait it never sleeps, because the chain may stand still.
-  const tries = String(Math.round(waitMs / 100))
   return reads(
     `look at the job in ${dir}`,
-    ['sh', '-c', attachScript, 'evha', dir, tries, String(outputBytesMax)],
+    ['sh', '-c', attachScript, 'evha', dir, String(Math.round(waitMs)), String(outputBytesMax)],
     // Its first line comes before the job's own output.
     { outputBytesMax: outputBytesMax + 4096, timeoutMs: limits.commandTimeoutMs + waitMs },
   )

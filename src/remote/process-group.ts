@@ -90,19 +90,18 @@ export function waitingShellLine(argv: readonly string[], mark: string, feeding:
 }
 
 /**
- * Shell functions: `members` lists the live processes of group $1; `same` is true while the group is still the one that
- * evha started.
+ * Shell functions. `has_members` is true while group $1 has a live process, and also when grep could not tell. `same` is
+ * true while the group is still the one that evha started. `clock` sets `now` in milliseconds since boot. `stop_group`
+ * waits $3 ms after TERM and $4 ms after KILL. It goes by the clock, because a look takes longer on a busy host.
  */
-const groupFunctions = `
-members() {
-  for stat in /proc/[0-9]*/stat; do
-    line=
-    { read -r line <"$stat"; } 2>/dev/null || continue
-    pid=\${stat#/proc/}; pid=\${pid%/stat}
-    set -- "$1" \${line##*) }
-    case $2 in Z|X|x) continue ;; esac
-    if [ "$4" = "$1" ] || [ "$pid" = "$1" ]; then printf '%s\\n' "$pid"; fi
-  done
+export const processGroupFunctions = `
+has_members() {
+  LC_ALL=C grep -qszE -e "\\) [^ZXx] [0-9]+ $1 [^)]*$" -e "^$1 .*\\) [^ZXx] [^)]*$" /proc/[0-9]*/stat && return
+  [ $? -gt 2 ]
+}
+clock() {
+  IFS='. ' read -r now hundredths rest </proc/uptime
+  now=$((now * 1000 + (1$hundredths - 100) * 10))
 }
 same() {
   line=
@@ -114,27 +113,26 @@ same() {
 stop_group() {
   same "$1" "$2" || return 0
   for sig in TERM KILL; do
-    tries=$3
-    [ $sig = TERM ] || tries=$4
-    while [ -n "$(members "$1")" ]; do
-      [ "$tries" -gt 0 ] || break
+    grace=$3
+    [ $sig = TERM ] || grace=$4
+    clock
+    ends=$((now + grace))
+    while has_members "$1"; do
+      [ "$now" -le "$ends" ] || continue 2
       kill -s $sig -- "-$1" 2>/dev/null || kill -s $sig "$1" 2>/dev/null || :
-      tries=$((tries - 1))
       sleep 0.1
+      clock
     done
+    return 0
   done
-  [ -z "$(members "$1")" ]
+  return 1
 }`.trim()
-
-/** Shell functions for the other scripts here: `members`, `same` and `stop_group`. */
-export const processGroupFunctions = groupFunctions
 
 /** Sends TERM, waits, sends KILL and waits, each for a limited time. Exit 0 when the whole group is gone, else 1. */
 export function stopGroupArgv(group: ProcessGroup, grace: { termMs: number; killMs: number }): string[] {
-  const tries = (ms: number): string => String(Math.max(1, Math.ceil(ms / 100)))
-  const text = `${groupFunctions}\nstop_group "$1" "$2" "$3" "$4"\n`
+  const text = `${processGroupFunctions}\nstop_group "$1" "$2" "$3" "$4"\n`
   const { id, startTicks } = group
-  return ['sh', '-c', text, 'evha', String(id), startTicks, tries(grace.termMs), tries(grace.killMs)]
+  return ['sh', '-c', text, 'evha', String(id), startTicks, String(grace.termMs), String(grace.killMs)]
 }
 
 /** Finds the launcher's line in a stderr stream and passes everything else on. */

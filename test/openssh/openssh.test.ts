@@ -26,9 +26,12 @@ describe.skipIf(noSshd !== undefined)(`a real sshd${noSshd === undefined ? '' : 
     await sshd.stop()
   })
 
-  function sleepers(seconds: number): string[] {
+  /** A sleep that no other run of this file has, so that what a failed run left fails no later one. */
+  const long = (mark: number) => `sleep ${mark}.${process.pid}`
+
+  function sleepers(mark: number): string[] {
     const list = execFileSync('ps', ['-eo', 'stat=,args='], { encoding: 'utf8' }).split('\n')
-    return list.filter((line) => !line.startsWith('Z') && line.trim().endsWith(` sleep ${seconds}`))
+    return list.filter((line) => !line.startsWith('Z') && line.trim().endsWith(` ${long(mark)}`))
   }
 
   test('fourteen commands at once, although sshd allows ten sessions', async () => {
@@ -43,7 +46,7 @@ describe.skipIf(noSshd !== undefined)(`a real sshd${noSshd === undefined ? '' : 
 
   test('eight hanging commands at once are all killed, because there is room for the kill commands', async () => {
     const all = Array.from({ length: 8 }, () =>
-      remote.run(changes('hang', script('sleep 3901 & sleep 3901'), { timeoutMs: 500 })),
+      remote.run(changes('hang', script(`${long(3901)} & ${long(3901)}`), { timeoutMs: 500 })),
     )
     const outcomes = await Promise.all(all)
     for (const outcome of outcomes) {
@@ -60,7 +63,7 @@ describe.skipIf(noSshd !== undefined)(`a real sshd${noSshd === undefined ? '' : 
   test('a host whose sessions are all used by hanging commands is freed over a new connection', async () => {
     const tight = await startOpenSsh(['MaxSessions 8'])
     const door = openSsh(tight.target)
-    const hang = changes('hang', ['sleep', '3905'], { timeoutMs: 500 })
+    const hang = changes('hang', script(`exec ${long(3905)}`), { timeoutMs: 500 })
     const outcomes = await Promise.all(Array.from({ length: 8 }, () => door.run(hang)))
     expect(outcomes.map((one) => ('message' in one ? one.message : one))).toEqual(
       Array.from({ length: 8 }, () => expect.stringContaining('nothing of it is left running')),
@@ -72,7 +75,7 @@ describe.skipIf(noSshd !== undefined)(`a real sshd${noSshd === undefined ? '' : 
 
   test('eight commands that ignore TERM are all killed, two at a time, each with the time that it needs', async () => {
     const door = openSsh(sshd.target, { termMs: 2_500 })
-    const linger = changes('linger', script(`trap '' TERM; while :; do sleep 3907; done`), {
+    const linger = changes('linger', script(`trap '' TERM; ${long(3907)}; ${long(3907)}`), {
       timeoutMs: 2_000,
     })
     const outcomes = await Promise.all(Array.from({ length: 8 }, () => door.run(linger)))
@@ -84,7 +87,7 @@ describe.skipIf(noSshd !== undefined)(`a real sshd${noSshd === undefined ? '' : 
   })
 
   test('a command that ignores TERM is killed by its group, with its children', async () => {
-    const text = `trap '' TERM; sleep 3902 & sleep 3902; sleep 3902`
+    const text = `trap '' TERM; ${long(3902)} & ${long(3902)}; ${long(3902)}`
     const outcome = await remote.run(changes('linger', ['sh', '-c', text], { timeoutMs: 300 }))
     expect(outcome).toMatchObject({
       kind: 'unknown',
@@ -161,14 +164,14 @@ describe.skipIf(noSshd !== undefined)(`a real sshd${noSshd === undefined ? '' : 
       { ...sshd.target, port: proxy.port, knownHostsFiles: [known] },
       { keepaliveIntervalMs: 200, keepaliveCountMax: 2 },
     )
-    const running = door.run(changes('hang', ['sleep', '3903'], { timeoutMs: 60_000 }))
+    const running = door.run(changes('hang', script(`exec ${long(3903)}`), { timeoutMs: 60_000 }))
     while (sleepers(3903).length === 0) await sleep(20)
     proxy.swallow()
     expect(await running).toMatchObject({ kind: 'unknown', why: 'linkLost' })
     expect(await door.run(reads('again', ['echo', 'back']))).toMatchObject({ stdout: 'back\n' })
     await door.close()
     await proxy.close()
-    const [pid] = execFileSync('pgrep', ['-x', '-f', 'sleep 3903'], { encoding: 'utf8' }).split('\n')
+    const [pid] = execFileSync('pgrep', ['-x', '-f', long(3903)], { encoding: 'utf8' }).split('\n')
     process.kill(Number(pid))
   })
 
@@ -217,9 +220,13 @@ describe.skipIf(noSshd !== undefined)(`a real sshd${noSshd === undefined ? '' : 
     await startDetached(first, { dir, argv: ['sh', '-c', 'sleep 1; echo done'], says: 'outlive' })
     await first.close()
     expect(await attach(remote, dir)).toMatchObject({ exitCode: 0, stdout: 'done\n' })
-    const long = join(sshd.dir, 'long')
-    await startDetached(remote, { dir: long, argv: ['sh', '-c', 'sleep 3904 & sleep 3904'], says: 'linger' })
-    expect(await killDetached(remote, long)).toMatchObject({ exitCode: 0 })
+    const lingering = join(sshd.dir, 'long')
+    await startDetached(remote, {
+      dir: lingering,
+      argv: ['sh', '-c', `${long(3904)} & ${long(3904)}`],
+      says: 'linger',
+    })
+    expect(await killDetached(remote, lingering)).toMatchObject({ exitCode: 0 })
     expect(sleepers(3904)).toEqual([])
   })
 

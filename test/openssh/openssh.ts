@@ -91,7 +91,9 @@ export async function startOpenSsh(extra: readonly string[] = []): Promise<OpenS
   const userKey = makeKey(join(dir, 'user_key'))
   const authorizedKeysFile = join(dir, 'authorized_keys')
   writeFileSync(authorizedKeysFile, readFileSync(`${userKey}.pub`), { mode: 0o600 })
-  const sshd = await startSshd({ dir, address: '127.0.0.1', authorizedKeysFile, extra })
+  // The start-up files of the test's user may take seconds when eight shells read them at once.
+  const settings = [`SetEnv HOME=${dir}`, ...extra]
+  const sshd = await startSshd({ dir, address: '127.0.0.1', authorizedKeysFile, extra: settings })
   writeFileSync(join(dir, 'known_hosts'), sshd.knownHostsLine)
   return {
     dir,

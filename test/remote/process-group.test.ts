@@ -1,4 +1,7 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { groupFinder, launchText, stopGroupArgv } from '../../src/remote/process-group.ts'
@@ -72,9 +75,15 @@ function startTicks(pid: number): string {
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? ''
 }
 
-function stopGroup(id: number, ticks: string): number | null {
+function stopGroup(id: number, ticks: string, env = process.env): number | null {
   const [program = '', ...args] = stopGroupArgv({ id, startTicks: ticks }, grace)
-  return spawnSync(program, args).status
+  return spawnSync(program, args, { env }).status
+}
+
+/** Gives `work` a directory that is first in the PATH of `env`. */
+async function withPrograms(work: (dir: string, env: NodeJS.ProcessEnv) => Promise<void>): Promise<void> {
+  const dir = mkdtempSync(join(tmpdir(), 'evha-programs-'))
+  await work(dir, { PATH: `${dir}:${process.env['PATH']}` }).finally(() => rmSync(dir, { recursive: true }))
 }
 
 /** Processes of the group, without zombies. */
@@ -100,6 +109,36 @@ test('a group that ignores TERM is killed too, with its children', async () => {
   await ended
   expect(alive(pid)).toEqual([])
 })
+
+test('on a host where each look at the processes is slow, KILL still follows when the time for TERM is over', () =>
+  withPrograms(async (dir, env) => {
+    const slow = `#!/bin/sh\necho >>"$0.looks"; sleep 1.1; PATH=\${PATH#*:} exec grep "$@"\n`
+    writeFileSync(join(dir, 'grep'), slow, { mode: 0o755 })
+    const { pid, ended } = await startGroup(`trap '' TERM; echo up`)
+    expect(stopGroup(pid, startTicks(pid), env)).toBe(0)
+    await ended
+    // Two looks for each signal. Counted in tenths of a second, TERM alone would take eleven.
+    expect(readFileSync(join(dir, 'grep.looks'), 'utf8')).toHaveLength(4)
+  }))
+
+test('a look at the processes that is killed does not prove that the group is gone', () =>
+  withPrograms(async (dir, env) => {
+    writeFileSync(join(dir, 'grep'), '#!/bin/sh\nkill -KILL $$\n', { mode: 0o755 })
+    const { pid, ended } = await startGroup('echo up')
+    expect(stopGroup(pid, startTicks(pid), env)).toBe(1)
+    await ended
+  }))
+
+test('a process whose name looks like the state of a dead one is killed', () =>
+  withPrograms(async (dir) => {
+    const name = 'a) Z 1 1 (b'
+    symlinkSync('/bin/sleep', join(dir, name))
+    const { pid, ended } = await startGroup(`echo up; exec '${join(dir, name)}' 300`)
+    await expect.poll(() => readFileSync(`/proc/${pid}/comm`, 'utf8')).toBe(`${name}\n`)
+    expect(stopGroup(pid, startTicks(pid))).toBe(0)
+    expect(alive(pid)).toEqual([])
+    await ended
+  }))
 
 test('a process that got our number later is left alone', async () => {
   const { pid, ended } = await startGroup('echo up')
