@@ -5,7 +5,7 @@
  * The shell function `names LIST` prints the names in the directories of a kept list, and `/` at the end. `ls -f` needs less than
  * half the time of `find`. The file among its arguments makes it print a heading for a single directory too.
  */
-export const namesText = `
+const namesText = `
 names() (
   { read -r id
     set --
@@ -15,7 +15,7 @@ names() (
 )`.trim()
 
 /** In awk: sets `path` for a name that `names` printed; its other lines set `walked` and `isWhole`. */
-export const pathText = `
+const pathText = `
     index($0, "/") { dir = substr($0, 1, length($0) - 1); walked[dir]; isWhole = $0 == "/"; next }
     { path = dir $0 }`
 
