@@ -11,7 +11,7 @@ import { askToStop, disableUnit, isUp, killUnit, readUnit, showUnit } from '../h
 import type { Host, StepContext } from '../step.ts'
 import { keyOf } from '../window/arm.ts'
 import { armKeeper, lookAtKeeper } from './keeper.ts'
-import { leaderFirst } from './leader-first.ts'
+import { type InTurn, leaderFirst } from './leader-first.ts'
 import { orSilent } from './unseen.ts'
 
 /** A node ends within seconds of its signal; one that does not is killed. */
@@ -29,13 +29,12 @@ export async function holdDown(
   stores?: 'ranked',
 ): Promise<{ readonly unreached: readonly string[] }> {
   const kept = await armKeepers(context, stores === 'ranked' ? 1 : context.quorum)
-  const onAll = stores === 'ranked' ? onReachable : leaderFirst
-  return onAll(context, context.nodes, async (host) => {
+  const holdOne = async (host: Host, inTurn: InTurn) => {
     const { spec } = host
     const careful = (command: Command) =>
       kept.includes(host) ? whileArmed(spec, keyOf(context), command) : command
     await must(context, host, careful(takePermit(spec, 'raft')))
-    await stop(context, host, careful)
+    await stop(context, host, careful, inTurn)
     if (host === context.source) {
       // It gets this permit back at the very end; one that a broken-off rollback gave would start it too early.
       await must(context, host, careful(takePermit(spec, 'single')))
@@ -43,7 +42,10 @@ export async function holdDown(
     }
     const unit = readUnit(await must(context, host, showUnit(spec.unit)))
     if (unit.unitFileState === 'enabled') await must(context, host, careful(disableUnit(spec.unit)))
-  })
+  }
+  return stores === 'ranked'
+    ? onReachable(context, context.nodes, (host) => holdOne(host, (signal) => signal()))
+    : leaderFirst(context, context.nodes, holdOne)
 }
 
 /** Hosts whose keeper is armed now. Throws when so many may have gone on by themselves. */
@@ -79,12 +81,17 @@ export async function isTakenBack(context: StepContext): Promise<boolean> {
   return parseDecision(said)?.decision === 'returned'
 }
 
-async function stop(context: StepContext, host: Host, careful: (command: Command) => Command): Promise<void> {
+async function stop(
+  context: StepContext,
+  host: Host,
+  careful: (command: Command) => Command,
+  inTurn: InTurn,
+): Promise<void> {
   const { name, unit } = host.spec
   const isDown = async () =>
     isUp(readUnit(await must(context, host, showUnit(unit)))) ? null : (true as const)
   if (await isDown()) return
-  await must(context, host, careful(askToStop(unit)))
+  await inTurn(() => must(context, host, careful(askToStop(unit))))
   if (await until(context, { timeoutMs: stopTimeoutMs, everyMs: 200 }, isDown)) return
   await must(context, host, careful(killUnit(unit)))
   if (await until(context, { timeoutMs: killTimeoutMs, everyMs: 200 }, isDown)) return

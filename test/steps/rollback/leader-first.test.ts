@@ -2,15 +2,28 @@ import { expect, test } from 'vitest'
 import { leaderFirst } from '../../../src/steps/rollback/leader-first.ts'
 import type { Host, StepContext } from '../../../src/steps/step.ts'
 
+/** Each host needs this long before its signal, and a node ends this long after it. */
+const prepareMs = 300
+const endMs = 5_000
+
 /**
- * Stops three members, of which these say that they lead; each stop takes this long. Returns when each began, by node.
+ * Stops three members. `leaders` say that they lead until `handOverMs` after their signal, and `down` has ended already. Returns
+ * when each got its signal.
  */
-async function stopped(leaders: readonly string[], stopMs: number): Promise<Record<string, number>> {
+async function stopped(
+  leaders: readonly string[],
+  handOverMs: number,
+  down?: string,
+): Promise<Record<string, number>> {
   let nowMs = 0
   const waiting: { atMs: number; wake: () => void }[] = []
   const sleep = (ms: number) => new Promise<void>((wake) => waiting.push({ atMs: nowMs + ms, wake }))
   const hosts = ['node-1', 'node-2', 'node-3'].map((name) => ({ spec: { name } }) as Host)
-  const raftNode = ({ spec }: Host) => ({ kind: 'ok', value: { isLeader: leaders.includes(spec.name) } })
+  const signalled: Record<string, number> = {}
+  const raftNode = ({ spec: { name } }: Host) => ({
+    kind: 'ok',
+    value: { isLeader: leaders.includes(name) && nowMs < (signalled[name] ?? Infinity) + handOverMs },
+  })
   const context = {
     quorum: 2,
     now: () => nowMs,
@@ -18,11 +31,15 @@ async function stopped(leaders: readonly string[], stopMs: number): Promise<Reco
     signal: new AbortController().signal,
     rpc: (host: Host) => ({ raftNode: () => Promise.resolve(raftNode(host)) }),
   } as unknown as StepContext
-  const began: Record<string, number> = {}
   let isOver = false
-  const all = leaderFirst(context, hosts, async ({ spec }) => {
-    began[spec.name] = nowMs
-    await sleep(stopMs)
+  const all = leaderFirst(context, hosts, async ({ spec }, inTurn) => {
+    await sleep(prepareMs)
+    if (spec.name === down) return
+    await inTurn(() => {
+      signalled[spec.name] = nowMs
+      return Promise.resolve()
+    })
+    await sleep(endMs)
   }).then(() => {
     isOver = true
   })
@@ -33,15 +50,27 @@ async function stopped(leaders: readonly string[], stopMs: number): Promise<Reco
     next?.wake()
   }
   await all
-  return began
+  return signalled
 }
 
-test('the others are stopped after the leader has ended, or when it takes too long', async () => {
-  expect(await stopped(['node-2'], 300)).toEqual({ 'node-2': 0, 'node-1': 300, 'node-3': 300 })
-  expect(await stopped(['node-2'], 9_000)).toEqual({ 'node-2': 0, 'node-1': 1_000, 'node-3': 1_000 })
+test('the others get their signal when the leader has handed over, long before it has ended', async () => {
+  const { 'node-2': leader, ...others } = await stopped(['node-2'], 100)
+  expect(leader).toBe(300)
+  expect(Object.keys(others)).toHaveLength(2)
+  for (const atMs of Object.values(others)) expect([400, 420]).toContain(atMs)
+})
+
+test('the others wait one second for a leader that does not hand over', async () => {
+  expect(await stopped(['node-2'], 9_000)).toEqual({ 'node-2': 300, 'node-1': 1_300, 'node-3': 1_300 })
+})
+
+test('the others do not wait for a leader that has ended meanwhile', async () => {
+  const others = Object.values(await stopped(['node-2'], 9_000, 'node-2'))
+  expect(others).toHaveLength(2)
+  for (const atMs of others) expect([300, 320]).toContain(atMs)
 })
 
 test('without a node that says it leads, or with two, all are stopped at once', async () => {
   for (const leaders of [[], ['node-1', 'node-3']])
-    expect(await stopped(leaders, 300)).toEqual({ 'node-1': 0, 'node-2': 0, 'node-3': 0 })
+    expect(await stopped(leaders, 100)).toEqual({ 'node-1': 300, 'node-2': 300, 'node-3': 300 })
 })
