@@ -3,6 +3,8 @@ import { LongestFirst } from './test/longest-first.ts'
 
 /** What the stand-in does wrong as the real node does: it changes with the stand-in alone, as the cases of the conformance suite. */
 const harms = 'test/lab/standin/{harms-*,cluster,killed-leaders}.test.ts'
+/** These replace a module, so they cannot share the loaded modules with other files. */
+const mocking = ['test/run/start-unproved.test.ts', 'test/sim/another-procedure.test.ts']
 const lab = ['test/embedded/**/*.test.ts', 'test/crash/**/*.test.ts', 'test/openssh/**/*.test.ts']
 
 /**
@@ -10,11 +12,11 @@ const lab = ['test/embedded/**/*.test.ts', 'test/crash/**/*.test.ts', 'test/open
  * proof and the labs that go through each command.
  */
 const corners =
-  '{adopt,dead-men,elsewhere,evm-copy,found-otherwise,half-done,harms,heal,held-gate,put-away,rebooted-peer,rehearse,repair-client,replace-evm,says,silent-log,units,unstartable,way-back,wrong-input}'
+  '{adopt,dead-men,elsewhere,evm-again,evm-copy,evm-just-started,found-otherwise,half-done,harms,heal,held-gate,put-away,rebooted-peer,rehearse,repair-client,replace-evm,says,silent-log,units,unstartable,way-back,wrong-input}'
 const minutes =
   process.env['EVHA_TEST_TIER'] === 'nightly'
     ? []
-    : [`test/embedded/${corners}.test.ts`, 'test/crash/sigkill.test.ts']
+    : [`test/embedded/${corners}.test.ts`, 'test/crash/sigkill.test.ts', 'test/openssh/migrate.test.ts']
 
 /**
  * `script/test` answers within five minutes. It leaves to `script/test all` the simulation, what holds the stand-in node to itself, and the
@@ -32,12 +34,16 @@ const notAtFirst =
       ]
     : []
 
-/**
- * A limit ends a test that hangs; it is no measure. What takes a second on an idle machine has taken forty beside twenty other processes.
- */
-const testTimeout = 300_000
-const hookTimeout = 120_000
-const expectation = { poll: { timeout: 60_000 } }
+const everyProject = {
+  // A limit ends a test that hangs; it is no measure. What takes a second on an idle machine has taken forty beside twenty other processes.
+  testTimeout: process.env['EVHA_TEST_TIER'] === 'nightly' ? 600_000 : 300_000,
+  hookTimeout: 120_000,
+  expect: { poll: { timeout: 60_000 } },
+  setupFiles: ['test/tidy.ts'],
+  // An outermost bash with a socket as its input reads ~/.bashrc, which may take a second each time.
+  env: { SHLVL: '1' },
+}
+const withProcesses = { ...everyProject, setupFiles: [...everyProject.setupFiles, 'test/at-work.ts'] }
 
 export default defineConfig({
   test: {
@@ -47,44 +53,30 @@ export default defineConfig({
     projects: [
       {
         test: {
+          ...everyProject,
           name: 'unit',
           include: ['test/**/*.test.ts'],
-          exclude: [...lab, harms, ...notAtFirst, 'test/hosts/**', 'test/conformance/**'],
-          testTimeout,
-          hookTimeout,
-          expect: expectation,
+          exclude: [...lab, ...mocking, harms, ...notAtFirst, 'test/hosts/**', 'test/conformance/**'],
+          // Loading evha's modules again for each file takes as long as the tests themselves.
+          isolate: false,
         },
       },
+      { test: { ...everyProject, name: 'mocking', include: mocking, exclude: notAtFirst } },
+      { test: { ...withProcesses, name: 'lab', include: lab, exclude: minutes } },
       {
         test: {
-          name: 'lab',
-          setupFiles: ['test/at-work.ts'],
-          include: lab,
-          exclude: minutes,
-          testTimeout,
-          hookTimeout,
-          expect: expectation,
-        },
-      },
-      {
-        test: {
+          ...withProcesses,
           name: 'hosts',
-          setupFiles: ['test/at-work.ts'],
           include: ['test/hosts/**/*.test.ts'],
-          testTimeout,
-          hookTimeout,
-          expect: expectation,
           // One set of machines at a time.
           fileParallelism: false,
         },
       },
       {
         test: {
+          ...everyProject,
           name: 'conformance',
           include: ['test/conformance/**/*.test.ts', harms],
-          testTimeout,
-          hookTimeout,
-          expect: expectation,
           // A case is a handful of processes; real nodes need a core for themselves.
           maxConcurrency: process.env['EVHA_NODE_BIN'] ? 2 : 3,
         },

@@ -6,6 +6,7 @@ import type { CheckReport, Report } from '../../src/run/api.ts'
 import { bootstrap } from '../../src/run/bootstrap.ts'
 import { startRun } from '../../src/run/drive/drive.ts'
 import type { AnyStep, StepContext, Steps } from '../../src/steps/step.ts'
+import { nightlyTest } from '../nightly.ts'
 import { silentObserver } from '../run/silent-observer.ts'
 import { confirm, evha, type Lab, pause, withLab, worldOf } from './lab.ts'
 
@@ -32,71 +33,74 @@ async function headerOn(lab: Lab, node: string, height: number): Promise<HeaderO
   return block?.header?.header ?? null
 }
 
-test('five bare hosts: evha waits at the gate, an abort leaves nothing, and after a kill halfway the chain runs on all', () =>
-  withLab(
-    5,
-    async (lab) => {
-      const nodes = lab.hosts.map(({ name }) => name)
-      const bare = filesIn(lab)
-      const checked = await lab.evha('check', lab.runbook, '--json')
-      expect(checked.code, checked.stdout).toBe(0)
-      expect(JSON.parse(checked.stdout) as CheckReport).toMatchObject({ isNew: true, isCluster: false })
-      expect(filesIn(lab)).toEqual(bare)
+nightlyTest(
+  'five bare hosts: evha waits at the gate, an abort leaves nothing, and after a kill halfway the chain runs on all',
+  () =>
+    withLab(
+      5,
+      async (lab) => {
+        const nodes = lab.hosts.map(({ name }) => name)
+        const bare = filesIn(lab)
+        const checked = await lab.evha('check', lab.runbook, '--json')
+        expect(checked.code, checked.stdout).toBe(0)
+        expect(JSON.parse(checked.stdout) as CheckReport).toMatchObject({ isNew: true, isCluster: false })
+        expect(filesIn(lab)).toEqual(bare)
 
-      const waiting = await lab.evha('bootstrap', lab.runbook, '--json')
-      expect(waiting.code, waiting.stderr).toBe(4)
-      expect(filesIn(lab)).not.toEqual(bare)
-      const byHand = await lab.on('node-2', `systemctl start ${unit}`)
-      expect(byHand.code, 'a hand started a node before the gate').not.toBe(0)
-      const aborted = await lab.evha('abort', '--json')
-      expect(aborted.code, aborted.stderr).toBe(5)
-      expect(filesIn(lab)).toEqual(bare)
+        const waiting = await lab.evha('bootstrap', lab.runbook, '--json')
+        expect(waiting.code, waiting.stderr).toBe(4)
+        expect(filesIn(lab)).not.toEqual(bare)
+        const byHand = await lab.on('node-2', `systemctl start ${unit}`)
+        expect(byHand.code, 'a hand started a node before the gate').not.toBe(0)
+        const aborted = await lab.evha('abort', '--json')
+        expect(aborted.code, aborted.stderr).toBe(5)
+        expect(filesIn(lab)).toEqual(bare)
 
-      const args = ['--json', '--state-dir', lab.stateDir, ...confirm(lab, 'bootstrap')]
-      const genesis = join(lab.root, 'node-4', 'var/lib/ev-node/config/genesis.json')
-      const killed = await evha(['bootstrap', lab.runbook, ...args], (kill) => {
-        const look = setInterval(() => {
-          try {
-            readFileSync(genesis)
-          } catch {
-            return
-          }
-          clearInterval(look)
-          kill('SIGKILL')
-        }, 20)
-      })
-      expect(killed.code, killed.stderr).toBeNull()
-      const ended = await evha(['resume', ...args])
-      expect(ended.code, ended.stderr).toBe(0)
-      const report = reportIn(ended.stdout)
-      expect(report).toMatchObject({
-        ok: true,
-        chain: lab.chain,
-        procedure: 'bootstrap',
-        outcome: 'bootstrapped',
-        nodesVoting: 5,
-        nodesTotal: 5,
-        hashContinuity: true,
-        forks: [],
-      })
+        const args = ['--json', '--state-dir', lab.stateDir, ...confirm(lab, 'bootstrap')]
+        const genesis = join(lab.root, 'node-4', 'var/lib/ev-node/config/genesis.json')
+        const killed = await evha(['bootstrap', lab.runbook, ...args], (kill) => {
+          const look = setInterval(() => {
+            try {
+              readFileSync(genesis)
+            } catch {
+              return
+            }
+            clearInterval(look)
+            kill('SIGKILL')
+          }, 20)
+        })
+        expect(killed.code, killed.stderr).toBeNull()
+        const ended = await evha(['resume', ...args])
+        expect(ended.code, ended.stderr).toBe(0)
+        const report = reportIn(ended.stdout)
+        expect(report).toMatchObject({
+          ok: true,
+          chain: lab.chain,
+          procedure: 'bootstrap',
+          outcome: 'bootstrapped',
+          nodesVoting: 5,
+          nodesTotal: 5,
+          hashContinuity: true,
+          forks: [],
+        })
 
-      const blocks = await Promise.all(nodes.map((node) => headerOn(lab, node, 5)))
-      expect(blocks[0]).not.toBeNull()
-      expect(new Set(blocks.map((header) => JSON.stringify(header))).size).toBe(1)
-      const keys = nodes.map((node) =>
-        readFileSync(join(lab.root, node, 'var/lib/ev-node/config/signer.json'), 'utf8'),
-      )
-      expect(new Set(keys).size).toBe(1)
-      expect(lab.signedTwice()).toEqual([])
+        const blocks = await Promise.all(nodes.map((node) => headerOn(lab, node, 5)))
+        expect(blocks[0]).not.toBeNull()
+        expect(new Set(blocks.map((header) => JSON.stringify(header))).size).toBe(1)
+        const keys = nodes.map((node) =>
+          readFileSync(join(lab.root, node, 'var/lib/ev-node/config/signer.json'), 'utf8'),
+        )
+        expect(new Set(keys).size).toBe(1)
+        expect(lab.signedTwice()).toEqual([])
 
-      const stands = await lab.evha('check', lab.runbook, '--json')
-      expect(JSON.parse(stands.stdout) as CheckReport).toMatchObject({ isCluster: true, ok: true })
-      const restarted = await lab.evha('restart', lab.runbook, '--json', ...confirm(lab, 'restart'))
-      expect(restarted.code, restarted.stderr).toBe(0)
-      expect(lab.signedTwice()).toEqual([])
-    },
-    '--bare',
-  ))
+        const stands = await lab.evha('check', lab.runbook, '--json')
+        expect(JSON.parse(stands.stdout) as CheckReport).toMatchObject({ isCluster: true, ok: true })
+        const restarted = await lab.evha('restart', lab.runbook, '--json', ...confirm(lab, 'restart'))
+        expect(restarted.code, restarted.stderr).toBe(0)
+        expect(lab.signedTwice()).toEqual([])
+      },
+      '--bare',
+    ),
+)
 
 test('a home that has a chain, or a runbook of another kind: one sentence and the cure, and nothing is changed', () =>
   withLab(3, async (lab) => {

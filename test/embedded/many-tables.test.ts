@@ -7,6 +7,7 @@ import { hostFiles } from '../../src/lab/layout.ts'
 import type { Report } from '../../src/run/api.ts'
 import { steps } from '../../src/steps/registry.ts'
 import type { StepContext } from '../../src/steps/step.ts'
+import { nightlyTest } from '../nightly.ts'
 import { confirm, driveWith, type Lab, migrate, withLab } from './lab.ts'
 import { layOldTables } from './old-tables.ts'
 
@@ -35,24 +36,27 @@ async function expectMigrated(lab: Lab): Promise<string> {
   return stderr
 }
 
-test('a store that opens too slowly for the budget is refused while the chain runs, and measured again on resume', () =>
-  withLab(3, async (lab) => {
-    await layOldTables(lab, manyTables)
-    writeFileSync(
-      lab.runbook,
-      readFileSync(lab.runbook, 'utf8').replace('budgetSeconds: 120', 'budgetSeconds: 40'),
-    )
-    const mend = beforeOpening(lab, 'sleep 16')
-    const { code, report, stderr } = await migrate(lab, 'cutover', 'commit')
-    expect(code, stderr).toBe(3)
-    expect(stderr).toContain('longer than the budget of 40.0 s')
-    expect(stderr).toContain('the node opens and closes')
-    expect(report.lastOldHeight).toBeNull()
-    mend()
-    expect(await expectMigrated(lab)).toMatch(/opening the \d+ tables of each copy/)
-  }))
+nightlyTest(
+  'a store that opens too slowly for the budget is refused while the chain runs, and measured again on resume',
+  () =>
+    withLab(3, async (lab) => {
+      await layOldTables(lab, manyTables)
+      writeFileSync(
+        lab.runbook,
+        readFileSync(lab.runbook, 'utf8').replace('budgetSeconds: 120', 'budgetSeconds: 40'),
+      )
+      const mend = beforeOpening(lab, 'sleep 16')
+      const { code, report, stderr } = await migrate(lab, 'cutover', 'commit')
+      expect(code, stderr).toBe(3)
+      expect(stderr).toContain('longer than the budget of 40.0 s')
+      expect(stderr).toContain('the node opens and closes')
+      expect(report.lastOldHeight).toBeNull()
+      mend()
+      expect(await expectMigrated(lab)).toMatch(/opening the \d+ tables of each copy/)
+    }),
+)
 
-test('a copy that does not open is named, and a gate that is answered soon opens nothing again', () =>
+nightlyTest('a copy that does not open is named, and a gate that is answered soon opens nothing again', () =>
   withLab(3, async (lab) => {
     await layOldTables(lab, manyTables)
     const mend = beforeOpening(lab, 'echo file does not exist for table 7; exit 1')
@@ -61,7 +65,8 @@ test('a copy that does not open is named, and a gate that is answered soon opens
     expect(stderr).toContain('node-2: its copy did not open (file does not exist for table 7)')
     mend()
     expect(await expectMigrated(lab)).not.toContain('tables of each copy')
-  }))
+  }),
+)
 
 test('a table that is merged right before the stop reaches the peers', () =>
   withLab(3, async (lab) => {

@@ -96,7 +96,7 @@ test('the first node has lost its Raft directory: with no other node in reach a 
   expect(lab.signedTwice()).toEqual([])
 })
 
-test('a new machine at an old address gets binary, unit, key and store from the others', async () => {
+nightlyTest('a new machine at an old address gets binary, unit, key and store from the others', async () => {
   await does(
     'node-3',
     `systemctl disable --now ev-node.service; rm -rf ${home} var/lib/evha etc/systemd/system/ev-node.service; systemctl daemon-reload`,
@@ -124,7 +124,7 @@ test('an empty disk: key, genesis, configuration and store come from a running n
     expect(existsSync(join(lab.root, name, home, 'evha-snapshot')), name).toBe(false)
 })
 
-test('a store with other blocks is kept aside and replaced', async () => {
+nightlyTest('a store with other blocks is kept aside and replaced', async () => {
   await goesAstray(lab, 'node-3')
   await does('node-3', 'systemctl start ev-node.service')
   const { repair: done, leftBehind } = await repaired('node-3')

@@ -5,11 +5,11 @@ import { expect } from 'vitest'
 import type { CheckReport } from '../../src/run/api.ts'
 import { contentsOf } from './files.ts'
 import { addressOf, confirm, did, type Hosts, hostsDir, withHosts } from './hosts.ts'
-import { hostsTest } from './hosts-test.ts'
+import { nightlyHostsTest } from './hosts-test.ts'
 import { adoptByUnit, checked } from './without-unit.ts'
 import { type Alone, alone, noSudo, rounds, type World } from './worlds.ts'
 
-hostsTest('check reports each fault with its cure; after the cure, it finds nothing', () =>
+nightlyHostsTest('check reports each fault with its cure; after the cure, it finds nothing', () =>
   withHosts(3, async (hosts) => {
     const files = contentsOf(hosts)
     for (const [name, round] of Object.entries(rounds)) await toldTogether(hosts, name, round)

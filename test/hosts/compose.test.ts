@@ -19,7 +19,7 @@ import { composeTest, nightlyComposeTest } from './hosts-test.ts'
 
 const inFolder = (command: string) => `cd ${stack.folder} && ${command}`
 
-composeTest(
+nightlyComposeTest(
   'Docker alone cannot start a sequencer that a unit holds; the unit can, and gives it back without a stop',
   () =>
     withHosts(

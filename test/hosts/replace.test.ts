@@ -5,7 +5,7 @@ import { withSomeNodes } from '../some-nodes.ts'
 import { heightOf, oneChain } from './blocks.ts'
 import { attach, writeRunbook } from './compose-stack.ts'
 import { confirm, did, type Hosts, signedTwice, until, withHosts } from './hosts.ts'
-import { hostsTest, nightlyComposeTest } from './hosts-test.ts'
+import { nightlyComposeTest, nightlyHostsTest } from './hosts-test.ts'
 
 async function migratedThree(hosts: Hosts): Promise<void> {
   const three = withSomeNodes(hosts.runbook, 'node-1', 'node-2', 'node-3')
@@ -45,7 +45,7 @@ async function shrunk(hosts: Hosts): Promise<void> {
   await oneChain(hosts, ['node-1', 'node-3', 'node-4'])
 }
 
-hostsTest('a cluster of three machines grows to five and shrinks again', () =>
+nightlyHostsTest('a cluster of three machines grows to five and shrinks again', () =>
   withHosts(5, async (hosts) => {
     await migratedThree(hosts)
     await calledOff(hosts)

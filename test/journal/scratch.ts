@@ -1,15 +1,19 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll } from 'vitest'
 import { EvhaError } from '../../src/base/errors.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'evha-journal-'))
-afterAll(() => rmSync(root, { recursive: true, force: true, maxRetries: 3 }))
+const made: string[] = []
 
 /** A new empty directory, removed after the tests of the file. */
 export function scratch(): string {
-  return mkdtempSync(join(root, 'state-'))
+  const dir = mkdtempSync(join(tmpdir(), 'evha-journal-'))
+  made.push(dir)
+  return dir
+}
+
+export function removeScratch(): void {
+  for (const dir of made.splice(0)) rmSync(dir, { recursive: true, force: true, maxRetries: 3 })
 }
 
 /** The EvhaError that a function throws; the test fails for any other error, or none. */
