@@ -7,12 +7,12 @@ const prepareMs = 300
 const endMs = 5_000
 
 /**
- * Stops three members. `leaders` say that they lead until `handOverMs` after their signal, and `down` has ended already. Returns
- * when each got its signal.
+ * Stops three members. `leaders` say that they lead, a signal takes `signalMs` to send, and `down` has ended already. Returns when
+ * each signal was sent.
  */
 async function stopped(
   leaders: readonly string[],
-  handOverMs: number,
+  signalMs: number,
   down?: string,
 ): Promise<Record<string, number>> {
   let nowMs = 0
@@ -22,7 +22,7 @@ async function stopped(
   const signalled: Record<string, number> = {}
   const raftNode = ({ spec: { name } }: Host) => ({
     kind: 'ok',
-    value: { isLeader: leaders.includes(name) && nowMs < (signalled[name] ?? Infinity) + handOverMs },
+    value: { isLeader: leaders.includes(name) },
   })
   const context = {
     quorum: 2,
@@ -37,7 +37,7 @@ async function stopped(
     if (spec.name === down) return
     await inTurn(() => {
       signalled[spec.name] = nowMs
-      return Promise.resolve()
+      return sleep(signalMs)
     })
     await sleep(endMs)
   }).then(() => {
@@ -53,21 +53,21 @@ async function stopped(
   return signalled
 }
 
-test('the others get their signal when the leader has handed over, long before it has ended', async () => {
+test('the others get their signal right after the leader, long before it has ended', async () => {
   const { 'node-2': leader, ...others } = await stopped(['node-2'], 100)
   expect(leader).toBe(300)
   expect(Object.keys(others)).toHaveLength(2)
-  for (const atMs of Object.values(others)) expect([400, 420]).toContain(atMs)
+  for (const atMs of Object.values(others)) expect([400, 410]).toContain(atMs)
 })
 
-test('the others wait one second for a leader that does not hand over', async () => {
+test('the others wait one second for a leader whose signal does not arrive', async () => {
   expect(await stopped(['node-2'], 9_000)).toEqual({ 'node-2': 300, 'node-1': 1_300, 'node-3': 1_300 })
 })
 
 test('the others do not wait for a leader that has ended meanwhile', async () => {
   const others = Object.values(await stopped(['node-2'], 9_000, 'node-2'))
   expect(others).toHaveLength(2)
-  for (const atMs of others) expect([300, 320]).toContain(atMs)
+  for (const atMs of others) expect([300, 310]).toContain(atMs)
 })
 
 test('without a node that says it leads, or with two, all are stopped at once', async () => {
