@@ -53,6 +53,16 @@ export function evha(
   })
 }
 
+/** Runs evha, and kills it with SIGKILL as soon as `isTime` holds. */
+export function evhaKilledWhen(args: readonly string[], isTime: () => boolean): Promise<Ended> {
+  let look: NodeJS.Timeout | undefined
+  return evha(args, (kill) => {
+    look = setInterval(() => {
+      if (isTime()) kill('SIGKILL')
+    }, 20)
+  }).finally(() => clearInterval(look))
+}
+
 export interface Lab extends LabInfo {
   /** evha with this lab's state directory. */
   evha(...args: string[]): Promise<Ended>
