@@ -90,9 +90,10 @@ export function waitingShellLine(argv: readonly string[], mark: string, feeding:
 }
 
 /**
- * Shell functions. `has_members` is true while group $1 has a live process, and also when grep could not tell. `same` is
- * true while the group is still the one that evha started. `clock` sets `now` in milliseconds since boot. `stop_group`
- * waits $3 ms after TERM and $4 ms after KILL. It goes by the clock, because a look takes longer on a busy host.
+ * Shell functions. `has_members` is true while group $1 has a live process, and also when grep is missing or killed. Its exit 2
+ * counts as no match, because processes end during every look. `same` is true while the group is still the one that evha started.
+ * `clock` sets `now` in milliseconds since boot. `stop_group` waits $3 ms after TERM and $4 ms after KILL. It goes by the clock,
+ * because a look takes longer on a busy host.
  */
 export const processGroupFunctions = `
 has_members() {
