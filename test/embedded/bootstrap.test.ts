@@ -8,7 +8,7 @@ import { startRun } from '../../src/run/drive/drive.ts'
 import type { AnyStep, StepContext, Steps } from '../../src/steps/step.ts'
 import { nightlyTest } from '../nightly.ts'
 import { silentObserver } from '../run/silent-observer.ts'
-import { confirm, evha, evhaKilledWhen, type Lab, pause, withLab, worldOf } from './lab.ts'
+import { confirm, evha, killedWhen, type Lab, pause, withLab, worldOf } from './lab.ts'
 
 const reportIn = (stdout: string) => JSON.parse(stdout) as Report
 const unit = 'ev-node.service'
@@ -57,7 +57,10 @@ nightlyTest(
 
         const args = ['--json', '--state-dir', lab.stateDir, ...confirm(lab, 'bootstrap')]
         const genesis = join(lab.root, 'node-4', 'var/lib/ev-node/config/genesis.json')
-        const killed = await evhaKilledWhen(['bootstrap', lab.runbook, ...args], () => existsSync(genesis))
+        const killed = await evha(
+          ['bootstrap', lab.runbook, ...args],
+          killedWhen(() => existsSync(genesis)),
+        )
         expect(killed.code, killed.stderr).toBeNull()
         const ended = await evha(['resume', ...args])
         expect(ended.code, ended.stderr).toBe(0)

@@ -53,15 +53,14 @@ export function evha(
   })
 }
 
-/** Runs evha, and kills it with SIGKILL as soon as `isTime` holds. */
-export function evhaKilledWhen(args: readonly string[], isTime: () => boolean): Promise<Ended> {
-  let look: NodeJS.Timeout | undefined
-  return evha(args, (kill) => {
-    look = setInterval(() => {
+/** An `onStart` that kills evha with SIGKILL as soon as `isTime` holds. */
+export const killedWhen =
+  (isTime: () => boolean) => (kill: (signal: NodeJS.Signals) => void, stdout: Readable) => {
+    const look = setInterval(() => {
       if (isTime()) kill('SIGKILL')
     }, 20)
-  }).finally(() => clearInterval(look))
-}
+    stdout.once('close', () => clearInterval(look))
+  }
 
 export interface Lab extends LabInfo {
   /** evha with this lab's state directory. */

@@ -9,7 +9,7 @@ import { startRun } from '../../src/run/drive/drive.ts'
 import { restart } from '../../src/run/restart.ts'
 import type { AnyStep, StepContext, Steps } from '../../src/steps/step.ts'
 import { silentObserver } from '../run/silent-observer.ts'
-import { confirm, evha, evhaKilledWhen, type Lab, labForAll, migrate } from './lab.ts'
+import { confirm, evha, killedWhen, type Lab, labForAll, migrate } from './lab.ts'
 
 let lab: Lab
 let down: () => Promise<void>
@@ -73,8 +73,9 @@ test('a dry run names every node once, the leader last, and changes nothing', as
 test('killed while a node is down and resumed, a restart with a new setting reaches every node, one at a time', async () => {
   const setting = 'raft.heartbeat_timeout=471ms'
   const args = ['--json', '--state-dir', lab.stateDir, ...confirm(lab, 'restart')]
-  const killed = await evhaKilledWhen(['restart', lab.runbook, '--config', setting, ...args], () =>
-    nodes.some((node) => configOf(node).includes('471ms')),
+  const killed = await evha(
+    ['restart', lab.runbook, '--config', setting, ...args],
+    killedWhen(() => nodes.some((node) => configOf(node).includes('471ms'))),
   )
   expect(killed.code, killed.stderr).toBeNull()
   const ended = await evha(['resume', ...args])
