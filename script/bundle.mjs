@@ -1,7 +1,7 @@
 // Makes dist from src: a few files in place of hundreds, because each start of evha would find, read and compile every one of them.
 import { execFileSync } from 'node:child_process'
-import { chmodSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { chmodSync, cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import { build } from 'esbuild'
 
 const top = join(import.meta.dirname, '..')
@@ -37,6 +37,10 @@ await build({
   },
   logLevel: 'warning',
 })
+
+// src/base/shell-files.ts finds them by name.
+for (const path of readdirSync('src', { recursive: true }).filter((one) => one.endsWith('.sh')))
+  cpSync(join('src', path), join('dist', 'shell', basename(path)))
 
 const program = join('dist', 'cli', 'main.js')
 chmodSync(program, 0o755)

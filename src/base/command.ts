@@ -1,5 +1,6 @@
 import { limits } from './limits.ts'
 import type { Secret } from './secret.ts'
+import { shellProgram, withLibraries } from './shell-files.ts'
 
 /**
  * A command for a host as a value: steps build it, a Remote renders and runs it, a dry run prints it. `argv` never
@@ -38,9 +39,23 @@ export function changes(says: string, argv: Command['argv'], options: Options = 
 }
 
 /**
- * The argv of a POSIX script: `args` become $1, $2, … so that no value is pasted into the text. `set -eu` ends the
+ * The argv of a short POSIX script: `args` become $1, $2, … so that no value is pasted into the text. `set -eu` ends the
  * script at an unset variable or a failing line.
  */
 export function script(text: string, ...args: string[]): Command['argv'] {
-  return ['sh', '-c', `set -eu\n${text.trim()}\n`, 'evha', ...args]
+  return ['sh', '-c', `set -eu\n${withLibraries(text.trim())}\n`, 'evha', ...args]
+}
+
+/** The same for a `.sh` file, with its parameters by name; `rest` follows them. test/shell-files.test.ts checks each call. */
+export function sh(
+  name: string,
+  values: Readonly<Record<string, string | number>> = {},
+  ...rest: string[]
+): Command['argv'] {
+  const { text, params } = shellProgram(name)
+  const args = params.map((param) => {
+    if (values[param] === undefined) throw new Error(`${name} got no ${param}`)
+    return String(values[param])
+  })
+  return script(text, ...args, ...rest)
 }

@@ -1,4 +1,4 @@
-import { copyFileSync, mkdirSync, rmSync } from 'node:fs'
+import { copyFileSync, cpSync, mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'esbuild'
 
@@ -21,6 +21,7 @@ export async function builtWorkstation(): Promise<string> {
   rmSync(dir, { recursive: true, force: true })
   mkdirSync(dir, { recursive: true })
   copyFileSync(join(top, 'package.json'), join(dir, 'package.json'))
+  cpSync(join(top, 'dist', 'shell'), join(dir, 'test', 'shell'), { recursive: true })
   await build({
     entryPoints: [join(import.meta.dirname, 'workstation.ts')],
     outfile: workstationIn(dir),
