@@ -3,6 +3,7 @@
 set -eu
 file=$1 to=$2 key=$3 epoch=$4
 shift 4
+. atomic-write.sh
 [ -d "${file%/*}" ] || mkdir -p "${file%/*}"
 exec 9>"$file.lock"
 flock -w 5 9
@@ -20,8 +21,7 @@ for allowed in "$to" "$@"; do
   if [ -e "$file.$to" ]; then read -r ready < "$file.$to" || :; fi
   if [ "$ready" = "$to $key $epoch" ]; then new=$file.$to
   else printf '%s %s %s\n' "$to" "$key" "$epoch" > "$new"; fi
-  sync "$new"
-  mv -f "$new" "$file"
+  rename_synced "$new" "$file"
   sync "${file%/*}"
   echo "$to $key $epoch"
   exit 0
