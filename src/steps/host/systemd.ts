@@ -122,37 +122,22 @@ export const disableUnit = (unit: string) => changes(`disable ${unit}`, ['system
 export const resetFailed = (unit: string) =>
   changes(`forget failed starts of ${unit}`, ['systemctl', 'reset-failed', unit])
 
-/**
- * Shell functions on a unit. `start_unit` also starts one that failed too often. `kill_unit` ends it at once, and
- * systemd does not restart it. `end_unit` stops it and fails when it still runs; a missing unit is fine.
- */
-export const unitFunctions = `start_unit() {
-  ${service.start('"$1"')} || { ${service.forgetFailed('"$1"')} 2>/dev/null || true; ${service.start('"$1"')}; }
-}
-kill_unit() {
-  ${service.kill('"$1"')} 2>/dev/null || true
-  ${service.stop('"$1"')}
-}
-end_unit() {
-  ${service.stop('"$1"')} 2>/dev/null || true
-  ${service.forgetFailed('"$1"')} 2>/dev/null || true
-  ! ${service.isUp('"$1"')}
-}`
+export const unitFunctions = '. unit-control.sh'
 
 /** Ends a unit and makes its name free again. */
 export const endUnit = (unit: string) =>
-  changes(`end ${unit}`, script(`${unitFunctions}\nend_unit "$1"`, unit), { timeoutMs: 60_000 })
+  changes(`end ${unit}`, script('. unit-control.sh\nend_unit "$1"', unit), { timeoutMs: 60_000 })
 
 /** SIGKILL, because a hanging process reacts to nothing else. */
 export const killForGood = (unit: string) =>
-  changes(`kill ${unit}`, script(`${unitFunctions}\nkill_unit "$1"`, unit), { timeoutMs: 60_000 })
+  changes(`kill ${unit}`, script('. unit-control.sh\nkill_unit "$1"', unit), { timeoutMs: 60_000 })
 
 /** Kills a unit that does not stop, because the start would wait for it. */
 export const startAgain = (unit: string) =>
   changes(
     `start ${unit}`,
     script(
-      `${unitFunctions}
+      `. unit-control.sh
 if [ "$(systemctl is-active "$1")" = deactivating ]; then kill_unit "$1" || true; fi
 start_unit "$1"`,
       unit,
