@@ -1,0 +1,255 @@
+#!/bin/sh
+# evha: a node in a container
+# The unit of this host starts this file like the node's own program. It runs the container of docker-compose.yml beside it:
+# "docker compose logs -f" in this directory follows the node. Flags are changed in the unit, the image in docker-compose.yml.
+set -eu
+here=$(dirname -- "$(readlink -f -- "$0")")
+name=$(basename -- "$here")
+member=$name-member
+door=/run/$name.door
+# Names a container that was left before Docker had cleared it up.
+clears=/run/$name.clears
+
+compose() {
+  if docker compose version >/dev/null 2>&1; then docker compose "$@"; else docker-compose "$@"; fi
+}
+
+# Whether the member's container was made from this compose file with these words for its node.
+isMade() {
+  made=
+  { read -r made < "$here/made"; } 2>/dev/null || :
+  stamp=$({ cat "$here/docker-compose.yml"; printf '%s\n' "$@"; } | sha256sum)
+  [ "$made" = "$stamp" ]
+}
+
+# A container that was started ahead waits with its node to read from this pipe: a start in the window only lets it go.
+waits=$(sed -n 's/^ *EVHA_WAITS: "\(.*\)"$/\1/p' "$here/docker-compose.yml")
+
+# Away first: a container that comes to the pipe only now finds none, and does not wait.
+release() {
+  mv "$waits" "$waits.open" 2>/dev/null || return 1
+  : <> "$waits.open"
+  since=$(date -r "$waits.open" +%s)
+  rm -f "$waits.open"
+}
+
+# The node has the machine for itself while it starts. Its log has all lines since it began to wait, so none is lost.
+follow() {
+  sleep 1
+  docker start "$member" >/dev/null
+  docker logs --follow --since "$since" "$member" || :
+  return "$(docker wait "$member")"
+}
+
+make() {
+  if isMade "$@" && docker inspect "$member" >/dev/null 2>&1; then return 0; fi
+  rm -f "$here/made"
+  (
+    umask 077
+    {
+      printf '{"services":{"node":{"command":['
+      comma=
+      for word in "$@"; do
+        printf '%s"%s"' "$comma" "$(printf %s "$word" | sed 's/[\\"]/\\&/g; s/\$/$$/g')"
+        comma=,
+      done
+      printf ']}}}\n'
+    } > "$here/docker-compose.override.yml"
+    cd "$here"
+    compose up --no-start >&2
+  )
+  printf '%s\n' "$stamp" > "$here/made"
+}
+
+about() {
+  docker inspect --format '{{.Image}} {{.Config.Image}} {{index .Config.Entrypoint 3}} {{index .Config.Labels "evha.home"}} {{.State.Running}}' "$member" 2>/dev/null
+}
+
+# The operator's own container, by what Compose calls it: it may have been made again since.
+held() {
+  [ -e "$here/held" ] || return 0
+  { read -r project; read -r service; read -r folder; read -r data; read -r listen; read -r inside; } < "$here/held"
+  docker ps --all --quiet --no-trunc --filter "label=com.docker.compose.project=$project" \
+    --filter "label=com.docker.compose.service=$service" | head -n 1
+}
+
+# Runs a client that is attached to the container $1. The client would leave at a signal, so the container is stopped instead:
+# the last lines of the node and its exit code come through.
+attached() {
+  one=$1
+  shift
+  trap 'again=yes; stopping' TERM INT HUP
+  "$@" &
+  client=$! again=yes
+  while [ -n "$again" ]; do
+    again= code=0
+    wait "$client" || code=$?
+  done
+  exit "$code"
+}
+
+stopping() { docker stop -t 45 "$one" >/dev/null 2>&1 & }
+
+# The same for a container that stays. Docker tells the exit code of its node at once and needs a while longer to clear up, which
+# only the next start has to wait for. Where it tells none, the container had ended before.
+kept() {
+  cleared "$1"
+  stopping() {
+    since=$(date +%s)
+    code=$({ { ending & } | { read -r told; echo "$told"; }; } 2>/dev/null)
+    [ -n "$code" ] || return 0
+    printf '%s\n' "$one" > "$clears"
+    exit "$code"
+  }
+  attached "$@"
+}
+
+ending() {
+  docker events --since "$since" --filter "container=$one" --filter event=die --format '{{.Actor.Attributes.exitCode}}' &
+  docker stop -t 45 "$one" >/dev/null
+  echo
+}
+
+# A container that Docker still clears up counts as running, and would not be started.
+cleared() {
+  { read -r left < "$clears"; } 2>/dev/null || return 0
+  rm -f "$clears"
+  [ "$left" != "$1" ] || timeout 10 docker wait "$1" >/dev/null || :
+}
+
+# What a container of the image's program gets that is no member.
+run="docker run --rm --volumes-from $member"
+
+# A container cannot join the network of its caller, so it gets the same addresses in an empty one before its node starts.
+alone() {
+  one=$member-trial ready=$asked/network-is-ready
+  rm -f "$ready"
+  docker rm --force "$one" >/dev/null 2>&1 || :
+  (
+    tries=0
+    until pid=$(docker inspect --format '{{.State.Pid}}' "$one" 2>/dev/null) && [ "$pid" != 0 ]; do
+      tries=$((tries + 1))
+      [ "$tries" -lt 150 ] || exit 1
+      sleep 0.1
+    done
+    ip -o addr show dev lo | while read -r number device family address rest; do
+      nsenter --target "$pid" --net ip addr add "$address" dev lo 2>/dev/null || :
+    done
+    : > "$ready"
+    systemd-notify --ready
+  ) &
+  attached "$one" $run --name "$one" --network none --entrypoint /bin/sh "$image" \
+    -c 'while [ ! -e "$1" ]; do sleep 0.1; done; shift; exec "$@"' sh "$ready" "$program" "$@"
+}
+
+# Docker finds the data only while the door stands, so nobody but this can start the old sequencer.
+hold() {
+  { read -r project; read -r service; read -r folder; read -r data; read -r listen; read -r inside; } < "$here/held"
+  container=$(held)
+  if [ -z "$container" ]; then
+    (cd "$folder" && compose --project-name "$project" up --no-start --no-deps "$service" >&2)
+    container=$(held)
+  fi
+  docker update --restart=no "$container" >/dev/null
+  cleared "$container"
+  if [ "$(docker inspect --format '{{.State.Running}}' "$container")" != true ]; then ln -sfn "$data" "$door"; fi
+  (
+    tries=0
+    until pid=$(docker inspect --format '{{.State.Pid}}' "$container" 2>/dev/null) && [ "$pid" != 0 ]; do
+      tries=$((tries + 1))
+      [ "$tries" -lt 150 ] || break
+      sleep 0.1
+    done
+    rm -f "$door"
+    [ "$pid" != 0 ] || exit 0
+    for proxy in /usr/lib/systemd/systemd-socket-proxyd /lib/systemd/systemd-socket-proxyd; do [ ! -x "$proxy" ] || break; done
+    exec systemd-socket-activate --listen "$listen" nsenter --target "$pid" --net "$proxy" "$inside" 2>/dev/null
+  ) &
+  kept "$container" docker start --attach "$container"
+}
+
+[ "$#" -gt 0 ] || set -- --help
+verb=$1
+case $verb in
+  evha-make)
+    shift
+    make "$@"
+    if [ ! -p "$waits" ]; then
+      mkdir -p "$(dirname -- "$waits")"
+      mkfifo -m 600 "$waits"
+    fi
+    docker start "$member" >/dev/null
+    exit 0
+    ;;
+  evha-end)
+    rm -f "$door"
+    # A stop waits for this.
+    case $(printenv SERVICE_RESULT) in
+      '' | success) exit 0 ;;
+      exit-code) docker inspect "$member" >/dev/null 2>&1 || rm -f "$here/made" ;;
+      *)
+        # Only the client was killed; the node is Docker's.
+        [ ! -e "$here/let-go" ] || exit 0
+        for one in $(held) "$member"; do docker kill "$one" >/dev/null 2>&1 || :; done
+        ;;
+    esac
+    exit 0
+    ;;
+esac
+
+# What a member's start costs, the window costs: nothing is asked of Docker before it. A container that is gone is made by the next start.
+if [ "$verb" = start ] && isMade "$@" && [ "$(readlink /proc/self/ns/net)" = "$(readlink /proc/1/ns/net)" ]; then
+  if release; then kept "$member" follow; fi
+  kept "$member" docker start --attach "$member"
+fi
+
+if ! known=$(about); then
+  make version
+  known=$(about)
+fi
+read -r image reference program home isUp <<KNOWN
+$known
+KNOWN
+bytes() { docker cp --follow-link "$member:$program" - | tar -xO; }
+case $verb in
+  evha-about)
+    printf '%s\n' "$known"
+    exit 0
+    ;;
+  evha-program)
+    bytes
+    exit 0
+    ;;
+  evha-digest)
+    { read -r of digest < "$here/digest"; } 2>/dev/null || of=
+    if [ "$of" != "$image" ]; then
+      digest=$(bytes | sha256sum | cut -d ' ' -f 1)
+      printf '%s %s\n' "$image" "$digest" > "$here/digest"
+    fi
+    echo "$digest"
+    exit 0
+    ;;
+esac
+
+isStart= asked= next=
+case $verb in start | run | node) isStart=yes ;; esac
+for word in "$@"; do
+  case $word in
+    --help | -h) isStart= ;;
+    --home=*) asked=$(printf %s "$word" | cut -c 8-) ;;
+    *) [ -z "$next" ] || asked=$word ;;
+  esac
+  next=
+  [ "$word" != --home ] || next=yes
+done
+
+if [ -z "$isStart" ]; then
+  # A container that is there answers in a third of the time, and the window waits for one answer.
+  [ "$isUp" != true ] || exec docker exec "$member" "$program" "$@"
+  exec $run --network none --entrypoint "$program" "$image" "$@"
+fi
+[ "$(readlink /proc/self/ns/net)" = "$(readlink /proc/1/ns/net)" ] || alone "$@"
+[ "$asked" = "$home" ] || attached "$member-$$" $run --name "$member-$$" --network host --entrypoint "$program" "$image" "$@"
+if [ -e "$here/held-words" ] && printf '%s\0' "$@" | cmp -s - "$here/held-words"; then hold; fi
+make "$@"
+kept "$member" docker start --attach "$member"
