@@ -8,15 +8,11 @@ const mocking = ['test/run/start-unproved.test.ts', 'test/sim/another-procedure.
 const lab = ['test/embedded/**/*.test.ts', 'test/crash/**/*.test.ts', 'test/openssh/**/*.test.ts']
 
 /**
- * Labs of their own that take minutes and look at one corner each: `script/test nightly` runs them. Every other run has the simulation, the
- * proof and the labs that go through each command.
+ * A test with the tag `shard-N` runs when the commit chooses that shard; a test without one is of the core and always
+ * runs. Vitest refuses any other tag. These tests take minutes, so they have a longer limit.
  */
-const corners =
-  '{adopt,dead-men,elsewhere,evm-again,evm-copy,evm-just-started,found-otherwise,half-done,harms,heal,held-gate,put-away,rebooted-peer,rehearse,repair-client,replace-evm,says,silent-log,units,unstartable,way-back,wrong-input}'
-const minutes =
-  process.env['EVHA_TEST_TIER'] === 'nightly'
-    ? []
-    : [`test/embedded/${corners}.test.ts`, 'test/crash/sigkill.test.ts', 'test/openssh/migrate.test.ts']
+const shards = 5
+const tags = Array.from({ length: shards }, (_, k) => ({ name: `shard-${k + 1}`, timeout: 600_000 }))
 
 /**
  * `script/test` answers within five minutes. It leaves to `script/test all` the simulation, what holds the stand-in node to itself, and the
@@ -26,6 +22,7 @@ const notAtFirst =
   process.env['EVHA_TEST_TIER'] === 'default'
     ? [
         'test/{sim,lab/standin,steps/dead-man}/**',
+        'test/run-tests.test.ts',
         'test/cli/{explain-log,rehearse}.test.ts',
         'test/journal/{crash,lease,lock}.test.ts',
         'test/machine/proof/mutants.test.ts',
@@ -36,7 +33,8 @@ const notAtFirst =
 
 const everyProject = {
   // A limit ends a test that hangs; it is no measure. What takes a second on an idle machine has taken forty beside twenty other processes.
-  testTimeout: process.env['EVHA_TEST_TIER'] === 'nightly' ? 600_000 : 300_000,
+  testTimeout: 300_000,
+  tags,
   hookTimeout: 120_000,
   expect: { poll: { timeout: 60_000 } },
   setupFiles: ['test/tidy.ts'],
@@ -62,7 +60,7 @@ export default defineConfig({
         },
       },
       { test: { ...everyProject, name: 'mocking', include: mocking, exclude: notAtFirst } },
-      { test: { ...withProcesses, name: 'lab', include: lab, exclude: minutes } },
+      { test: { ...withProcesses, name: 'lab', include: lab } },
       {
         test: {
           ...withProcesses,

@@ -1,6 +1,7 @@
 // Runs vitest and ends with the one line CI reads: `N passed, N failed, N skipped`.
 // `run-tests.mjs ARGS --then ARGS` runs vitest twice, one after the other, and counts both; and so on.
-// A few tests that failed run once more, alone: what passes then broke on a busy machine, and is named as such.
+// EVHA_TAGS chooses the tests by their tags, as vitest's --tagsFilter.
+// A few tests that failed run once more, alone, and are named as flaky if they pass then. A test of a safety law never does.
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -8,34 +9,47 @@ import { join, relative } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 
 const shownEnd = 800
-/** More failures than this have a cause of their own; to look twice would only cost time. */
-const secondLooksMax = 5
-const secondLookMsMax = 5 * 60_000
+const slowestShown = 10
+/** More failures than this have a cause of their own; a second run would only cost time. */
+const retriesMax = 5
+const retryMsMax = 5 * 60_000
+/** A law that breaks once in two runs is broken. Any test in these places, or in a file that speaks of these, holds one. */
+const safetyPlaces = /(^|\/)(sim|crash|proof|conformance|dead-man)\/|guard|proof|prove|harms/
+const safetyWords = /fork|signed ?twice|goesOnAlone|signature|witness|fence|permit|decision|guard/i
+
 const dir = mkdtempSync(join(tmpdir(), 'evha-test-'))
-const vitest = join('node_modules', 'vitest', 'vitest.mjs')
-const args = process.argv.slice(2)
+const vitest = join(import.meta.dirname, '..', 'node_modules', 'vitest', 'vitest.mjs')
+const tags = process.env.EVHA_TAGS ?? ''
 const groups = [[]]
-for (const arg of args) {
+for (const arg of process.argv.slice(2)) {
   if (arg === '--then') groups.push([])
   else groups.at(-1).push(arg)
 }
 
+const say = (text) => process.stdout.write(`${text}\n`)
+
+/** The run's files, and its tests, each with its file. */
 function run(group, k, options = {}) {
   const results = join(dir, `results-${k}.json`)
   const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${results}`]
-  const { status } = spawnSync(process.execPath, [vitest, 'run', ...reporters, ...group], {
+  const chosen = tags === '' ? [] : [`--tagsFilter=${tags}`]
+  const { status } = spawnSync(process.execPath, [vitest, 'run', ...reporters, ...chosen, ...group], {
     stdio: ['ignore', 'inherit', 'inherit'],
     ...options,
   })
-  return { ...seenIn(results), status }
+  const files = filesIn(results).map((file) => ({ ...file, name: relative('.', file.name) }))
+  const tests = files.flatMap(({ name, assertionResults }) =>
+    assertionResults.map((one) => ({ ...one, file: name })),
+  )
+  return { files, tests, status }
 }
 
-function seenIn(results) {
+function filesIn(results) {
   try {
-    return JSON.parse(readFileSync(results, 'utf8'))
+    return JSON.parse(readFileSync(results, 'utf8')).testResults
   } catch {
-    process.stdout.write('the test runner wrote no results\n')
-    return { numPassedTests: 0, numFailedTests: 0, numPendingTests: 0, testResults: [] }
+    say('the test runner wrote no results')
+    return []
   }
 }
 
@@ -47,53 +61,64 @@ function whyOf(messages) {
 }
 
 /** The failed tests of a run; a file that does not load has none in it, and must not pass for that. */
-function failedOf(one) {
-  const tests = one.testResults.flatMap((file) => {
-    const failed = file.assertionResults.filter(({ status }) => status === 'failed')
-    if (file.status === 'failed' && failed.length === 0) failed.push({ failureMessages: [file.message] })
-    return failed.map(({ fullName, failureMessages }) => ({ file: file.name, fullName, failureMessages }))
-  })
-  return tests.length === 0 && one.status !== 0
+function failedOf({ files, tests, status }) {
+  const failed = tests.filter((one) => one.status === 'failed')
+  for (const { name, status, message } of files)
+    if (status === 'failed' && !failed.some(({ file }) => file === name))
+      failed.push({ file: name, failureMessages: [message] })
+  return failed.length === 0 && status !== 0
     ? [{ file: 'vitest', failureMessages: ['ended with an error, and no test failed'] }]
-    : tests
+    : failed
 }
 
-const nameOf = ({ file, fullName }) => [relative('.', file), fullName].filter(Boolean).join(': ')
+const nameOf = ({ file, fullName }) => [file, fullName].filter(Boolean).join(': ')
 
-/** Runs them once more, with nothing beside them. Returns those that failed again, or were not seen to pass. */
-function lookAgain(failed, group, k) {
-  if (failed.length === 0 || failed.length > secondLooksMax || failed.some((one) => !one.fullName))
-    return failed
-  const escaped = failed.map(({ fullName }) => fullName.replace(/[^\p{L}\p{N} ]/gu, '\\$&'))
-  const only = [...new Set(failed.map(({ file }) => relative('.', file))), '-t', `^(${escaped.join('|')})$`]
-  process.stdout.write(`\n${failed.length} failed; once more, alone\n`)
-  const again = run([...group, '--no-file-parallelism', ...only], `${k}-again`, { timeout: secondLookMsMax })
-  const passed = again.testResults.flatMap((file) =>
-    file.assertionResults
-      .filter(({ status }) => status === 'passed')
-      .map(({ fullName }) => file.name + fullName),
-  )
-  return failed.filter(({ file, fullName }) => !passed.includes(file + fullName))
+const holdsSafetyLaw = ({ file }) => safetyPlaces.test(file) || safetyWords.test(readFileSync(file, 'utf8'))
+
+/** Runs the tests that may run again once more, with nothing beside them. Returns those that pass then. */
+function flakyOf(failed, group, k) {
+  const again = failed.filter((one) => one.fullName && !holdsSafetyLaw(one))
+  if (again.length === 0 || failed.length > retriesMax) return []
+  const escaped = again.map(({ fullName }) => fullName.replace(/[^\p{L}\p{N} ]/gu, '\\$&'))
+  const only = [...new Set(again.map(({ file }) => file)), '-t', `^(${escaped.join('|')})$`]
+  say(`\n${again.length} failed; once more, alone`)
+  const { tests } = run([...group, '--no-file-parallelism', ...only], `${k}-again`, { timeout: retryMsMax })
+  const passed = tests.filter(({ status }) => status === 'passed').map(nameOf)
+  return again.filter((one) => passed.includes(nameOf(one)))
 }
 
-const all = groups.map((group, k) => {
+/** False for a test that the tags leave to another run. */
+function isChosen(test) {
+  const shard = test.tags?.find((tag) => tag.startsWith('shard-'))
+  return tags === '' || tags.includes(shard ?? '!shard-*')
+}
+
+const runs = groups.map((group, k) => {
   const one = run(group, k)
   const failed = failedOf(one)
-  return { ...one, failed, twice: lookAgain(failed, group, k) }
+  return { ...one, failed, flaky: flakyOf(failed, group, k) }
 })
 rmSync(dir, { recursive: true, force: true })
+const [files, tests, failed, flaky] = ['files', 'tests', 'failed', 'flaky'].map((key) =>
+  runs.flatMap((one) => one[key]),
+)
+
+say('\nThe slowest files:')
+const seconds = ({ startTime, endTime }) => Math.round((endTime - startTime) / 1_000)
+for (const file of files.toSorted((a, b) => seconds(b) - seconds(a)).slice(0, slowestShown))
+  say(`${String(seconds(file)).padStart(6)} s  ${file.name}`)
+
+const notRun = tests.filter(({ status }) => status !== 'passed' && status !== 'failed')
+const skipped = notRun.filter(isChosen)
+for (const one of skipped) say(`skipped: ${nameOf(one)}`)
+if (notRun.length > skipped.length) say(`${notRun.length - skipped.length} tests belong to other runs`)
 
 // Once more where the eye is when all is over: of a long output, often the end alone is kept.
-for (const { failed, twice } of all) {
-  for (const one of failed) {
-    const how = twice.includes(one) ? 'failed' : 'failed beside others, passed alone'
-    process.stdout.write(`\n${how}: ${nameOf(one)}\n${whyOf(one.failureMessages)}\n`)
-  }
-}
-const sum = (of) => all.reduce((total, one) => total + of(one), 0)
-const failed = sum(({ twice }) => twice.length)
-const passed = sum((one) => one.numPassedTests + one.failed.length - one.twice.length)
-const pending = sum((one) => one.numPendingTests)
-const skipped = pending > 0 ? `, ${pending} skipped` : ''
-process.stdout.write(`${passed} passed, ${failed} failed${skipped}\n`)
-process.exit(failed === 0 && passed > 0 ? 0 : 1)
+for (const one of failed) say(`\n${nameOf(one)}\n${whyOf(one.failureMessages)}`)
+say('')
+for (const one of failed) say(`${flaky.includes(one) ? 'flaky' : 'failed'}: ${nameOf(one)}`)
+if (process.env.EVHA_REPEAT) say(process.env.EVHA_REPEAT)
+const passed = tests.filter(({ status }) => status === 'passed').length + flaky.length
+const broken = failed.length - flaky.length
+say(`${passed} passed, ${broken} failed${skipped.length > 0 ? `, ${skipped.length} skipped` : ''}`)
+process.exit(broken === 0 && passed > 0 ? 0 : 1)

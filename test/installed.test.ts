@@ -1,17 +1,21 @@
+// @module-tag shard-1
 // evha as npm installs it from a fresh clone of the committed files, typed in an empty directory outside the checkout.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { afterAll, beforeAll, expect } from 'vitest'
-import { isNightly, nightlyTest } from './nightly.ts'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 
 const root = resolve(import.meta.dirname, '..')
 const dir = join(tmpdir(), `evha-installed-${process.pid}`)
 const clone = join(dir, 'clone')
 const version = (JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string }).version
 /** The settings of an npm around these tests are not meant for the npm inside them. */
-const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_/i.test(name)))
+const env = {
+  // script/test keeps these certificates from all other tests.
+  NODE_EXTRA_CA_CERTS: process.env['EVHA_CA_CERTS'],
+  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_/i.test(name))),
+}
 
 function typed(cwd: string, program: string, ...args: string[]): string {
   return execFileSync(program, args, { cwd, env, encoding: 'utf8', timeout: 240_000 }).trim()
@@ -25,7 +29,7 @@ function emptyDirectory(name: string): string {
 
 beforeAll(() => {
   mkdirSync(dir)
-  if (isNightly) typed(root, 'git', 'clone', '--quiet', `file://${root}`, clone)
+  typed(root, 'git', 'clone', '--quiet', `file://${root}`, clone)
 })
 afterAll(() => rmSync(dir, { recursive: true, force: true }))
 
@@ -45,7 +49,7 @@ function isWhole(evha: string, name: string): void {
   typed(here, evha, 'lab', 'down', ...lab)
 }
 
-nightlyTest('packed in a clone and installed globally: the program, its docs and its manual page', () => {
+test('packed in a clone and installed globally: the program, its docs and its manual page', () => {
   const tarball = join(clone, typed(clone, 'npm', 'pack', '--silent'))
   const prefix = emptyDirectory('prefix')
   typed(prefix, 'npm', 'install', '--global', '--prefix', prefix, tarball)
@@ -56,13 +60,13 @@ nightlyTest('packed in a clone and installed globally: the program, its docs and
   expect(files.filter((file) => file.endsWith('.map'))).toEqual([])
 })
 
-nightlyTest('packed from a git URL, and typed by npx', () => {
+test('packed from a git URL, and typed by npx', () => {
   const here = emptyDirectory('by-npx')
   const tarball = join(here, typed(here, 'npm', 'pack', '--silent', `git+file://${clone}`))
   expect(typed(here, 'npx', '--yes', '--package', tarball, 'evha', '--version')).toBe(version)
 })
 
-nightlyTest('a git URL, installed into a project', () => {
+test('a git URL, installed into a project', () => {
   const project = emptyDirectory('project')
   typed(project, 'npm', 'init', '--yes')
   typed(project, 'npm', 'install', `git+file://${clone}`)

@@ -32,7 +32,7 @@ function isStale(): boolean {
   const builtMs = statSync(entry, { throwIfNoEntry: false })?.mtimeMs ?? 0
   const src = join(root, 'src')
   return readdirSync(src, { recursive: true, encoding: 'utf8' }).some(
-    (name) => name.endsWith('.ts') && statSync(join(src, name)).mtimeMs > builtMs,
+    (name) => /\.\w+$/.test(name) && statSync(join(src, name)).mtimeMs > builtMs,
   )
 }
 

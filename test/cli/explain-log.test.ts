@@ -5,7 +5,6 @@ import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { beforeAll, describe, expect, test } from 'vitest'
 import type { LogStory } from '../../src/evnode/log-story.ts'
-import { nightlyTest } from '../nightly.ts'
 import { outputOf } from '../output-of.ts'
 import { peakMbIn, tellsPeak } from '../peak-memory.ts'
 import { built as build } from './built.ts'
@@ -103,13 +102,9 @@ describe.each(Object.entries(endless))('%s', (_name, turns) => {
     expect(story.lines).toBeGreaterThan(0)
   }, 60_000)
 
-  nightlyTest(
-    '200 MB of it need less than 200 MB of memory',
-    async () => {
-      const { mb } = await memoryOf(turns, 200 * 1024 * 1024)
-      expect(mb).toBeGreaterThan(20)
-      expect(mb).toBeLessThan(200)
-    },
-    300_000,
-  )
+  test('200 MB of it need less than 200 MB of memory', { tags: 'shard-1', timeout: 300_000 }, async () => {
+    const { mb } = await memoryOf(turns, 200 * 1024 * 1024)
+    expect(mb).toBeGreaterThan(20)
+    expect(mb).toBeLessThan(200)
+  })
 })

@@ -2,13 +2,12 @@ import { beforeAll, expect, test } from 'vitest'
 import { proofResult } from '../../src/cli/prove.ts'
 import { proveMachine } from '../../src/machine/proof/prove.ts'
 import { tableMutants } from '../machine/proof/table-mutants.ts'
-import { nightlyTest } from '../nightly.ts'
 import { built, evha } from './built.ts'
 
 beforeAll(() => built(), 120_000)
 
 /** The whole search takes most of a minute, and test/machine/proof already runs it. */
-nightlyTest('`evha prove --json` prints every machine and exits 0', async () => {
+test('`evha prove --json` prints every machine and exits 0', { tags: 'shard-1' }, async () => {
   const { exitCode, stdout, stderr } = await evha(['prove', '--json'])
   expect(exitCode, stderr).toBe(0)
   const { machines } = JSON.parse(stdout) as { machines: readonly object[] }

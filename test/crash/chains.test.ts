@@ -60,7 +60,7 @@ test('before an abort the second gate is opened only when the strike falls on it
   expect(opened('abort from there', [])).toEqual(['cutover'])
 })
 
-test('peers and repetitions are one sort, the source and other states are different ones; each night strikes another of the same sort', () => {
+test('peers and repetitions are one sort, the source and other states are different ones; each turn strikes another of the same sort', () => {
   const alike = [
     point({ what: 'node-2: look' }),
     point({ what: 'node-3: look' }),
@@ -69,7 +69,7 @@ test('peers and repetitions are one sort, the source and other states are differ
   const others = [point({ what: 'node-1: look' }), point({ state: 'smoke', what: 'node-2: look' })]
   expect(new Set(alike.map(sortOf)).size).toBe(1)
   expect(new Set([...alike, ...others].map(sortOf)).size).toBe(3)
-  const struck = [0, 1, 2].map((night) => distinctOf([...alike, ...others], night)[0])
+  const struck = [0, 1, 2].map((turn) => distinctOf([...alike, ...others], turn)[0])
   expect(struck).toEqual(alike)
 })
 

@@ -3,6 +3,7 @@
 import { readFileSync, rmSync } from 'node:fs'
 import { setWindow } from '../embedded/chain.ts'
 import { withLab } from '../embedded/lab.ts'
+import { someOf } from '../rotation.ts'
 import { isOnBareHosts, nodesFor } from '../sim/later.ts'
 import { builtWorkstation } from './built.ts'
 import { type Cell, cellsOf, type Goal, nameOf, ownPoints, type Way } from './cells.ts'
@@ -27,11 +28,13 @@ export interface Asked {
   /** The ways whose points are struck; a point of two ways is struck on the first. */
   readonly ways: readonly Way[]
   /** Selects one of the equal points. */
-  readonly night: number
+  readonly turn: number
   readonly share: number
   readonly shares: number
   /** Selects cells with these words in their names, each on its own lab; undefined for all cells. */
   readonly words: string | undefined
+  /** Strikes only so many cells of one chain, which `turn` chooses. */
+  readonly cellsMax: number | undefined
   readonly labs: number
   readonly say: (text: string) => void
 }
@@ -82,14 +85,14 @@ async function strike({ goal, cells, exact }: Chain, index: number, built: strin
 
 /** Strikes the requested cells, and reports each lab when it ends. */
 export async function strikeMatrix(asked: Asked): Promise<Struck> {
-  const { ways, night, share, shares, words, say } = asked
+  const { ways, turn, share, shares, words, cellsMax, say } = asked
   const built = await builtWorkstation()
   try {
     const seen = []
     for (const way of ways) seen.push([way, await pointsOf(way, built)] as const)
     const own = ownPoints(seen)
     const literally = own.flatMap(([, points]) => points).length
-    const distinct = own.map(([way, points]) => [way, distinctOf(points, night)] as const)
+    const distinct = own.map(([way, points]) => [way, distinctOf(points, turn)] as const)
     const cells = cellsOf(distinct)
     say(
       `${seen.map(([way, points]) => `${way}: ${points.length} points`).join(', ')}; of ${literally} points in other states ${new Set(own.flatMap(([, points]) => points.map(sortOf))).size} are of different sorts: ${cells.length} cells`,
@@ -97,11 +100,17 @@ export async function strikeMatrix(asked: Asked): Promise<Struck> {
     if (words !== undefined) {
       const chosen = cellsOf(own).filter((cell) => nameOf(cell).includes(words))
       const alone = chosen.map((cell): Chain => ({ goal: cell.goal, cells: [cell], exact: true }))
-      return await new Night(asked, built).strikeAll(alone)
+      return await new Strikes(asked, built).strikeAll(alone)
     }
-    const chains = shareOf(chainsOf(cells), share, shares)
+    const chains =
+      cellsMax === undefined
+        ? shareOf(chainsOf(cells), share, shares)
+        : someOf(chainsOf(cells), 1, turn).map((chain) => ({
+            ...chain,
+            cells: someOf(chain.cells, cellsMax, turn),
+          }))
     say(`${chainsOf(cells).length} chains, ${chains.length} of them now`)
-    return await new Night(asked, built).strikeAll(chains)
+    return await new Strikes(asked, built).strikeAll(chains)
   } finally {
     rmSync(built, { recursive: true, force: true })
   }
@@ -111,7 +120,7 @@ export async function strikeMatrix(asked: Asked): Promise<Struck> {
  * Runs labs in parallel until no cell is left. Points that were not reached are tried again: at any point of their
  * sort, then with fewer strikes on a lab, then alone.
  */
-class Night {
+class Strikes {
   readonly #asked: Asked
   readonly #built: string
   readonly #broken: string[] = []

@@ -39,9 +39,9 @@ export const sortOf = (point: Point): string =>
 export const isSame = (one: Point, other: Point): boolean =>
   sortOf(one) === sortOf(other) && one.what === other.what && one.nth === other.nth
 
-/** One point of each sort, in order; each night takes another of the equal ones. */
-export function distinctOf(points: readonly Point[], night: number): Point[] {
-  return groupsOf(points, sortOf).flatMap((alike, i) => alike[(night + i) % alike.length] ?? [])
+/** One point of each sort, in order; each turn takes another of the equal ones. */
+export function distinctOf(points: readonly Point[], turn: number): Point[] {
+  return groupsOf(points, sortOf).flatMap((alike, i) => alike[(turn + i) % alike.length] ?? [])
 }
 
 /** Groups everything by key, in the order of the first members. */

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { stuck } from '../../src/steps/ask.ts'
-import { nightlyTest } from '../nightly.ts'
 import { driveWith, filesOf, type Lab, migrate, pause, resumeWith, withLab } from './lab.ts'
 
-nightlyTest(
+test(
   'abort at the cutover gate removes keys, units and its own directory; the chain never stopped',
+  { tags: 'shard-1' },
   () =>
     withLab(3, async (lab) => {
       const before = filesOf(lab)

@@ -6,7 +6,6 @@ import { expect, test } from 'vitest'
 import { findRun } from '../../src/journal/runs.ts'
 import type { Report } from '../../src/run/api.ts'
 import type { LockReport } from '../../src/run/hold/lock-of.ts'
-import { nightlyTest } from '../nightly.ts'
 import { outputOf } from '../output-of.ts'
 import { confirm, evha, type Lab, withLab } from './lab.ts'
 
@@ -44,37 +43,53 @@ function withoutHosts(lab: Lab, names: readonly string[]): string {
 
 const folded = (text: string) => text.replaceAll(/\s+/g, ' ')
 
-test('killed after the commit: lock says so, release frees it by name, adopt migrates, and the first workstation learns of it', () =>
-  withLab(3, async (lab) => {
-    // All hosts know that the decision was begun; only node-1 knows that it was made.
-    await killedAt(lab, 'step.startQuorum.before')
-    const { run } = findRun(lab.stateDir)
-    const lock = JSON.parse((await elsewhere(lab, 'lock', lab.runbook, '--json')).stdout) as LockReport
-    expect(lock).toMatchObject({ state: 'held', run, epoch: 1, unfinished: 'decide', here: null })
-    expect(await elsewhere(lab, 'lock', 'release', lab.runbook, '--holder', 'somebody@else')).toMatchObject({
-      code: 2,
-    })
-    expect(await elsewhere(lab, 'lock', 'release', lab.runbook)).toMatchObject({
-      code: 4,
-      stderr: expect.stringContaining(`--holder ${lock.by}`),
-    })
-    const released = await elsewhere(lab, 'lock', 'release', lab.runbook, '--holder', lock.by ?? '', '--json')
-    expect(JSON.parse(released.stdout), released.stderr).toMatchObject({ state: 'released' })
+test(
+  'killed after the commit: lock says so, release frees it by name, adopt migrates, and the first workstation learns of it',
+  { tags: 'shard-1' },
+  () =>
+    withLab(3, async (lab) => {
+      // All hosts know that the decision was begun; only node-1 knows that it was made.
+      await killedAt(lab, 'step.startQuorum.before')
+      const { run } = findRun(lab.stateDir)
+      const lock = JSON.parse((await elsewhere(lab, 'lock', lab.runbook, '--json')).stdout) as LockReport
+      expect(lock).toMatchObject({ state: 'held', run, epoch: 1, unfinished: 'decide', here: null })
+      expect(await elsewhere(lab, 'lock', 'release', lab.runbook, '--holder', 'somebody@else')).toMatchObject(
+        {
+          code: 2,
+        },
+      )
+      expect(await elsewhere(lab, 'lock', 'release', lab.runbook)).toMatchObject({
+        code: 4,
+        stderr: expect.stringContaining(`--holder ${lock.by}`),
+      })
+      const released = await elsewhere(
+        lab,
+        'lock',
+        'release',
+        lab.runbook,
+        '--holder',
+        lock.by ?? '',
+        '--json',
+      )
+      expect(JSON.parse(released.stdout), released.stderr).toMatchObject({ state: 'released' })
 
-    const adopted = await elsewhere(lab, 'adopt', lab.runbook, ...gates(lab))
-    expect(adopted.code, adopted.stderr).toBe(0)
-    expect(JSON.parse(adopted.stdout)).toMatchObject({ run, outcome: 'migrated', nodesVoting: 3 })
-    expect(folded(adopted.stderr)).toMatch(/known after \d+\.\d s from the journal and 3 copies on the hosts/)
-    expect(knownAfterSeconds(adopted.stderr)).toBeLessThan(10)
-    expect(adopted.stderr).toContain('was broken off in decide, which cannot be undone')
+      const adopted = await elsewhere(lab, 'adopt', lab.runbook, ...gates(lab))
+      expect(adopted.code, adopted.stderr).toBe(0)
+      expect(JSON.parse(adopted.stdout)).toMatchObject({ run, outcome: 'migrated', nodesVoting: 3 })
+      expect(folded(adopted.stderr)).toMatch(
+        /known after \d+\.\d s from the journal and 3 copies on the hosts/,
+      )
+      expect(knownAfterSeconds(adopted.stderr)).toBeLessThan(10)
+      expect(folded(adopted.stderr)).toContain('the last process ended during decide, which cannot be undone')
 
-    const again = await lab.evha('resume')
-    expect(again.code, again.stderr).toBe(0)
-    expect(again.stderr).toContain('this run is finished already; nothing was done')
-    const files = readdirSync(findRun(lab.stateDir).dir)
-    expect(files.some((name) => name.endsWith('.superseded'))).toBe(true)
-    expect(lab.signedTwice()).toEqual([])
-  }))
+      const again = await lab.evha('resume')
+      expect(again.code, again.stderr).toBe(0)
+      expect(again.stderr).toContain('this run is finished already; nothing was done')
+      const files = readdirSync(findRun(lab.stateDir).dir)
+      expect(files.some((name) => name.endsWith('.superseded'))).toBe(true)
+      expect(lab.signedTwice()).toEqual([])
+    }),
+)
 
 /** How long evha took to find out where the run stands: some tenths of a second, even with unreachable hosts. */
 function knownAfterSeconds(stderr: string): number {
@@ -90,8 +105,9 @@ const points: readonly (readonly [point: string, down: readonly string[]])[] = [
   ['step.startRest.before', ['node-1', 'node-5']],
 ]
 
-nightlyTest.each(points)(
+test.each(points)(
   'killed at %s, with %j out of reach: adopted elsewhere it ends with a chain that produces, and nothing is signed twice',
+  { tags: 'shard-1' },
   (point, down) =>
     withLab(5, async (lab) => {
       await killedAt(lab, point)
@@ -127,8 +143,9 @@ function sleeper(lab: Lab, guard: 'on' | 'off') {
   return { child, asleep, ended }
 }
 
-nightlyTest.each(['on', 'off'] as const)(
+test.each(['on', 'off'] as const)(
   'a process that sleeps is taken over after its time; when it wakes it is refused with exit 7 and changes nothing; without the guard it stops the cluster: %s',
+  { tags: 'shard-1' },
   (guard) =>
     withLab(3, async (lab) => {
       const { child, asleep, ended } = sleeper(lab, guard)

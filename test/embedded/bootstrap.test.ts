@@ -6,7 +6,6 @@ import type { CheckReport, Report } from '../../src/run/api.ts'
 import { bootstrap } from '../../src/run/bootstrap.ts'
 import { startRun } from '../../src/run/drive/drive.ts'
 import type { AnyStep, StepContext, Steps } from '../../src/steps/step.ts'
-import { nightlyTest } from '../nightly.ts'
 import { silentObserver } from '../run/silent-observer.ts'
 import { confirm, evha, killedWhen, type Lab, pause, withLab, worldOf } from './lab.ts'
 
@@ -33,8 +32,9 @@ async function headerOn(lab: Lab, node: string, height: number): Promise<HeaderO
   return block?.header?.header ?? null
 }
 
-nightlyTest(
+test(
   'five bare hosts: evha waits at the gate, an abort leaves nothing, and after a kill halfway the chain runs on all',
+  { tags: 'shard-1' },
   () =>
     withLab(
       5,

@@ -18,7 +18,6 @@ import type { CheckReport } from '../../src/run/api.ts'
 import type { DoneFix } from '../../src/run/check/fix.ts'
 import { documented } from '../documented.ts'
 import { type ExecutionClientOptions, startExecutionClient } from '../execution-client.ts'
-import { nightlyTest } from '../nightly.ts'
 import { onTerminal } from '../on-terminal.ts'
 import { type Lab, labForAll, worldOf } from './lab.ts'
 
@@ -45,17 +44,16 @@ test('a check changes nothing on any host, whether it finds something or not', a
   expect(worldOf(lab)).not.toEqual(before)
 })
 
-nightlyTest(
-  'five hosts and their twenty links, 10 ms away, are checked within 15 s, three times in a row',
-  async () => {
-    for (const time of [1, 2, 3]) {
-      const startedMs = performance.now()
-      const { code, stderr } = await lab.evha('check', lab.runbook)
-      expect(code, stderr).toBe(0)
-      expect(performance.now() - startedMs, `check ${time}`).toBeLessThan(15_000)
-    }
-  },
-)
+test('five hosts and their twenty links, 10 ms away, are checked within 15 s, three times in a row', {
+  tags: 'shard-1',
+}, async () => {
+  for (const time of [1, 2, 3]) {
+    const startedMs = performance.now()
+    const { code, stderr } = await lab.evha('check', lab.runbook)
+    expect(code, stderr).toBe(0)
+    expect(performance.now() - startedMs, `check ${time}`).toBeLessThan(15_000)
+  }
+})
 
 test('all findings come at once: for reachable hosts, an unreachable one, and a sequencer that does not answer', async () => {
   const store = join(lab.root, 'node-2', 'var/lib/ev-node/data/testapp')

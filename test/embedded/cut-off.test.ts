@@ -2,7 +2,7 @@
 // continue alone. who-writes.ts has what each state promises; the simulation tests the same at every point of each
 // state.
 
-import { expect } from 'vitest'
+import { expect, test } from 'vitest'
 import { EvhaError } from '../../src/base/errors.ts'
 import type { Gate, StepName } from '../../src/base/names.ts'
 import { findRun } from '../../src/journal/runs.ts'
@@ -15,7 +15,6 @@ import { readRun, snapshotOf } from '../../src/run/drive/rebuild.ts'
 import { migration } from '../../src/run/migration.ts'
 import { steps as realSteps } from '../../src/steps/registry.ts'
 import type { StepContext, StepRegistry } from '../../src/steps/step.ts'
-import { nightlyTest } from '../nightly.ts'
 import { silentObserver } from '../run/silent-observer.ts'
 import { cluster, oldSequencer, promised, statesAtWork } from '../who-writes.ts'
 import { lastSigned, nextBlockOf, setWindow, shownOf } from './chain.ts'
@@ -173,8 +172,9 @@ const failed = (message: string) =>
 
 const resume = (options: DriveOptions, steps: StepRegistry) => resumeRun(undefined, options, steps)
 
-nightlyTest(
+test(
   'cut off in every state up to the decision: the old sequencer continues without evha, and so does the run afterwards',
+  { tags: 'shard-1', timeout: 60 * 60_000 },
   () =>
     withLab(3, async (lab) => {
       setWindow(lab, { deadManSeconds })
@@ -191,11 +191,11 @@ nightlyTest(
       expect(await nextBlockOf(lab, 'node-1', thenMs)).not.toBeNull()
       expect(lab.signedTwice()).toEqual([])
     }),
-  60 * 60_000,
 )
 
-nightlyTest(
+test(
   'cut off in every state after the decision: no host returns to the old sequencer, and the run migrates',
+  { tags: 'shard-1', timeout: 60 * 60_000 },
   () =>
     withLab(3, async (lab) => {
       setWindow(lab, { deadManSeconds })
@@ -213,11 +213,11 @@ nightlyTest(
       })
       expect(lab.signedTwice()).toEqual([])
     }),
-  60 * 60_000,
 )
 
-nightlyTest(
+test(
   'cut off in every state of a rollback: the chain stands still until a resume, and ends with the single sequencer',
+  { tags: 'shard-1', timeout: 60 * 60_000 },
   () =>
     withLab(3, async (lab) => {
       setWindow(lab, { deadManSeconds })
@@ -231,5 +231,4 @@ nightlyTest(
       expect(await nextBlockOf(lab, 'node-1', thenMs)).not.toBeNull()
       expect(lab.signedTwice()).toEqual([])
     }),
-  60 * 60_000,
 )

@@ -13,7 +13,6 @@ import type { Report, RunEnd } from '../../src/run/api.ts'
 import { steps } from '../../src/steps/registry.ts'
 import type { StepContext } from '../../src/steps/step.ts'
 import { signedHeaders } from '../lab/witness.ts'
-import { nightlyTest } from '../nightly.ts'
 import { outputOf } from '../output-of.ts'
 import { killedAt, nextBlock, nextBlockOf, setWindow, shownOf } from './chain.ts'
 import { andThen, confirm, driveWith, type Lab, pause, type Replaced, withLab } from './lab.ts'
@@ -42,26 +41,32 @@ async function killedAndBack(lab: Lab, place: string, ...args: string[]): Promis
   return tookMs ?? 0
 }
 
-test('evha is killed while peers are warm: the old sequencer produces again without a command, and resume migrates in a second attempt', () =>
-  withLab(3, async (lab) => {
-    setWindow(lab, { deadManSeconds })
-    const tookMs = await killedAndBack(lab, 'step.warmPeers.after', 'migrate', lab.runbook)
-    process.stdout.write(`from SIGKILL to the next block: ${tookMs} ms, dead-man after ${deadManSeconds} s\n`)
-    // The peer's dead-man gets no heartbeat either: it stops the waiting node and takes its permit.
-    await expect
-      .poll(() => shownOf(lab, 'node-2', 'ActiveState'), { timeout: thenMs })
-      .not.toContain('=active')
-    expect((await lab.on('node-2', 'systemctl start ev-node.service')).code).not.toBe(0)
-    const resumed = await lab.evha('resume', '--json', ...confirm(lab, 'cutover', 'commit', 'finish'))
-    expect(JSON.parse(resumed.stdout), resumed.stderr).toMatchObject({
-      outcome: 'migrated',
-      attempt: 2,
-      nodesVoting: 3,
-    })
-    expect(lab.signedTwice()).toEqual([])
-    for (const host of ['node-1', 'node-2'])
-      expect(await shownOf(lab, host, 'LoadState', unitOf)).toBe('LoadState=not-found\n')
-  }))
+test(
+  'evha is killed while peers are warm: the old sequencer produces again without a command, and resume migrates in a second attempt',
+  { tags: 'shard-1' },
+  () =>
+    withLab(3, async (lab) => {
+      setWindow(lab, { deadManSeconds })
+      const tookMs = await killedAndBack(lab, 'step.warmPeers.after', 'migrate', lab.runbook)
+      process.stdout.write(
+        `from SIGKILL to the next block: ${tookMs} ms, dead-man after ${deadManSeconds} s\n`,
+      )
+      // The peer's dead-man gets no heartbeat either: it stops the waiting node and takes its permit.
+      await expect
+        .poll(() => shownOf(lab, 'node-2', 'ActiveState'), { timeout: thenMs })
+        .not.toContain('=active')
+      expect((await lab.on('node-2', 'systemctl start ev-node.service')).code).not.toBe(0)
+      const resumed = await lab.evha('resume', '--json', ...confirm(lab, 'cutover', 'commit', 'finish'))
+      expect(JSON.parse(resumed.stdout), resumed.stderr).toMatchObject({
+        outcome: 'migrated',
+        attempt: 2,
+        nodesVoting: 3,
+      })
+      expect(lab.signedTwice()).toEqual([])
+      for (const host of ['node-1', 'node-2'])
+        expect(await shownOf(lab, host, 'LoadState', unitOf)).toBe('LoadState=not-found\n')
+    }),
+)
 
 /** Delays the source's change to a member, so that a late dead-man finds its old unit. */
 const sourceStaysOut = (waitMs: number): Replaced => ({
@@ -94,48 +99,56 @@ const heedsNobody = (lab: Lab): Replaced => ({
 })
 const afterCommitMs = (deadManSeconds + 6) * 1_000
 
-nightlyTest('a dead-man that acts after the commit makes node-1 a member, while evha is at work', () =>
-  withLab(3, async (lab) => {
-    setWindow(lab, { deadManSeconds })
-    await driveWith(lab, sourceStaysOut(afterCommitMs))
-    expect(await shownOf(lab, 'node-1', 'ActiveState')).toBe('ActiveState=active\n')
-    expect(await shownOf(lab, 'node-1', 'ActiveState', unitOf)).toBe('ActiveState=inactive\n')
-    expect(existsSync(join(lab.root, 'node-1/var/lib/evha/dead-man/armed'))).toBe(false)
-    const resumed = await lab.evha('resume', '--json', ...confirm(lab, 'finish'))
-    expect(JSON.parse(resumed.stdout), resumed.stderr).toMatchObject({
-      outcome: 'migrated',
-      nodesVoting: 3,
-    })
-    expect(lab.signedTwice()).toEqual([])
-  }),
+test(
+  'a dead-man that acts after the commit makes node-1 a member, while evha is at work',
+  { tags: 'shard-1' },
+  () =>
+    withLab(3, async (lab) => {
+      setWindow(lab, { deadManSeconds })
+      await driveWith(lab, sourceStaysOut(afterCommitMs))
+      expect(await shownOf(lab, 'node-1', 'ActiveState')).toBe('ActiveState=active\n')
+      expect(await shownOf(lab, 'node-1', 'ActiveState', unitOf)).toBe('ActiveState=inactive\n')
+      expect(existsSync(join(lab.root, 'node-1/var/lib/evha/dead-man/armed'))).toBe(false)
+      const resumed = await lab.evha('resume', '--json', ...confirm(lab, 'finish'))
+      expect(JSON.parse(resumed.stdout), resumed.stderr).toMatchObject({
+        outcome: 'migrated',
+        nodesVoting: 3,
+      })
+      expect(lab.signedTwice()).toEqual([])
+    }),
 )
 
-test('evha is killed right after the commit: the cluster produces without a command, and resume starts the others', () =>
-  withLab(5, async (lab) => {
-    setWindow(lab, { deadManSeconds })
-    const killed = await killedAt('step.decide.after', lab, 'migrate', lab.runbook)
-    expect(killed.code, killed.stderr).toBeNull()
-    expect(await decisionOf(lab)).toMatch(/^committed/)
-    const tookMs = await nextBlock(lab, deadManSeconds * 1_000 + thenMs)
-    process.stdout.write(`from SIGKILL after the commit to the next block: ${tookMs} ms\n`)
-    expect(tookMs).not.toBeNull()
-    const resumed = await lab.evha('resume', '--json', ...confirm(lab, 'finish'))
-    expect(JSON.parse(resumed.stdout), resumed.stderr).toMatchObject({
-      outcome: 'migrated',
-      attempt: 1,
-      nodesVoting: 5,
-    })
-    expect(lab.signedTwice()).toEqual([])
-  }))
+test(
+  'evha is killed right after the commit: the cluster produces without a command, and resume starts the others',
+  { tags: 'shard-1' },
+  () =>
+    withLab(5, async (lab) => {
+      setWindow(lab, { deadManSeconds })
+      const killed = await killedAt('step.decide.after', lab, 'migrate', lab.runbook)
+      expect(killed.code, killed.stderr).toBeNull()
+      expect(await decisionOf(lab)).toMatch(/^committed/)
+      const tookMs = await nextBlock(lab, deadManSeconds * 1_000 + thenMs)
+      process.stdout.write(`from SIGKILL after the commit to the next block: ${tookMs} ms\n`)
+      expect(tookMs).not.toBeNull()
+      const resumed = await lab.evha('resume', '--json', ...confirm(lab, 'finish'))
+      expect(JSON.parse(resumed.stdout), resumed.stderr).toMatchObject({
+        outcome: 'migrated',
+        attempt: 1,
+        nodesVoting: 5,
+      })
+      expect(lab.signedTwice()).toEqual([])
+    }),
+)
 
-test('without the compare-and-set of the dead-man, heights are signed twice', () =>
+test('without the compare-and-set of the dead-man, heights are signed twice', { tags: 'shard-1' }, () =>
   withLab(3, async (lab) => {
     setWindow(lab, { deadManSeconds })
     await driveWith(lab, { ...heedsNobody(lab), ...sourceStaysOut(afterCommitMs) })
     expect(lab.signedTwice()).not.toEqual([])
-  }))
+  }),
+)
 
-nightlyTest('without the dead-man the chain stays stopped until somebody resumes', () =>
+test('without the dead-man the chain stays stopped until somebody resumes', { tags: 'shard-1' }, () =>
   withLab(3, async (lab) => {
     setWindow(lab, { deadManSeconds })
     const stopped = new AbortController()
@@ -188,8 +201,9 @@ function openGate(lab: Lab, answer: string) {
   return { kill: (signal: NodeJS.Signals) => child.kill(signal), ended: outputOf(child), lines }
 }
 
-nightlyTest(
+test(
   'asleep at the commit gate until the old sequencer produces again, then awake with an approval: nothing is stopped, nothing commits',
+  { tags: 'shard-1' },
   () =>
     withLab(3, async (lab) => {
       setWindow(lab, { deadManSeconds })
@@ -229,8 +243,9 @@ const moments = stateFacts(migrateMachine)
     return step === undefined ? [] : [`step.${step}.before`, `step.${step}.after`]
   })
 
-nightlyTest(
+test(
   'evha is killed in every state of the window: before the commit the old sequencer produces again, after it the cluster does',
+  { tags: 'shard-1', timeout: 30 * 60_000 },
   () =>
     withLab(3, async (lab) => {
       setWindow(lab, { deadManSeconds: heardSeconds })
@@ -248,11 +263,11 @@ nightlyTest(
       })
       expect(lab.signedTwice()).toEqual([])
     }),
-  30 * 60_000,
 )
 
-nightlyTest(
+test(
   'node-1 reboots in the window: it produces again without a command, with evha alive and with evha dead',
+  { tags: 'shard-1' },
   () =>
     withLab(3, async (lab) => {
       setWindow(lab, { deadManSeconds: 30 })
@@ -298,23 +313,22 @@ const atOnce = (lab: Lab, laterMs: number | 'when it has acted'): Replaced => ({
 
 const decisionOf = async (lab: Lab) => (await lab.on('node-1', 'cat var/lib/evha/decision')).stdout
 
-nightlyTest(
-  'the dead-man races the commit: one of the two wins, and nothing is signed twice',
-  async () => {
-    const won: string[] = []
-    for (const laterMs of [0, 150, 300, 450, 'when it has acted'] as const)
-      await withLab(3, async (lab) => {
-        setWindow(lab, { deadManSeconds: heardSeconds })
-        const end = await driveWith(lab, atOnce(lab, laterMs))
-        won.push(`${laterMs}: ${end.outcome}`)
-        expect(['migrated', 'returned'], end.failure?.message).toContain(end.outcome)
-        if (laterMs === 'when it has acted') expect(end.outcome).toBe('returned')
-        // There is one arbiter: the side that won there produces.
-        expect(await decisionOf(lab)).toMatch(end.outcome === 'migrated' ? /^committed/ : /^returned/)
-        if (end.outcome === 'returned') expect(await nextBlockOf(lab, 'node-1', thenMs)).not.toBeNull()
-        expect(lab.signedTwice()).toEqual([])
-      })
-    process.stdout.write(`the race was won by: ${won.join(', ')}\n`)
-  },
-  15 * 60_000,
-)
+test('the dead-man races the commit: one of the two wins, and nothing is signed twice', {
+  tags: 'shard-1',
+  timeout: 15 * 60_000,
+}, async () => {
+  const won: string[] = []
+  for (const laterMs of [0, 150, 300, 450, 'when it has acted'] as const)
+    await withLab(3, async (lab) => {
+      setWindow(lab, { deadManSeconds: heardSeconds })
+      const end = await driveWith(lab, atOnce(lab, laterMs))
+      won.push(`${laterMs}: ${end.outcome}`)
+      expect(['migrated', 'returned'], end.failure?.message).toContain(end.outcome)
+      if (laterMs === 'when it has acted') expect(end.outcome).toBe('returned')
+      // There is one arbiter: the side that won there produces.
+      expect(await decisionOf(lab)).toMatch(end.outcome === 'migrated' ? /^committed/ : /^returned/)
+      if (end.outcome === 'returned') expect(await nextBlockOf(lab, 'node-1', thenMs)).not.toBeNull()
+      expect(lab.signedTwice()).toEqual([])
+    })
+  process.stdout.write(`the race was won by: ${won.join(', ')}\n`)
+})

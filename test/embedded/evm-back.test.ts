@@ -1,9 +1,8 @@
 import { existsSync } from 'node:fs'
-import { expect } from 'vitest'
+import { expect, test } from 'vitest'
 import { labControl } from '../../src/lab/control.ts'
 import type { Report } from '../../src/run/api.ts'
 import { stuck } from '../../src/steps/ask.ts'
-import { nightlyTest } from '../nightly.ts'
 import { confirm, type Lab, migrate, resumeWith, withLab } from './lab.ts'
 
 const unit = 'evha-warm-up-ev-node.service'
@@ -36,7 +35,7 @@ async function heldWarm(lab: Lab): Promise<void> {
   for (const name of peersOf(lab)) expect(await isUp(lab, name), name).toBe(true)
 }
 
-nightlyTest('an abort while full nodes run removes them, and the sequencer never notices', () =>
+test('an abort while full nodes run removes them, and the sequencer never notices', { tags: 'shard-1' }, () =>
   withLab(
     3,
     async (lab) => {
@@ -57,8 +56,9 @@ nightlyTest('an abort while full nodes run removes them, and the sequencer never
   ),
 )
 
-nightlyTest(
+test(
   'reboots under a full node and after a return start nothing; the second attempt migrates, and the rollback reports every client',
+  { tags: 'shard-1' },
   () =>
     withLab(
       3,

@@ -2,17 +2,17 @@
 // the guard it may lead.
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect } from 'vitest'
+import { expect, test } from 'vitest'
 import { replayMsPerBlock } from '../../src/evnode/execution.ts'
 import type { Report } from '../../src/run/api.ts'
 import type { Facts } from '../../src/steps/facts.ts'
 import { steps as realSteps } from '../../src/steps/registry.ts'
 import type { StepContext } from '../../src/steps/step.ts'
-import { nightlyTest } from '../nightly.ts'
 import { andThen, driveWith, type Lab, type Replaced, withLab } from './lab.ts'
 
-nightlyTest(
+test(
   'a node whose client lacks the whole chain stays out of the window, and the leader replays nothing',
+  { tags: 'shard-1' },
   () =>
     withLab(
       5,
@@ -35,8 +35,9 @@ nightlyTest(
     ),
 )
 
-nightlyTest(
+test(
   'harm: without that limit a node whose client lacks the whole chain leads, and makes no block before it has replayed everything',
+  { tags: 'shard-1' },
   () =>
     withLab(
       3,

@@ -1,10 +1,11 @@
+// @module-tag shard-1
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
 import { isGeth } from '../go-ethereum/as-ev-reth.ts'
 import { whileFlowing } from '../go-ethereum/traffic.ts'
-import { isNightly, nightlyTest } from '../nightly.ts'
+import { isExhaustive } from '../rotation.ts'
 import { ask, clientUnit, copyAtRest, headOf, wantCopy, worthCopying } from './client-at-rest.ts'
 import { confirm, type Lab, withLab } from './lab.ts'
 
@@ -33,7 +34,7 @@ function withoutRenames(lab: Lab, name: string): () => void {
 
 test("clients get a copy of data at rest, interrupted or not, and keep their own identity; then the cluster runs on them, and the sequencer's client is untouched", () =>
   withLab(
-    isNightly ? 5 : 3,
+    isExhaustive ? 5 : 3,
     async (lab) => {
       const names = lab.hosts.map(({ name }) => name)
       const from = await copyAtRest(lab)
@@ -113,32 +114,29 @@ function isPutInPlace(lab: Lab): void {
       expect(existsSync(`${lab.root}/${name}/${path}`), `${name}: ${path}`).toBe(false)
 }
 
-nightlyTest(
-  'an abort in the middle of an exchange puts the whole copy in place, and each client runs with its own identity',
-  () =>
-    withLab(
-      3,
-      async (lab) => {
-        wantCopy(lab, await copyAtRest(lab))
-        const names = lab.hosts.map(({ name }) => name)
-        const identities = names.map((name) => identityOf(lab, name))
-        const sourceClient = await processOf(lab, 'node-1')
-        const mended = withoutRenames(lab, 'node-2')
-        const broken = await lab.evha('migrate', lab.runbook)
-        expect(broken.stderr).toMatch(/node-2: putting the copy in place ended with exit 9: broken off/)
-        mended()
-        const gone = await lab.evha('abort', ...confirm(lab))
-        expect(gone.code, gone.stderr).toBe(5)
-        for (const { name, execution } of lab.hosts.slice(1)) {
-          expect((await lab.on(name, `systemctl is-active ${clientUnit}`)).code, name).toBe(0)
-          // An abort does not wait until a client has opened its database.
-          await expect
-            .poll(() => headOf(execution?.ethUrl ?? ''), { timeout: 60_000, message: name })
-            .toBeGreaterThanOrEqual(worthCopying)
-        }
-        expect(names.map((name) => identityOf(lab, name))).toEqual(identities)
-        expect(await processOf(lab, 'node-1')).toBe(sourceClient)
-      },
-      '--evm',
-    ),
-)
+test('an abort in the middle of an exchange puts the whole copy in place, and each client runs with its own identity', () =>
+  withLab(
+    3,
+    async (lab) => {
+      wantCopy(lab, await copyAtRest(lab))
+      const names = lab.hosts.map(({ name }) => name)
+      const identities = names.map((name) => identityOf(lab, name))
+      const sourceClient = await processOf(lab, 'node-1')
+      const mended = withoutRenames(lab, 'node-2')
+      const broken = await lab.evha('migrate', lab.runbook)
+      expect(broken.stderr).toMatch(/node-2: putting the copy in place ended with exit 9: broken off/)
+      mended()
+      const gone = await lab.evha('abort', ...confirm(lab))
+      expect(gone.code, gone.stderr).toBe(5)
+      for (const { name, execution } of lab.hosts.slice(1)) {
+        expect((await lab.on(name, `systemctl is-active ${clientUnit}`)).code, name).toBe(0)
+        // An abort does not wait until a client has opened its database.
+        await expect
+          .poll(() => headOf(execution?.ethUrl ?? ''), { timeout: 60_000, message: name })
+          .toBeGreaterThanOrEqual(worthCopying)
+      }
+      expect(names.map((name) => identityOf(lab, name))).toEqual(identities)
+      expect(await processOf(lab, 'node-1')).toBe(sourceClient)
+    },
+    '--evm',
+  ))

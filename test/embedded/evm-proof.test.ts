@@ -1,12 +1,12 @@
-import { expect, onTestFinished } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
 import { steps as realSteps } from '../../src/steps/registry.ts'
 import { type RunningClient, startExecutionClient } from '../execution-client.ts'
-import { nightlyTest } from '../nightly.ts'
 import { confirm, driveWith, type Lab, type Replaced, withLab } from './lab.ts'
 
-nightlyTest(
+test(
   'a client with another last block keeps its node out: without a quorum the run returns to the old sequencer, and after the cure it migrates',
+  { tags: 'shard-1' },
   () =>
     withLab(
       3,

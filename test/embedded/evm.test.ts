@@ -5,7 +5,6 @@ import { expect, onTestFinished, test } from 'vitest'
 import { steps } from '../../src/steps/registry.ts'
 import type { StepContext } from '../../src/steps/step.ts'
 import { type TrafficOptions, whileFlowing } from '../go-ethereum/traffic.ts'
-import { nightlyTest } from '../nightly.ts'
 import { confirm, driveWith, evha, type Lab, migrate, withLab } from './lab.ts'
 
 const unit = 'evha-warm-up-ev-node.service'
@@ -72,8 +71,9 @@ const endsNoFullNode = ({ facts, ...others }: StepContext): StepContext => {
   return { ...others, facts: { ...facts, check } } as StepContext
 }
 
-nightlyTest(
+test(
   'a member is not started while a full node drives its client: the run returns, and abort removes the full nodes',
+  { tags: 'shard-1' },
   () =>
     withLab(
       3,

@@ -1,14 +1,13 @@
-// Faults in the window and after the commit, each with its required end. They take minutes: nightly.
+// Faults in the window and after the commit, each with its required end.
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
-import { expect } from 'vitest'
+import { expect, test } from 'vitest'
 import { labControl } from '../../src/lab/control.ts'
 import { readJournalLines } from '../../src/lab/journal-files.ts'
 import { hostFiles } from '../../src/lab/layout.ts'
 import type { Report, RunEnd } from '../../src/run/api.ts'
 import { steps } from '../../src/steps/registry.ts'
 import type { StepContext } from '../../src/steps/step.ts'
-import { nightlyTest } from '../nightly.ts'
 import { lastSigned, nextBlock, nextBlockOf, setWindow } from './chain.ts'
 import { andThen, confirm, driveWith, type Lab, pause, type Replaced, withLab } from './lab.ts'
 import { goesNoFurther, noFurther } from './no-further.ts'
@@ -46,27 +45,30 @@ const resumed = async (lab: Lab, nodes: number) => {
 const signalSequencer = (lab: Lab, signal: string) =>
   lab.on('node-1', `kill -${signal} $(systemctl show ev-node.service --property=MainPID | cut -d = -f 2)`)
 
-nightlyTest('node-1 does not stop: the budget ends, it is killed, and it produces again within 10 s', () =>
-  withLab(3, async (lab) => {
-    setWindow(lab, { budgetSeconds: 12 })
-    const startedMs: number[] = []
-    const frozen: Replaced = {
-      stopSource: {
-        apply: before(() => {
-          startedMs.push(performance.now())
-          return signalSequencer(lab, 'STOP')
-        }, steps.stopSource.apply),
-      },
-    }
-    const end = await driveWith(lab, frozen)
-    await returned(lab, end, /budget|stop/)
-    const overMs = performance.now() - (startedMs[0] ?? 0) - 12_000
-    process.stdout.write(`back ${Math.round(overMs)} ms after the budget at the latest\n`)
-    expect(overMs).toBeLessThan(30_000)
-  }),
+test(
+  'node-1 does not stop: the budget ends, it is killed, and it produces again within 10 s',
+  { tags: 'shard-1' },
+  () =>
+    withLab(3, async (lab) => {
+      setWindow(lab, { budgetSeconds: 12 })
+      const startedMs: number[] = []
+      const frozen: Replaced = {
+        stopSource: {
+          apply: before(() => {
+            startedMs.push(performance.now())
+            return signalSequencer(lab, 'STOP')
+          }, steps.stopSource.apply),
+        },
+      }
+      const end = await driveWith(lab, frozen)
+      await returned(lab, end, /budget|stop/)
+      const overMs = performance.now() - (startedMs[0] ?? 0) - 12_000
+      process.stdout.write(`back ${Math.round(overMs)} ms after the budget at the latest\n`)
+      expect(overMs).toBeLessThan(30_000)
+    }),
 )
 
-nightlyTest('node-1 stops uncleanly: its store is not copied, and it continues alone', () =>
+test('node-1 stops uncleanly: its store is not copied, and it continues alone', { tags: 'shard-1' }, () =>
   withLab(3, async (lab) => {
     const killed: Replaced = {
       stopSource: { apply: before(() => signalSequencer(lab, 'KILL'), steps.stopSource.apply) },
@@ -76,8 +78,9 @@ nightlyTest('node-1 stops uncleanly: its store is not copied, and it continues a
   }),
 )
 
-nightlyTest(
+test(
   'the disk of a peer fills in the final pass: the run returns, and with free space the next attempt migrates',
+  { tags: 'shard-1' },
   () =>
     withLab(3, async (lab) => {
       const tar = join(hostFiles(join(lab.root, 'node-3')).bin, 'tar')
@@ -91,8 +94,9 @@ nightlyTest(
     }),
 )
 
-nightlyTest(
+test(
   'the q-th node fails to start: node-1 joins in its place and completes the quorum; after the cure, resume migrates',
+  { tags: 'shard-1' },
   () =>
     withLab(3, async (lab) => {
       const passphrase = 'etc/ev-node/passphrase'
@@ -121,7 +125,7 @@ nightlyTest(
     }),
 )
 
-nightlyTest('the first leader dies right after its election: another one leads, all vote', () =>
+test('the first leader dies right after its election: another one leads, all vote', { tags: 'shard-1' }, () =>
   withLab(5, async (lab) => {
     const killed: string[] = []
     const dying: Replaced = {
@@ -167,8 +171,9 @@ async function killFirstLeader(lab: Lab, height: number): Promise<string> {
   throw new Error('no peer was elected')
 }
 
-nightlyTest(
+test(
   'two hosts are lost after the commit: the cluster produces without them; when they are back, all five vote',
+  { tags: 'shard-1' },
   () =>
     withLab(5, async (lab) => {
       const lost = ['node-4', 'node-5'] as const
@@ -223,8 +228,9 @@ function secondStarter(lab: Lab): { stop: () => Promise<number> } {
   }
 }
 
-nightlyTest(
+test(
   'a second starter of the old node, by unit and by program, from the fence until after the commit: nothing is signed twice',
+  { tags: 'shard-1' },
   () =>
     withLab(3, async (lab) => {
       let starter: ReturnType<typeof secondStarter> | undefined
@@ -250,29 +256,33 @@ nightlyTest(
     }),
 )
 
-nightlyTest('an operator starts the old unit by hand at each step of the window: refused, or harmless', () =>
-  withLab(3, async (lab) => {
-    const codes: Record<string, number | null> = {}
-    const byHand = (name: string) => async () => {
-      codes[name] = (await lab.on('node-1', 'systemctl start ev-node.service')).code
-    }
-    const names = ['stopSource', 'finalSync', 'proveEqual', 'warmPeers', 'decide', 'startQuorum'] as const
-    const hands = Object.fromEntries(
-      names.map((name) => [
-        name,
-        { apply: andThen(steps[name].apply as (context: StepContext) => Promise<unknown>, byHand(name)) },
-      ]),
-    ) as Replaced
-    const end = await driveWith(lab, hands)
-    expect(end.outcome, end.failure?.message).toBe('migrated')
-    expect(Object.values(codes).every((code) => code !== 0)).toBe(true)
-    expect(Object.keys(codes)).toEqual([...names])
-    expect(lab.signedTwice()).toEqual([])
-  }),
+test(
+  'an operator starts the old unit by hand at each step of the window: refused, or harmless',
+  { tags: 'shard-1' },
+  () =>
+    withLab(3, async (lab) => {
+      const codes: Record<string, number | null> = {}
+      const byHand = (name: string) => async () => {
+        codes[name] = (await lab.on('node-1', 'systemctl start ev-node.service')).code
+      }
+      const names = ['stopSource', 'finalSync', 'proveEqual', 'warmPeers', 'decide', 'startQuorum'] as const
+      const hands = Object.fromEntries(
+        names.map((name) => [
+          name,
+          { apply: andThen(steps[name].apply as (context: StepContext) => Promise<unknown>, byHand(name)) },
+        ]),
+      ) as Replaced
+      const end = await driveWith(lab, hands)
+      expect(end.outcome, end.failure?.message).toBe('migrated')
+      expect(Object.values(codes).every((code) => code !== 0)).toBe(true)
+      expect(Object.keys(codes)).toEqual([...names])
+      expect(lab.signedTwice()).toEqual([])
+    }),
 )
 
-nightlyTest(
+test(
   'the clock of one host is 30 s off: check names it and nothing begins; if it changes in the window, nothing is signed twice',
+  { tags: 'shard-1' },
   () =>
     withLab(3, async (lab) => {
       const off = () =>
@@ -292,32 +302,36 @@ nightlyTest(
     }),
 )
 
-nightlyTest('the budget is spent before the commit: the old sequencer produces within 10 s', () =>
-  withLab(3, async (lab) => {
-    setWindow(lab, { budgetSeconds: 10 })
-    let overMs = 0
-    const slow: Replaced = {
-      finalSync: {
-        apply: async (context: StepContext) => {
-          overMs = context.windowDeadlineMs ?? 0
-          await context.sleep(3_600_000)
-          return undefined
+test(
+  'the budget is spent before the commit: the old sequencer produces within 10 s',
+  { tags: 'shard-1' },
+  () =>
+    withLab(3, async (lab) => {
+      setWindow(lab, { budgetSeconds: 10 })
+      let overMs = 0
+      const slow: Replaced = {
+        finalSync: {
+          apply: async (context: StepContext) => {
+            overMs = context.windowDeadlineMs ?? 0
+            await context.sleep(3_600_000)
+            return undefined
+          },
         },
-      },
-    }
-    const driving = driveWith(lab, slow)
-    await expect.poll(() => overMs, { timeout: 120_000 }).toBeGreaterThan(0)
-    await pause(overMs - Date.now())
-    const tookMs = await nextBlockOf(lab, 'node-1', 10_000)
-    process.stdout.write(`from the overrun to the next block: ${tookMs} ms\n`)
-    expect(tookMs).not.toBeNull()
-    await returned(lab, await driving, /budget/)
-  }),
+      }
+      const driving = driveWith(lab, slow)
+      await expect.poll(() => overMs, { timeout: 120_000 }).toBeGreaterThan(0)
+      await pause(overMs - Date.now())
+      const tookMs = await nextBlockOf(lab, 'node-1', 10_000)
+      process.stdout.write(`from the overrun to the next block: ${tookMs} ms\n`)
+      expect(tookMs).not.toBeNull()
+      await returned(lab, await driving, /budget/)
+    }),
 )
 
 // Last in this file, because it needs a process that outlives the test's own commands.
-nightlyTest(
+test(
   'cron starts the old program right between stop and guard: it finds no key, and only one chain continues',
+  { tags: 'shard-1' },
   () =>
     withLab(3, async (lab) => {
       const at = hostFiles(join(lab.root, 'node-1'))

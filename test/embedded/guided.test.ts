@@ -3,7 +3,6 @@ import { stripVTControlCharacters } from 'node:util'
 import { beforeAll, expect, test } from 'vitest'
 import type { Report, Status } from '../../src/run/api.ts'
 import { built } from '../cli/built.ts'
-import { nightlyTest } from '../nightly.ts'
 import { type OnTerminal, onTerminal } from '../on-terminal.ts'
 import { nextBlock, nextBlockOf } from './chain.ts'
 import { type Lab, pause, withLab } from './lab.ts'
@@ -81,8 +80,9 @@ test('guided from the first look to finish: wrong names approve nothing, the cha
     expect(lab.signedTwice()).toEqual([])
   }))
 
-nightlyTest(
+test(
   'Ctrl-C or a closed terminal at the first gate leaves the chain running; `back` at the second restores the old sequencer; both times evha says how to continue',
+  { tags: 'shard-1' },
   () =>
     withLab(3, async (lab) => {
       const first = guided(lab, 'migrate', lab.runbook)
@@ -117,7 +117,7 @@ nightlyTest(
       expect(await second.ended(), second.screen()).toBe(5)
       expect(await watch.ended(), watch.screen()).toBe(0)
       expect(tooWide(watch.screen(), 'stands still', 50)).toEqual([])
-      expect(watch.screen()).toMatch(/go on with:\s+evha resume \S+ --state-dir/)
+      expect(watch.screen()).toMatch(/continue with:\s+evha resume \S+ --state-dir/)
       expect(await reportOf(lab)).toMatchObject({ outcome: 'returned' })
       expect(lab.signedTwice()).toEqual([])
     }),
@@ -141,8 +141,9 @@ async function isBack(lab: Lab): Promise<void> {
   expect(lab.signedTwice()).toEqual([])
 }
 
-nightlyTest(
+test(
   'pause and abort typed in another terminal end the guided run where it waits, and a third terminal that watches shows it',
+  { tags: 'shard-1' },
   () =>
     withLab(3, async (lab) => {
       const first = guided(lab, 'migrate', lab.runbook)
@@ -170,8 +171,9 @@ nightlyTest(
     }),
 )
 
-nightlyTest(
+test(
   'at the second gate Ctrl-C once, twice and three times, and a closed terminal, restore the old sequencer',
+  { tags: 'shard-1' },
   () =>
     withLab(3, async (lab) => {
       const once = await toCommit(lab, 'migrate', lab.runbook)
@@ -195,8 +197,9 @@ nightlyTest(
     }),
 )
 
-nightlyTest(
+test(
   'at the first, the last and the rollback gate two Ctrl-C end like one: nothing is begun, and the gate asks again',
+  { tags: 'shard-1' },
   () =>
     withLab(3, async (lab) => {
       /**
@@ -231,8 +234,9 @@ nightlyTest(
     }),
 )
 
-nightlyTest(
+test(
   'in the window the run continues after one Ctrl-C or a closed terminal; two stop it, and the host returns without evha',
+  { tags: 'shard-1' },
   () =>
     withLab(3, async (lab) => {
       const approved = ['--confirm', `cutover=${lab.chain}`, '--confirm', `commit=${lab.chain}`]

@@ -1,7 +1,7 @@
+// @module-tag shard-1
 // Members that do not come in by themselves after the commit are restarted, or reported.
 import { expect, test } from 'vitest'
 import { steps } from '../../src/steps/registry.ts'
-import { nightlyTest } from '../nightly.ts'
 import { shownOf } from './chain.ts'
 import { andThen, driveWith, type Lab, type Replaced, withLab } from './lab.ts'
 
@@ -28,26 +28,22 @@ async function allVote(lab: Lab, replaced: Replaced, healed: string): Promise<vo
 test('a member that a person stops right after its start is restarted: all vote', () =>
   withLab(3, (lab) => allVote(lab, befalls(lab, 'node-3', 'systemctl stop ev-node.service'), 'node-3')))
 
-nightlyTest('a member that hangs is restarted after its P2P wait: all vote', () =>
+test('a member that hangs is restarted after its P2P wait: all vote', () =>
   withLab(3, (lab) =>
     allVote(lab, befalls(lab, 'node-3', 'systemctl kill --signal=SIGSTOP ev-node.service'), 'node-3'),
-  ),
-)
+  ))
 
-nightlyTest(
-  'a late joiner that exits at every start gets a separately bootstrapped Raft directory: all vote',
-  () =>
-    withLab(3, async (lab) => {
-      // A term without members: the state of a node that was contacted before it had bootstrapped.
-      const spoiled: Replaced = {
-        startQuorum: {
-          apply: andThen(steps.startQuorum.apply, async () => {
-            const spoil = `cd var/lib/ev-node/raft && rm -rf raft-log.db snapshots && printf '{"term":1,"votedFor":""}' > raft-stable.db`
-            const done = await lab.on('node-1', spoil)
-            expect(done.code, done.stderr).toBe(0)
-          }),
-        },
-      }
-      await allVote(lab, spoiled, 'node-1')
-    }),
-)
+test('a late joiner that exits at every start gets a separately bootstrapped Raft directory: all vote', () =>
+  withLab(3, async (lab) => {
+    // A term without members: the state of a node that was contacted before it had bootstrapped.
+    const spoiled: Replaced = {
+      startQuorum: {
+        apply: andThen(steps.startQuorum.apply, async () => {
+          const spoil = `cd var/lib/ev-node/raft && rm -rf raft-log.db snapshots && printf '{"term":1,"votedFor":""}' > raft-stable.db`
+          const done = await lab.on('node-1', spoil)
+          expect(done.code, done.stderr).toBe(0)
+        }),
+      },
+    }
+    await allVote(lab, spoiled, 'node-1')
+  }))

@@ -1,13 +1,13 @@
 import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect } from 'vitest'
+import { expect, test } from 'vitest'
 import { readJournal } from '../../src/journal/read-journal.ts'
 import { findRun } from '../../src/journal/runs.ts'
-import { nightlyTest } from '../nightly.ts'
 import { confirm, migrate, withLab } from './lab.ts'
 
-nightlyTest(
+test(
   'a failing hook stops the run before the window; in the window a hook that never ends costs the chain nothing',
+  { tags: 'shard-1' },
   () =>
     withLab(3, async (lab) => {
       const hook = join(lab.stateDir, 'hook')

@@ -4,7 +4,6 @@ import { labControl } from '../../src/lab/control.ts'
 import { labFiles } from '../../src/lab/layout.ts'
 import { processesMarked } from '../../src/lab/marked-processes.ts'
 import { signedHeaders } from '../lab/witness.ts'
-import { nightlyTest } from '../nightly.ts'
 import { nextBlockOf } from './chain.ts'
 import { allFilesOf, type Lab, labForAll, withLab } from './lab.ts'
 
@@ -69,7 +68,7 @@ test('down cleans up a lab whose process was killed, with its nodes', async () =
   })
 })
 
-nightlyTest('a lab whose nodes drive execution clients makes blocks', () =>
+test('a lab whose nodes drive execution clients makes blocks', { tags: 'shard-1' }, () =>
   withLab(
     3,
     async (lab) => {

@@ -7,7 +7,6 @@ import { hostFiles } from '../../src/lab/layout.ts'
 import type { Report } from '../../src/run/api.ts'
 import { steps } from '../../src/steps/registry.ts'
 import type { StepContext } from '../../src/steps/step.ts'
-import { nightlyTest } from '../nightly.ts'
 import { confirm, driveWith, type Lab, migrate, withLab } from './lab.ts'
 import { layOldTables } from './old-tables.ts'
 
@@ -36,8 +35,9 @@ async function expectMigrated(lab: Lab): Promise<string> {
   return stderr
 }
 
-nightlyTest(
+test(
   'a store that opens too slowly for the budget is refused while the chain runs, and measured again on resume',
+  { tags: 'shard-1' },
   () =>
     withLab(3, async (lab) => {
       await layOldTables(lab, manyTables)
@@ -56,16 +56,19 @@ nightlyTest(
     }),
 )
 
-nightlyTest('a copy that does not open is named, and a gate that is answered soon opens nothing again', () =>
-  withLab(3, async (lab) => {
-    await layOldTables(lab, manyTables)
-    const mend = beforeOpening(lab, 'echo file does not exist for table 7; exit 1')
-    const { code, stderr } = await migrate(lab)
-    expect(code, stderr).toBe(4)
-    expect(stderr).toContain('node-2: its copy did not open (file does not exist for table 7)')
-    mend()
-    expect(await expectMigrated(lab)).not.toContain('tables of each copy')
-  }),
+test(
+  'a copy that does not open is named, and a gate that is answered soon opens nothing again',
+  { tags: 'shard-1' },
+  () =>
+    withLab(3, async (lab) => {
+      await layOldTables(lab, manyTables)
+      const mend = beforeOpening(lab, 'echo file does not exist for table 7; exit 1')
+      const { code, stderr } = await migrate(lab)
+      expect(code, stderr).toBe(4)
+      expect(stderr).toContain('node-2: its copy did not open (file does not exist for table 7)')
+      mend()
+      expect(await expectMigrated(lab)).not.toContain('tables of each copy')
+    }),
 )
 
 test('a table that is merged right before the stop reaches the peers', () =>

@@ -2,17 +2,17 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
-import { isNightly } from '../nightly.ts'
 import { peakMbIn, tellsPeak } from '../peak-memory.ts'
 import { confirm, evha, withLab } from './lab.ts'
 
 /** It takes about 100 here, and may take 150 on real hosts. */
 const memoryMaxMb = 140
 
-/** CI tests five nodes on the host tier. */
-const sizes = isNightly ? ([3, 5, 7] as const) : ([3] as const)
+test('a live chain goes from one sequencer to 3 nodes', () => migrates(3))
+test('a live chain goes from one sequencer to 5 nodes', { tags: 'shard-2' }, () => migrates(5))
+test('a live chain goes from one sequencer to 7 nodes', { tags: 'shard-4' }, () => migrates(7))
 
-test.each(sizes)('a live chain goes from one sequencer to %i nodes', (nodes) =>
+const migrates = (nodes: 3 | 5 | 7) =>
   withLab(nodes, async (lab) => {
     const gates = confirm(lab, 'cutover', 'commit', 'finish')
     const command = ['migrate', lab.runbook, '--json', ...gates, '--state-dir', lab.stateDir]
@@ -37,8 +37,7 @@ test.each(sizes)('a live chain goes from one sequencer to %i nodes', (nodes) =>
     expect(lab.signedTwice()).toEqual([])
     await everyNodeIsPermanent(nodes, lab)
     await reportOutlivesTheLab(report, lab)
-  }),
-)
+  })
 
 type Lab = Parameters<Parameters<typeof withLab>[1]>[0]
 

@@ -1,8 +1,8 @@
 // A peer is out of reach while the chain stands still. Its started node must not outlive the return to the old
-// sequencer. Minutes: nightly.
+// sequencer.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect } from 'vitest'
+import { expect, test } from 'vitest'
 import { labControl } from '../../src/lab/control.ts'
 import { untouched } from '../../src/remote/untouched.ts'
 import { must, stuck } from '../../src/steps/ask.ts'
@@ -10,7 +10,6 @@ import { endDeadMan } from '../../src/steps/dead-man/commands.ts'
 import { steps } from '../../src/steps/registry.ts'
 import type { Host, StepContext } from '../../src/steps/step.ts'
 import { guardDir } from '../../src/steps/window/stop-source.ts'
-import { nightlyTest } from '../nightly.ts'
 import { nextBlockOf, setWindow, shownOf } from './chain.ts'
 import { andThen, driveWith, type Lab, pause, type Replaced, withLab } from './lab.ts'
 
@@ -49,8 +48,9 @@ const deadManOf = async (lab: Lab, host: string): Promise<string> =>
     )
   ).stdout
 
-nightlyTest(
+test(
   'a peer is cut off before, during and after the start of the warm nodes: the run returns each time, and the peer stops its member itself',
+  { tags: 'shard-1' },
   () =>
     withLab(3, async (lab) => {
       setWindow(lab, { deadManSeconds: 4 })
@@ -103,8 +103,9 @@ const losing = (lab: Lab, { spec, remote }: Host): Host => ({
   },
 })
 
-nightlyTest(
+test(
   'a peer is cut off when its dead-man is ended for the decision: the run returns, reports the member, and stops it when the host answers',
+  { tags: 'shard-1' },
   () =>
     withLab(3, async (lab) => {
       const end = await driveWith(lab, answerLost(lab))
@@ -141,8 +142,9 @@ const outOfReachForAWhile = (lab: Lab): Replaced => ({
   },
 })
 
-nightlyTest(
+test(
   'a peer that can be reached again before its dead-man is ended has its member stopped first',
+  { tags: 'shard-1' },
   () =>
     withLab(3, async (lab) => {
       setWindow(lab, { deadManSeconds: 40 })
@@ -154,8 +156,9 @@ nightlyTest(
     }),
 )
 
-nightlyTest(
+test(
   'without that the member keeps running with nothing left to stop it, and the chain stands still',
+  { tags: 'shard-1' },
   () =>
     withLab(3, async (lab) => {
       setWindow(lab, { deadManSeconds: 40 })

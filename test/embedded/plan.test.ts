@@ -5,7 +5,6 @@ import { runFiles } from '../../src/journal/runs.ts'
 import type { Plan } from '../../src/run/plan/plan.ts'
 import { planFileText } from '../../src/run/plan/plan-file.ts'
 import { commandsOf } from '../../src/run/report/commands-of.ts'
-import { nightlyTest } from '../nightly.ts'
 import { confirm, filesOf, type Lab, labForAll } from './lab.ts'
 
 let lab: Lab
@@ -23,7 +22,7 @@ const purposes = (run: string, commands: Plan['states'][number]['commands']) =>
       .map(({ host, says }) => `${host}: ${says.replaceAll(run, 'THE-RUN')}`),
   )
 
-nightlyTest('a saved plan that no longer holds is refused, with the differences', async () => {
+test('a saved plan that no longer holds is refused, with the differences', { tags: 'shard-1' }, async () => {
   const file = join(lab.stateDir, 'moved.json')
   const made = await lab.evha('plan', lab.runbook, '--out', file, '--json')
   const { plan } = JSON.parse(made.stdout) as { plan: Plan }

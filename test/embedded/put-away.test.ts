@@ -1,3 +1,4 @@
+// @module-tag shard-1
 // An unfinished run whose hosts are gone must not prevent a new one.
 import { expect, test } from 'vitest'
 import { withLab } from './lab.ts'

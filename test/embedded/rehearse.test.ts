@@ -1,9 +1,9 @@
+// @module-tag shard-1
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import type { RehearsalRecord } from '../../src/run/rehearse/rehearsal-record.ts'
-import { nightlyTest } from '../nightly.ts'
 import type { Ended } from '../output-of.ts'
 import { evha, type Lab, withLab, worldOf } from './lab.ts'
 
@@ -74,13 +74,13 @@ test("evha refuses production's own values, and changes nothing", () =>
 const patience = [() => undefined, {}, 500_000] as const
 const rehearsalMs = 1_200_000
 
-nightlyTest(
+test(
   'on the lab no hosts are needed: overrun, return, migration, failover and rollback pass, and no lab is left',
   () => rehearsedOnLab((stateDir) => evha(['rehearse', '--on', 'lab', '--state-dir', stateDir, '--json'])),
   rehearsalMs,
 )
 
-nightlyTest(
+test(
   'an EVM chain is rehearsed on the lab in the same way, and each node has its own client',
   () =>
     rehearsedOnLab((stateDir) =>
@@ -157,7 +157,7 @@ function stageOfClients(lab: Lab): { production: string; staging: string } {
   return { production, staging }
 }
 
-nightlyTest(
+test(
   'an EVM chain is rehearsed on staging hosts with new clients; a second rehearsal finds them on another chain',
   () =>
     withLab(

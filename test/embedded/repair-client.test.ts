@@ -1,3 +1,4 @@
+// @module-tag shard-1
 // The execution client of one member is broken, and comes back with its node. All tests share one lab, one fault after
 // the other.
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -5,7 +6,6 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { Failure } from '../../src/base/errors.ts'
 import type { Report } from '../../src/run/api.ts'
-import { nightlyTest } from '../nightly.ts'
 import { goesAstray } from './astray.ts'
 import { lastSigned, shownOf } from './chain.ts'
 import { confirm, evha, type Lab, labForAll, migrate, pause } from './lab.ts'
@@ -112,56 +112,50 @@ test('a client that is down is started before its node', async () => {
   })
 })
 
-nightlyTest(
-  'an abort while the data of a client is moved: the client cannot start on half of it, and the next repair continues from there',
-  async () => {
-    await goesAstray(lab, 'node-3')
-    const shim = join(lab.root, 'node-3', 'bin', 'mv')
-    const text =
-      '#!/bin/sh\ncase "$*" in */evha-old/*) echo broken off >&2; exit 9 ;; esac\nexec /bin/mv "$@"\n'
-    writeFileSync(shim, text, { mode: 0o755 })
-    onTestFinished(() => rmSync(shim, { force: true }))
-    const broken = await repair('node-3')
-    expect(broken.code, broken.stdout).toBe(1)
-    expect(broken.stderr).toContain('broken off')
-    expect((await lab.on('node-3', `systemctl start ${client}`)).code).not.toBe(0)
-    expect((await lab.on('node-3', `systemctl start ${member}`)).code).not.toBe(0)
-    const gone = await evha(['abort', '--json', '--state-dir', elsewhere, ...confirm(lab)])
-    expect(gone.code, gone.stderr).toBe(5)
-    const { leftBehind } = JSON.parse(gone.stdout) as Report
-    expect(leftBehind.join('\n')).toMatch(/ev-reth.service cannot be started until `evha repair/)
-    rmSync(shim)
-    const { repair: done } = await repaired('node-3')
-    expect(done?.done).toBe('client')
-  },
-)
+test('an abort while the data of a client is moved: the client cannot start on half of it, and the next repair continues from there', async () => {
+  await goesAstray(lab, 'node-3')
+  const shim = join(lab.root, 'node-3', 'bin', 'mv')
+  const text =
+    '#!/bin/sh\ncase "$*" in */evha-old/*) echo broken off >&2; exit 9 ;; esac\nexec /bin/mv "$@"\n'
+  writeFileSync(shim, text, { mode: 0o755 })
+  onTestFinished(() => rmSync(shim, { force: true }))
+  const broken = await repair('node-3')
+  expect(broken.code, broken.stdout).toBe(1)
+  expect(broken.stderr).toContain('broken off')
+  expect((await lab.on('node-3', `systemctl start ${client}`)).code).not.toBe(0)
+  expect((await lab.on('node-3', `systemctl start ${member}`)).code).not.toBe(0)
+  const gone = await evha(['abort', '--json', '--state-dir', elsewhere, ...confirm(lab)])
+  expect(gone.code, gone.stderr).toBe(5)
+  const { leftBehind } = JSON.parse(gone.stdout) as Report
+  expect(leftBehind.join('\n')).toMatch(/ev-reth.service cannot be started until `evha repair/)
+  rmSync(shim)
+  const { repair: done } = await repaired('node-3')
+  expect(done?.done).toBe('client')
+})
 
-nightlyTest(
-  'client data at rest beside a good node is copied, and the client continues from there',
-  async () => {
-    const data = dataOf('node-2')
-    const at = join(lab.root, 'node-2', 'srv', 'at-rest')
-    await does(
-      'node-2',
-      `systemctl stop ${member} ${client}; mkdir -p srv; cp -a ${data} ${at}; systemctl start ${client} ${member}`,
-    )
-    // With another node down too, the leader would lose its quorum and exit.
-    while ((await lab.evha('check', lab.runbook)).code !== 0) await pause(500)
-    writeFileSync(
-      lab.runbook,
-      `${readFileSync(lab.runbook, 'utf8')}execution:\n  warmUp: copy\n  copyFrom: ${at}\n`,
-    )
-    await does(
-      'node-3',
-      `systemctl stop ${member} ${client}; rm -rf ${dataOf('node-3')}/*; systemctl start ${client}`,
-    )
-    // The intent is on the disk and nothing is done. A resume must not take that for done.
-    const killed = await repair('node-3', { EVHA_CRASH_AT: 'step.healClient.before' })
-    expect(killed.code, killed.stderr).toBeNull()
-    const resume = ['resume', '--json', '--state-dir', elsewhere, ...confirm(lab, 'repair')]
-    const { repair: done, leftBehind } = await repaired('node-3', () => evha(resume))
-    expect(done?.done).toBe('client')
-    // Data is set aside only when the client gets other data.
-    expect(leftBehind.join()).toContain('the data that its execution client had')
-  },
-)
+test('client data at rest beside a good node is copied, and the client continues from there', async () => {
+  const data = dataOf('node-2')
+  const at = join(lab.root, 'node-2', 'srv', 'at-rest')
+  await does(
+    'node-2',
+    `systemctl stop ${member} ${client}; mkdir -p srv; cp -a ${data} ${at}; systemctl start ${client} ${member}`,
+  )
+  // With another node down too, the leader would lose its quorum and exit.
+  while ((await lab.evha('check', lab.runbook)).code !== 0) await pause(500)
+  writeFileSync(
+    lab.runbook,
+    `${readFileSync(lab.runbook, 'utf8')}execution:\n  warmUp: copy\n  copyFrom: ${at}\n`,
+  )
+  await does(
+    'node-3',
+    `systemctl stop ${member} ${client}; rm -rf ${dataOf('node-3')}/*; systemctl start ${client}`,
+  )
+  // The intent is on the disk and nothing is done. A resume must not take that for done.
+  const killed = await repair('node-3', { EVHA_CRASH_AT: 'step.healClient.before' })
+  expect(killed.code, killed.stderr).toBeNull()
+  const resume = ['resume', '--json', '--state-dir', elsewhere, ...confirm(lab, 'repair')]
+  const { repair: done, leftBehind } = await repaired('node-3', () => evha(resume))
+  expect(done?.done).toBe('client')
+  // Data is set aside only when the client gets other data.
+  expect(leftBehind.join()).toContain('the data that its execution client had')
+})

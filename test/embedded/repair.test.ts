@@ -8,7 +8,6 @@ import { startRun } from '../../src/run/drive/drive.ts'
 import { repair } from '../../src/run/repair.ts'
 import type { AskedRepair } from '../../src/steps/repair/facts.ts'
 import type { AnyStep, Steps } from '../../src/steps/step.ts'
-import { nightlyTest } from '../nightly.ts'
 import { silentObserver } from '../run/silent-observer.ts'
 import { goesAstray } from './astray.ts'
 import { shownOf } from './chain.ts'
@@ -96,7 +95,9 @@ test('the first node has lost its Raft directory: with no other node in reach a 
   expect(lab.signedTwice()).toEqual([])
 })
 
-nightlyTest('a new machine at an old address gets binary, unit, key and store from the others', async () => {
+test('a new machine at an old address gets binary, unit, key and store from the others', {
+  tags: 'shard-1',
+}, async () => {
   await does(
     'node-3',
     `systemctl disable --now ev-node.service; rm -rf ${home} var/lib/evha etc/systemd/system/ev-node.service; systemctl daemon-reload`,
@@ -124,7 +125,7 @@ test('an empty disk: key, genesis, configuration and store come from a running n
     expect(existsSync(join(lab.root, name, home, 'evha-snapshot')), name).toBe(false)
 })
 
-nightlyTest('a store with other blocks is kept aside and replaced', async () => {
+test('a store with other blocks is kept aside and replaced', { tags: 'shard-1' }, async () => {
   await goesAstray(lab, 'node-3')
   await does('node-3', 'systemctl start ev-node.service')
   const { repair: done, leftBehind } = await repaired('node-3')
@@ -208,7 +209,7 @@ mkdir -p ${dirname(alone)}; printf '[Service]\\nPrivateNetwork=yes\\n' > ${alone
   expect(lab.signedTwice()).toEqual([])
 })
 
-nightlyTest('a second node that is away is named, and left alone if the operator says so', () =>
+test('a second node that is away is named, and left alone if the operator says so', { tags: 'shard-1' }, () =>
   withLab(5, async (five) => {
     const made = await migrate(five, 'cutover', 'commit', 'finish')
     expect(made.code, made.stderr).toBe(0)

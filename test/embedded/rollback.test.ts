@@ -3,7 +3,6 @@ import { expect, test } from 'vitest'
 import { EvhaError } from '../../src/base/errors.ts'
 import type { Report } from '../../src/run/api.ts'
 import { signedHeaders } from '../lab/witness.ts'
-import { nightlyTest } from '../nightly.ts'
 import { lastSigned } from './chain.ts'
 import { confirm, driveWith, type Lab, migrate, withLab } from './lab.ts'
 
@@ -98,8 +97,9 @@ async function rollsBack(lab: Lab): Promise<void> {
   expect(lab.signedTwice()).toEqual([])
 }
 
-nightlyTest(
+test(
   'a rollback from before the source has joined ends the guard of its store, and reaches a new block',
+  { tags: 'shard-1' },
   () =>
     withLab(3, async (lab) => {
       const stuck = await driveWith(lab, {

@@ -1,3 +1,4 @@
+// @module-tag shard-1
 // A peer that is needed for the quorum cannot start. evha sees it before the point of no return; without that look
 // node-1 joins in its place.
 import { once } from 'node:events'

@@ -1,3 +1,4 @@
+// @module-tag shard-1
 // A rollback that cannot see everything: refused while the cluster produces, and a choice after it stands still.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'

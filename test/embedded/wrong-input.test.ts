@@ -1,3 +1,4 @@
+// @module-tag shard-1
 // Each wrong input gives one clear sentence with its cure and the right exit code, and changes nothing on any host.
 import { spawnSync } from 'node:child_process'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -7,14 +7,15 @@ import { chainOf, makesBlocks } from './blocks.ts'
 import { changesOf, filesOf } from './files.ts'
 import { deadMan, dropIn, permitDropIn, unit, wants } from './found-chain.ts'
 import { confirm, type Hosts, homeOf, migrate, type Started, signedTwice, until, withHosts } from './hosts.ts'
-import { hostsTest, nightlyHostsTest } from './hosts-test.ts'
+import { hostsTest } from './hosts-test.ts'
 
 /** A peer with an older use: a unit with a drop-in, where evha's will be. */
 const fullNodeOfTheirOwn = `umask 027 && mkdir -p ${unit}.d &&
 printf '[Service]\\nExecStart=/bin/true\\n' > ${unit} && printf '[Service]\\nNice=5\\n' > ${unit}.d/10-own.conf && chown 1234 ${unit}`
 
-nightlyHostsTest(
+hostsTest(
   'an abort at the gate leaves files, modes, owners and units as they were; the chain never stopped',
+  { tags: 'shard-1' },
   () =>
     withHosts(5, async (hosts) => {
       const invocation = () => shown(hosts, 'node-1', 'InvocationID')
@@ -42,8 +43,9 @@ nightlyHostsTest(
     }),
 )
 
-nightlyHostsTest(
+hostsTest(
   'a peer that loses its link in the window makes the run return; with the link back, the next attempt migrates',
+  { tags: 'shard-1' },
   () =>
     withHosts(3, async (hosts) => {
       const files = filesOf(hosts)
@@ -119,8 +121,9 @@ hostsTest(
     }),
 )
 
-nightlyHostsTest(
+hostsTest(
   'evha is killed in the window, then once more and the sequencer loses its power: the chain returns each time without a command',
+  { tags: 'shard-1' },
   () =>
     withHosts(3, async (hosts) => {
       const files = filesOf(hosts)

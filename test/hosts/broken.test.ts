@@ -5,22 +5,25 @@ import { expect } from 'vitest'
 import type { CheckReport } from '../../src/run/api.ts'
 import { contentsOf } from './files.ts'
 import { addressOf, confirm, did, type Hosts, hostsDir, withHosts } from './hosts.ts'
-import { nightlyHostsTest } from './hosts-test.ts'
+import { hostsTest } from './hosts-test.ts'
 import { adoptByUnit, checked } from './without-unit.ts'
 import { type Alone, alone, noSudo, rounds, type World } from './worlds.ts'
 
-nightlyHostsTest('check reports each fault with its cure; after the cure, it finds nothing', () =>
-  withHosts(3, async (hosts) => {
-    const files = contentsOf(hosts)
-    for (const [name, round] of Object.entries(rounds)) await toldTogether(hosts, name, round)
-    for (const one of alone) await toldAlone(hosts, one)
-    await twoNames(hosts)
-    expect(contentsOf(hosts)).toEqual(files)
-    await adoptByUnit(hosts)
-    await wrongPassphrase(hosts)
-    expect((await checked(hosts)).text).toContain('No blockers: hosts-chain can be migrated')
-    await closedDoors(hosts)
-  }),
+hostsTest(
+  'check reports each fault with its cure; after the cure, it finds nothing',
+  { tags: 'shard-1' },
+  () =>
+    withHosts(3, async (hosts) => {
+      const files = contentsOf(hosts)
+      for (const [name, round] of Object.entries(rounds)) await toldTogether(hosts, name, round)
+      for (const one of alone) await toldAlone(hosts, one)
+      await twoNames(hosts)
+      expect(contentsOf(hosts)).toEqual(files)
+      await adoptByUnit(hosts)
+      await wrongPassphrase(hosts)
+      expect((await checked(hosts)).text).toContain('No blockers: hosts-chain can be migrated')
+      await closedDoors(hosts)
+    }),
 )
 
 async function toldTogether(hosts: Hosts, name: string, round: readonly World[]): Promise<void> {

@@ -6,7 +6,7 @@ import { strikes } from '../../src/steps/drill/facts.ts'
 import { summaryText } from '../../src/ui/summary.ts'
 import { oneChain } from './blocks.ts'
 import { confirm, type Hosts, migrate, signedTwice, withHosts } from './hosts.ts'
-import { nightlyHostsTest } from './hosts-test.ts'
+import { hostsTest } from './hosts-test.ts'
 
 const minuteMs = 60_000
 
@@ -30,17 +30,21 @@ async function migrated(hosts: Hosts): Promise<void> {
   expect(code, stderr).toBe(0)
 }
 
-nightlyHostsTest('a cluster of machines is restarted, and its leader is cut off: one chain, all vote', () =>
-  withHosts(3, async (hosts) => {
-    await migrated(hosts)
-    expect((await reported(hosts, 'restart')).nodes).toHaveLength(3)
-    expect((await reported(hosts, 'drill', '--by', 'cut')).rounds).toMatchObject([{ led: true, ok: true }])
-    await whole(hosts)
-  }),
+hostsTest(
+  'a cluster of machines is restarted, and its leader is cut off: one chain, all vote',
+  { tags: 'shard-1' },
+  () =>
+    withHosts(3, async (hosts) => {
+      await migrated(hosts)
+      expect((await reported(hosts, 'restart')).nodes).toHaveLength(3)
+      expect((await reported(hosts, 'drill', '--by', 'cut')).rounds).toMatchObject([{ led: true, ok: true }])
+      await whole(hosts)
+    }),
 )
 
-nightlyHostsTest(
+hostsTest(
   'twenty rounds of each way on five machines: complete again after each, nothing signed twice',
+  { tags: 'shard-1', timeout: 240 * minuteMs },
   () =>
     withHosts(
       5,
@@ -55,5 +59,4 @@ nightlyHostsTest(
       },
       { evhaMs: 60 * minuteMs },
     ),
-  240 * minuteMs,
 )

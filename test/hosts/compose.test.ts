@@ -15,12 +15,13 @@ import {
   until,
   withHosts,
 } from './hosts.ts'
-import { composeTest, nightlyComposeTest } from './hosts-test.ts'
+import { composeTest } from './hosts-test.ts'
 
 const inFolder = (command: string) => `cd ${stack.folder} && ${command}`
 
-nightlyComposeTest(
+composeTest(
   'Docker alone cannot start a sequencer that a unit holds; the unit can, and gives it back without a stop',
+  { tags: 'shard-1' },
   () =>
     withHosts(
       3,
@@ -122,8 +123,9 @@ composeTest('a sequencer in Docker Compose goes to a cluster of containers, and 
   ),
 )
 
-nightlyComposeTest(
+composeTest(
   'evha is killed in the window of a chain in containers: the old container produces again without a command, and another workstation continues',
+  { tags: 'shard-1' },
   () =>
     withHosts(
       3,
@@ -157,37 +159,44 @@ nightlyComposeTest(
     ),
 )
 
-nightlyComposeTest('with only Compose v1, members in containers get another image, one after the other', () =>
-  withHosts(
-    3,
-    async (hosts) => {
-      for (const host of hosts.names) {
-        await did(hosts, host, 'rm /usr/local/lib/docker/cli-plugins/docker-compose; docker-compose version')
-        expect((await hosts.on(host, 'docker compose version')).code).not.toBe(0)
-      }
-      await attached(hosts)
-      await writeRunbook(hosts)
-      const gone = await migrate(hosts, 'cutover', 'commit', 'finish')
-      expect(gone.report, gone.stderr).toMatchObject({ outcome: 'migrated', nodesVoting: 3 })
-      expect(gone.stderr).toContain(`the service ${stack.service} in the compose file in ${stack.folder}`)
-      for (const host of hosts.names)
-        await did(hosts, host, 'docker tag example/ev-node:main example/ev-node:v2')
-      const gates = confirm(hosts, 'restart')
-      const image = 'example/ev-node:v2'
-      const upgraded = await hosts.evha('restart', hosts.runbook, '--image', image, '--json', ...gates)
-      expect(upgraded.code, upgraded.stderr).toBe(0)
-      for (const host of hosts.names)
-        expect((await did(hosts, host, 'docker ps --format "{{.Image}}"')).stdout).toContain(image)
-      expect(signedTwice(hosts)).toEqual([])
-    },
-    { compose: true },
-  ),
+composeTest(
+  'with only Compose v1, members in containers get another image, one after the other',
+  { tags: 'shard-1' },
+  () =>
+    withHosts(
+      3,
+      async (hosts) => {
+        for (const host of hosts.names) {
+          await did(
+            hosts,
+            host,
+            'rm /usr/local/lib/docker/cli-plugins/docker-compose; docker-compose version',
+          )
+          expect((await hosts.on(host, 'docker compose version')).code).not.toBe(0)
+        }
+        await attached(hosts)
+        await writeRunbook(hosts)
+        const gone = await migrate(hosts, 'cutover', 'commit', 'finish')
+        expect(gone.report, gone.stderr).toMatchObject({ outcome: 'migrated', nodesVoting: 3 })
+        expect(gone.stderr).toContain(`the service ${stack.service} in the compose file in ${stack.folder}`)
+        for (const host of hosts.names)
+          await did(hosts, host, 'docker tag example/ev-node:main example/ev-node:v2')
+        const gates = confirm(hosts, 'restart')
+        const image = 'example/ev-node:v2'
+        const upgraded = await hosts.evha('restart', hosts.runbook, '--image', image, '--json', ...gates)
+        expect(upgraded.code, upgraded.stderr).toBe(0)
+        for (const host of hosts.names)
+          expect((await did(hosts, host, 'docker ps --format "{{.Image}}"')).stdout).toContain(image)
+        expect(signedTwice(hosts)).toEqual([])
+      },
+      { compose: true },
+    ),
 )
 
 // The stand-in listens for its peers only on its own host, so full nodes cannot follow one in a container.
-const evmTest = realEvm ? nightlyComposeTest : test.skip
+const evmTest = realEvm ? composeTest : test.skip
 
-evmTest('an EVM chain goes to members in containers, each beside its own client', () =>
+evmTest('an EVM chain goes to members in containers, each beside its own client', { tags: 'shard-1' }, () =>
   withHosts(
     3,
     async (hosts) => {

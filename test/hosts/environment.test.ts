@@ -17,7 +17,7 @@ import {
   until,
   withHosts,
 } from './hosts.ts'
-import { nightlyHostsTest } from './hosts-test.ts'
+import { hostsTest } from './hosts-test.ts'
 
 const file = `# of this host
 A=one
@@ -69,8 +69,9 @@ const secrets = '/etc/ev-node/secrets.env'
 const keys = '/etc/ev-node/keys'
 const token = 'eyJhbGciOi.of-this-test'
 
-nightlyHostsTest(
+hostsTest(
   'variables mean the same as for systemd, and a chain that needs them is migrated and rolled back',
+  { tags: 'shard-1' },
   () =>
     withHosts(3, async (hosts) => {
       await did(hosts, 'node-1', 'cat > /etc/words.env', file)

@@ -3,10 +3,11 @@ import { labGenesis } from '../../src/lab/genesis.ts'
 import type { TrafficEnd } from '../go-ethereum/traffic.ts'
 import { oneChain } from './blocks.ts'
 import { ethUrlOf, type Hosts, migrate, run, type Started, script, signedTwice, withHosts } from './hosts.ts'
-import { nightlyHostsTest } from './hosts-test.ts'
+import { hostsTest } from './hosts-test.ts'
 
-nightlyHostsTest(
+hostsTest(
   'a chain with execution clients goes to five machines, with transfers flowing all the time',
+  { tags: 'shard-1' },
   () =>
     withHosts(
       5,

@@ -4,11 +4,11 @@ import { readConfig } from '../../src/evnode/config.ts'
 import type { Report } from '../../src/run/api.ts'
 import { oneChain } from './blocks.ts'
 import { confirm, did, migrate, signedTwice, withHosts } from './hosts.ts'
-import { nightlyHostsTest } from './hosts-test.ts'
+import { hostsTest } from './hosts-test.ts'
 
 const cableMs = 40
 
-nightlyHostsTest('a cluster over three continents is made, restarted and checked', () =>
+hostsTest('a cluster over three continents is made, restarted and checked', { tags: 'shard-1' }, () =>
   withHosts(
     3,
     async (hosts) => {

@@ -5,12 +5,13 @@ import type { Report } from '../../src/run/api.ts'
 import { heightOf } from './blocks.ts'
 import { changesOf, filesOf } from './files.ts'
 import { confirm, did, type Hosts, homeOf, migrate, signedTwice, until, withHosts } from './hosts.ts'
-import { nightlyHostsTest } from './hosts-test.ts'
+import { hostsTest } from './hosts-test.ts'
 import { adoptByUnit } from './without-unit.ts'
 import { home, listener } from './worlds.ts'
 
-nightlyHostsTest(
+hostsTest(
   'a disk that fills up while the gate waits is reported with its cure; after an abort all hosts are as they were',
+  { tags: 'shard-1' },
   () =>
     withHosts(3, async (hosts) => {
       await did(hosts, 'node-3', `mkdir ${home} && mount -t tmpfs -o size=200m small ${home}`)
@@ -35,8 +36,9 @@ nightlyHostsTest(
     }),
 )
 
-nightlyHostsTest(
+hostsTest(
   'a port that is taken while the gate waits is reported before the chain stops; with the port free, it migrates',
+  { tags: 'shard-1' },
   () =>
     withHosts(3, async (hosts) => {
       const waiting = await migrate(hosts)
@@ -50,7 +52,7 @@ nightlyHostsTest(
     }),
 )
 
-nightlyHostsTest('a sequencer without a unit migrates with the unit that evha wrote', () =>
+hostsTest('a sequencer without a unit migrates with the unit that evha wrote', { tags: 'shard-1' }, () =>
   withHosts(3, async (hosts) => {
     await adoptByUnit(hosts)
     const gone = await migrate(hosts, 'cutover', 'commit', 'finish')

@@ -5,7 +5,7 @@ import type { StepName } from '../../src/base/names.ts'
 import type { Report } from '../../src/run/api.ts'
 import { chainOf, oneChain } from './blocks.ts'
 import { confirm, type Hosts, signedTwice, until, withHosts } from './hosts.ts'
-import { hostsTest, nightlyHostsTest } from './hosts-test.ts'
+import { hostsTest } from './hosts-test.ts'
 
 /** Longer than any of these returns may take. */
 const backMaxMs = 60_000
@@ -76,8 +76,9 @@ async function rolledBackToTheEnd(hosts: Hosts): Promise<void> {
 /** All nodes are stopped at each of these. The moment before the first is the one after the stop. */
 const rollbackSteps = ['forbidRaft', 'rankStores', 'restoreBest', 'moveRaftDirs', 'startSingle'] as const
 
-nightlyHostsTest(
+hostsTest(
   'evha is killed in a rollback, with all nodes stopped: the hosts start the cluster again',
+  { tags: 'shard-1' },
   () =>
     withHosts(3, async (hosts) => {
       await migrated(hosts)
@@ -88,7 +89,7 @@ nightlyHostsTest(
 )
 
 for (const step of rollbackSteps)
-  nightlyHostsTest(`evha is killed in a rollback, before and after ${step}`, () =>
+  hostsTest(`evha is killed in a rollback, before and after ${step}`, { tags: 'shard-1' }, () =>
     withHosts(3, async (hosts) => {
       await migrated(hosts)
       for (const place of [`step.${step}.before`, `step.${step}.after`]) {
@@ -102,8 +103,9 @@ for (const step of rollbackSteps)
     }),
   )
 
-nightlyHostsTest(
+hostsTest(
   'evha is killed in a rollback of five, and `resume` continues with the cluster without a question',
+  { tags: 'shard-1' },
   () =>
     withHosts(5, async (hosts) => {
       await migrated(hosts)
@@ -122,15 +124,18 @@ const inWindow: readonly (readonly StepName[])[] = [
 ]
 
 for (const steps of inWindow)
-  nightlyHostsTest(`evha is killed in the window, before and after ${steps.join(' and ')}`, () =>
-    withHosts(3, async (hosts) => {
-      let args = ['migrate', hosts.runbook]
-      for (const place of steps.flatMap((step) => [`step.${step}.before`, `step.${step}.after`])) {
-        await untilNextBlock(hosts, place, ...args)
-        args = ['resume']
-      }
-      await resumedToTheEnd(hosts)
-    }),
+  hostsTest(
+    `evha is killed in the window, before and after ${steps.join(' and ')}`,
+    { tags: 'shard-1' },
+    () =>
+      withHosts(3, async (hosts) => {
+        let args = ['migrate', hosts.runbook]
+        for (const place of steps.flatMap((step) => [`step.${step}.before`, `step.${step}.after`])) {
+          await untilNextBlock(hosts, place, ...args)
+          args = ['resume']
+        }
+        await resumedToTheEnd(hosts)
+      }),
   )
 
 for (const place of [
@@ -140,15 +145,16 @@ for (const place of [
   'startRest.before',
   'startRest.after',
 ])
-  nightlyHostsTest(`evha is killed around the commit, at ${place}`, () =>
+  hostsTest(`evha is killed around the commit, at ${place}`, { tags: 'shard-1' }, () =>
     withHosts(5, async (hosts) => {
       await untilNextBlock(hosts, `step.${place}`, 'migrate', hosts.runbook)
       await resumedToTheEnd(hosts)
     }),
   )
 
-nightlyHostsTest(
+hostsTest(
   'evha is killed right after the commit, and all hosts lose their power: the cluster produces',
+  { tags: 'shard-1' },
   () =>
     withHosts(3, async (hosts) => {
       const gates = confirm(hosts, 'cutover', 'commit')

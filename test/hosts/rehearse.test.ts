@@ -8,7 +8,7 @@ import { heightOf } from './blocks.ts'
 import { contentsOf } from './files.ts'
 import { operator } from './found-chain.ts'
 import { addressOf, type Hosts, hostsDir, withHosts } from './hosts.ts'
-import { nightlyHostsTest } from './hosts-test.ts'
+import { hostsTest } from './hosts-test.ts'
 
 const rehearsalMs = 900_000
 const patience = { evhaMs: 850_000 }
@@ -86,8 +86,9 @@ async function rehearsedOn(
   return { production, digest: record.digest }
 }
 
-nightlyHostsTest(
+hostsTest(
   'three staging hosts: the overrun returns, the migration, the failover and the rollback pass, and nothing is left',
+  { tags: 'shard-1', timeout: rehearsalMs },
   () =>
     withHosts(
       5,
@@ -103,11 +104,11 @@ nightlyHostsTest(
       },
       patience,
     ),
-  rehearsalMs,
 )
 
-nightlyHostsTest(
+hostsTest(
   'one staging host plays all five nodes, and production accepts that rehearsal',
+  { tags: 'shard-1', timeout: rehearsalMs },
   () =>
     withHosts(
       5,
@@ -123,5 +124,4 @@ nightlyHostsTest(
       },
       patience,
     ),
-  rehearsalMs,
 )

@@ -4,7 +4,7 @@ import type { Report } from '../../src/run/api.ts'
 import { oneChain } from './blocks.ts'
 import { attach, writeRunbook } from './compose-stack.ts'
 import { confirm, did, type Hosts, migrate, signedTwice, withHosts } from './hosts.ts'
-import { hostsTest, nightlyComposeTest } from './hosts-test.ts'
+import { composeTest, hostsTest } from './hosts-test.ts'
 
 const loseDisk = 'systemctl stop ev-node.service; rm -rf /var/lib/ev-node/*'
 
@@ -45,17 +45,20 @@ hostsTest('a machine that has lost its disk votes again, and the others were not
   }),
 )
 
-nightlyComposeTest('a member in a container votes again after its disk was lost, and on a new machine', () =>
-  withHosts(
-    3,
-    async (hosts) => {
-      const put = await attach(hosts, '--yes')
-      expect(put.code, put.stderr).toBe(0)
-      await writeRunbook(hosts)
-      await migrated(hosts)
-      await repairedAfter(hosts, loseDisk)
-      await repairedAfter(hosts, becomeNew)
-    },
-    { compose: true },
-  ),
+composeTest(
+  'a member in a container votes again after its disk was lost, and on a new machine',
+  { tags: 'shard-1' },
+  () =>
+    withHosts(
+      3,
+      async (hosts) => {
+        const put = await attach(hosts, '--yes')
+        expect(put.code, put.stderr).toBe(0)
+        await writeRunbook(hosts)
+        await migrated(hosts)
+        await repairedAfter(hosts, loseDisk)
+        await repairedAfter(hosts, becomeNew)
+      },
+      { compose: true },
+    ),
 )

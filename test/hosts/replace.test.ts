@@ -5,7 +5,7 @@ import { withSomeNodes } from '../some-nodes.ts'
 import { heightOf, oneChain } from './blocks.ts'
 import { attach, writeRunbook } from './compose-stack.ts'
 import { confirm, did, type Hosts, signedTwice, until, withHosts } from './hosts.ts'
-import { nightlyComposeTest, nightlyHostsTest } from './hosts-test.ts'
+import { composeTest, hostsTest } from './hosts-test.ts'
 
 async function migratedThree(hosts: Hosts): Promise<void> {
   const three = withSomeNodes(hosts.runbook, 'node-1', 'node-2', 'node-3')
@@ -45,7 +45,7 @@ async function shrunk(hosts: Hosts): Promise<void> {
   await oneChain(hosts, ['node-1', 'node-3', 'node-4'])
 }
 
-nightlyHostsTest('a cluster of three machines grows to five and shrinks again', () =>
+hostsTest('a cluster of three machines grows to five and shrinks again', { tags: 'shard-1' }, () =>
   withHosts(5, async (hosts) => {
     await migratedThree(hosts)
     await calledOff(hosts)
@@ -75,7 +75,7 @@ async function killedAfter(hosts: Hosts, step: string, runbook: string, voting: 
   expect(signedTwice(hosts)).toEqual([])
 }
 
-nightlyComposeTest('members in containers: three become five, and then three again', () =>
+composeTest('members in containers: three become five, and then three again', { tags: 'shard-1' }, () =>
   withHosts(
     5,
     async (hosts) => {
@@ -90,8 +90,9 @@ nightlyComposeTest('members in containers: three become five, and then three aga
   ),
 )
 
-nightlyComposeTest(
+composeTest(
   'members in containers: an abort leaves the new hosts bare; evha is killed during the switch, before and after the decision',
+  { tags: 'shard-1' },
   () =>
     withHosts(
       5,

@@ -2,7 +2,7 @@ import { expect } from 'vitest'
 import { heightOf, oneChain } from './blocks.ts'
 import { dropIn, unit } from './found-chain.ts'
 import { did, type Hosts, migrate, signedTwice, until, withHosts } from './hosts.ts'
-import { nightlyHostsTest } from './hosts-test.ts'
+import { hostsTest } from './hosts-test.ts'
 
 const log = '/var/log/ev-node/node.log'
 
@@ -27,20 +27,23 @@ const strictUmask = `sed -i 's/^UMASK.*/UMASK 027/' /etc/login.defs &&
   { grep -q pam_umask /etc/pam.d/common-session || echo 'session optional pam_umask.so' >> /etc/pam.d/common-session; }`
 
 for (const [what, change] of found)
-  nightlyHostsTest(`a sequencer that ${what} is migrated in one window`, () =>
+  hostsTest(`a sequencer that ${what} is migrated in one window`, { tags: 'shard-1' }, () =>
     withHosts(3, async (hosts) => {
       await changed(hosts, change)
       await migrated(hosts)
     }),
   )
 
-nightlyHostsTest('a sequencer that only writes warnings to a file is migrated to five hardened hosts', () =>
-  withHosts(5, async (hosts) => {
-    await Promise.all(hosts.names.map((host) => did(hosts, host, strictUmask)))
-    for (const host of hosts.names) expect((await did(hosts, host, 'umask')).stdout).toMatch(/^0?027$/m)
-    await changed(hosts, `${intoFile} && ${warningsAlone}`)
-    await migrated(hosts)
-  }),
+hostsTest(
+  'a sequencer that only writes warnings to a file is migrated to five hardened hosts',
+  { tags: 'shard-1' },
+  () =>
+    withHosts(5, async (hosts) => {
+      await Promise.all(hosts.names.map((host) => did(hosts, host, strictUmask)))
+      for (const host of hosts.names) expect((await did(hosts, host, 'umask')).stdout).toMatch(/^0?027$/m)
+      await changed(hosts, `${intoFile} && ${warningsAlone}`)
+      await migrated(hosts)
+    }),
 )
 
 /** Changes the unit of the sequencer, and waits until it runs with that. */

@@ -5,7 +5,7 @@ import type { CheckReport, Report } from '../../src/run/api.ts'
 import { heightOf } from './blocks.ts'
 import { unit } from './found-chain.ts'
 import { confirm, did, type Hosts, signedTwice, until, withHosts } from './hosts.ts'
-import { nightlyHostsTest } from './hosts-test.ts'
+import { hostsTest } from './hosts-test.ts'
 
 /** Ordinary lines that name things of the sequencer's host. */
 const own = `[Unit]
@@ -27,8 +27,9 @@ const group = 'groupadd --system sequencer'
 const script = `mkdir -p /opt/seq && printf '#!/bin/sh\\ngrep -q host0 /proc/net/dev\\n' > /opt/seq/wait-for-da.sh && chmod 755 /opt/seq/wait-for-da.sh`
 const light = `printf '[Service]\\nExecStart=/bin/sleep infinity\\n' > /etc/systemd/system/celestia-light.service && systemctl daemon-reload`
 
-nightlyHostsTest(
+hostsTest(
   'a unit that names things of its host is refused by check, then by the trial start, then migrates',
+  { tags: 'shard-1' },
   () =>
     withHosts(3, async (hosts) => {
       await did(hosts, 'node-1', [group, script, light].join('\n'))

@@ -21,7 +21,7 @@ import { copyRunning } from '../../src/steps/prepare/seeding/copy-running.ts'
 import { closeWays, directWays } from '../../src/steps/prepare/seeding/direct-ways.ts'
 import { copyPass } from '../../src/steps/prepare/seeding/store-pass.ts'
 import type { Host } from '../../src/steps/step.ts'
-import { isNightly } from '../nightly.ts'
+import { isExhaustive } from '../rotation.ts'
 import { noSshd } from './openssh.ts'
 import { expectEqualStores, ground, seed, useGround } from './seeding-ground.ts'
 
@@ -124,7 +124,7 @@ describe.skipIf(noSshd !== undefined)(
       const name = '000007.sst'
       const large = join(ground.data('node-1'), 'testapp', name)
       const mib = 1024 * 1024
-      const size = (isNightly ? 5 * 1024 : 400) * mib
+      const size = (isExhaustive ? 5 * 1024 : 400) * mib
       const bytes = 'openssl enc -aes-128-ctr -nosalt -K 00 -iv 00 < /dev/zero 2> /dev/null | head -c'
       execFileSync('sh', ['-c', `${bytes} ${size} > "$1"`, 'sh', large], { stdio: 'pipe' })
       utimesSync(large, 1, 1)

@@ -1,14 +1,12 @@
 // The workstation loses its links to all hosts at once, in every state of the machine. Who writes then without
 // anybody's help must match the standing of the state, and a later resume must reach an end.
 import { expect, test } from 'vitest'
-import { isNightly } from '../nightly.ts'
 import { cluster, nobody, oldSequencer, promised, statesAtWork } from '../who-writes.ts'
 import { cutOffMs, type Fault } from './faults.ts'
 import type { Goal } from './session.ts'
 import type { Sim } from './sim.ts'
 import { type Scene, simulate } from './simulate.ts'
-
-/** CI tests the last point of each state, right before the first one of the next state; the nightly tier tests all. */
+import { struckPoints } from './struck-points.ts'
 
 interface Way {
   readonly goal: Goal
@@ -39,11 +37,9 @@ const sceneOf = ({ goal, first }: Way): Scene => ({ seed: 1, nodes: 3, goal, qui
 async function pointsOf(way: Way): Promise<(readonly [state: string, points: readonly number[]])[]> {
   const { log, broken, state: end } = await simulate(sceneOf(way))
   expect([broken, end]).toEqual([[], way.end])
-  const last = new Map(log.map(({ state, nth }) => [state, nth]))
-  return [...last].map(([state, nth]) => [
-    state,
-    isNightly ? Array.from({ length: nth }, (_, k) => k + 1) : [nth],
-  ])
+  const points = new Map<string, number[]>()
+  for (const { state, nth } of struckPoints(log)) points.set(state, [...(points.get(state) ?? []), nth])
+  return [...points]
 }
 
 async function struck(way: Way, state: string, nth: number, onCut: (sim: Sim) => void = () => undefined) {

@@ -3,9 +3,9 @@
 // must finish the replacement.
 
 import { expect, test } from 'vitest'
-import { isNightly } from '../nightly.ts'
 import { idleDeadMen, type LoggedPoint } from './faults.ts'
 import { type LostMembersScene, loseInReplace } from './lost-members.ts'
+import { struckPoints } from './struck-points.ts'
 
 /** The dead-man's 10 s, a reboot of at most 20 s, and the node's start and election. */
 const backMaxMs = 45_000
@@ -19,11 +19,6 @@ const ways = {
 } as const satisfies Record<string, LostMembersScene>
 
 const inSwitch = ({ state }: LoggedPoint) => /^(switch|cluster\.(see|join))/.test(state)
-/** CI tests the last point of each state, right before the first one of the next state; the nightly tier tests all. */
-const struck = (log: readonly LoggedPoint[]): readonly LoggedPoint[] =>
-  isNightly
-    ? log.filter(inSwitch)
-    : [...new Map(log.filter(inSwitch).map((point) => [point.state, point])).values()]
 
 test.each(Object.entries(ways))(
   'a cluster that %s: lost at any point, a chain produces again without a command',
@@ -32,7 +27,7 @@ test.each(Object.entries(ways))(
     expect(whole.broken).toEqual([])
     expect(whole.committed).toBe(true)
     const wrong: string[] = []
-    for (const at of struck(whole.log))
+    for (const at of struckPoints(whole.log.filter(inSwitch)))
       for (const reboots of ['nobody', 'node-1', 'node-2'] as const) {
         const { stoodMs, broken } = await loseInReplace({ ...way, at, reboots, goesOn: true })
         if (stoodMs > backMaxMs || broken.length > 0)

@@ -2,11 +2,11 @@
 // chain that produces, even if one of them reboots at that moment.
 
 import { expect, test } from 'vitest'
-import { isNightly } from '../nightly.ts'
+import { sampleOf } from '../rotation.ts'
 import { idleDeadMen, type LoggedPoint } from './faults.ts'
 import { type LostScene, lose, reboots } from './lost.ts'
+import { struckPoints } from './struck-points.ts'
 
-/** CI tests the last point of each state, right before the first one of the next state; the nightly tier tests all. */
 /** The dead-man's 10 s, a reboot of at most 20 s, and the node's start and election. */
 const backMaxMs = 45_000
 
@@ -14,15 +14,11 @@ const backMaxMs = 45_000
 const isCritical = ({ state }: LoggedPoint) =>
   /^(window|gate\.commit|commit|abort|verifyElection)/.test(state)
 
-function lastOfEach(log: readonly LoggedPoint[]): readonly LoggedPoint[] {
-  return [...new Map(log.map((point) => [point.state, point])).values()]
-}
-
 test('lost at any point, with any host rebooting: a chain produces again without a command', async () => {
   const ways: readonly Omit<LostScene, 'at' | 'reboots'>[] = [
     { nodes: 3 },
     { nodes: 3, commits: false },
-    ...(isNightly ? [{ nodes: 5 }, { nodes: 7 }] : [{ nodes: 5 }]),
+    ...sampleOf([{ nodes: 5 }, { nodes: 7 }], 2),
   ]
   const wrong: string[] = []
   const longest = new Map<string, number>()
@@ -30,7 +26,7 @@ test('lost at any point, with any host rebooting: a chain produces again without
   for (const way of ways) {
     const whole = await lose(way)
     expect(whole.broken).toEqual([])
-    const points = (isNightly ? whole.log : lastOfEach(whole.log)).filter(isCritical)
+    const points = struckPoints(whole.log.filter(isCritical))
     for (const at of points)
       for (const who of reboots) {
         losses += 1
@@ -50,11 +46,10 @@ test('lost at any point, with any host rebooting: a chain produces again without
 test('lost at any point of a rollback, with any host rebooting: a chain produces again without a command, and the rollback continues later', async () => {
   const wrong: string[] = []
   const longest = new Map<string, number>()
-  for (const nodes of isNightly ? [3, 5, 7] : [3]) {
+  for (const nodes of sampleOf([3, 5, 7], 3)) {
     const whole = await lose({ nodes, rollsBack: true })
     expect(whole.broken).toEqual([])
-    const points = isNightly ? whole.log : lastOfEach(whole.log)
-    for (const at of points.filter(({ state }) => /^(gate\.)?rollback/.test(state)))
+    for (const at of struckPoints(whole.log.filter(({ state }) => /^(gate\.)?rollback/.test(state))))
       for (const who of reboots) {
         const { stoodMs, broken } = await lose({ nodes, rollsBack: true, goesOn: true, at, reboots: who })
         longest.set(at.state, Math.max(longest.get(at.state) ?? 0, stoodMs))

@@ -15,6 +15,7 @@ const { values } = parseArgs({
     only: { type: 'string', default: '' },
     matrix: { type: 'boolean', default: false },
     every: { type: 'string', default: '1' },
+    first: { type: 'string', default: '0' },
     share: { type: 'string', default: '0/1' },
     cell: { type: 'string', multiple: true, default: [] },
     worker: { type: 'boolean', default: false },
@@ -26,7 +27,11 @@ const say = (text: string): void => void process.stdout.write(text)
 
 if (values.worker && values.matrix) {
   const [share = 0, shares = 1] = values.share.split('/').map(Number)
-  say(JSON.stringify(await strikeCells({ every: Number(values.every), share, shares })))
+  say(
+    JSON.stringify(
+      await strikeCells({ every: Number(values.every), first: Number(values.first), share, shares }),
+    ),
+  )
 } else if (values.cell.length > 0) {
   const [goal = '', place = '', kind = '', state = '', nth = '1'] = values.cell
   say(`${(await storyOfCell(goal, place, kind, state, Number(nth))).join('\n')}\n`)
@@ -43,6 +48,7 @@ else if (values.story) {
   const startedMs = performance.now()
   const { text, broken } = await crashMatrix({
     every: Number(values.every),
+    first: Number(values.first),
     processes: Number(values.processes),
     tell: say,
   })

@@ -46,15 +46,16 @@ export interface Part {
   readonly broken: string[]
 }
 
-/** The selected cells: one in `every`, and of these one in `shares`. */
+/** The selected cells: one in `every` from `first` on, and of these one in `shares`. */
 export interface Share {
   readonly every: number
+  readonly first: number
   readonly share: number
   readonly shares: number
 }
 
 /** Strikes its cells one after the other, with one run for each. */
-export async function strikeCells({ every, share, shares }: Share): Promise<Part[]> {
+export async function strikeCells({ every, first, share, shares }: Share): Promise<Part[]> {
   const parts: Part[] = []
   let at = 0
   for (const place of places)
@@ -65,7 +66,8 @@ export async function strikeCells({ every, share, shares }: Share): Promise<Part
       if (golden.broken.length > 0) part.broken.push(`without a fault: ${golden.broken.join('; ')}`)
       for (const point of golden.log)
         for (const kind of matrixKinds.filter((one) => fits(one, point)))
-          if (at++ % every === 0 && Math.floor(at / every) % shares === share) await strike(part, point, kind)
+          if (at++ % every === first && Math.floor(at / every) % shares === share)
+            await strike(part, point, kind)
     }
   return parts
 }
@@ -111,10 +113,12 @@ const brokenIn = (parts: readonly Part[]): string[] =>
  */
 export async function crashMatrix({
   every,
+  first: firstCell = 0,
   processes = 2,
   tell = () => undefined,
 }: {
   readonly every: number
+  readonly first?: number
   readonly processes?: number
   readonly tell?: (slice: string) => void
 }): Promise<Matrix> {
@@ -123,6 +127,8 @@ export async function crashMatrix({
     '--matrix',
     '--every',
     String(every),
+    '--first',
+    String(firstCell),
     '--share',
     `${share}/${slices}`,
   ])

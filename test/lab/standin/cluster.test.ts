@@ -1,3 +1,4 @@
+// @module-tag shard-1
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'

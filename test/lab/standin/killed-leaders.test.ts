@@ -1,14 +1,15 @@
+// @module-tag shard-1
 // Leaders are killed while they make blocks. Some die between a signature and its quorum, which must not cause a fork.
 
 import { expect, test } from 'vitest'
-import { isNightly } from '../../nightly.ts'
+import { isExhaustive } from '../../rotation.ts'
 import { bootstrapAll, chainFor, startAll } from './chain.ts'
 import { leaderOf } from './leader.ts'
 import { hashAt, heightOf, type Place } from './place.ts'
 import { withScratch } from './stand.ts'
 import { until } from './until.ts'
 
-const kills = isNightly ? 40 : 3
+const kills = isExhaustive ? 40 : 3
 const blockMs = 100
 
 test(`${kills} leaders killed in a running cluster of five: no height is forked`, { timeout: 900_000 }, () =>

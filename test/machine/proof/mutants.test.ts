@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { migrate } from '../../../src/machine/proof/migrate.ts'
 import { proveMachine } from '../../../src/machine/proof/prove.ts'
-import { isNightly } from '../../nightly.ts'
+import { sampleOf } from '../../rotation.ts'
 import { deadManMutants } from './dead-man-mutants.ts'
 import { effectMutants } from './effect-mutants.ts'
 import { tableMutants } from './table-mutants.ts'
@@ -10,19 +10,14 @@ import { tableMutants } from './table-mutants.ts'
 // the broken law and explain in words how it breaks.
 
 const mutants = [...tableMutants, ...effectMutants, ...deadManMutants]
-/** Each is a separate search; CI runs every third, the nightly tier all. */
-const every = isNightly ? 1 : 3
 
-test.each(mutants.filter((_, i) => i % every === 0))(
-  'without %s the search fails',
-  (_what, subject, law, words) => {
-    const proof = proveMachine(subject, [3])
-    expect(proof.ok).toBe(false)
-    expect(proof.findings.map((one) => one.law)).toContain(law)
-    const told = proof.findings.flatMap((one) => (one.law === law ? [one.says, ...one.path] : []))
-    expect(told.join('\n')).toContain(words)
-  },
-)
+test.each(sampleOf(mutants, 3))('without %s the search fails', (_what, subject, law, words) => {
+  const proof = proveMachine(subject, [3])
+  expect(proof.ok).toBe(false)
+  expect(proof.findings.map((one) => one.law)).toContain(law)
+  const told = proof.findings.flatMap((one) => (one.law === law ? [one.says, ...one.path] : []))
+  expect(told.join('\n')).toContain(words)
+})
 
 test('the unchanged machine passes where its mutants fail', () => {
   expect(proveMachine(migrate, [3])).toMatchObject({ ok: true, findings: [] })
