@@ -1,16 +1,16 @@
 import { execFileSync, spawn } from 'node:child_process'
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import { build } from 'esbuild'
 import { type Ended, outputOf } from '../output-of.ts'
 import { evhaTimeoutMs, type Lab } from './lab.ts'
 
 const top = join(import.meta.dirname, '..', '..')
-/** The commit of evha 0.1.0. */
-const commit = '98ac6e9'
+/** The released commits: the first has the migration, the second all six procedures. */
+export const releases = { first: '98ac6e9', second: 'be8944d' } as const
 
 /** False in a copy of the sources without the git history. */
-export function hasReleased(): boolean {
+export function hasReleased(commit: string): boolean {
   try {
     execFileSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: top, stdio: 'ignore' })
     return true
@@ -20,14 +20,16 @@ export function hasReleased(): boolean {
 }
 
 export interface Released {
+  /** Its program. */
+  readonly main: string
   run(...args: string[]): Promise<Ended>
   remove(): void
 }
 
-/** The released evha, compiled from this checkout's history with today's libraries. */
-export async function releasedEvha(): Promise<Released> {
+/** The evha of a commit, compiled from this checkout's history with today's libraries. */
+export async function releasedEvha(commit: string): Promise<Released> {
   // Below node_modules its imports resolve, and no tool looks for sources there.
-  const dir = join(top, 'node_modules', '.cache', `evha-released-${process.pid}`)
+  const dir = join(top, 'node_modules', '.cache', `evha-${commit}-${process.pid}`)
   rmSync(dir, { recursive: true, force: true })
   mkdirSync(dir, { recursive: true })
   const archive = execFileSync('git', ['archive', commit, 'src', 'package.json'], {
@@ -36,6 +38,9 @@ export async function releasedEvha(): Promise<Released> {
   })
   execFileSync('tar', ['-x', '-C', dir], { input: archive })
   const main = join(dir, 'dist', 'cli', 'main.js')
+  const shellFiles = readdirSync(join(dir, 'src'), { recursive: true, encoding: 'utf8' })
+  for (const path of shellFiles.filter((one) => one.endsWith('.sh')))
+    cpSync(join(dir, 'src', path), join(dir, 'dist', 'shell', basename(path)))
   await build({
     entryPoints: [join(dir, 'src', 'cli', 'main.ts')],
     outfile: main,
@@ -47,6 +52,7 @@ export async function releasedEvha(): Promise<Released> {
     logLevel: 'error',
   })
   return {
+    main,
     run: (...args) =>
       outputOf(spawn(process.execPath, [main, ...args], { stdio: ['ignore', 'pipe', 'pipe'] }), {
         says: `the released evha ${args.join(' ')}`,

@@ -3,12 +3,12 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
 import { goesOnAlone } from './chain.ts'
 import { confirm, type Lab, withLab } from './lab.ts'
-import { giveSystemdRun, hasReleased, type Released, releasedEvha } from './released-evha.ts'
+import { giveSystemdRun, hasReleased, type Released, releasedEvha, releases } from './released-evha.ts'
 
-describe.skipIf(!hasReleased())('a run that the released evha left at', () => {
+describe.skipIf(!hasReleased(releases.first))('a run that the released evha left at', () => {
   let released: Released
   beforeAll(async () => {
-    released = await releasedEvha()
+    released = await releasedEvha(releases.first)
   })
   afterAll(() => released.remove())
 
