@@ -61,6 +61,8 @@ interface Wish extends Partial<Patience> {
   readonly bare?: boolean
   /** Names a further set of hosts, which runs beside the usual one in a network of its own. */
   readonly set?: string
+  /** The program of another evha than the built one. */
+  readonly main?: string
 }
 
 /** Docker's own files on the hosts, installed by `script/hosts able`. */
@@ -173,7 +175,7 @@ export function hostsOf(count: number, stateDir: string, wish: Wish = {}): Hosts
   const names = Array.from({ length: count }, (_, k) => `node-${k + 1}`)
   const [dir, env] = [dirOf(wish), envOf(wish)]
   const within = (args: readonly string[], more = {}) =>
-    run(script, ['within', process.execPath, main, ...args, '--state-dir', stateDir], {
+    run(script, ['within', process.execPath, wish.main ?? main, ...args, '--state-dir', stateDir], {
       env: { ...env, ...more },
       timeoutMs: evhaMs,
     })
