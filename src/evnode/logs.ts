@@ -193,3 +193,10 @@ export function eventOf(text: string): LogEvent | undefined {
 export function readLog(text: string): readonly LogEvent[] {
   return text.split('\n').flatMap((line) => eventOf(line) ?? [])
 }
+
+/** The errors that ended a node, oldest first. One end may log several, each in other words. */
+export const fatalErrors = (events: readonly LogEvent[]): string[] =>
+  events.flatMap((event) => (event.kind === 'fatal' ? event.error : []))
+
+/** '' when there is none. */
+export const lastFatalError = (events: readonly LogEvent[]): string => fatalErrors(events).at(-1) ?? ''

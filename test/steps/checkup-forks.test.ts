@@ -1,13 +1,15 @@
 import { expect, test } from 'vitest'
 import { forkFindings } from '../../src/steps/checkup/forks.ts'
-import type { Seen } from '../../src/steps/cluster/members.ts'
+import type { MemberStatus } from '../../src/steps/cluster/members.ts'
 import type { CommonContext } from '../../src/steps/step.ts'
 
 /** Members with these heights and the first forked block of each; Infinity for none. */
 function members(heights: readonly number[], forks: readonly number[]) {
-  const seen = heights.map((height, i) => ({ host: { spec: { name: `node-${i + 1}` } }, height }) as Seen)
+  const seen = heights.map(
+    (height, i) => ({ host: { spec: { name: `node-${i + 1}` } }, height }) as MemberStatus,
+  )
   const context = {
-    rpc: ({ spec }: Seen['host']) => ({
+    rpc: ({ spec }: MemberStatus['host']) => ({
       block: (height: number) => {
         const from = forks[Number(spec.name.slice(5)) - 1] ?? Number.POSITIVE_INFINITY
         return Promise.resolve({

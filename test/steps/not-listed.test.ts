@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest'
 import { readConfig } from '../../src/evnode/config.ts'
 import { notListed } from '../../src/steps/checkup/not-listed.ts'
-import type { Seen } from '../../src/steps/cluster/members.ts'
+import type { MemberStatus } from '../../src/steps/cluster/members.ts'
 
 const at = (i: number) => `10.0.0.${i}`
 const idOf = (i: number) => `node-${i}@${at(i)}:5001`
 
-function seen(i: number, up: boolean): Seen {
-  const host = { spec: { name: `node-${i}`, address: at(i), raftPort: 5001 } } as Seen['host']
-  const unit = { active: up ? 'active' : 'inactive' } as Seen['unit']
-  return { host, unit, height: up ? 7 : null, isLeader: i === 1, notOpen: null }
+function seen(i: number, up: boolean): MemberStatus {
+  const host = { spec: { name: `node-${i}`, address: at(i), raftPort: 5001 } } as MemberStatus['host']
+  const unit = { active: up ? 'active' : 'inactive' } as MemberStatus['unit']
+  return { host, unit, height: up ? 7 : null, isLeader: i === 1, reason: up ? null : 'unitNotRunning' }
 }
 
 /** The configuration of each node lists these members. */

@@ -4,7 +4,7 @@ import { onEach } from '../ask.ts'
 import { clientStartOn, startFindings } from '../chain/client-start.ts'
 import { clientsOfCluster } from '../cluster/clients.ts'
 import { clusterOf } from '../cluster/found.ts'
-import type { Seen } from '../cluster/members.ts'
+import type { MemberStatus } from '../cluster/members.ts'
 import { blocks, type Finding } from '../finding.ts'
 import type { StepContext } from '../step.ts'
 import type { MemberLook } from './look.ts'
@@ -16,7 +16,7 @@ import type { MemberLook } from './look.ts'
 export async function clientFindings(
   context: StepContext,
   looks: readonly MemberLook[],
-  seen: readonly Seen[],
+  seen: readonly MemberStatus[],
   leader: string | null,
 ): Promise<Finding[]> {
   const clients = Object.fromEntries(

@@ -1,13 +1,16 @@
 import { partingBelow } from '../chain/first-other.ts'
 import { hashAt } from '../chain/head.ts'
-import type { Seen } from '../cluster/members.ts'
+import type { MemberStatus } from '../cluster/members.ts'
 import { blocks, type Finding } from '../finding.ts'
 import type { CommonContext, Host } from '../step.ts'
 
 /**
  * Members with another chain than the majority, whatever their heights. Without a fork this costs one question to each.
  */
-export async function forkFindings(context: CommonContext, seen: readonly Seen[]): Promise<Finding[]> {
+export async function forkFindings(
+  context: CommonContext,
+  seen: readonly MemberStatus[],
+): Promise<Finding[]> {
   const open = seen.filter(({ height }) => (height ?? 0) > 0)
   const common = Math.min(...open.map(({ height }) => height ?? 0))
   const hashOf = (host: Host, height: number) => hashAt(context, host, height).catch(() => null)

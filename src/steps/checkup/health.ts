@@ -1,7 +1,7 @@
 import { EvhaError } from '../../base/errors.ts'
 import { quorumOf } from '../../base/quorum.ts'
 import { type Producing, whoProduces } from '../chain/producing.ts'
-import { lookAtMembers } from '../cluster/members.ts'
+import { highestHead, isIn, lookAtMembers } from '../cluster/members.ts'
 import { type Finding, type Found, toldOf, warns } from '../finding.ts'
 import { dialled, largestOf, roundTrips } from '../prepare/check/round-trips.ts'
 import type { StepContext } from '../step.ts'
@@ -11,7 +11,7 @@ import { forkFindings } from './forks.ts'
 import { lookOrWhy, type MemberLook } from './look.ts'
 import { memberFindings } from './member-findings.ts'
 import { notListed } from './not-listed.ts'
-import { goesOn, isIn, memberStandings, standsStill } from './standing.ts'
+import { goesOn, memberStandings, standsStill } from './standing.ts'
 
 /** The state of a running cluster, and what may harm it later. */
 export interface Health {
@@ -52,7 +52,7 @@ export async function healthOf(whole: StepContext): Promise<Health> {
   const context = { ...whole, nodes, quorum: quorumOf(nodes.length) }
   const members = looks.filter((look): look is MemberLook => !(look instanceof EvhaError))
   const blockTimeMs = members[0]?.config.blockTimeMs ?? 1_000
-  const head = Math.max(0, ...seen.map(({ height }) => height ?? 0))
+  const head = highestHead(seen)
   const pace = { head, blockTimeMs, nowMs: context.now() }
   const findings: readonly Found[] = [
     ...((await goesOn(context, head, members[0])) ? [] : [standsStill(context, producing, seen)]),

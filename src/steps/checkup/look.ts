@@ -24,7 +24,7 @@ export interface MemberLook {
 }
 
 /** Reads only. Throws EvhaError when the host or its files cannot be read. */
-export async function lookAtMember(context: CommonContext, host: Host): Promise<MemberLook> {
+async function surveyMember(context: CommonContext, host: Host): Promise<MemberLook> {
   const files = await readNodeFiles(context, host)
   const config = effectiveConfig(files)
   const user = host.spec.user ?? files.unitState.user
@@ -49,7 +49,7 @@ export async function lookAtMember(context: CommonContext, host: Host): Promise<
 /** The same, or the error. */
 export async function lookOrWhy(context: CommonContext, host: Host): Promise<MemberLook | EvhaError> {
   try {
-    return await lookAtMember(context, host)
+    return await surveyMember(context, host)
   } catch (thrown) {
     if (!(thrown instanceof EvhaError) || thrown.kind === 'interrupted') throw thrown
     return thrown

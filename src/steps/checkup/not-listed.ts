@@ -1,9 +1,8 @@
 import type { RaftConfig } from '../../evnode/config.ts'
-import type { Seen } from '../cluster/members.ts'
+import { isIn, type MemberStatus } from '../cluster/members.ts'
 import { blocks, type Finding } from '../finding.ts'
 import { raftMembers } from '../host/members.ts'
 import { membersIn } from './cluster-findings.ts'
-import { isIn } from './standing.ts'
 
 /** Nodes of the runbook that are no members of the running cluster. */
 export interface NotListed {
@@ -18,10 +17,10 @@ const nothing: NotListed = { names: new Set(), findings: [] }
  * must neither be started nor be repaired: its old Raft directory would disturb the members.
  */
 export function notListed(
-  seen: readonly Seen[],
+  seen: readonly MemberStatus[],
   raftOf: (name: string) => RaftConfig | undefined,
 ): NotListed {
-  const idOf = ({ host: { spec } }: Seen) => raftMembers({ nodes: [spec] })[0] ?? ''
+  const idOf = ({ host: { spec } }: MemberStatus) => raftMembers({ nodes: [spec] })[0] ?? ''
   for (const one of seen.filter(isIn)) {
     const raft = raftOf(one.host.spec.name)
     const members = raft === undefined ? [] : membersIn(raft)

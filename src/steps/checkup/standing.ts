@@ -1,21 +1,16 @@
 import { until } from '../ask.ts'
 import { heightOf } from '../chain/head.ts'
 import type { Producing } from '../chain/producing.ts'
-import type { Seen } from '../cluster/members.ts'
+import { explainStatus, highestHead, isIn, type MemberStatus, markBehind } from '../cluster/members.ts'
 import { blocks, type Finding, warns } from '../finding.ts'
 import type { StepContext } from '../step.ts'
 import { everyNode } from './cluster-findings.ts'
 import type { MemberLook } from './look.ts'
 
-/** A follower applies a block some moments after its leader; one that is this far behind is falling back. */
-const behindMaxMs = 10_000
-const behindMaxBlocks = 10
+export { isIn }
+
 /** The next block comes within two block times plus this. */
 const newBlockMs = 3_000
-
-/** Its unit runs, and it answers as a member. */
-export const isIn = ({ unit, notOpen, height }: Seen) =>
-  unit?.active === 'active' && notOpen === null && height !== null
 
 /** Waits for a block above `head`. It does not wait on a lazy chain, which may make none for minutes. */
 export async function goesOn(
@@ -36,7 +31,7 @@ export async function goesOn(
 export const standsStill = (
   { quorum, nodes }: StepContext,
   { says }: Producing,
-  seen: readonly Seen[],
+  seen: readonly MemberStatus[],
 ): Finding =>
   blocks(
     everyNode,
@@ -49,14 +44,13 @@ export const standsStill = (
 /** Members that are missing or behind now. */
 export function memberStandings(
   { quorum }: StepContext,
-  seen: readonly Seen[],
+  seen: readonly MemberStatus[],
   blockTimeMs: number,
 ): Finding[] {
   const spare = seen.filter(isIn).length - quorum
   const found: Finding[] = []
-  const head = Math.max(0, ...seen.map(({ height }) => height ?? 0))
-  const behindMax = Math.max(behindMaxBlocks, behindMaxMs / blockTimeMs)
-  for (const one of seen) {
+  const head = highestHead(seen)
+  for (const one of markBehind(seen, blockTimeMs)) {
     const { name, unit } = one.host.spec
     if (!isIn(one))
       found.push(
@@ -65,10 +59,10 @@ export function memberStandings(
           'it is not in the cluster now',
           withoutIt(spare),
           `evha repair RUNBOOK ${name}`,
-          whyOut(one),
+          explainStatus(one, 'check'),
         ),
       )
-    else if (head - (one.height ?? 0) > behindMax)
+    else if (one.reason === 'behind')
       found.push(
         warns(
           name,
@@ -87,10 +81,4 @@ function withoutIt(spare: number): string {
   if (spare < 0) return 'the chain stands still until a quorum is back'
   if (spare === 0) return 'the chain stops when one more node fails'
   return `the chain keeps running, and survives the loss of ${spare} more ${spare === 1 ? 'node' : 'nodes'}`
-}
-
-function whyOut({ host, unit, notOpen }: Seen): string {
-  if (unit === null) return 'its host does not answer'
-  if (unit.active !== 'active') return `${host.spec.unit} is ${unit.active}`
-  return `its unit runs, but its RPC does not answer as a member's${notOpen === null ? '' : ` (${notOpen})`}`
 }

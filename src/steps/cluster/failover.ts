@@ -2,7 +2,7 @@ import { must, stuck, until } from '../ask.ts'
 import { blocksBetween, longestGapMs } from '../chain/blocks.ts'
 import { killUnit } from '../host/systemd.ts'
 import type { CommonContext, Host } from '../step.ts'
-import { lookAtMembers } from './members.ts'
+import { highestHead, lookAtMembers } from './members.ts'
 import { type Expected, lookAtCluster } from './together.ts'
 import { whoLeads } from './who-leads.ts'
 
@@ -35,7 +35,7 @@ export async function failOver(
   await must(context, leader, killUnit(leader.spec.unit))
   const lookAtOthers = async () => {
     const others = (await lookAtMembers(context, members)).filter(({ host }) => host !== leader)
-    return { others, height: Math.max(...others.map((one) => one.height ?? 0)) }
+    return { others, height: highestHead(others) }
   }
   // The head that the killed leader left; the others may still receive a block or two of it.
   const { height: left } = await lookAtOthers()

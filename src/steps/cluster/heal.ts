@@ -1,9 +1,8 @@
 import { memberNeverIn } from '../../evnode/errors.ts'
 import { must } from '../ask.ts'
-import { eventsIn } from '../host/log.ts'
-import { killForGood, startAgain, type UnitState } from '../host/systemd.ts'
+import { killForGood, startAgain } from '../host/systemd.ts'
 import type { CommonContext, Host } from '../step.ts'
-import type { Seen } from './members.ts'
+import { explainStatus, type MemberStatus, readLastFatalError } from './members.ts'
 
 /** After this many restarts a member is left to the operator. */
 const curesMax = 2
@@ -72,7 +71,7 @@ export class Healer {
   }
 
   /** Takes the latest look at all members and restarts at most one. */
-  async round(seen: readonly Seen[]): Promise<void> {
+  async round(seen: readonly MemberStatus[]): Promise<void> {
     for (const one of seen) this.#note(one)
     const well = seen.filter((one) => this.#isWell(one))
     for (const one of seen) if (well.includes(one)) this.#of(one).why = ''
@@ -87,12 +86,12 @@ export class Healer {
   }
 
   /** A node may be slow to say that it leads, but rising heads prove that somebody makes blocks. */
-  #areLed(members: readonly Seen[]): boolean {
+  #areLed(members: readonly MemberStatus[]): boolean {
     const roseMs = Math.max(...members.map((one) => this.#of(one).roseMs))
     return members.some(({ isLeader }) => isLeader) || this.#passed(roseMs) < downMs + this.#cluster.lazyMs
   }
 
-  #of({ host }: Seen): Watched {
+  #of({ host }: MemberStatus): Watched {
     const { name } = host.spec
     const known = this.#members.get(name)
     if (known !== undefined) return known
@@ -101,7 +100,7 @@ export class Healer {
     return first
   }
 
-  #note(seen: Seen): void {
+  #note(seen: MemberStatus): void {
     const one = this.#of(seen)
     const nowMs = this.#context.now()
     if ((seen.height ?? 0) > one.height) {
@@ -109,13 +108,12 @@ export class Healer {
       one.roseMs = nowMs
     }
     one.downSinceMs = seen.unit?.active === 'active' ? null : (one.downSinceMs ?? nowMs)
-    one.why = whyNotIn(seen)
+    one.why = explainStatus(seen, 'heal')
   }
 
-  #isWell(seen: Seen): boolean {
+  #isWell(seen: MemberStatus): boolean {
     const { height, roseMs } = this.#of(seen)
     return (
-      seen.unit?.active === 'active' &&
       seen.height !== null &&
       height > this.#cluster.last &&
       this.#passed(roseMs) < silentMs + this.#cluster.lazyMs
@@ -126,11 +124,11 @@ export class Healer {
     return this.#context.now() - sinceMs
   }
 
-  #mayCure(seen: Seen): boolean {
-    return seen.unit !== null && this.#of(seen).cures < curesMax
+  #mayCure(seen: MemberStatus): boolean {
+    return seen.reason !== 'hostUnreachable' && this.#of(seen).cures < curesMax
   }
 
-  #isOverdue(seen: Seen): boolean {
+  #isOverdue(seen: MemberStatus): boolean {
     const { downSinceMs, roseMs } = this.#of(seen)
     if (downSinceMs !== null) return this.#passed(downSinceMs) >= downMs
     // The heads of a lazy chain may rest, but a node that reports no head is silent all the same.
@@ -138,20 +136,20 @@ export class Healer {
   }
 
   /** No head rises although a member leads. */
-  #isStalled(seen: readonly Seen[]): boolean {
+  #isStalled(seen: readonly MemberStatus[]): boolean {
     const roseMs = Math.max(...seen.map((one) => this.#of(one).roseMs))
     return this.#passed(roseMs) >= stallMs + this.#cluster.lazyMs
   }
 
-  async #cure(seen: Seen): Promise<void> {
+  async #cure(seen: MemberStatus): Promise<void> {
     const context = this.#context
     const { host, unit } = seen
     const one = this.#of(seen)
     one.cures += 1
-    const words = await lastWords(context, host, unit)
+    const isDown = unit !== null && seen.reason === 'unitNotRunning'
+    const words = isDown ? await readLastFatalError(context, host, unit) : ''
     // Without last words in the journal, a member that is down after its first restart is taken for one that can never
     // join.
-    const isDown = unit !== null && unit.active !== 'active'
     const isNeverIn = words === '' ? isDown && one.cures > 1 : memberNeverIn(words)
     one.words = words
     context.tell(
@@ -166,17 +164,4 @@ export class Healer {
 }
 
 /** A node that says it leads but reports no head may really lead; one whose head stays behind does not. */
-const mayLead = ({ isLeader, height }: Seen) => isLeader && height === null
-
-function whyNotIn({ host, unit, height }: Seen): string {
-  if (unit === null) return 'its host does not answer'
-  if (unit.active !== 'active') return `${host.spec.unit} is ${unit.active}`
-  return height === null ? 'its RPC does not answer' : `its head stays at ${height}`
-}
-
-/** The last error of a process that is down; '' when it logged none or is up. */
-async function lastWords(context: CommonContext, host: Host, unit: UnitState | null): Promise<string> {
-  if (unit === null || unit.active === 'active') return ''
-  const last = (await eventsIn(context, host, unit.invocation)).findLast((event) => event.kind === 'fatal')
-  return last?.kind === 'fatal' ? last.error : ''
-}
+const mayLead = ({ isLeader, height }: MemberStatus) => isLeader && height === null

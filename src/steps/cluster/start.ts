@@ -1,4 +1,4 @@
-import { raftStartedText } from '../../evnode/logs.ts'
+import { fatalErrors, raftStartedText } from '../../evnode/logs.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
 import { ask, must, stuck, until } from '../ask.ts'
 import type { Started } from '../facts.ts'
@@ -75,8 +75,8 @@ export async function seenUp(
   const seen = await until(context, { timeoutMs, everyMs: 30, onPaper }, async () => {
     const look = showUnitAndLog(unitName, untilRaftStarts(host.spec))
     const { unit, listens, events } = readUnitLook(await must(context, host, look))
-    const fatal = events.find((event) => event.kind === 'fatal')
-    if (fatal?.kind === 'fatal') throw stuck(`${name}: the node exited: ${fatal.error}`)
+    const [fatal] = fatalErrors(events)
+    if (fatal !== undefined) throw stuck(`${name}: the node exited: ${fatal}`)
     if (unit.active !== 'active') {
       // systemd restarts a killed process, and the last words of one that ended may arrive a moment later.
       if (wasDown && unit.result === 'exit-code')

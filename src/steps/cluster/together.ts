@@ -7,7 +7,7 @@ import type { ClientStands, Head } from '../facts.ts'
 import type { CommonContext, Host } from '../step.ts'
 import { clientsOfCluster } from './clients.ts'
 import { Healer, type ToHeal } from './heal.ts'
-import { lookAtMembers, type Seen } from './members.ts'
+import { explainStatus, highestHead, isIn, lookAtMembers, type MemberStatus } from './members.ts'
 import { whoLeads } from './who-leads.ts'
 
 /**
@@ -81,13 +81,14 @@ export async function lookAtCluster(
 /** The same for members that were just looked at. */
 export async function togetherIn(
   context: CommonContext,
-  seen: readonly Seen[],
+  seen: readonly MemberStatus[],
   expected: Expected,
 ): Promise<Together | string> {
   const { quorum, last, lazyMs, client } = expected
   if (seen.length < quorum) return `only ${seen.length} members are in; a quorum needs ${quorum}`
-  const absent = seen.map(whyAbsent).find((why) => why !== null)
-  if (typeof absent === 'string') return absent
+  // A member without a head counts as one at block 0 below.
+  const absent = seen.find((one) => !isIn(one) && one.reason !== 'noHead')
+  if (absent !== undefined) return `${absent.host.spec.name}: ${explainStatus(absent, 'wait')}`
   const head = Math.min(...seen.map(({ height }) => height ?? 0))
   // The second block of a lazy chain may be minutes away.
   const wanted = lazyMs === 0 ? last + 2 : last + 1
@@ -113,24 +114,16 @@ export async function togetherIn(
 /** A new block comes, so there is a leader whatever the nodes report. */
 async function goesOn(
   context: CommonContext,
-  members: readonly Seen[],
+  members: readonly MemberStatus[],
   { blockTimeMs }: Expected,
 ): Promise<boolean> {
-  const top = Math.max(...members.map(({ height }) => height ?? 0))
+  const top = highestHead(members)
   const waits = { timeoutMs: nextBlockMs + 2 * blockTimeMs, everyMs: 200 }
   const risen = await until(context, waits, async () => {
     const heights = await Promise.all(members.map(({ host }) => heightOf(context, host)))
     return heights.some((height) => (height ?? 0) > top) ? true : null
   })
   return risen !== null
-}
-
-/** Why a member is not in yet; null when it is. */
-function whyAbsent({ host, unit, notOpen }: Seen): string | null {
-  const { name, unit: unitName } = host.spec
-  if (unit === null) return `${name}: its host does not answer`
-  if (unit.active !== 'active') return `${name}: ${unitName} is ${unit.active}`
-  return notOpen === null ? null : `${name}: its RPC is not open yet (${notOpen})`
 }
 
 /**

@@ -1,7 +1,7 @@
 import { lastProduced } from '../chain/blocks.ts'
 import { eventsSinceStart } from '../chain/client-log.ts'
-import type { CommonContext } from '../step.ts'
-import type { Seen } from './members.ts'
+import type { CommonContext, Host } from '../step.ts'
+import { highestHead, type MemberStatus } from './members.ts'
 
 /** Enough lines of a leader's log to contain its last block. */
 const linesMax = 300
@@ -11,9 +11,12 @@ const linesMax = 300
  * leader, or none, for 10 to 148 s after an election (node.md: Health and role). So the member that logged the newest
  * block comes first, and a node that says it leads while its head stays behind does not count.
  */
-export async function whoLeads(context: CommonContext, members: readonly Seen[]): Promise<string> {
-  const top = Math.max(...members.map(({ height }) => height ?? 0))
-  const made = await Promise.all(members.map((one) => lastMade(context, one)))
+export async function whoLeads(
+  context: CommonContext,
+  members: readonly Pick<MemberStatus, 'host' | 'height' | 'isLeader'>[],
+): Promise<string> {
+  const top = highestHead(members)
+  const made = await Promise.all(members.map(({ host }) => lastMade(context, host)))
   const newest = Math.max(...made)
   if (newest > 0 && newest >= top - 1) return members[made.indexOf(newest)]?.host.spec.name ?? ''
   const [only, ...others] = members.filter((one) => one.isLeader && (one.height ?? 0) >= top - 1)
@@ -21,7 +24,7 @@ export async function whoLeads(context: CommonContext, members: readonly Seen[])
 }
 
 /** The last block that a member logged as its own; 0 when its log names none or cannot be read. */
-const lastMade = async (context: CommonContext, { host }: Seen) =>
+const lastMade = async (context: CommonContext, host: Host) =>
   lastProduced(await eventsSinceStart(context, host, linesMax)) ?? 0
 
 /** For the operator. */

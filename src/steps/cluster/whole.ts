@@ -3,7 +3,7 @@ import { wrongIn } from '../chain/client-stand.ts'
 import { headOf } from '../chain/head.ts'
 import type { Head, SeenChain } from '../facts.ts'
 import type { CommonContext, Host } from '../step.ts'
-import { lookAtMembers, type Seen } from './members.ts'
+import { lookAtMembers, type MemberStatus } from './members.ts'
 import { type Expected, type Together, togetherIn } from './together.ts'
 
 /** A cluster that runs already, and what its chain is like. */
@@ -16,7 +16,7 @@ export interface RunningCluster {
 export interface WholeWaits {
   readonly timeoutMs: number
   /** Hears of each look after which the cluster was not whole. */
-  readonly beside?: (seen: readonly Seen[]) => Promise<void>
+  readonly beside?: (seen: readonly MemberStatus[]) => Promise<void>
 }
 
 /**
@@ -59,7 +59,7 @@ export async function wholeWithin(
 }
 
 /** The newest block that any member has: who has it as well has caught up. */
-async function highest(context: CommonContext, seen: readonly Seen[]): Promise<Head | null> {
+async function highest(context: CommonContext, seen: readonly MemberStatus[]): Promise<Head | null> {
   const [first] = seen.toSorted((one, other) => (other.height ?? 0) - (one.height ?? 0))
   return first === undefined || first.height === null ? null : headOf(context, first.host)
 }

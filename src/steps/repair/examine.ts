@@ -4,7 +4,7 @@ import { configOn } from '../host/started-node.ts'
 import { refuseUnhealable } from './by-hand.ts'
 import { diagnose } from './diagnose.ts'
 import type { Illness, RepairFacts } from './facts.ts'
-import { lookAtMember } from './look.ts'
+import { inspectDamage } from './look.ts'
 import { memberOf, othersOf, type RepairContext } from './sides.ts'
 
 /** The time for a client to replay a block, from earlier runs. */
@@ -17,7 +17,7 @@ export async function examine(context: RepairContext, found: RepairFacts['check'
   if (good === undefined) throw new Error('a cluster has other members')
   const [config, look] = await Promise.all([
     configOn(context, good),
-    lookAtMember(context, memberOf(context), found),
+    inspectDamage(context, memberOf(context), found),
   ])
   const { head, blockTimeMs } = found
   const illness = diagnose(look, {

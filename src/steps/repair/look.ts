@@ -1,7 +1,7 @@
 import { reads, script } from '../../base/command.ts'
 import { EvhaError } from '../../base/errors.ts'
 import { fileNames } from '../../evnode/home.ts'
-import type { LogEvent } from '../../evnode/logs.ts'
+import { type LogEvent, lastFatalError } from '../../evnode/logs.ts'
 import { raftLogName } from '../../evnode/raft-heights.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
 import { must } from '../ask.ts'
@@ -62,7 +62,7 @@ export function lacksIn(printed: string): Cure {
 }
 
 /** Looks at the member that is out; reads only. `found` is the cluster of the others. */
-export async function lookAtMember(
+export async function inspectDamage(
   context: RepairContext,
   host: Host,
   found: RepairFacts['check'],
@@ -70,7 +70,7 @@ export async function lookAtMember(
   const unit = readUnit(await must(context, host, showUnit(host.spec.unit)))
   const absent = (await must(context, host, lookForFiles(host.spec))).split('\n').filter(Boolean)
   const events = sinceWorking(await eventsOfUnit(context, host))
-  const words = lastWords(events)
+  const words = lastFatalError(events)
   const isIn = unit.active === 'active' && words === '' && (await comesIn(context, host, found))
   const running = unit.active === 'active' ? await heightOf(context, host) : null
   return {
@@ -93,11 +93,6 @@ export async function lookAtMember(
 function sinceWorking(events: readonly LogEvent[]): readonly LogEvent[] {
   const at = events.findLastIndex(({ kind }) => kind === 'produced' || kind === 'syncing')
   return events.slice(Math.max(0, at))
-}
-
-function lastWords(events: readonly LogEvent[]): string {
-  const last = events.findLast(({ kind }) => kind === 'fatal')
-  return last?.kind === 'fatal' ? last.error : ''
 }
 
 /** The members in its Raft directory at its last start, if they differ from the runbook's. */

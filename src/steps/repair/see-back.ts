@@ -1,9 +1,8 @@
 import { must, until } from '../ask.ts'
 import { clusterOf } from '../cluster/found.ts'
-import { lookAtMembers } from '../cluster/members.ts'
+import { isIn, probeMember, readLastFatalError } from '../cluster/members.ts'
 import { backTimeoutMs, failedStartsMax } from '../cluster/start.ts'
 import { untilWhole } from '../cluster/whole.ts'
-import { eventsIn } from '../host/log.ts'
 import { readUnit, showUnit } from '../host/systemd.ts'
 import { done, fact, looksOnly, type Step } from '../step.ts'
 import type { RepairFacts } from './facts.ts'
@@ -34,23 +33,17 @@ async function whyNotUp(context: RepairContext): Promise<string> {
   const member = memberOf(context)
   const begun = new Set<string>()
   const why = await until(context, { timeoutMs: backTimeoutMs, everyMs: 250, onPaper: '' }, async () => {
-    const [seen] = await lookAtMembers(context, [member])
-    if (seen === undefined || seen.unit === null) return null
+    const seen = await probeMember(context, member)
+    if (seen.unit === null) return null
     const { active, invocation } = seen.unit
-    if (active === 'active' && seen.notOpen === null && (seen.height ?? 0) > 0) {
+    if (isIn(seen) && (seen.height ?? 0) > 0) {
       const at = await differsAt(context, member, seen.height ?? 0)
       return at === null ? '' : `its block ${at} is another one than that of the other nodes`
     }
     if (active !== 'active') begun.add(invocation)
     if (active !== 'failed' && begun.size < failedStartsMax) return null
-    return (await lastWords(context)) || `it ended ${begun.size} times`
+    const unit = readUnit(await must(context, member, showUnit(member.spec.unit)))
+    return (await readLastFatalError(context, member, unit)) || `it ended ${begun.size} times`
   })
   return why ?? 'its RPC does not answer'
-}
-
-async function lastWords(context: RepairContext): Promise<string> {
-  const member = memberOf(context)
-  const { invocation } = readUnit(await must(context, member, showUnit(member.spec.unit)))
-  const last = (await eventsIn(context, member, invocation)).findLast(({ kind }) => kind === 'fatal')
-  return last?.kind === 'fatal' ? last.error : ''
 }

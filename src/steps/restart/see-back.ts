@@ -1,10 +1,9 @@
 import { stuck } from '../ask.ts'
 import { Healer } from '../cluster/heal.ts'
-import type { Seen } from '../cluster/members.ts'
+import { type MemberStatus, readLastFatalError } from '../cluster/members.ts'
 import { backTimeoutMs, failedStartsMax } from '../cluster/start.ts'
 import { gapSince } from '../cluster/turn.ts'
 import { untilWhole } from '../cluster/whole.ts'
-import { eventsIn } from '../host/log.ts'
 import { clusterIn, nodeAtTurn } from '../in-turn.ts'
 import { done, fact, looksOnly, type Step, type StepContext } from '../step.ts'
 import type { RestartFacts } from './facts.ts'
@@ -34,7 +33,7 @@ export const seeBack: Step<'seeBack', RestartFacts> = {
 }
 
 /** With unchanged files, a node that hangs or stays down is restarted. */
-function healing(context: StepContext<RestartFacts>): (seen: readonly Seen[]) => Promise<void> {
+function healing(context: StepContext<RestartFacts>): (seen: readonly MemberStatus[]) => Promise<void> {
   const { noted } = fact(context, 'chooseNode')
   const healer = new Healer(context, {
     quorum: context.quorum,
@@ -52,21 +51,18 @@ function healing(context: StepContext<RestartFacts>): (seen: readonly Seen[]) =>
 }
 
 /** With new files a node is not restarted again and again; the run gives it the old ones back. */
-function refusing(context: StepContext<RestartFacts>): (seen: readonly Seen[]) => Promise<void> {
+function refusing(context: StepContext<RestartFacts>): (seen: readonly MemberStatus[]) => Promise<void> {
   const { name } = nodeAtTurn(context).spec
   const begun = new Set<string>()
   return async (seen) => {
     const one = seen.find(({ host }) => host.spec.name === name)
-    const { unit } = one ?? {}
-    if (one === undefined || unit === null || unit === undefined || unit.active === 'active') return
+    if (one?.reason !== 'unitNotRunning' || one.unit === null) return
+    const { unit } = one
     begun.add(unit.invocation)
     if (unit.active !== 'failed' && begun.size < failedStartsMax) return
-    const fatal = (await eventsIn(context, one.host, unit.invocation)).findLast(
-      ({ kind }) => kind === 'fatal',
-    )
-    const said = fatal?.kind === 'fatal' ? `: ${fatal.error}` : ''
+    const error = await readLastFatalError(context, one.host, unit)
     throw stuck(
-      `${name} does not come up with the new files${said}`,
+      `${name} does not come up with the new files${error === '' ? '' : `: ${error}`}`,
       `read its log on ${name}: \`journalctl -u ${one.host.spec.unit}\`; fix the cause, then begin again`,
     )
   }

@@ -1,6 +1,6 @@
 import { type Command, changes, reads, script } from '../../base/command.ts'
 import { dataDirName } from '../../evnode/home.ts'
-import { readLog } from '../../evnode/logs.ts'
+import { lastFatalError, readLog } from '../../evnode/logs.ts'
 import { databaseMark } from '../../evnode/store.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
 import { refuseBesideText } from '../host/beside.ts'
@@ -116,10 +116,9 @@ export interface FullNodeLook {
 
 export function readFullNodeLook(text: string): FullNodeLook {
   const [shown = '', log = ''] = parts(text, 2)
-  const fatal = readLog(log).findLast((event) => event.kind === 'fatal')
   return {
     isUp: !/^ActiveState=(inactive|failed)$/m.test(shown),
     ends: Number(/^NRestarts=(\d+)$/m.exec(shown)?.[1] ?? 0),
-    lastWords: fatal?.kind === 'fatal' ? fatal.error : '',
+    lastWords: lastFatalError(readLog(log)),
   }
 }

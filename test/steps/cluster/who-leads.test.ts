@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Seen } from '../../../src/steps/cluster/members.ts'
+import type { MemberStatus } from '../../../src/steps/cluster/members.ts'
 import { whoLeads } from '../../../src/steps/cluster/who-leads.ts'
 import type { StepContext } from '../../../src/steps/step.ts'
 import { recording } from '../../remote/recording.ts'
@@ -25,8 +25,7 @@ function leaderOf(...members: readonly Member[]): Promise<string> {
       unit: { active: 'active', invocation: 'abc' },
       height,
       isLeader: leads,
-      notOpen: null,
-    } as unknown as Seen
+    } as unknown as MemberStatus
   })
   return whoLeads(context, seen)
 }

@@ -1,4 +1,5 @@
 import { changes, reads, script } from '../../../base/command.ts'
+import { fatalErrors } from '../../../evnode/logs.ts'
 import { raftLogName } from '../../../evnode/raft-heights.ts'
 import { membersInRaftLog } from '../../../evnode/raft-members.ts'
 import type { NodeSpec } from '../../../runbook/load.ts'
@@ -144,9 +145,8 @@ if [ -f "$2" ]; then head -c "$3" "$2" | base64 -w 0; fi`,
 
 /** The reason in the node's own words, if it left any. */
 async function exited(context: TrialContext, host: Host, unit: string, { invocation }: UnitState) {
-  const events = await eventsIn(context, host, invocation)
-  const fatal = events.find((event) => event.kind === 'fatal')
-  if (fatal?.kind === 'fatal') return stuck(`${host.spec.name}: the node does not start: ${fatal.error}`)
+  const [fatal] = fatalErrors(await eventsIn(context, host, invocation))
+  if (fatal !== undefined) return stuck(`${host.spec.name}: the node does not start: ${fatal}`)
   return notStartable(context, host, await whyNotStarted(context, host, unit, 'the node exited'))
 }
 
