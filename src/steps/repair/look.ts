@@ -1,4 +1,4 @@
-import { reads, script } from '../../base/command.ts'
+import { reads, sh } from '../../base/command.ts'
 import { EvhaError } from '../../base/errors.ts'
 import { fileNames } from '../../evnode/home.ts'
 import { type LogEvent, lastFatalError } from '../../evnode/logs.ts'
@@ -29,25 +29,14 @@ const comesInMs = 35_000
 export const lookForFiles = (spec: NodeSpec) =>
   reads(
     'look for its configuration, store and Raft directory',
-    script(
-      `lock=$1 raft=$2 half=$3 led=$4
-shift 4
-while [ "$#" -gt 0 ]; do
-  [ -s "$2" ] || echo "file $1"
-  shift 2
-done
-held=
-for file in "$lock"/*; do
-  case $file in */LOCK) ;; *) if [ -e "$file" ]; then held=yes; fi ;; esac
-done
-[ -n "$held" ] || echo store
-if [ -e "$half" ]; then echo half; fi
-if [ -e "$led" ]; then echo client; fi
-[ -s "$raft" ] || echo raft`,
-      lockDir(spec),
-      `${spec.raftDir}/${raftLogName}`,
-      markPath(spec),
-      clientMarkPath(spec),
+    sh(
+      'find-missing-files.sh',
+      {
+        lock: lockDir(spec),
+        raft: `${spec.raftDir}/${raftLogName}`,
+        half: markPath(spec),
+        led: clientMarkPath(spec),
+      },
       ...[fileNames.config, configPath(spec), fileNames.genesis, genesisPath(spec)],
       ...[fileNames.signer, signerPath(spec), fileNames.nodeKey, nodeKeyPath(spec)],
     ),

@@ -5,7 +5,7 @@ import { databaseMark } from '../../evnode/store.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
 import { refuseBesideText } from '../host/beside.ts'
 import { parts } from '../host/look.ts'
-import { service, unitFunctions } from '../host/systemd.ts'
+import { service } from '../host/systemd.ts'
 import { lockDir } from '../host/tree.ts'
 import { warmUpHome, warmUpPermit, warmUpUnit } from './place.ts'
 
@@ -17,7 +17,7 @@ export const startFullNode = (spec: NodeSpec): Command =>
     `give the permit and start ${warmUpUnit(spec)}`,
     script(
       `${refuseBesideText}
-${unitFunctions}
+. unit-control.sh
 beside "$1"
 mkdir -p "\${3%/*}"
 : > "$3"
@@ -36,7 +36,7 @@ export const endFullNode = (spec: NodeSpec, how: 'kill' | 'stop'): Command =>
   changes(
     `${how} ${warmUpUnit(spec)}`,
     script(
-      `${unitFunctions}
+      `. unit-control.sh
 rm -f "$2"
 if [ "$3" = kill ]; then kill_unit "$1" 2>/dev/null || true; fi
 end_unit "$1" || true

@@ -1,4 +1,4 @@
-import { changes, reads, script } from '../../../base/command.ts'
+import { changes, reads, script, sh } from '../../../base/command.ts'
 import { fatalErrors } from '../../../evnode/logs.ts'
 import { raftLogName } from '../../../evnode/raft-heights.ts'
 import { membersInRaftLog } from '../../../evnode/raft-members.ts'
@@ -11,7 +11,7 @@ import { parts } from '../../host/look.ts'
 import { raftMembers } from '../../host/members.ts'
 import type { MemberFacts } from '../../host/service-user.ts'
 import { type StartFailure, whyNotStarted } from '../../host/start-failure.ts'
-import { isUp, readUnit, service, type UnitState, unitFunctions } from '../../host/systemd.ts'
+import { isUp, readUnit, service, type UnitState } from '../../host/systemd.ts'
 import { unitPath } from '../../host/unit-files.ts'
 import type { Host, StepContext } from '../../step.ts'
 
@@ -70,20 +70,7 @@ export const scratchOf = ({ home }: NodeSpec) => `${home}/evha-trial`
 export const endTrials = (spec: NodeSpec) =>
   changes(
     'end the trial',
-    script(
-      `${unitFunctions}
-home=$1
-shift
-for file in "$@"; do
-  unit=\${file##*/}
-  end_unit "$unit" || { echo "$unit does not stop" >&2; exit 1; }
-  rm -f -- "$file"
-done
-rm -rf -- "$home"`,
-      scratchOf(spec),
-      pathOf(spec, 'smoke'),
-      pathOf(spec, 'frame'),
-    ),
+    sh('end-trials.sh', { home: scratchOf(spec) }, pathOf(spec, 'smoke'), pathOf(spec, 'frame')),
     { timeoutMs: 60_000 },
   )
 
