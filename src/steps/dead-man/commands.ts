@@ -1,12 +1,9 @@
-import { type Command, changes, reads, script } from '../../base/command.ts'
+import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
 import { type DecisionKey, textOf } from '../host/decision.ts'
 import { permitDirs } from '../host/permits.ts'
-import { service, unitFunctions } from '../host/systemd.ts'
+import { service } from '../host/systemd.ts'
 import { deadManFiles, deadManUnit, deadManUnitPath, deadManUnitText } from './place.ts'
-
-/** How long a command waits while the dead-man acts. */
-const lockSeconds = 10
 
 /**
  * Arms the dead-man; its first deadline counts from now. It replaces one of an earlier attempt, with its unit if
@@ -16,54 +13,20 @@ export function armDeadMan(spec: NodeSpec, key: DecisionKey, seconds: number, wa
   const { dir, lock, armed, disarmed, wentOn, deadline, watch: path } = deadManFiles(spec)
   return changes(
     'arm the dead-man',
-    script(
-      `dir=$1 lock=$2 armed=$3 deadline=$4 watch=$5 unit=$6 key=$7 hundredths=$8
-shift 8
-disarmed=$1 path=$2 text=$3 went=$4
-mkdir -p "$dir" "\${deadline%/*}"
-exec 9> "$lock"
-flock -w ${lockSeconds} 9
-rm -f "$armed" "$disarmed" "$went"
-if [ "$(cat "$path")" != "$text" ]; then
-  printf '%s\\n' "$text" > "$path.new"
-  mv -f "$path.new" "$path"
-  ${service.readFiles}
-  ${service.enable('"$unit"')}
-fi
-cat > "$watch.new"
-sync "$watch.new"
-mv -f "$watch.new" "$watch"
-boot=$(${service.bootId})
-read -r up rest < /proc/uptime
-printf '%s\\n' "$((\${up%.*}\${up#*.} + hundredths))" > "$deadline"
-printf '%s %s\\n' "$key" "$boot" > "$armed.new"
-sync "$armed.new"
-mv -f "$armed.new" "$armed"
-sync "$dir"
-exec 9>&-
-${service.restart('"$unit"')}
-tries=0
-until ${service.isUp('"$unit"')}; do
-  tries=$((tries + 1))
-  if [ "$tries" -ge 30 ]; then
-    echo "$unit does not run: systemctl status $unit" >&2
-    exit 1
-  fi
-  sleep 0.1
-done`,
+    sh('arm-dead-man.sh', {
       dir,
       lock,
       armed,
-      deadline,
-      path,
-      deadManUnit(spec),
-      textOf(key),
-      String(seconds * 100),
       disarmed,
-      deadManUnitPath(spec),
-      deadManUnitText(spec).trimEnd(),
       wentOn,
-    ),
+      deadline,
+      watch: path,
+      key: textOf(key),
+      hundredths: seconds * 100,
+      unit: deadManUnit(spec),
+      unitPath: deadManUnitPath(spec),
+      unitText: deadManUnitText(spec).trimEnd(),
+    }),
     { stdin: watch },
   )
 }
@@ -119,28 +82,7 @@ export const deadManWasFirst = 68
  */
 export function whileArmed(spec: NodeSpec, key: DecisionKey, command: Command): Command {
   const { armed, lock } = deadManFiles(spec)
-  return {
-    ...command,
-    argv: script(
-      `armed=$1 lock=$2 key=$3
-shift 3
-line=
-if [ -e "$armed" ]; then
-  exec 9> "$lock"
-  flock -w ${lockSeconds} 9
-  { read -r line < "$armed"; } 2>/dev/null || true
-fi
-if [ "\${line% *}" != "$key" ]; then
-  echo 'its dead-man has gone back by itself: evha was not heard in time' >&2
-  exit ${deadManWasFirst}
-fi
-"$@"`,
-      armed,
-      lock,
-      textOf(key),
-      ...command.argv,
-    ),
-  }
+  return { ...command, argv: sh('while-armed.sh', { armed, lock, key: textOf(key) }, ...command.argv) }
 }
 
 /**
@@ -150,31 +92,10 @@ fi
  */
 export function disarmDeadMan(spec: NodeSpec, key: DecisionKey, runs: 'member' | 'nothing'): Command {
   const { dir, lock, armed, disarmed } = deadManFiles(spec)
+  const permits = runs === 'member' ? permitDirs(spec).durable : ''
   return changes(
     runs === 'member' ? 'disarm the dead-man, and make the Raft permit durable' : 'disarm the dead-man',
-    script(
-      `dir=$1 lock=$2 armed=$3 disarmed=$4 key=$5 permits=$6
-if [ ! -d "$dir" ]; then echo gone; exit 0; fi
-exec 9> "$lock"
-flock -w ${lockSeconds} 9
-line=
-{ read -r line < "$armed"; } 2>/dev/null || true
-if [ "\${line% *}" != "$key" ]; then rm -f "$armed"; echo gone; exit 0; fi
-mv -f "$armed" "$disarmed"
-if [ -n "$permits" ]; then
-  [ -d "$permits" ] || mkdir -p "$permits"
-  : > "$permits/raft"
-  sync "$permits/raft" "$permits"
-fi
-sync "$dir"
-echo armed`,
-      dir,
-      lock,
-      armed,
-      disarmed,
-      textOf(key),
-      runs === 'member' ? permitDirs(spec).durable : '',
-    ),
+    sh('disarm-dead-man.sh', { dir, lock, armed, disarmed, key: textOf(key), permits }),
   )
 }
 
@@ -184,7 +105,7 @@ export function endDeadMan(spec: NodeSpec): Command {
   return changes(
     'end the dead-man',
     script(
-      `${unitFunctions}
+      `. unit-control.sh
 end_unit "$1"
 rm -f "$2" "$3"
 if [ -d "$4" ]; then sync "$4"; fi`,

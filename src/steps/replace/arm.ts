@@ -1,10 +1,9 @@
 import { holds, must, onEach } from '../ask.ts'
 import { armDeadMan, putDeadManOff, readArmed } from '../dead-man/commands.ts'
-import { watching } from '../dead-man/watch.ts'
 import { done, fact, notYet, type Step } from '../step.ts'
 import { keyOf } from '../window/arm.ts'
 import { refuseLeaversUp } from './change.ts'
-import { actsOf, openDecision } from './decision.ts'
+import { openDecision, replaceWatchScript } from './decision.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { hostsThat } from './sides.ts'
 
@@ -20,7 +19,7 @@ export const arm: Step<'arm', ReplaceFacts> = {
     const key = keyOf(context)
     await must(context, context.source, openDecision(context.source, key))
     await onEach(hostsThat(context, 'stays'), async (host) => {
-      const watch = watching(context, host, key, (text) => actsOf(context, host, key, text))
+      const watch = replaceWatchScript(context, host, key)
       await must(context, host, armDeadMan(host.spec, key, deadManSeconds, watch))
       await must(context, host, putDeadManOff(host.spec, key, deadManSeconds))
     })

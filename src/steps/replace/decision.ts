@@ -1,8 +1,8 @@
 import type { Command } from '../../base/command.ts'
 import { ask, must, stuck } from '../ask.ts'
 import { deadManWasFirst, whileArmed } from '../dead-man/commands.ts'
-import { defined, inOrder, type Rendering } from '../dead-man/watch.ts'
-import { changeDecision, type DecisionKey, lostCompare, textOf } from '../host/decision.ts'
+import { watching } from '../dead-man/watch.ts'
+import { changeDecision, type DecisionKey, lostCompare } from '../host/decision.ts'
 import { startAgain } from '../host/systemd.ts'
 import type { Host } from '../step.ts'
 import { keyOf } from '../window/arm.ts'
@@ -66,33 +66,13 @@ export async function besideDeadMan(context: ReplaceContext, host: Host, command
 export const sourceGoesOver = (context: ReplaceContext): Promise<string> =>
   besideDeadMan(context, context.source, takeNext(context.source.spec))
 
-/**
- * The actions of a member's dead-man: it starts the member again unchanged. The source's one decides first, and takes
- * the new list if that was chosen.
- */
-export function actsOf(context: ReplaceContext, host: Host, key: DecisionKey, text: Rendering): string {
-  const { spec } = host
-  const back = `${inOrder([putBack(spec), startAgain(spec.unit)], text)}\necho 'the member was started again as it was'`
-  if (host !== context.source) return defined('act', back)
-  return [
-    defined('goes_back', back),
-    defined(
-      'goes_over',
-      `${inOrder([takeNext(spec)], text)}\necho 'the member was started with its new list'`,
-    ),
-    defined(
-      'act',
-      `said=$(${text(decideFor(host, 'returned', key))})
-case $? in
-  0) goes_back ;;
-  ${lostCompare})
-    echo "the decision is: $said"
-    case $said in
-      "committed ${textOf(key)}") goes_over ;;
-      *) echo 'nothing to do' ;;
-    esac ;;
-  *) exit 1 ;;
-esac`,
-    ),
-  ].join('\n')
+/** The script of a member's dead-man switch. */
+export function replaceWatchScript(context: ReplaceContext, host: Host, key: DecisionKey): string {
+  const back = { restore_old_list: putBack(host.spec), start_member: startAgain(host.spec.unit) }
+  if (host !== context.source) return watching(context, host, key, 'replace-dead-man-peer.sh', back)
+  return watching(context, host, key, 'replace-dead-man-source.sh', {
+    decide_returned: decideFor(host, 'returned', key),
+    ...back,
+    take_new_list: takeNext(host.spec),
+  })
 }

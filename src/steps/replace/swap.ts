@@ -1,21 +1,12 @@
-import { type Command, changes, script } from '../../base/command.ts'
+import { type Command, changes, script, sh } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
 import { deadManFiles } from '../dead-man/place.ts'
 import { stampFile } from '../host/stamp.ts'
-import { service, unitFunctions } from '../host/systemd.ts'
+import { service } from '../host/systemd.ts'
 import { nextPlace, switchFiles } from './next.ts'
 
 /** Exit code of `setAside` when the old member runs again; nothing was done then. */
 export const runsAgain = 66
-
-/** Moves `$1` to `$2`, even between two file systems; only the last rename puts it in place. */
-const placed = `put() {
-  [ -e "$1" ] || return 0
-  rm -rf -- "$2.evha-new"
-  mv -T "$1" "$2.evha-new"
-  mv -T "$2.evha-new" "$2"
-  sync "\${2%/*}"
-}`
 
 /**
  * Moves the Raft directory of a stopped member aside and lays a file in its place. No node can then start, after a
@@ -49,43 +40,20 @@ export const takeNew = (spec: NodeSpec, from: NodeSpec, waits = false): Command 
   const { dir, armed, disarmed } = deadManFiles(spec)
   return changes(
     `give ${spec.unit} its new list of members and start it`,
-    script(
-      `${unitFunctions}
-${placed}
-unit=$1 raft=$2 before=$3 config=$4 list=$5 old=$6 from=$7
-shift 7
-if [ ! -e "$before" ]; then echo 'its old Raft directory was not set aside' >&2; exit 1; fi
-if [ -d "$from" ]; then
-  end_unit "$unit" || kill_unit "$unit"
-  rm -rf -- "$raft"
-  put "$from" "$raft"
-fi
-if [ -e "$list" ]; then
-  if [ ! -e "$old" ]; then cp -p "$config" "$old.new"; mv "$old.new" "$old"; fi
-  chown --reference="$old" "$list"
-  chmod --reference="$old" "$list"
-  put "$list" "$config"
-fi
-put "$1" "$2"
-if [ -n "$3" ]; then
-  [ ! -e "$3" ] || mv -f "$3" "$4"
-  sync "$5"
-fi
-${service.isUp('"$unit"')} || start_unit "$unit"
-date +%s%3N`,
-      spec.unit,
+    sh('take-new-list.sh', {
+      unit: spec.unit,
       raft,
       before,
       config,
       list,
       oldConfig,
-      from.raftDir,
-      stampFile(from),
-      stampFile(spec),
-      waits ? armed : '',
+      newRaft: from.raftDir,
+      newStamp: stampFile(from),
+      stamp: stampFile(spec),
+      armed: waits ? armed : '',
       disarmed,
-      dir,
-    ),
+      deadManDir: dir,
+    }),
     { timeoutMs: 120_000 },
   )
 }
@@ -101,8 +69,8 @@ export const putBack = (spec: NodeSpec): Command => {
   return changes(
     `give ${spec.unit} its old list of members back`,
     script(
-      `${unitFunctions}
-${placed}
+      `. unit-control.sh
+. move-into-place.sh
 unit=$1 raft=$2 before=$3 config=$4 old=$5
 if [ ! -e "$before" ]; then exit 0; fi
 end_unit "$unit" || kill_unit "$unit"

@@ -1,4 +1,4 @@
-import { type Command, changes, reads, script } from '../../base/command.ts'
+import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import { dataDirName } from '../../evnode/home.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
 import { must } from '../ask.ts'
@@ -79,24 +79,12 @@ export const dropBest = (spec: NodeSpec): Command =>
 export const putBestInPlace = (spec: NodeSpec): Command =>
   changes(
     'put the best store in place',
-    script(
-      `place=$1 home=$2 dir=$3 lock=$4
-if [ ! -e "$place/whole" ]; then exit 0; fi
-exec 9< "$lock"
-flock -w 5 -E ${storeIsLocked} 9
-if [ ! -e "$place/whole" ]; then exit 0; fi
-while read -r path; do rm -f "$home/$path"; done < "$place/too-many"
-cd "$place"
-find "$dir" -type f > "$place/files"
-while read -r path; do mv -f "$place/$path" "$home/$path"; done < "$place/files"
-sync -f "$home/$dir"
-rm -f "$place/whole"
-cd "$home"
-rm -rf "$place"`,
-      place(spec),
-      spec.home,
-      dataDirName,
-      lockDir(spec),
-    ),
+    sh('install-best-store.sh', {
+      place: place(spec),
+      home: spec.home,
+      dir: dataDirName,
+      lock: lockDir(spec),
+      storeIsLocked,
+    }),
     { timeoutMs: 120_000 },
   )

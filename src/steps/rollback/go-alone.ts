@@ -32,8 +32,9 @@ function oldFilesBack(context: StepContext): Command {
   return changes(
     'put old files back',
     script(
-      `while [ "$#" -gt 1 ]; do
-  if [ -e "$1" ]; then mkdir -p "\${2%/*}"; cp -p "$1" "$2.evha-new"; sync "$2.evha-new"; mv -f "$2.evha-new" "$2"; fi
+      `. atomic-write.sh
+while [ "$#" -gt 1 ]; do
+  if [ -e "$1" ]; then mkdir -p "\${2%/*}"; cp -p "$1" "$2.evha-new"; rename_synced "$2.evha-new" "$2"; fi
   shift 2
 done`,
       old.config,
@@ -51,11 +52,11 @@ function dropInBack({ source: { spec } }: StepContext): Command {
   return changes(
     'put the drop-in for single mode in place',
     script(
-      `mkdir -p "\${1%/*}"
+      `. atomic-write.sh
+mkdir -p "\${1%/*}"
 printf '%s\\n' "$2" > "$1.evha-new"
 chmod 0644 "$1.evha-new"
-sync "$1.evha-new"
-mv -f "$1.evha-new" "$1"`,
+rename_synced "$1.evha-new" "$1"`,
       permitDropInPath(spec),
       text.trimEnd(),
     ),

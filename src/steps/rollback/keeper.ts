@@ -1,9 +1,10 @@
 import { changes, reads, script } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
 import { must } from '../ask.ts'
+import { joining } from '../commit/join-source.ts'
 import { armDeadMan, putDeadManOff } from '../dead-man/commands.ts'
 import { deadManFiles, deadManUnit } from '../dead-man/place.ts'
-import { defined, inOrder, joins, type Rendering, watching } from '../dead-man/watch.ts'
+import { watching } from '../dead-man/watch.ts'
 import { type DecisionKey, readDecisionFile, textOf } from '../host/decision.ts'
 import { allowRaft } from '../host/permits.ts'
 import { startMember } from '../host/start-member.ts'
@@ -27,37 +28,20 @@ export async function armKeeper(context: StepContext, host: Host): Promise<void>
 }
 
 export function keeperScript(context: StepContext, host: Host, key: DecisionKey): string {
-  return watching(context, host, key, (text) =>
-    host === context.source ? actsOfSource(context, host, text) : actsOfPeer(context, host, text),
-  )
-}
-
-/** The decision says to whom the chain belongs. This runs under a lock that every change of the decision needs. */
-function actsOfSource(context: StepContext, host: Host, text: Rendering): string {
   const { spec } = host
-  return [
-    defined('joins', `${joins(context, host, text)}\n${inOrder([noteWentOn(context, spec)], text)}`),
-    defined(
-      'alone',
-      `${inOrder([...goingAlone(context), startAgain(spec.unit)], text)}\necho 'started as the single sequencer'`,
-    ),
-    defined(
-      'act',
-      `said=$(${text(readDecisionFile(spec))}) || exit 1
-echo "the decision is: $said"
-case $said in
-  "committed $key") joins ;;
-  "returned $key") alone ;;
-  *) echo 'nothing to do' ;;
-esac`,
-    ),
-  ].join('\n')
-}
-
-function actsOfPeer(context: StepContext, { spec }: Host, text: Rendering): string {
-  const { stamp } = fact(context, 'smoke')
-  const commands = [allowRaft(spec), startMember(spec, { stamp }), noteWentOn(context, spec)]
-  return defined('act', `${inOrder(commands, text)}\necho 'the member was started again'`)
+  const asMember = {
+    start_member: startMember(spec, { stamp: fact(context, 'smoke').stamp }),
+    note_went_on: noteWentOn(context, spec),
+  }
+  if (host !== context.source)
+    return watching(context, host, key, 'keeper-peer.sh', { allow_raft: allowRaft(spec), ...asMember })
+  return watching(context, host, key, 'keeper-source.sh', {
+    read_decision: readDecisionFile(spec),
+    become_member: joining(context),
+    ...asMember,
+    become_single: goingAlone(context),
+    start_sequencer: startAgain(spec.unit),
+  })
 }
 
 const noteWentOn = (context: StepContext, spec: NodeSpec) =>

@@ -1,0 +1,35 @@
+#!/bin/sh
+# The source's dead-man switch in the window and after the commit. It first decides, by the one compare-and-set, and does
+# nothing without a decision. Repeating a finished part does no harm. Its commands:
+#   decide_returned  changes the decision from open to returned and prints it; exit 3 when it was not open
+#   check_unchanged  fails unless config and unit are those that produced before
+#   end_guard        ends the process that holds the store's lock
+#   restore_key      puts the signer key back
+#   permit_single    gives the durable permit for single mode
+#   start_sequencer  starts the old unit
+#   become_member    installs the member's config, key, unit and permit, and ends the guard
+#   start_member     starts the unit if its Raft directory has the stamp of the trial start
+. dead-man-wait.sh
+
+wait_for_deadline
+said=$(decide_returned)
+case $? in
+  0)
+    echo "the decision is: $said"
+    check_unchanged || { echo 'config or unit changed since evha looked: a human has to start it'; exit 1; }
+    end_guard || exit 1
+    restore_key || exit 1
+    permit_single || exit 1
+    start_sequencer || exit 1
+    echo 'the old sequencer was started' ;;
+  3)
+    echo "the decision is: $said"
+    if [ "$said" = "committed $key" ]; then
+      # The waiting members are one less than a quorum, and this host has the same content as they.
+      become_member || exit 1
+      start_member || exit 1
+      echo 'started as a member of the cluster'
+    else echo 'nothing to do'; fi ;;
+  *) exit 1 ;;
+esac
+disarm
