@@ -1,4 +1,4 @@
-import { type Command, changes, reads, script } from '../base/command.ts'
+import { type Command, changes, reads, script, sh } from '../base/command.ts'
 import type { FirstLines } from './first-lines.ts'
 import { lineHash } from './line.ts'
 import { journalName } from './read-journal.ts'
@@ -58,29 +58,13 @@ export function layCopy(dir: string, lines: readonly string[], runbookText: stri
   const journal = bytesOf(lines)
   return changes(
     'lay the journal',
-    script(
-      `dir=$1 file=$1/${journalName} runbook=$1/${runbookName}
-mkdir -p "$dir"
-umask 077
-exec 9>"$file.lock"
-flock -w 3 9
-head -c "$2" >"$runbook.new"
-cat >"$file.new"
-sum=$(sha256sum <"$file.new")
-[ "\${sum%% *}" = "$3" ]
-sync "$runbook.new" "$file.new"
-mv -f "$runbook.new" "$runbook"
-if [ -e "$file" ]; then
-  old=$(sha256sum <"$file")
-  same=$(head -c "$(stat -c %s "$file")" "$file.new" | sha256sum)
-  if [ "$old" != "$same" ]; then mv -f "$file" "$file.superseded"; fi
-fi
-mv -f "$file.new" "$file"
-sync "$dir"`,
+    sh('install-journal-copy.sh', {
       dir,
-      String(Buffer.byteLength(runbookText)),
-      lineHash(journal),
-    ),
+      file: `${dir}/${journalName}`,
+      runbook: `${dir}/${runbookName}`,
+      runbookBytes: Buffer.byteLength(runbookText),
+      digest: lineHash(journal),
+    }),
     { stdin: `${runbookText}${journal}`, timeoutMs: layTimeoutMs },
   )
 }

@@ -1,4 +1,4 @@
-import { type Command, changes, reads, script } from '../base/command.ts'
+import { type Command, changes, reads, script, sh } from '../base/command.ts'
 import type { Held } from '../remote/guarded.ts'
 
 /** The host's files about the lease: the `holder`, its last sign of life (`alive`), and the guard's `lock`. */
@@ -35,52 +35,8 @@ export const leaseRefused = { newer: 3, alive: 4 } as const
 /** The line in the `holder` file. */
 const lineOf = ({ epoch, holder, run, by, since }: Holder) => `${epoch} ${holder} ${run} ${by} ${since}`
 
-/**
- * `look` sets `silent` to the seconds since the holder's last sign of life, to `released`, or to `gone` after a reboot.
- * `hear` records a sign of life.
- */
-const silence = `
-boot() { read -r boot </proc/sys/kernel/random/boot_id; }
-now() { IFS='. ' read -r now rest </proc/uptime; }
-look() {
-  silent=gone
-  heard=-
-  [ -e "$lease/alive" ] || return 0
-  read -r booted heard <"$lease/alive"
-  if [ "$booted" = released ]; then
-    silent=released
-    return 0
-  fi
-  boot
-  now
-  if [ "$booted" = "$boot" ]; then silent=$((now - heard)); fi
-}
-hear() {
-  boot
-  now
-  printf '%s %s\\n' "$boot" "$now" >"$lease/alive.new"
-  mv -f "$lease/alive.new" "$lease/alive"
-}`.trim()
-
 export const readLease = (dir: string): Command =>
-  reads(
-    'read who holds the run',
-    script(
-      `lease=$1
-${silence}
-if [ -e "$lease/holder" ]; then
-  look
-  cat "$lease/holder"
-  echo "$silent $heard"
-else
-  printf 'none\\n-\\n'
-fi
-if [ -e "$2/claim" ]; then cat "$2/claim"; else echo -; fi
-if [ -e "$2/decision" ]; then cat "$2/decision"; fi`,
-      dir,
-      dir.replace(/\/[^/]*$/, ''),
-    ),
-  )
+  reads('read who holds the run', sh('read-lease.sh', { lease: dir, evha: dir.replace(/\/[^/]*$/, '') }))
 
 export function parseLease(text: string): LeaseSeen {
   const [line = 'none', alive = '-', claim = '', decided = ''] = text.split('\n')
@@ -108,45 +64,14 @@ export function parseLease(text: string): LeaseSeen {
 export function takeLease(dir: string, holder: Holder, from: string | null, ttlSeconds: number): Command {
   return changes(
     `take the lease, epoch ${holder.epoch}`,
-    script(
-      `lease=$1
-${silence}
-mkdir -p "$lease"
-# The node's user works below it; one that was made under a login's umask of 027 keeps it out.
-chmod 0755 "\${lease%/*}"
-umask 077
-exec 9>"$lease/take"
-flock -w 10 9
-if [ -e "$lease/holder" ]; then
-  read -r epoch holder rest <"$lease/holder"
-  if [ "$epoch $holder" != "$2 $3" ]; then
-    [ "$epoch" -lt "$2" ] || exit ${leaseRefused.newer}
-    look
-    if [ "$holder" != "$5" ] && [ "$silent" != released ] && [ "$silent" != gone ]; then
-      [ "$silent" -gt "$6" ] || exit ${leaseRefused.alive}
-    fi
-  fi
-fi
-: >>"$lease/lock"
-printf '%s\\n' "$4" >"$lease/holder.new"
-sync "$lease/holder.new"
-mv -f "$lease/holder.new" "$lease/holder"
-hear
-sync "$lease"
-gone() { flock -x -w "$1" "$lease/lock" true; }
-end() {
-  for fd in /proc/[0-9]*/fd/8; do
-    if [ "$fd" -ef "$lease/lock" ]; then fd=\${fd#/proc/}; kill -s "$1" "\${fd%%/*}" 2>/dev/null || :; fi
-  done
-}
-gone 2 || { end TERM; gone 2; } || { end KILL; gone 5; }`,
-      dir,
-      String(holder.epoch),
-      holder.holder,
-      lineOf(holder),
-      from ?? '-',
-      String(ttlSeconds),
-    ),
+    sh('take-lease.sh', {
+      lease: dir,
+      epoch: holder.epoch,
+      holder: holder.holder,
+      line: lineOf(holder),
+      from: from ?? '-',
+      ttlSeconds,
+    }),
     { timeoutMs: 30_000 },
   )
 }
@@ -163,12 +88,12 @@ export const renewLease = (dir: string): Command =>
     'renew the lease',
     script(
       `lease=$1
-${silence}
+. lease-alive.sh
 exec 9>"$lease/take"
 flock -n 9 || { echo ${renewAnswers.heard}; exit 0; }
-look
+read_alive
 if [ "$silent" = released ]; then echo ${renewAnswers.released}; exit 0; fi
-hear
+write_alive
 echo ${renewAnswers.heard}`,
       dir,
     ),

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { reads, script } from '../../base/command.ts'
+import { reads, sh } from '../../base/command.ts'
 import { blocked, EvhaError, failureOf, usage } from '../../base/errors.ts'
 import { releaseLock, takeLock } from '../../journal/lock.ts'
 import { markPutAway, type PutAway, putAwayMark } from '../../journal/put-away.ts'
@@ -75,26 +75,8 @@ export async function putAwayRun(
   }
 }
 
-/** Everything that evha keeps of a run on a host until the run ends there. */
 const look = ({ spec }: Host, run: string) =>
-  reads(
-    'look for remains of the run',
-    script(
-      `evha=$1 run=$2
-first= second= third=
-if [ -e "$evha/claim" ]; then read -r first rest < "$evha/claim" || :; fi
-if [ "$first" = "$run" ]; then echo 'its claim'; fi
-if [ -e "$evha/lease/holder" ]; then read -r first second third rest < "$evha/lease/holder" || :; fi
-if [ "$third" = "$run" ]; then echo 'its lease'; fi
-# Where another run came after it, what it left is that one's to clear.
-if [ -d "$evha/runs/$run" ] && { [ -z "$third" ] || [ "$third" = "$run" ]; }; then echo 'its journal'; fi
-first= second=
-if [ -e "$evha/decision" ]; then read -r first second rest < "$evha/decision" || :; fi
-if [ "$second" = "$run" ]; then echo "its decision: $first"; fi`,
-      spec.paths.evha,
-      run,
-    ),
-  )
+  reads('look for remains of the run', sh('list-run-remains.sh', { evha: spec.paths.evha, run }))
 
 async function askAll(
   run: string,

@@ -1,6 +1,5 @@
-import { changes, reads, script } from '../../base/command.ts'
+import { changes, reads, script, sh } from '../../base/command.ts'
 import { execQuote } from '../../evnode/exec-start.ts'
-import { service } from '../host/systemd.ts'
 import { killsClientLast } from './contained.ts'
 import { containerFiles, doorOf, launcherVerbs, memberContainer } from './launcher.ts'
 
@@ -70,27 +69,9 @@ export function hold(holding: Holding, secrets: readonly { from: string; to: str
   const { unit, binary, data, place, container } = holding
   return changes(
     `put the container ${container} under ${unit}`,
-    script(
-      `data=$1 place=$2 door=$3 container=$4 unit=$5
-shift 5
-if [ ! -L "$data" ]; then
-  mv -T "$data" "$place"
-  ln -s "$door" "$data"
-  sync "\${data%/*}" "\${place%/*}"
-fi
-while [ "$#" -gt 1 ]; do
-  install -D -m 600 "$1" "$2"
-  shift 2
-done
-docker update --restart=no "$container" >/dev/null
-${service.readFiles}
-${service.enable('"$unit"')}
-${service.start('"$unit"')}`,
-      data,
-      place,
-      doorOf(dirOf(binary)),
-      container,
-      unit,
+    sh(
+      'hold-container.sh',
+      { data, place, door: doorOf(dirOf(binary)), container, unit },
       ...secrets.flatMap(({ from, to }) => [from, to]),
     ),
     { timeoutMs: 60_000 },
@@ -110,48 +91,19 @@ export function letGo(holding: Holding, secrets: string) {
   const dir = dirOf(binary)
   return changes(
     `let ${unit} go of the container ${container}`,
-    script(
-      `unit=$1 file=$2 dir=$3 mark=$4 data=$5 place=$6 container=$7 restart=$8 member=$9
-shift 9
-secrets=$1 door=$2
-if [ -e "$file" ]; then
-  [ ! -d "$dir" ] || : > "$mark"
-  # Without this systemd would start the client again, and the client the container.
-  sed -i 's/^Restart=.*/Restart=no/' "$file"
-  ${service.readFiles}
-  ${service.kill('"$unit"')} 2>/dev/null || :
-  tries=0
-  while [ "$(${service.values('"$unit"', 'MainPID')})" != 0 ]; do
-    tries=$((tries + 1))
-    [ "$tries" -lt 100 ] || { echo "$unit does not end" >&2; exit 1; }
-    sleep 0.1
-  done
-  ${service.disable('"$unit"')} 2>/dev/null || :
-  rm -f "$file"
-  ${service.readFiles}
-  ${service.forgetFailed('"$unit"')} 2>/dev/null || :
-fi
-rm -f "$door"
-if [ -d "$place" ] && { [ -L "$data" ] || [ ! -e "$data" ]; }; then
-  rm -f "$data"
-  mv -T "$place" "$data"
-  sync "\${data%/*}" "\${place%/*}"
-fi
-docker update --restart="$restart" "$container" >/dev/null
-docker rm --force "$member" >/dev/null 2>&1 || :
-rm -rf -- "$dir" "$secrets"`,
+    sh('release-container.sh', {
       unit,
-      `${unitDir}/${unit}`,
+      file: `${unitDir}/${unit}`,
       dir,
-      containerFiles(dir).letGo,
+      mark: containerFiles(dir).letGo,
       data,
       place,
       container,
       restart,
-      memberContainer(dir),
+      member: memberContainer(dir),
       secrets,
-      doorOf(dir),
-    ),
+      door: doorOf(dir),
+    }),
     { timeoutMs: 60_000 },
   )
 }
