@@ -1,9 +1,8 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import { type Command, changes, reads } from '../base/command.ts'
 import { EvhaError } from '../base/errors.ts'
 import { limits } from '../base/limits.ts'
 import { attachScript, killScript, startScript } from './detached-scripts.ts'
-import type { Finished, Outcome, Remote, Unknown } from './remote.ts'
+import type { Outcome, Remote, Unknown } from './remote.ts'
 import { render } from './render.ts'
 
 /** A long command that survives a lost link: it starts once, in its own directory on the host. */
@@ -33,19 +32,6 @@ export type DetachedStatus =
   /** The job is gone without an exit code: something else killed it, or the host went down. */
   | { readonly kind: 'lost' }
 
-export interface AttachOptions {
-  /** How long to wait for the end; after that the outcome is Unknown `timeout`, and the job continues. */
-  readonly timeoutMs?: number
-  readonly outputBytesMax?: number
-}
-
-/** How long one look at a job waits on the host for its end. */
-const lookMs = 5_000
-/** The pause after a look without an answer. */
-const retryMs = 500
-/** A limit for waiting on a job that takes hours. */
-const attachTimeoutMs = 24 * 3_600_000
-
 /** Starts a job. A second start in the same directory only reports the state of the first job. */
 export function startCommand({ dir, argv, says, first }: DetachedJob): Command {
   const before = first === undefined ? '' : render(first)
@@ -61,15 +47,6 @@ export function startCommand({ dir, argv, says, first }: DetachedJob): Command {
 /** Kills the job's process group. Exit 0 when all of it is gone and nothing can start there later. */
 export function killCommand(dir: string): Command {
   return changes(`stop the job in ${dir}`, ['sh', '-c', killScript, 'evha', dir])
-}
-
-function lookCommand(dir: string, waitMs: number, outputBytesMax: number): Command {
-  return reads(
-    `look at the job in ${dir}`,
-    ['sh', '-c', attachScript, 'evha', dir, String(Math.round(waitMs)), String(outputBytesMax)],
-    // Its first line comes before the job's own output.
-    { outputBytesMax: outputBytesMax + 4096, timeoutMs: limits.commandTimeoutMs + waitMs },
-  )
 }
 
 /**
@@ -99,7 +76,13 @@ export async function statusOfDetached(
   dir: string,
   signal?: AbortSignal,
 ): Promise<DetachedStatus | Unknown> {
-  return statusIn(remote, dir, await remote.run(lookCommand(dir, 0, limits.outputBytesMax), signal))
+  const command = reads(
+    `look at the job in ${dir}`,
+    ['sh', '-c', attachScript, 'evha', dir, String(limits.outputBytesMax)],
+    // Its first line comes before the job's own output.
+    { outputBytesMax: limits.outputBytesMax + 4096 },
+  )
+  return statusIn(remote, dir, await remote.run(command, signal))
 }
 
 /**
@@ -108,75 +91,6 @@ export async function statusOfDetached(
  */
 export async function killDetached(remote: Remote, dir: string, signal?: AbortSignal): Promise<Outcome> {
   return remote.run(killCommand(dir), signal)
-}
-
-/**
- * Waits for a job's end and reconnects after lost links. A job that is gone without an exit code is Finished with exit
- * code null. Throws EvhaError `failed` when there is no job, `refused` or `hostKey` as `run` does.
- */
-export async function attach(
-  remote: Remote,
-  dir: string,
-  options: AttachOptions = {},
-  signal?: AbortSignal,
-): Promise<Outcome> {
-  const startedAt = performance.now()
-  const timeoutMs = options.timeoutMs ?? attachTimeoutMs
-  const passedMs = (): number => performance.now() - startedAt
-  for (;;) {
-    const waitMs = Math.max(0, Math.min(lookMs, timeoutMs - passedMs()))
-    const status = await look(remote, dir, waitMs, options.outputBytesMax ?? limits.outputBytesMax, signal)
-    if (signal?.aborted === true) return stillRuns(remote, dir, 'aborted', passedMs())
-    const finished = status === undefined ? undefined : finishedOf(remote, dir, status, passedMs())
-    if (finished !== undefined) return finished
-    if (passedMs() >= timeoutMs) return stillRuns(remote, dir, 'timeout', passedMs())
-    if (status === undefined) await sleep(retryMs)
-  }
-}
-
-/** undefined when the host did not answer; the job continues anyway. */
-async function look(
-  remote: Remote,
-  dir: string,
-  waitMs: number,
-  outputBytesMax: number,
-  signal: AbortSignal | undefined,
-): Promise<DetachedStatus | undefined> {
-  try {
-    const outcome = await remote.run(lookCommand(dir, waitMs, outputBytesMax), signal)
-    const status = statusIn(remote, dir, outcome)
-    return status.kind === 'unknown' ? undefined : status
-  } catch (error) {
-    if (error instanceof EvhaError && error.kind === 'unreachable') return undefined
-    throw error
-  }
-}
-
-function finishedOf(
-  remote: Remote,
-  dir: string,
-  status: DetachedStatus,
-  durationMs: number,
-): Finished | undefined {
-  switch (status.kind) {
-    case 'running':
-      return undefined
-    case 'ended': {
-      const { exitCode, stdout, stderr, truncated } = status
-      return { kind: 'finished', exitCode, stdout, stderr, truncated, durationMs }
-    }
-    case 'lost': {
-      const stderr = `the job in ${dir} on ${remote.name} is gone without an exit code\n`
-      return { kind: 'finished', exitCode: null, stdout: '', stderr, truncated: false, durationMs }
-    }
-    case 'none':
-      throw failed(`no job was ever started in ${dir} on ${remote.name}`)
-  }
-}
-
-function stillRuns(remote: Remote, dir: string, why: 'aborted' | 'timeout', durationMs: number): Unknown {
-  const message = `the job in ${dir} on ${remote.name} did not end in time, and may still run`
-  return { kind: 'unknown', why, message, durationMs }
 }
 
 /** Reads the status from the scripts' first line; the rest is the job's own output. */
@@ -199,18 +113,12 @@ function statusIn(remote: Remote, dir: string, outcome: Outcome): DetachedStatus
         truncated: words[1] === 'cut' || outcome.truncated,
       }
     default:
-      throw failed(
-        `the job in ${dir} on ${remote.name} cannot be read: ${outcome.stderr.trim() || `exit ${outcome.exitCode}`}`,
-      )
+      throw new EvhaError({
+        kind: 'failed',
+        message: `the job in ${dir} on ${remote.name} cannot be read: ${outcome.stderr.trim() || `exit ${outcome.exitCode}`}`,
+        changedAnything: 'no',
+        retryable: false,
+        hint: 'look into that directory on the host: job, out, err and exit show what happened',
+      })
   }
-}
-
-function failed(message: string): EvhaError {
-  return new EvhaError({
-    kind: 'failed',
-    message,
-    changedAnything: 'no',
-    retryable: false,
-    hint: 'look into that directory on the host: job, out, err and exit show what happened',
-  })
 }

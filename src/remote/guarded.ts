@@ -1,32 +1,13 @@
 import { setMaxListeners } from 'node:events'
 import type { Command } from '../base/command.ts'
 import { EvhaError, type Failure } from '../base/errors.ts'
-import { becomeCommand } from './process-group.ts'
+import { shellProgram } from '../base/shell-files.ts'
 import type { Outcome, Remote, Running } from './remote.ts'
 import { sendCommand } from './send.ts'
 import { untouched } from './untouched.ts'
 
 /** Exit code of a command that the host's guard refused; no part of it ran. */
 const refusedByGuard = 79
-
-/**
- * The guard on the host. $1 is the directory of the lease, $2 is the sender's `EPOCH HOLDER`, and the command follows.
- * One lock covers both the check and the effect (descriptor 8, which the command inherits). A process that takes the
- * run over first writes a new epoch, then waits until the lock is free. A script runs in the guard's own shell.
- */
-const guardScript = `
-lease=$1 mine=$2 stands=none
-shift 2
-if [ -e "$lease/lock" ]; then
-  exec 8<"$lease/lock"
-  flock -s -w 10 8 && read -r stands <"$lease/holder"
-  case $stands in "$mine "*)
-    ${becomeCommand('lease mine stands')} ;;
-  esac
-fi
-printf 'evha-lease %s\\n' "$stands" >&2
-exit ${refusedByGuard}
-`.trim()
 
 /** The hold under which this process sends every changing command. */
 export interface Held {
@@ -74,7 +55,8 @@ export function newGuard(): Guard {
 export function inOnePiece(command: Command): Command {
   const { under, ...rest } = command
   if (under === undefined) return command
-  return { ...rest, argv: ['sh', '-c', guardScript, 'evha', under.leaseDir, under.mine, ...command.argv] }
+  const { text } = shellProgram('guard-lease.sh')
+  return { ...rest, argv: ['sh', '-c', text, 'evha', under.leaseDir, under.mine, ...command.argv] }
 }
 
 /**

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { changes, reads, script } from '../../src/base/command.ts'
-import { attach, killDetached, startDetached } from '../../src/remote/detached.ts'
+import { killDetached, startDetached, statusOfDetached } from '../../src/remote/detached.ts'
 import { relay } from '../../src/remote/relay.ts'
 import type { Remote } from '../../src/remote/remote.ts'
 import { openSsh } from '../../src/remote/ssh.ts'
@@ -219,7 +219,9 @@ describe.skipIf(noSshd !== undefined)(`a real sshd${noSshd === undefined ? '' : 
     const first = openSsh(sshd.target)
     await startDetached(first, { dir, argv: ['sh', '-c', 'sleep 1; echo done'], says: 'outlive' })
     await first.close()
-    expect(await attach(remote, dir)).toMatchObject({ exitCode: 0, stdout: 'done\n' })
+    await expect
+      .poll(() => statusOfDetached(remote, dir), { timeout: 20_000 })
+      .toMatchObject({ exitCode: 0, stdout: 'done\n' })
     const lingering = join(sshd.dir, 'long')
     await startDetached(remote, {
       dir: lingering,

@@ -1,9 +1,9 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
-import { attach, killDetached, startDetached, statusOfDetached } from '../../src/remote/detached.ts'
+import { limits } from '../../src/base/limits.ts'
+import { killDetached, startDetached, statusOfDetached } from '../../src/remote/detached.ts'
 import type { Remote } from '../../src/remote/remote.ts'
 import { openSsh } from '../../src/remote/ssh.ts'
 import { startServer, type TestServer } from './ssh-server.ts'
@@ -46,14 +46,21 @@ async function groupOf(text: string): Promise<number> {
   return status.group
 }
 
+/** The job's status once it no longer runs. */
+async function ended(): Promise<unknown> {
+  const status = () => statusOfDetached(remote, dir)
+  await expect.poll(async () => (await status()).kind, { timeout: 20_000 }).toMatch(/ended|lost/)
+  return status()
+}
+
 test('a job gets its arguments, and its end is reported with code and output', async () => {
   const started = await startDetached(
     remote,
     job('sleep 0.3; printf "<%s>" "$@"; echo é >&2; exit 7', "it's", ''),
   )
   expect(started).toMatchObject({ kind: 'running' })
-  expect(await attach(remote, dir)).toMatchObject({
-    kind: 'finished',
+  expect(await ended()).toMatchObject({
+    kind: 'ended',
     exitCode: 7,
     stdout: "<it's><>",
     stderr: 'é\n',
@@ -67,7 +74,7 @@ test('a job runs once, however often it is started', async () => {
   const all = await Promise.all(Array.from({ length: 5 }, () => startDetached(remote, job(text, log))))
   expect(new Set(all.map((status) => JSON.stringify(status))).size).toBe(1)
   expect(all[0]).toMatchObject({ kind: 'running' })
-  await attach(remote, dir)
+  await ended()
   expect(await startDetached(remote, job(text, log))).toMatchObject({ kind: 'ended', exitCode: 0 })
   expect(readFileSync(log, 'utf8')).toBe('ran\n')
 })
@@ -80,22 +87,10 @@ test('another command in the same directory is refused', async () => {
   })
 })
 
-test('a job survives a lost link, and attaching finds it again', async () => {
+test('a job survives a lost link', async () => {
   await startDetached(remote, job('sleep 1; echo survived'))
-  const waiting = attach(remote, dir)
-  await sleep(200)
   server.cut()
-  expect(await waiting).toMatchObject({ kind: 'finished', exitCode: 0, stdout: 'survived\n' })
-})
-
-test('a wait ends with its time or by a signal, and the job continues', async () => {
-  const group = await groupOf('sleep 3601')
-  expect(await attach(remote, dir, { timeoutMs: 300 })).toMatchObject({ kind: 'unknown', why: 'timeout' })
-  const stop = new AbortController()
-  setTimeout(() => stop.abort(), 200)
-  expect(await attach(remote, dir, {}, stop.signal)).toMatchObject({ kind: 'unknown', why: 'aborted' })
-  expect(members(group)).not.toEqual([])
-  await killDetached(remote, dir)
+  expect(await ended()).toMatchObject({ kind: 'ended', exitCode: 0, stdout: 'survived\n' })
 })
 
 test('a kill leaves nothing of the group, not even processes that ignore TERM', async () => {
@@ -120,7 +115,7 @@ test('a job that was killed before its start can never start', async () => {
 
 test('a finished job keeps its exit code when it is killed later, and its remaining children die', async () => {
   const group = await groupOf('sleep 3603 & sleep 0.2; exit 5')
-  expect(await attach(remote, dir)).toMatchObject({ exitCode: 5 })
+  expect(await ended()).toMatchObject({ exitCode: 5 })
   expect(members(group)).not.toEqual([])
   expect(await killDetached(remote, dir)).toMatchObject({ exitCode: 0 })
   expect(members(group)).toEqual([])
@@ -130,12 +125,7 @@ test('a finished job keeps its exit code when it is killed later, and its remain
 test('a job that another process killed is lost, not running and not done', async () => {
   const group = await groupOf('sleep 3604')
   process.kill(-group, 'SIGKILL')
-  expect(await attach(remote, dir)).toMatchObject({
-    kind: 'finished',
-    exitCode: null,
-    stderr: expect.stringContaining('without an exit code'),
-  })
-  expect(await statusOfDetached(remote, dir)).toEqual({ kind: 'lost' })
+  expect(await ended()).toEqual({ kind: 'lost' })
   expect(await startDetached(remote, job('sleep 3604'))).toEqual({ kind: 'lost' })
 })
 
@@ -159,21 +149,14 @@ test.each([
 })
 
 test('the output is returned up to the limit and marked as cut; the files have all of it', async () => {
-  await startDetached(remote, job('printf 0123456789; printf abc >&2'))
-  const outcome = await attach(remote, dir, { outputBytesMax: 4 })
-  expect(outcome).toMatchObject({
-    kind: 'finished',
+  const bytes = limits.outputBytesMax
+  await startDetached(remote, job('head -c "$1" /dev/zero | tr "\\0" x; printf abc >&2', String(bytes + 1)))
+  expect(await ended()).toEqual({
+    kind: 'ended',
     exitCode: 0,
-    stdout: '0123',
+    stdout: 'x'.repeat(bytes),
     stderr: 'abc',
     truncated: true,
   })
-  expect(readFileSync(join(dir, 'out'), 'utf8')).toBe('0123456789')
-})
-
-test('attaching without a started job fails at once', async () => {
-  await expect(attach(remote, dir)).rejects.toMatchObject({
-    kind: 'failed',
-    message: expect.stringContaining('no job'),
-  })
+  expect(readFileSync(join(dir, 'out'))).toHaveLength(bytes + 1)
 })
