@@ -39,7 +39,7 @@ await build({
 })
 
 // src/base/shell-files.ts finds them by name.
-for (const path of readdirSync('src', { recursive: true }).filter((one) => one.endsWith('.sh')))
+for (const path of readdirSync('src', { recursive: true }).filter((one) => /\.(sh|zsh|fish)$/.test(one)))
   cpSync(join('src', path), join('dist', 'shell', basename(path)))
 
 const program = join('dist', 'cli', 'main.js')

@@ -9,11 +9,11 @@ const positional = /(?:^| )(\w+)=\$(?:(\d)|\{(\d+)\})(?= |$)/g
 let files: ReadonlyMap<string, string> | undefined
 const programs = new Map<string, { readonly text: string; readonly params: readonly string[] }>()
 
-/** A `.sh` file of `src` as it is written. All files are read at once, so that an upgrade cannot mix two versions. */
+/** A shell file of `src` as it is written. All files are read at once, so that an upgrade cannot mix two versions. */
 export function shellFile(name: string): string {
   files ??= new Map(
     readdirSync(top, { recursive: true, encoding: 'utf8' })
-      .filter((path) => path.endsWith('.sh'))
+      .filter((path) => /\.(sh|zsh|fish)$/.test(path))
       .map((path) => [basename(path), readFileSync(join(top, path), 'utf8')]),
   )
   const text = files.get(name)

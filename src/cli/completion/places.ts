@@ -1,3 +1,4 @@
+import { shellFile } from '../../base/shell-files.ts'
 import { type CommandShape, everyCommand, type OptionShape, type Values } from '../command-tree.ts'
 
 /** What may follow the words of a command. */
@@ -34,3 +35,9 @@ export const namesOf = ({ short, long }: OptionShape): string[] => (short === nu
 
 /** A word for the shells, in single quotes. */
 export const single = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`
+
+/** A completion's file with each part in place of its `{{name}}` or its line `# {{name}}`. */
+export const filledIn = (file: string, parts: Readonly<Record<string, string>>): string =>
+  shellFile(file)
+    .replace(/^# shellcheck .*\n/, '')
+    .replace(/(?:^# )?\{\{(\w+)\}\}/gm, (hole, name: string) => parts[name] ?? hole)
