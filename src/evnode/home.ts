@@ -21,15 +21,7 @@ export const homeFiles = (home: string) => ({
   nodeKey: `${home}/config/${fileNames.nodeKey}`,
 })
 
-/**
- * A POSIX shell command that prints the public key, base64, of a signer.json or node_key.json
- * (node.md: Signer file, Peer id), because the private half must not leave its host. `file` is inserted between double
- * quotes, e.g. `$1`.
- */
-export const printPublicKey = (file: string) =>
-  `sed -n 's/.*"pub_key"[[:space:]]*:[[:space:]]*"\\([^"]*\\)".*/\\1/p' "${file}"`
-
-/** The public part of a signer.json for `readSigner`, from the output of `printPublicKey`. */
+/** The public part of a signer.json for `readSigner`, from the output of public-key.sh. */
 export const signerOfPublicKey = (publicKey: string) => JSON.stringify({ pub_key: publicKey })
 
 export interface InitNode {

@@ -24,9 +24,6 @@ export const openingMsPerTable = 0.3
  */
 export const valueLogSuffix = 'vlog'
 
-/** Suffix of the logs of its memtables. The database only appends to them (badger v4.5.1, memtable.go `writeEntry`). */
-export const memtableSuffix = 'mem'
-
 /** Matches the directory and the number of a value log. */
 const valueLog = new RegExp(`^(.*/)(\\d+)\\.${valueLogSuffix}$`)
 

@@ -30,9 +30,6 @@ export interface VersionProblem {
   readonly cure: string
 }
 
-/** How a node's flags start in `start --help`. */
-export const flagsBegin = '--evnode.'
-
 /** The newest flags of `start` that members need (node.md: Version). */
 export const neededFlags = ['evnode.raft.election_timeout', 'evnode.raft.snapshot_threshold'] as const
 

@@ -329,7 +329,6 @@ const makers = new Set([
   'linked',
   'namespaceHexOf',
   'peerIdOfPublicKey',
-  'printPublicKey',
   'proposerAddressOf',
   'publicKeyOfSeed',
   'signerOfPublicKey',

@@ -1,27 +1,35 @@
-// Only one file may build the systemd commands that look at, start, stop, kill and log units on hosts. Sentences for
-// the operator may name commands to type.
+// TypeScript calls systemd through systemd.ts. A script calls it by itself, but only in ways that the lab knows, so
+// that tests can run every script. Sentences for the operator may name any command to type.
 import { readdirSync, readFileSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 
 const src = join(import.meta.dirname, '..', '..', 'src')
-const program = '(systemctl|journalctl|systemd-id128)'
-
-/** A line of a script that begins with the command, a substitution, or a word of an argv. */
-const runs = new RegExp(
-  `^\\s*((if|until|while|elif|!) )*${program} |\\$\\(${program} |'${program}',|script\\(\\s*\`${program} `,
-  'm',
-)
 
 const files = ['steps', 'run'].flatMap((room) =>
   readdirSync(join(src, room), { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.ts'))
-    .map((name) => join(src, room, name)),
+    .filter((name) => /\.(ts|sh)$/.test(name))
+    .map((name) => ({
+      path: `${room}/${name}`,
+      code: readFileSync(join(src, room, name), 'utf8').replace(/^\s*(#|\/\/|\/\*\*|\* ).*$/gm, ''),
+    })),
 )
 
-test('only one file builds commands for systemd', () => {
-  const knowing = files
-    .filter((file) => runs.test(readFileSync(file, 'utf8').replace(/\/\*[\s\S]*?\*\//g, '')))
-    .map((file) => relative(src, file))
-  expect(knowing).toEqual(['steps/host/systemd.ts'])
+test('only one file builds an argv for systemd', () => {
+  const building = files.filter(({ code }) => /'(systemctl|journalctl|systemd-id128)',/.test(code))
+  expect(building.map(({ path }) => path)).toEqual(['steps/host/systemd.ts'])
+})
+
+/** A call where a shell expects a command; the group is its verb. */
+const call =
+  /(?:^|\\n|\$\(|[;&|{)] |script\(\s*[`'])\s*(?:(?:if|then|else|elif|until|while|do|!) )*systemctl (?:--\S+ )*([a-z-]+)/gm
+
+test("only steps have scripts that call systemctl, and the lab's systemctl knows each of their verbs", () => {
+  const calls = files.flatMap(({ path, code }) =>
+    [...code.matchAll(call)].map(([, verb]) => ({ path, verb })),
+  )
+  const lab = readFileSync(join(src, 'lab', 'systemctl.ts'), 'utf8')
+  const known = [...lab.matchAll(/(?:verb ===|case) '([a-z-]+)'/g)].map(([, verb]) => verb)
+  expect(calls.filter(({ path }) => path.endsWith('.sh')).length).toBeGreaterThan(20)
+  expect(calls.filter(({ path, verb }) => !path.startsWith('steps/') || !known.includes(verb))).toEqual([])
 })

@@ -1,4 +1,4 @@
-import { changes, reads, script } from '../../base/command.ts'
+import { changes, reads, script, sh } from '../../base/command.ts'
 import { must, onEach } from '../ask.ts'
 import { onReachable } from '../cluster/reach.ts'
 import { containerDir } from '../container/compose-file.ts'
@@ -64,21 +64,7 @@ export const finish: Step<'finish'> = {
 export function mergeDropIn({ spec }: Host) {
   return changes(
     'make the drop-in part of the unit',
-    script(
-      `if [ ! -e "$2" ]; then exit 0; fi
-if ! grep -q 'AssertPathExists=|.*/raft$' "$1"; then
-  { cat "$1"; echo; cat "$2"; } > "$1.evha-new"
-  chown --reference="$1" "$1.evha-new"
-  chmod --reference="$1" "$1.evha-new"
-  sync "$1.evha-new"
-  mv -f "$1.evha-new" "$1"
-fi
-rm -f "$2"
-rmdir "\${2%/*}" 2>/dev/null || true
-sync "\${1%/*}"`,
-      unitPath(spec),
-      permitDropInPath(spec),
-    ),
+    sh('merge-drop-in.sh', { unit: unitPath(spec), dropin: permitDropInPath(spec) }),
   )
 }
 

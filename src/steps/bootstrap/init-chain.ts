@@ -1,6 +1,6 @@
-import { type Command, changes, reads, script } from '../../base/command.ts'
+import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import { readGenesis } from '../../evnode/genesis.ts'
-import { fileNames, homeFiles, initArgv, printPublicKey, signerOfPublicKey } from '../../evnode/home.ts'
+import { fileNames, homeFiles, initArgv, signerOfPublicKey } from '../../evnode/home.ts'
 import { readSigner } from '../../evnode/signer.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
 import { contradiction, must } from '../ask.ts'
@@ -41,7 +41,7 @@ export const initChain: Step<'initChain', BootstrapFacts> = {
     const publicKey = await must(
       context,
       source,
-      reads('read the public key of signer.json', script(printPublicKey('$1'), signer)),
+      reads('read the public key of signer.json', script('. public-key.sh\npublic_key "$1"', signer)),
     )
     if (
       chainId !== runbook.chain ||
@@ -58,17 +58,14 @@ function makePassphrase(context: StepContext<BootstrapFacts>): Command {
   return changes(
     'make a missing passphrase',
     script(
-      `umask 022
+      `. link-once.sh
+umask 022
 mkdir -p "\${1%/*}"
 umask 077
 new=$1.evha-new.$$
 head -c 24 /dev/urandom | base64 > "$new"
 if [ -n "$2" ]; then chown "$2" "$new"; fi
-sync "$new"
-if [ ! -s "$1" ]; then rm -f "$1"; fi
-ln "$new" "$1" 2>/dev/null || [ -s "$1" ]
-rm -f "$new"
-sync "\${1%/*}"`,
+link_once "$new" "$1"`,
       spec.passphraseFile ?? '',
       serviceUser(context, spec),
     ),
@@ -90,32 +87,16 @@ export function makeChain(spec: NodeSpec, user: string, chain: string): Command 
   })
   return changes(
     'make key and genesis where there are none',
-    script(
-      `made=$1 config=$2 lock=$3 user=$4 files=$5
-shift 5
-exec 9> "$lock"
-flock -w 50 9
-if [ ! -e "$config/${genesis}" ]; then
-  if [ ! -e "$made/whole" ]; then
-    rm -rf -- "$made"
-    mkdir -p "$made"
-    if [ -n "$user" ]; then chown "$user" "$made"; fi
-    "$@" >/dev/null
-    for file in $files; do sync "$made/config/$file"; done
-    : > "$made/whole"
-    sync "$made/whole" "$made"
-  fi
-  for file in $files; do
-    if [ ! -e "$config/$file" ]; then ln "$made/config/$file" "$config/$file"; fi
-    sync "$config"
-  done
-fi
-rm -rf -- "$made"`,
-      scratch,
-      homeFiles(spec.home).configDir,
-      `${ownDir(spec)}/init.lock`,
-      user,
-      [nodeKey, signer, config, genesis].join(' '),
+    sh(
+      'make-chain.sh',
+      {
+        made: scratch,
+        config: homeFiles(spec.home).configDir,
+        lock: `${ownDir(spec)}/init.lock`,
+        user,
+        files: [nodeKey, signer, config, genesis].join(' '),
+        genesis,
+      },
       ...asServiceUser(user, init),
     ),
     { timeoutMs: 60_000 },

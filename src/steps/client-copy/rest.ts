@@ -18,28 +18,12 @@ export interface Rest {
   readonly link: string
 }
 
-/**
- * Shell text: `open_in DIR` prints one process that has a file below DIR open, as `PID NAME`. It compares device and
- * inode, so it also finds a process in a container, which has other paths. A process that maps a database has it open
- * too.
- */
-export const openInText = `open_in() (
-  own=$(mktemp /tmp/evha-open.XXXXXX)
-  trap 'rm -f -- "$own"' EXIT
-  find "$1" -type f -printf '%D:%i\\n' > "$own"
-  pid=$(find -L /proc/[0-9]*/fd -maxdepth 1 -type f -printf '%D:%i %p\\n' 2>/dev/null | awk '
-    FILENAME == ARGV[1] { own[$1]; next }
-    $1 in own { split($2, part, "/"); print part[3]; exit }
-  ' "$own" -)
-  if [ -n "$pid" ]; then echo "$pid $(cat "/proc/$pid/comm" 2>/dev/null || :)"; fi
-)`
-
 /** Prints `key value` lines; nothing when the directory is missing. */
 export const lookAtRestCommand = (dir: string) =>
   reads(
     `see whether ${dir} stands still`,
     script(
-      `${openInText}
+      `. client-data.sh
 export LC_ALL=C
 [ -d "$1" ] || exit 0
 cd "$1"

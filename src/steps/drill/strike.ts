@@ -1,6 +1,6 @@
 import { type Command, changes, reads, script } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
-import { killUnit, rebootHost, restartUnit, service } from '../host/systemd.ts'
+import { killUnit, rebootHost, restartUnit } from '../host/systemd.ts'
 import type { Strike } from './facts.ts'
 
 /** How long a cut host sends nothing; it restores its network by itself. */
@@ -43,7 +43,7 @@ export const lookAtReturn = ({ unit }: Pick<NodeSpec, 'unit'>): Command =>
   reads(
     'find out what brings the node back',
     script(
-      `${service.properties('"$1"', 'Restart', 'UnitFileState')}
+      `systemctl show "$1" --property=Restart,UnitFileState
 echo "rules=$(ip rule show 2>/dev/null | wc -l)"`,
       unit,
     ),

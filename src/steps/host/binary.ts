@@ -1,6 +1,4 @@
 import { reads, script } from '../../base/command.ts'
-import { flagsBegin, neededFlags } from '../../evnode/version.ts'
-import { programFunctions } from '../container/launcher.ts'
 
 /** A node's binary as its host sees it. */
 export interface Binary {
@@ -12,27 +10,8 @@ export interface Binary {
   readonly knownFlags: readonly string[] | null
 }
 
-/**
- * `about_binary FILE` prints `key value` lines; `about_program WORDS` does the same for the program that these words
- * run.
- */
-export const aboutBinaryFunction = `
-${programFunctions}
-about_binary() {
-  if [ -f "$1" ]; then echo "binary $(program_digest "$1")"; fi
-  if [ -x "$1" ]; then about_program "$1"; fi
-}
-about_program() {
-  echo "version $(timeout 15 "$@" version 2>&1 | tr '\\n' ' ')"
-  help=$(timeout 15 "$@" start --help 2>&1 || :)
-  case $help in *${flagsBegin}*) echo 'help there' ;; esac
-  for flag in ${neededFlags.join(' ')}; do
-    case $help in *"--$flag "*) echo "flag $flag" ;; esac
-  done
-}`.trim()
-
 export const lookAtBinary = (path: string) =>
-  reads(`look at ${path}`, script(`${aboutBinaryFunction}\nabout_binary "$1"`, path), { timeoutMs: 60_000 })
+  reads(`look at ${path}`, script('. about-binary.sh\nabout_binary "$1"', path), { timeoutMs: 60_000 })
 
 export function readBinary(text: string): Binary {
   const lines = text.split('\n').map((line) => {

@@ -2,7 +2,6 @@ import { type Command, changes, script } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
 import { changeDecision, type DecisionKey } from './decision.ts'
 import { permitDirs } from './permits.ts'
-import { service } from './systemd.ts'
 import { lockDir } from './tree.ts'
 import { signerPath } from './unit-files.ts'
 
@@ -24,7 +23,7 @@ export function commitDecision(spec: NodeSpec, bootId: string, key: DecisionKey)
 shift 5
 if [ -e "$durable" ] || [ -e "$volatile" ]; then echo 'the permit for single mode stands again'; exit ${sourceChanged}; fi
 if [ -e "$key" ]; then echo 'the key is in its place again'; exit ${sourceChanged}; fi
-if [ "$(${service.bootId})" != "$boot" ]; then echo 'rebooted inside the window'; exit ${sourceChanged}; fi
+if [ "$(systemd-id128 boot-id)" != "$boot" ]; then echo 'rebooted inside the window'; exit ${sourceChanged}; fi
 if flock -n "$lock" true; then echo 'the guard of the store is gone'; exit ${sourceChanged}; fi
 "$@"`,
       `${dirs.durable}/single`,

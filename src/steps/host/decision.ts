@@ -51,14 +51,9 @@ export function readyDecision(spec: NodeSpec, to: Decision, key: DecisionKey): C
   return changes(
     `lay "${to}" ready`,
     script(
-      `file=$1
-mkdir -p "\${file%/*}"
-printf '%s %s\\n' "$2" "$3" > "$file.new"
-sync "$file.new"
-mv -f "$file.new" "$file"`,
+      '. atomic-write.sh\nmkdir -p "${1%/*}"\nwrite_atomic "$1" "$2"',
       readyPath(spec, to),
-      to,
-      textOf(key),
+      `${to} ${textOf(key)}`,
     ),
   )
 }

@@ -1,4 +1,4 @@
-import { type Command, changes, script } from '../../base/command.ts'
+import { type Command, changes, sh } from '../../base/command.ts'
 import type { Marks } from './manifest.ts'
 
 /**
@@ -8,17 +8,5 @@ import type { Marks } from './manifest.ts'
 export const keepEarlierDigests = ({ file }: Pick<Marks, 'file'>): Command =>
   changes(
     'keep the digests that an earlier run has noted, if there was one',
-    script(
-      `marks=$1 newest=
-[ ! -e "$marks" ] || exit 0
-for one in "\${marks%/*/*}"/*/"\${marks##*/}"; do
-  if [ -f "$one" ] && { [ -z "$newest" ] || [ "$one" -nt "$newest" ]; }; then newest=$one; fi
-done
-[ -n "$newest" ] || exit 0
-read -r boot < /proc/sys/kernel/random/boot_id
-mkdir -p "\${marks%/*}"
-grep -a "^w.*$boot\\$" "$newest" > "$marks.earlier" || [ $? = 1 ]
-mv -f "$marks.earlier" "$marks"`,
-      file,
-    ),
+    sh('keep-earlier-digests.sh', { marks: file }),
   )

@@ -1,7 +1,6 @@
 import { dirname } from 'node:path'
-import { reads, script } from '../../base/command.ts'
+import { reads, sh } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
-import { service } from './systemd.ts'
 import { signerPath } from './unit-files.ts'
 
 /** What a host offers to a node: room, rights, ports, clock. */
@@ -24,55 +23,13 @@ export interface Ground {
   readonly ntp: string
 }
 
-/**
- * Prints room and rights of each directory, and what listens. It runs one df and leaves the rest to the shell, because
- * every host runs this while the chain stands still. A row that df leaves out counts as no room.
- */
-export const roomFunction = `
-room() (
-  words=$#
-  for dir in "$@"; do
-    at=$dir
-    while [ ! -d "$at" ]; do at=\${at%/*} at=\${at:-/}; done
-    [ -w "$at" ] || echo "readonly $at"
-    set -- "$@" "$at"
-  done
-  (shift "$words"; exec df -P -B 1 -- "$@") | {
-    read -r titles
-    while [ "$words" -gt 0 ]; do
-      read -r device blocks used free rest || free=0
-      echo "free $free $1"
-      shift
-      words=$((words - 1))
-    done
-  }
-  awk '$4 == "0A" { print "listen " $2 }' /proc/net/tcp /proc/net/tcp6 2>/dev/null || :
-)`.trim()
-
 /** One read-only look that prints `key value` lines. `user` is the service user, '' for root. */
 export function surveyGround(spec: NodeSpec, user: string) {
   return reads(
     'look at room, rights and ports',
-    script(
-      `${roomFunction}
-user=$1 pass=$2 signer=$3
-shift 3
-room "$@"
-if [ -z "$user" ] || id -u "$user" >/dev/null 2>&1; then echo 'user there'; fi
-for file in "$pass" "$signer"; do
-  if [ -z "$file" ] || [ ! -e "$file" ]; then continue; fi
-  echo "mode $(stat -c %a "$file") $file"
-  echo "owner $(stat -c %U "$file") $file"
-  if [ -n "$user" ] && id -u "$user" >/dev/null 2>&1; then
-    runuser -u "$user" -- test -r "$file" || echo "unreadable $file"
-  fi
-done
-echo "boot $(${service.bootId})"
-# Where the bus or timedated does not come up, timedatectl waits for half a minute.
-if command -v timedatectl >/dev/null 2>&1; then echo "ntp $(timeout 3 timedatectl show -p NTPSynchronized --value 2>/dev/null)"; fi`,
-      user,
-      spec.passphraseFile ?? '',
-      signerPath(spec),
+    sh(
+      'inspect-resources.sh',
+      { user, pass: spec.passphraseFile ?? '', signer: signerPath(spec) },
       ...groundDirs(spec),
     ),
   )

@@ -1,5 +1,4 @@
-import { type Command, changes, reads, script } from '../../base/command.ts'
-import { gentlyText } from './digest-text.ts'
+import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import type { ManifestEntry } from './manifest.ts'
 import { partOf } from './read-parts.ts'
 import { storeIsLocked } from './store.ts'
@@ -24,26 +23,9 @@ const rangesMax = 1_000
  * form; without that list the file has no holes.
  */
 export const lookAtLargeFile = (tree: Tree, path: string): Command =>
-  reads(
-    `see where ${path} has data`,
-    script(
-      `cd "$1"
-stat -c %a -- "$2"
-head=$(mktemp /tmp/evha-head.XXXXXX)
-trap 'rm -f -- "$head"' EXIT
-trap 'exit 143' HUP INT TERM
-tar --format=posix --sparse --sparse-version=1.0 -cf - -- "$2" 2> /dev/null | head -c 1048576 > "$head"
-field() { dd if="$head" bs=1 skip="$1" count="$2" status=none | tr -d '\\0 '; }
-[ "$(field 156 1)" = x ] || exit 0
-more=$((0$(field 124 11)))
-dd if="$head" bs=512 skip=1 count=$(((more + 511) / 512)) status=none | grep -aq 'GNU.sparse.major=1' || exit 0
-dd if="$head" bs=512 skip=$(((more + 511) / 512 + 2)) status=none |
-  LC_ALL=C awk 'NR == 1 { left = $0 * 2; next } left-- <= 0 { exit } NR % 2 == 0 { from = $0; next } { print from, $0 }'`,
-      tree.root,
-      path,
-    ),
-    { outputBytesMax: 1024 * 1024 },
-  )
+  reads(`see where ${path} has data`, sh('find-data-ranges.sh', { root: tree.root, path }), {
+    outputBytesMax: 1024 * 1024,
+  })
 
 /** Reads what `lookAtLargeFile` printed. */
 export function readLargeFile(text: string, size: number): { mode: string; ranges: readonly Range[] } {
@@ -80,22 +62,7 @@ export const packRanges = (
 ): Command =>
   reads(
     `read a part of ${path}`,
-    script(
-      `cd "$1"
-exec 3< "$2"
-if [ "$3" = gently ]; then ${gentlyText}; fi
-shift 3
-at=0
-while [ $# -gt 0 ]; do
-  dd bs=1M iflag=skip_bytes,count_bytes,fullblock "skip=$(($1 - at))" "count=$2" status=none <&3
-  at=$(($1 + $2))
-  shift 2
-done`,
-      tree.root,
-      path,
-      gently ? 'gently' : 'still',
-      ...words(ranges),
-    ),
+    sh('pack-ranges.sh', { root: tree.root, path, pace: gently ? 'gently' : 'still' }, ...words(ranges)),
     { timeoutMs },
   )
 
@@ -108,30 +75,7 @@ export const unpackRanges = (
 ): Command =>
   changes(
     `write a part of ${part}`,
-    script(
-      `root=$1 lock=$2 part=$3 to=$4
-shift 4
-cd "$root"
-[ -d "$lock" ] || mkdir -p "$lock"
-exec 9< "$lock"
-flock -n -E ${storeIsLocked} 9
-mkdir -p -- "$(dirname -- "$part")"
-# What is there beyond that came to this host alone.
-truncate -s "$1" -- "$part"
-end=0
-while [ $# -gt 0 ]; do
-  dd "of=$part" bs=1M iflag=count_bytes,fullblock oflag=seek_bytes conv=notrunc "seek=$1" "count=$2" status=none
-  end=$(($1 + $2))
-  shift 2
-done
-if [ "$(stat -c %s -- "$part")" != "$end" ]; then echo "the stream of \${part##*/} ended early" >&2; exit 1; fi
-truncate -s "$to" -- "$part"`,
-      tree.root,
-      tree.lock,
-      part,
-      String(to),
-      ...words(ranges),
-    ),
+    sh('unpack-ranges.sh', { root: tree.root, lock: tree.lock, part, to }, ...words(ranges)),
     { timeoutMs },
   )
 

@@ -1,11 +1,11 @@
-import { reads, script } from '../../base/command.ts'
+import { reads, sh } from '../../base/command.ts'
 import { type LogEvent, readLog } from '../../evnode/logs.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
 import { must } from '../ask.ts'
 import type { CommonContext, Host } from '../step.ts'
-import { type Ground, groundDirs, readGround, roomFunction } from './ground.ts'
-import { listPermitsText, permitDirs } from './permits.ts'
-import { readUnit, service, type UnitState } from './systemd.ts'
+import { type Ground, groundDirs, readGround } from './ground.ts'
+import { permitDirs } from './permits.ts'
+import { readUnit, type UnitState, unitProperties } from './systemd.ts'
 
 /** What one round trip shows of a host's unit. */
 export interface HostLook {
@@ -22,32 +22,15 @@ export interface GroundLook extends HostLook {
 
 /** Looks at permits, unit and boot id of a host, one right after the other. */
 export async function lookAt(context: CommonContext, host: Host): Promise<HostLook> {
-  const { spec } = host
-  const asked = reads(
-    `look at ${spec.unit}, its permits and the boot id`,
-    script(lookText, ...lookWords(spec)),
-  )
+  const asked = reads(`look at ${host.spec.unit}, its permits and the boot id`, inspectHost(host.spec))
   return readLook(parts(await must(context, host, asked)))
 }
 
 /** The same with the room and the ports of the host. */
 export async function lookAtGround(context: CommonContext, host: Host): Promise<GroundLook> {
-  return readGroundLook(await must(context, host, groundLook(host.spec)))
-}
-
-function groundLook(spec: NodeSpec) {
-  const words = lookWords(spec)
-  return reads(
-    `look at ${spec.unit}, its permits, the boot id, room and ports`,
-    script(
-      `${roomFunction}\n${lookText}\necho --\nshift ${words.length}\nroom "$@"`,
-      ...words,
-      ...groundDirs(spec),
-    ),
-  )
-}
-
-function readGroundLook(text: string): GroundLook {
+  const { spec } = host
+  const says = `look at ${spec.unit}, its permits, the boot id, room and ports`
+  const text = await must(context, host, reads(says, inspectHost(spec, groundDirs(spec))))
   const [permits = '', unit = '', bootId = '', ground = ''] = parts(text, 4)
   return { ...readLook([permits, unit, bootId]), ground: readGround(ground) }
 }
@@ -57,15 +40,9 @@ export function readLook([permits = '', unit = '', bootId = '']: readonly string
   return { permits: permits.trim(), unit: readUnit(unit), bootId: bootId.trim() }
 }
 
-const lookText = `${listPermitsText}
-echo --
-${service.state('"$3"')}
-echo --
-${service.bootId}`
-
-function lookWords(spec: NodeSpec): string[] {
-  const dirs = permitDirs(spec)
-  return [dirs.durable, dirs.volatile, spec.unit]
+function inspectHost(spec: NodeSpec, dirs: readonly string[] = []) {
+  const { durable, volatile } = permitDirs(spec)
+  return sh('inspect-host.sh', { durable, volatile, unit: spec.unit, properties: unitProperties }, ...dirs)
 }
 
 /** What the host waits for before it answers, and how often it looks; the pause between two looks is short. */
@@ -110,41 +87,15 @@ export function showUnitAndLog(
 ) {
   return reads(
     `read state and log of ${unit}`,
-    script(
-      `looks=$3 nl='
-'
-show() {
-  shown=$(${service.state('"$1"')}) now=
-  case $shown in *InvocationID=*) now=\${shown#*InvocationID=} now=\${now%%"$nl"*} ;; esac
-}
-show "$1"
-invocation=$now log= listens=0 pid=\${shown#*MainPID=}
-pid=\${pid%%"$nl"*}
-while [ -n "$invocation" ]; do
-  log=$(${service.log('"$invocation"', '"$2"')})
-  looks=$((looks - 1))
-  case $log in *"$4"*) break ;; esac
-  case $shown in *ActiveState=active*) ;; *) break ;; esac
-  if [ "$looks" -le 0 ] || [ ! -e "/proc/$pid" ]; then break; fi
-  if [ -n "$5" ] && grep -q -F "$5" /proc/net/tcp /proc/net/tcp6 2>/dev/null; then
-    listens=$((listens + 1))
-    [ "$listens" -lt ${listeningLooks} ] || break
-  fi
-  sleep 0.02
-done
-# While its process lives, the state is as it was shown.
-if [ "$pid" != 0 ] && [ ! -e "/proc/$pid" ]; then
-  show "$1"
-  # Another invocation has another log.
-  [ "$now" = "$invocation" ] || log=
-fi
-printf '%s\n--\n%s\n--\n%s\n' "$shown" "$listens" "$log"`,
+    sh('await-unit-log.sh', {
       unit,
-      String(linesMax),
-      String(looksMax),
+      lines: linesMax,
+      looks: looksMax,
       text,
       listener,
-    ),
+      enough: listeningLooks,
+      properties: unitProperties,
+    }),
   )
 }
 

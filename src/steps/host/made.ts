@@ -1,4 +1,4 @@
-import { type Command, changes, script } from '../../base/command.ts'
+import { type Command, changes, sh } from '../../base/command.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
 
@@ -31,47 +31,13 @@ const numbered = (spec: NodeSpec) => [...made(spec), ...above(spec)].map((path, 
 export const noteAbsent = (spec: NodeSpec, user: string): Command =>
   changes(
     'note the missing files',
-    script(
-      `ledger=$1 user=$2
-shift 2
-if [ -d "$ledger" ]; then exit 0; fi
-rm -rf -- "$ledger.new"
-mkdir -p "$ledger.new"
-if [ -n "$user" ]; then id -u "$user" >/dev/null 2>&1 || : > "$ledger.new/user"; fi
-while [ "$#" -gt 0 ]; do
-  if [ ! -e "$2" ]; then : > "$ledger.new/$1"; fi
-  shift 2
-done
-sync "$ledger.new"
-mv -T "$ledger.new" "$ledger"`,
-      ledger(spec),
-      user,
-      ...numbered(spec).flat(),
-    ),
+    sh('note-absent.sh', { ledger: ledger(spec), user }, ...numbered(spec).flat()),
   )
 
 /** Removes what did not exist before: the node's own files whole, the directories above them only when empty. */
 export const removeMade = (spec: NodeSpec, user: string): Command =>
   changes(
     'remove everything that was made for the new chain',
-    script(
-      `ledger=$1 user=$2 own=$3
-shift 3
-if [ ! -d "$ledger" ]; then exit 0; fi
-while [ "$#" -gt 0 ]; do
-  if [ -e "$ledger/$1" ]; then
-    if [ "$1" -lt "$own" ]; then rm -rf -- "$2"; else rmdir -- "$2" 2>/dev/null || :; fi
-  fi
-  shift 2
-done
-if [ -e "$ledger/user" ]; then
-  userdel "$user" 2>/dev/null || :
-  if id -u "$user" >/dev/null 2>&1; then echo "the user $user is still there" >&2; exit 1; fi
-fi`,
-      ledger(spec),
-      user,
-      String(made(spec).length),
-      ...numbered(spec).flat(),
-    ),
+    sh('remove-made.sh', { ledger: ledger(spec), user, own: made(spec).length }, ...numbered(spec).flat()),
     { timeoutMs: 120_000 },
   )

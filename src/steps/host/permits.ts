@@ -1,6 +1,5 @@
 import { type Command, changes, reads, script } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
-import { service } from './systemd.ts'
 
 /** A `durable` permit survives a reboot; a `volatile` one does not. */
 export type Lasting = 'durable' | 'volatile'
@@ -24,7 +23,7 @@ export function allowRaft(spec: NodeSpec): Command {
   return changes(
     'give the durable Raft permit and enable the unit',
     script(
-      `mkdir -p "$1"\n: > "$1/raft"\nsync "$1/raft" "$1"\n${service.enable('"$2"')}`,
+      `mkdir -p "$1"\n: > "$1/raft"\nsync "$1/raft" "$1"\nsystemctl enable "$2"`,
       permitDirs(spec).durable,
       spec.unit,
     ),
@@ -47,14 +46,11 @@ done`,
   )
 }
 
-/** The text of a script that prints one line `MODE LASTING` for each permit that stands; $1 and $2 are the directories. */
-export const listPermitsText = `for mode in single raft; do
-  if [ -e "$1/$mode" ]; then echo "$mode durable"; fi
-  if [ -e "$2/$mode" ]; then echo "$mode volatile"; fi
-done`
-
 /** Prints the permits that stand. */
 export function listPermits(spec: NodeSpec): Command {
   const dirs = permitDirs(spec)
-  return reads('read the permits', script(listPermitsText, dirs.durable, dirs.volatile))
+  return reads(
+    'read the permits',
+    script('. list-permits.sh\nlist_permits "$@"', dirs.durable, dirs.volatile),
+  )
 }

@@ -1,5 +1,5 @@
-import { type Command, changes, script } from '../../base/command.ts'
-import { gentlyText, partBytes, partText, quoted, sumText } from './digest-text.ts'
+import { type Command, changes, sh } from '../../base/command.ts'
+import { partBytes } from './digest-text.ts'
 import type { ManifestEntry, Marks } from './manifest.ts'
 import type { Tree } from './tree.ts'
 
@@ -19,18 +19,9 @@ export const partOf = (path: string, { size, touched }: Version): string =>
 
 export const isPart = (path: string): boolean => path.endsWith(partSuffix)
 
-/** The same name, in awk. */
-export const partOfText = `
-    function partOf(path, touched, size) { return path "." touched "-" size "${partSuffix}" }`
-
 /** True for a file that is digested by its data alone, and not in parts. */
 export const isMostlyHole = ({ size, dataBytes }: Pick<ManifestEntry, 'size' | 'dataBytes'>): boolean =>
   dataBytes * 2 < size
-
-const onePartText = `${sumText}
-said=$(${partText('$file', '$1')} | sum)
-[ -e "$file" ]
-printf '%s\\t%s\\t%s\\t%s\\n' "$name" "$1" "\${said%% *}" "$within" >> "$sums"`
 
 /** Some parts of a large file. */
 export interface Parts {
@@ -60,30 +51,16 @@ export const readParts = (
 ): Command =>
   changes(
     `read a part of ${file} for its digest, and note it`,
-    script(
-      `cd "$1"
-file=$2 name=$3 sums=$4.parts scope=$5
-if [ "$6" = gently ]; then ${gentlyText}; fi
-${sumText}
-[ -d "\${sums%/*}" ] || mkdir -p "\${sums%/*}"
-read -r boot < /proc/sys/kernel/random/boot_id
-with=$(fastest)
-within="$boot $scope" known=/dev/null
-export file name sums within with
-if [ "$9" = missing ] && [ -e "$sums" ]; then known=$sums; fi
-seq "$7" "$8" | awk -F '\\t' '
-  part == 1 { if ($1 == ENVIRON["name"] && $4 == ENVIRON["within"]) known[$2]; next }
-  !($1 in known)
-' part=1 "$known" part=2 - | xargs -r -n 1 -P "$(nproc)" sh -euc '${quoted(onePartText)}' sh`,
-      tree.root,
+    sh('read-parts.sh', {
+      root: tree.root,
       file,
       name,
-      marks.file,
-      marks.scope,
-      gently ? 'gently' : 'still',
-      String(Math.floor(from / partBytes)),
-      String(Math.ceil(to / partBytes) - 1),
+      sums: `${marks.file}.parts`,
+      scope: marks.scope,
+      pace: gently ? 'gently' : 'still',
+      first: Math.floor(from / partBytes),
+      last: Math.ceil(to / partBytes) - 1,
       which,
-    ),
+    }),
     { timeoutMs },
   )

@@ -11,7 +11,7 @@ export const writeStamp = (spec: NodeSpec, stamp: string) =>
   changes(
     'stamp the Raft directory',
     script(
-      'mkdir -p "${1%/*}"\nprintf %s "$2" > "$1.new"\nsync "$1.new"\nmv -f "$1.new" "$1"',
+      '. atomic-write.sh\nmkdir -p "${1%/*}"\nprintf %s "$2" > "$1.new"\nrename_synced "$1.new" "$1"',
       stampFile(spec),
       stamp,
     ),

@@ -1,8 +1,7 @@
-import { reads, script } from '../../base/command.ts'
+import { reads, sh } from '../../base/command.ts'
 import { must } from '../ask.ts'
 import type { CommonContext, Host } from '../step.ts'
 import { parts } from './look.ts'
-import { service } from './systemd.ts'
 
 /** Why systemd did not start a unit, in its own words. */
 export interface StartFailure {
@@ -30,27 +29,6 @@ const settings: Readonly<Record<number, string>> = {
   243: 'LoadCredential=',
 }
 
-/**
- * Shows state and commands of a unit that did not start, the units it needs that are not up, and the log of the start.
- */
-const lookAtFailed = (unit: string) =>
-  reads(
-    `look why ${unit} did not start`,
-    script(
-      `shown=$(${service.properties('"$1"', 'Result', 'ExecCondition', 'ExecStartPre', 'ExecStart', 'ExecStartPost', 'InvocationID')})
-printf '%s\\n--\\n' "$shown"
-for needed in $(${service.values('"$1"', 'Requires', 'Requisite', 'BindsTo')}); do
-  ${service.isUp('"$needed"')} || echo "$needed"
-done
-echo --
-id=\${shown#*InvocationID=} id=\${id%%[!0-9a-f]*}
-if [ -n "$id" ]; then
-  ${service.allLogged('"$id"', 40)}
-fi`,
-      unit,
-    ),
-  )
-
 /** Finds out why a start failed; `said` is the output of systemctl. */
 export async function whyNotStarted(
   context: CommonContext,
@@ -58,7 +36,8 @@ export async function whyNotStarted(
   unit: string,
   said: string,
 ): Promise<StartFailure> {
-  return readStartFailure(unit, said, `${await must(context, host, lookAtFailed(unit))}\n`)
+  const asked = reads(`look why ${unit} did not start`, sh('inspect-failed-start.sh', { unit }))
+  return readStartFailure(unit, said, `${await must(context, host, asked)}\n`)
 }
 
 export function readStartFailure(unit: string, said: string, looked: string): StartFailure {

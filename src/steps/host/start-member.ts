@@ -1,9 +1,7 @@
-import { type Command, changes, script } from '../../base/command.ts'
+import { type Command, changes, sh } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
-import { refuseBesideText } from './beside.ts'
 import { type Lasting, permitDirs } from './permits.ts'
 import { stampFile } from './stamp.ts'
-import { unitFunctions } from './systemd.ts'
 
 /** Exit code of `startMember` when the Raft directory has another stamp; nothing was done then. */
 export const otherStamp = 65
@@ -24,30 +22,13 @@ export interface MemberStart {
 export function startMember(spec: NodeSpec, { permit, stamp, beside = '' }: MemberStart): Command {
   return changes(
     permit === undefined ? `start ${spec.unit}` : `give the ${permit} Raft permit and start ${spec.unit}`,
-    script(
-      `unit=$1 permits=$2 lasting=$3 file=$4 stamp=$5
-${refuseBesideText}
-${unitFunctions}
-if [ -n "$6" ]; then beside "$6"; fi
-if [ -n "$stamp" ]; then
-  stands=
-  if [ -e "$file" ]; then read -r stands < "$file" || :; fi
-  [ "$stands" = "$stamp" ] || exit ${otherStamp}
-fi
-if [ -n "$permits" ]; then
-  [ -d "$permits" ] || mkdir -p "$permits"
-  : > "$permits/raft"
-  # What a reboot shall take needs no disk.
-  [ "$lasting" = volatile ] || sync "$permits/raft" "$permits"
-fi
-start_unit "$unit"
-date +%s%3N`,
-      spec.unit,
-      permit === undefined ? '' : permitDirs(spec)[permit],
-      permit ?? '',
-      stampFile(spec),
-      stamp ?? '',
+    sh('start-member.sh', {
+      unit: spec.unit,
+      permits: permit === undefined ? '' : permitDirs(spec)[permit],
+      lasting: permit ?? '',
+      file: stampFile(spec),
+      stamp: stamp ?? '',
       beside,
-    ),
+    }),
   )
 }

@@ -1,6 +1,6 @@
-import { type Command, reads, script } from '../../base/command.ts'
+import { type Command, reads, script, sh } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
-import { service } from './systemd.ts'
+import { unitProperties } from './systemd.ts'
 
 const fileOf = (spec: NodeSpec, run: string, attempt: number) =>
   `${spec.paths.evha}/runs/${run}/stop.${attempt}`
@@ -18,26 +18,7 @@ export function stopAndRecordArgv(
   asks: string,
   question: readonly string[] = [],
 ): Command['argv'] {
-  return script(
-    `file=$1 unit=$2 asks=$3
-shift 3
-[ -d "\${file%/*}" ] || mkdir -p "\${file%/*}"
-[ -s "$file.asked" ] || date +%s%N > "$file.asked"
-sh -c "$asks"
-${service.stop('"$unit"')}
-if [ ! -s "$file" ]; then
-  gone=$(date +%s%N) said=
-  # An answer is a refusal, with an exit code of its own.
-  if [ $# -gt 0 ]; then said=$("$@" 2>&1) || :; fi
-  read -r asked < "$file.asked"
-  printf '%s %s\\n%s\\n' "$asked" "$gone" "$said" > "$file.new"
-  mv -f "$file.new" "$file"
-fi`,
-    fileOf(spec, run, attempt),
-    spec.unit,
-    asks,
-    ...question,
-  )
+  return sh('stop-and-record.sh', { file: fileOf(spec, run, attempt), unit: spec.unit, asks }, ...question)
 }
 
 /** Lines of the log to read after a stop: enough for the shutdown and the last block before it. */
@@ -50,11 +31,11 @@ export function lookAtStopped(spec: NodeSpec, run: string, attempt: number, invo
     script(
       `date +%s%N
 echo --
-${service.state('"$2"')}
+systemctl show "$2" --property=${unitProperties}
 echo --
 if [ -e "$1" ]; then cat "$1"; fi
 echo --
-[ -z "$3" ] || ${service.log('"$3"', stopLinesMax)}`,
+[ -z "$3" ] || journalctl --no-pager --quiet -o short-unix -n ${stopLinesMax} _SYSTEMD_INVOCATION_ID="$3"`,
       fileOf(spec, run, attempt),
       spec.unit,
       invocation,

@@ -1,9 +1,6 @@
-import { type Command, changes, reads, script } from '../../base/command.ts'
+import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
-import { gentlyText } from './digest-text.ts'
-import { changesWords, listChangesText } from './list-changes.ts'
 import { listingBytesMax, type Marks } from './manifest.ts'
-import { readFilesText, readWords } from './read-files.ts'
 import { lockDir, type Tree } from './tree.ts'
 
 /**
@@ -14,8 +11,9 @@ export function packStore(tree: Tree, paths: readonly string[], still: boolean, 
   return reads(
     `read ${paths.length} files of ${tree.what}`,
     script(
-      `cd "$1"
-if [ "$2" = hot ]; then ${gentlyText}; fi
+      `. gently.sh
+cd "$1"
+if [ "$2" = hot ]; then gently; fi
 tar --format=gnu --sparse --warning=no-file-changed --ignore-failed-read -cf - --null --verbatim-files-from -T - || [ "$? $2" = '1 hot' ]`,
       tree.root,
       still ? 'still' : 'hot',
@@ -43,42 +41,21 @@ export interface Unpacking {
 
 /** Writes a tar stream into a tree under its own lock, so that nothing can open a store meanwhile. */
 export function unpackStore(tree: Tree, { owner, told, timeoutMs }: Unpacking): Command {
-  const marks = told?.marks ?? { file: '', scope: '' }
-  const words = [...readWords(tree, { marks }), ...changesWords(tree, marks, told?.since ?? '')]
   return changes(
     `write files of ${tree.what}`,
-    script(
-      `${readFilesText}
-${listChangesText}
-root=$1 dir=$2 lock=$3 owner=$4 told=$5
-shift 5
-cd "$root"
-[ -d "$lock" ] || mkdir -p "$lock"
-exec 9< "$lock"
-flock -n -E ${storeIsLocked} 9
-if [ -n "$told" ]; then
-  # Before anything is written, while the directories still have their times.
-  ( shift 4; list_changes "$1" "$2" "$3" "$4" "$5" )
-fi
-if [ $# -gt ${words.length} ]; then
-  ( shift ${words.length}; rm -f -- "$@"; for path in "$@"; do printf '%s\\t%s\\n' - "$path"; done )
-fi
-written=$(tar --format=gnu --sparse --overwrite --quoting-style=literal -xvpf -)
-if [ -z "$told" ]; then
-  if [ -n "$owner" ]; then find "$dir" ! -user "$owner" -exec chown -h "$owner" {} +; fi
-  exit 0
-fi
-# The passes before this one have seen to all other files.
-if [ -n "$owner" ]; then
-  printf '%s\\n' "$written" | while IFS= read -r path; do printf '%s\\n' "$path" "\${path%/*}"; done | xargs -d '\\n' -r chown -h -- "$owner"
-fi
-printf '%s\\n' "$written" | read_files "$1" "$2" "$3" "$4"`,
-      tree.root,
-      tree.dir,
-      tree.lock,
-      owner,
-      told === undefined ? '' : 'told',
-      ...words,
+    sh(
+      'unpack-store.sh',
+      {
+        root: tree.root,
+        dir: tree.dir,
+        lock: tree.lock,
+        owner,
+        told: told === undefined ? '' : 'told',
+        out: tree.leftOut.join(' '),
+        marks: told?.marks.file ?? '',
+        scope: told?.marks.scope ?? '',
+        since: told?.since ?? '',
+      },
       ...(told?.remove ?? []),
     ),
     { timeoutMs, outputBytesMax: listingBytesMax },

@@ -1,4 +1,4 @@
-import { type Command, changes, reads, script } from '../../base/command.ts'
+import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import { holds } from '../ask.ts'
 import type { CommonContext, Host } from '../step.ts'
 
@@ -7,28 +7,7 @@ import type { CommonContext, Host } from '../step.ts'
  * file is there already.
  */
 export function copyOver(from: string, to: string, keep: string | null): Command {
-  return changes(
-    `put ${to} in place`,
-    script(
-      `if [ ! -e "$1" ]; then exit 0; fi
-if [ -n "$3" ] && [ -e "$2" ] && [ ! -e "$3" ]; then
-  mkdir -p "\${3%/*}"
-  cp -p "$2" "$3.new"
-  sync "$3.new"
-  mv -f "$3.new" "$3"
-fi
-mkdir -p "\${2%/*}"
-cp "$1" "$2.evha-new"
-if [ -e "$2" ]; then chown --reference="$2" "$2.evha-new"; chmod --reference="$2" "$2.evha-new"; fi
-sync "$2.evha-new"
-mv -f "$2.evha-new" "$2"
-sync "\${2%/*}"
-rm -f "$1"`,
-      from,
-      to,
-      keep ?? '',
-    ),
-  )
+  return changes(`put ${to} in place`, sh('install-staged.sh', { staged: from, live: to, keep: keep ?? '' }))
 }
 
 /** Moves a file into the directory of `to`, under its own name, where nothing loads it; a missing one is fine. */

@@ -16,22 +16,11 @@ export interface UnitState {
   readonly user: string
 }
 
-const properties = [
-  'LoadState',
-  'ActiveState',
-  'SubState',
-  'Result',
-  'MainPID',
-  'ExecMainStatus',
-  'InvocationID',
-  'FragmentPath',
-  'DropInPaths',
-  'UnitFileState',
-  'NeedDaemonReload',
-  'User',
-]
+/** All that `readUnit` reads, as `--property` takes it. */
+export const unitProperties =
+  'LoadState,ActiveState,SubState,Result,MainPID,ExecMainStatus,InvocationID,FragmentPath,DropInPaths,UnitFileState,NeedDaemonReload,User'
 
-const stateOption = `--property=${properties.join(',')}`
+const stateOption = `--property=${unitProperties}`
 
 /**
  * How scripts call systemd; no other file knows. Units and invocations are passed as the script has them, such as

@@ -1,8 +1,8 @@
-import { type Command, changes, script } from '../../base/command.ts'
+import { type Command, changes, sh } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
 import { type HostLook, parts, readLook } from './look.ts'
-import { listPermitsText, permitDirs } from './permits.ts'
-import { readUnit, service, type UnitState } from './systemd.ts'
+import { permitDirs } from './permits.ts'
+import { readUnit, type UnitState, unitProperties } from './systemd.ts'
 import { permitDropInPath } from './unit-files.ts'
 
 /** The state of the fence, and the result of the start. */
@@ -14,28 +14,16 @@ export interface FenceTried {
 
 /** Looks at the fence and starts the unit only if it stands, in one round trip; systemd must refuse the start. */
 export function tryFence(spec: NodeSpec): Command {
-  const dirs = permitDirs(spec)
+  const { durable, volatile } = permitDirs(spec)
   return changes(
     `see that ${spec.unit} is fenced, then try to start it`,
-    script(
-      `unit=$3 dropin=$4
-permits=$(${listPermitsText})
-shown=$(${service.state('"$unit"')})
-printf '%s\n--\n%s\n--\n' "$permits" "$shown"
-${service.bootId}
-echo --
-case $permits in *single*) exit 0 ;; esac
-case $shown in *NeedDaemonReload=yes*) exit 0 ;; esac
-case $shown in *"$dropin"*) ;; *) exit 0 ;; esac
-code=0
-said=$(${service.start('"$unit"')} 2>&1) || code=$?
-printf '%s\n%s\n--\n' "$code" "$said"
-${service.state('"$unit"')}`,
-      dirs.durable,
-      dirs.volatile,
-      spec.unit,
-      permitDropInPath(spec),
-    ),
+    sh('try-fence.sh', {
+      durable,
+      volatile,
+      unit: spec.unit,
+      dropin: permitDropInPath(spec),
+      properties: unitProperties,
+    }),
   )
 }
 

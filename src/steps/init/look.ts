@@ -2,9 +2,8 @@ import { reads, script } from '../../base/command.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import { databaseMark } from '../../evnode/store.ts'
 import { isNodeStart } from '../../evnode/unit.ts'
-import { programFunctions } from '../container/launcher.ts'
 import { labelledLines } from '../host/labelled-lines.ts'
-import { service, showServices } from '../host/systemd.ts'
+import { showServices } from '../host/systemd.ts'
 import type { HostProcess } from '../prepare/starters/starters.ts'
 
 /** What a host reports before evha knows anything about it. */
@@ -36,8 +35,8 @@ export const lookAtHost = () =>
   reads(
     'see what host it is',
     script(`echo "hostname $(uname -n)"
-echo "boot $(${service.bootId})"
-echo "unitpath $(${service.unitPath})"
+echo "boot $(systemd-id128 boot-id)"
+echo "unitpath $(systemctl show --property=UnitPath --value)"
 echo "addresses $(hostname -I 2>/dev/null || true)"`),
   )
 
@@ -136,7 +135,7 @@ export const lookAtNode = (node: {
   reads(
     'look at data, binary and passphrase file',
     script(
-      `${programFunctions}
+      `. program-bytes.sh
 data=$1 binary=$2 pass=$3 mark=$4
 if [ -d "$data" ]; then
   echo "bytes $(du -s --block-size=1 "$data" 2>/dev/null | cut -f 1)"

@@ -1,5 +1,4 @@
 import { reads, script } from '../../base/command.ts'
-import { printPublicKey } from '../../evnode/home.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
 import { labelledLines } from '../host/labelled-lines.ts'
 import { genesisPath, signerPath } from '../host/unit-files.ts'
@@ -19,7 +18,8 @@ export const lookAtIdentity = (spec: NodeSpec) =>
   reads(
     'read key and genesis, the public part',
     script(
-      `if [ -f "$1" ]; then echo "signer $(${printPublicKey('$1')})"; fi
+      `. public-key.sh
+if [ -f "$1" ]; then echo "signer $(public_key "$1")"; fi
 if [ -f "$2" ]; then echo "genesis $(sha256sum < "$2" | cut -d ' ' -f 1)"; fi`,
       signerPath(spec),
       genesisPath(spec),

@@ -1,10 +1,9 @@
-import { type Command, changes, reads, script } from '../../base/command.ts'
+import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import { Secret } from '../../base/secret.ts'
 import { homeFiles, initArgv } from '../../evnode/home.ts'
 import { ballastDir } from '../../evnode/throwaway.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
 import { asServiceUser } from '../host/service-user.ts'
-import { service } from '../host/systemd.ts'
 import { permitDropInPath, unitPath } from '../host/unit-files.ts'
 import { warmUpUnit, warmUpUnitPath } from '../warm-up/place.ts'
 
@@ -104,25 +103,15 @@ if [ -n "$user" ]; then chown -R "$user" "\${dir%/*}"; fi`,
 export const removeLaid = (spec: NodeSpec, chain: string): Command =>
   changes(
     'remove the throwaway chain',
-    script(
-      `unit=$1 genesis=$2 chain=$3 pass=$4 full=$5
-shift 5
-if [ -e "$genesis" ] && ! grep -q "\\"chain_id\\": *\\"$chain\\"" "$genesis"; then
-  echo "$genesis is of another chain" >&2
-  exit 3
-fi
-${service.stop('"$full"')} 2>/dev/null || true
-${service.stop('"$unit"')} 2>/dev/null || true
-${service.disable('"$unit"')} 2>/dev/null || true
-rm -rf -- "$@"
-if [ -n "$pass" ] && [ -e "$pass.evha-rehearsal" ]; then rm -f -- "$pass" "$pass.evha-rehearsal"; fi
-${service.readFiles}
-${service.forgetFailed('"$unit" "$full"')} 2>/dev/null || true`,
-      spec.unit,
-      homeFiles(spec.home).genesis,
-      chain,
-      spec.passphraseFile ?? '',
-      warmUpUnit(spec),
+    sh(
+      'remove-throwaway-chain.sh',
+      {
+        unit: spec.unit,
+        genesis: homeFiles(spec.home).genesis,
+        chain,
+        pass: spec.passphraseFile ?? '',
+        full: warmUpUnit(spec),
+      },
       ...laid(spec),
       permitDropInPath(spec).replace(/\/[^/]*$/, ''),
       spec.paths.run,

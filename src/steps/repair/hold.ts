@@ -6,7 +6,7 @@ import { mergeDropIn } from '../after/finish.ts'
 import { must } from '../ask.ts'
 import { givePermit } from '../host/permits.ts'
 import { stampFile } from '../host/stamp.ts'
-import { isUp, readUnit, service, showUnit, unitFunctions } from '../host/systemd.ts'
+import { isUp, readUnit, showUnit } from '../host/systemd.ts'
 import { permitDropInPath } from '../host/unit-files.ts'
 import { layMember } from '../prepare/peers/lay-member.ts'
 import { type CommonContext, done, fact, type Host, notYet, type Step } from '../step.ts'
@@ -103,14 +103,13 @@ const hold = (spec: NodeSpec, run: string): Command =>
   changes(
     `keep ${spec.unit} from being started, and stop it`,
     script(
-      `${unitFunctions}
+      `. unit-control.sh
+. atomic-write.sh
 unit=$1 dropin=$2 text=$3 stamp=$4 run=$5
 mkdir -p "\${dropin%/*}"
-printf '%s# Held by %s\\n' "$text" "$run" > "$dropin.new"
-sync "$dropin.new"
-mv -f "$dropin.new" "$dropin"
+write_atomic "$dropin" "$text# Held by $run"
 sync "\${dropin%/*}"
-${service.readFiles}
+systemctl daemon-reload
 rm -f "$stamp"
 end_unit "$unit" || kill_unit "$unit"`,
       spec.unit,
@@ -133,7 +132,7 @@ export const release = (spec: NodeSpec): Command =>
 rm -f "$1"
 rmdir "\${1%/*}" 2>/dev/null || true
 sync "$2"
-${service.readFiles}`,
+systemctl daemon-reload`,
       permitDropInPath(spec),
       spec.paths.units,
     ),

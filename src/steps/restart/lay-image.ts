@@ -3,7 +3,7 @@ import { blocked } from '../../base/errors.ts'
 import { must } from '../ask.ts'
 import { containerDir } from '../container/compose-file.ts'
 import { containerFiles, memberContainer } from '../container/launcher.ts'
-import { aboutBinaryFunction, type Binary, readBinary } from '../host/binary.ts'
+import { type Binary, readBinary } from '../host/binary.ts'
 import { layInOrder } from '../host/lay.ts'
 import { fileExists } from '../host/swap.ts'
 import type { CommonContext, Host } from '../step.ts'
@@ -31,7 +31,7 @@ const tryImage = ({ spec }: Host, image: string) =>
   changes(
     `see that ${image} runs there`,
     script(
-      `${aboutBinaryFunction}
+      `. about-binary.sh
 image=$1 member=$2
 docker image inspect "$image" >/dev/null 2>&1 || docker pull --quiet "$image" >/dev/null
 program=$(docker inspect --format '{{index .Config.Entrypoint 3}}' "$member")

@@ -1,8 +1,7 @@
-import { type Command, changes, script } from '../../base/command.ts'
+import { type Command, changes, script, sh } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
 import { containerDir } from '../container/compose-file.ts'
 import { containerFiles } from '../container/launcher.ts'
-import { service } from '../host/systemd.ts'
 import { configPath } from '../host/unit-files.ts'
 
 /** A file of a node that a restart may change, and its new and old versions beside it. */
@@ -28,52 +27,15 @@ export const newFiles = (spec: NodeSpec): readonly NewFile[] => [
 
 const words = (spec: NodeSpec) => newFiles(spec).flatMap(({ live, next, old }) => [live, next, old])
 
-/**
- * Runs `swap` for each file of the node as `$live`, `$next` and `$old`, then restarts its unit, in one command on the
- * host.
- */
-const swapAndRestart = (says: string, spec: NodeSpec, swap: string): Command =>
-  changes(
-    says,
-    script(
-      `unit=$1
-shift
-while [ "$#" -gt 0 ]; do
-  live=$1 next=$2 old=$3
-  shift 3
-${swap}
-  sync "\${live%/*}"
-done
-${service.forgetFailed('"$unit"')} 2>/dev/null || true
-${service.restart('"$unit"')}`,
-      spec.unit,
-      ...words(spec),
-    ),
-    { timeoutMs: 120_000 },
-  )
+const swapAndRestart = (says: string, spec: NodeSpec, files: 'new' | 'old'): Command =>
+  changes(says, sh('swap-and-restart.sh', { unit: spec.unit, files }, ...words(spec)), { timeoutMs: 120_000 })
 
 /** Puts the new files in place, keeps the old ones beside them, and restarts. Safe to repeat. */
-export const restartWithNew = (spec: NodeSpec): Command =>
-  swapAndRestart(
-    `restart ${spec.unit}`,
-    spec,
-    `  [ -e "$next" ] || continue
-  if [ ! -e "$old" ]; then cp -Pp -- "$live" "$old.part"; sync "$old.part"; mv -f -- "$old.part" "$old"; fi
-  chown --reference="$live" "$next"
-  chmod --reference="$live" "$next"
-  sync "$next"
-  mv -f -- "$next" "$live"`,
-  )
+export const restartWithNew = (spec: NodeSpec): Command => swapAndRestart(`restart ${spec.unit}`, spec, 'new')
 
 /** Puts the old files back and restarts the node with them. */
 export const restartWithOld = (spec: NodeSpec): Command =>
-  swapAndRestart(
-    `give ${spec.unit} its old files back and restart it`,
-    spec,
-    `  rm -f -- "$next"
-  [ -e "$old" ] || continue
-  mv -f -- "$old" "$live"`,
-  )
+  swapAndRestart(`give ${spec.unit} its old files back and restart it`, spec, 'old')
 
 /** Removes new files that were not used; prints the old files that stay. */
 export const removeUnused = (spec: NodeSpec): Command =>

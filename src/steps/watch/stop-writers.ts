@@ -7,7 +7,7 @@ import { setKeyAside } from '../host/key-aside.ts'
 import { lookAt } from '../host/look.ts'
 import { permitDirs } from '../host/permits.ts'
 import { fileExists } from '../host/swap.ts'
-import { isUp, unitFunctions } from '../host/systemd.ts'
+import { isUp } from '../host/systemd.ts'
 import { signerPath } from '../host/unit-files.ts'
 import { done, notYet, type Step, type StepContext } from '../step.ts'
 
@@ -65,7 +65,7 @@ function stopWriter(spec: NodeSpec): Command {
   return changes(
     `take all permits and kill ${spec.unit}`,
     script(
-      `${unitFunctions}
+      `. unit-control.sh
 unit=$1
 shift
 for dir in "$@"; do rm -f "$dir/single" "$dir/raft"; done

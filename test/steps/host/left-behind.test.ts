@@ -4,7 +4,7 @@ import { dirname } from 'node:path'
 import { expect, test } from 'vitest'
 import { script } from '../../../src/base/command.ts'
 import type { NodeSpec } from '../../../src/runbook/load.ts'
-import { leftBehindFunction, leftBehindWords } from '../../../src/steps/host/left-behind.ts'
+import { leftBehindWords } from '../../../src/steps/host/left-behind.ts'
 import { moveRaftDirAside } from '../../../src/steps/host/stamp.ts'
 import { permitDropInPath, unitPath } from '../../../src/steps/host/unit-files.ts'
 import { aMomentLater, locally, nodeIn, scratch } from './locally.ts'
@@ -25,7 +25,7 @@ function rolledBack(): NodeSpec {
 }
 
 function leftOn(spec: NodeSpec): string[] {
-  const text = `${leftBehindFunction}\nleft_behind "$@"`
+  const text = '. left-behind.sh\nleft_behind "$@"'
   const argv = script(text, ...leftBehindWords(spec), dataOf(spec), unitPath(spec))
   const { code, stdout } = locally({ says: 'look', argv, mutates: false, timeoutMs: 10_000 })
   expect(code).toBe(0)

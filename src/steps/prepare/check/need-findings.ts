@@ -1,4 +1,4 @@
-import { reads, script } from '../../../base/command.ts'
+import { reads, sh } from '../../../base/command.ts'
 import { homeFiles } from '../../../evnode/home.ts'
 import { parseUnit, type Unit, unitList } from '../../../evnode/unit.ts'
 import { type NeedKind, type UnitNeed, unitNeeds } from '../../../evnode/unit-needs.ts'
@@ -7,28 +7,13 @@ import type { NodeSpec } from '../../../runbook/load.ts'
 import { must } from '../../ask.ts'
 import { endsContainer } from '../../container/contained.ts'
 import { blocks, type Finding, warns } from '../../finding.ts'
-import { service } from '../../host/systemd.ts'
 import type { Host, StepContext } from '../../step.ts'
 
-/** Prints the index of each missing thing; the arguments are pairs of kind and name. */
+/** Prints the index of each missing thing. */
 export const lookForNeeds = (needed: readonly UnitNeed[]) =>
   reads(
     'look for everything that the unit names',
-    script(
-      `at=0
-while [ "$#" -gt 0 ]; do
-  case $1 in
-    unit) ${service.properties('"$2"', 'LoadState')} | grep -qx LoadState=loaded ;;
-    group) getent group "$2" >/dev/null ;;
-    directory) [ -d "$2" ] ;;
-    program) command -v "$2" >/dev/null 2>&1 ;;
-    *) [ -e "$2" ] ;;
-  esac || echo "$at"
-  at=$((at + 1))
-  shift 2
-done`,
-      ...needed.flatMap(({ kind, name }) => [kind, name]),
-    ),
+    sh('find-missing-needs.sh', {}, ...needed.flatMap(({ kind, name }) => [kind, name])),
   )
 
 /** The missing things, from that output. */

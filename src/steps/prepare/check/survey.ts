@@ -1,8 +1,8 @@
-import { reads, script } from '../../../base/command.ts'
-import { homeFiles, printPublicKey } from '../../../evnode/home.ts'
+import { reads, sh } from '../../../base/command.ts'
+import { homeFiles } from '../../../evnode/home.ts'
 import type { NodeSpec } from '../../../runbook/load.ts'
-import { aboutBinaryFunction, type Binary, readBinary } from '../../host/binary.ts'
-import { leftBehindFunction, leftBehindWords } from '../../host/left-behind.ts'
+import { type Binary, readBinary } from '../../host/binary.ts'
+import { leftBehindWords } from '../../host/left-behind.ts'
 import { lockDir } from '../../host/tree.ts'
 import { configPath, genesisPath, nodeKeyPath, signerPath, unitPath } from '../../host/unit-files.ts'
 
@@ -44,52 +44,24 @@ const tools =
 
 /** One read-only look: prints `key value` lines. */
 export function surveyHost(spec: NodeSpec) {
+  const [dropin, old] = leftBehindWords(spec)
   return reads(
     'look at the host',
-    script(
-      `${aboutBinaryFunction}
-${leftBehindFunction}
-has() { command -v "$1" >/dev/null 2>&1; }
-sum() { if [ -f "$1" ]; then sha256sum < "$1" | cut -d ' ' -f 1; fi; }
-for tool in $1; do has "$tool" || echo "missing $tool"; done
-if tar --version 2>/dev/null | grep -q 'GNU tar'; then echo 'tar gnu'; fi
-about_binary "$2"
-if [ -e "$3" ]; then echo 'unit there'; fi
-if [ -e "\${10}" ]; then echo 'config there'; fi
-if [ -e "\${11}" ]; then echo 'raft there'; fi
-echo "genesis $(sum "$4")"
-echo "signer $(sum "$5")"
-if [ -f "$5" ]; then echo "signer-public $(${printPublicKey('$5')})"; fi
-if [ -e "$5" ]; then
-  real=$(cd "\${5%/*}" && pwd -P)/\${5##*/}
-  if cut -d ' ' -f 5 /proc/self/mountinfo | grep -qxF "$real"; then echo 'signer-mount there'; fi
-fi
-if [ -f "$6" ]; then echo "nodekey $(${printPublicKey('$6')})"; fi
-if [ -z "$7" ] || [ -s "$7" ]; then echo 'passphrase there'; fi
-if [ -d "$8" ]; then echo 'store there'; fi
-if ls -A "$9" 2>/dev/null | grep -qvx 'lost+found'; then echo 'any-data there'; fi
-left_behind "\${12}" "\${13}" "$3" "\${10}" "$9"
-if [ -d "$9" ]; then
-  echo "data $(du -s --block-size=1 "$9" 2>/dev/null | cut -f 1)"
-  echo "files $(du -s --inodes "$9" 2>/dev/null | cut -f 1)"
-fi
-at=$9
-while [ ! -d "$at" ]; do at=$(dirname "$at"); done
-echo "free $(df -P -B 1 "$at" | tail -n 1 | awk '{print $4}')"
-echo "clock $(date +%s%3N)"`,
+    sh('survey-host.sh', {
       tools,
-      spec.binary,
-      unitPath(spec),
-      genesisPath(spec),
-      signerPath(spec),
-      nodeKeyPath(spec),
-      spec.passphraseFile ?? '',
-      lockDir(spec),
-      homeFiles(spec.home).data,
-      configPath(spec),
-      spec.raftDir,
-      ...leftBehindWords(spec),
-    ),
+      binary: spec.binary,
+      unit: unitPath(spec),
+      genesis: genesisPath(spec),
+      signer: signerPath(spec),
+      identity: nodeKeyPath(spec),
+      passphrase: spec.passphraseFile ?? '',
+      store: lockDir(spec),
+      data: homeFiles(spec.home).data,
+      config: configPath(spec),
+      raft: spec.raftDir,
+      dropin,
+      old,
+    }),
     { timeoutMs: 60_000 },
   )
 }

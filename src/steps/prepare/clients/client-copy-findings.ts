@@ -4,7 +4,6 @@ import { type CopyPeer, copiedClientOf } from '../../client-copy/place.ts'
 import { lookAtRest, type Rest, whyNotCopied } from '../../client-copy/rest.ts'
 import { blocks, type Found, whereIdle } from '../../finding.ts'
 import { labelledLines } from '../../host/labelled-lines.ts'
-import { service } from '../../host/systemd.ts'
 import type { CommonContext, Host, StepContext } from '../../step.ts'
 
 /** The place where a client's data is to be replaced, from one look at its host. */
@@ -21,7 +20,7 @@ export const lookAtPlaceCommand = ({ peer, client }: CopyPeer) =>
   reads(
     `look at where ${client.unit} of ${peer.spec.name} keeps its data`,
     script(
-      `state=$(${service.properties('"$1"', 'LoadState')})
+      `state=$(systemctl show "$1" --property=LoadState)
 echo "load \${state#*=}"
 [ -d "$2" ] || exit 0
 echo "free $(df -P -B 1 "$2" | awk 'NR == 2 { print $4 }')"

@@ -1,8 +1,7 @@
 import { reads, script } from '../../../base/command.ts'
 import { must } from '../../ask.ts'
 import type { Finding } from '../../finding.ts'
-import { readGround, roomFunction } from '../../host/ground.ts'
-import { service } from '../../host/systemd.ts'
+import { readGround } from '../../host/ground.ts'
 import type { Host, StepContext } from '../../step.ts'
 import { away, fullNodeOf } from '../../warm-up/place.ts'
 import { takenPorts } from '../check/ground-findings.ts'
@@ -30,8 +29,8 @@ const lookAtFullNode = (unit: string) =>
   reads(
     `look at ${unit} and the ports that listen`,
     script(
-      `${roomFunction}
-case $(${service.properties('"$1"', 'ActiveState')}) in *=active | *=activating | *=deactivating) echo up ;; esac
+      `. room.sh
+case $(systemctl show "$1" --property=ActiveState) in *=active | *=activating | *=deactivating) echo up ;; esac
 room /`,
       unit,
     ),

@@ -1,5 +1,5 @@
 import { type Command, changes, reads, script } from '../../../base/command.ts'
-import { fileNames, printPublicKey, signerOfPublicKey } from '../../../evnode/home.ts'
+import { fileNames, signerOfPublicKey } from '../../../evnode/home.ts'
 import { readSigner } from '../../../evnode/signer.ts'
 import type { NodeSpec } from '../../../runbook/load.ts'
 import { contradiction, must, onEach, stuck } from '../../ask.ts'
@@ -76,7 +76,7 @@ fi`,
 
 /** Only the public key of signer.json leaves its host. */
 const readPublicKey = (spec: NodeSpec) =>
-  reads('read the public key of signer.json', script(printPublicKey('$1'), signerPath(spec)))
+  reads('read the public key of signer.json', script('. public-key.sh\npublic_key "$1"', signerPath(spec)))
 
 async function digestOn(context: StepContext, host: Host): Promise<string | undefined> {
   return readDigests(await must(context, host, digests([signerPath(host.spec)]))).get(signerPath(host.spec))

@@ -4,13 +4,7 @@ import { nodeCommand, parseUnit, type Unit } from '../../../evnode/unit.ts'
 import type { NodeSpec } from '../../../runbook/load.ts'
 import { ask, must, stuck } from '../../ask.ts'
 import { composeFile, containerDir, type ImageProgram } from '../../container/compose-file.ts'
-import {
-  containerFiles,
-  launcherText,
-  launcherVerbs,
-  memberContainer,
-  programFunctions,
-} from '../../container/launcher.ts'
+import { containerFiles, launcherText, launcherVerbs, memberContainer } from '../../container/launcher.ts'
 import { layInOrder } from '../../host/lay.ts'
 import { type MemberFacts, passphraseFileOf } from '../../host/service-user.ts'
 import { fact, type Host, type StepContext } from '../../step.ts'
@@ -110,7 +104,7 @@ export const removeContainer = ({ binary }: Pick<NodeSpec, 'binary'>) => {
   return changes(
     'remove the container of the member',
     script(
-      `${programFunctions}
+      `. program-bytes.sh
 name=$1 dir=$2 attached=$3 binary=$4
 if [ -e "$binary" ] && [ ! -e "$attached" ] && launches "$binary"; then
   docker rm --force "$name" >/dev/null 2>&1 || :

@@ -1,7 +1,6 @@
-import { changes, reads, script } from '../../../base/command.ts'
-import { homeFiles, initArgv, printPublicKey } from '../../../evnode/home.ts'
+import { changes, reads, script, sh } from '../../../base/command.ts'
+import { homeFiles, initArgv } from '../../../evnode/home.ts'
 import { must, stuck } from '../../ask.ts'
-import { programFunctions } from '../../container/launcher.ts'
 import { digests, readDigests } from '../../host/files.ts'
 import { asServiceUser, type MemberFacts, passphraseFileOf, serviceUser } from '../../host/service-user.ts'
 import { nodeKeyPath } from '../../host/unit-files.ts'
@@ -22,7 +21,7 @@ export async function layBinary(context: StepContext<MemberFacts>, peer: Host): 
       remote: context.source.remote,
       command: reads(
         'read the binary',
-        script(`${programFunctions}\nprogram_bytes "$1"`, context.source.spec.binary),
+        script('. program-bytes.sh\nprogram_bytes "$1"', context.source.spec.binary),
         { timeoutMs: copyTimeoutMs },
       ),
     },
@@ -32,13 +31,13 @@ export async function layBinary(context: StepContext<MemberFacts>, peer: Host): 
         command: changes(
           'receive the binary',
           script(
-            `mkdir -p "\${1%/*}"
+            `. atomic-write.sh
+mkdir -p "\${1%/*}"
 cat > "$1.evha-new"
 sum=$(sha256sum < "$1.evha-new")
 if [ "\${sum%% *}" != "$2" ]; then rm -f "$1.evha-new"; exit 1; fi
 chmod 755 "$1.evha-new"
-sync "$1.evha-new"
-mv -f "$1.evha-new" "$1"`,
+rename_synced "$1.evha-new" "$1"`,
             binary,
             wanted,
           ),
@@ -76,28 +75,9 @@ export async function layNodeKey(context: StepContext<MemberFacts>, peer: Host):
     peer,
     changes(
       'make a missing node key',
-      script(
-        // `ln` never replaces a file, so when a command of a killed evha still runs, the first key stays.
-        `key=$1 scratch=$2 made=$3 user=$4
-shift 4
-if [ -s "$key" ]; then exit 0; fi
-rm -rf "$scratch"
-mkdir -p "$scratch"
-if [ -n "$user" ]; then chown "$user" "$scratch"; fi
-"$@" >/dev/null
-new=$key.evha-new.$$
-cp -p "$made" "$new"
-chmod 600 "$new"
-sync "$new"
-if [ ! -s "$key" ]; then rm -f "$key"; fi
-ln "$new" "$key" 2>/dev/null || [ -s "$key" ]
-rm -f "$new"
-sync "\${key%/*}"
-rm -rf "$scratch"`,
-        nodeKeyPath(spec),
-        scratch,
-        homeFiles(scratch).nodeKey,
-        user,
+      sh(
+        'make-node-key.sh',
+        { key: nodeKeyPath(spec), scratch, made: homeFiles(scratch).nodeKey, user },
         ...init,
       ),
     ),
@@ -111,7 +91,7 @@ export async function readNodeKeyPublic(context: CommonContext, host: Host): Pro
     host,
     reads(
       'read the public node key',
-      script(`if [ -s "$1" ]; then ${printPublicKey('$1')}; fi`, nodeKeyPath(host.spec)),
+      script('. public-key.sh\nif [ -s "$1" ]; then public_key "$1"; fi', nodeKeyPath(host.spec)),
     ),
   )
 }

@@ -1,0 +1,68 @@
+# shellcheck shell=sh
+# shellcheck disable=SC2016,SC2086 # The shell that xargs starts expands its text, and $new splits into paths at newlines.
+. kept-list.sh
+
+# `differing LIST` prints `< LINE` for each file of the list that may have changed or is gone, and `> PATH` for each name that
+# is neither a table nor a directory of the list. It reads both side by side and holds only what has no partner yet.
+differing() {
+  names "$1" | list=$1 awk '
+    function advance() { if ((getline listed < list) <= 0) listed = "" }
+    BEGIN { list = ENVIRON["list"]; advance() }'"$path_awk"'
+    path == listed { advance(); next }
+    /^[.]?[.]?$/ { next }
+    path in old { delete old[path]; next }
+    {
+      while (listed in new) { delete new[listed]; advance() }
+      if (path != listed) { new[path]; old[listed] }
+      advance()
+    }
+    END {
+      if (!isWhole) exit 1
+      for (; listed != ""; advance()) old[listed]
+      for (path in new) if (path in old) delete old[path]; else if (!((path "/") in walked)) print "> " path
+      for (line in old) if (line !~ /^$|^# |\/$/) print "< " line
+    }
+  '
+}
+
+# `listChanges` in list-changes.ts describes the output.
+list_changes() (
+  root=$1 _dir=$2 out=$3 marks=$4 since=$5
+  cd "$root" || exit
+  set -f -- -name ''
+  for name in $out; do set -- "$@" -o -name "$name"; done
+  set +f
+  export LC_ALL=C since file_format
+  as_now() {
+    echo "# $since"
+    cut -s -f 3- "$marks.rest" | xargs -d '\n' -r sh -c 'exec find "$@" -maxdepth 0 -printf "$file_format"' sh 2> /dev/null
+  }
+  if [ -s "$marks.rest" ] && as_now | cmp -s - "$marks.rest"; then
+    echo "= $since"
+    exit 0
+  fi
+  read -r id < "$marks.told" && [ "$id" = "# $since" ] && lines=$(differing "$marks.told") || exit 1
+  set -f
+  IFS='
+' new=
+  { for line in $lines; do
+      case $line in '> '*) new=$new$IFS${line#> } ;; *) printf '%s\n' "$line" ;; esac
+    done
+    { [ -z "$new" ] || find $new '(' "$@" ')' -prune -o -type f -printf "$file_format"; } && echo end
+  } |
+  awk -F '\t' "$data_bytes_awk"'
+    $0 == "end" { isWhole = 1; next }
+    /^< / { old[substr($0, 3)]; next }
+    { line[++n] = $0 }
+    END {
+      if (!isWhole) exit 1
+      print "= " ENVIRON["since"]
+      for (k = 1; k <= n; k++) {
+        split(line[k], file, "\t"); split(file[1], at, ":")
+        now[file[3]]
+        if (!(line[k] in old)) print at[4] "\t" dataBytes(file[2], at[4]) "\tunread\t" at[3] "\t" file[3]
+      }
+      for (gone in old) { if (split(gone, file, "\t") == 3) gone = file[3]; if (!(gone in now)) print "-\t" gone }
+    }
+  '
+)

@@ -1,0 +1,17 @@
+#!/bin/sh
+# Writes stdin to $path if it has the digest $sha256. The mark reaches the disk before the file gets its name.
+set -eu
+path=$1 sha256=$2 owner=$3 mode=$4 mark=$5
+umask 022
+mkdir -p "${path%/*}" "${mark%/*}"
+umask 077
+cat > "$path.evha-new"
+sum=$(sha256sum < "$path.evha-new")
+if [ "${sum%% *}" != "$sha256" ]; then rm -f "$path.evha-new"; exit 1; fi
+if [ -n "$owner" ] && id -u "${owner%%:*}" >/dev/null 2>&1; then chown "$owner" "$path.evha-new" || chown "${owner%%:*}" "$path.evha-new"; fi
+chmod "$mode" "$path.evha-new"
+sync "$path.evha-new"
+: > "$mark"
+sync "$mark" "${mark%/*}"
+mv -f "$path.evha-new" "$path"
+sync "${path%/*}"

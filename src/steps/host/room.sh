@@ -1,0 +1,22 @@
+# shellcheck shell=sh
+# `room DIRS` prints room and rights of each directory, and what listens. It runs one df and leaves the rest to the shell,
+# because every host runs this during the downtime. A row that df leaves out counts as no room.
+room() (
+  words=$#
+  for dir in "$@"; do
+    at=$dir
+    while [ ! -d "$at" ]; do at=${at%/*} at=${at:-/}; done
+    [ -w "$at" ] || echo "readonly $at"
+    set -- "$@" "$at"
+  done
+  (shift "$words"; exec df -P -B 1 -- "$@") | {
+    read -r _
+    while [ "$words" -gt 0 ]; do
+      read -r _ _ _ free _ || free=0
+      echo "free $free $1"
+      shift
+      words=$((words - 1))
+    done
+  }
+  awk '$4 == "0A" { print "listen " $2 }' /proc/net/tcp /proc/net/tcp6 2>/dev/null || :
+)

@@ -1,0 +1,36 @@
+#!/bin/sh
+# Prints `key value` lines about a host's tools and the files of its node. $identity is the node key.
+set -eu
+tools=$1 binary=$2 unit=$3 genesis=$4 signer=$5 identity=$6 passphrase=$7 store=$8 data=$9 config=${10} raft=${11} dropin=${12} old=${13}
+. public-key.sh
+. about-binary.sh
+. left-behind.sh
+sum() { if [ -f "$1" ]; then sha256sum < "$1" | cut -d ' ' -f 1; fi; }
+for tool in $tools; do command -v "$tool" >/dev/null 2>&1 || echo "missing $tool"; done
+if tar --version 2>/dev/null | grep -q 'GNU tar'; then echo 'tar gnu'; fi
+about_binary "$binary"
+if [ -e "$unit" ]; then echo 'unit there'; fi
+if [ -e "$config" ]; then echo 'config there'; fi
+if [ -e "$raft" ]; then echo 'raft there'; fi
+echo "genesis $(sum "$genesis")"
+echo "signer $(sum "$signer")"
+if [ -f "$signer" ]; then echo "signer-public $(public_key "$signer")"; fi
+if [ -e "$signer" ]; then
+  real=$(cd "${signer%/*}" && pwd -P)/${signer##*/}
+  if cut -d ' ' -f 5 /proc/self/mountinfo | grep -qxF "$real"; then echo 'signer-mount there'; fi
+fi
+if [ -f "$identity" ]; then echo "nodekey $(public_key "$identity")"; fi
+if [ -z "$passphrase" ] || [ -s "$passphrase" ]; then echo 'passphrase there'; fi
+if [ -d "$store" ]; then echo 'store there'; fi
+# shellcheck disable=SC2010 # Only whether there is another name counts.
+if ls -A "$data" 2>/dev/null | grep -qvx 'lost+found'; then echo 'any-data there'; fi
+# shellcheck disable=SC2031 # The function has its own variables of these names.
+left_behind "$dropin" "$old" "$unit" "$config" "$data"
+if [ -d "$data" ]; then
+  echo "data $(du -s --block-size=1 "$data" 2>/dev/null | cut -f 1)"
+  echo "files $(du -s --inodes "$data" 2>/dev/null | cut -f 1)"
+fi
+at=$data
+while [ ! -d "$at" ]; do at=$(dirname "$at"); done
+echo "free $(df -P -B 1 "$at" | tail -n 1 | awk '{print $genesis}')"
+echo "clock $(date +%s%3N)"

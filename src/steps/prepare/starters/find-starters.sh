@@ -1,0 +1,31 @@
+#!/bin/sh
+# Prints processes that may be the node, units that trigger its unit, and lines of cron or other units that name it.
+set -eu
+home=$1 binary=$2 unit=$3 file=$4
+# What is not there is nothing found.
+set +e
+tab=$(printf '\t')
+real=$(readlink -f -- "$binary" || echo "$binary")
+{
+  grep -lzxF -e "$home" -e "--home=$home" /proc/[0-9]*/cmdline
+  # shellcheck disable=SC2010 # One ls reads the links of all processes.
+  ls -l /proc/[0-9]*/exe | grep -F -e "/exe -> $binary" -e "/exe -> $real" | sed 's|.* \(/proc/[0-9]*\)/exe -> .*|\1/cmdline|'
+} 2>/dev/null | sort -u | while read -r cmdline; do
+  dir=${cmdline%/cmdline}
+  argv=$(tr '\n\t' '  ' < "$cmdline" | tr '\0' '\t') || continue
+  parent=$(sed -n 's/^PPid:[^0-9]*//p' "$dir/status") || continue
+  names=$(tr '\n' ' ' < "$dir/environ" | tr '\0' '\n' | sed 's/=.*//' | tr '\n' ' ') || names=
+  printf 'process\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n' "${dir#/proc/}" "$parent" "$(stat -c %U "$dir")" \
+    "$(tr '\n' ' ' < "$dir/cgroup")" "$(readlink "$dir/exe")" "$(readlink "$dir/cwd")" "$names" "$argv"
+done 2>/dev/null
+for trigger in $(systemctl show "$unit" --property=TriggeredBy --value 2>/dev/null); do printf 'trigger\t%s\n' "$trigger"; done
+{
+  grep -sHF -e "${unit%.service}" -e "$binary" /etc/crontab /etc/anacrontab /etc/cron.d/* /etc/cron.hourly/* \
+    /etc/cron.daily/* /etc/cron.weekly/* /etc/cron.monthly/* /var/spool/cron/* /var/spool/cron/crontabs/*
+  for other in "${file%/*}"/*.service; do
+    if [ "$other" != "$file" ]; then grep -sHE '^[[:space:]]*Exec[A-Za-z]*=' "$other" | grep -F -e "${unit%.service}" -e "$binary"; fi
+  done
+} | grep -v '^[^:]*:[[:space:]]*#' | head -n 20 | cut -c 1-300 | while IFS= read -r found; do
+  printf 'line\t%s\t%s\n' "${found%%:*}" "$(printf %s "${found#*:}" | tr "$tab" ' ')"
+done
+true

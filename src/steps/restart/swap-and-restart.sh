@@ -1,0 +1,25 @@
+#!/bin/sh
+# Puts the `new` or the `old` files in place and restarts the unit. LIVE NEXT OLD of each file follow the parameters.
+set -eu
+unit=$1 files=$2
+shift 2
+. atomic-write.sh
+while [ "$#" -gt 0 ]; do
+  live=$1 next=$2 old=$3
+  shift 3
+  case $files in
+    new)
+      [ -e "$next" ] || continue
+      if [ ! -e "$old" ]; then cp -Pp -- "$live" "$old.part"; rename_synced "$old.part" "$old"; fi
+      chown --reference="$live" "$next"
+      chmod --reference="$live" "$next"
+      rename_synced "$next" "$live" ;;
+    old)
+      rm -f -- "$next"
+      [ -e "$old" ] || continue
+      mv -f -- "$old" "$live" ;;
+  esac
+  sync "${live%/*}"
+done
+systemctl reset-failed "$unit" 2>/dev/null || true
+systemctl restart "$unit"
