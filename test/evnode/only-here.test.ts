@@ -36,7 +36,7 @@ const facts: readonly (readonly [what: string, pattern: RegExp])[] = [
 
 const files = rooms.flatMap((room) =>
   readdirSync(join(src, room), { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.ts'))
+    .filter((name) => /\.(ts|sh)$/.test(name))
     .map((name) => join(src, room, name)),
 )
 
@@ -55,7 +55,7 @@ const told: readonly string[] = [
 ]
 
 /** Code without its comments, which may use the node's own words. */
-const code = (text: string) => text.replace(/\/\*[\s\S]*?\*\//g, '').replace(/^\s*\/\/.*$/gm, '')
+const code = (text: string) => text.replace(/^\s*\/\*[\s\S]*?\*\//gm, '').replace(/^\s*(\/\/|#).*$/gm, '')
 
 test('there is something to test, and the patterns match their targets', () => {
   expect(files.length).toBeGreaterThan(100)
