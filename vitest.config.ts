@@ -66,8 +66,10 @@ export default defineConfig({
           ...withProcesses,
           name: 'hosts',
           include: ['test/hosts/**/*.test.ts'],
-          // One set of machines at a time.
-          fileParallelism: false,
+          setupFiles: [...withProcesses.setupFiles, 'test/hosts/own-set.ts'],
+          // A set of machines keeps about one core busy.
+          maxWorkers: 2,
+          sequence: { groupOrder: 1 },
         },
       },
       {

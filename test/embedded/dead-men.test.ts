@@ -233,14 +233,17 @@ test(
 )
 
 const stepDone = 'xstate.done.actor.'
-/** The steps of all states in which the chain may stand still, before and after their effect, in order. */
+/**
+ * The moments after the steps of all states in which the chain may be down, in order. The hosts are the same before the
+ * next step.
+ */
 const moments = stateFacts(migrateMachine)
   .filter(({ path, phase }) => phase === 'window' || path === 'gate.commit' || path === 'commit.decide')
   .sort((one, other) => Number(one.path === 'commit.decide') - Number(other.path === 'commit.decide'))
   .flatMap(({ path }) => {
     const done = edges(migrateMachine).find(({ from, event }) => from === path && event.startsWith(stepDone))
     const step = done?.event.slice(stepDone.length)
-    return step === undefined ? [] : [`step.${step}.before`, `step.${step}.after`]
+    return step === undefined ? [] : [`step.${step}.after`]
   })
 
 test(

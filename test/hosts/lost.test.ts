@@ -73,31 +73,24 @@ async function rolledBackToTheEnd(hosts: Hosts): Promise<void> {
   expect(signedTwice(hosts)).toEqual([])
 }
 
-/** All nodes are stopped at each of these. The moment before the first is the one after the stop. */
-const rollbackSteps = ['forbidRaft', 'rankStores', 'restoreBest', 'moveRaftDirs', 'startSingle'] as const
+// The hosts are the same after a step and before the next one, so evha is killed at one of the two moments.
 
-hostsTest(
-  'evha is killed in a rollback, with all nodes stopped: the hosts start the cluster again',
-  { tags: 'shard-1' },
-  () =>
+/** All nodes are stopped at each of these. */
+const inRollback = [
+  ['forbidRaft.before', 'forbidRaft.after', 'rankStores.after'],
+  ['restoreBest.after', 'moveRaftDirs.after', 'startSingle.after'],
+]
+
+for (const places of inRollback)
+  hostsTest(`evha is killed in a rollback, at ${places.join(', ')}`, { tags: 'shard-1' }, () =>
     withHosts(3, async (hosts) => {
       await migrated(hosts)
-      await untilNextBlock(hosts, 'step.rankStores.before', 'rollback')
-      expect(hosts.file('node-1', '/var/lib/evha/decision')).toMatch(/^committed /)
-      await rolledBackToTheEnd(hosts)
-    }),
-)
-
-for (const step of rollbackSteps)
-  hostsTest(`evha is killed in a rollback, before and after ${step}`, { tags: 'shard-1' }, () =>
-    withHosts(3, async (hosts) => {
-      await migrated(hosts)
-      for (const place of [`step.${step}.before`, `step.${step}.after`]) {
-        await untilNextBlock(hosts, place, 'rollback')
-        // If the hosts have started the cluster again, the run continues with it, and the next rollback starts from the
-        // beginning.
-        if (hosts.file('node-1', '/var/lib/evha/decision')?.startsWith('committed') === true)
-          await goesOnWithCluster(hosts)
+      for (const place of places) {
+        await untilNextBlock(hosts, `step.${place}`, 'rollback')
+        // Until the single sequencer starts, the hosts start the cluster again, and the next rollback begins anew.
+        const isCommitted = hosts.file('node-1', '/var/lib/evha/decision')?.startsWith('committed')
+        expect(isCommitted, place).toBe(place !== 'startSingle.after')
+        if (isCommitted) await goesOnWithCluster(hosts)
       }
       await rolledBackToTheEnd(hosts)
     }),
@@ -117,20 +110,18 @@ hostsTest(
 
 /** Few enough in one test for its time limit. */
 const inWindow: readonly (readonly StepName[])[] = [
-  ['arm', 'fence'],
-  ['stopSource', 'finalSync'],
-  ['proveEqual', 'warmPeers'],
-  ['weighCommit'],
+  ['arm', 'fence', 'stopSource', 'finalSync'],
+  ['proveEqual', 'warmPeers', 'weighCommit'],
 ]
 
 for (const steps of inWindow)
   hostsTest(
-    `evha is killed in the window, before and after ${steps.join(' and ')}`,
+    `evha is killed in the window, after ${steps.join(', ')}`,
     { tags: 'shard-1' },
     () =>
       withHosts(3, async (hosts) => {
         let args = ['migrate', hosts.runbook]
-        for (const place of steps.flatMap((step) => [`step.${step}.before`, `step.${step}.after`])) {
+        for (const place of steps.map((step) => `step.${step}.after`)) {
           await untilNextBlock(hosts, place, ...args)
           args = ['resume']
         }
@@ -139,10 +130,8 @@ for (const steps of inWindow)
   )
 
 for (const place of [
-  'decide.before',
   'startQuorum.before',
   'startQuorum.after',
-  'startRest.before',
   'startRest.after',
 ])
   hostsTest(`evha is killed around the commit, at ${place}`, { tags: 'shard-1' }, () =>

@@ -1,10 +1,12 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
 import { hostsDir, run, script } from './hosts.ts'
 import { hostsTest } from './hosts-test.ts'
+
+const set = basename(hostsDir)
 
 /** Everything that machines of the tests leave when they are not taken down completely. */
 function traces(): Record<string, string> {
@@ -16,10 +18,10 @@ function traces(): Record<string, string> {
       .filter((line) => line.includes(hostsDir))
       .join('\n'),
     processes: processes.filter((line) => line.includes(`${hostsDir}/m/`)).join('\n'),
-    network: existsSync('/run/netns/evha-hosts') ? 'evha-hosts' : '',
+    network: existsSync(`/run/netns/${set}`) ? set : '',
     directory: existsSync(hostsDir) ? hostsDir : '',
     groups: ['', ...readdirSync('/sys/fs/cgroup')]
-      .map((hierarchy) => join('/sys/fs/cgroup', hierarchy, 'evha-hosts'))
+      .map((hierarchy) => join('/sys/fs/cgroup', hierarchy, set))
       .filter((group) => existsSync(group))
       .join(' '),
     nspawn: existsSync('/run/systemd/nspawn/locks') ? readdirSync('/run/systemd/nspawn/locks').join(' ') : '',
