@@ -21,10 +21,11 @@ test('each constant that a shell file repeats has the value of its module', asyn
   for (const { path, name, member, file, line } of repeated) {
     const place = `${path}: ${name} in ${file}`
     const home = modules.find(
-      (one) => one.path.endsWith(`/${file}`) && one.text.includes(`export const ${name} `),
+      (one) => one.path.endsWith(`/${file}`) && one.text.includes(`const ${name} `),
     )
-    if (home === undefined) throw new Error(`${place} is not exported there`)
-    const constant = (await import(join(src, home.path)))[name]
+    if (home === undefined) throw new Error(`${place} does not exist`)
+    const unexported = new RegExp(`^const ${name} = (\\d+)$`, 'm').exec(home.text)?.[1]
+    const constant = unexported ?? (await import(join(src, home.path)))[name]
     const value = [member === undefined ? constant : constant[member]].flat().join(' ')
     expect(` ${line.replace(/[=;']/g, ' ')} `, place).toContain(` ${value} `)
   }
