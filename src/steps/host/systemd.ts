@@ -22,40 +22,21 @@ export const unitProperties =
 
 const stateOption = `--property=${unitProperties}`
 
-/**
- * How scripts call systemd; no other file knows. Units and invocations are passed as the script has them, such as
- * `"$1"`.
- */
+/** Calls of systemd as text for a script. Units are passed as the script has them, such as `"$1"`. */
 export const service = {
   /** All that `readUnit` reads. */
   state: (unit: string) => `systemctl show ${unit} '${stateOption}'`,
   /** Lines `NAME=value`. */
   properties: (unit: string, ...names: readonly string[]) =>
     `systemctl show ${unit} --property=${names.join(',')}`,
-  /** The values alone. */
-  values: (unit: string, ...names: readonly string[]) =>
-    `systemctl show ${unit} --property=${names.join(',')} --value`,
   isUp: (unit: string) => `systemctl --quiet is-active ${unit} >/dev/null 2>&1`,
   start: (unit: string) => `systemctl start ${unit}`,
   stop: (unit: string) => `systemctl stop ${unit}`,
-  restart: (unit: string) => `systemctl restart ${unit}`,
-  /** SIGKILL to every process of it. */
-  kill: (unit: string) => `systemctl kill --signal=SIGKILL ${unit}`,
-  enable: (unit: string) => `systemctl enable ${unit}`,
   disable: (unit: string) => `systemctl disable ${unit}`,
-  forgetFailed: (units: string) => `systemctl reset-failed ${units}`,
   readFiles: 'systemctl daemon-reload',
-  /** With the journal's times, because the node's own are whole seconds. */
-  log: (invocation: string, lines: string | number) =>
-    `journalctl --no-pager --quiet -o short-unix -n ${lines} _SYSTEMD_INVOCATION_ID=${invocation}`,
-  /** The same for all its starts. */
+  /** The log of all its starts, with the journal's times, because the node's own are whole seconds. */
   lastLog: (unit: string, lines: number) =>
     `journalctl --no-pager --quiet -o short-unix -n ${lines} -u ${unit}`,
-  /** The log of one start together with systemd's own messages, without times. */
-  allLogged: (invocation: string, lines: number) =>
-    `journalctl --no-pager --quiet -o cat -n ${lines} _SYSTEMD_INVOCATION_ID=${invocation} + INVOCATION_ID=${invocation}`,
-  /** Where systemd looks for units. */
-  unitPath: 'systemctl show --property=UnitPath --value',
   /** A different id means that the host rebooted in between. */
   bootId: 'systemd-id128 boot-id',
 } as const
@@ -110,8 +91,6 @@ export const enableUnit = (unit: string) => changes(`enable ${unit}`, ['systemct
 export const disableUnit = (unit: string) => changes(`disable ${unit}`, ['systemctl', 'disable', unit])
 export const resetFailed = (unit: string) =>
   changes(`forget failed starts of ${unit}`, ['systemctl', 'reset-failed', unit])
-
-export const unitFunctions = '. unit-control.sh'
 
 /** Ends a unit and makes its name free again. */
 export const endUnit = (unit: string) =>
