@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 import { list, number, numbers, object, orNull, phase, printed, text, texts, truth } from './shape.ts'
 
 export const lab = printed({

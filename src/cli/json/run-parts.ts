@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 import { stateRows } from '../../machine/graph.ts'
 import { procedures } from '../../run/procedures.ts'
 import { failure, number, object, orNull, text, time, truth } from './shape.ts'

@@ -1,4 +1,4 @@
-import type { z } from 'zod'
+import type * as z from 'zod'
 import * as here from './here.ts'
 import * as hosts from './hosts.ts'
 import * as report from './report.ts'

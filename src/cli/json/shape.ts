@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 import { procedures } from '../../run/procedures.ts'
 
 /** Rises when a field is removed, renamed or changes its meaning; a new field does not raise it. */

@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 import { reads, script } from '../../base/command.ts'
 import { blocked } from '../../base/errors.ts'
 import { quote } from '../../remote/render.ts'

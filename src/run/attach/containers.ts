@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 import { blocked } from '../../base/errors.ts'
 import type { Container } from '../../evnode/container.ts'
 import { isNodeStart } from '../../evnode/unit.ts'

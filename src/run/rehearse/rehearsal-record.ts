@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import { blocked } from '../../base/errors.ts'
 import { makePrivateDirectory } from '../../journal/private-directory.ts'
 import { writeNewFile } from '../../journal/write-file.ts'
