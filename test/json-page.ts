@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { type JsonName, jsonForms, jsonSchemas } from '../src/cli/json/schema.ts'
-import { failure, jsonVersion } from '../src/cli/json/shape.ts'
+import { jsonVersion } from '../src/cli/json/shape.ts'
+import { failure } from '../src/run/json/fields.ts'
 
 /** The part of zod's JSON Schema that this page reads. */
 interface Node {

@@ -1,5 +1,6 @@
 import * as z from 'zod'
-import { list, number, numbers, object, orNull, phase, printed, text, texts, truth } from './shape.ts'
+import { list, number, numbers, object, orNull, phase, text, texts, truth } from '../../run/json/fields.ts'
+import { printed } from './shape.ts'
 
 export const lab = printed({
   runbook: text('a runbook for its hosts'),

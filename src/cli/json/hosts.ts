@@ -1,61 +1,23 @@
 import * as z from 'zod'
+import { checkSchema } from '../../run/json/check.ts'
 import {
-  gate,
+  chain,
   list,
   number,
   numbers,
   object,
   orNull,
-  pairs,
-  phaseName,
-  printed,
   spread,
   text,
   texts,
   time,
   truth,
-} from './shape.ts'
+} from '../../run/json/fields.ts'
+import { paperRunSchema, planSchema } from '../../run/json/plan.ts'
+import { names } from './run-parts.ts'
+import { printed } from './shape.ts'
 
-const chain = text('chain id')
-
-const finding = object({
-  level: z.enum(['blocks', 'warns', 'notes']).describe('`blocks`: no migration until it is cured'),
-  host: text('the node, or what else it is about'),
-  what: text('what is wrong'),
-  evidence: text('what was looked at, and what it gave'),
-  why: text('why it matters'),
-  cure: text('the command or edit that cures it'),
-  fix: object({
-    commands: list(z.tuple([z.string()], z.string()).readonly()).describe(
-      'argument lists, run in this order',
-    ),
-    undo: text('the command that takes it back'),
-  })
-    .optional()
-    .describe('what `check --fix` does about it; absent where evha does nothing'),
-})
-
-const checked = {
-  chain,
-  ok: truth('false: something blocks (exit 3)'),
-  findings: list(finding).describe('in the order they were looked for; the text has the worst first'),
-  isCluster: truth('the chain runs as a cluster already; the findings are about it'),
-  isNew: z
-    .literal(true)
-    .optional()
-    .describe('the chain does not exist yet; the findings are about the hosts it is to begin on'),
-  nodes: list(
-    object({
-      node: text('its name'),
-      isIn: truth('its unit runs, and it answers as a member'),
-      leads: truth('it makes the blocks'),
-      height: orNull(z.number(), 'its head'),
-    }),
-  )
-    .optional()
-    .describe('the members of such a cluster; absent for a single sequencer'),
-  facts: pairs('what was seen: label and value'),
-}
+const checked = checkSchema.shape
 
 export const check = printed(checked)
 
@@ -109,59 +71,15 @@ export const init = printed({
   warnings: texts('what would already block a migration'),
 })
 
-const command = object({
-  host: text('node'),
-  says: text('what it is for'),
-  text: text('the exact command; secrets are `[redacted]`'),
-  mutates: truth('it changes something on the host'),
-})
-
-const plannedStates = list(
-  object({
-    state: text('state of the run'),
-    phase: phaseName,
-    says: text('what it does, one sentence'),
-    words: texts('the same in more words'),
-    gate: orNull(gate, 'the gate that is asked here'),
-    irreversible: orNull(z.string(), 'what cannot be undone from here on'),
-    commands: list(command).describe('in the order they are run'),
-  }),
-).describe('the straight path from check to done')
-
-const paper = object({
-  chain,
-  source: text('the node that is the single sequencer'),
-  nodes: texts('every node'),
-  runbook: object({ path: text('the runbook'), digest: text('sha256 of what it says') }),
-  evha: object({ version: text('version of evha'), graph: text('sha256 of its state machine') }),
-  world: object({
-    binarySha256: text("sha256 of the node's binary"),
-    genesisSha256: text('sha256 of genesis.json'),
-    sourceConfigSha256: text("sha256 of the source's evnode.yaml"),
-    sourceUnitSha256: text("sha256 of the source's unit as systemd reads it"),
-    proposerAddress: text('the proposer'),
-    head: object({ height: number('the head that was seen'), hash: text('base64 of its block hash') }),
-  }).describe('what the plan was made for; if any of it changes, a saved plan is refused'),
-  states: plannedStates,
-  diff: z.record(z.string(), list(z.string())).describe("changed lines of each node's evnode.yaml"),
-  timing: text('the Raft timing, and where it comes from'),
-  unknown: texts('what a dry run cannot know'),
-})
-
 export const plan = printed({
   chain,
   ok: checked.ok,
   findings: checked.findings,
-  plan: orNull(paper, 'null: something blocks (exit 3)'),
+  plan: orNull(planSchema(names), 'null: something blocks (exit 3)'),
   file: orNull(z.string(), 'the file it was saved in; null without --out'),
 })
 
-/** The output of `restart --dry-run`. */
-export const paperRun = printed({
-  chain,
-  procedure: text('what the run would do'),
-  states: plannedStates,
-})
+export const paperRun = printed(paperRunSchema(names).shape)
 
 export const rehearsal = printed({
   id: text('id of the record'),

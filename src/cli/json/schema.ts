@@ -1,12 +1,13 @@
 import type * as z from 'zod'
+import { reportSchema } from '../../run/json/report.ts'
 import * as here from './here.ts'
 import * as hosts from './hosts.ts'
-import * as report from './report.ts'
 import * as run from './run.ts'
-import { jsonVersion } from './shape.ts'
+import { names } from './run-parts.ts'
+import { jsonVersion, printed } from './shape.ts'
 
 /** Every object that `--json` can print. docs/json.md is made from it, and the tests compare evha's output with it. */
-export const jsonSchemas = { ...report, ...run, ...hosts, ...here }
+export const jsonSchemas = { report: printed(reportSchema(names).shape), ...run, ...hosts, ...here }
 export type JsonName = keyof typeof jsonSchemas
 
 /** An object for stdout. Only `jsonOf` makes one, so nothing without a schema is printed. */

@@ -5,16 +5,11 @@ import { quoteAll, renderRedacted } from '../../remote/render.ts'
 import type { Hands } from '../../steps/hands.ts'
 import type { Host, StepContext } from '../../steps/step.ts'
 import { readHere } from '../drive/hands.ts'
+import type { Described } from '../json/fields.ts'
+import type { plannedCommand } from '../json/plan.ts'
 
 /** A planned command in readable form. */
-export interface PlannedCommand {
-  readonly host: string
-  readonly says: string
-  /** Exact, except that `[redacted]` replaces secrets. */
-  readonly text: string
-  /** False for the reading end of a copy. */
-  readonly mutates: boolean
-}
+export type PlannedCommand = Described<typeof plannedCommand>
 
 /** Collects the commands of a dry run in order, a repeated one once. */
 export class Paper {

@@ -1,15 +1,13 @@
 import type { PassphraseOf } from '../../remote/ssh-target.ts'
 import { loadRunbook } from '../../runbook/load.ts'
+import type { Described } from '../json/fields.ts'
+import type { paperRunSchema } from '../json/plan.ts'
 import type { Procedure } from '../procedure.ts'
 import { withoutRun } from '../without-run.ts'
-import { notPlanned, type PlannedState, walkOnPaper } from './walk-on-paper.ts'
+import { notPlanned, walkOnPaper } from './walk-on-paper.ts'
 
 /** A procedure on paper: what it would do, state by state. */
-export interface PaperRun {
-  readonly chain: string
-  readonly procedure: string
-  readonly states: readonly PlannedState[]
-}
+export type PaperRun = Described<typeof paperRunSchema>
 
 /**
  * Looks at the real hosts, then walks through the procedure on paper; changes nothing. Throws EvhaError as its first

@@ -8,38 +8,19 @@ import type { StepContext } from '../../steps/step.ts'
 import type { CheckReport } from '../api.ts'
 import { afterCheck } from '../check/check.ts'
 import { graphHash } from '../graph-hash.ts'
+import type { Described } from '../json/fields.ts'
+import type { planSchema } from '../json/plan.ts'
 import { migration } from '../migration.ts'
 import { refuseOtherKind } from '../other-kind.ts'
 import { evhaVersion } from '../version.ts'
 import { type Assumed, assumed } from './assumed.ts'
-import { notPlanned, type PlannedState, walkOnPaper } from './walk-on-paper.ts'
+import { notPlanned, walkOnPaper } from './walk-on-paper.ts'
 
 /** The facts for which a plan was made; any change makes the plan void. */
-export interface World {
-  readonly binarySha256: string
-  readonly genesisSha256: string
-  readonly sourceConfigSha256: string
-  readonly sourceUnitSha256: string
-  readonly proposerAddress: string
-  readonly head: Head
-}
+export type World = Plan['world']
 
 /** The whole migration on paper; the output of `plan --json`. */
-export interface Plan {
-  readonly chain: string
-  readonly source: string
-  readonly nodes: readonly string[]
-  readonly runbook: { readonly path: string; readonly digest: string }
-  readonly evha: { readonly version: string; readonly graph: string }
-  readonly world: World
-  readonly states: readonly PlannedState[]
-  /** Changed lines of each node's evnode.yaml. */
-  readonly diff: Facts['preparePeers']['diff']
-  /** The Raft timing, and its source. */
-  readonly timing: string
-  /** What a dry run cannot know, as sentences. */
-  readonly unknown: readonly string[]
-}
+export type Plan = Described<typeof planSchema>
 
 /** The result of planning: a plan, unless the preflight blocks. */
 export interface Planned {

@@ -5,21 +5,13 @@ import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { AnyStep, StepContext } from '../../steps/step.ts'
 import { inputOf } from '../drive/rebuild.ts'
 import { ofNoRun, stepContext } from '../drive/step-context.ts'
+import type { Described } from '../json/fields.ts'
+import type { plannedStates } from '../json/plan.ts'
 import type { Procedure } from '../procedure.ts'
-import { onPaper, Paper, type PlannedCommand, paperContext } from './paper.ts'
+import { onPaper, Paper, paperContext } from './paper.ts'
 
 /** One state of the straight path: its work in words and in commands. */
-export interface PlannedState {
-  readonly state: string
-  readonly phase: string
-  readonly says: string
-  readonly words: readonly string[]
-  /** The gate of this state, if any. */
-  readonly gate: string | null
-  /** What becomes irreversible here, if anything. */
-  readonly irreversible: string | null
-  readonly commands: readonly PlannedCommand[]
-}
+export type PlannedState = Described<typeof plannedStates>[number]
 
 /** The assumptions of a dry run. */
 export interface Taken {

@@ -1,31 +1,24 @@
 import { EvhaError } from '../../base/errors.ts'
 import { listRuns } from '../../journal/runs.ts'
 import type { AskedDrill, DrillRound } from '../../steps/drill/facts.ts'
+import type { Report } from '../api.ts'
 import { readRun, type StoredRun, snapshotOf } from '../drive/rebuild.ts'
-import { type Spread, spreadOf } from '../rehearse/rehearsal-record.ts'
+import { spreadOf } from '../rehearse/rehearsal-record.ts'
 
 /** The figures of a drill's rounds. */
-export interface DrillFigures {
-  readonly gap: Spread | null
-  readonly allVoting: Spread | null
-}
-
-export const drillFigures = (rounds: readonly DrillRound[]): DrillFigures => ({
+export const drillFigures = (rounds: readonly DrillRound[]) => ({
   gap: spreadOf(rounds.flatMap(({ gapMs }) => gapMs ?? [])),
   allVoting: spreadOf(rounds.flatMap(({ allVotingMs }) => allVotingMs ?? [])),
 })
-
-/** An earlier drill for comparison. */
-export interface EarlierDrill extends DrillFigures {
-  readonly run: string
-  readonly at: string
-}
 
 /** How many earlier runs to read for it. */
 const runsMax = 50
 
 /** The last drill of the chain before this one with the same kind of failure; null if absent. */
-export function earlierDrill(stateDir: string, { header }: StoredRun): EarlierDrill | null {
+export function earlierDrill(
+  stateDir: string,
+  { header }: StoredRun,
+): NonNullable<Report['drill']>['earlier'] {
   const earlier = listRuns(stateDir)
     .filter(({ chain, run }) => chain === header.chain && run !== header.run)
     .slice(0, runsMax)

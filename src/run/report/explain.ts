@@ -1,6 +1,6 @@
 import { usage } from '../../base/errors.ts'
 import { time } from '../../base/time-words.ts'
-import { type PutAway, putAwayMark } from '../../journal/put-away.ts'
+import { putAwayMark } from '../../journal/put-away.ts'
 import { findRun } from '../../journal/runs.ts'
 import { ignores, type StateView, viewOf } from '../../machine/decider.ts'
 import { edges, type StateRow, stateRows } from '../../machine/graph.ts'
@@ -9,6 +9,8 @@ import { nearestKey } from '../../runbook/nearest-key.ts'
 import { commandOn } from '../drive/command-on.ts'
 import { isOver, nextCommand } from '../drive/ends.ts'
 import { readRun, snapshotOf } from '../drive/rebuild.ts'
+import type { Described } from '../json/fields.ts'
+import type { explanationSchema } from '../json/status.ts'
 import type { Procedure } from '../procedure.ts'
 import { procedureIn } from '../procedure-in.ts'
 import { procedures } from '../procedures.ts'
@@ -16,33 +18,10 @@ import { isDriven } from './report.ts'
 import type { Producing } from './who-produces.ts'
 
 /** A command that the operator may type in a state. */
-export interface Choice {
-  readonly command: string
-  /** Its effect, as a sentence. */
-  readonly does: string
-  /** What becomes irreversible after its approval; null when everything can be undone. */
-  readonly irreversible: string | null
-}
+export type Choice = Explanation['choices'][number]
 
 /** The output of `explain --json`. */
-export interface Explanation {
-  /** null when the question was about a state, not a run. */
-  readonly run: string | null
-  readonly chain: string | null
-  readonly state: string
-  readonly says: string
-  readonly source: string
-  /** Absent when it was not put away. */
-  readonly putAway?: PutAway
-  /** True while an abort can undo everything so far. */
-  readonly reversible: boolean
-  /** With the time of the observation. */
-  readonly runningNow: string
-  /** The hosts' answers just now; null when they were not asked or did not answer. */
-  readonly producing: Producing | null
-  readonly ifLost: { readonly workstation: string; readonly source: string; readonly anotherHost: string }
-  readonly choices: readonly Choice[]
-}
+export type Explanation = Described<typeof explanationSchema>
 
 /** The values for the placeholders of an explanation. */
 interface Names {

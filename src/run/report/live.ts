@@ -1,18 +1,11 @@
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Clock } from '../clock.ts'
+import type { Described } from '../json/fields.ts'
+import type { watchedSchema } from '../json/status.ts'
 
 /** The present progress of a run beyond its journal, only for watchers in other terminals. */
-export interface Live {
-  /** ISO time. */
-  readonly at: string
-  /** The last progress line of the state. */
-  readonly progress: string
-  /** The last height of each node. */
-  readonly heights: Readonly<Record<string, number>>
-  /** ISO time of the last height; null before the first. At a gate no node is asked, so it may be old. */
-  readonly heightsAt: string | null
-}
+export type Live = NonNullable<Described<typeof watchedSchema>['live']>
 
 const writeEveryMs = 250
 const path = (runDir: string): string => join(runDir, 'live.json')

@@ -1,18 +1,11 @@
 import { failureOf } from '../../base/errors.ts'
 import { listRuns } from '../../journal/runs.ts'
-import type { Status } from '../api.ts'
+import type { Described } from '../json/fields.ts'
+import type { listedRunSchema } from '../json/status.ts'
 import { statusOf } from './report.ts'
 
 /** One run of a state directory, in a line. */
-export interface ListedRun {
-  readonly run: string
-  readonly chain: string
-  /** ISO time. */
-  readonly beganAt: string
-  /** null when its journal cannot be read; `why` has the reason. */
-  readonly status: Pick<Status, 'procedure' | 'state' | 'outcome' | 'running' | 'putAway'> | null
-  readonly why: string | null
-}
+export type ListedRun = Described<typeof listedRunSchema>
 
 /** Every run on this workstation, the newest first. */
 export const runsIn = (stateDir: string): ListedRun[] =>

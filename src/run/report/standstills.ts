@@ -2,21 +2,10 @@ import type { StepName } from '../../base/names.ts'
 import type { JournalRecord } from '../../journal/record.ts'
 import type { Standstill } from '../../steps/chain/standstill.ts'
 import type { Facts } from '../../steps/facts.ts'
+import type { Report } from '../api.ts'
 
 /** One standstill of the chain for the run, by the blocks' own times; null when not measured. */
-export interface StoodStill {
-  readonly attempt: number
-  /**
-   * Who made the next block: the `cluster`, the single sequencer again (`return`), or the one after a `rollback`; null
-   * when nobody was seen to.
-   */
-  readonly endedBy: 'cluster' | 'return' | 'rollback' | null
-  readonly lastHeight: number | null
-  /** ISO times of the last block before it and of the first one after it. */
-  readonly lastBlockAt: string | null
-  readonly firstBlockAt: string | null
-  readonly durationMs: number | null
-}
+export type StoodStill = Report['standstills'][number]
 
 /** Every standstill in order, with attempts that went back and rollbacks. */
 export function standstillsIn(records: readonly JournalRecord[]): StoodStill[] {

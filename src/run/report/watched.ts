@@ -1,28 +1,15 @@
 import { findRun } from '../../journal/runs.ts'
 import { viewOf } from '../../machine/decider.ts'
 import type { Facts } from '../../steps/facts.ts'
-import type { Status, StepReport } from '../api.ts'
 import { readRun, snapshotOf, windowDeadline } from '../drive/rebuild.ts'
+import type { Described } from '../json/fields.ts'
+import type { watchedSchema } from '../json/status.ts'
 import { budgetCounts } from '../window/window-budget.ts'
-import { type Live, readLive } from './live.ts'
+import { readLive } from './live.ts'
 import { reportOf, statusOf } from './report.ts'
 
 /** The data of `status --watch`; with --json it prints one object for each change. */
-export interface Watched extends Status {
-  readonly stateDir: string
-  readonly gate: string | null
-  /** False once the run cannot continue. */
-  readonly open: boolean
-  /** True when `abort` is too late. */
-  readonly irreversible: boolean
-  /** Since when no sequencer produces, epoch ms by the source's clock; null while one does. */
-  readonly stoppedSinceMs: number | null
-  /** When the window's budget ends, epoch ms; null outside of the window. */
-  readonly deadlineMs: number | null
-  readonly live: Live | null
-  /** The last steps that have ended. */
-  readonly steps: readonly StepReport[]
-}
+export type Watched = Described<typeof watchedSchema>
 
 const stepsShown = 6
 
