@@ -6,11 +6,11 @@ import {
   mkdirSync,
   openSync,
   readFileSync,
-  renameSync,
   truncateSync,
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
+import { writeAtomically } from '../../base/atomic-write.ts'
 import { type Block, blockHash } from './block.ts'
 
 /** The newest forkchoice. All values are hashes. */
@@ -97,9 +97,7 @@ export class Chain {
   choose(choice: Forkchoice): void {
     const head = this.block(choice.head)
     if (head === undefined) throw new Error(`unknown head ${choice.head}`)
-    const beside = `${this.#files.choice}.new`
-    writeFileSync(beside, JSON.stringify(choice), { mode: 0o600 })
-    renameSync(beside, this.#files.choice)
+    writeAtomically(this.#files.choice, JSON.stringify(choice), { sync: false })
     this.#choice = choice
     this.#number(head)
   }

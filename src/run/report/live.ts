@@ -1,5 +1,6 @@
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { writeAtomically } from '../../base/atomic-write.ts'
 import type { Clock } from '../clock.ts'
 import type { Described } from '../json/fields.ts'
 import type { watchedSchema } from '../json/status.ts'
@@ -60,10 +61,8 @@ export class LiveFile {
       heights: this.#heights,
       heightsAt: this.#heightsAt,
     }
-    const file = path(this.#runDir)
     try {
-      writeFileSync(`${file}.new`, JSON.stringify(live), { mode: 0o600 })
-      renameSync(`${file}.new`, file)
+      writeAtomically(path(this.#runDir), JSON.stringify(live), { sync: false })
     } catch {
       // On a full disk the journal stops the run and reports it.
     }

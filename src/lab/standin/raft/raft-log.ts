@@ -1,13 +1,5 @@
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  ftruncateSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  writeSync,
-} from 'node:fs'
+import { closeSync, existsSync, ftruncateSync, openSync, readFileSync, writeSync } from 'node:fs'
+import { writeAtomically } from '../../../base/atomic-write.ts'
 import { objectOr } from '../../../evnode/json.ts'
 import type { SignedBlock } from '../chain/signed-block.ts'
 import type { Voter } from './membership.ts'
@@ -169,17 +161,17 @@ export class RaftLog {
   }
 
   #rewrite(base: { index: number; term: number }, entries: readonly Entry[]): void {
-    const fd = openSync(`${this.#path}.tmp`, 'w+', 0o600)
     const offsets: number[] = []
-    let end = writeSync(fd, `${JSON.stringify({ kind: 'base', ...base })}\n`)
-    for (const entry of entries) {
-      offsets.push(end)
-      end += writeSync(fd, `${JSON.stringify(entry)}\n`)
-    }
-    fsyncSync(fd)
-    renameSync(`${this.#path}.tmp`, this.#path)
+    let end = 0
+    writeAtomically(this.#path, (fd) => {
+      end = writeSync(fd, `${JSON.stringify({ kind: 'base', ...base })}\n`)
+      for (const entry of entries) {
+        offsets.push(end)
+        end += writeSync(fd, `${JSON.stringify(entry)}\n`)
+      }
+    })
     closeSync(this.#fd)
-    this.#fd = fd
+    this.#fd = openSync(this.#path, 'r+')
     this.#base = base
     this.#entries = [...entries]
     this.#offsets = offsets

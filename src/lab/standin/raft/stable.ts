@@ -1,4 +1,5 @@
-import { closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, writeSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
+import { writeAtomically } from '../../../base/atomic-write.ts'
 import { objectOr } from '../../../evnode/json.ts'
 
 /** Term and vote. They are on the disk before any answer, because otherwise a node could vote twice in one term. */
@@ -26,11 +27,7 @@ export class Stable {
   /** Sets the term and the vote in it. */
   set(term: number, votedFor: string): void {
     if (term === this.#term && votedFor === this.#votedFor) return
-    const fd = openSync(`${this.#path}.tmp`, 'w', 0o600)
-    writeSync(fd, JSON.stringify({ term, votedFor }))
-    fsyncSync(fd)
-    closeSync(fd)
-    renameSync(`${this.#path}.tmp`, this.#path)
+    writeAtomically(this.#path, JSON.stringify({ term, votedFor }))
     this.#term = term
     this.#votedFor = votedFor
   }

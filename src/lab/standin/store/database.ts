@@ -1,15 +1,7 @@
 import { randomBytes } from 'node:crypto'
-import {
-  closeSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { closeSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { writeAtomically } from '../../../base/atomic-write.ts'
 import { objectOr } from '../../../evnode/json.ts'
 import type { Change, Place } from './batch.ts'
 import { Memtable } from './memtable.ts'
@@ -165,8 +157,6 @@ export class Database {
   }
 
   #write(name: string, content: string | Buffer): void {
-    const path = join(this.#dir, name)
-    writeFileSync(`${path}.tmp`, content, { mode: 0o600 })
-    renameSync(`${path}.tmp`, path)
+    writeAtomically(join(this.#dir, name), content, { sync: false })
   }
 }

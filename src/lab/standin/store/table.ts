@@ -1,4 +1,5 @@
-import { closeSync, fstatSync, fsyncSync, openSync, readSync, renameSync, writeSync } from 'node:fs'
+import { fstatSync, openSync, readSync, writeSync } from 'node:fs'
+import { writeAtomically } from '../../../base/atomic-write.ts'
 import type { Place } from './batch.ts'
 
 const magic = Buffer.from('EVHASST1')
@@ -10,9 +11,11 @@ export interface Table {
   readonly places: ReadonlyMap<string, Place>
 }
 
-/** Writes a table under a temporary name and renames it, so that it is never incomplete. */
-export function writeTable(path: string, values: Iterable<readonly [key: string, value: Buffer]>): void {
-  const fd = openSync(`${path}.tmp`, 'w', 0o600)
+type Values = Iterable<readonly [key: string, value: Buffer]>
+
+export const writeTable = (path: string, values: Values) => writeAtomically(path, (fd) => writeTo(fd, values))
+
+function writeTo(fd: number, values: Values): void {
   const index: Buffer[] = []
   let pending: Buffer[] = []
   let pendingBytes = 0
@@ -39,9 +42,6 @@ export function writeTable(path: string, values: Iterable<readonly [key: string,
   foot.writeBigUInt64LE(BigInt(at), 0)
   foot.writeUInt32LE(index.length / 2, 8)
   writeSync(fd, Buffer.concat([...index, foot, magic]))
-  fsyncSync(fd)
-  closeSync(fd)
-  renameSync(`${path}.tmp`, path)
 }
 
 /** Opens a table and reads its index. Throws when it is damaged. */
