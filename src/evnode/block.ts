@@ -142,12 +142,6 @@ export function blockHash(header: Header): string {
   return createHash('sha256').update(encodeHeader(header)).digest('base64')
 }
 
-/** The block's time in milliseconds since 1970, with fractions, because gaps are computed from it. */
-export function blockTimeMs(header: Header): number {
-  const ns = BigInt(header.timeNs)
-  return Number(ns / 1_000_000n) + Number(ns % 1_000_000n) / 1_000_000
-}
-
 /** True when `next` names `previousHash` as the block before it. */
 export function linked(previousHash: string, next: Header): boolean {
   return previousHash !== '' && next.lastHeaderHash === previousHash

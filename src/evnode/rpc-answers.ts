@@ -15,14 +15,6 @@ export interface ChainState {
   readonly nextProposerAddress: string
 }
 
-/** The newest entry of one of the node's P2P stores. Its height may be above the block store's (node.md: RPC). */
-export interface StoreHead {
-  readonly height: number
-  /** base64. */
-  readonly hash: string
-  readonly timeMs: number
-}
-
 /** GetState, or undefined for another shape. */
 export function stateIn({ state }: Json): ChainState | undefined {
   if (!isObject(state)) return undefined
@@ -43,25 +35,6 @@ export function stateIn({ state }: Json): ChainState | undefined {
   }
 }
 
-/** GetP2PStoreInfo, or undefined for another shape. */
-export function storesIn({ stores }: Json): { header: StoreHead; data: StoreHead } | undefined {
-  if (!Array.isArray(stores)) return undefined
-  const header = headOf(stores, 'Header Store')
-  const data = headOf(stores, 'Data Store')
-  return header === undefined || data === undefined ? undefined : { header, data }
-}
-
-function headOf(stores: readonly unknown[], label: string): StoreHead | undefined {
-  const store = stores.find((one) => isObject(one) && one['label'] === label)
-  const head = isObject(store) ? store['head'] : undefined
-  if (!isObject(store)) return undefined
-  // An empty store has no head.
-  if (!isObject(head)) return { height: 0, hash: '', timeMs: Number.NaN }
-  const height = wholeOf(head['height'])
-  if (height === undefined || typeof head['hash'] !== 'string') return undefined
-  return { height, hash: head['hash'], timeMs: Date.parse(String(head['time'])) }
-}
-
 /** GetNamespace, or undefined for another shape. */
 export function namespacesIn(answer: Json): { header: string; data: string } | undefined {
   const [header, data] = ['headerNamespace', 'dataNamespace'].map((name) => {
@@ -70,12 +43,6 @@ export function namespacesIn(answer: Json): { header: string; data: string } | u
     return /^[0-9a-f]{58}$/.test(hex) ? hex : undefined
   })
   return header === undefined || data === undefined ? undefined : { header, data }
-}
-
-/** GetMetadata: eight bytes, little-endian (node.md: RPC). */
-export function counterIn({ value }: Json): number | undefined {
-  const bytes = Buffer.from(typeof value === 'string' ? value : '', 'base64')
-  return bytes.length === 8 ? Number(bytes.readBigUInt64LE()) : undefined
 }
 
 const isLoopback = (address: string) => /^\/(ip4\/127\.|ip6\/::1\/)/.test(address)

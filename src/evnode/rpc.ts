@@ -1,19 +1,10 @@
 import { type Block, blockOf } from './block.ts'
 import { exchange, type NoAnswer, type Open, withoutEmpty } from './exchange.ts'
 import { type Json, objectOr } from './json.ts'
-import {
-  type ChainState,
-  counterIn,
-  namespacesIn,
-  netInfoIn,
-  peerAddressesIn,
-  type StoreHead,
-  stateIn,
-  storesIn,
-} from './rpc-answers.ts'
+import { type ChainState, namespacesIn, netInfoIn, peerAddressesIn, stateIn } from './rpc-answers.ts'
 
 export type { Open } from './exchange.ts'
-export type { ChainState, StoreHead } from './rpc-answers.ts'
+export type { ChainState } from './rpc-answers.ts'
 
 /**
  * The result of a question. `closed`: nothing listens, or the connection broke. `refused`: the node answered with an
@@ -33,20 +24,13 @@ export interface NodeRpc {
   state(): Promise<Answer<ChainState>>
   /** The block of a height; `missing` when the node does not have it. Height 0 means the newest. */
   block(height: number): Promise<Answer<Block> | Missing>
-  storeInfo(): Promise<Answer<{ readonly header: StoreHead; readonly data: StoreHead }>>
   /** Namespaces of the running process: 29 bytes each, hex without 0x. */
   namespace(): Promise<Answer<{ readonly header: string; readonly data: string }>>
-  /** Role in the cluster. `noRaft` proves a single sequencer only together with `live()` (node.md: Health and role). */
+  /** Role in the cluster. `noRaft` proves a single sequencer only if the node answers other questions (node.md: Health and role). */
   raftNode(): Promise<Answer<{ readonly isLeader: boolean; readonly nodeId: string }> | NoRaft>
-  ready(): Promise<Answer<{ readonly ready: boolean; readonly reason: string }>>
-  live(): Promise<Answer<boolean>>
-  /** A counter of the store: `last-submitted-header-height`, `last-submitted-data-height`, `d` (DA-included height). */
-  counter(key: string): Promise<Answer<number> | Missing>
   netInfo(): Promise<Answer<{ readonly peerId: string; readonly listenAddresses: readonly string[] }>>
   /** Multiaddresses of the P2P peers that it has found. It first searches for them, so this may take a while. */
   peerAddresses(): Promise<Answer<readonly string[]>>
-  /** The proposer address in the node's genesis, base64. */
-  signerAddress(): Promise<Answer<string>>
 }
 
 export interface RpcOptions {
@@ -62,27 +46,14 @@ export function nodeRpc(open: Open, options: RpcOptions): NodeRpc {
   return {
     state: async () => known(await call('StoreService/GetState', {}, stateIn)),
     block: (height) => call('StoreService/GetBlock', { height: String(height) }, blockOf),
-    storeInfo: async () => known(await call('StoreService/GetP2PStoreInfo', {}, storesIn)),
     namespace: async () => known(await call('ConfigService/GetNamespace', {}, namespacesIn)),
-    counter: (key) => call('StoreService/GetMetadata', { key }, counterIn),
     netInfo: async () => known(await call('P2PService/GetNetInfo', {}, netInfoIn)),
     peerAddresses: async () => known(await call('P2PService/GetPeerInfo', {}, peerAddressesIn)),
-    signerAddress: async () =>
-      known(
-        await call('ConfigService/GetSignerInfo', {}, ({ address }) =>
-          typeof address === 'string' ? address : undefined,
-        ),
-      ),
     raftNode: () => raftNode(open, options),
-    ready: () => ready(open, options),
-    live: async () => {
-      const answer = await plain(open, options, '/health/live')
-      return answer.kind === 'answer' ? { kind: 'ok', value: answer.status === 200 } : answer
-    },
   }
 }
 
-async function ask<T>(
+export async function ask<T>(
   open: Open,
   { timeoutMs, signal }: RpcOptions,
   path: string,
@@ -114,13 +85,8 @@ function refusal(status: number, parsed: Json | undefined, body: string): Answer
 }
 
 /** For questions about things that always exist. */
-function known<T>(answer: Answer<T> | Missing): Answer<T> {
+export function known<T>(answer: Answer<T> | Missing): Answer<T> {
   return answer.kind === 'missing' ? { kind: 'refused', status: 500, message: 'not found' } : answer
-}
-
-async function plain(open: Open, { timeoutMs, signal }: RpcOptions, path: string) {
-  const answer = await exchange(open, { method: 'GET', path, timeoutMs, signal })
-  return answer.kind === 'answer' ? answer : withoutEmpty(answer)
 }
 
 async function raftNode(open: Open, { timeoutMs, signal }: RpcOptions): ReturnType<NodeRpc['raftNode']> {
@@ -136,11 +102,4 @@ async function raftNode(open: Open, { timeoutMs, signal }: RpcOptions): ReturnTy
     return { kind: 'garbled', why: '/raft/node answered with something else' }
   }
   return { kind: 'ok', value: { isLeader, nodeId } }
-}
-
-async function ready(open: Open, options: RpcOptions): ReturnType<NodeRpc['ready']> {
-  const answer = await plain(open, options, '/health/ready')
-  if (answer.kind !== 'answer') return answer
-  const reason = answer.body.trim().slice(0, 200)
-  return { kind: 'ok', value: { ready: answer.status === 200, reason } }
 }

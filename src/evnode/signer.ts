@@ -3,7 +3,6 @@ import { bytesField, objectIn } from './json.ts'
 
 /** The part of a signer that is known without its passphrase. */
 export interface Signer {
-  readonly publicKeyBase64: string
   /** sha256 of the raw public key, 32 bytes in base64; a header has it as proposerAddress. */
   readonly proposerAddress: string
 }
@@ -21,5 +20,5 @@ export function proposerAddressOf(publicKey: Buffer): string {
  */
 export function readSigner(signerJson: string): Signer {
   const publicKey = bytesField(objectIn(signerJson, 'signer.json'), 'pub_key', 'signer.json', 32)
-  return { publicKeyBase64: publicKey.toString('base64'), proposerAddress: proposerAddressOf(publicKey) }
+  return { proposerAddress: proposerAddressOf(publicKey) }
 }

@@ -31,8 +31,6 @@ export interface RaftUnit {
    * file.
    */
   readonly stays: readonly string[]
-  /** Drop-ins that are now part of `text`; left beside it they would apply twice. */
-  readonly foldedDropIns: readonly string[]
 }
 
 /** Keys that evha manages in evnode.yaml, which a flag would override (node.md: Precedence). */
@@ -90,7 +88,6 @@ export function raftUnit(source: Unit, input: RaftUnitInput): RaftUnit {
     text: `${[...kept.map((text) => text.trimEnd()), own.join('\n')].join('\n\n')}\n`,
     moved,
     stays: staying,
-    foldedDropIns: source.dropIns.map(({ name }) => name),
   }
 }
 

@@ -37,14 +37,7 @@ import { homeOfStart, isNodeStart, needsEnvironment, nodeCommand } from '../../s
 import { peerIdOf } from '../../src/evnode/peer-id.ts'
 import { membersInRaftLog } from '../../src/evnode/raft-members.ts'
 import { nodeRpc, type Open } from '../../src/evnode/rpc.ts'
-import {
-  counterIn,
-  namespacesIn,
-  netInfoIn,
-  peerAddressesIn,
-  stateIn,
-  storesIn,
-} from '../../src/evnode/rpc-answers.ts'
+import { namespacesIn, netInfoIn, peerAddressesIn, stateIn } from '../../src/evnode/rpc-answers.ts'
 import { seenFromHost } from '../../src/evnode/seen-from-host.ts'
 import { readSigner } from '../../src/evnode/signer.ts'
 import { isTable, readOfflineHeight, storeAmong } from '../../src/evnode/store.ts'
@@ -231,9 +224,7 @@ describe('answers over the wire', () => {
     blockOf,
     headerOf,
     stateIn,
-    storesIn,
     namespacesIn,
-    counterIn,
     netInfoIn,
     peerAddressesIn,
   }

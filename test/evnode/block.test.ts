@@ -3,7 +3,6 @@ import { expect, test } from 'vitest'
 import {
   blockHash,
   blockOf,
-  blockTimeMs,
   decodeHeader,
   encodeHeader,
   headerOf,
@@ -57,7 +56,6 @@ test('the fields of a recorded block', () => {
   const block = recorded('rpc/raft-GetBlock-21.json')
   expect(block.header).toMatchObject({ height: 21, chainId: 'lab-chain', timeNs: '1795422648690568846' })
   expect(block).toMatchObject({ headerDaHeight: 90, dataDaHeight: 90, transactionCount: 0 })
-  expect(blockTimeMs(block.header)).toBeCloseTo(1795422648690.5688, 3)
   expect(recorded('da/block-3.json').transactionCount).toBe(2)
 })
 

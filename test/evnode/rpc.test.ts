@@ -5,11 +5,12 @@ import { EvhaError } from '../../src/base/errors.ts'
 import { nodeRpc } from '../../src/evnode/rpc.ts'
 import { fixture } from './fixture.ts'
 import { closedPort, dial, http, player } from './player.ts'
+import { wholeRpc } from './whole-rpc.ts'
 
 const patient = { timeoutMs: 20_000 }
 const saying = async (status: number, body: string) => {
   const { open, requests } = await player((socket) => socket.end(http(status, body)))
-  return { rpc: nodeRpc(open, patient), requests }
+  return { rpc: wholeRpc(open, patient), requests }
 }
 const [missingBody = ''] = fixture('rpc/raft-GetBlock-missing.txt').split('\n')
 
@@ -134,8 +135,8 @@ test('health', async () => {
 
 test('a closed port is a value, whether the stream fails to open or breaks at once', async () => {
   const port = await closedPort()
-  const waited = nodeRpc(() => dial(port), patient)
-  const lazy = nodeRpc(() => Promise.resolve(connect(port, '127.0.0.1')), patient)
+  const waited = wholeRpc(() => dial(port), patient)
+  const lazy = wholeRpc(() => Promise.resolve(connect(port, '127.0.0.1')), patient)
   for (const rpc of [waited, lazy]) {
     expect(await rpc.state()).toMatchObject({ kind: 'closed', why: expect.stringContaining('ECONNREFUSED') })
     expect((await rpc.raftNode()).kind).toBe('closed')

@@ -10,7 +10,6 @@ const recorded = fixture('homes/expected.txt')
 test.each(recorded)('%s signs as the recorded proposer', (node, _peerId, proposer) => {
   const signer = readSigner(fixture(`homes/${node}/signer.json`))
   expect(signer).toEqual({
-    publicKeyBase64: '9BS2jx/sYoRTHHPX/ZblrCgF85gppmJZqs80nhY6PtY=',
     proposerAddress: proposer,
   })
 })

@@ -101,7 +101,6 @@ test('everything else of the unit and its drop-ins stays, comments included', ()
   }
   expect(made.text).toContain('# mine\n')
   expect(made.text).toContain('# how it runs\n')
-  expect(made.foldedDropIns).toEqual(['10-memory.conf'])
 })
 
 const analyze = spawnSync('systemd-analyze', ['--version'])

@@ -312,13 +312,8 @@ export class Evha implements Watcher {
             return answer.value === null ? { kind: 'noRaft' } : { kind: 'ok', value: answer.value }
           },
           namespace: () => asked(() => ({ header: sim.chain.namespace, data: sim.chain.namespace })),
-          live: () => asked(() => true),
-          storeInfo: unmodelled,
-          ready: unmodelled,
-          counter: unmodelled,
           netInfo: unmodelled,
           peerAddresses: () => asked(() => []),
-          signerAddress: unmodelled,
         }
       },
       da: ({ spec }, { timeoutMs }) => {

@@ -119,7 +119,6 @@ export const full: FullReport = {
   ],
   source: 'node-1',
   window: {
-    openedAtMs: blockMs - 1_000,
     stopAtMs: blockMs + 500,
     lastBlockTimeMs: blockMs,
     firstBlockTimeMs: blockMs + 5_120,

@@ -27,8 +27,6 @@ export interface NodeHeights {
 
 /** The window of the last attempt; epoch ms. */
 export interface Window {
-  /** When the cutover was approved. */
-  readonly openedAtMs: number
   readonly stopAtMs: number | null
   readonly lastBlockTimeMs: number | null
   readonly firstBlockTimeMs: number | null
@@ -117,11 +115,9 @@ function rehearsalEvidence({ rehearsal }: Report): Evidence[] {
 }
 
 function windowOf({ records, runbook }: StoredRun, facts: Partial<Facts>): Window | null {
-  const opened = records.findLast((record) => record.type === 'approval' && record.gate === 'cutover')
-  if (opened === undefined) return null
+  if (!records.some((record) => record.type === 'approval' && record.gate === 'cutover')) return null
   const seen = facts.soak ?? facts.verifyElection
   return {
-    openedAtMs: Date.parse(opened.at),
     stopAtMs: facts.stopSource?.stopAtMs ?? null,
     lastBlockTimeMs: seen?.lastBlockTimeMs ?? null,
     firstBlockTimeMs: seen?.firstBlockTimeMs ?? null,

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { peerIdOf } from '../../../src/evnode/peer-id.ts'
-import { type NodeRpc, nodeRpc } from '../../../src/evnode/rpc.ts'
+import { wholeRpc } from '../../evnode/whole-rpc.ts'
 import { freePorts, ownAddress } from '../own-address.ts'
 import { until } from './until.ts'
 
@@ -56,13 +56,13 @@ export function memberFlags(place: Place, members: readonly Place[]): string[] {
   ]
 }
 
-export function rpcOf({ address, rpcPort }: Place): NodeRpc {
+export function rpcOf({ address, rpcPort }: Place) {
   const open = () =>
     new Promise<ReturnType<typeof connect>>((resolve, reject) => {
       const socket = connect(rpcPort, address, () => resolve(socket))
       socket.once('error', reject)
     })
-  return nodeRpc(open, { timeoutMs: 10_000 })
+  return wholeRpc(open, { timeoutMs: 10_000 })
 }
 
 /** The store's head over RPC; undefined while the node does not answer. */
