@@ -49,11 +49,12 @@ export function withCommand(failure: unknown, command: string): unknown {
   return new EvhaError({ ...failureOf(failure), hint }, { cause: failure })
 }
 
+export const given = (flag: string, value: string | number | undefined) =>
+  value === undefined ? [] : [flag, String(value)]
+
 /** The operator's options and answers as one command. */
 export function commandOf(wishes: InitWishes, out: string): string {
   const { source, peers, unit, db, raftPort, identityFile, knownHostsFile } = wishes
-  const given = (flag: string, value: string | number | undefined) =>
-    value === undefined ? [] : [flag, String(value)]
   return quoteAll([
     'evha',
     'init',

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path'
 import { quote, quoteAll } from '../remote/render.ts'
 import { type NewChainWishes, newChainRunbook } from '../run/init/init-new.ts'
-import { withCommand } from './init-again.ts'
+import { given, withCommand } from './init-again.ts'
 import { newFile, writeNew } from './init-file.ts'
 import { jsonOf } from './json/schema.ts'
 import type { Result } from './result.ts'
@@ -55,7 +55,6 @@ export async function initNew(options: NewChainOptions, asking: Asking): Promise
 }
 
 function commandOf({ chain, da, hosts, binary, db, keys }: NewChainWishes, out: string): string {
-  const given = (flag: string, value: string | undefined) => (value === undefined ? [] : [flag, value])
   return quoteAll([
     'evha',
     'init',

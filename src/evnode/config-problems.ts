@@ -1,15 +1,16 @@
 import type { NodeConfig } from './config.ts'
 
-/** A part of the sequencer's configuration that a cluster cannot use, or that the operator must know. */
-export interface ConfigProblem {
-  /** False for a mere note. */
-  readonly blocks: boolean
+/** Something about a sequencer that a cluster cannot use, or that the operator must know. */
+export interface Problem {
   readonly problem: string
   readonly why: string
   readonly cure: string
 }
 
-type Rule = readonly [holds: (config: NodeConfig) => boolean, problem: Omit<ConfigProblem, 'blocks'>]
+/** `blocks` is false for a mere note. */
+export type ConfigProblem = Problem & { readonly blocks: boolean }
+
+type Rule = readonly [holds: (config: NodeConfig) => boolean, problem: Problem]
 
 const then = 'in evnode.yaml of the sequencer, and restart it once when a moment without blocks suits you'
 

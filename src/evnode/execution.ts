@@ -1,3 +1,4 @@
+import type { Problem } from './config-problems.ts'
 import type { NodeCommand } from './node-command.ts'
 
 /**
@@ -99,14 +100,8 @@ export function executionClientOf(command: NodeCommand): ExecutionClient | null 
 const addressIn = (text: string) =>
   text === '' ? noFeeRecipient : `0x${text.toLowerCase().replace(/^0x/, '')}`
 
-export interface ExecutionFlagProblem {
-  readonly problem: string
-  readonly why: string
-  readonly cure: string
-}
-
 /** Problems of the flags themselves. A removed flag's value is secret and never printed. */
-export function executionFlagProblems(command: NodeCommand): readonly ExecutionFlagProblem[] {
+export function executionFlagProblems(command: NodeCommand): readonly Problem[] {
   const client = executionClientOf(command)
   if (client === null) return []
   const removed = command.flags.some(({ name }) => name === 'evm.jwt-secret')

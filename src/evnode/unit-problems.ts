@@ -1,19 +1,13 @@
 import { failureOf } from '../base/errors.ts'
+import type { Problem } from './config-problems.ts'
 import { dangerousNames, unitEnvironment } from './environment.ts'
 import { nodeCommand } from './node-command.ts'
 import { type Unit, unitValue } from './unit-file.ts'
 
-/** An obstacle to using a unit for a cluster member, with its cure. */
-export interface UnitProblem {
-  readonly problem: string
-  readonly why: string
-  readonly cure: string
-}
-
 const yes = (value: string | undefined) => ['yes', 'true', 'on', '1'].includes(value?.toLowerCase() ?? '')
 
 /** Blockers in the sequencer's unit. `moreNames` are names from its environment files. */
-export function unitProblems(unit: Unit, moreNames: readonly string[] = []): readonly UnitProblem[] {
+export function unitProblems(unit: Unit, moreNames: readonly string[] = []): readonly Problem[] {
   return [
     ...commandProblems(unit),
     ...assertProblems(unit),
@@ -22,7 +16,7 @@ export function unitProblems(unit: Unit, moreNames: readonly string[] = []): rea
   ]
 }
 
-function commandProblems(unit: Unit): readonly UnitProblem[] {
+function commandProblems(unit: Unit): readonly Problem[] {
   try {
     nodeCommand(unit)
     return []
@@ -33,7 +27,7 @@ function commandProblems(unit: Unit): readonly UnitProblem[] {
 }
 
 /** systemd joins all asserts with `|` into one "either", so one of the operator's own would open the fence. */
-function assertProblems(unit: Unit): readonly UnitProblem[] {
+function assertProblems(unit: Unit): readonly Problem[] {
   return unit.entries
     .filter(
       ({ section, key, value }) => section === 'Unit' && key.startsWith('Assert') && value.startsWith('|'),
@@ -45,9 +39,9 @@ function assertProblems(unit: Unit): readonly UnitProblem[] {
     }))
 }
 
-function serviceProblems(unit: Unit): readonly UnitProblem[] {
+function serviceProblems(unit: Unit): readonly Problem[] {
   const service = (key: string) => unitValue(unit, 'Service', key)
-  const problems: UnitProblem[] = []
+  const problems: Problem[] = []
   const type = service('Type')?.toLowerCase()
   if (type === 'forking' || type === 'oneshot' || type === 'notify') {
     problems.push({
@@ -73,7 +67,7 @@ function serviceProblems(unit: Unit): readonly UnitProblem[] {
   return problems
 }
 
-function environmentProblems(unit: Unit, moreNames: readonly string[]): readonly UnitProblem[] {
+function environmentProblems(unit: Unit, moreNames: readonly string[]): readonly Problem[] {
   return dangerousNames([...unitEnvironment(unit), ...moreNames]).map(({ name, why }) => ({
     problem: `the environment of the unit sets ${name}`,
     why,

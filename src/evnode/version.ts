@@ -1,3 +1,4 @@
+import type { ConfigProblem } from './config-problems.ts'
 /** The version of a binary by its `version` command. */
 export type BinaryVersion =
   | { readonly kind: 'release'; readonly text: string; readonly atLeast: (wanted: string) => boolean }
@@ -23,13 +24,6 @@ function notBefore(numbers: readonly number[], wanted: string): boolean {
   return at === -1 || (numbers[at] ?? 0) > (limits[at] ?? 0)
 }
 
-export interface VersionProblem {
-  readonly blocks: boolean
-  readonly problem: string
-  readonly why: string
-  readonly cure: string
-}
-
 /** The newest flags of `start` that members need (node.md: Version). */
 export const neededFlags = ['evnode.raft.election_timeout', 'evnode.raft.snapshot_threshold'] as const
 
@@ -38,7 +32,7 @@ export const neededFlags = ['evnode.raft.election_timeout', 'evnode.raft.snapsho
  * other modules, or none (node.md: Version). `known` are the flags of `neededFlags` in its output, null when it lists
  * no flag of a node; only then does the version count. A separate check compares the digests on all nodes.
  */
-export function binaryProblem(said: string, known: readonly string[] | null): VersionProblem | null {
+export function binaryProblem(said: string, known: readonly string[] | null): ConfigProblem | null {
   if (known === null) return versionProblem(said)
   const lacking = neededFlags.filter((flag) => !known.includes(flag))
   if (lacking.length === 0) return null
@@ -51,7 +45,7 @@ export function binaryProblem(said: string, known: readonly string[] | null): Ve
 }
 
 /** By its version alone. */
-export function versionProblem(said: string): VersionProblem | null {
+export function versionProblem(said: string): ConfigProblem | null {
   const version = readVersion(said)
   if (version.kind === 'unstamped')
     return {

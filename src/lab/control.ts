@@ -1,6 +1,7 @@
 import { rmSync } from 'node:fs'
 import { connect, createServer, type Server } from 'node:net'
 import { EvhaError } from '../base/errors.ts'
+import type { Answer } from './answer.ts'
 import { labFiles } from './layout.ts'
 
 /** A request to the lab's process through its socket: a shim's command, or one of the lab's own. */
@@ -11,11 +12,7 @@ export interface LabRequest {
   readonly argv: readonly string[]
 }
 
-export interface LabAnswer {
-  readonly stdout: string
-  readonly stderr: string
-  readonly exit: number
-}
+export type LabAnswer = Answer
 
 const requestBytesMax = 1024 * 1024
 

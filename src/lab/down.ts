@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs'
 import { EvhaError } from '../base/errors.ts'
 import { labControl } from './control.ts'
 import { labFiles } from './layout.ts'
-import { processesMarked } from './marked-processes.ts'
+import { kill, processesMarked } from './marked-processes.ts'
 import { pipeOf } from './shim-calls.ts'
 
 const goneTimeoutMs = 10_000
@@ -28,14 +28,6 @@ export async function clearRemains(stateDir: string): Promise<void> {
   rmSync(files.dir, { recursive: true, force: true })
   rmSync(files.socket, { force: true })
   rmSync(pipeOf(files.socket), { force: true })
-}
-
-function kill(pid: number): void {
-  try {
-    process.kill(pid, 'SIGKILL')
-  } catch {
-    // The process had ended already.
-  }
 }
 
 function stillThere(pids: readonly number[]): EvhaError {

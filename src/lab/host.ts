@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { writeJournal } from './journal-files.ts'
 import { hostEnvironment, hostFiles } from './layout.ts'
-import { processesMarked } from './marked-processes.ts'
+import { kill, processesMarked } from './marked-processes.ts'
 import { Service } from './service.ts'
 import { loadUnit, stampOf } from './unit-text.ts'
 
@@ -119,12 +119,4 @@ function isLink(dir: string, name: string): boolean {
       (entry) => entry.name === name && entry.isSymbolicLink(),
     )
   )
-}
-
-function kill(pid: number): void {
-  try {
-    process.kill(pid, 'SIGKILL')
-  } catch {
-    // The process had ended already.
-  }
 }

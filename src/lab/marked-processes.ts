@@ -24,3 +24,11 @@ function environmentOf(pid: number): string[] {
     return []
   }
 }
+
+export function kill(pid: number): void {
+  try {
+    process.kill(pid, 'SIGKILL')
+  } catch {
+    // The process had ended already.
+  }
+}

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { createWriteStream, existsSync, readFileSync } from 'node:fs'
-import { createServer, type IncomingMessage } from 'node:http'
+import { createServer } from 'node:http'
+import { textBody } from '../standin/rpc/http.ts'
 
 export interface DaOptions {
   readonly host: string
@@ -96,7 +97,7 @@ export async function startDa({ host, port, blockTimeMs, logFile, tokenFile }: D
 
   const da = { silent: false }
   const server = createServer((request, response) => {
-    bodyOf(request).then(
+    textBody(request, requestBytesMax).then(
       (text) => {
         if (da.silent) return
         const token = tokenIn(tokenFile)
@@ -149,16 +150,4 @@ function answerTo(text: string, call: (method: unknown, params: readonly unknown
     const message = thrown instanceof Refusal ? thrown.message : 'parse error'
     return { id, jsonrpc: '2.0', error: { code: thrown instanceof Refusal ? 1 : -32700, message } }
   }
-}
-
-async function bodyOf(request: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = []
-  let bytes = 0
-  for await (const chunk of request) {
-    const data = Buffer.from(chunk as Uint8Array)
-    bytes += data.length
-    if (bytes > requestBytesMax) throw new Error('the request is too long')
-    chunks.push(data)
-  }
-  return Buffer.concat(chunks).toString()
 }

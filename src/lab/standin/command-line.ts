@@ -1,7 +1,7 @@
 import { knownVersion } from '../../evnode/version.ts'
 import type { App } from './app.ts'
 import { standinEnvironment } from './environment.ts'
-import { NodeFailure, NodePanic } from './failure.ts'
+import { NodeFailure, NodePanic, textOf } from './failure.ts'
 import { usageText } from './flag-specs.ts'
 import { type Flags, parseFlags } from './flags.ts'
 import { init } from './init.ts'
@@ -48,7 +48,7 @@ export async function commandLine(app: App, [word = '', ...rest]: readonly strin
       process.stderr.write(`panic: ${thrown.message}\n\ngoroutine 1 [running]:\n`)
       return 2
     }
-    const text = thrown instanceof Error ? thrown.message : String(thrown)
+    const text = textOf(thrown)
     const detail = thrown instanceof NodeFailure ? '' : `${thrown instanceof Error ? thrown.stack : ''}\n`
     process.stderr.write(`${detail}Error: ${text}\n${usageText(command, app)}\n${text}\n`)
     return 1

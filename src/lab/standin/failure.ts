@@ -14,19 +14,21 @@ export class NodePanic extends Error {
   override readonly name = 'NodePanic'
 }
 
+export const textOf = (thrown: unknown): string => (thrown instanceof Error ? thrown.message : String(thrown))
+
 /** Adds the present action to a failure, as Go wraps errors. Throws NodeFailure. */
 export async function doing<T>(what: string, work: Promise<T>): Promise<T> {
   try {
     return await work
   } catch (thrown) {
-    throw new NodeFailure(`${what}: ${thrown instanceof Error ? thrown.message : String(thrown)}`)
+    throw new NodeFailure(`${what}: ${textOf(thrown)}`)
   }
 }
 
 /** A system error in Go's words, for those that occur here. */
 export function goErrorText(error: unknown): string {
   const code = error instanceof Error && 'code' in error ? String(error.code) : ''
-  return goTexts[code] ?? (error instanceof Error ? error.message : String(error))
+  return goTexts[code] ?? textOf(error)
 }
 
 const goTexts: Readonly<Record<string, string>> = {

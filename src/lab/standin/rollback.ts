@@ -3,7 +3,7 @@ import { ChainStore } from './chain/chain-store.ts'
 import type { StandinEnvironment } from './environment.ts'
 import { clientFlags } from './execution/client-flags.ts'
 import { EngineClient } from './execution/engine-client.ts'
-import { doing, NodeFailure } from './failure.ts'
+import { doing, NodeFailure, textOf } from './failure.ts'
 import type { Flags } from './flags.ts'
 import { Logger } from './logger.ts'
 import { loadSettings } from './settings.ts'
@@ -45,7 +45,7 @@ async function rollBackClient(flags: Flags, { speed }: StandinEnvironment, targe
     const write = (line: string) => process.stderr.write(line)
     client = new EngineClient(clientFlags(flags), new Logger({ format: 'text', level: 'info', write }), speed)
   } catch (thrown) {
-    const why = thrown instanceof Error ? thrown.message : String(thrown)
+    const why = textOf(thrown)
     process.stderr.write(`Warning: failed to create engine client, skipping EL rollback: ${why}\n`)
     return
   }

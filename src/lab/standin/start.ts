@@ -3,7 +3,7 @@ import { namespaceHexOf } from '../../evnode/da-namespace.ts'
 import { openNode } from './chain/node.ts'
 import { runCluster } from './cluster.ts'
 import type { StandinEnvironment } from './environment.ts'
-import { NodeFailure, NodePanic } from './failure.ts'
+import { NodeFailure, NodePanic, textOf } from './failure.ts'
 import type { Flags } from './flags.ts'
 import { runFullNode } from './full-node.ts'
 import { Logger } from './logger.ts'
@@ -44,7 +44,7 @@ export async function start(flags: Flags, environment: StandinEnvironment): Prom
   } catch (thrown) {
     if (thrown instanceof NodePanic) throw thrown
     if (!stop.signal.aborted || !(thrown instanceof NodeFailure)) {
-      log.error('node error', { error: thrown instanceof Error ? thrown.message : String(thrown) })
+      log.error('node error', { error: textOf(thrown) })
       // A node that ends by itself also closes its databases; only a kill does not.
       node.store.close()
       throw thrown

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { encodeHeaderBlob } from '../../../evnode/da-blob.ts'
 import { namespaceHexOf } from '../../../evnode/da-namespace.ts'
+import { textOf } from '../failure.ts'
 import { type DaBlob, submitBlobs } from './da-client.ts'
 import type { Node } from './node.ts'
 import { encodeDataBlob, type SignedBlock } from './signed-block.ts'
@@ -39,7 +40,7 @@ export class DaSubmitter {
       try {
         await this.#submit(signal)
       } catch (thrown) {
-        const error = thrown instanceof Error ? thrown.message : String(thrown)
+        const error = textOf(thrown)
         if (!signal.aborted)
           log.of('da_submitter').error('DA layer submission failed', { error, itemType: 'header' })
       }

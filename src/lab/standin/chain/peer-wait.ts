@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { textOf } from '../failure.ts'
 import type { P2p } from '../p2p/p2p.ts'
 import type { Node } from './node.ts'
 
@@ -39,7 +40,7 @@ async function askPeers(p2p: P2p, height: number): Promise<string | undefined> {
     peers.map((id) =>
       p2p.blocksFrom(id, height, height).then(
         (blocks) => (blocks.length > 0 ? '' : 'header: not found'),
-        (thrown: unknown) => (thrown instanceof Error ? thrown.message : String(thrown)),
+        (thrown: unknown) => textOf(thrown),
       ),
     ),
   )

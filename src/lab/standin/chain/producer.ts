@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { NodeFailure } from '../failure.ts'
+import { NodeFailure, textOf } from '../failure.ts'
 import { readyToProduce } from './executor-start.ts'
 import type { Node } from './node.ts'
 import { executableOf, type Parent, type SignedBlock, signBlock } from './signed-block.ts'
@@ -167,8 +167,4 @@ function nsOf(rfc3339: string): bigint {
   if (Number.isNaN(ms)) throw new NodeFailure(`failed to load genesis: start_time "${rfc3339}" is no time`)
   const digits = /\.(\d{1,9})/.exec(rfc3339)?.[1] ?? ''
   return BigInt(Math.floor(ms / 1000)) * 1_000_000_000n + BigInt(digits.padEnd(9, '0'))
-}
-
-function textOf(thrown: unknown): string {
-  return thrown instanceof Error ? thrown.message : String(thrown)
 }

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { textOf } from '../failure.ts'
 import type { Node } from './node.ts'
 
 /** How many known transactions to remember; the oldest are forgotten. */
@@ -20,7 +21,7 @@ export async function reap(node: Node, stop: AbortSignal): Promise<void> {
         }
       }
     } catch (thrown) {
-      const error = `failed to get txs from executor: failed to get tx pool content: ${thrown instanceof Error ? thrown.message : String(thrown)}`
+      const error = `failed to get txs from executor: failed to get tx pool content: ${textOf(thrown)}`
       log.of('reaper').warn('reaper error, backing off', { error })
     }
     await sleep(settings.scrapeIntervalMs / environment.speed, undefined, { signal: stop }).catch(() => {})

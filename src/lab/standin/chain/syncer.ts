@@ -1,4 +1,4 @@
-import { NodeFailure } from '../failure.ts'
+import { NodeFailure, textOf } from '../failure.ts'
 import type { P2p } from '../p2p/p2p.ts'
 import type { Node } from './node.ts'
 import { executableOf, type SignedBlock } from './signed-block.ts'
@@ -93,11 +93,7 @@ export class Syncer {
     const laid = this.#turn
       .then(() => this.#lay(block, source))
       .catch((thrown: unknown) => {
-        this.#fail(
-          critical(
-            `failed to execute transactions: ${thrown instanceof Error ? thrown.message : String(thrown)}`,
-          ),
-        )
+        this.#fail(critical(`failed to execute transactions: ${textOf(thrown)}`))
         return false
       })
     this.#turn = laid

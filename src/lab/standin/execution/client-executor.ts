@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ChainStore } from '../chain/chain-store.ts'
 import type { StandinEnvironment } from '../environment.ts'
-import { doing, NodeFailure } from '../failure.ts'
+import { doing, NodeFailure, textOf } from '../failure.ts'
 import type { Logger } from '../logger.ts'
 import type { ClientFlags } from './client-flags.ts'
 import { EngineClient } from './engine-client.ts'
@@ -127,7 +127,5 @@ export class ClientExecutor implements Executor {
     return base64(stateRoot)
   }
 }
-
-const textOf = (thrown: unknown) => (thrown instanceof Error ? thrown.message : String(thrown))
 const base64 = (hex: string) => Buffer.from(hex.slice(2), 'hex').toString('base64')
 const digits = (text: string) => Buffer.from(text, 'base64').toString('hex')

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isObject } from '../../../evnode/json.ts'
+import { textOf } from '../failure.ts'
 import type { Logger } from '../logger.ts'
 import type { ClientFlags } from './client-flags.ts'
 import { ClientError, call } from './client-rpc.ts'
@@ -230,5 +231,3 @@ export class EngineClient {
 }
 
 const statusOf = (answer: unknown) => (isObject(answer) ? String(answer['status']) : '')
-
-const textOf = (thrown: unknown) => (thrown instanceof Error ? thrown.message : String(thrown))

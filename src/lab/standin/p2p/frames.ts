@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
 import { objectOr } from '../../../evnode/json.ts'
+import { textOf } from '../failure.ts'
 
 /** A message between stand-ins: a question, or the answer to one. */
 type Frame = {
@@ -103,8 +104,7 @@ export class Link {
       const answered = async () => this.#answerer(ask as Record<string, unknown>)
       answered().then(
         (value) => this.#send({ id, answer: value ?? {} }),
-        (error: unknown) =>
-          this.#send({ id, refused: error instanceof Error ? error.message : String(error) }),
+        (error: unknown) => this.#send({ id, refused: textOf(error) }),
       )
       return
     }

@@ -1,3 +1,4 @@
+import { textOf } from '../failure.ts'
 import type { Logger } from '../logger.ts'
 import { quorumOf, shown, type Voter } from './membership.ts'
 import type { RaftRequest, VoteReply, VoteRequest } from './messages.ts'
@@ -90,7 +91,7 @@ export class Campaign {
       sawTerm(reply.term)
       return reply.granted
     } catch (thrown) {
-      const error = thrown instanceof Error ? thrown.message : String(thrown)
+      const error = textOf(thrown)
       logger.raft(
         'ERROR',
         `failed to make requestVote RPC: target="${shown(voter)}" error="${error}" term=${term}`,

@@ -1,3 +1,4 @@
+import { textOf } from '../failure.ts'
 import type { Logger } from '../logger.ts'
 import { quorumOf, shown, type Voter } from './membership.ts'
 import type { AppendReply, AppendRequest, RaftRequest } from './messages.ts'
@@ -260,8 +261,4 @@ export class Leadership {
     logger.raft('WARN', 'failed to contact quorum of nodes, stepping down')
     stepDown(term)
   }
-}
-
-function textOf(thrown: unknown): string {
-  return thrown instanceof Error ? thrown.message : String(thrown)
 }

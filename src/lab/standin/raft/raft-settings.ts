@@ -1,14 +1,10 @@
 import { durationText } from '../../../evnode/go-duration.ts'
+import type { Timing } from '../../../evnode/timing.ts'
 import { NodeFailure } from '../failure.ts'
 import type { Settings } from '../settings.ts'
 
 /** Times of a Raft member, in milliseconds. */
-export interface RaftTiming {
-  readonly heartbeatMs: number
-  readonly electionMs: number
-  readonly leaseMs: number
-  readonly sendMs: number
-}
+export type RaftTiming = Timing
 
 const leastMs = 5
 

@@ -1,8 +1,6 @@
 import type { Server as HttpServer, IncomingMessage } from 'node:http'
 import type { Server } from 'node:net'
 
-const bodyBytesMax = 8 * 1024 * 1024
-
 /** Listens on loopback when the address means every interface, so that a stand-in is never reachable from outside. */
 export function listening(
   server: Server | HttpServer,
@@ -23,13 +21,13 @@ export function loopbackFor(host: string): string {
 }
 
 /** A request's body as text. Rejects when it is too long. */
-export async function textBody(request: IncomingMessage): Promise<string> {
+export async function textBody(request: IncomingMessage, bytesMax = 8 * 1024 * 1024): Promise<string> {
   const chunks: Buffer[] = []
   let bytes = 0
   for await (const chunk of request) {
     const data = Buffer.from(chunk as Uint8Array)
     bytes += data.length
-    if (bytes > bodyBytesMax) throw new Error('the body is too long')
+    if (bytes > bytesMax) throw new Error('the body is too long')
     chunks.push(data)
   }
   return Buffer.concat(chunks).toString()
