@@ -27,7 +27,7 @@ const text = `# Error lines of a node
 ${knownErrors
   .map(
     ([pattern, { cause, cure, prevented }]) =>
-      `| \`${cell(readable(pattern))}\` | ${cell(cause)} | ${cell(cure)} | ${prevented ? 'yes' : 'no'} |`,
+      `| \`${cell(readable(pattern.source))}\` | ${cell(cause)} | ${cell(cure)} | ${prevented ? 'yes' : 'no'} |`,
   )
   .join('\n')}
 `

@@ -1,5 +1,6 @@
 import { z } from 'zod'
-import { type JsonName, jsonForms, jsonSchemas } from '../src/cli/json/schema.ts'
+import { type JsonName, jsonSchemas } from '../src/cli/json/schema.ts'
+import { jsonForms } from './json-forms.ts'
 
 /** The possible outputs of a typed command with --json; null when it is not a command of evha. */
 export function printsOf(args: readonly string[]): readonly JsonName[] | null {

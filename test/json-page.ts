@@ -1,7 +1,8 @@
 import { z } from 'zod'
-import { type JsonName, jsonForms, jsonSchemas } from '../src/cli/json/schema.ts'
+import { type JsonName, jsonSchemas } from '../src/cli/json/schema.ts'
 import { jsonVersion } from '../src/cli/json/shape.ts'
 import { failure } from '../src/run/json/fields.ts'
+import { jsonForms } from './json-forms.ts'
 
 /** The part of zod's JSON Schema that this page reads. */
 interface Node {

@@ -41,7 +41,7 @@ export const storeIsBroken = (error: string) => broken.test(error)
 export const tooFarBack = /Too deep reorg|close of closed channel/
 
 /** Seen on the real node, or read in its source (docs/dev/node.md). The first match counts. */
-const known: readonly Entry[] = [
+export const knownErrors: readonly Entry[] = [
   entry(
     /local bind address is not advertisable/,
     'raft.raft_addr is a wildcard (0.0.0.0, [::] or only a port), but the node also advertises this address to the others',
@@ -320,13 +320,8 @@ const known: readonly Entry[] = [
   ),
 ]
 
-/** All known errors, each with the text in its line and the meaning. */
-export const knownErrors: readonly (readonly [pattern: string, error: KnownError])[] = known.map(
-  ([pattern, error]) => [pattern.source, error],
-)
-
 /** The meaning of a line of a node's output; undefined when it is unknown. */
 export function explainError(line: string): KnownError | undefined {
   const text = line.trim()
-  return known.find(([pattern]) => pattern.test(text))?.[1]
+  return knownErrors.find(([pattern]) => pattern.test(text))?.[1]
 }

@@ -1,4 +1,5 @@
 import type { ConfigProblem } from './config-problems.ts'
+
 /** The version of a binary by its `version` command. */
 export type BinaryVersion =
   | { readonly kind: 'release'; readonly text: string; readonly atLeast: (wanted: string) => boolean }
