@@ -95,7 +95,7 @@ const losing = (lab: Lab, { spec, remote }: Host): Host => ({
     send: (file, path, signal) => remote.send(file, path, signal),
     async run(command, signal) {
       const outcome = await remote.run(command, signal)
-      if (command.says !== 'disarm the dead-man') return outcome
+      if (!command.says.startsWith('disarm the dead-man')) return outcome
       await labControl(lab.stateDir, 'refuse-links', 'node-2')
       const { durationMs } = outcome
       return { kind: 'unknown', why: 'linkLost', message: 'the link was cut by the test', durationMs }

@@ -32,5 +32,5 @@ if [ -d "$data" ]; then
 fi
 at=$data
 while [ ! -d "$at" ]; do at=$(dirname "$at"); done
-echo "free $(df -P -B 1 "$at" | tail -n 1 | awk '{print $genesis}')"
+echo "free $(df -P -B 1 "$at" | tail -n 1 | awk '{print $4}')"
 echo "clock $(date +%s%3N)"
