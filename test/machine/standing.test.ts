@@ -4,14 +4,7 @@ import { advance, begin, type RunEvent, type Snapshot, viewOf } from '../../src/
 import { stateFacts } from '../../src/machine/graph.ts'
 import { migrateMachine } from '../../src/machine/migrate.ts'
 import { effects } from '../../src/machine/proof/effects.ts'
-import {
-  canStartSingle,
-  keyOf,
-  mayRunRaft,
-  sizeOf,
-  untouched,
-  type World,
-} from '../../src/machine/proof/world.ts'
+import { canStartSingle, mayRunRaft, sizeOf, untouched, type World } from '../../src/machine/proof/world.ts'
 import { type StandingName, standings } from '../../src/machine/standing.ts'
 
 // These tests walk the machine along its ways, with the steps' effects on the hosts as `evha prove` has them. In every
@@ -62,7 +55,9 @@ function stepIn({ snapshot, world }: Walk): { worlds: World[]; event: RunEvent }
   for (let turn = 0; turn < 50; turn++) {
     const now = worlds.at(-1) as World
     const output = done(now, scene)?.[0]
-    const next = acts.flatMap((act) => act.to(now, scene)).find((one) => keyOf(one) !== keyOf(now))
+    const next = acts
+      .flatMap((act) => act.to(now, scene))
+      .find((one) => JSON.stringify(one) !== JSON.stringify(now))
     // A finished step still does its remaining acts, because a return must not leave a permit.
     if (next === undefined && output !== undefined)
       return { worlds, event: { type: 'STEP_DONE', step: work, output } }

@@ -1,22 +1,19 @@
 import type { RunEvent } from '../decider.ts'
-import type { Where } from './move.ts'
+import { type Label, labelOf, saidOf, type Where } from './move.ts'
 import { approval, failedStep, failedWith, type Pilot } from './pilot.ts'
+import type { Run } from './world.ts'
 
 /** An event for a run, with its sentence. */
 export interface Told {
   readonly name: string
-  readonly says: string
   readonly event: RunEvent
-  /** An operator who wants to continue can bring it about. */
-  readonly fair: boolean
-  readonly where?: Where | undefined
+  readonly label: Label
 }
 
-const told = (name: string, says: string, event: RunEvent, fair: boolean): Told => ({
+const told = (name: string, says: string, event: RunEvent, fair: boolean, where?: Where): Told => ({
   name,
-  says,
   event,
-  fair,
+  label: labelOf(says, fair, where),
 })
 
 /** Every event that may reach any run at any moment, besides the ends of its steps. */
@@ -54,10 +51,13 @@ const always: readonly Told[] = [
 ]
 
 /** A rollback reports this by itself when DA, a Raft log or a host stays away after some waiting. */
-export const unseen: Told = {
-  ...told('UNSEEN', 'something that the rollback needs is gone for good', { type: 'UNSEEN' }, true),
-  where: 'someIsLost',
-}
+const unseen = told(
+  'UNSEEN',
+  'something that the rollback needs is gone for good',
+  { type: 'UNSEEN' },
+  true,
+  'someIsLost',
+)
 
 /** The events that the run may get now, without the ends of its step. */
 export function toldTo({ view }: Pilot): readonly Told[] {
@@ -85,15 +85,13 @@ export function toldTo({ view }: Pilot): readonly Told[] {
             false,
           ),
         )
-  return [...always, ...gated, ...failures]
+  return [unseen, ...always, ...gated, ...failures]
 }
 
 /** The end of the step with the result of `verify`. */
-export function ended({ view }: Pilot, output: unknown, where: Where | undefined): Told | null {
-  const { work } = view
-  if (work === null) return null
+export function ended(run: Run, work: string, output: unknown, where: Where | undefined): Told {
   const words = JSON.stringify(output)
   const says = words === '{}' || words.includes('digest') ? '' : ` with ${words}`
   const event = { type: 'STEP_DONE', step: work, output } as const
-  return { ...told(`done ${work} ${words}`, `${work} is done${says}`, event, true), where }
+  return told(`done ${work} ${words}`, saidOf(run, `${work} is done${says}`), event, true, where)
 }

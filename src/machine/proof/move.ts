@@ -6,27 +6,37 @@ export type Second =
   | { readonly kind: 'copy'; readonly pilot: Pilot }
   | { readonly kind: 'awake'; readonly pilot: Pilot; readonly run: Run }
 
-/** The whole situation at one moment: the run, a possible second one, and the hosts. */
+/** The run and the hosts at one moment. */
 export interface Moment<W = World> {
   readonly pilot: Pilot
-  readonly second: Second | null
   readonly world: W
 }
 
 /** Whether a rollback sees everything that it needs. */
 export type Where = 'allIsSeen' | 'someIsLost'
 
-/** The step from one moment to another. */
-export interface Move<W = World> {
+/** What is said of a move besides its ends; many moves share one. */
+export interface Label {
   /** The event as a sentence. */
   readonly says: string
-  readonly to: Moment<W>
   /** It needs only an operator who wants to continue, and hosts that follow commands. */
   readonly fair: boolean
   /** It is sure only while everything that a rollback reads is there, or only while some of it is lost. */
-  readonly where?: Where | undefined
-  /** The run that changes the world, if one does; its approvals count. */
-  readonly by: Pilot | null
+  readonly where: Where | undefined
   /** The gate whose approval this needs. */
   readonly needs: string | null
+}
+
+export function labelOf(says: string, fair: boolean, where?: Where, needs: string | null = null): Label {
+  return { says, fair, where, needs }
+}
+
+export const saidOf = (run: Run, says: string) =>
+  run === 'other' ? `a second operator, with a run of his own: ${says}` : says
+
+/** The step from one moment to another, as a law sees it. */
+export interface Move<W = World> extends Pick<Label, 'needs'> {
+  readonly to: Moment<W>
+  /** The run that changes the world, if one does; its approvals count. */
+  readonly by: Pilot | null
 }

@@ -1,122 +1,139 @@
-import type { Effect } from './effect.ts'
-import { ended, type Told, toldTo, unseen } from './events.ts'
-import type { Moment, Move, Second } from './move.ts'
+import { toldTo } from './events.ts'
+import type { Changes, Hosts, Step, WorldId } from './hosts.ts'
+import { type Label, labelOf, type Second, saidOf } from './move.ts'
 import type { Pilot, Pilots } from './pilot.ts'
 import type { Subject } from './subject.ts'
-import type { Run, Size } from './world.ts'
+import type { Run } from './world.ts'
 
 /** Who acts beside the run: hosts and dead-man switches, or a second operator with another run. */
 export type Beside = 'hosts' | 'otherRun'
 
-interface ByHosts<W> {
-  readonly says: string
-  readonly next: W
-  readonly fair: boolean
+/** The run and a possible second one. Each pair exists once in a search. */
+export interface Runs {
+  readonly id: number
+  readonly pilot: Pilot
+  readonly second: Second | null
+  /** Those of the two that are at work; null until a moment of the pair is examined. */
+  active: readonly Active[] | null
+}
+
+/** What one run of a pair can do, whatever the hosts are like. */
+interface Active {
+  readonly pilot: Pilot
+  readonly run: Run
+  readonly step: Step | null
+  /** The pair in which this run has moved on. */
+  readonly put: (to: Pilot) => Runs
+  /** Its reactions where its step may end well, and where the step must fail; computed when first needed. */
+  readonly reactions: (readonly Reaction[] | undefined)[]
+}
+
+interface Reaction {
+  readonly label: Label
+  readonly to: Runs
+  readonly isNextAttempt: boolean
+}
+
+/** Takes one move: its label, its target, and the run that changes the world, if one does. */
+export type Visit = (label: Label, runs: Runs, world: WorldId, by: Pilot | null) => void
+
+const copies = labelOf('another workstation has the journal up to here', false)
+const takesOver = labelOf('the other workstation takes the run over, with the journal it has', false)
+
+function visitChanges({ labels, from }: Changes, runs: Runs, world: WorldId, by: Pilot | null, visit: Visit) {
+  const changes = from(world)
+  for (let i = 0; i < changes.length; i += 2)
+    visit(labels[changes[i] as number] as Label, runs, changes[i + 1] as WorldId, by)
 }
 
 /** Every possible next event for the run, a possible second one, and the hosts. */
-export class Moves<W extends object> {
+export class Moves<W> {
   readonly #subject: Subject<W>
   readonly #pilots: Pilots
-  readonly #size: Size
+  readonly #hosts: Hosts<W>
   readonly #beside: Beside
-  /** The hosts' own events do not depend on the state of the run, and there are few worlds but many moments. */
-  readonly #byHosts = new Map<W, readonly ByHosts<W>[]>()
+  readonly #runs = new Map<number, Runs>()
 
-  constructor(subject: Subject<W>, pilots: Pilots, size: Size, beside: Beside) {
+  constructor(subject: Subject<W>, pilots: Pilots, hosts: Hosts<W>, beside: Beside) {
     this.#subject = subject
     this.#pilots = pilots
-    this.#size = size
+    this.#hosts = hosts
     this.#beside = beside
   }
 
-  from(moment: Moment<W>): Move<W>[] {
-    const { pilot, second } = moment
-    const moves = this.#of(moment, pilot, 'this', (to) => ({ pilot: to, second }))
-    if (this.#beside !== 'otherRun') moves.push(...this.#ofHosts(moment))
-    if (second?.kind === 'awake')
-      moves.push(
-        ...this.#of(moment, second.pilot, second.run, (to) => ({ pilot, second: { ...second, pilot: to } })),
-      )
-    if (this.#beside === 'hosts') moves.push(...this.#ofTakeover(moment))
-    return moves
+  start(): Runs {
+    const pilot = this.#pilots.begin()
+    return this.#pair(pilot, this.#beside === 'otherRun' ? { kind: 'awake', pilot, run: 'other' } : null)
+  }
+
+  from(runs: Runs, world: WorldId, visit: Visit): void {
+    runs.active ??= this.#activeIn(runs)
+    this.#ofRun(runs.active[0] as Active, runs, world, visit)
+    if (this.#beside === 'hosts') visitChanges(this.#hosts.actors, runs, world, null, visit)
+    if (runs.active.length > 1) this.#ofRun(runs.active[1] as Active, runs, world, visit)
+    if (this.#beside === 'hosts') this.#ofTakeover(runs, world, visit)
+  }
+
+  #pair(pilot: Pilot, second: Second | null): Runs {
+    const beside =
+      second === null
+        ? 0
+        : 1 + second.pilot.id * 4 + (second.kind === 'copy' ? 0 : second.run === 'this' ? 1 : 2)
+    const key = beside * 65_536 + pilot.id
+    if (!this.#runs.has(key)) this.#runs.set(key, { id: this.#runs.size, pilot, second, active: null })
+    return this.#runs.get(key) as Runs
+  }
+
+  #activeIn({ pilot, second }: Runs): Active[] {
+    const active = (one: Pilot, run: Run, put: Active['put']): Active => {
+      const step = one.view.work === null ? null : this.#hosts.step(one.view.work, run)
+      return { pilot: one, run, step, put, reactions: [undefined, undefined] }
+    }
+    const first = active(pilot, 'this', (to) => this.#pair(to, second))
+    if (second?.kind !== 'awake') return [first]
+    return [first, active(second.pilot, second.run, (to) => this.#pair(pilot, { ...second, pilot: to }))]
   }
 
   /** The moves of one run: a change on the hosts, the end of its step, or another event. */
-  #of(
-    moment: Moment<W>,
-    pilot: Pilot,
-    run: Run,
-    put: (to: Pilot) => Pick<Moment, 'pilot' | 'second'>,
-  ): Move<W>[] {
-    const moves: Move<W>[] = []
-    const who = run === 'other' ? 'a second operator, with a run of his own: ' : ''
-    const tell = ({ name, says, event, fair, where }: Told) => {
-      const to = this.#pilots.move(pilot, name, event)
-      if (to === pilot) return
-      const world = name === 'NEXT_ATTEMPT' ? this.#subject.nextAttempt(moment.world) : moment.world
-      const next = { world, ...put(to) }
-      moves.push({ says: who + says, to: next, fair, where, by: null, needs: null })
-    }
-    const { work } = pilot.view
-    const effect: Effect<W> | undefined = work === null ? undefined : this.#subject.effects[work]
-    if (effect !== undefined) {
-      const scene = { ...this.#size, run }
-      for (const act of effect.acts)
-        for (const world of act.to(moment.world, scene)) {
-          const next = { world, ...put(pilot) }
-          moves.push({ says: who + act.says, to: next, fair: true, by: pilot, needs: effect.needs })
-        }
-      for (const output of effect.done(moment.world, scene) ?? []) {
-        const end = ended(pilot, output, effect.ends)
-        if (end !== null) tell(end)
+  #ofRun(active: Active, runs: Runs, world: WorldId, visit: Visit): void {
+    const { pilot, step, put, reactions } = active
+    if (step !== null) {
+      visitChanges(step, runs, world, pilot, visit)
+      for (const { name, event, label } of step.ends(world)) {
+        const to = this.#pilots.move(pilot, name, event)
+        if (to !== pilot) visit(label, put(to), world, null)
       }
     }
-    // A second run has no influence on lost parts.
-    if (this.#beside !== 'otherRun') tell(unseen)
-    const isSure = effect?.fails?.(moment.world) === true
-    for (const one of toldTo(pilot)) {
-      const fair = one.fair || (isSure && one.name === `failed ${work}`)
-      if (this.#beside !== 'otherRun' || fair) tell({ ...one, fair })
+    const mustFail = step?.mustFail(world) === true ? 1 : 0
+    reactions[mustFail] ??= this.#reactionsOf(active, mustFail === 1)
+    for (const { label, to, isNextAttempt } of reactions[mustFail])
+      visit(label, to, isNextAttempt ? this.#hosts.nextAttempt(world) : world, null)
+  }
+
+  /** The events that change the run, besides the ends of its step. */
+  #reactionsOf({ pilot, run, put }: Active, mustFail: boolean): Reaction[] {
+    const reactions: Reaction[] = []
+    for (const { name, event, label } of toldTo(pilot)) {
+      const fair = label.fair || (mustFail && name === `failed ${pilot.view.work}`)
+      // A second run has no influence on lost parts.
+      if (this.#beside === 'otherRun' && (!fair || name === 'UNSEEN')) continue
+      const to = this.#pilots.move(pilot, name, event)
+      if (to === pilot) continue
+      const told = labelOf(saidOf(run, label.says), fair, label.where)
+      reactions.push({ label: told, to: put(to), isNextAttempt: name === 'NEXT_ATTEMPT' })
     }
-    return moves
+    return reactions
   }
 
   /** Another workstation has the present or an older journal and continues from it. */
-  #ofTakeover({ pilot, second, world }: Moment<W>): Move<W>[] {
+  #ofTakeover({ pilot, second }: Runs, world: WorldId, visit: Visit): void {
     const { refusesOld, wholeJournal } = this.#subject.granted
-    const move = (says: string, to: Pilot, beside: Second | null): Move<W> => ({
-      says,
-      to: { pilot: to, second: beside, world },
-      fair: false,
-      by: null,
-      needs: null,
-    })
     if (second === null && !(refusesOld && wholeJournal))
-      return [move('another workstation has the journal up to here', pilot, { kind: 'copy', pilot })]
+      visit(copies, this.#pair(pilot, { kind: 'copy', pilot }), world, null)
     // With the whole journal and nobody else at work, a takeover is an ordinary resume.
-    if (second?.kind !== 'copy' || (wholeJournal && second.pilot !== pilot)) return []
+    if (second?.kind !== 'copy' || (wholeJournal && second.pilot !== pilot)) return
     const resumed = this.#pilots.move(second.pilot, 'RESUME', { type: 'RESUME', windowOverran: false })
     const old: Second | null = refusesOld ? null : { kind: 'awake', pilot, run: 'this' }
-    return [move('the other workstation takes the run over, with the journal it has', resumed, old)]
-  }
-
-  #ofHosts({ pilot, second, world }: Moment<W>): Move<W>[] {
-    const known = this.#byHosts.get(world) ?? this.#fromHosts(world)
-    this.#byHosts.set(world, known)
-    return known.map(({ says, next, fair }) => ({
-      says,
-      to: { pilot, second, world: next },
-      fair,
-      by: null,
-      needs: null,
-    }))
-  }
-
-  #fromHosts(world: W): readonly ByHosts<W>[] {
-    const scene = { ...this.#size, run: 'this' as const }
-    return this.#subject.actors
-      .flatMap((actor) => actor.acts)
-      .flatMap(({ says, to, sure: fair = false }) => to(world, scene).map((next) => ({ says, next, fair })))
+    visit(takesOver, this.#pair(resumed, old), world, null)
   }
 }

@@ -1,6 +1,14 @@
-import type { MachineEvent } from '../context.ts'
-import { advance, begin, ignores, type RunEvent, type Snapshot, type StateView, viewOf } from '../decider.ts'
-import type { Subject } from './subject.ts'
+import type { MachineEvent, RunContext } from '../context.ts'
+import {
+  advance,
+  begin,
+  ignores,
+  type RunEvent,
+  type RunMachine,
+  type Snapshot,
+  type StateView,
+  viewOf,
+} from '../decider.ts'
 
 /** A run with its machine's memory, and the rightful approvals, which the search notes itself. */
 export interface Pilot {
@@ -16,7 +24,16 @@ export interface Pilot {
 }
 
 /** The parts of a subject that decide the course of a run, whatever its hosts are like. */
-type Guided = Pick<Subject, 'machine' | 'remembers' | 'reaches'>
+export interface Guided {
+  readonly machine: RunMachine
+  /**
+   * The parts of the context that the guards read, besides the gates' evidence; runs that differ in them are kept
+   * apart.
+   */
+  remembers(context: RunContext): readonly unknown[]
+  /** The states that the approval of each gate covers. */
+  readonly reaches: Readonly<Record<string, (view: StateView) => boolean>>
+}
 
 export const chain = 'the-chain'
 

@@ -1,11 +1,10 @@
 import { type Edge, edges, states } from '../graph.ts'
-import { standstills } from './alone.ts'
 import type { Beside } from './moves.ts'
 import { Pilots } from './pilot.ts'
 import { type Searched, search } from './search.ts'
 import type { Subject } from './subject.ts'
 import { type Ungated, ungatedEdges, unhandled, unreachable, withoutEffect, wrongApprovals } from './table.ts'
-import { deadEnds, noWayBack, noWayForward } from './ways.ts'
+import { deadEnds, noWayBack, noWayForward, standstills } from './ways.ts'
 import { sizeOf } from './world.ts'
 
 /** An error in a machine, and the way to it. */
@@ -54,7 +53,7 @@ export interface Provable {
   prove(nodes: readonly number[]): MachineProof
 }
 
-export const provable = <W extends object>(subject: Subject<W>): Provable => ({
+export const provable = <W>(subject: Subject<W>): Provable => ({
   prove: (nodes) => proveMachine(subject, nodes),
 })
 
@@ -64,10 +63,7 @@ export function prove(all: readonly Provable[], nodes: readonly number[] = sizes
   return { machines, ok: machines.every((one) => one.ok) }
 }
 
-export function proveMachine<W extends object>(
-  subject: Subject<W>,
-  nodes: readonly number[] = sizes,
-): MachineProof {
+export function proveMachine<W>(subject: Subject<W>, nodes: readonly number[] = sizes): MachineProof {
   const pilots = new Pilots(subject)
   const searches = searchAll(subject, pilots, nodes)
   const whole = searches.every(({ found }) => found.broken.length === 0)
@@ -97,7 +93,9 @@ export function proveMachine<W extends object>(
     searched: searches.map(({ found, nodes: count, beside }) => ({
       nodes: count,
       beside: besides[beside],
-      ...countOf(found),
+      moments: found.moments.length,
+      moves: found.moves,
+      worlds: found.worlds,
     })),
     findings,
     ok: findings.length === 0,
@@ -116,11 +114,7 @@ const besides: Readonly<Record<Beside, string>> = {
 }
 
 /** Searches each size, then once with a second operator; stops at the first broken law. */
-function searchAll<W extends object>(
-  subject: Subject<W>,
-  pilots: Pilots,
-  nodes: readonly number[],
-): OneSearch<W>[] {
+function searchAll<W>(subject: Subject<W>, pilots: Pilots, nodes: readonly number[]): OneSearch<W>[] {
   const wanted = [
     ...nodes.map((count) => ({ nodes: count, beside: 'hosts' as const })),
     ...nodes.slice(0, 1).map((count) => ({ nodes: count, beside: 'otherRun' as const })),
@@ -134,25 +128,19 @@ function searchAll<W extends object>(
   return searches
 }
 
-const countOf = ({ moments, moves, worlds }: Pick<Searched<unknown>, 'moments' | 'moves' | 'worlds'>) => ({
-  moments: moments.length,
-  moves,
-  worlds,
-})
-
 function unique(all: readonly Ungated[]): Ungated[] {
   return [...new Map(all.map((one) => [`${one.from} ${one.event} ${one.says}`, one])).values()]
 }
 
 /** A search that stopped at a broken law has not seen all ways, so only that law is reported. */
-function waysOf<W extends object>(
+function waysOf<W>(
   subject: Subject<W>,
-  { found, beside, nodes }: OneSearch<W>,
+  { found, beside }: OneSearch<W>,
 ): { readonly deadEnds: string[]; readonly findings: Finding[] } {
   if (beside !== 'hosts' || found.broken.length > 0) return { deadEnds: [], findings: [] }
   const ends = deadEnds(found)
   const forward = noWayForward(found, subject)
-  const alone = standstills(found, subject, sizeOf(nodes))
+  const alone = standstills(found)
   const finding = (law: string, [first]: typeof ends): Finding[] =>
     first === undefined ? [] : [{ law, says: `${first.state}: ${first.says}`, path: first.path }]
   return {
@@ -166,7 +154,7 @@ function waysOf<W extends object>(
   }
 }
 
-function ungatedIn({ broken }: Pick<Searched, 'broken'>): Ungated[] {
+function ungatedIn({ broken }: Pick<Searched<unknown>, 'broken'>): Ungated[] {
   return broken
     .filter(({ law }) => law === 'ungatedEffect')
     .map(({ state, says }) => ({ from: state, event: 'effect', to: null, says }))

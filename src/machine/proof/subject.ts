@@ -1,15 +1,13 @@
-import type { RunContext } from '../context.ts'
-import type { RunMachine, StateView } from '../decider.ts'
 import type { Actor } from './actors.ts'
 import type { Effect } from './effect.ts'
 import type { Law } from './laws.ts'
 import type { Moment } from './move.ts'
+import type { Guided } from './pilot.ts'
 import type { Size, World } from './world.ts'
 
 /** The input of a search: a machine, the effects of its steps, the other actors, and the assumptions. */
-export interface Subject<W = World> {
+export interface Subject<W = World> extends Guided {
   readonly name: string
-  readonly machine: RunMachine
   /** The effect of each step on the hosts, by name. */
   readonly effects: Readonly<Record<string, Effect<W>>>
   readonly actors: readonly Actor<W>[]
@@ -26,13 +24,6 @@ export interface Subject<W = World> {
   readonly produces: (world: W, size: Size) => boolean
   /** The hosts at the start of the next attempt. */
   readonly nextAttempt: (world: W) => W
-  /**
-   * The parts of the context that the guards read, besides the gates' evidence; runs that differ in them are kept
-   * apart.
-   */
-  remembers(context: RunContext): readonly unknown[]
-  /** The states that the approval of each gate covers. */
-  readonly reaches: Readonly<Record<string, (view: StateView) => boolean>>
 }
 
 /** Assumptions that the search does not check. */

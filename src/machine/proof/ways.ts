@@ -1,4 +1,5 @@
-import type { Moment, Where } from './move.ts'
+import type { StateView } from '../decider.ts'
+import { type Moments, marks } from './moments.ts'
 import type { Searched } from './search.ts'
 import type { Subject } from './subject.ts'
 
@@ -10,69 +11,53 @@ export interface NoWay {
 }
 
 /** The chain produces, and nothing is half done. */
-const isSafe = ({ pilot: { view } }: Pick<Moment, 'pilot'>) => view.final || view.outcome?.name === 'returned'
+const isSafe = (view: StateView) => view.final || view.outcome?.name === 'returned'
 
 /**
  * Moments from which a willing operator and working hosts cannot bring the run to a safe end, even when a rollback
  * cannot see everything.
  */
-export function deadEnds<W>(searched: Searched<W>): NoWay[] {
-  const reach = backFrom(searched, 'someIsLost', isSafe)
-  return perState(searched, (at) => reach[at] !== 1, 'from here no way leads to a safe end')
+export function deadEnds<W>({ moments }: Searched<W>): NoWay[] {
+  const all = moments.marked((view) => (isSafe(view) ? marks.leads : marks.open))
+  moments.spread(all, 'someIsLost')
+  return perState(moments, (at) => all[at] === marks.open, 'from here no way leads to a safe end')
 }
 
 /** While the goal is owed and no rollback has begun, a way forward must exist without one. */
-export function noWayForward<W>(
-  searched: Searched<W>,
-  { goal, owes }: Pick<Subject<W>, 'goal' | 'owes'>,
-): NoWay[] {
-  const forward = ({ pilot }: Pick<Moment, 'pilot'>) => !pilot.view.context.rollbackBegan
-  const isThere = ({ pilot: { view } }: Pick<Moment, 'pilot'>) => view.final && view.outcome?.name === goal
-  const reach = backFrom(searched, 'someIsLost', isThere, forward)
-  return perState(
-    searched,
-    (at, moment) => owes.goal(moment) && forward(moment) && reach[at] !== 1,
-    owes.says,
-  )
+export function noWayForward<W>({ moments }: Searched<W>, { goal, owes }: Subject<W>): NoWay[] {
+  const all = moments.marked(({ final, outcome, context }) => {
+    if (final && outcome?.name === goal) return marks.leads
+    return context.rollbackBegan ? marks.barred : marks.open
+  })
+  moments.spread(all, 'someIsLost')
+  return perState(moments, (at) => all[at] === marks.open && owes.goal(moments.at(at)), owes.says)
 }
 
 /** A rollback that sees everything it needs must be able to reach the single sequencer. */
-export function noWayBack<W>(searched: Searched<W>): NoWay[] {
-  const reach = backFrom(searched, 'allIsSeen', ({ pilot }) => pilot.view.outcome?.name === 'rolledBack')
+export function noWayBack<W>({ moments }: Searched<W>): NoWay[] {
+  const all = moments.marked((view) => (view.outcome?.name === 'rolledBack' ? marks.leads : marks.open))
+  moments.spread(all, 'allIsSeen')
   const says = 'a rollback began and sees everything it needs, and yet no way leads to the single sequencer'
-  return perState(searched, (at, { pilot }) => pilot.view.phase === 'rollback' && reach[at] !== 1, says)
+  return perState(moments, (at) => all[at] === marks.open && moments.viewAt(at).phase === 'rollback', says)
 }
 
-/** 1 for each moment from which fair moves lead to a goal, only through moments that `through` accepts. */
-function backFrom<W>(
-  { moments, fairInto, fairWhere }: Searched<W>,
-  where: Where,
-  isGoal: (moment: Moment<W>) => boolean,
-  through: (moment: Moment<W>) => boolean = () => true,
-): Uint8Array {
-  const reach = new Uint8Array(moments.length)
-  const open = moments.flatMap((moment, at) => (isGoal(moment) ? [at] : []))
-  for (const at of open) reach[at] = 1
-  for (let at = open.pop(); at !== undefined; at = open.pop())
-    for (const before of [...(fairInto[at] ?? []), ...(fairWhere[where].get(at) ?? [])])
-      if (reach[before] !== 1 && through(moments[before] as Moment<W>)) {
-        reach[before] = 1
-        open.push(before)
-      }
-  return reach
+/**
+ * Moments at which every workstation may be lost for good and the hosts alone never reach a producing chain. Moments
+ * after a question that only a human can answer are left out: a height signed twice, contradicting evidence, or a
+ * rollback that cannot see everything.
+ */
+export function standstills<W>({ moments, unasked, hosts }: Searched<W>): NoWay[] {
+  const says = 'with the workstation lost here, the chain stands still until somebody types a command'
+  return perState(moments, (at) => at < unasked && !hosts.recovers(moments.worldAt(at)), says)
 }
 
 /** The first stuck moment of each state. The search is breadth first, so its path is the shortest. */
-export function perState<W>(
-  { moments, pathTo }: Searched<W>,
-  isStuck: (at: number, moment: Moment<W>) => boolean,
-  says: string,
-): NoWay[] {
+function perState<W>(moments: Moments<W>, isStuck: (at: number) => boolean, says: string): NoWay[] {
   const found = new Map<string, NoWay>()
-  for (const [at, moment] of moments.entries()) {
-    const state = moment.pilot.view.path
-    if (found.has(state) || !isStuck(at, moment)) continue
-    found.set(state, { state, says, path: pathTo(at) })
+  for (let at = 0; at < moments.length; at++) {
+    if (!isStuck(at)) continue
+    const state = moments.viewAt(at).path
+    if (!found.has(state)) found.set(state, { state, says, path: moments.pathTo(at) })
   }
   return [...found.values()]
 }

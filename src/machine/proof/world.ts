@@ -130,12 +130,3 @@ export function after(world: World, changes: Partial<World>): World {
   const next = { ...world, ...changes }
   return next.process === 'single' ? { ...next, synced: false, proved: false } : next
 }
-
-/** One text for each world, to recognise it. */
-export const keyOf = (world: object): string =>
-  Object.values(world as Record<string, string | number | boolean | null>)
-    .map(short)
-    .join('')
-
-const short = (value: string | number | boolean | null) =>
-  typeof value === 'boolean' ? (value ? '+' : '-') : `${String(value).slice(0, 2)}.`

@@ -33,7 +33,13 @@ test('the search reports its counts: the table, and how much can happen', () => 
     'gate.unseen',
   ])
   expect(searched?.searched.map((one) => one.nodes)).toEqual([...sizes, sizes[0]])
-  for (const { moments, moves } of searched?.searched ?? []) expect(moves).toBeGreaterThan(moments)
+  // Only a change of the table or of an effect may change these; a faster search must not.
+  expect(searched?.searched.map(({ moments, moves, worlds }) => [moments, moves, worlds])).toEqual([
+    [93_305, 523_018, 1_214],
+    [229_031, 1_370_326, 3_278],
+    [442_063, 2_748_090, 7_074],
+    [24_718, 42_756, 462],
+  ])
 })
 
 test('a good result in words: the irreversible steps, and the extent of the search', () => {

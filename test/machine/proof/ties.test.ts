@@ -59,7 +59,7 @@ test('guards read only those parts of the context by which the search distinguis
 test('every move of a run in the search is one of the real machine', () => {
   const pilots = new Pilots(migrate)
   const found = search(migrate, pilots, sizeOf(3), 'hosts')
-  expect(found.moments[0]?.pilot.view.path).toBe(
+  expect(found.moments.viewAt(0).path).toBe(
     begin({ chain: 'c', source: 's', nodes: 3 }, migrateMachine).value,
   )
   expect(found.moments.length).toBeGreaterThan(1_000)
