@@ -1,5 +1,6 @@
-import type { Command } from 'commander'
+import { Argument, type Command } from 'commander'
 import { type Proof, prove } from '../machine/proof/prove.ts'
+import { procedureNamed } from '../run/procedure-in.ts'
 import { procedures } from '../run/procedures.ts'
 import { proofText } from '../ui/proof-text.ts'
 import { explain } from './help.ts'
@@ -13,9 +14,19 @@ export function addProve(program: Command, act: Act): void {
     'search all possible paths of a run for an unsafe one; contacts no host',
     [
       ['evha prove', 'exit code 3 and the steps, if there is an unsafe path'],
+      ['evha prove migrate', 'only the migration'],
       ['evha prove --json', 'the same for a program'],
     ],
-  ).action(() => act(() => proofResult(prove(procedures.map(({ proof }) => proof)))))
+  )
+    .addArgument(
+      new Argument('[procedure]', 'search only this one').choices(procedures.map(({ name }) => name)),
+    )
+    .action((name: string | undefined) =>
+      act(() => {
+        const chosen = name === undefined ? procedures : [procedureNamed(name)]
+        return proofResult(prove(chosen.map(({ proof }) => proof)))
+      }),
+    )
 }
 
 /** Exit 3 when a path is unsafe, as for a preflight of evha itself; nothing was changed. */

@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from 'vitest'
 import { proofResult } from '../../src/cli/prove.ts'
-import { proveMachine } from '../../src/machine/proof/prove.ts'
+import { type Proof, proveMachine } from '../../src/machine/proof/prove.ts'
 import { tableMutants } from '../machine/proof/table-mutants.ts'
 import { built, evha } from './built.ts'
 
@@ -15,6 +15,20 @@ test('`evha prove --json` prints every machine and exits 0', { tags: 'shard-1' }
   expect(machines).toMatchObject(
     ['migrate', 'bootstrap', 'restart', 'drill', 'repair'].map((name) => ({ name, ...proved })),
   )
+})
+
+test('`evha prove drill` searches the drill alone', async () => {
+  const { exitCode, stdout, stderr } = await evha(['prove', 'drill', '--json'])
+  expect(exitCode, stderr).toBe(0)
+  const { machines } = JSON.parse(stdout) as Proof
+  expect(machines).toMatchObject([{ name: 'drill', ok: true }])
+  expect(machines[0]?.searched[0]).toMatchObject({ nodes: 3, moments: 72, moves: 225, worlds: 12 })
+})
+
+test('an unknown procedure is a usage error that lists the names', async () => {
+  const { exitCode, stdout, stderr } = await evha(['prove', 'migration'])
+  expect({ exitCode, stdout }).toEqual({ exitCode: 2, stdout: '' })
+  expect(stderr).toContain('migrate, bootstrap, restart, drill, repair, replace')
 })
 
 test('an unsafe path is explained in sentences, with exit code 3', () => {
