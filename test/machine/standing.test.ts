@@ -3,7 +3,7 @@ import type { StepName } from '../../src/base/names.ts'
 import { advance, begin, type RunEvent, type Snapshot, viewOf } from '../../src/machine/decider.ts'
 import { stateFacts } from '../../src/machine/graph.ts'
 import { migrateMachine } from '../../src/machine/migrate.ts'
-import { effects } from '../../src/machine/proof/effects.ts'
+import { effects } from '../../src/machine/proof/migrate.ts'
 import { canStartSingle, mayRunRaft, sizeOf, untouched, type World } from '../../src/machine/proof/world.ts'
 import { type StandingName, standings } from '../../src/machine/standing.ts'
 

@@ -1,6 +1,5 @@
-import type { Act } from './effect.ts'
-import { act, given } from './effect.ts'
-import { after, canStartMember, canStartPastUnit, canStartSingle, type World } from './world.ts'
+import { type Act, act, byItself, given } from './effect.ts'
+import { after, canStartMember, canStartPastUnit, canStartSingle, type World, waits } from './world.ts'
 
 /** A person or program that acts beside the run at any time. */
 export interface Actor<W = World> {
@@ -8,11 +7,7 @@ export interface Actor<W = World> {
   readonly acts: readonly Act<W>[]
 }
 
-const waits = ({ armed, returning, joining }: World) => armed && !returning && !joining
 const idle = { armed: false, returning: false, joining: false } as const
-
-/** This happens without a workstation, sooner or later. */
-const byItself = (says: string, to: Act['to']): Act => ({ says, to, byItself: true })
 
 /** Persistent timers on the hosts, which may expire at any moment while they are armed. */
 const deadMen: Actor = {

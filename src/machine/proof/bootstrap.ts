@@ -1,5 +1,5 @@
 import { bootstrapMachine } from '../bootstrap.ts'
-import { type Act, act, type Effect, given, type Scene, when } from './effect.ts'
+import { act, byItself, given, looks, type Scene, when } from './effect.ts'
 import { type Law, ungatedEffect } from './laws.ts'
 import type { Subject } from './subject.ts'
 import type { Run, Size } from './world.ts'
@@ -39,7 +39,6 @@ const bare: NewChain = {
 
 const acts = act<NewChain>
 const isOwn = ({ claim }: NewChain, { run }: Pick<Scene, 'run'>) => claim === run
-const looks = (done: Effect<NewChain>['done']): Effect<NewChain> => ({ needs: null, acts: [], done })
 
 /** A change by a run on hosts that it has claimed, before any permit is given. */
 const lays = (says: string, mayHappen: (world: NewChain) => boolean, changes: Partial<NewChain>) =>
@@ -47,24 +46,22 @@ const lays = (says: string, mayHappen: (world: NewChain) => boolean, changes: Pa
     given(isOwn(world, scene) && !world.permitted && mayHappen(world), () => ({ ...world, ...changes })),
   )
 
-const byItself = (says: string, to: Act<NewChain>['to']): Act<NewChain> => ({
-  says,
-  to,
-  byItself: true,
-  sure: true,
-})
-
 const mayStart = ({ laid, fenced, keys, permitted }: NewChain) => permitted || (laid && !fenced && keys > 0)
 
 const host: Subject<NewChain>['actors'][number] = {
   name: 'a host',
   acts: [
-    byItself('systemd or a hand starts a node', (world, { nodes }) =>
-      given(mayStart(world) && world.up < nodes, () => ({ ...world, up: world.up + 1 })),
+    byItself(
+      'systemd or a hand starts a node',
+      (world, { nodes }) =>
+        given(mayStart(world) && world.up < nodes, () => ({ ...world, up: world.up + 1 })),
+      true,
     ),
     acts('a node goes down', (world) => given(world.up > 0, () => ({ ...world, up: world.up - 1 }))),
-    byItself('the nodes elect a leader, which signs a block', (world, { quorum }) =>
-      given(world.up >= quorum && !world.signed, () => ({ ...world, signed: true })),
+    byItself(
+      'the nodes elect a leader, which signs a block',
+      (world, { quorum }) => given(world.up >= quorum && !world.signed, () => ({ ...world, signed: true })),
+      true,
     ),
   ],
 }

@@ -1,10 +1,9 @@
 import { drillMachine } from '../drill.ts'
-import { given, when } from './effect.ts'
+import { given, looks, when } from './effect.ts'
 import {
   acts,
   chooses,
   isWhole,
-  looks,
   type OneByOne,
   oneByOne,
   turnIsOver,
@@ -35,7 +34,7 @@ export const drill: Subject<OneByOne> = {
       done: ({ turn }) => when(turn !== 'untouched'),
     },
     seeWhole: looks(turnIsOver),
-    rest: looks(() => when(true)),
+    rest: looks(),
   },
   goal: 'drilled',
   owes: {

@@ -36,11 +36,22 @@ export interface Effect<W = World> {
 /** The effect of every step of the migration; a missing one does not compile. */
 export type Effects = { readonly [K in StepName]: Effect }
 
-export const nothing = {}
-
 export const act = <W = World>(says: string, to: Act<W>['to']): Act<W> => ({ says, to })
+/** A change that happens without a workstation. */
+export const byItself = <W = World>(says: string, to: Act<W>['to'], sure = false): Act<W> => ({
+  says,
+  to,
+  byItself: true,
+  sure,
+})
+/** A step that only looks. */
+export const looks = <W = World>(done: Effect<W>['done'] = () => when(true)): Effect<W> => ({
+  needs: null,
+  acts: [],
+  done,
+})
 /** One answer if the condition holds. */
-export const when = (holds: boolean, output: unknown = nothing): readonly unknown[] | null =>
+export const when = (holds: boolean, output: unknown = {}): readonly unknown[] | null =>
   holds ? [output] : null
 /** The single result of a change, if it can happen. */
 export const given = <W = World>(holds: boolean, world: () => W): readonly W[] => (holds ? [world()] : [])

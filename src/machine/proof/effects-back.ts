@@ -1,7 +1,14 @@
-import type { Act, Effect, Effects, Scene } from './effect.ts'
-import { act, given, when } from './effect.ts'
-import { looks, oneMoreMember, waits, weighs } from './effects-forward.ts'
-import { after, canStartSingle, mayRunRaft, mayRunSingle, quorumForbidden, type World } from './world.ts'
+import { type Act, act, type Effect, type Effects, given, looks, type Scene, when } from './effect.ts'
+import { oneMoreMember, weighs } from './effects-forward.ts'
+import {
+  after,
+  canStartSingle,
+  mayRunRaft,
+  mayRunSingle,
+  quorumForbidden,
+  type World,
+  waits,
+} from './world.ts'
 
 const stopsPeer: Act = act('a peer without a permit is stopped', (world) =>
   given(world.lingering > 0, () => after(world, { lingering: world.lingering - 1 })),

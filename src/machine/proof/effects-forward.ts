@@ -1,13 +1,9 @@
-import type { Effect, Effects, Scene } from './effect.ts'
-import { act, given, when } from './effect.ts'
-import { after, mayRunRaft, type Run, type World } from './world.ts'
+import { act, type Effect, type Effects, given, looks, type Scene, when } from './effect.ts'
+import { after, mayRunRaft, type Run, type World, waits } from './world.ts'
 
 const peersRest = ({ lingering, warm, durable, kept }: World) => lingering + warm + durable + kept === 0
 const ours = (world: World, { run }: Scene) => world.claim === run
 const fenced = ({ asserts, permit, key }: World) => asserts && !permit && !key
-
-/** A step that only looks. */
-export const looks = (done: Effect['done'] = () => when(true)): Effect => ({ needs: null, acts: [], done })
 
 /** The evidence for an approval, with one digest for each gate; the search also tries changed evidence. */
 export const weighs = (gate: string, holds: (world: World, scene: Scene) => boolean): Effect =>
@@ -23,9 +19,6 @@ const measured = (world: World, { quorum }: Scene) =>
 
 const readsDecision: Effect['done'] = (world, { run }) =>
   when(speaksOf(world, run), { decision: world.decision })
-
-/** The source's dead-man is armed and has not begun to act, so it would undo a stop of the chain. */
-export const waits = ({ armed, returning, joining }: World) => armed && !returning && !joining
 
 const speaksOf = (world: World, run: Run) => world.decisionOf === run && !world.stale
 

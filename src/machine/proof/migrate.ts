@@ -3,11 +3,15 @@ import type { StateView } from '../decider.ts'
 import { migrateMachine } from '../migrate.ts'
 import { everCommitted, mayGoForward } from '../rules.ts'
 import { actors } from './actors.ts'
-import { effects } from './effects.ts'
+import type { Effects } from './effect.ts'
+import { back } from './effects-back.ts'
+import { forward } from './effects-forward.ts'
 import { laws } from './laws.ts'
 import type { Moment } from './move.ts'
 import type { Subject } from './subject.ts'
 import { produces, untouched, type World } from './world.ts'
+
+export const effects: Effects = { ...forward, ...back }
 
 const reaches: Readonly<Record<Gate, (view: StateView) => boolean>> = {
   cutover: ({ phase, path }) => phase === 'window' || path === 'gate.commit' || path === 'commit.decide',

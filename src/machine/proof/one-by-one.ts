@@ -1,4 +1,4 @@
-import { type Act, act, type Effect, given, when } from './effect.ts'
+import { act, byItself, type Effect, given, looks, when } from './effect.ts'
 import { type Law, ungatedEffect } from './laws.ts'
 import type { Subject } from './subject.ts'
 import type { Size } from './world.ts'
@@ -22,11 +22,10 @@ const up = ({ away, turn }: OneByOne, { nodes }: Size) =>
   nodes - away - (turn === 'down' || turn === 'broken' ? 1 : 0)
 export const isWhole = (world: OneByOne, size: Size) => up(world, size) === size.nodes
 
-export const looks = (done: Effect<OneByOne>['done']): Effect<OneByOne> => ({ needs: null, acts: [], done })
 /** A look that waits for every node. */
-export const wholeAgain = looks((world, size) => when(isWhole(world, size)))
+export const wholeAgain = looks<OneByOne>((world, size) => when(isWhole(world, size)))
 export const weighs = (gate: string) =>
-  looks((world, size) => when(isWhole(world, size), { digest: `evidence of ${gate}` }))
+  looks<OneByOne>((world, size) => when(isWhole(world, size), { digest: `evidence of ${gate}` }))
 /** The present node votes again, and so do all others. */
 export const turnIsOver: Effect<OneByOne>['done'] = (world, size) =>
   when(world.turn === 'back' && isWhole(world, size))
@@ -44,13 +43,6 @@ export const chooses = (turns: (size: Size) => number): Effect<OneByOne> => ({
     if (world.over >= turns(size)) return [{ next: null }]
     return when(world.turn === 'untouched', { next: 'node' })
   },
-})
-
-const byItself = (says: string, to: Act<OneByOne>['to'], sure = false): Act<OneByOne> => ({
-  says,
-  to,
-  byItself: true,
-  sure,
 })
 
 /** The run itself must never take a node that the quorum needs. */
@@ -74,15 +66,15 @@ export const oneByOne = {
     {
       name: 'a host',
       acts: [
-        byItself('a node goes down by itself', (world) =>
+        byItself<OneByOne>('a node goes down by itself', (world) =>
           given(world.away === 0, () => ({ ...world, away: 1 })),
         ),
-        byItself(
+        byItself<OneByOne>(
           'that node comes back',
           (world) => given(world.away > 0, () => ({ ...world, away: 0 })),
           true,
         ),
-        byItself(
+        byItself<OneByOne>(
           'the node whose turn it is comes up',
           (world) => given(world.turn === 'down', () => ({ ...world, turn: 'back', over: world.over + 1 })),
           true,

@@ -1,5 +1,5 @@
 import { cures, repairMachine } from '../repair.ts'
-import { type Act, act, type Effect, given, when } from './effect.ts'
+import { type Act, act, byItself, type Effect, given, looks, when } from './effect.ts'
 import { type Law, ungatedEffect } from './laws.ts'
 import type { Subject } from './subject.ts'
 import type { Run, Size } from './world.ts'
@@ -23,17 +23,9 @@ export interface OneSick {
 
 const acts = act<OneSick>
 const good = ({ away }: OneSick, { nodes }: Size) => nodes - 1 - away
-const looks = (done: Effect<OneSick>['done']): Effect<OneSick> => ({ needs: null, acts: [], done })
 /** Only while all others are in. */
 const besideAll = (output: (world: OneSick) => readonly unknown[]): Effect<OneSick> =>
   looks((world) => (world.away === 0 ? output(world) : null))
-
-const byItself = (says: string, to: Act<OneSick>['to'], sure = false): Act<OneSick> => ({
-  says,
-  to,
-  byItself: true,
-  sure,
-})
 
 /** A change by a run to the member, unless another run holds it. */
 const changes = (
@@ -174,7 +166,7 @@ export const repair: Subject<OneSick> = {
       done: ({ held }) => when(held === null),
     },
     seeBack: looks(({ up }) => (up ? [{ isBack: true }, { isBack: false }] : null)),
-    letGo: looks(() => when(true)),
+    letGo: looks(),
   },
   actors: [
     {

@@ -1,5 +1,5 @@
 import { replaceMachine } from '../replace.ts'
-import { type Act, act, type Effect, given, type Scene, when } from './effect.ts'
+import { type Act, act, given, looks, type Scene, when } from './effect.ts'
 import { type Law, ungatedEffect } from './laws.ts'
 import {
   actorsBesideReplace,
@@ -20,7 +20,6 @@ import type { Size } from './world.ts'
 
 const acts = act<Replaced>
 const isOwn = ({ claim }: Replaced, { run }: Pick<Scene, 'run'>) => claim === run
-const looks = (done: Effect<Replaced>['done']): Effect<Replaced> => ({ needs: null, acts: [], done })
 
 /** A change by a run on hosts that it has claimed. */
 const changes = (

@@ -1,10 +1,9 @@
 import { restartMachine } from '../restart.ts'
-import { given, when } from './effect.ts'
+import { given, looks, when } from './effect.ts'
 import {
   acts,
   chooses,
   isWhole,
-  looks,
   type OneByOne,
   oneByOne,
   turnIsOver,
@@ -51,7 +50,7 @@ export const restart: Subject<OneByOne> = {
       ],
       done: turnIsOver,
     },
-    clearUp: looks(() => when(true)),
+    clearUp: looks(),
   },
   goal: 'restarted',
   owes: {

@@ -121,6 +121,9 @@ export const canStartMember = ({ process, unit, guard, key, memberPermit }: Worl
 export const canStartPastUnit = ({ process, unit, guard, key }: World): boolean =>
   process === 'none' && unit === 'single' && !guard && key
 
+/** The source's dead-man is armed and has not begun to act, so it would undo a stop of the chain. */
+export const waits = ({ armed, returning, joining }: World) => armed && !returning && !joining
+
 /** Rollback's rule: n - q + 1 members are forbidden, so fewer than a quorum are left. */
 export const quorumForbidden = (world: World, size: Size): boolean =>
   size.nodes - mayRunRaft(world) >= size.nodes - size.quorum + 1
