@@ -9,54 +9,68 @@ export const anywhere = {
 }
 
 /** The gate's own approval, for this chain and the digest that the gate shows. */
-export const approved = <G extends string>(gate: G) => ({
-  type: 'approvalHolds' as const,
-  params: { gate },
+export const approved = (gate: string) => ({ type: 'approvalHolds' as const, params: { gate } })
+
+/** The edge of that approval, and what it makes irreversible. */
+export const approves = (gate: string, target: string, irreversible: string) => ({
+  target,
+  guard: approved(gate),
+  actions: 'noteApproval' as const,
+  meta: { irreversible },
 })
-/** The operator declined at this gate. */
-export const declined = <G extends string>(gate: G) => ({ type: 'isGate' as const, params: { gate } })
 
-/** After a failure the run stays where it is, and `resume` tries again. `human`: the state for a contradiction. */
-export const orStays = (human = '#needsHuman') => [
-  { guard: 'contradicts' as const, target: human, actions: 'noteFailure' as const },
-  { actions: 'noteFailure' as const },
-]
+/** The end of a step leads to the target; with `toIf`, only while the guard holds. */
+export const to = (target: string) => ({ target, actions: 'noteFacts' as const })
+export const toIf = <G extends string>(guard: G, target: string) => ({ guard, ...to(target) })
 
-/** A step that leads on, or leaves the run where it is. */
-export const tries = <S extends string>(src: S, target: string, human = '#needsHuman') => ({
+/** After a failure the run stays where it is, and `resume` tries again. */
+export const stays = { actions: 'noteFailure' as const }
+
+/** A failure turns the run back. */
+export const turnsBack = (target: string) => ({
+  target,
+  actions: ['noteFailure' as const, because('failure')],
+})
+
+/** A contradiction leads to the state in which a human decides. */
+export const contradiction = (human = '#needsHuman') => ({
+  guard: 'contradicts' as const,
+  target: human,
+  ...stays,
+})
+
+export const orStays = (human?: string) => [contradiction(human), stays]
+
+/** A step with the edges for its end and for its failure. */
+export const runs = <S extends string, const Done, const Failed>(src: S, onDone: Done, onError: Failed) => ({
   src,
   id: src,
-  onDone: { target, actions: 'noteFacts' as const },
-  onError: orStays(human),
+  onDone,
+  onError,
 })
 
+/** A step that leads on, or leaves the run where it is. */
+export const tries = <S extends string>(src: S, target: string, human?: string) =>
+  runs(src, to(target), orStays(human))
+
 /** Chooses the next node, or ends when none is left. */
-export const choosesNode = (next: string, over: string) => ({
-  src: 'chooseNode' as const,
-  id: 'chooseNode',
-  onDone: [
-    { guard: 'noneIsLeft' as const, target: over, actions: 'noteFacts' as const },
-    { target: next, actions: 'noteFacts' as const },
-  ],
-  onError: orStays(),
+export const choosesNode = (next: string, over: string) =>
+  runs('chooseNode', [toIf('noneIsLeft', over), to(next)], orStays())
+
+/** The operator's abort leads to the target. */
+export const abortsTo = (target: string) => ({ ABORT: { target, actions: because('operator') } })
+
+/** A height signed twice needs a human, who has to find out which node signed; the nodes keep running. */
+export const alarms = (human = '#needsHuman') => ({
+  SIGNED_TWICE: { target: human, actions: 'noteSignedTwice' as const },
 })
 
 /** A gate weighs its evidence first; a failed weighing can be repeated. */
-export const weighs = <S extends string, G extends string>(src: S, gate: G) => ({
-  src,
-  id: src,
-  onDone: { actions: { type: 'noteEvidence' as const, params: { gate } } },
-  onError: { actions: 'noteFailure' as const },
-})
+export const weighs = <S extends string>(src: S, gate: string) =>
+  runs(src, { actions: { type: 'noteEvidence', params: { gate } } }, stays)
 
 /** Evidence counts only while the run waits at the gate; a run that returns there is shown it again. */
-export const forgets = <G extends string>(gate: G) => ({
-  type: 'forgetEvidence' as const,
-  params: { gate },
-})
+export const forgets = (gate: string) => ({ type: 'forgetEvidence' as const, params: { gate } })
 
 /** Notes that the run turns back, and why. */
-export const because = (cause: ReturnCause) => ({
-  type: 'goBackBecause' as const,
-  params: { cause },
-})
+export const because = (cause: ReturnCause) => ({ type: 'goBackBecause' as const, params: { cause } })

@@ -13,7 +13,7 @@ export interface Snapshot extends Pick<AnyMachineSnapshot, 'value' | 'status' | 
 }
 
 /** The end of a step, as an event for the machine. */
-export type StepEvent =
+type StepEvent =
   | { readonly type: 'STEP_DONE'; readonly step: string; readonly output: unknown }
   | { readonly type: 'STEP_FAILED'; readonly step: string; readonly failure: Failure }
 

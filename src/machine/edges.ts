@@ -1,27 +1,14 @@
 import type { StepName } from '../base/names.ts'
-import { because } from './common-edges.ts'
+import { abortsTo, because, contradiction, runs, to, turnsBack } from './common-edges.ts'
 
 // The shapes of edges that only the migration has.
 
-/** Until the commit is taken back, the hosts may start the cluster again by themselves when evha is silent. */
-export const mayBeOvertaken = { DEAD_MAN: { target: '#rollback.again', actions: 'noteReason' as const } }
-
-/** A step of the rollback that may need something that is gone for good; the operator then decides. */
-export const asksWhenUnseen = { ...mayBeOvertaken, UNSEEN: '#gate.unseen' }
-
 /** A step of the window: every failure before the point of no return leads back to the source. */
-export const orReturns = <S extends StepName>(src: S, target: string) => ({
-  src,
-  id: src,
-  onDone: { target, actions: 'noteFacts' as const },
-  onError: [
-    { guard: 'contradicts' as const, target: '#needsHuman', actions: 'noteFailure' as const },
-    { target: '#abort', actions: ['noteFailure' as const, because('failure')] },
-  ],
-})
+export const orReturns = <S extends StepName>(src: S, target: string) =>
+  runs(src, to(target), [contradiction(), turnsBack('#abort')])
 
 /** Before the point of no return the operator may return to the old sequencer. */
-export const abortable = { ABORT: { target: '#abort', actions: because('operator') } }
+export const abortable = abortsTo('#abort')
 
 /**
  * Inside the window an abort, a spent budget, a dead-man that acted and a late resume all lead back. A height signed

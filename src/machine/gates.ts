@@ -1,44 +1,44 @@
-import { approved, because, declined, forgets, weighs } from './common-edges.ts'
+import { approves, because, turnsBack, weighs } from './common-edges.ts'
+import type { Outcome } from './context.ts'
 import { abortable, returnable, rollable } from './edges.ts'
-import { outcomes } from './outcomes.ts'
 import { rules } from './rules.ts'
+import { gate } from './skeleton.ts'
 
-/** The gates. Each weighs its evidence, shows it, and opens only for an approval of exactly that evidence. */
+/** The outcome from the gate `finish` on. */
+export const migrated: Outcome = {
+  name: 'migrated',
+  went: 'well',
+  tells: '{chain} was migrated from a single sequencer to a cluster.',
+}
+
+/** The five gates of the migration. */
 export const gates = rules.createStateConfig({
-  id: 'gate',
   initial: 'cutover',
   states: {
-    cutover: {
-      meta: {
-        phase: 'gate',
-        standing: 'alone',
-        says: 'ready to cut over; the chain runs on {source} until you approve',
-        hook: 'prepared',
-        asks: {
-          of: 'prepare',
-          title: 'Ready to cut over',
-          typing: 'Type the chain id to stop the sequencer and continue, or press Enter to decide later.',
-          givesUp: 'the chain stops; before the commit, any failure brings the old sequencer back by itself',
-          leadsTo: 'commit',
-          lastHook: 'beforeCutover',
-        },
+    cutover: gate('cutover', 'weighCutover', {
+      standing: 'alone',
+      says: 'ready to cut over; the chain runs on {source} until you approve',
+      hook: 'prepared',
+      asks: {
+        of: 'prepare',
+        title: 'Ready to cut over',
+        typing: 'Type the chain id to stop the sequencer and continue, or press Enter to decide later.',
+        givesUp: 'the chain stops; before the commit, any failure brings the old sequencer back by itself',
+        leadsTo: 'commit',
+        lastHook: 'beforeCutover',
       },
       tags: ['reversible', 'waiting', 'preflight'],
-      invoke: weighs('weighCutover', 'cutover'),
-      exit: forgets('cutover'),
       on: {
         ...abortable,
-        APPROVE: {
-          target: '#window',
-          guard: approved('cutover'),
-          actions: 'noteApproval',
-          meta: { irreversible: 'the chain stops until the cluster produces or {source} is back' },
-        },
+        APPROVE: approves(
+          'cutover',
+          '#window',
+          'the chain stops until the cluster produces or {source} is back',
+        ),
       },
-    },
+    }),
     commit: {
-      meta: {
-        phase: 'gate',
+      ...gate('commit', 'weighCommit', {
         standing: 'warm',
         says: 'the waiting nodes are ready; one more is the point of no return',
         spends: ['decision'],
@@ -50,77 +50,61 @@ export const gates = rules.createStateConfig({
           givesUp: 'the cluster may produce a block; after that only a rollback leads back',
           no: { typed: 'back', leads: 'back' },
         },
-      },
-      tags: ['reversible', 'waiting', 'chain-stopped', 'budgeted', 'armed', 'watched'],
-      invoke: {
-        ...weighs('weighCommit', 'commit'),
-        onError: { target: '#abort', actions: ['noteFailure', because('failure')] },
-      },
-      exit: forgets('commit'),
-      on: {
-        ...returnable,
-        APPROVE: {
-          target: '#commit',
-          guard: approved('commit'),
-          actions: 'noteApproval',
-          meta: {
-            irreversible: 'the cluster may produce a block; {source} alone may never produce again',
+        tags: ['reversible', 'waiting', 'chain-stopped', 'budgeted', 'armed', 'watched'],
+        on: {
+          ...returnable,
+          APPROVE: approves(
+            'commit',
+            '#commit',
+            'the cluster may produce a block; {source} alone may never produce again',
+          ),
+          DECLINE: {
+            target: '#abort',
+            guard: { type: 'isGate', params: { gate: 'commit' } },
+            actions: because('declined'),
           },
         },
-        DECLINE: { target: '#abort', guard: declined('commit'), actions: because('declined') },
-      },
+      }),
+      invoke: { ...weighs('weighCommit', 'commit'), onError: turnsBack('#abort') },
     },
-    finish: {
-      meta: {
-        phase: 'gate',
-        standing: 'cluster',
-        says: 'the cluster runs; finish removes the way back',
-        outcome: outcomes.migrated,
-        hook: 'migrated',
-        asks: {
-          of: 'after',
-          title: 'Ready to finish',
-          typing:
-            'Type the chain id to remove the way back, or press Enter to decide later; the cluster keeps running.',
-          givesUp: 'the old unit is put away; `evha rollback` no longer works',
-        },
+    finish: gate('finish', 'weighFinish', {
+      standing: 'cluster',
+      says: 'the cluster runs; finish removes the way back',
+      outcome: migrated,
+      hook: 'migrated',
+      asks: {
+        of: 'after',
+        title: 'Ready to finish',
+        typing:
+          'Type the chain id to remove the way back, or press Enter to decide later; the cluster keeps running.',
+        givesUp: 'the old unit is put away; `evha rollback` no longer works',
       },
       tags: ['irreversible', 'waiting', 'watched'],
-      invoke: weighs('weighFinish', 'finish'),
-      exit: forgets('finish'),
       on: {
         ...rollable,
-        APPROVE: {
-          target: '#finish',
-          guard: approved('finish'),
-          actions: 'noteApproval',
-          meta: { irreversible: 'the old unit and the copies that a rollback would use are put away' },
-        },
+        APPROVE: approves(
+          'finish',
+          '#finish',
+          'the old unit and the copies that a rollback would use are put away',
+        ),
       },
-    },
-    rollback: {
-      meta: {
-        phase: 'gate',
-        standing: 'asked',
-        says: 'ready to roll back: this stops the cluster, and one node continues alone',
-        asks: {
-          of: 'rollback',
-          title: 'Ready to roll back',
-          typing:
-            'Type the chain id to roll back, `no` to stay with the cluster, or press Enter to decide later.',
-          givesUp: 'the cluster stops for good; one node continues alone from the most advanced store',
-          no: { typed: 'no', leads: 'forward' },
-        },
+    }),
+    rollback: gate('rollback', 'weighRollback', {
+      standing: 'asked',
+      says: 'ready to roll back: this stops the cluster, and one node continues alone',
+      asks: {
+        of: 'rollback',
+        title: 'Ready to roll back',
+        typing:
+          'Type the chain id to roll back, `no` to stay with the cluster, or press Enter to decide later.',
+        givesUp: 'the cluster stops for good; one node continues alone from the most advanced store',
+        no: { typed: 'no', leads: 'forward' },
       },
       tags: ['irreversible', 'waiting'],
-      invoke: weighs('weighRollback', 'rollback'),
-      exit: forgets('rollback'),
       on: {
         APPROVE: {
-          target: '#rollback',
-          guard: approved('rollback'),
+          ...approves('rollback', '#rollback', 'the cluster stops, and its members can no longer run Raft'),
           actions: ['noteApproval', 'noteRollback'],
-          meta: { irreversible: 'the cluster stops, and its members can no longer run Raft' },
         },
         // Continues forward from where the cluster was left; after the start of a rollback only the rollback is left.
         DECLINE: [
@@ -129,37 +113,34 @@ export const gates = rules.createStateConfig({
           { target: '#commit.start', guard: 'declinedBesideWarm' },
         ],
       },
-    },
-    unseen: {
-      meta: {
-        phase: 'gate',
-        standing: 'halfSeen',
-        says: 'the rollback cannot see everything it needs: wait, start the cluster again, or continue without it',
-        hook: 'needsHuman',
-        asks: {
-          of: 'rollback',
-          title: 'The rollback cannot see everything',
-          typing:
-            'Press Enter to wait, type `forward` to start the cluster again, or type the chain id to continue without the missing evidence.',
-          givesUp:
-            'one node continues alone; if the missing evidence has a later block, that height is signed twice',
-          no: { typed: 'forward', leads: 'forward' },
-        },
+    }),
+    unseen: gate('unseen', 'weighUnseen', {
+      standing: 'halfSeen',
+      says: 'the rollback cannot see everything it needs: wait, start the cluster again, or continue without it',
+      hook: 'needsHuman',
+      asks: {
+        of: 'rollback',
+        title: 'The rollback cannot see everything',
+        typing:
+          'Press Enter to wait, type `forward` to start the cluster again, or type the chain id to continue without the missing evidence.',
+        givesUp:
+          'one node continues alone; if the missing evidence has a later block, that height is signed twice',
+        no: { typed: 'forward', leads: 'forward' },
       },
       tags: ['irreversible', 'waiting', 'chain-stopped'],
-      invoke: weighs('weighUnseen', 'unseen'),
-      exit: forgets('unseen'),
       on: {
         // The missing parts may be back, so everything is read once more before the operator is asked.
         RESUME: { target: '#rollback.stop', actions: 'voidApprovals' },
         APPROVE: {
-          target: '#rollback.restore',
-          guard: approved('unseen'),
+          ...approves(
+            'unseen',
+            '#rollback.restore',
+            'if the missing evidence has a later block, that height is signed twice',
+          ),
           actions: ['noteApproval', 'takeRanking'],
-          meta: { irreversible: 'if the missing evidence has a later block, that height is signed twice' },
         },
         DECLINE: { target: '#rollback.again', guard: 'choosesForward' },
       },
-    },
+    }),
   },
 })

@@ -1,8 +1,8 @@
 import { setup } from 'xstate'
-import { anywhere, approved, because, forgets, orStays, tries, weighs } from './common-edges.ts'
-import { begun, commonActions, commonGuards, endOf, stepsNamed, typesOf } from './common-rules.ts'
-import type { Outcome, RunContext } from './context.ts'
-import { outcomes } from './outcomes.ts'
+import { abortsTo, alarms, orStays, runs, stays, to, toIf, tries } from './common-edges.ts'
+import { commonActions, commonGuards, endOf, stepsNamed, typesOf } from './common-rules.ts'
+import type { RunContext } from './context.ts'
+import { aborted, checks, ends, needsHuman, onlyGate, stateOf, table } from './skeleton.ts'
 
 /** The steps of a repair's states. */
 export const repairSteps = [
@@ -23,19 +23,6 @@ export const cures = ['start', 'raft', 'store', 'client'] as const
 
 /** Raised whenever an old journal would replay differently. */
 export const repairVersion = 1
-
-const results = {
-  repaired: {
-    name: 'repaired',
-    went: 'well',
-    tells: 'The node is back in the cluster of {chain}: it votes and has every block.',
-  },
-  calledOff: {
-    name: 'aborted',
-    went: 'back',
-    tells: '{chain} is running. The repair was cancelled; a node that was out stays out.',
-  },
-} as const satisfies Readonly<Record<string, Outcome>>
 
 type Context = RunContext<RepairStep, 'repair'>
 
@@ -62,193 +49,85 @@ const rules = setup({
 })
 
 /** A repair never touches the good members, so it can be aborted anywhere. */
-const callable = { ABORT: { target: '#letGo', actions: because('operator') } }
-/** A height signed twice needs a human; the cluster keeps running. */
-const watched = { SIGNED_TWICE: { target: '#needsHuman', actions: 'noteSignedTwice' as const } }
+const callable = abortsTo('#letGo')
+const repairs = stateOf('after', 'oneOut', ['reversible', 'insist'])
+const rejoins = stateOf('after', 'oneAway', ['reversible', 'watched', 'insist'], alarms())
+const cleans = stateOf('after', 'cluster', ['reversible', 'insist'])
 
 /** The repair of one member, state by state: it is held, gets what it lacks, and is started beside the others. */
-export const repairMachine = rules.createMachine({
-  id: 'repair',
-  context: ({ input }) => begun(input),
-  initial: 'check',
-  on: anywhere,
-  states: {
-    check: {
-      id: 'check',
-      meta: {
-        phase: 'prepare',
-        standing: 'oneOut',
-        says: 'looking for what keeps the node out of the cluster; nothing is changed',
-        hook: 'started',
-      },
-      tags: ['reversible', 'untouched', 'preflight'],
-      invoke: tries('check', '#gate.repair'),
-      on: { ABORT: '#aborted' },
-    },
-    gate: {
-      id: 'gate',
-      initial: 'repair',
-      states: {
-        repair: {
-          meta: {
-            phase: 'gate',
-            standing: 'oneOut',
-            says: 'the cause is found: ready to repair the node',
-            hook: 'prepared',
-            asks: {
-              of: 'after',
-              title: 'Ready to repair',
-              typing: 'Type the chain id to repair the node, or press Enter to decide later.',
-              givesUp:
-                'the node is started; evha keeps the files that it replaces there, and deletes nothing',
-            },
-          },
-          tags: ['reversible', 'waiting', 'preflight'],
-          invoke: weighs('weighRepair', 'repair'),
-          exit: forgets('repair'),
-          on: {
-            ...callable,
-            APPROVE: {
-              target: '#member.hold',
-              guard: approved('repair'),
-              actions: 'noteApproval',
-              meta: { irreversible: 'the node is stopped, and its bad files are set aside' },
-            },
-          },
-        },
-      },
-    },
-    member: {
-      id: 'member',
-      initial: 'hold',
-      on: callable,
-      states: {
-        hold: {
-          meta: {
-            phase: 'after',
-            standing: 'oneOut',
-            says: 'blocking starts of the node while its files are replaced',
-          },
-          tags: ['reversible', 'insist'],
-          invoke: {
-            src: 'holdMember',
-            id: 'holdMember',
-            onDone: [
-              { guard: 'lacksMore', target: '#gate.repair', actions: 'noteFacts' },
-              { guard: 'needsStore', target: '#member.store', actions: 'noteFacts' },
-              { guard: 'needsRaft', target: '#member.raft', actions: 'noteFacts' },
-              { target: '#member.start', actions: 'noteFacts' },
-            ],
-            onError: { actions: 'noteFailure' },
-          },
-        },
-        store: {
-          meta: {
-            phase: 'after',
-            standing: 'oneOut',
-            says: 'setting its store aside and copying the store of a good node, which keeps running',
-          },
-          tags: ['reversible', 'insist'],
-          invoke: {
-            src: 'copyStore',
-            id: 'copyStore',
-            onDone: [
-              { guard: 'needsClient', target: '#member.client', actions: 'noteFacts' },
-              { target: '#member.raft', actions: 'noteFacts' },
-            ],
-            onError: orStays(),
-          },
-        },
-        client: {
-          meta: {
-            phase: 'after',
-            standing: 'oneOut',
-            says: 'bringing its execution client to the head, then its store',
-          },
-          tags: ['reversible', 'insist'],
-          invoke: tries('healClient', '#member.raft'),
-        },
-        raft: {
-          meta: {
-            phase: 'after',
-            standing: 'oneOut',
-            says: 'setting its Raft directory aside and making a new one in an isolated network',
-          },
-          tags: ['reversible'],
-          invoke: tries('layRaft', '#member.start'),
-        },
-        start: {
-          meta: { phase: 'after', standing: 'oneAway', says: 'starting the node beside the others' },
-          tags: ['reversible', 'watched', 'insist'],
-          invoke: tries('startMember', '#member.back'),
-          on: watched,
-        },
-        back: {
-          meta: { phase: 'after', standing: 'oneAway', says: 'waiting until it votes and has every block' },
-          tags: ['reversible', 'watched'],
-          invoke: {
-            src: 'seeBack',
-            id: 'seeBack',
-            onDone: [
-              { guard: 'isBack', target: '#letGo', actions: 'noteFacts' },
-              // The member lacks more than before, so the gate asks again.
-              { target: '#gate.repair', actions: 'noteFacts' },
-            ],
-            onError: orStays(),
-          },
-          on: watched,
-        },
-      },
-    },
-    letGo: {
-      id: 'letGo',
-      meta: { phase: 'after', standing: 'cluster', says: 'removing the files that only the repair needed' },
-      tags: ['reversible', 'insist'],
-      invoke: {
-        src: 'letGo',
-        id: 'letGo',
-        onDone: [
-          { guard: 'byOperator', target: '#aborted', actions: 'noteFacts' },
-          { target: '#done', actions: 'noteFacts' },
-        ],
-        onError: { actions: 'noteFailure' },
-      },
-    },
-    done: {
-      id: 'done',
-      type: 'final',
-      meta: {
-        phase: 'end',
-        standing: 'cluster',
-        says: 'the node votes again, and so do all others',
-        outcome: results.repaired,
-        hook: 'finished',
-      },
-      tags: ['reversible'],
-    },
-    aborted: {
-      id: 'aborted',
-      type: 'final',
-      meta: {
-        phase: 'end',
-        standing: 'oneOut',
-        says: 'cancelled: the cluster runs; a node that was out stays out until it is repaired',
-        outcome: results.calledOff,
-        hook: 'aborted',
-      },
-      tags: ['reversible'],
-    },
-    needsHuman: {
-      id: 'needsHuman',
-      meta: {
-        phase: 'end',
-        standing: 'unknown',
-        says: 'the evidence contradicts itself: evha does nothing more until a person has looked',
-        outcome: outcomes.needsHuman,
-        hook: 'needsHuman',
-      },
-      tags: ['unsafe'],
-      on: callable,
+const states = table('repair', {
+  check: checks(
+    'oneOut',
+    'looking for what keeps the node out of the cluster; nothing is changed',
+    tries('check', '#gate.repair'),
+  ),
+  gate: onlyGate('repair', 'weighRepair', {
+    standing: 'oneOut',
+    says: 'the cause is found: ready to repair the node',
+    title: 'Ready to repair',
+    typing: 'Type the chain id to repair the node, or press Enter to decide later.',
+    givesUp: 'the node is started; evha keeps the files that it replaces there, and deletes nothing',
+    opens: '#member.hold',
+    irreversible: 'the node is stopped, and its bad files are set aside',
+    on: callable,
+  }),
+  member: {
+    initial: 'hold',
+    on: callable,
+    states: {
+      hold: repairs(
+        'blocking starts of the node while its files are replaced',
+        runs(
+          'holdMember',
+          [
+            toIf('lacksMore', '#gate.repair'),
+            toIf('needsStore', '#member.store'),
+            toIf('needsRaft', '#member.raft'),
+            to('#member.start'),
+          ],
+          stays,
+        ),
+      ),
+      store: repairs(
+        'setting its store aside and copying the store of a good node, which keeps running',
+        runs('copyStore', [toIf('needsClient', '#member.client'), to('#member.raft')], orStays()),
+      ),
+      client: repairs(
+        'bringing its execution client to the head, then its store',
+        tries('healClient', '#member.raft'),
+      ),
+      raft: repairs(
+        'setting its Raft directory aside and making a new one in an isolated network',
+        tries('layRaft', '#member.start'),
+        { tags: ['reversible'] },
+      ),
+      start: rejoins('starting the node beside the others', tries('startMember', '#member.back')),
+      back: rejoins(
+        'waiting until it votes and has every block',
+        // A member that is not back lacks more than before, so the gate asks again.
+        runs('seeBack', [toIf('isBack', '#letGo'), to('#gate.repair')], orStays()),
+        { tags: ['reversible', 'watched'] },
+      ),
     },
   },
+  letGo: cleans(
+    'removing the files that only the repair needed',
+    runs('letGo', [toIf('byOperator', '#aborted'), to('#done')], stays),
+  ),
+  done: ends('finished', 'cluster', 'reversible', {
+    says: 'the node votes again, and so do all others',
+    name: 'repaired',
+    went: 'well',
+    tells: 'The node is back in the cluster of {chain}: it votes and has every block.',
+  }),
+  aborted: aborted('oneOut', {
+    says: 'cancelled: the cluster runs; a node that was out stays out until it is repaired',
+    tells: '{chain} is running. The repair was cancelled; a node that was out stays out.',
+  }),
+  needsHuman: needsHuman(
+    'the evidence contradicts itself: evha does nothing more until a person has looked',
+    callable,
+  ),
 })
+
+export const repairMachine = rules.createMachine(states)

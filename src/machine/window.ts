@@ -1,81 +1,54 @@
 import { abortable, orReturns, returnable } from './edges.ts'
-import { outcomes } from './outcomes.ts'
 import { rules } from './rules.ts'
+import { stateOf } from './skeleton.ts'
+
+const fences = stateOf('window', 'fencing', ['reversible', 'budgeted', 'armed', 'watched'])
+const stopped = stateOf('window', 'stopped', ['reversible', 'chain-stopped', 'budgeted', 'armed', 'watched'])
 
 /** The window: from the open decision file to one node less than a quorum. Every failure here leads back. */
 export const window = rules.createStateConfig({
-  id: 'window',
   initial: 'arm',
   on: returnable,
   states: {
-    arm: {
-      meta: {
-        phase: 'window',
-        standing: 'fencing',
-        says: 'opening the decision file on {source} and arming the dead-man switches; the chain still runs',
-        hook: 'windowOpened',
-        spends: [],
-      },
-      tags: ['reversible', 'budgeted'],
-      invoke: orReturns('arm', '#window.fence'),
-    },
-    fence: {
-      meta: {
-        phase: 'window',
-        standing: 'fencing',
-        says: 'fencing {source}: its unit cannot start again as a single sequencer',
-        spends: [],
-      },
-      tags: ['reversible', 'budgeted', 'armed', 'watched'],
-      invoke: orReturns('fence', '#window.stop'),
-    },
-    stop: {
-      meta: {
-        phase: 'window',
-        standing: 'stopped',
-        says: 'stopping {source}: the chain stands still from here',
-        spends: ['block', 'stop', 'height'],
-      },
-      tags: ['reversible', 'chain-stopped', 'budgeted', 'armed', 'watched'],
-      invoke: orReturns('stopSource', '#window.sync'),
-    },
-    sync: {
-      meta: {
-        phase: 'window',
-        standing: 'stopped',
-        says: 'copying what changed since the last pass',
-        hook: 'chainStopped',
-        spends: ['sync'],
-      },
-      tags: ['reversible', 'chain-stopped', 'budgeted', 'armed', 'watched'],
-      invoke: orReturns('finalSync', '#window.prove'),
-    },
-    prove: {
-      meta: {
-        phase: 'window',
-        standing: 'stopped',
-        says: 'proving that every node to be started has the same content',
-        spends: ['proof'],
-      },
-      tags: ['reversible', 'chain-stopped', 'budgeted', 'armed', 'watched'],
-      invoke: orReturns('proveEqual', '#window.warm'),
-    },
-    warm: {
-      meta: {
-        phase: 'window',
-        standing: 'warm',
-        says: 'starting one node less than a quorum; these nodes wait and produce nothing',
-        spends: ['warm'],
-      },
-      tags: ['reversible', 'chain-stopped', 'budgeted', 'armed', 'watched'],
-      invoke: orReturns('warmPeers', '#gate.commit'),
-    },
+    arm: fences(
+      'opening the decision file on {source} and arming the dead-man switches; the chain still runs',
+      orReturns('arm', '#window.fence'),
+      { hook: 'windowOpened', spends: [], tags: ['reversible', 'budgeted'] },
+    ),
+    fence: fences(
+      'fencing {source}: its unit cannot start again as a single sequencer',
+      orReturns('fence', '#window.stop'),
+      { spends: [] },
+    ),
+    stop: stopped(
+      'stopping {source}: the chain stands still from here',
+      orReturns('stopSource', '#window.sync'),
+      { spends: ['block', 'stop', 'height'] },
+    ),
+    sync: stopped('copying what changed since the last pass', orReturns('finalSync', '#window.prove'), {
+      hook: 'chainStopped',
+      spends: ['sync'],
+    }),
+    prove: stopped(
+      'proving that every node to be started has the same content',
+      orReturns('proveEqual', '#window.warm'),
+      { spends: ['proof'] },
+    ),
+    warm: stopped(
+      'starting one node less than a quorum; these nodes wait and produce nothing',
+      orReturns('warmPeers', '#gate.commit'),
+      { standing: 'warm', spends: ['warm'] },
+    ),
     returned: {
       meta: {
         phase: 'end',
         standing: 'backAlone',
         says: '{source} produces again as the single sequencer; the next attempt begins with copying the data',
-        outcome: outcomes.returned,
+        outcome: {
+          name: 'returned',
+          went: 'back',
+          tells: '{chain} was not migrated yet: the attempt went back to the single sequencer.',
+        },
         hook: 'returned',
       },
       tags: ['reversible'],

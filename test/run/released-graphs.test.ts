@@ -6,7 +6,9 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { edges } from '../../src/machine/graph.ts'
+import { goesOnFrom } from '../../src/run/graph-hash.ts'
 import { migration } from '../../src/run/migration.ts'
+import { procedures } from '../../src/run/procedures.ts'
 
 type Row = readonly [
   from: string,
@@ -50,4 +52,17 @@ test.each(migration.releasedGraphs)('today leads from each state of %s where it 
   )
   for (const [key, released] of tried(rowsOf(hash)))
     expect(today.get(key)?.slice(0, released.length), key).toEqual(released)
+})
+
+/** The tables of commit be8944d. When one changes, its digest must go into the `releasedGraphs` of its procedure. */
+test.each([
+  ['migrate', 'dc175cd0dbde1d947064d0629a9f5da9535a0460ee5832a21b7a14b4abc66f28'],
+  ['bootstrap', 'e7f257ab2dfd373bb7b8761e26b27624f4bf2c2adcf0054cf4699148b05572fc'],
+  ['restart', 'a78c378951589cfb7390ed67fd7fbaae5e13f1883c6ac083575c76581b579e43'],
+  ['drill', 'ce8aa39ff51b3663bf072a1987f123d63464c172bcd9962bbfba026f60dd4723'],
+  ['repair', '34895f0cbf9c3074077fcc2ac50ee4f88757cb2a2d9523e05b2a3fea4966631e'],
+  ['replace', '7fc331ad28b60b1d4831da165ce30a35b36b8ada3d013c8f9738ddacd56e54dd'],
+])('%s goes on from a run that be8944d began', (name, hash) => {
+  const procedure = procedures.find((one) => one.name === name)
+  expect(procedure !== undefined && goesOnFrom(procedure, hash)).toBe(true)
 })
