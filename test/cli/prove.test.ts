@@ -6,14 +6,13 @@ import { built, evha } from './built.ts'
 
 beforeAll(() => built(), 120_000)
 
-/** The whole search takes most of a minute, and test/machine/proof already runs it. */
 test('`evha prove --json` prints every machine and exits 0', { tags: 'shard-1' }, async () => {
   const { exitCode, stdout, stderr } = await evha(['prove', '--json'])
   expect(exitCode, stderr).toBe(0)
   const { machines } = JSON.parse(stdout) as { machines: readonly object[] }
   const proved = { ungated: [], deadEnds: [], unreachable: [], ok: true }
   expect(machines).toMatchObject(
-    ['migrate', 'bootstrap', 'restart', 'drill', 'repair'].map((name) => ({ name, ...proved })),
+    ['migrate', 'bootstrap', 'restart', 'drill', 'repair', 'replace'].map((name) => ({ name, ...proved })),
   )
 })
 
