@@ -1,10 +1,10 @@
 import { closeSync, fstatSync, fsyncSync, ftruncateSync } from 'node:fs'
+import { writeWhole } from '../base/atomic-write.ts'
 import { EvhaError } from '../base/errors.ts'
 import { crashPoint } from './crash-point.ts'
 import { encodeLine, lineHash } from './line.ts'
 import type { JournalContent } from './read-journal.ts'
 import type { Entry, JournalRecord, RecordOf } from './record.ts'
-import { writeWhole } from './write-file.ts'
 
 export interface WriterOptions {
   /** Epoch ms. */

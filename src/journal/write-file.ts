@@ -3,8 +3,6 @@ import { closeSync, fsyncSync, openSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { writeAtomically, writeInPlace } from '../base/atomic-write.ts'
 
-export { writeWhole } from '../base/atomic-write.ts'
-
 /**
  * Replaces a file as a whole: after a crash at any moment it has either the old or the new content on the disk. The
  * temporary file is in the same directory and is removed after an error.

@@ -13,6 +13,7 @@ import {
   time,
   truth,
 } from '../../run/json/fields.ts'
+import { attachedSchema } from '../../run/json/hold.ts'
 import { paperRunSchema, planSchema } from '../../run/json/plan.ts'
 import { names } from './run-parts.ts'
 import { printed } from './shape.ts'
@@ -43,18 +44,7 @@ export const unitFile = printed({
   next: texts('what to type to have systemd run it'),
 })
 
-export const attached = printed({
-  host: text('as it was typed'),
-  container: text('its name'),
-  project: text('of Compose'),
-  service: text('of Compose'),
-  folder: text('where the compose file lies'),
-  unit: text('the unit that holds the container'),
-  data: text('where the data lay, and where Docker looks for it'),
-  place: text('where it lies while the unit holds the container'),
-  rpc: text('host:port at which the node answers on its host'),
-  directory: text('files of the unit and of a later member'),
-})
+export const attached = printed(attachedSchema.shape)
 export const detached = printed({
   host: text('as it was typed'),
   unit: text('the unit that was removed'),

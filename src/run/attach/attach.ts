@@ -23,6 +23,8 @@ import { readClaim } from '../../steps/host/claim.ts'
 import { labelledLines } from '../../steps/host/labelled-lines.ts'
 import { realClock } from '../clock.ts'
 import { heard, type Keys, type NamedHost, openNamed } from '../init/init-hosts.ts'
+import type { Described } from '../json/fields.ts'
+import type { attachedSchema } from '../json/hold.ts'
 import { readAttached } from './attached.ts'
 import { containersIn, sequencerAmong } from './containers.ts'
 
@@ -34,20 +36,7 @@ export interface AttachWishes extends Keys {
 }
 
 /** The plan that the operator reads first. */
-export interface Attachment {
-  readonly host: string
-  readonly container: string
-  readonly project: string
-  readonly service: string
-  readonly folder: string
-  readonly unit: string
-  /** The present place of the data, and the new one. */
-  readonly data: string
-  readonly place: string
-  /** host:port on the host. */
-  readonly rpc: string
-  readonly directory: string
-}
+export type Attachment = Described<typeof attachedSchema>
 
 interface Prepared {
   readonly shown: Attachment

@@ -8,6 +8,8 @@ import { commandOn } from '../drive/command-on.ts'
 import { exitCodeOf, lastFailure, nextCommand, outcomeOf } from '../drive/ends.ts'
 import { readRun, snapshotOf } from '../drive/rebuild.ts'
 import { type Stop, tooLate } from '../drive/stop.ts'
+import type { Described } from '../json/fields.ts'
+import type { pausedSchema } from '../json/hold.ts'
 import { realWorld } from '../world.ts'
 
 /** How long a running process may take to restore the old sequencer after an abort. */
@@ -71,13 +73,7 @@ function stillGoing(files: RunFiles, options: DriveOptions): EvhaError {
 }
 
 /** The result of `pause`. */
-export interface Paused {
-  readonly run: string
-  readonly state: string
-  readonly says: string
-  /** True when the chain stands still or is about to: the run first continues until the chain produces again. */
-  readonly later: boolean
-}
+export type Paused = Described<typeof pausedSchema>
 
 /** Asks the process that drives a run to stop at the next safe point, and does not wait for it. */
 export function pauseRun(stateDir: string, run: string | undefined): Paused {

@@ -11,37 +11,13 @@ import { type LoadedRunbook, loadRunbook, runbookFromText } from '../../runbook/
 import type { Host } from '../../steps/step.ts'
 import { readRun, snapshotOf, unsettled } from '../drive/rebuild.ts'
 import { closeHosts, openHosts } from '../hosts.ts'
+import type { Described } from '../json/fields.ts'
+import type { lockSchema } from '../json/hold.ts'
 import { procedureIn } from '../procedure-in.ts'
 import { enoughFor, readRunCopies } from './catch-up.ts'
 
 /** The output of `lock --json`. */
-export interface LockReport {
-  readonly chain: string
-  /** `held`: its holder gave a recent sign of life. `silent`: it did not, and may be replaced. */
-  readonly state: 'free' | 'held' | 'silent' | 'released'
-  readonly run: string | null
-  /** `user@workstation`. */
-  readonly by: string | null
-  readonly since: string | null
-  readonly epoch: number
-  /** Since the holder's last sign of life; null when nobody holds the chain, or no host was up to receive one. */
-  readonly silentSeconds: number | null
-  /** A holder that is silent for longer may be replaced. */
-  readonly leaseSeconds: number
-  /** The state of the run, by the journals on the hosts. */
-  readonly says: string | null
-  /** The irreversible step that was begun and whose end is not in the journals. */
-  readonly unfinished: string | null
-  /** The answer of each host, or why it has none. */
-  readonly hosts: readonly { readonly host: string; readonly says: string }[]
-  /** The process of this workstation that holds the chain, if any. */
-  readonly here: {
-    readonly pid: number
-    readonly user: string
-    readonly since: string
-    readonly alive: boolean
-  } | null
-}
+export type LockReport = Described<typeof lockSchema>
 
 /** Who holds a runbook's chain, by its hosts. Without a path: the runbook of the newest run here. */
 export async function lockOf(

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { reads, sh } from '../../base/command.ts'
 import { blocked, EvhaError, failureOf, usage } from '../../base/errors.ts'
 import { releaseLock, takeLock } from '../../journal/lock.ts'
-import { markPutAway, type PutAway, putAwayMark } from '../../journal/put-away.ts'
+import { markPutAway, putAwayMark } from '../../journal/put-away.ts'
 import { findRun, type RunFiles } from '../../journal/runs.ts'
 import { viewOf } from '../../machine/decider.ts'
 import type { PassphraseOf } from '../../remote/ssh-target.ts'
@@ -13,24 +13,15 @@ import { commandOn } from '../drive/command-on.ts'
 import { reachedFromHere } from '../drive/open-run.ts'
 import { readRun, snapshotOf } from '../drive/rebuild.ts'
 import { closeHosts } from '../hosts.ts'
+import type { Described } from '../json/fields.ts'
+import type { putAwaySchema } from '../json/hold.ts'
 import { realWorld, type World } from '../world.ts'
 
 /** One host's answer about a run. */
-export interface HeldThere {
-  readonly host: string
-  /** What the host still has of the run, in words; null when it does not answer. */
-  readonly holds: readonly string[] | null
-  /** Why it does not answer; null when it does. */
-  readonly why: string | null
-}
+export type HeldThere = PutAwayReport['hosts'][number]
 
 /** The output of `put-away --json`. */
-export interface PutAwayReport extends PutAway {
-  readonly run: string
-  readonly chain: string
-  /** Empty when the run had been put away before. */
-  readonly hosts: readonly HeldThere[]
-}
+export type PutAwayReport = Described<typeof putAwaySchema>
 
 interface Options {
   readonly stateDir: string

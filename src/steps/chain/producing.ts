@@ -92,7 +92,7 @@ const newBlock = (context: StepContext, makers: readonly Look[], before: number)
 
 /** The leader by its blocks; null when that is unclear now. */
 async function leaderOf(context: StepContext, members: readonly Look[]): Promise<string | null> {
-  const seen = members.map((one) => ({ ...one, isLeader: one.role === 'leads', notOpen: null }))
+  const seen = members.map((one) => ({ ...one, isLeader: one.role === 'leads' }))
   try {
     return (await whoLeads(context, seen)) || null
   } catch (thrown) {

@@ -7,8 +7,6 @@ import type { StepContext } from '../step.ts'
 import { everyNode } from './cluster-findings.ts'
 import type { MemberLook } from './look.ts'
 
-export { isIn }
-
 /** The next block comes within two block times plus this. */
 const newBlockMs = 3_000
 

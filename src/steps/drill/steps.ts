@@ -1,7 +1,7 @@
 import { blocked } from '../../base/errors.ts'
 import { must, stuck, until } from '../ask.ts'
 import { findCluster } from '../cluster/found.ts'
-import { lookAtMembers } from '../cluster/members.ts'
+import { probeMember } from '../cluster/members.ts'
 import { gapSince, turnOf } from '../cluster/turn.ts'
 import { leadsInWords } from '../cluster/who-leads.ts'
 import { untilWhole } from '../cluster/whole.ts'
@@ -155,8 +155,8 @@ async function untilRestarted(context: StepContext<DrillFacts>): Promise<void> {
   const host = nodeAtTurn(context)
   const { invocation } = fact(context, 'chooseNode')
   const isRestarted = await until(context, { timeoutMs: againTimeoutMs, everyMs: 100 }, async () => {
-    const [seen] = await lookAtMembers(context, [host])
-    return seen?.unit?.active === 'active' && seen.unit.invocation !== invocation ? true : null
+    const { unit } = await probeMember(context, host)
+    return unit?.active === 'active' && unit.invocation !== invocation ? true : null
   })
   if (isRestarted === null) throw stuck(`${host.spec.name}: ${host.spec.unit} did not start again`)
 }

@@ -4,10 +4,9 @@ import { nodeCommand, passphraseFileIn } from '../../evnode/unit.ts'
 import { must, until } from '../ask.ts'
 import { executionFact } from '../chain/execution.ts'
 import { votersIn } from '../checkup/cluster-findings.ts'
-import { isIn } from '../checkup/standing.ts'
 import { dataBytesOf } from '../cluster/data-bytes.ts'
 import { findCluster, pointless } from '../cluster/found.ts'
-import { lookAtMembers } from '../cluster/members.ts'
+import { isIn, lookAtMembers, probeMember } from '../cluster/members.ts'
 import { readClaim, refuseClaimed } from '../host/claim.ts'
 import { raftMembers } from '../host/members.ts'
 import { passphraseFileOf } from '../host/service-user.ts'
@@ -63,8 +62,7 @@ interface OwnUnit {
 async function ownUnit(context: RepairContext): Promise<OwnUnit> {
   const member = memberOf(context)
   const { name, unit } = member.spec
-  const [seen] = await lookAtMembers(context, [member])
-  if (seen === undefined || seen.unit === null)
+  if ((await probeMember(context, member)).reason === 'hostUnreachable')
     throw blocked(
       `${name}: its host does not answer`,
       'bring the host up, or a new one at its address that takes the same login; then type the command again',
