@@ -181,3 +181,12 @@ function userName(): string {
 function pauseMs(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
 }
+
+/** True while a living process drives the run. */
+export function isDriven(
+  stateDir: string,
+  { chain, run }: { readonly chain: string; readonly run: string },
+): boolean {
+  const lock = readLock(stateDir, chain)
+  return lock !== undefined && lock.liveness !== 'dead' && lock.owner.run === run
+}

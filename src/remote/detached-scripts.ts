@@ -4,5 +4,5 @@ import { quote } from './render.ts'
 // These scripts check each failure themselves, so they run without the `set -e` of `sh`.
 export const startScript = `job=${quote(shellProgram('run-job.sh').text)}\n${shellProgram('start-job.sh').text}`
 /** $1 run directory, $2 how many bytes of output to print. */
-export const attachScript = withLibraries('. detached-job.sh\ntell "$1" "$2"')
+export const statusScript = withLibraries('. detached-job.sh\ntell "$1" "$2"')
 export const killScript = shellProgram('kill-job.sh').text

@@ -1,7 +1,7 @@
 import { type Command, changes, reads } from '../base/command.ts'
 import { EvhaError } from '../base/errors.ts'
 import { limits } from '../base/limits.ts'
-import { attachScript, killScript, startScript } from './detached-scripts.ts'
+import { killScript, startScript, statusScript } from './detached-scripts.ts'
 import type { Outcome, Remote, Unknown } from './remote.ts'
 import { render } from './render.ts'
 
@@ -78,7 +78,7 @@ export async function statusOfDetached(
 ): Promise<DetachedStatus | Unknown> {
   const command = reads(
     `look at the job in ${dir}`,
-    ['sh', '-c', attachScript, 'evha', dir, String(limits.outputBytesMax)],
+    ['sh', '-c', statusScript, 'evha', dir, String(limits.outputBytesMax)],
     // Its first line comes before the job's own output.
     { outputBytesMax: limits.outputBytesMax + 4096 },
   )

@@ -105,7 +105,7 @@ interface Parts<K extends string, Fact, F> {
   /** What the step will do, in words. */
   plan(context: StepContext<F>): readonly string[]
   /** Throws when the step must not be tried; reads only. */
-  precheck(context: StepContext<F>): Promise<void>
+  precheck?(context: StepContext<F>): Promise<void>
   /** Changes the hosts. Safe to repeat, because a resumed run may call it a second time. Returns what it measured. */
   apply(context: StepContext<F>): Promise<Partial<Fact> | undefined>
   /** Reads only. Settles an unknown outcome after a crash; `measured` exists only right after an `apply`. */
@@ -141,9 +141,8 @@ export type StepRegistry = StepsOf<Facts>
 export type Steps = Readonly<Record<string, AnyStep>>
 export type AnyStep = Step<string, Record<string, unknown>>
 
-/** For steps that only look: they check nothing before and change nothing. */
+/** For steps that change nothing. */
 export const looksOnly = {
-  precheck: () => Promise.resolve(),
   apply: () => Promise.resolve(undefined),
 }
 

@@ -153,7 +153,7 @@ const blindTo = (away: string): Steps => {
   })
   const blind = (step: AnyStep): AnyStep => ({
     ...step,
-    precheck: (context) => step.precheck(without(context as never) as never),
+    precheck: async (context) => step.precheck?.(without(context as never) as never),
     apply: (context) => step.apply(without(context as never) as never),
     verify: (context, measured) => step.verify(without(context as never) as never, measured),
   })

@@ -18,7 +18,7 @@ const dyingDa = (lab: Lab) => ({
   rankStores: {
     precheck: async (context: StepContext) => {
       await labControl(lab.stateDir, 'silence-da')
-      await steps.rankStores.precheck(context)
+      await steps.rankStores.precheck?.(context)
     },
   },
 })

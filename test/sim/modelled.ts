@@ -1,5 +1,5 @@
 import type { Command } from '../../src/base/command.ts'
-import { attachScript, killScript, startScript } from '../../src/remote/detached-scripts.ts'
+import { killScript, startScript, statusScript } from '../../src/remote/detached-scripts.ts'
 import type { NodeSpec } from '../../src/runbook/load.ts'
 import { lookAtSize } from '../../src/steps/cluster/data-bytes.ts'
 import { lookAtReturn } from '../../src/steps/drill/strike.ts'
@@ -55,7 +55,7 @@ export function modelledScripts(spec: NodeSpec): ReadonlyMap<string, Model> {
     // No simulated host has had an earlier migration.
     [textOf(keepEarlierDigests({ file: '' })), () => ok()],
     [startScript, startJob],
-    [attachScript, tellJob],
+    [statusScript, tellJob],
     [killScript, killJob],
     ...directScripts(spec),
   ])

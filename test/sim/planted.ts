@@ -77,7 +77,7 @@ const fenceAfterStop: Parts = {
 const oneMore = <K extends 'warmPeers'>(step: Step<K>): Partial<Step<K>> => {
   const more = (context: StepContext): StepContext => ({ ...context, quorum: context.quorum + 1 })
   return {
-    precheck: (context) => step.precheck(more(context)),
+    precheck: async (context) => step.precheck?.(more(context)),
     apply: (context) => step.apply(more(context)),
     verify: (context, measured) => step.verify(more(context), measured),
   }

@@ -1,5 +1,6 @@
 import { EvhaError, failureOf, usage } from '../../base/errors.ts'
 import { clearControl } from '../../journal/control.ts'
+import { isDriven } from '../../journal/lock.ts'
 import { takeUpAgain } from '../../journal/put-away.ts'
 import { findRun } from '../../journal/runs.ts'
 import { begin, type StateView, viewOf } from '../../machine/decider.ts'
@@ -10,7 +11,7 @@ import type { Steps } from '../../steps/step.ts'
 import type { DriveOptions, RunEnd } from '../api.ts'
 import { behindGuard, type Door } from '../hold/behind-guard.ts'
 import { catchUp } from '../hold/catch-up.ts'
-import { abortElsewhere, isDrivenElsewhere } from '../hold/from-elsewhere.ts'
+import { abortElsewhere } from '../hold/from-elsewhere.ts'
 import { Holding } from '../hold/holding.ts'
 import { refuseUnusableHooks } from '../hooks/hooks.ts'
 import { closeHosts } from '../hosts.ts'
@@ -101,7 +102,7 @@ export async function abortRun(
   steps?: Steps,
 ): Promise<RunEnd> {
   const files = findRun(options.stateDir, wanted)
-  if (isDrivenElsewhere(options.stateDir, files)) {
+  if (isDriven(options.stateDir, files)) {
     const end = await abortElsewhere(files, options)
     if (end !== null) return end
     options.observer.progress('the other process ended early; this one takes the run back')

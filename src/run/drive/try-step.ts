@@ -17,7 +17,7 @@ export async function tryStep(step: AnyStep, context: StepContext, wasUnsettled:
       if (settled.done) return { kind: 'done', output: settled.output }
     }
     if (step.keepsJournal === 'first') await context.journalKept()
-    await step.precheck(context)
+    await step.precheck?.(context)
     const measured = await step.apply(context)
     return endOf(step, context, await step.verify(context, measured))
   } catch (thrown) {

@@ -1,6 +1,6 @@
 import { EvhaError, usage } from '../../base/errors.ts'
 import { clearControl, readControl, writeControl } from '../../journal/control.ts'
-import { readLock } from '../../journal/lock.ts'
+import { isDriven } from '../../journal/lock.ts'
 import { findRun, type RunFiles } from '../../journal/runs.ts'
 import { type StateView, viewOf } from '../../machine/decider.ts'
 import type { DriveOptions, RunEnd } from '../api.ts'
@@ -16,12 +16,6 @@ import { realWorld } from '../world.ts'
 const abortElsewhereMs = 180_000
 const lookEveryMs = 200
 
-/** True while a living process drives the run. */
-export function isDrivenElsewhere(stateDir: string, files: RunFiles): boolean {
-  const driver = readLock(stateDir, files.chain)
-  return driver !== undefined && driver.liveness !== 'dead' && driver.owner.run === files.run
-}
-
 const viewNow = (files: RunFiles): StateView => viewOf(snapshotOf(readRun(files)))
 
 /**
@@ -36,7 +30,7 @@ export async function abortElsewhere(files: RunFiles, options: DriveOptions): Pr
   options.observer.progress('another evha process works on this run; waiting until it has gone back')
   const deadlineMs = clock.now() + abortElsewhereMs
   let shown = before.path
-  while (isDrivenElsewhere(options.stateDir, files)) {
+  while (isDriven(options.stateDir, files)) {
     if (options.stopNow.aborted || clock.now() >= deadlineMs) throw stillGoing(files, options)
     await clock.sleep(lookEveryMs)
     const view = viewNow(files)
@@ -78,7 +72,7 @@ export type Paused = Described<typeof pausedSchema>
 /** Asks the process that drives a run to stop at the next safe point, and does not wait for it. */
 export function pauseRun(stateDir: string, run: string | undefined): Paused {
   const files = findRun(stateDir, run)
-  if (!isDrivenElsewhere(stateDir, files)) {
+  if (!isDriven(stateDir, files)) {
     throw usage(
       `no evha process works on the run ${files.run}: there is nothing to pause`,
       `\`${commandOn('status', files.run, stateDir)}\` shows its state`,

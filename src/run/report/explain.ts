@@ -1,5 +1,6 @@
 import { usage } from '../../base/errors.ts'
 import { time } from '../../base/time-words.ts'
+import { isDriven } from '../../journal/lock.ts'
 import { putAwayMark } from '../../journal/put-away.ts'
 import { findRun } from '../../journal/runs.ts'
 import { ignores, type StateView, viewOf } from '../../machine/decider.ts'
@@ -14,7 +15,6 @@ import type { explanationSchema } from '../json/status.ts'
 import type { Procedure } from '../procedure.ts'
 import { procedureIn } from '../procedure-in.ts'
 import { procedures } from '../procedures.ts'
-import { isDriven } from './report.ts'
 import type { Producing } from './who-produces.ts'
 
 /** A command that the operator may type in a state. */
@@ -54,7 +54,7 @@ export function explainRun(stateDir: string, run?: string, seen: Producing | nul
     goOn,
     possible,
   )
-  const isAtWork = isDriven(stateDir, stored)
+  const isAtWork = isDriven(stateDir, stored.header)
   const driven: Choice[] = isAtWork
     ? [
         {

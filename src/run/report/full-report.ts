@@ -1,3 +1,4 @@
+import { isDriven } from '../../journal/lock.ts'
 import type { HeightPoint, JournalRecord } from '../../journal/record.ts'
 import { findRun } from '../../journal/runs.ts'
 import { viewOf } from '../../machine/decider.ts'
@@ -7,7 +8,7 @@ import { readRun, type StoredRun, snapshotOf } from '../drive/rebuild.ts'
 import { type Evidence, type EvidenceRow, evidenceOfTwice } from '../evidence-of.ts'
 import { procedureIn } from '../procedure-in.ts'
 import { commandsOf, type RanCommands } from './commands-of.ts'
-import { isDriven, reportOf } from './report.ts'
+import { reportOf } from './report.ts'
 
 /** An approval with the evidence that its gate showed. */
 export interface ShownApproval {
@@ -82,7 +83,7 @@ export function fullReportOf(stateDir: string, run?: string): FullReport {
   return {
     report: reportOf(stateDir, header.run),
     finished: view.final,
-    running: isDriven(stateDir, stored),
+    running: isDriven(stateDir, stored.header),
     by: header.by ?? records.find((record) => record.type === 'lease')?.by ?? null,
     command: header.command,
     runbookDigest: header.runbookDigest,

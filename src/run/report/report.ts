@@ -1,4 +1,4 @@
-import { readLock } from '../../journal/lock.ts'
+import { isDriven } from '../../journal/lock.ts'
 import { type PutAway, putAwayMark } from '../../journal/put-away.ts'
 import type { JournalRecord } from '../../journal/record.ts'
 import { findRun } from '../../journal/runs.ts'
@@ -95,7 +95,7 @@ export function statusOf(stateDir: string, run?: string): Status {
     phase: view.phase,
     outcome: outcomeNow(stateDir, stored, view),
     attempt: view.context.attempt,
-    running: isDriven(stateDir, stored),
+    running: isDriven(stateDir, stored.header),
     producing: lastSeen(stored.records, stored.runbook.source.name),
     failure: lastFailure(view.context, stored.records),
     ...unlessPutAway(stored, nextCommand(view, header.run, stateDir), stateDir),
@@ -103,16 +103,10 @@ export function statusOf(stateDir: string, run?: string): Status {
   }
 }
 
-/** True while a living evha process drives the run. */
-export function isDriven(stateDir: string, { header }: StoredRun): boolean {
-  const lock = readLock(stateDir, header.chain)
-  return lock !== undefined && lock.liveness !== 'dead' && lock.owner.run === header.run
-}
-
 /** A run whose process is gone without a recorded end was interrupted. */
 function outcomeNow(stateDir: string, stored: StoredRun, view: StateView): RunOutcome {
   const last = stored.records.at(-1)
-  const driven = isDriven(stateDir, stored) || last?.type === 'ended'
+  const driven = isDriven(stateDir, stored.header) || last?.type === 'ended'
   if (last?.type === 'ended' && last.exitCode === 130 && !view.final)
     return outcomeOf(view, view.context.failure, false)
   return outcomeOf(view, view.context.failure, driven)

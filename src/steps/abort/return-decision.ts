@@ -18,7 +18,6 @@ export const disarm: Step<'disarm'> = {
     `end the dead-man switches of ${peers.length} peers, each after its member`,
     `end the guard that holds the store of ${source.spec.name}; its dead-man switch stays until the node has started`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const { revokePermits, stopRaft } = context.facts
     const missed = new Set([...(revokePermits?.unreached ?? []), ...(stopRaft?.unreached ?? [])])
@@ -46,7 +45,6 @@ export const disarm: Step<'disarm'> = {
 export const returnDecision: Step<'returnDecision'> = {
   name: 'returnDecision',
   plan: ({ source }) => [`change the decision file on ${source.spec.name} from open to returned`],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const { source } = context
     const stands = parseDecision(await must(context, source, readDecisionFile(source.spec)))

@@ -32,7 +32,6 @@ const stopMaxMs = 3_000
 export const checkConfigs: Step<'checkConfigs'> = {
   name: 'checkConfigs',
   plan: ({ source }) => [`compare config and unit of ${source.spec.name} with what check saw`],
-  precheck: () => Promise.resolve(),
   apply: () => Promise.resolve({}),
   verify: async (context) => {
     const { source } = context
@@ -50,7 +49,6 @@ export const checkConfigs: Step<'checkConfigs'> = {
 export const unfence: Step<'unfence'> = {
   name: 'unfence',
   plan: ({ source }) => [`put the key of ${source.spec.name} back, and give it the permit for single mode`],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const { source } = context
     // The key comes first, because with the permit systemd may start the unit at any moment.
@@ -118,7 +116,6 @@ export const seeBlock: Step<'seeBlock'> = {
     `stop the dead-man switch of ${source.spec.name}`,
     `wait for a new block of ${source.spec.name}`,
   ],
-  precheck: () => Promise.resolve(),
   /** Not earlier: if evha dies on the way back, the dead-man restores the old sequencer. */
   apply: async (context) => {
     await must(context, context.source, endDeadMan(context.source.spec))

@@ -70,7 +70,6 @@ export async function revokeOn(context: StepContext, peer: Host): Promise<void> 
 export const revokePermits: Step<'revokePermits'> = {
   name: 'revokePermits',
   plan: ({ peers }) => [`take the Raft permits from ${peers.length} peers and disable their units`],
-  precheck: () => Promise.resolve(),
   apply: (context) => onReachable(context, context.peers, (peer) => revokeOn(context, peer)),
   verify: async (context) => {
     const left: string[] = []
@@ -84,7 +83,6 @@ export const revokePermits: Step<'revokePermits'> = {
 export const stopRaft: Step<'stopRaft'> = {
   name: 'stopRaft',
   plan: ({ peers }) => [`stop the Raft process on ${peers.length} peers and check that it is gone`],
-  precheck: () => Promise.resolve(),
   apply: (context) => onReachable(context, context.peers, (peer) => stopForGood(context, peer)),
   verify: async (context) => {
     const up: string[] = []

@@ -18,7 +18,6 @@ export const tidy: Step<'tidy'> = {
   plan: () => [
     'remove the copies of signer.json, the units and drop-ins that were laid, and the directory of evha',
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     // The hosts were cleaned up before, and another run works there now.
     const { source, run } = context

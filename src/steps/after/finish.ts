@@ -22,7 +22,6 @@ export const finish: Step<'finish'> = {
     `on ${nodes.length} nodes: move the permit's assertion into the unit itself and remove the drop-in`,
     `remove the staged files on ${source.spec.name}; its old unit and config stay in ${kept(source.spec).unit.replace(/\/[^/]*$/, '')}`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     await onEach(membersOf(context), async (host) => {
       await must(context, host, mergeDropIn(host))

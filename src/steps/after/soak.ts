@@ -15,7 +15,6 @@ export const soak: Step<'soak'> = {
   plan: ({ runbook }) => [
     `watch every node and DA for ${runbook.window.soakSeconds} s: heights advance, none is signed twice`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const { soakSeconds } = context.runbook.window
     const before = await lowestThatAnswers(context)

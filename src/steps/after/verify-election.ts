@@ -21,7 +21,6 @@ export const verifyElection: Step<'verifyElection'> = {
           "ask every member's execution client for the first block of the cluster: it must be that of the leader's",
         ]),
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => ({
     notVoting: await untilTogether(context, membersOf(context), {
       ...expectedOf(context),

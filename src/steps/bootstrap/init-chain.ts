@@ -18,7 +18,6 @@ export const initChain: Step<'initChain', BootstrapFacts> = {
     ...(facts.check?.makesPassphrase === true ? [`make a passphrase on ${source.spec.name}`] : []),
     `let the node on ${source.spec.name} make the key and the genesis, once; the other hosts get copies`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const { source } = context
     if (fact(context, 'check').makesPassphrase) await must(context, source, makePassphrase(context))

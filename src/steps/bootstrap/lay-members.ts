@@ -27,7 +27,6 @@ export const layMembers: Step<'layMembers', BootstrapFacts> = {
   plan: ({ nodes }) => [
     `on ${nodes.length} nodes: write a node key, evnode.yaml with all members, and the unit, not enabled; no node can start without its permit`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     await onEach(context.peers, (peer) => layNodeKey(context, peer))
     const planned = await plan(context)

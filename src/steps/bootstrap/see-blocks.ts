@@ -24,7 +24,6 @@ export const seeBlocks: Step<'seeBlocks', BootstrapFacts> = {
     `on each of ${nodes.length} nodes: process up, RPC open, one leader, heights advance; one that stays away is restarted, at most twice`,
     `compare every block from the first one on: the same hash on all nodes, each linked to the one before; ${blocksMin} blocks at least`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const first = await firstBlock(context, firstBlockTimeoutMs)
     if (first === null) throw stuck(`no node has made a block in ${firstBlockTimeoutMs / 1_000} s`)

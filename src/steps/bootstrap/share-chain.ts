@@ -19,7 +19,6 @@ export const shareChain: Step<'shareChain', BootstrapFacts> = {
   plan: ({ source, peers }) => [
     `stream key, genesis and, where evha made it, the passphrase from ${source.spec.name} to ${peers.map(({ spec }) => spec.name).join(', ')}, and compare digests`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const { source, peers } = context
     for (const file of shared(context)) {

@@ -17,7 +17,6 @@ export const startNodes: Step<'startNodes', BootstrapFacts> = {
     `write "committed" into the decision file on ${source.spec.name}: no other run can change these hosts now`,
     `give ${nodes.length} nodes their permits, start them all at once from their bootstrapped Raft directories, and enable their units`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const { source, run, attempt, epoch } = context
     // The decision comes before any node runs, so that a repeated abort from another workstation finds that the chain

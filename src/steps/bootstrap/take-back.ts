@@ -15,7 +15,6 @@ export const takeBack: Step<'takeBack', BootstrapFacts> = {
   plan: ({ nodes }) => [
     `on ${nodes.length} nodes: remove key, genesis, config, unit, directories, binary and user that evha created, and restore the files that were there before`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const { source, peers, run } = context
     // The hosts were cleaned up before, and another run works there now.

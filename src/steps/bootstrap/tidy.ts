@@ -17,7 +17,6 @@ export const tidy: Step<'tidy', BootstrapFacts> = {
     `on ${nodes.length} nodes: move the permit's assertion into the unit itself and remove the drop-in, and the files that only an abort needs`,
     `end the claim of this run on ${source.spec.name}`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     await onEach(context.nodes, async (host) => {
       await must(context, host, mergeDropIn(host))

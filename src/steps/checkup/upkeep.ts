@@ -1,7 +1,6 @@
 import { reads, script } from '../../base/command.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
-import { service } from '../host/systemd.ts'
 
 /** What a member needs to keep running for months: its unit's restarts, its disk, its clock. */
 export interface Upkeep {
@@ -29,7 +28,7 @@ export const lookAtUpkeep = (spec: NodeSpec) =>
     `look at restarts, disk and clock of ${spec.unit}`,
     script(
       `echo "clock=$(date +%s%3N)"
-${service.properties('"$1"', 'Restart', 'UnitFileState', 'NRestarts', 'StartLimitIntervalUSec', 'StartLimitBurst')}
+systemctl show "$1" --property=Restart,UnitFileState,NRestarts,StartLimitIntervalUSec,StartLimitBurst
 echo "data=$(du -s --block-size=1 "$2" | cut -f 1)"
 echo "free=$(df -P -B 1 "$2" | tail -n 1 | awk '{print $4}')"`,
       spec.unit,

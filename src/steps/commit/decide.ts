@@ -15,7 +15,6 @@ export const decide: Step<'decide'> = {
     'check that a majority of the hosts has stored the journal',
     `change the decision file on ${source.spec.name} from open to committed, unless its fence, its guard or its boot id changed`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const { source } = context
     // These run at once, so that the chain waits for one round trip, not three.
@@ -46,7 +45,6 @@ export const decide: Step<'decide'> = {
 export const readDecision: Step<'readDecision'> = {
   name: 'readDecision',
   plan: ({ source }) => [`read the decision file on ${source.spec.name}`],
-  precheck: () => Promise.resolve(),
   apply: () => Promise.resolve(undefined),
   verify: (context) => readIt(context),
 }

@@ -20,7 +20,6 @@ export const startQuorum: Step<'startQuorum'> = {
   plan: ({ quorum }) => [
     `make the permits of the waiting nodes durable, and start one more peer: with ${quorum} of them the cluster elects a leader and produces`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     // Once a majority has the commit in its journal, the way forward no longer needs the source.
     await context.journalKept()

@@ -16,7 +16,6 @@ export const startRest: Step<'startRest'> = {
     'start the remaining peers, and enable the units of all',
     `replace config and unit of ${source.spec.name} by the staged ones, keep the old ones, restore its key, and start it as a member`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const { equal } = fact(context, 'proveEqual')
     const rest = hostsNamed(context, equal)

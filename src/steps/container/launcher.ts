@@ -9,8 +9,6 @@ export const launcherVerbs = {
   end: 'evha-end',
 } as const
 
-export const programFunctions = '. program-bytes.sh'
-
 /** In the launcher's directory; Compose reads both YAML files by itself. */
 export const containerFiles = (dir: string) => ({
   compose: `${dir}/docker-compose.yml`,

@@ -2,7 +2,6 @@ import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
 import { type DecisionKey, textOf } from '../host/decision.ts'
 import { permitDirs } from '../host/permits.ts'
-import { service } from '../host/systemd.ts'
 import { deadManFiles, deadManUnit, deadManUnitPath, deadManUnitText } from './place.ts'
 
 /**
@@ -36,7 +35,7 @@ export function readArmed(spec: NodeSpec, key: DecisionKey): Command {
   return reads(
     'see that the dead-man is armed',
     script(
-      `[ "$(cat "$1")" = "$2 $(${service.bootId})" ]\n${service.isUp('"$3"')}`,
+      `[ "$(cat "$1")" = "$2 $(systemd-id128 boot-id)" ]\nsystemctl --quiet is-active "$3" >/dev/null 2>&1`,
       deadManFiles(spec).armed,
       textOf(key),
       deadManUnit(spec),
@@ -124,8 +123,8 @@ export function removeDeadMan(spec: NodeSpec): Command {
   return changes(
     'remove the dead-man',
     script(
-      `${service.stop('"$1"')} 2>/dev/null || true
-${service.disable('"$1"')} 2>/dev/null || true
+      `systemctl stop "$1" 2>/dev/null || true
+systemctl disable "$1" 2>/dev/null || true
 rm -f "$2" "$4"
 rm -rf "$3"
 if [ -d "\${2%/*}" ]; then sync "\${2%/*}"; fi`,

@@ -1,4 +1,2 @@
 /** Exit code of a refused start: another node of the same execution client is up, or on its way up or down. */
 export const clientIsDriven = 66
-
-export const refuseBesideText = '. refuse-beside.sh'

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2016,SC2034 # Shells that the including script starts expand this text.
-# partBytes in digest-text.ts
+# partBytes in read-parts.ts
 export part_bytes=67108864
 # openssl is several times as fast as sha256sum, but not on every host.
 fastest() { if openssl dgst -sha256 -r /dev/null > /dev/null 2>&1; then echo openssl; fi; }

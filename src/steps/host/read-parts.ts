@@ -1,5 +1,4 @@
 import { type Command, changes, sh } from '../../base/command.ts'
-import { partBytes } from './digest-text.ts'
 import type { ManifestEntry, Marks } from './manifest.ts'
 import type { Tree } from './tree.ts'
 
@@ -64,3 +63,5 @@ export const readParts = (
     }),
     { timeoutMs },
   )
+/** A large file is read for its digest in parts of this size. */
+export const partBytes = 64 * 1024 * 1024

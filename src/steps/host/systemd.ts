@@ -20,26 +20,7 @@ export interface UnitState {
 export const unitProperties =
   'LoadState,ActiveState,SubState,Result,MainPID,ExecMainStatus,InvocationID,FragmentPath,DropInPaths,UnitFileState,NeedDaemonReload,User'
 
-const stateOption = `--property=${unitProperties}`
-
-/** Calls of systemd as text for a script. Units are passed as the script has them, such as `"$1"`. */
-export const service = {
-  /** All that `readUnit` reads. */
-  state: (unit: string) => `systemctl show ${unit} '${stateOption}'`,
-  /** Lines `NAME=value`. */
-  properties: (unit: string, ...names: readonly string[]) =>
-    `systemctl show ${unit} --property=${names.join(',')}`,
-  isUp: (unit: string) => `systemctl --quiet is-active ${unit} >/dev/null 2>&1`,
-  start: (unit: string) => `systemctl start ${unit}`,
-  stop: (unit: string) => `systemctl stop ${unit}`,
-  disable: (unit: string) => `systemctl disable ${unit}`,
-  readFiles: 'systemctl daemon-reload',
-  /** The log of all its starts, with the journal's times, because the node's own are whole seconds. */
-  lastLog: (unit: string, lines: number) =>
-    `journalctl --no-pager --quiet -o short-unix -n ${lines} -u ${unit}`,
-  /** A different id means that the host rebooted in between. */
-  bootId: 'systemd-id128 boot-id',
-} as const
+export const stateOption = `--property=${unitProperties}`
 
 export function showUnit(unit: string): Command {
   return reads(`read the state of ${unit}`, ['systemctl', 'show', unit, stateOption])

@@ -25,7 +25,6 @@ export const holdMember: Step<'holdMember', RepairFacts> = {
   plan: (context) => [
     `${memberOf(context).spec.name}: where files are replaced, stop it and refuse every start until they are whole`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const member = memberOf(context)
     if (await isHeldOrHasTo(context)) {

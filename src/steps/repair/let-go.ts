@@ -14,7 +14,6 @@ import { memberOf, type RepairContext } from './sides.ts'
 export const letGo: Step<'letGo', RepairFacts> = {
   name: 'letGo',
   plan: () => ['take away what only the repair needed; what was set aside stays'],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const member = memberOf(context)
     if (wasTouched(context)) {

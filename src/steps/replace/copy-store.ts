@@ -16,7 +16,6 @@ export const copyStore: Step<'copyStore', ReplaceFacts> = {
       ...(scene === null ? [] : [...clientCopy.plan(scene), ...warmUp.plan(scene)]),
     ]
   },
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const coming = hostsThat(context, 'comes')
     if (coming.length === 0) return { bytes: 0 }

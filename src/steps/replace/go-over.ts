@@ -18,7 +18,6 @@ export const goOver: Step<'goOver', ReplaceFacts> = {
     'disarm the dead-man switches of the members that are not needed to begin: they stay down until the cluster goes on',
     `change the decision file on ${source.spec.name} from open to committed; put the new Raft directory and the new list in place there, and start the node`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     await Promise.all([context.journalKept(), stayDown(context, spareMembers(context))])
     await decideForNew(context)

@@ -25,7 +25,6 @@ export const joinRest: Step<'joinRest', ReplaceFacts> = {
     'copy what the chain made since to each new node, start it in a private network until its Raft directory names the members, then start it beside the others',
     'where the cluster gets smaller: give those that waited their new list, one after the other',
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const late: Host[] = []
     for (const host of lateMembers(context)) if (!(await isIn(context, host))) late.push(host)

@@ -15,7 +15,6 @@ export const layNew: Step<'layNew', ReplaceFacts> = {
     `claim ${source.spec.name} for this run`,
     `on each new node: the drop-in without whose permit it does not start, then directories, binary, key, genesis, evnode.yaml and unit as ${source.spec.name} has them`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     await claimSource(context, context.source)
     await onEach(hostsThat(context, 'comes'), async (host) => {

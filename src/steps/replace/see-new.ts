@@ -15,7 +15,6 @@ const firstBlockTimeoutMs = 90_000
 export const seeNew: Step<'seeNew', ReplaceFacts> = {
   name: 'seeNew',
   plan: () => ['wait until a quorum of the members has a block above the last one of the old list'],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     await sourceGoesOver(context)
     await onReachable(context, overMembers(context), async (host) => {

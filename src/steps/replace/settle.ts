@@ -21,7 +21,6 @@ export const settle: Step<'settle', ReplaceFacts> = {
   plan: ({ source }) => [
     `read the decision file on ${source.spec.name}; where it is not decided for the new list, start all members as they were`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     if (await isDecidedForNew(context)) return undefined
     const staying = hostsThat(context, 'stays')

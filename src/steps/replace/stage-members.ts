@@ -63,7 +63,6 @@ export const stageMembers: Step<'stageMembers', ReplaceFacts> = {
   plan: (context) => [
     `on ${context.nodes.length} nodes but the new ones: start a second node on an empty home in a private network until a Raft directory names the members of the runbook; lay it beside the live one`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     await onEach(hostsThat(context, 'stays'), async (host) => {
       for (const wanted of wantedOn(context, host)) {

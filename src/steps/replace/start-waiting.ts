@@ -16,7 +16,6 @@ export const startWaiting: Step<'startWaiting', ReplaceFacts> = {
   plan: (context) => [
     `on one less than a quorum of the members that stay: put a new Raft directory and the new list in place, and start the node; without ${context.source.spec.name} they make no block`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const { full } = fact(context, 'stopMembers')
     const { count, placeOf } = waitingIn(context)

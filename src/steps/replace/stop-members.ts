@@ -26,7 +26,6 @@ export const stopMembers: Step<'stopMembers', ReplaceFacts> = {
     'right after a block stop all members that stay, see that they have stopped, and read the last block of each store and each Raft log',
     'set their Raft directories aside: none of them can start until the cluster goes on with one list or the other',
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const staying = hostsThat(context, 'stays')
     const key = keyOf(context)

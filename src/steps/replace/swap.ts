@@ -2,7 +2,6 @@ import { type Command, changes, script, sh } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
 import { deadManFiles } from '../dead-man/place.ts'
 import { stampFile } from '../host/stamp.ts'
-import { service } from '../host/systemd.ts'
 import { nextPlace, switchFiles } from './next.ts'
 
 /** Exit code of `setAside` when the old member runs again; nothing was done then. */
@@ -18,7 +17,7 @@ export const setAside = (spec: NodeSpec): Command => {
     `set the Raft directory of ${spec.unit} aside`,
     script(
       `unit=$1 raft=$2 before=$3 why=$4
-if ${service.isUp('"$unit"')}; then exit ${runsAgain}; fi
+if systemctl --quiet is-active "$unit" >/dev/null 2>&1; then exit ${runsAgain}; fi
 if [ ! -e "$before" ]; then mv -T "$raft" "$before"; fi
 if [ ! -e "$raft" ]; then printf '%s\\n' "$why" > "$raft"; fi
 sync "$raft" "\${raft%/*}"`,

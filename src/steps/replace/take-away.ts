@@ -20,7 +20,6 @@ export const takeAway: Step<'takeAway', ReplaceFacts> = {
   plan: () => [
     'on each new node: remove what was laid, and bring back what was there before; on the others: remove what was laid ready',
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const { source, run } = context
     // The hosts were cleaned up before, and another run works there now.

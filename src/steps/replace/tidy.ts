@@ -18,7 +18,6 @@ export const tidy: Step<'tidy', ReplaceFacts> = {
   plan: () => [
     'take away the dead-man switches and what only the replacement needed; write the permit of each new node into its unit',
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     await onEach(hostsThat(context, 'stays'), async (host) => {
       await must(context, host, removeDeadMan(host.spec))

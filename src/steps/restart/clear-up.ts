@@ -9,7 +9,6 @@ export const clearUp: Step<'clearUp', RestartFacts> = {
   plan: () => [
     'remove the new files that are not used; the old files of each node stay beside its present ones',
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     if (context.facts.layNew?.isNew === false) return { leftBehind: [] }
     return { leftBehind: (await Promise.all(context.nodes.map((host) => clear(context, host)))).flat() }

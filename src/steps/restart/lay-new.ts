@@ -42,7 +42,6 @@ export const layNew: Step<'layNew', RestartFacts> = {
         : []),
     ]
   },
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const { binary, image, config } = askedOf(context)
     if (binary === undefined && image === undefined && config === undefined) return { isNew: false, diff: {} }

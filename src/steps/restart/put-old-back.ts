@@ -9,7 +9,6 @@ import { restartWithOld } from './new-files.ts'
 export const putOldBack: Step<'putOldBack', RestartFacts> = {
   name: 'putOldBack',
   plan: (context) => [`give ${nodeAtTurn(context).spec.name} its old files back, and restart it`],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const host = nodeAtTurn(context)
     context.tell(`${host.spec.name} gets its old files back`)

@@ -19,7 +19,6 @@ export const stopAll: Step<'stopAll'> = {
     `arm a dead-man switch on each host: after ${runbook.window.deadManSeconds} s without a heartbeat of this workstation it starts its member again`,
     `stop ${nodes.length} nodes and check that they are gone`,
   ],
-  precheck: () => Promise.resolve(),
   apply: holdDown,
   verify: async (context) => {
     const up: string[] = []

@@ -8,7 +8,7 @@ import { watching } from '../dead-man/watch.ts'
 import { type DecisionKey, readDecisionFile, textOf } from '../host/decision.ts'
 import { allowRaft } from '../host/permits.ts'
 import { startMember } from '../host/start-member.ts'
-import { service, startAgain } from '../host/systemd.ts'
+import { startAgain } from '../host/systemd.ts'
 import { fact, type Host, type StepContext } from '../step.ts'
 import { keyOf } from '../window/arm.ts'
 import { goingAlone } from './go-alone.ts'
@@ -62,7 +62,7 @@ export async function lookAtKeeper(context: StepContext, host: Host): Promise<Ke
 if [ -e "$1" ]; then read -r went < "$1" || :; fi
 if [ -e "$2" ]; then read -r line < "$2" || :; fi
 if [ "$went" = "$4" ]; then echo wentOn
-elif [ "$line" = "$5 $(${service.bootId})" ] && grep -q "$4" "$3" && ${service.isUp('"$6"')}; then echo armed
+elif [ "$line" = "$5 $(systemd-id128 boot-id)" ] && grep -q "$4" "$3" && systemctl --quiet is-active "$6" >/dev/null 2>&1; then echo armed
 else echo none; fi`,
       wentOn,
       armed,

@@ -78,7 +78,6 @@ export const moveRaftDirs: Step<'moveRaftDirs'> = {
     `take the commit back in the decision file on ${source.spec.name}: from then on it continues alone, with or without evha`,
     `move the Raft directories of ${nodes.length} nodes aside; nothing is deleted`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     if (!(await isTakenBack(context))) await takeBack(context)
     await endPeers(context)

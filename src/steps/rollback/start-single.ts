@@ -63,7 +63,6 @@ async function ownFilesAgain(context: StepContext, peer: Host): Promise<void> {
 export const seeSingleBlock: Step<'seeSingleBlock'> = {
   name: 'seeSingleBlock',
   plan: ({ source }) => [`wait for a new block of ${source.spec.name}`],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     // With its permit and an enabled unit, systemd restarts it after any failure.
     await onReachable(context, context.nodes, async (host) => {

@@ -3,9 +3,8 @@ import { dataDirName } from '../../evnode/home.ts'
 import { lastFatalError, readLog } from '../../evnode/logs.ts'
 import { databaseMark } from '../../evnode/store.ts'
 import type { NodeSpec } from '../../runbook/load.ts'
-import { refuseBesideText } from '../host/beside.ts'
 import { parts } from '../host/look.ts'
-import { service } from '../host/systemd.ts'
+import { stateOption } from '../host/systemd.ts'
 import { lockDir } from '../host/tree.ts'
 import { warmUpHome, warmUpPermit, warmUpUnit } from './place.ts'
 
@@ -16,7 +15,7 @@ export const startFullNode = (spec: NodeSpec): Command =>
   changes(
     `give the permit and start ${warmUpUnit(spec)}`,
     script(
-      `${refuseBesideText}
+      `. refuse-beside.sh
 . unit-control.sh
 beside "$1"
 mkdir -p "\${3%/*}"
@@ -40,7 +39,7 @@ export const endFullNode = (spec: NodeSpec, how: 'kill' | 'stop'): Command =>
 rm -f "$2"
 if [ "$3" = kill ]; then kill_unit "$1" 2>/dev/null || true; fi
 end_unit "$1" || true
-${service.state('"$1"')}`,
+systemctl show "$1" '${stateOption}'`,
       warmUpUnit(spec),
       warmUpPermit(spec),
       how,
@@ -99,9 +98,9 @@ export const lookAtFullNode = (spec: NodeSpec): Command =>
   reads(
     `see how ${warmUpUnit(spec)} gets on`,
     script(
-      `${service.properties('"$1"', 'ActiveState', 'NRestarts')}
+      `systemctl show "$1" --property=ActiveState,NRestarts
 echo --
-${service.lastLog('"$1"', linesMax)}`,
+journalctl --no-pager --quiet -o short-unix -n ${linesMax} -u "$1"`,
       warmUpUnit(spec),
     ),
   )

@@ -22,7 +22,6 @@ export const stopWriters: Step<'stopWriters'> = {
     `take all permits of ${nodes.length} nodes and kill the nodes, all at once`,
     `stop the dead-man switches, and set the key of ${source.spec.name} aside, so that nothing starts by itself`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     await onReachable(context, context.nodes, async (host) => {
       await must(context, host, stopWriter(host.spec))

@@ -34,7 +34,6 @@ export const arm: Step<'arm'> = {
     `write "open" into the decision file on ${source.spec.name}`,
     `arm the dead-man switches on ${nodes.length} nodes: after ${runbook.window.deadManSeconds} s without a heartbeat of this workstation each goes back by itself`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const { source } = context
     // If this attempt has gone back already, it stays so: the process that did it may still be at work.

@@ -14,7 +14,6 @@ export const finalSync: Step<'finalSync'> = {
         ]
       : []),
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const { attempt, fresh } = context
     const ahead = fresh.listed?.attempt === attempt ? await fresh.listed.ahead : null

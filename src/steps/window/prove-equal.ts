@@ -25,7 +25,6 @@ export const proveEqual: Step<'proveEqual'> = {
         ]),
     `try to start ${context.source.spec.unit} on ${context.source.spec.name}: systemd must refuse`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const [refusal, stores, clients] = await Promise.all([
       refusalOf(context),

@@ -72,7 +72,6 @@ export const stopSource: Step<'stopSource'> = {
     `stop ${source.spec.unit} on ${source.spec.name} right after a block, check that it stopped cleanly, and read the last block from its log or its store`,
     `hold the store's lock on ${source.spec.name} until the decision`,
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const { source, run, attempt } = context
     const hosts = context.onPaper ? [] : context.nodes

@@ -29,7 +29,6 @@ export const warmPeers: Step<'warmPeers'> = {
     "read the height of a copy that is not running: it must end with the last block in the sequencer's log",
     'disarm the dead-man switches of the other peers for good: no node runs there before the decision, and none may be stopped after it',
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const { attempt, onPaper, fresh } = context
     const { stamp } = fact(context, 'smoke')

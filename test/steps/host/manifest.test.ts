@@ -18,7 +18,6 @@ import {
 } from 'node:fs'
 import { expect, test } from 'vitest'
 import type { NodeSpec } from '../../../src/runbook/load.ts'
-import { partBytes } from '../../../src/steps/host/digest-text.ts'
 import { keepEarlierDigests } from '../../../src/steps/host/earlier-digests.ts'
 import { listChanges } from '../../../src/steps/host/list-changes.ts'
 import type { Listing } from '../../../src/steps/host/list-files.ts'
@@ -31,7 +30,7 @@ import {
   unreadIn,
 } from '../../../src/steps/host/manifest.ts'
 import { readFiles } from '../../../src/steps/host/read-files.ts'
-import { partOf, readParts } from '../../../src/steps/host/read-parts.ts'
+import { partBytes, partOf, readParts } from '../../../src/steps/host/read-parts.ts'
 import { lockDir, storeTree } from '../../../src/steps/host/tree.ts'
 import { contentHere, listedHere } from './listed-here.ts'
 import { locally, nodeIn, scratch } from './locally.ts'

@@ -1,5 +1,4 @@
 import { must, onEach } from '../../ask.ts'
-import { partBytes } from '../../host/digest-text.ts'
 import {
   lookAtLargeFile,
   packRanges,
@@ -9,7 +8,7 @@ import {
   unpackRanges,
 } from '../../host/large-files.ts'
 import type { Manifest, ManifestEntry } from '../../host/manifest.ts'
-import { isMostlyHole, partOf } from '../../host/read-parts.ts'
+import { isMostlyHole, partBytes, partOf } from '../../host/read-parts.ts'
 import { readBehind } from './read-behind.ts'
 import { unlessRemoved, wasRemoved } from './removed-file.ts'
 import { readPartsOn } from './store-digests.ts'

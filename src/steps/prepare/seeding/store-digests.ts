@@ -1,6 +1,5 @@
 import { doneWith } from '../../../evnode/store.ts'
 import { must, onEach } from '../../ask.ts'
-import { partBytes } from '../../host/digest-text.ts'
 import {
   type Listed,
   type Manifest,
@@ -10,7 +9,7 @@ import {
   unreadIn,
 } from '../../host/manifest.ts'
 import { readFiles } from '../../host/read-files.ts'
-import { isMostlyHole, type Parts, partOf, readParts } from '../../host/read-parts.ts'
+import { isMostlyHole, type Parts, partBytes, partOf, readParts } from '../../host/read-parts.ts'
 import type { Host } from '../../step.ts'
 import { PassProgress } from './pass-progress.ts'
 import { unlessRemoved } from './removed-file.ts'

@@ -28,7 +28,6 @@ export const smoke: Step<'smoke', TrialFacts> = {
     `on ${nodes.length} nodes at once: start the member's unit without its node, then with the node on an empty scratch home in a private network; wait until its Raft directory names exactly the members of the runbook, stop it`,
     'start it a second time, from its new Raft directory',
   ],
-  precheck: () => Promise.resolve(),
   apply: async (context) => {
     const at = new Date(context.now()).toISOString()
     const tried = await onEach(context.nodes, async (host): Promise<Start> => {

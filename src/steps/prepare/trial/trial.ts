@@ -11,7 +11,7 @@ import { parts } from '../../host/look.ts'
 import { raftMembers } from '../../host/members.ts'
 import type { MemberFacts } from '../../host/service-user.ts'
 import { type StartFailure, whyNotStarted } from '../../host/start-failure.ts'
-import { isUp, readUnit, service, type UnitState } from '../../host/systemd.ts'
+import { isUp, readUnit, stateOption, type UnitState } from '../../host/systemd.ts'
 import { unitPath } from '../../host/unit-files.ts'
 import type { Host, StepContext } from '../../step.ts'
 
@@ -49,9 +49,9 @@ export async function startTrial(
   const start = changes(
     `try ${spec.unit} as ${unit}`,
     script(
-      `if ${service.properties('"$1"', 'NeedDaemonReload')} | grep -q yes; then ${service.readFiles}; fi
-${service.start('"$1"')}
-if ${service.properties('"$1"', 'ConditionResult')} | grep -q no; then echo 'a condition of the unit is not met' >&2; exit 1; fi`,
+      `if systemctl show "$1" --property=NeedDaemonReload | grep -q yes; then systemctl daemon-reload; fi
+systemctl start "$1"
+if systemctl show "$1" --property=ConditionResult | grep -q no; then echo 'a condition of the unit is not met' >&2; exit 1; fi`,
       unit,
     ),
     { timeoutMs: startTimeoutMs },
@@ -120,7 +120,7 @@ const lookAtNode = (spec: NodeSpec, unit: string) =>
   reads(
     'look at the node on trial',
     script(
-      `${service.state('"$1"')}
+      `systemctl show "$1" '${stateOption}'
 echo --
 if [ -f "$2" ]; then head -c "$3" "$2" | base64 -w 0; fi`,
       unit,

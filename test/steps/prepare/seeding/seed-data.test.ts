@@ -18,7 +18,7 @@ function peer(name: string, active: string): Host {
   return { spec: { ...nodeIn('/d'), name }, remote }
 }
 
-const precheck = (...peers: Host[]) => seedData.precheck({ peers } as Partial<StepContext> as StepContext)
+const precheck = (...peers: Host[]) => seedData.precheck?.({ peers } as Partial<StepContext> as StepContext)
 
 test('a peer that runs before its seed is refused, with the command and its host', async () => {
   const { unit } = nodeIn('/d')
