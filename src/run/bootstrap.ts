@@ -3,10 +3,10 @@ import { bootstrap as searched } from '../machine/proof/bootstrap.ts'
 import { provable } from '../machine/proof/prove.ts'
 import type { BootstrapFacts } from '../steps/bootstrap/facts.ts'
 import { bootstrapSteps } from '../steps/bootstrap/steps.ts'
+import { clusterSight, runsOn } from './cluster-procedures.ts'
 import type { Evidence, EvidenceRow } from './evidence-of.ts'
 import { procedure } from './procedure.ts'
 import { clientsIn } from './report/migration-figures.ts'
-import { clusterSight, runsOn } from './restart.ts'
 
 function evidence({ initChain, layMembers, smoke, seeBlocks }: Partial<BootstrapFacts>): Evidence[] {
   const parts: readonly [string, readonly EvidenceRow[]][] = [

@@ -4,9 +4,9 @@ import { drill as searched } from '../machine/proof/drill.ts'
 import { provable } from '../machine/proof/prove.ts'
 import type { DrillFacts, DrillRound } from '../steps/drill/facts.ts'
 import { drillSteps } from '../steps/drill/steps.ts'
+import { clusterSight, runsOn } from './cluster-procedures.ts'
 import type { EvidenceRow } from './evidence-of.ts'
 import { procedure } from './procedure.ts'
-import { clusterSight, runsOn } from './restart.ts'
 
 /** The rounds, with the one after which the cluster did not recover; that one has no figures. */
 function roundsIn(

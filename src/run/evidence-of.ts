@@ -1,7 +1,8 @@
 import type { SignedTwice } from '../machine/context.ts'
 import { membersLeft } from '../steps/abort/return-decision.ts'
 import type { ClientStand, ClientStands, Facts, Replayed } from '../steps/facts.ts'
-import { type Replay, replayInWords } from '../steps/gates/prediction.ts'
+import { replayInWords } from '../steps/gates/prediction.ts'
+import type { Replay } from '../steps/window-figures.ts'
 
 /** Label and value. */
 export type EvidenceRow = readonly [label: string, value: string]

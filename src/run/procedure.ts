@@ -6,7 +6,6 @@ import type { Producing } from '../steps/chain/producing.ts'
 import type { Step, Steps } from '../steps/step.ts'
 import type { Figures } from './api.ts'
 import type { Evidence } from './evidence-of.ts'
-import type { Taken } from './plan/walk-on-paper.ts'
 
 /** Who produces, by the results of a step. */
 export type Sight = Omit<Producing, 'at'>
@@ -65,3 +64,13 @@ interface Parts<F, S extends keyof F & string>
 
 /** Joins a table with its steps. A step in the table without a fact or a file does not compile. */
 export const procedure = <F, S extends keyof F & string>(parts: Parts<F, S>): Procedure => parts
+
+/** The assumptions of a dry run. */
+export interface Taken {
+  /**
+   * The assumed results of a step, which override what it measured on paper; `facts` are those of the steps before it.
+   */
+  found(step: string, facts: RunContext['facts']): object | undefined
+  /** Steps that change nothing and would only wait for something that a dry run does not start. */
+  readonly onlyLooks: ReadonlySet<string>
+}

@@ -3,9 +3,9 @@ import { repair as searched } from '../machine/proof/repair.ts'
 import { type RepairStep, repairMachine, repairVersion } from '../machine/repair.ts'
 import type { RepairFacts } from '../steps/repair/facts.ts'
 import { repairSteps } from '../steps/repair/steps.ts'
+import { clusterSight, runsOn } from './cluster-procedures.ts'
 import type { EvidenceRow } from './evidence-of.ts'
 import { procedure } from './procedure.ts'
-import { clusterSight, runsOn } from './restart.ts'
 
 const rows = ({ weighRepair, copyStore, seeBack }: Partial<RepairFacts>): EvidenceRow[] => [
   ...(weighRepair === undefined ? [] : ([['what was wrong', weighRepair.says]] satisfies EvidenceRow[])),

@@ -3,9 +3,9 @@ import { replace as searched } from '../machine/proof/replace.ts'
 import { type ReplaceStep, replaceMachine, replaceVersion } from '../machine/replace.ts'
 import type { ReplaceFacts } from '../steps/replace/facts.ts'
 import { replaceSteps } from '../steps/replace/steps.ts'
+import { clusterSight, runsOn } from './cluster-procedures.ts'
 import type { EvidenceRow } from './evidence-of.ts'
 import { procedure } from './procedure.ts'
-import { clusterSight, runsOn } from './restart.ts'
 
 const listed = (names: readonly string[]) => (names.length === 0 ? 'none' : names.join(', '))
 

@@ -1,23 +1,11 @@
 import { provable } from '../machine/proof/prove.ts'
 import { restart as searched } from '../machine/proof/restart.ts'
 import { type RestartStep, restartMachine, restartVersion } from '../machine/restart.ts'
-import type { FoundCluster } from '../steps/cluster/found.ts'
 import type { RestartedNode, RestartFacts } from '../steps/restart/facts.ts'
 import { restartSteps } from '../steps/restart/steps.ts'
+import { clusterSight, runsOn } from './cluster-procedures.ts'
 import type { EvidenceRow } from './evidence-of.ts'
-import { procedure, type Sight } from './procedure.ts'
-
-/** The run leaves the cluster running, because it is not known yet which node signed twice. */
-export const runsOn =
-  'the nodes keep running, and evha does nothing more to them; read `evha report {run}`, find out which node signed twice, and stop it'
-
-/** A cluster at the run's last look. */
-export const clusterSight = ({ leader, head }: Pick<FoundCluster, 'leader' | 'head'>): Sight => ({
-  by: 'cluster',
-  node: leader === '' ? null : leader,
-  height: head,
-  says: `the cluster produces, block ${head}${leader === '' ? '' : `: ${leader} leads`}`,
-})
+import { procedure } from './procedure.ts'
 
 const row = ({ node, led, gapMs, allVotingMs }: RestartedNode): EvidenceRow => [
   node,

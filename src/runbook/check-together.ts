@@ -1,10 +1,10 @@
 import { hostPort, parseAddress } from './address.ts'
 import { copiedClients } from './copied-clients.ts'
 import { runbookLimits } from './defaults.ts'
-import type { NodeSpec } from './load.ts'
 import { nearestKey } from './nearest-key.ts'
+import type { NodeSpec } from './node-spec.ts'
+import type { Problem } from './problem.ts'
 import type { WrittenCluster } from './schema.ts'
-import type { Problem } from './source-text.ts'
 
 /** Mistakes that no single key can show: wrong counts, equal names, shared places. */
 export function checkTogether(written: WrittenCluster, nodes: readonly NodeSpec[]): Problem[] {

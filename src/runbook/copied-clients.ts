@@ -1,6 +1,6 @@
-import type { NodeSpec } from './load.ts'
+import type { NodeSpec } from './node-spec.ts'
+import type { Problem } from './problem.ts'
 import type { WrittenCluster } from './schema.ts'
-import type { Problem } from './source-text.ts'
 
 /**
  * A client whose data is replaced by a copy is stopped and started again, so evha must know its unit and its

@@ -1,4 +1,4 @@
-import type { Found } from './problems.ts'
+import type { Found } from './problem.ts'
 
 interface Written {
   readonly source?: unknown

@@ -1,5 +1,4 @@
-import type { Problem } from './source-text.ts'
-import type { Mistake } from './yaml-mistakes.ts'
+import type { Mistake, Problem } from './problem.ts'
 
 /** Characters that look like a space or are invisible, but are no space in YAML. */
 export const oddSpace = /[\u00a0\u1680\u2000-\u200d\u202f\u205f\u2060\u3000]/

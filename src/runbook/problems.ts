@@ -2,17 +2,10 @@ import type * as z from 'zod'
 import { meantBy, type Written } from './meant.ts'
 import { nearestKey } from './nearest-key.ts'
 import { sourceOrNewChain } from './new-chain.ts'
+import type { Found, Problem } from './problem.ts'
 import { keysAt, sectionsWith } from './schema.ts'
-import type { Problem } from './source-text.ts'
 
 type Issue = z.core.$ZodIssue
-
-export interface Found extends Problem {
-  /** `path` has no value. */
-  readonly isMissing?: boolean
-  /** The intended key for an unknown one. */
-  readonly meant?: readonly PropertyKey[]
-}
 
 /** Each cure is tried before it is shown, so a file that is no runbook needs a limit. */
 const issuesMax = 50

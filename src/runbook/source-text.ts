@@ -2,20 +2,8 @@ import { type Document, isMap, isNode, isScalar, LineCounter, parseDocument, typ
 import { EvhaError, usage } from '../base/errors.ts'
 import { runbookLimits } from './defaults.ts'
 import { wrongIndentation } from './odd-spaces.ts'
+import type { Problem } from './problem.ts'
 import { isReadable, yamlMistakes } from './yaml-mistakes.ts'
-
-/** One mistake in a runbook, with its place. */
-export interface Problem {
-  readonly path: readonly PropertyKey[]
-  /** One sentence without the place. */
-  readonly message: string
-  /** What to type instead; '' when only the example helps. */
-  readonly hint: string
-  /** True when the mistake is in the key itself, not in its value. */
-  readonly atKey?: boolean
-  /** The line, when no path leads to the place. */
-  readonly line?: number
-}
 
 /** Parsed YAML with its line numbers. */
 export interface SourceText {

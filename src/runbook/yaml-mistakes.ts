@@ -1,8 +1,7 @@
-import type { ErrorCode, LineCounter, YAMLError } from 'yaml'
+import type { ErrorCode, LineCounter } from 'yaml'
 import { named, oddSpace, retype } from './odd-spaces.ts'
-import type { Problem } from './source-text.ts'
+import type { Mistake, Problem } from './problem.ts'
 
-export type Mistake = Pick<YAMLError, 'code' | 'message' | 'pos'>
 type Told = readonly [message: string, hint: string]
 
 /** Mistakes that do not prevent reading the values, so the rest of the file can be checked. */

@@ -1,7 +1,6 @@
 import type { Decision } from '../base/names.ts'
 import type { ExecutionClient } from '../evnode/execution.ts'
-import type { Standstill } from './chain/standstill.ts'
-import type { Opening, Part, Replay } from './gates/prediction.ts'
+import type { Opening, Part, Replay, Standstill } from './window-figures.ts'
 
 /** A block as the run records it. */
 export interface Head {

@@ -68,3 +68,21 @@ export async function tried<T>(
     return null
   }
 }
+
+/**
+ * Throws EvhaError 'blocked' with the first finding that blocks. `listed`: `evha check` does not show these findings, so
+ * the error has all of them.
+ */
+export function refuseBlocked(findings: readonly Finding[], listed = false): void {
+  const [first, ...rest] = findings.filter((finding) => finding.level === 'blocks')
+  if (first === undefined) return
+  const isOnly = rest.length === 0
+  throw new EvhaError({
+    kind: 'blocked',
+    message: `${first.host}: ${first.what}: ${first.why}${isOnly ? '' : ` (and ${rest.length} more)`}`,
+    changedAnything: 'no',
+    retryable: true,
+    hint: isOnly || listed ? first.cure : `${first.cure}; \`evha check RUNBOOK\` shows all findings`,
+    ...(listed && !isOnly ? { also: rest.map(({ host, what, cure }) => `${host}: ${what}; ${cure}`) } : {}),
+  })
+}

@@ -1,12 +1,12 @@
 import type { DaClient, DaOptions } from '../evnode/da.ts'
 import type { NodeRpc } from '../evnode/rpc.ts'
 import type { Remote } from '../remote/remote.ts'
-import type { LoadedRunbook, NodeSpec } from '../runbook/load.ts'
+import type { LoadedRunbook } from '../runbook/load.ts'
+import type { NodeSpec } from '../runbook/node-spec.ts'
 import type { Facts } from './facts.ts'
-import type { SeenWindows } from './gates/prediction.ts'
 import type { Hands } from './hands.ts'
-import type { ListedAhead } from './window/listed-ahead.ts'
-import type { Stores } from './window/stores.ts'
+import type { ListedAhead, Stores } from './host/listed-stores.ts'
+import type { SeenWindows } from './window-figures.ts'
 
 /** A node of the runbook and the connection to its host. */
 export interface Host {

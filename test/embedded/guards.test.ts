@@ -7,7 +7,7 @@ import { offlineHeight } from '../../src/steps/chain/offline-height.ts'
 import { steps } from '../../src/steps/registry.ts'
 import { fact, type StepContext } from '../../src/steps/step.ts'
 import { SignatureWatch } from '../../src/steps/watch/signatures.ts'
-import { guardDir } from '../../src/steps/window/stop-source.ts'
+import { guardDir } from '../../src/steps/window/guard.ts'
 import { nextBlockOf } from './chain.ts'
 import { andThen, driveAlong, driveWith, type Lab, pause, type Replaced, withLab } from './lab.ts'
 

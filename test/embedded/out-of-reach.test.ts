@@ -9,7 +9,7 @@ import { must, stuck } from '../../src/steps/ask.ts'
 import { endDeadMan } from '../../src/steps/dead-man/commands.ts'
 import { steps } from '../../src/steps/registry.ts'
 import type { Host, StepContext } from '../../src/steps/step.ts'
-import { guardDir } from '../../src/steps/window/stop-source.ts'
+import { guardDir } from '../../src/steps/window/guard.ts'
 import { nextBlockOf, setWindow, shownOf } from './chain.ts'
 import { andThen, driveWith, type Lab, pause, type Replaced, withLab } from './lab.ts'
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { Command } from '../../src/base/command.ts'
-import type { NodeSpec } from '../../src/runbook/load.ts'
+import type { NodeSpec } from '../../src/runbook/node-spec.ts'
 import { fromInlet, sendOn } from '../../src/steps/host/direct-stream.ts'
 import { knock, knockAnswer, letIn, makeKey, noWay, shutOut } from '../../src/steps/host/run-key.ts'
 import { packStore } from '../../src/steps/host/store.ts'

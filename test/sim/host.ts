@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import type { NodeSpec } from '../../src/runbook/load.ts'
+import type { NodeSpec } from '../../src/runbook/node-spec.ts'
 import { Files } from './files.ts'
 import type { Running } from './programs.ts'
 import { type Soon, waits } from './shell/soon.ts'

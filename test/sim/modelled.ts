@@ -1,6 +1,6 @@
 import type { Command } from '../../src/base/command.ts'
 import { killScript, startScript, statusScript } from '../../src/remote/detached-scripts.ts'
-import type { NodeSpec } from '../../src/runbook/load.ts'
+import type { NodeSpec } from '../../src/runbook/node-spec.ts'
 import { lookAtSize } from '../../src/steps/cluster/data-bytes.ts'
 import { lookAtReturn } from '../../src/steps/drill/strike.ts'
 import { lookAtBinary } from '../../src/steps/host/binary.ts'

@@ -1,6 +1,6 @@
 import type { StateView } from '../../machine/decider.ts'
-import type { SeenWindows } from '../../steps/gates/prediction.ts'
 import type { Fresh, Host, StepContext, Watched } from '../../steps/step.ts'
+import type { SeenWindows } from '../../steps/window-figures.ts'
 import type { DriveOptions } from '../api.ts'
 import type { Holding } from '../hold/holding.ts'
 import { seenWindows } from '../window/seen-windows.ts'

@@ -7,7 +7,6 @@ import { hostPort } from '../../runbook/address.ts'
 import { defaults } from '../../runbook/defaults.ts'
 import type { DraftNode, RunbookDraft } from '../../runbook/write.ts'
 import { type HostLook, pathOn } from '../../steps/init/look.ts'
-import type { InitWishes } from './init.ts'
 import type { NamedHost } from './init-hosts.ts'
 import type { FoundSource } from './init-source.ts'
 
@@ -110,4 +109,15 @@ export function addressOf(at: NamedHost): { ip: string; from: string } {
     `${at.name}: ${at.written.host} does not resolve to an address here`,
     `name the address under which the other nodes reach it: ${at.written.host}=10.0.0.12`,
   )
+}
+
+export interface InitWishes {
+  /** `[user@]host[:port]`, followed by `=ADDRESS` when the nodes reach the host under another address. */
+  readonly source: string
+  readonly peers: readonly string[]
+  readonly unit?: string
+  readonly db?: string
+  readonly raftPort?: number
+  readonly identityFile?: string
+  readonly knownHostsFile?: string
 }

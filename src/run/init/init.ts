@@ -7,20 +7,9 @@ import { type HostLook, lookAtHost, lookAtNode, pathOn, readHost, readNode } fro
 import { largestOf, roundTrips } from '../../steps/prepare/check/round-trips.ts'
 import { realClock } from '../clock.ts'
 import { assumptions, type FoundRow, foundRows, warningsIn } from './init-account.ts'
-import { addressOf, draftOf, type FoundPeer, type Seen } from './init-draft.ts'
+import { addressOf, draftOf, type FoundPeer, type InitWishes, type Seen } from './init-draft.ts'
 import { heard, type Keys, type NamedHost, openNamed, parseTarget } from './init-hosts.ts'
 import { type ChooseUnit, type FoundSource, lookAtSource } from './init-source.ts'
-
-export interface InitWishes {
-  /** `[user@]host[:port]`, followed by `=ADDRESS` when the nodes reach the host under another address. */
-  readonly source: string
-  readonly peers: readonly string[]
-  readonly unit?: string
-  readonly db?: string
-  readonly raftPort?: number
-  readonly identityFile?: string
-  readonly knownHostsFile?: string
-}
 
 export interface InitResult {
   readonly chain: string

@@ -7,21 +7,11 @@ import { inputOf } from '../drive/rebuild.ts'
 import { ofNoRun, stepContext } from '../drive/step-context.ts'
 import type { Described } from '../json/fields.ts'
 import type { plannedStates } from '../json/plan.ts'
-import type { Procedure } from '../procedure.ts'
+import type { Procedure, Taken } from '../procedure.ts'
 import { onPaper, Paper, paperContext } from './paper.ts'
 
 /** One state of the straight path: its work in words and in commands. */
 export type PlannedState = Described<typeof plannedStates>[number]
-
-/** The assumptions of a dry run. */
-export interface Taken {
-  /**
-   * The assumed results of a step, which override what it measured on paper; `facts` are those of the steps before it.
-   */
-  found(step: string, facts: RunContext['facts']): object | undefined
-  /** Steps that change nothing and would only wait for something that a dry run does not start. */
-  readonly onlyLooks: ReadonlySet<string>
-}
 
 /** More than the straight path has; a walk of this length goes in circles. */
 const statesMax = 100

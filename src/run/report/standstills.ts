@@ -1,7 +1,7 @@
 import type { StepName } from '../../base/names.ts'
 import type { JournalRecord } from '../../journal/record.ts'
-import type { Standstill } from '../../steps/chain/standstill.ts'
 import type { Facts } from '../../steps/facts.ts'
+import type { Standstill } from '../../steps/window-figures.ts'
 import type { Report } from '../api.ts'
 
 /** One standstill of the chain for the run, by the blocks' own times; null when not measured. */

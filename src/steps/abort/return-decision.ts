@@ -1,11 +1,10 @@
 import { contradiction, must } from '../ask.ts'
 import { onReachable } from '../cluster/reach.ts'
 import { stopForGood } from '../cluster/stop.ts'
-import { endDeadMan } from '../dead-man/commands.ts'
+import { endDeadMan, keyOf } from '../dead-man/commands.ts'
 import { changeDecision, parseDecision, readDecisionFile } from '../host/decision.ts'
 import { done, notYet, type Step } from '../step.ts'
-import { keyOf } from '../window/arm.ts'
-import { guardDir } from '../window/stop-source.ts'
+import { guardDir } from '../window/guard.ts'
 import { revokeOn } from './stop-cluster.ts'
 
 /** The operator's information about unreachable peers, which are fewer than a quorum. */

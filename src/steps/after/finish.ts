@@ -1,4 +1,4 @@
-import { changes, reads, script, sh } from '../../base/command.ts'
+import { reads, script } from '../../base/command.ts'
 import { must, onEach } from '../ask.ts'
 import { onReachable } from '../cluster/reach.ts'
 import { containerDir } from '../container/compose-file.ts'
@@ -7,6 +7,7 @@ import { removeDeadMan } from '../dead-man/commands.ts'
 import { claimPath } from '../host/claim.ts'
 import { readyPath } from '../host/decision.ts'
 import { remove } from '../host/files.ts'
+import { mergeDropIn } from '../host/permits.ts'
 import { fileExists } from '../host/swap.ts'
 import { isUp, readUnit, reloadUnits, showUnit } from '../host/systemd.ts'
 import { kept, permitDropInPath, unitPath } from '../host/unit-files.ts'
@@ -57,14 +58,6 @@ export const finish: Step<'finish'> = {
   },
   irreversible: 'the old unit is put away; after that you can only go back by hand',
   keepsJournal: 'first',
-}
-
-/** Appends the drop-in's section to the unit, because systemd merges sections of one name, then removes the drop-in. */
-export function mergeDropIn({ spec }: Host) {
-  return changes(
-    'make the drop-in part of the unit',
-    sh('merge-drop-in.sh', { unit: unitPath(spec), dropin: permitDropInPath(spec) }),
-  )
 }
 
 /**

@@ -5,7 +5,7 @@ import { plainSettings, singleConfig, singleUnit } from '../../evnode/throwaway.
 import { parseUnit } from '../../evnode/unit.ts'
 import { raftUnit } from '../../evnode/unit-raft.ts'
 import { hostPort } from '../../runbook/address.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { must, onEach, stuck } from '../ask.ts'
 import { readSecretFile } from '../host/files.ts'
 import { type LaidFile, layInOrder, notAsLaid } from '../host/lay.ts'

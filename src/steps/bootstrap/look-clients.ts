@@ -1,6 +1,6 @@
 import { drivesClient, type ExecutionClient, noFeeRecipient, usualClient } from '../../evnode/execution.ts'
 import { withoutLogin } from '../../evnode/json-rpc.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { clientOn } from '../chain/execution.ts'
 import { blocks, type Found, tried, whereIdle } from '../finding.ts'
 import { clientFindings, unnamedDisks } from '../prepare/clients/client-findings.ts'

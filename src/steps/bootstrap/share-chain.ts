@@ -1,5 +1,5 @@
 import { fileNames } from '../../evnode/home.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { must } from '../ask.ts'
 import { digests, readDigests } from '../host/files.ts'
 import { ownDir } from '../host/made.ts'

@@ -1,4 +1,4 @@
-import { refuseBlocked } from '../prepare/check/check.ts'
+import { refuseBlocked } from '../finding.ts'
 import { refuseOtherRun } from '../prepare/check/other-run.ts'
 import { smoke } from '../prepare/trial/smoke.ts'
 import { done, looksOnly, type Step, type StepsOf } from '../step.ts'

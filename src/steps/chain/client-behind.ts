@@ -1,8 +1,8 @@
 import { median } from '../../base/median.ts'
 import { replayMsPerBlock } from '../../evnode/execution.ts'
 import type { ClientStands } from '../facts.ts'
-import type { Replay } from '../gates/prediction.ts'
 import type { StepContext } from '../step.ts'
+import type { Replay } from '../window-figures.ts'
 
 /**
  * A member whose client would replay for longer than this does not start in the window: if it led, the chain would wait

@@ -1,6 +1,6 @@
 import { type Command, changes } from '../../base/command.ts'
 import { type OfflineHeight, offlineHeightArgv, readOfflineHeight } from '../../evnode/store.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { ask, stuck } from '../ask.ts'
 import { asServiceUser, type MemberFacts, serviceUser } from '../host/service-user.ts'
 import type { Host, StepContext } from '../step.ts'

@@ -1,13 +1,6 @@
 import { fact, type Host, type StepContext } from '../step.ts'
+import type { Standstill } from '../window-figures.ts'
 import { blocksBetween, type ReadBlock } from './blocks.ts'
-
-/** A time without blocks, given by the two blocks around it. */
-export interface Standstill {
-  readonly lastHeight: number
-  /** Epoch ms, by the blocks' own times. */
-  readonly lastBlockTimeMs: number
-  readonly firstBlockTimeMs: number
-}
 
 /** When the last block before the stop is unknown, how many blocks to search after a known one. */
 const blocksMax = 50

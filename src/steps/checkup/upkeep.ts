@@ -1,6 +1,6 @@
 import { reads, script } from '../../base/command.ts'
 import { homeFiles } from '../../evnode/home.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 
 /** What a member needs to keep running for months: its unit's restarts, its disk, its clock. */
 export interface Upkeep {

@@ -1,6 +1,6 @@
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import { ownOfClient } from '../../evnode/execution-data.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { warmUpUnit } from '../warm-up/place.ts'
 import { type CopiedClient, holdPath, workIn } from './place.ts'
 

@@ -1,5 +1,5 @@
 import { ofRunningClient, ownOfClient } from '../../evnode/execution-data.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { clientOf } from '../chain/execution.ts'
 import type { Tree } from '../host/tree.ts'
 import type { Host, StepContext } from '../step.ts'

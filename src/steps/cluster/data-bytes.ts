@@ -1,6 +1,6 @@
 import { reads, script } from '../../base/command.ts'
 import { homeFiles } from '../../evnode/home.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { must } from '../ask.ts'
 import type { CommonContext, Host } from '../step.ts'
 

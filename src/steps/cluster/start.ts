@@ -1,5 +1,5 @@
 import { fatalErrors, raftStartedText } from '../../evnode/logs.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { ask, must, stuck, until } from '../ask.ts'
 import type { Started } from '../facts.ts'
 import { clientIsDriven } from '../host/beside.ts'

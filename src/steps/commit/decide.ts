@@ -1,9 +1,8 @@
 import { ask, must, onEach, stuck } from '../ask.ts'
-import { disarmDeadMan } from '../dead-man/commands.ts'
+import { disarmDeadMan, keyOf } from '../dead-man/commands.ts'
 import { commitDecision, sourceChanged } from '../host/commit-decision.ts'
 import { parseDecision, readDecisionFile } from '../host/decision.ts'
 import { done, fact, notYet, type Step, type StepContext } from '../step.ts'
-import { keyOf } from '../window/arm.ts'
 import { isRecent, measureAll, refuseSpentBudget, roundMaxMs } from './round.ts'
 import { hostsNamed } from './start-quorum.ts'
 

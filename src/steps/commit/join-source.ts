@@ -5,7 +5,7 @@ import { copyOver, putAway } from '../host/swap.ts'
 import { reloadUnits } from '../host/systemd.ts'
 import { configPath, kept, permitDropInPath, staged, unitPath } from '../host/unit-files.ts'
 import { fact, type StepContext } from '../step.ts'
-import { guardDir } from '../window/stop-source.ts'
+import { guardDir } from '../window/guard.ts'
 
 /**
  * The commands that make the source a member after the commit, up to its start. Each is safe to repeat. So the run,

@@ -4,8 +4,8 @@ import type { Started } from '../facts.ts'
 import { refuseWithoutQuorum } from '../gates/startable.ts'
 import { type HostLook, lookAtGround } from '../host/look.ts'
 import { fact, type Host, type StepContext } from '../step.ts'
-import { notFencedIn } from '../window/fence.ts'
-import { guardDir } from '../window/stop-source.ts'
+import { guardDir } from '../window/guard.ts'
+import { notFencedIn } from '../window/try-the-fence.ts'
 
 /** The decision rests on measurements from one round, which may not be older than this. */
 export const roundMaxMs = 2_000

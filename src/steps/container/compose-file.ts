@@ -1,4 +1,4 @@
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { permitDirs } from '../host/permits.ts'
 import { memberContainer } from './launcher.ts'
 

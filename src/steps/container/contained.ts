@@ -1,5 +1,5 @@
 import { type Unit, unitList } from '../../evnode/unit.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { launcherVerbs } from './launcher.ts'
 
 /** True for the line of a unit that shows that its node runs in a container. */

@@ -1,7 +1,8 @@
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { type DecisionKey, textOf } from '../host/decision.ts'
 import { permitDirs } from '../host/permits.ts'
+import type { StepContext } from '../step.ts'
 import { deadManFiles, deadManUnit, deadManUnitPath, deadManUnitText } from './place.ts'
 
 /**
@@ -135,4 +136,19 @@ if [ -d "\${2%/*}" ]; then sync "\${2%/*}"; fi`,
     ),
     { timeoutMs: 60_000 },
   )
+}
+
+/**
+ * This attempt's key of the decision file and of the dead-man switches. It holds the epoch in which they were armed, so a
+ * process that takes the run over can use them, and an older one cannot arm them again.
+ */
+export function keyOf({
+  run,
+  attempt,
+  epoch,
+  facts,
+}: Pick<StepContext, 'run' | 'attempt' | 'epoch'> & {
+  readonly facts: { readonly arm?: { readonly epoch: number } }
+}): DecisionKey {
+  return { run, attempt, epoch: facts.arm?.epoch ?? epoch }
 }

@@ -1,4 +1,4 @@
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 
 /** One dead-man for each unit of a node, because a host may have several nodes. */
 export const deadManUnit = (spec: NodeSpec) => `evha-dead-man-${spec.unit}`

@@ -1,38 +1,8 @@
-import { type Command, reads, script } from '../../base/command.ts'
+import type { Command } from '../../base/command.ts'
 import { shellFile, shellProgram } from '../../base/shell-files.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
-import { joining } from '../commit/join-source.ts'
-import { changeDecision, type DecisionKey, textOf } from '../host/decision.ts'
-import { putKeyBack } from '../host/key-aside.ts'
-import { givePermit, permitDirs, takePermit } from '../host/permits.ts'
-import { startMember } from '../host/start-member.ts'
-import { killForGood, startAgain, startUnit } from '../host/systemd.ts'
-import { sourceFilesSeen } from '../host/unit-files.ts'
-import { fact, type Host, type StepContext } from '../step.ts'
-import { guardDir } from '../window/stop-source.ts'
+import { type DecisionKey, textOf } from '../host/decision.ts'
+import type { Host, StepContext } from '../step.ts'
 import { deadManFiles } from './place.ts'
-
-/** The script of a dead-man's unit in the window and after the commit. */
-export function watchScript(context: StepContext, host: Host, key: DecisionKey): string {
-  const { spec } = host
-  if (host !== context.source)
-    return watching(context, host, key, 'dead-man-peer.sh', {
-      may_start: mayStart(spec),
-      start_member: startUnit(spec.unit),
-      take_permit: takePermit(spec, 'raft'),
-      kill_member: killForGood(spec.unit),
-    })
-  return watching(context, host, key, 'dead-man-source.sh', {
-    decide_returned: changeDecision(spec, ['open'], 'returned', key),
-    check_unchanged: areUnchanged(context),
-    end_guard: context.hands.endOfDetached(guardDir(context)),
-    restore_key: putKeyBack(spec),
-    permit_single: givePermit(spec, 'single', 'durable'),
-    start_sequencer: startAgain(spec.unit),
-    become_member: joining(context),
-    start_member: startMember(spec, { stamp: fact(context, 'smoke').stamp }),
-  })
-}
 
 /**
  * The script of a dead-man's unit: the values for dead-man-wait.sh, a function for each command that the file lists as
@@ -57,22 +27,4 @@ set -- ${hands.shellText([dir, armed, lock, deadline, textOf(key)])}
 ${functions.join('\n')}
 ${shellProgram(file).text}
 `
-}
-
-const mayStart = (spec: NodeSpec) =>
-  reads(
-    'see whether the member is to come back',
-    script('[ -e "$1" ] && [ -e "$2" ]', deadManFiles(spec).disarmed, `${permitDirs(spec).durable}/raft`),
-  )
-
-/** As on a way back by evha: the unit to be started must be the one that produced before. */
-function areUnchanged(context: StepContext) {
-  const files = sourceFilesSeen(context)
-  return reads(
-    'compare config and unit with what check saw',
-    script(
-      'printf %s "$1" | sha256sum --check --status',
-      files.map(({ path, sha256 }) => `${sha256}  ${path}\n`).join(''),
-    ),
-  )
 }

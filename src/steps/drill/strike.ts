@@ -1,5 +1,5 @@
 import { type Command, changes, reads, script } from '../../base/command.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { killUnit, rebootHost, restartUnit } from '../host/systemd.ts'
 import type { Strike } from './facts.ts'
 

@@ -2,7 +2,7 @@ import { openingMsPerTable } from '../../evnode/store.ts'
 import { onEach } from '../ask.ts'
 import { askStore, whyNot } from '../chain/offline-height.ts'
 import type { Host, StepContext } from '../step.ts'
-import type { Opening } from './prediction.ts'
+import type { Opening } from '../window-figures.ts'
 
 /** The first opening reads the index of each table from the disk. */
 const openingMaxMs = 600_000

@@ -4,6 +4,7 @@ import { firstClientBlock, replayBeginsMs } from '../../evnode/execution.ts'
 import { lazyMs } from '../chain/lazy.ts'
 import type { LastPass } from '../facts.ts'
 import { fact, type StepContext } from '../step.ts'
+import type { Opening, Part, Replay } from '../window-figures.ts'
 
 /** The parts of the gap in their order, and their names for the operator. */
 export const windowParts = {
@@ -18,28 +19,6 @@ export const windowParts = {
   produce: 'last start to first block',
 } as const satisfies Readonly<Record<WindowPart, string>>
 
-/** The duration of each part of one window, ms; a part that was not reached is absent. */
-export type WindowTimes = Readonly<Partial<Record<WindowPart, number>>>
-
-/** Windows on this workstation with nodes of the same kind, the newest first. */
-export interface SeenWindows {
-  readonly times: readonly WindowTimes[]
-  /** The time to replay a block to an execution client, ms, for each run that measured it; absent when none did. */
-  readonly replayMsPerBlock?: readonly number[]
-  readonly from: Source
-}
-
-/** The source of a figure: a rehearsal, this run, an earlier run on these hosts, or the usual value for the node. */
-export type Source = 'rehearsal' | 'measured here' | 'earlier run' | 'default'
-
-/** One part of the window, with the prediction and its source. */
-export interface Part {
-  readonly name: WindowPart
-  readonly p50Ms: number
-  readonly p95Ms: number
-  readonly source: Source
-}
-
 /** Measurements made for this gate. */
 export interface JustMeasured {
   /** One round over all hosts. */
@@ -48,26 +27,6 @@ export interface JustMeasured {
   /** On a chain with execution clients: the blocks that the client farthest behind has to replay. */
   readonly replay?: Replay
   readonly opening?: Opening
-}
-
-/** What a store of many tables costs the node (node.md: Opening a store). */
-export interface Opening {
-  readonly tables: number
-  /** To open and close it once, on the slowest peer. */
-  readonly ms: number
-  readonly source: Source
-  /** ISO. */
-  readonly at: string
-}
-
-export interface Replay {
-  readonly blocks: number
-  /** The usual pace. */
-  readonly msPerBlock: number
-  /** The slowest client's pace; absent from an evha that did not measure it separately. */
-  readonly slowMsPerBlock?: number
-  /** Where the pace was measured. */
-  readonly source: Source
 }
 
 /**

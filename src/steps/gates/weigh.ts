@@ -13,13 +13,13 @@ import { done, fact, looksOnly, type Step, type StepContext } from '../step.ts'
 import { distances, distancesInWords, replayLeft } from '../warm-up/distances.ts'
 import { hasClients, keepWarm } from '../warm-up/warm-up.ts'
 import { notedBefore } from '../window/stop-source.ts'
+import type { Part } from '../window-figures.ts'
 import { coldClients, coldInWords } from './cold-clients.ts'
 import { boundDigest, planFields } from './digest.ts'
 import { keepCopiesFresh, lastPassOf } from './fresh-copies.ts'
 import { poolRows } from './pool.ts'
 import {
   openingInWords,
-  type Part,
   predictWindow,
   replayInWords,
   seconds,

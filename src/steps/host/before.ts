@@ -1,6 +1,6 @@
 import { type Command, changes, script, sh } from '../../base/command.ts'
 import { homeFiles } from '../../evnode/home.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { configPath, genesisPath, permitDropInPath, unitPath } from './unit-files.ts'
 
 /** Where a peer's own files wait until an abort or a rollback; only root can read them. */

@@ -1,6 +1,6 @@
 import { type Command, changes, reads, script } from '../../base/command.ts'
 import { EvhaError } from '../../base/errors.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { ask } from '../ask.ts'
 import type { CommonContext, Host } from '../step.ts'
 import { whoDrives } from './who.ts'

@@ -1,5 +1,5 @@
 import { type Command, changes, script } from '../../base/command.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { changeDecision, type DecisionKey } from './decision.ts'
 import { permitDirs } from './permits.ts'
 import { lockDir } from './tree.ts'

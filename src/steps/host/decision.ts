@@ -1,6 +1,6 @@
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import type { Decision } from '../../base/names.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 
 /** Which run and attempt a decision belongs to. */
 export interface DecisionKey {

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path'
 import { reads, sh } from '../../base/command.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { signerPath } from './unit-files.ts'
 
 /** What a host offers to a node: room, rights, ports, clock. */

@@ -1,4 +1,4 @@
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { permitDropInPath } from './unit-files.ts'
 
 /** Where a rollback moves the Raft directory of a peer; on a peer nothing else lies there. */

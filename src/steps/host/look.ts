@@ -1,6 +1,6 @@
 import { reads, sh } from '../../base/command.ts'
 import { type LogEvent, readLog } from '../../evnode/logs.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { must } from '../ask.ts'
 import type { CommonContext, Host } from '../step.ts'
 import { type Ground, groundDirs, readGround } from './ground.ts'

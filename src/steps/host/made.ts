@@ -1,6 +1,6 @@
 import { type Command, changes, sh } from '../../base/command.ts'
 import { homeFiles } from '../../evnode/home.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 
 /** Holds what a host needs only until its node is set up for good or removed again. */
 export const ownDir = (spec: NodeSpec) => `${spec.paths.evha}/bootstrap`

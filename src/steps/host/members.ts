@@ -2,7 +2,8 @@ import { peerIdOfPublicKey } from '../../evnode/peer-id.ts'
 import type { Member } from '../../evnode/raft-changes.ts'
 import { type ChosenTiming, timingAsked, timingFor } from '../../evnode/timing.ts'
 import { hostPort } from '../../runbook/address.ts'
-import type { LoadedRunbook, NodeSpec } from '../../runbook/load.ts'
+import type { LoadedRunbook } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 
 /** Every member as the node's Raft lists it, `NAME@HOST:PORT`, in runbook order. */
 export const raftMembers = ({ nodes }: Pick<LoadedRunbook, 'nodes'>): string[] =>

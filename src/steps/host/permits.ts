@@ -1,5 +1,7 @@
-import { type Command, changes, reads, script } from '../../base/command.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import { type Command, changes, reads, script, sh } from '../../base/command.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import type { Host } from '../step.ts'
+import { permitDropInPath, unitPath } from './unit-files.ts'
 
 /** A `durable` permit survives a reboot; a `volatile` one does not. */
 export type Lasting = 'durable' | 'volatile'
@@ -52,5 +54,13 @@ export function listPermits(spec: NodeSpec): Command {
   return reads(
     'read the permits',
     script('. list-permits.sh\nlist_permits "$@"', dirs.durable, dirs.volatile),
+  )
+}
+
+/** Appends the drop-in's section to the unit, because systemd merges sections of one name, then removes the drop-in. */
+export function mergeDropIn({ spec }: Host) {
+  return changes(
+    'make the drop-in part of the unit',
+    sh('merge-drop-in.sh', { unit: unitPath(spec), dropin: permitDropInPath(spec) }),
   )
 }

@@ -1,5 +1,5 @@
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 
 /** On the source: the run's key and the peers' host keys. On a peer: the inlet of the stream. A reboot removes it. */
 export const keyDir = (spec: NodeSpec) => `${spec.paths.run}/seed/${spec.name}`

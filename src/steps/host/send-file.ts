@@ -1,5 +1,5 @@
 import { reads } from '../../base/command.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { stuck } from '../ask.ts'
 import type { Host, StepContext } from '../step.ts'
 import { type ReceivedFile, receiveFile } from './receive-file.ts'

@@ -1,5 +1,5 @@
 import type { Command } from '../../base/command.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { fact, type StepContext } from '../step.ts'
 
 /** What laying a member needs from the first look at the hosts, in every procedure. */

@@ -1,7 +1,7 @@
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import { dataDirName } from '../../evnode/home.ts'
 import { immutableSuffix, neverCopied, valueLogSuffix } from '../../evnode/store.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { storeTree, type Tree } from './tree.ts'
 
 /** Beside the data, because hard links cannot cross file systems. */

@@ -1,5 +1,5 @@
 import { changes, reads, script } from '../../base/command.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 
 export const stampFile = (spec: NodeSpec) => `${spec.paths.evha}/raft.stamp`
 

@@ -1,5 +1,5 @@
 import { type Command, changes, sh } from '../../base/command.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { type Lasting, permitDirs } from './permits.ts'
 import { stampFile } from './stamp.ts'
 

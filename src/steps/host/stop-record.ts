@@ -1,5 +1,5 @@
 import { type Command, reads, script, sh } from '../../base/command.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { unitProperties } from './systemd.ts'
 
 const fileOf = (spec: NodeSpec, run: string, attempt: number) =>

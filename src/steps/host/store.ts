@@ -1,5 +1,5 @@
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { listingBytesMax, type Marks } from './manifest.ts'
 import { lockDir, type Tree } from './tree.ts'
 

@@ -1,6 +1,6 @@
 import { dataDirName } from '../../evnode/home.ts'
 import { lockDirOf, neverCopied } from '../../evnode/store.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 
 /** A directory of a host that is copied to others, and the lock that protects it. */
 export interface Tree {

@@ -1,5 +1,5 @@
 import { type Command, changes, sh } from '../../base/command.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { type HostLook, parts, readLook } from './look.ts'
 import { permitDirs } from './permits.ts'
 import { readUnit, type UnitState, unitProperties } from './systemd.ts'

@@ -1,6 +1,6 @@
 import { fileNames, homeFiles } from '../../evnode/home.ts'
 import { permitDropInName } from '../../evnode/permit.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { fact, type StepContext } from '../step.ts'
 
 /** Where evha lays the unit of a host, its drop-in, and what it keeps beside them. */

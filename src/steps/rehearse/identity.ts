@@ -1,5 +1,5 @@
 import { reads, script } from '../../base/command.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { labelledLines } from '../host/labelled-lines.ts'
 import { genesisPath, signerPath } from '../host/unit-files.ts'
 

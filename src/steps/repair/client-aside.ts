@@ -1,6 +1,6 @@
 import { type Command, changes, sh } from '../../base/command.ts'
 import { ownOfClient } from '../../evnode/execution-data.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import type { CopiedClient } from '../client-copy/place.ts'
 import { warmUpUnit } from '../warm-up/place.ts'
 

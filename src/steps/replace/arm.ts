@@ -1,7 +1,6 @@
 import { holds, must, onEach } from '../ask.ts'
-import { armDeadMan, putDeadManOff, readArmed } from '../dead-man/commands.ts'
+import { armDeadMan, keyOf, putDeadManOff, readArmed } from '../dead-man/commands.ts'
 import { done, fact, notYet, type Step } from '../step.ts'
-import { keyOf } from '../window/arm.ts'
 import { refuseLeaversUp } from './change.ts'
 import { openDecision, replaceWatchScript } from './decision.ts'
 import type { ReplaceFacts } from './facts.ts'

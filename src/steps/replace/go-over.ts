@@ -1,7 +1,7 @@
 import { must } from '../ask.ts'
+import { keyOf } from '../dead-man/commands.ts'
 import { parseDecision, readDecisionFile } from '../host/decision.ts'
 import { done, fact, notYet, type Step } from '../step.ts'
-import { keyOf } from '../window/arm.ts'
 import { decideForNew, sourceGoesOver } from './decision.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { nextPlace } from './next.ts'

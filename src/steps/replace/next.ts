@@ -1,5 +1,5 @@
 import { reads, script } from '../../base/command.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { configPath } from '../host/unit-files.ts'
 
 /** The files that a member needs for the switch, prepared beside its live ones. */

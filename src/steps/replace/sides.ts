@@ -1,5 +1,5 @@
 import { quorumOf } from '../../base/quorum.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { must, onEach } from '../ask.ts'
 import { fact, type Host, type StepContext } from '../step.ts'
 import type { Change, ReplaceFacts } from './facts.ts'

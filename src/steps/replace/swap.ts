@@ -1,5 +1,5 @@
 import { type Command, changes, script, sh } from '../../base/command.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { deadManFiles } from '../dead-man/place.ts'
 import { stampFile } from '../host/stamp.ts'
 import { nextPlace, switchFiles } from './next.ts'

@@ -1,5 +1,5 @@
 import { type Command, changes, script, sh } from '../../base/command.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { containerDir } from '../container/compose-file.ts'
 import { containerFiles } from '../container/launcher.ts'
 import { configPath } from '../host/unit-files.ts'

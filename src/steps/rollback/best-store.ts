@@ -1,6 +1,6 @@
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import { dataDirName } from '../../evnode/home.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { must } from '../ask.ts'
 import { difference } from '../host/manifest.ts'
 import { serviceUser } from '../host/service-user.ts'

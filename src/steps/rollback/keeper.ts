@@ -1,8 +1,8 @@
 import { changes, reads, script } from '../../base/command.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { must } from '../ask.ts'
 import { joining } from '../commit/join-source.ts'
-import { armDeadMan, putDeadManOff } from '../dead-man/commands.ts'
+import { armDeadMan, keyOf, putDeadManOff } from '../dead-man/commands.ts'
 import { deadManFiles, deadManUnit } from '../dead-man/place.ts'
 import { watching } from '../dead-man/watch.ts'
 import { type DecisionKey, readDecisionFile, textOf } from '../host/decision.ts'
@@ -10,7 +10,6 @@ import { allowRaft } from '../host/permits.ts'
 import { startMember } from '../host/start-member.ts'
 import { startAgain } from '../host/systemd.ts'
 import { fact, type Host, type StepContext } from '../step.ts'
-import { keyOf } from '../window/arm.ts'
 import { goingAlone } from './go-alone.ts'
 
 // A keeper is a host's dead-man during a rollback. Until the commit is taken back, it makes the host a member again, so

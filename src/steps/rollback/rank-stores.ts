@@ -1,6 +1,6 @@
 import { onEach } from '../ask.ts'
 import { done, notYet, type Step, type StepContext } from '../step.ts'
-import { guardDir } from '../window/stop-source.ts'
+import { guardDir } from '../window/guard.ts'
 import { mustBeHeld } from './forbid-raft.ts'
 import { holdDown } from './hold-down.ts'
 import { rankSigned } from './last-signed.ts'

@@ -1,9 +1,8 @@
 import { EvhaError } from '../../base/errors.ts'
 import { must, until } from '../ask.ts'
-import { disarmDeadMan } from '../dead-man/commands.ts'
+import { disarmDeadMan, keyOf } from '../dead-man/commands.ts'
 import { bootId } from '../host/systemd.ts'
 import type { Host, StepContext } from '../step.ts'
-import { keyOf } from '../window/arm.ts'
 
 /** A source that may know of a block above the stores and cannot be read. */
 export interface Unseen {

@@ -1,8 +1,8 @@
 import { replayPace } from '../chain/client-behind.ts'
 import { clientHeadOf } from '../chain/client-head.ts'
 import { heightOf } from '../chain/head.ts'
-import type { Replay } from '../gates/prediction.ts'
 import type { StepContext } from '../step.ts'
+import type { Replay } from '../window-figures.ts'
 import { fullNodeOf } from './place.ts'
 import { behind, type Distance } from './progress.ts'
 

@@ -1,4 +1,4 @@
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import type { Host } from '../step.ts'
 
 /** The distance of a full node's ports from its member's, below the range for outgoing connections. */

@@ -1,5 +1,5 @@
 import { type Command, changes, script } from '../../base/command.ts'
-import type { NodeSpec } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { must, stuck } from '../ask.ts'
 import { onReachable } from '../cluster/reach.ts'
 import { endDeadMan } from '../dead-man/commands.ts'

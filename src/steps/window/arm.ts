@@ -1,31 +1,10 @@
 import { ask, contradiction, must, onEach, stuck } from '../ask.ts'
 import { daHead } from '../chain/da.ts'
-import { armDeadMan, putDeadManOff, readArmed } from '../dead-man/commands.ts'
-import { watchScript } from '../dead-man/watch.ts'
-import {
-  changeDecision,
-  type DecisionKey,
-  parseDecision,
-  readDecisionFile,
-  readyDecision,
-} from '../host/decision.ts'
+import { armDeadMan, keyOf, putDeadManOff, readArmed } from '../dead-man/commands.ts'
+import { changeDecision, parseDecision, readDecisionFile, readyDecision } from '../host/decision.ts'
 import { bootId } from '../host/systemd.ts'
 import { done, notYet, type Step, type StepContext } from '../step.ts'
-
-/**
- * This attempt's key of the decision file and of the dead-man switches. It holds the epoch in which they were armed, so a
- * process that takes the run over can use them, and an older one cannot arm them again.
- */
-export function keyOf({
-  run,
-  attempt,
-  epoch,
-  facts,
-}: Pick<StepContext, 'run' | 'attempt' | 'epoch'> & {
-  readonly facts: { readonly arm?: { readonly epoch: number } }
-}): DecisionKey {
-  return { run, attempt, epoch: facts.arm?.epoch ?? epoch }
-}
+import { watchScript } from './dead-man.ts'
 
 export const arm: Step<'arm'> = {
   name: 'arm',

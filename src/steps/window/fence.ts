@@ -1,23 +1,14 @@
 import { must, stuck, until } from '../ask.ts'
 import { headOf } from '../chain/head.ts'
-import { whileArmed } from '../dead-man/commands.ts'
+import { keyOf, whileArmed } from '../dead-man/commands.ts'
 import { setKeyAside } from '../host/key-aside.ts'
-import { type HostLook, lookAt } from '../host/look.ts'
+import { lookAt } from '../host/look.ts'
 import { takePermit } from '../host/permits.ts'
 import { fileExists } from '../host/swap.ts'
 import { readUnit, showUnit } from '../host/systemd.ts'
 import { permitDropInPath, signerPath } from '../host/unit-files.ts'
-import { done, type Host, notYet, type Step } from '../step.ts'
-import { keyOf } from './arm.ts'
-
-/** Why the unit of this host could still be started as a single sequencer, from a look at it; null when it cannot. */
-export function notFencedIn({ spec }: Host, { permits, unit }: HostLook): string | null {
-  if (permits.includes('single')) return `${spec.name}: the permit for single mode is still there`
-  if (!unit.dropIns.includes(permitDropInPath(spec)))
-    return `${spec.name}: systemd has not loaded the drop-in that asks for the permit`
-  if (unit.needsReload) return `${spec.name}: a unit file of ${spec.unit} changed after systemd read it`
-  return null
-}
+import { done, notYet, type Step } from '../step.ts'
+import { notFencedIn } from './try-the-fence.ts'
 
 export const fence: Step<'fence'> = {
   name: 'fence',

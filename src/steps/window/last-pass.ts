@@ -1,3 +1,4 @@
+import type { ListedAhead, Stores } from '../host/listed-stores.ts'
 import { readChanges } from '../host/manifest.ts'
 import { standInCommand } from '../host/store.ts'
 import { PassProgress } from '../prepare/seeding/pass-progress.ts'
@@ -5,8 +6,8 @@ import { marksOf } from '../prepare/seeding/store-list.ts'
 import { wanted } from '../prepare/seeding/store-pass.ts'
 import { type Changed, copyFiles, dropTooMany, streamsOf } from '../prepare/seeding/store-stream.ts'
 import type { StepContext } from '../step.ts'
-import { type ListedAhead, listAll, stillOf } from './listed-ahead.ts'
-import { openIn, type Stores, withChanges } from './stores.ts'
+import { listAll, stillOf } from './listed-ahead.ts'
+import { openIn, withChanges } from './stores.ts'
 
 /** What the window's pass moved. */
 export interface LastCopy {

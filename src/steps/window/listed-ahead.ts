@@ -1,5 +1,6 @@
 import { must } from '../ask.ts'
 import { listChanges } from '../host/list-changes.ts'
+import type { ListedAhead, Stores } from '../host/listed-stores.ts'
 import {
   type Changes,
   type Manifest,
@@ -12,14 +13,7 @@ import { storeTree } from '../host/tree.ts'
 import { digestsOf } from '../prepare/seeding/store-digests.ts'
 import { listStores, marksOf, type StoreOptions } from '../prepare/seeding/store-list.ts'
 import { fact, type StepContext } from '../step.ts'
-import { openIn, type Stores, storesOf, withChanges } from './stores.ts'
-
-/** What the stop listed for the pass that follows it. */
-export interface ListedAhead {
-  readonly stores: Stores
-  /** The digests that `stores` lacks of the source's files. Never rejects; null if they could not be read. */
-  readonly read: Promise<Manifest | null>
-}
+import { openIn, storesOf, withChanges } from './stores.ts'
 
 /** Up to this much evha copies at once; for more it first asks by digest whether the peer has it. */
 const perhapsEqualBytesMax = 1024 * 1024

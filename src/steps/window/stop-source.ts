@@ -3,7 +3,7 @@ import { must, until } from '../ask.ts'
 import { lastProduced } from '../chain/blocks.ts'
 import { headOf, heightOf } from '../chain/head.ts'
 import { heightQuestion } from '../chain/offline-height.ts'
-import { whileArmed } from '../dead-man/commands.ts'
+import { keyOf, whileArmed } from '../dead-man/commands.ts'
 import type { Head } from '../facts.ts'
 import { eventsIn } from '../host/log.ts'
 import { parts } from '../host/look.ts'
@@ -11,7 +11,7 @@ import { lookAtStopped, msOf, parseStopRecord, stopAndRecordArgv, stopLinesMax }
 import { guardArgv } from '../host/store.ts'
 import { askToStop, readUnit, type UnitState } from '../host/systemd.ts'
 import { done, fact, notYet, type Step, type StepContext } from '../step.ts'
-import { keyOf } from './arm.ts'
+import { guardDir } from './guard.ts'
 import { lastBlock, type Witnesses } from './last-block.ts'
 import { listAhead, listAll } from './listed-ahead.ts'
 import { tryTheFence } from './try-the-fence.ts'
@@ -60,10 +60,6 @@ async function questionForStore(context: StepContext): Promise<readonly string[]
 
 /** The last lines may reach the systemd journal a moment after the process has ended. */
 const logComesMs = 1_000
-
-/** Run directory of the guard that holds the source's store from stop to decision. */
-export const guardDir = (context: StepContext) =>
-  `${context.source.spec.paths.evha}/runs/${context.run}/guard.${context.attempt}`
 
 export const stopSource: Step<'stopSource'> = {
   name: 'stopSource',

@@ -1,21 +1,7 @@
 import { createHash } from 'node:crypto'
+import type { Stores } from '../host/listed-stores.ts'
 import { type Changes, difference, type Listed, type Manifest, type ManifestEntry } from '../host/manifest.ts'
 import type { Host } from '../step.ts'
-
-/**
- * The stores of all nodes in the window. Most files are the same on all nodes, and evha compares them before the chain stops. After
- * that only the others count, so a long chain does not stand still longer than a short one.
- */
-export interface Stores {
-  /** By node name, with every file. */
-  readonly before: Readonly<Record<string, Listed>>
-  /** Files that differed between nodes, or that have changed on one of them since. */
-  readonly open: ReadonlySet<string>
-  /** sha256 over the source's list before the stop. */
-  readonly sha256: string
-  /** What has changed since, by node name. */
-  readonly changes: Readonly<Record<string, Changes>>
-}
 
 export function storesOf(source: Host, before: Readonly<Record<string, Listed>>): Stores {
   const here = before[source.spec.name]?.manifest ?? new Map<string, ManifestEntry>()

@@ -1,8 +1,9 @@
 import { EvhaError } from '../../base/errors.ts'
 import { must, stuck } from '../ask.ts'
+import type { HostLook } from '../host/look.ts'
 import { readFenceTried, tryFence } from '../host/try-fence.ts'
-import { fact, type StepContext } from '../step.ts'
-import { notFencedIn } from './fence.ts'
+import { permitDropInPath } from '../host/unit-files.ts'
+import { fact, type Host, type StepContext } from '../step.ts'
 
 /**
  * Tries to start the fenced unit, which systemd must refuse. The invocation id decides, not the words of systemctl. If the
@@ -27,4 +28,13 @@ export async function tryTheFence(context: StepContext): Promise<string> {
     retryable: false,
     hint: `look at \`systemctl cat ${source.spec.unit}\` on ${source.spec.name}: the drop-in must require the permit`,
   })
+}
+
+/** Why the unit of this host could still be started as a single sequencer, from a look at it; null when it cannot. */
+export function notFencedIn({ spec }: Host, { permits, unit }: HostLook): string | null {
+  if (permits.includes('single')) return `${spec.name}: the permit for single mode is still there`
+  if (!unit.dropIns.includes(permitDropInPath(spec)))
+    return `${spec.name}: systemd has not loaded the drop-in that asks for the permit`
+  if (unit.needsReload) return `${spec.name}: a unit file of ${spec.unit} changed after systemd read it`
+  return null
 }

@@ -1,12 +1,11 @@
 import { must, onEach } from '../ask.ts'
 import { begin, seenUp } from '../cluster/start.ts'
 import { measureOnce } from '../commit/round.ts'
-import { disarmDeadMan } from '../dead-man/commands.ts'
+import { disarmDeadMan, keyOf } from '../dead-man/commands.ts'
 import type { Started } from '../facts.ts'
 import { syncStore } from '../host/store.ts'
 import { storeTree } from '../host/tree.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../step.ts'
-import { keyOf } from './arm.ts'
 import { seeHeight } from './see-height.ts'
 import { startingOf } from './start-peer.ts'
 

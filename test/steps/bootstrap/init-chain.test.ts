@@ -1,6 +1,6 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import type { NodeSpec } from '../../../src/runbook/load.ts'
+import type { NodeSpec } from '../../../src/runbook/node-spec.ts'
 import { makeChain } from '../../../src/steps/bootstrap/init-chain.ts'
 import { ownDir } from '../../../src/steps/host/made.ts'
 import { genesisPath, nodeKeyPath, signerPath } from '../../../src/steps/host/unit-files.ts'

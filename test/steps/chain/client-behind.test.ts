@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { replayAt, tooFarBehind } from '../../../src/steps/chain/client-behind.ts'
 import type { ClientStands, Facts } from '../../../src/steps/facts.ts'
-import type { SeenWindows } from '../../../src/steps/gates/prediction.ts'
+import type { SeenWindows } from '../../../src/steps/window-figures.ts'
 
 const why = (lacks: number, msPerBlock: number | null = null, seen: readonly SeenWindows[] = []) =>
   tooFarBehind(

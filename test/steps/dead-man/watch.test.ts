@@ -10,9 +10,9 @@ import {
   readArmed,
 } from '../../../src/steps/dead-man/commands.ts'
 import { deadManFiles } from '../../../src/steps/dead-man/place.ts'
-import { watchScript } from '../../../src/steps/dead-man/watch.ts'
 import { givePermit } from '../../../src/steps/host/permits.ts'
 import { storeIsFree } from '../../../src/steps/host/store.ts'
+import { watchScript } from '../../../src/steps/window/dead-man.ts'
 import { Ground, key, shells } from './ground.ts'
 
 const startsAgain = ['is-active ev-node.service', 'start ev-node.service']

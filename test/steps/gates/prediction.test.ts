@@ -3,11 +3,11 @@ import type { Facts } from '../../../src/steps/facts.ts'
 import {
   predictWindow,
   replayInWords,
-  type SeenWindows,
   sumP50,
   sumP95,
   withReplayLeft,
 } from '../../../src/steps/gates/prediction.ts'
+import type { SeenWindows } from '../../../src/steps/window-figures.ts'
 
 const facts = {
   check: { blockTimeMs: 1_000 },

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import type { NodeSpec } from '../../../src/runbook/load.ts'
+import type { NodeSpec } from '../../../src/runbook/node-spec.ts'
 import { bringBefore, bringOwnFiles, keepBefore } from '../../../src/steps/host/before.ts'
 import { configPath, genesisPath, permitDropInPath, unitPath } from '../../../src/steps/host/unit-files.ts'
 import { aMomentLater, locally, nodeIn, scratch } from './locally.ts'

@@ -2,7 +2,7 @@ import { spawn, spawnSync } from 'node:child_process'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import type { NodeSpec } from '../../../src/runbook/load.ts'
+import type { NodeSpec } from '../../../src/runbook/node-spec.ts'
 import { commitDecision, sourceChanged } from '../../../src/steps/host/commit-decision.ts'
 import {
   changeDecision,

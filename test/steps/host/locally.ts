@@ -6,8 +6,8 @@ import { onTestFinished } from 'vitest'
 import type { Command } from '../../../src/base/command.ts'
 import { Secret } from '../../../src/base/secret.ts'
 import { render } from '../../../src/remote/render.ts'
-import type { NodeSpec } from '../../../src/runbook/load.ts'
 import { runbookFromText } from '../../../src/runbook/load.ts'
+import type { NodeSpec } from '../../../src/runbook/node-spec.ts'
 
 /** Runs a step's command here in a real shell, like the login shell of a host. */
 export function locally(command: Command, shell: 'dash' | 'bash' = 'dash') {

@@ -17,7 +17,7 @@ import {
   writeSync,
 } from 'node:fs'
 import { expect, test } from 'vitest'
-import type { NodeSpec } from '../../../src/runbook/load.ts'
+import type { NodeSpec } from '../../../src/runbook/node-spec.ts'
 import { keepEarlierDigests } from '../../../src/steps/host/earlier-digests.ts'
 import { listChanges } from '../../../src/steps/host/list-changes.ts'
 import type { Listing } from '../../../src/steps/host/list-files.ts'

@@ -18,7 +18,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { Command } from '../../../src/base/command.ts'
 import { quoteAll } from '../../../src/remote/render.ts'
-import type { NodeSpec } from '../../../src/runbook/load.ts'
+import type { NodeSpec } from '../../../src/runbook/node-spec.ts'
 import { inletPath, knockAnswer, letIn, noWay, shutOut } from '../../../src/steps/host/run-key.ts'
 
 const run = 'my.chain-20260101T000000-abcd'

@@ -13,7 +13,7 @@ import {
 import { expect, test } from 'vitest'
 import { changes } from '../../../src/base/command.ts'
 import { render } from '../../../src/remote/render.ts'
-import type { NodeSpec } from '../../../src/runbook/load.ts'
+import type { NodeSpec } from '../../../src/runbook/node-spec.ts'
 import { putPartInPlace, unpackRanges } from '../../../src/steps/host/large-files.ts'
 import { difference, readChanges, unread } from '../../../src/steps/host/manifest.ts'
 import { partOf } from '../../../src/steps/host/read-parts.ts'

@@ -1,6 +1,6 @@
 import { defaultP2pPort } from '../../../evnode/config.ts'
 import { homeFiles } from '../../../evnode/home.ts'
-import type { NodeSpec } from '../../../runbook/load.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { blocks, type Finding, type Found, toldOf, whereIdle } from '../../finding.ts'
 import { permitDirs } from '../../host/permits.ts'
 import { fileExists } from '../../host/swap.ts'

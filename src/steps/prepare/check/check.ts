@@ -6,7 +6,7 @@ import { settingsDigest } from '../../../evnode/throwaway.ts'
 import { nodeCommand, passphraseFileIn } from '../../../evnode/unit.ts'
 import { executionFact } from '../../chain/execution.ts'
 import type { Facts } from '../../facts.ts'
-import { type Finding, type Found, toldOf, tried } from '../../finding.ts'
+import { type Finding, type Found, refuseBlocked, toldOf, tried } from '../../finding.ts'
 import { withKeyAt } from '../../host/key-place.ts'
 import { passphraseFileOf } from '../../host/service-user.ts'
 import { done, type Host, looksOnly, type Step, type StepContext } from '../../step.ts'
@@ -44,24 +44,6 @@ export const check: Step<'check'> = {
     if (facts === null) throw new Error('check saw no chain and found nothing wrong')
     return done({ ...facts, decision })
   },
-}
-
-/**
- * Throws EvhaError 'blocked' with the first finding that blocks. `listed`: `evha check` does not show these findings, so
- * the error has all of them.
- */
-export function refuseBlocked(findings: readonly Finding[], listed = false): void {
-  const [first, ...rest] = findings.filter((finding) => finding.level === 'blocks')
-  if (first === undefined) return
-  const isOnly = rest.length === 0
-  throw new EvhaError({
-    kind: 'blocked',
-    message: `${first.host}: ${first.what}: ${first.why}${isOnly ? '' : ` (and ${rest.length} more)`}`,
-    changedAnything: 'no',
-    retryable: true,
-    hint: isOnly || listed ? first.cure : `${first.cure}; \`evha check RUNBOOK\` shows all findings`,
-    ...(listed && !isOnly ? { also: rest.map(({ host, what, cure }) => `${host}: ${what}; ${cure}`) } : {}),
-  })
 }
 
 /**

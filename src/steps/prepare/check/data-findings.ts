@@ -1,6 +1,7 @@
 import { sizeInWords } from '../../../base/byte-words.ts'
 import { homeFiles } from '../../../evnode/home.ts'
-import type { LoadedRunbook, NodeSpec } from '../../../runbook/load.ts'
+import type { LoadedRunbook } from '../../../runbook/load.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { blocks, type Found, notes, whereIdle } from '../../finding.ts'
 import type { Survey } from './survey.ts'
 

@@ -1,5 +1,5 @@
 import { hostPort } from '../../../runbook/address.ts'
-import type { NodeSpec } from '../../../runbook/load.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { blocks, type Finding, type Found, warns, whereIdle } from '../../finding.ts'
 import type { Ground } from '../../host/ground.ts'
 

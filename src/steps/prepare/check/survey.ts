@@ -1,6 +1,6 @@
 import { reads, sh } from '../../../base/command.ts'
 import { homeFiles } from '../../../evnode/home.ts'
-import type { NodeSpec } from '../../../runbook/load.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { type Binary, readBinary } from '../../host/binary.ts'
 import { leftBehindWords } from '../../host/left-behind.ts'
 import { lockDir } from '../../host/tree.ts'

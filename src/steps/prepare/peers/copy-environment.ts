@@ -1,7 +1,7 @@
 import { changes, reads, script } from '../../../base/command.ts'
 import { environmentFiles } from '../../../evnode/environment.ts'
 import type { Unit } from '../../../evnode/unit.ts'
-import type { NodeSpec } from '../../../runbook/load.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { must, onEach } from '../../ask.ts'
 import { digests, readDigests } from '../../host/files.ts'
 import { sendFile } from '../../host/send-file.ts'

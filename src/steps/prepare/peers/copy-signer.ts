@@ -1,7 +1,7 @@
 import { type Command, changes, reads, script } from '../../../base/command.ts'
 import { fileNames, signerOfPublicKey } from '../../../evnode/home.ts'
 import { readSigner } from '../../../evnode/signer.ts'
-import type { NodeSpec } from '../../../runbook/load.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { contradiction, must, onEach, stuck } from '../../ask.ts'
 import { digests, readDigests } from '../../host/files.ts'
 import { sendFile } from '../../host/send-file.ts'

@@ -1,7 +1,7 @@
 import { changes, reads, script } from '../../../base/command.ts'
 import { executionClientOf } from '../../../evnode/execution.ts'
 import { nodeCommand, parseUnit, type Unit } from '../../../evnode/unit.ts'
-import type { NodeSpec } from '../../../runbook/load.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { ask, must, stuck } from '../../ask.ts'
 import { composeFile, containerDir, type ImageProgram } from '../../container/compose-file.ts'
 import { containerFiles, launcherText, launcherVerbs, memberContainer } from '../../container/launcher.ts'

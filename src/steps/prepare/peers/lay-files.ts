@@ -6,7 +6,7 @@ import { fileNames, homeFiles } from '../../../evnode/home.ts'
 import { peerIdOfPublicKey } from '../../../evnode/peer-id.ts'
 import { multiaddress, ownSettings, raftAddress } from '../../../evnode/raft-changes.ts'
 import { hostPort } from '../../../runbook/address.ts'
-import type { NodeSpec } from '../../../runbook/load.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { must, stuck } from '../../ask.ts'
 import { digests, makeDirs, readDigests } from '../../host/files.ts'
 import { layInOrder } from '../../host/lay.ts'
@@ -17,7 +17,7 @@ import { readNodeFiles } from '../../host/started-node.ts'
 import { configPath, genesisPath, nodeKeyPath, signerPath } from '../../host/unit-files.ts'
 import type { Host, StepContext } from '../../step.ts'
 import { layNodeKey, readNodeKeyPublic } from './lay-identity.ts'
-import { memberUnit } from './lay-member.ts'
+import { memberUnit } from './member-unit.ts'
 
 type Context = StepContext<MemberFacts>
 

@@ -1,25 +1,22 @@
 import { dirname } from 'node:path'
-import { changes, script } from '../../../base/command.ts'
 import { defaultP2pPort, mergeConfig } from '../../../evnode/config.ts'
 import { effectiveConfig } from '../../../evnode/effective.ts'
-import { homeFiles } from '../../../evnode/home.ts'
-import { permitDropIn } from '../../../evnode/permit.ts'
 import { raftChanges } from '../../../evnode/raft-changes.ts'
 import type { Unit } from '../../../evnode/unit.ts'
 import { raftUnit } from '../../../evnode/unit-raft.ts'
 import { hostPort } from '../../../runbook/address.ts'
-import type { NodeSpec } from '../../../runbook/load.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { must, onEach, stuck } from '../../ask.ts'
 import { isContained, withoutContainer } from '../../container/contained.ts'
 import { removeDeadMan } from '../../dead-man/commands.ts'
 import { deadManUnit, deadManUnitPath, deadManUnitText } from '../../dead-man/place.ts'
-import { bringBefore, keepBefore } from '../../host/before.ts'
+import { bringBefore } from '../../host/before.ts'
 import { claimSource } from '../../host/claim.ts'
-import { makeDirs, remove } from '../../host/files.ts'
+import { remove } from '../../host/files.ts'
 import { type LaidFile, layInOrder, notAsLaid } from '../../host/lay.ts'
 import { allMembers, peerIdsOf, timingIn } from '../../host/members.ts'
-import { givePermit, type Mode, permitDirs } from '../../host/permits.ts'
-import { type MemberFacts, serviceUser } from '../../host/service-user.ts'
+import { givePermit } from '../../host/permits.ts'
+import { serviceUser } from '../../host/service-user.ts'
 import { readNodeFiles } from '../../host/started-node.ts'
 import { enableUnit, readUnit, reloadUnits, showUnit } from '../../host/systemd.ts'
 import {
@@ -34,6 +31,7 @@ import {
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../../step.ts'
 import { refuseOldLook } from '../check/other-run.ts'
 import { copyEnvironment, environmentLacking, removeEnvironment } from './copy-environment.ts'
+import { dropInFor, layGround } from './install-base.ts'
 import { layContainer, makeContainer, removeContainer } from './lay-container.ts'
 import { layBinary, layNodeKey, readNodeKeyPublic } from './lay-identity.ts'
 import { withoutPaperIds, withPaperKeys } from './paper-keys.ts'
@@ -127,29 +125,6 @@ export async function bringBack(context: StepContext): Promise<void> {
   await must(context, source, remove('remove the drop-in', [permitDropInPath(source.spec)]))
   await must(context, source, removeDeadMan(source.spec))
   await must(context, source, reloadUnits())
-}
-
-/** Lays the fence of a member and makes its user and directories. */
-export async function layGround(context: StepContext<MemberFacts>, peer: Host): Promise<void> {
-  const { spec } = peer
-  const files = homeFiles(spec.home)
-  const user = serviceUser(context, spec)
-  await must(context, peer, keepBefore(spec))
-  await layInOrder(context, peer, [dropInFor(spec, 'raft')])
-  if (user !== '') await must(context, peer, ensureUser(user, spec.home))
-  await must(context, peer, makeDirs('0750', user, [spec.home, files.configDir, files.data]))
-  await must(context, peer, makeDirs('0755', '', [spec.paths.evha, permitDirs(spec).durable]))
-}
-
-function ensureUser(user: string, home: string) {
-  return changes(
-    `see that the user ${user} exists`,
-    script(
-      'id -u "$1" >/dev/null 2>&1 || useradd --system --home-dir "$2" --no-create-home --shell /usr/sbin/nologin "$1"',
-      user,
-      home,
-    ),
-  )
 }
 
 interface FilePlan {
@@ -246,12 +221,6 @@ function filesFor(
     { path: unitPath(spec), text: unit, mode: 0o644, owner: '' },
     deadMan,
   ]
-}
-
-function dropInFor(spec: NodeSpec, mode: Mode): LaidFile {
-  const { durable: durableDir, volatile: volatileDir } = permitDirs(spec)
-  const text = permitDropIn({ mode, durableDir, volatileDir })
-  return { path: permitDropInPath(spec), text, mode: 0o644, owner: '' }
 }
 
 /**

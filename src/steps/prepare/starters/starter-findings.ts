@@ -1,5 +1,5 @@
 import { homeOfStart, isStartedAs, type NodeCommand } from '../../../evnode/unit.ts'
-import type { NodeSpec } from '../../../runbook/load.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { unitVariable } from '../../container/compose-file.ts'
 import { blocks, type Finding, type Found, warns, whereIdle } from '../../finding.ts'
 import type { UnitState } from '../../host/systemd.ts'

@@ -1,5 +1,5 @@
 import { reads, sh } from '../../../base/command.ts'
-import type { NodeSpec } from '../../../runbook/load.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { unitPath } from '../../host/unit-files.ts'
 
 /** A process of a host that may be the node. */

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { execQuote } from '../../../../src/evnode/exec-start.ts'
 import { nodeCommand, parseUnit } from '../../../../src/evnode/unit.ts'
-import type { NodeSpec } from '../../../../src/runbook/load.ts'
+import type { NodeSpec } from '../../../../src/runbook/node-spec.ts'
 import {
   leaveContainer,
   nodeProcesses,
