@@ -7,7 +7,7 @@ import { findRun } from '../../src/journal/runs.ts'
 import type { Report } from '../../src/run/api.ts'
 import type { LockReport } from '../../src/run/hold/lock-of.ts'
 import { outputOf } from '../output-of.ts'
-import { confirm, evha, type Lab, withLab } from './lab.ts'
+import { confirm, evha, type Lab, waitsForHost, withLab } from './lab.ts'
 
 /** evha on another workstation. */
 const elsewhere = (lab: Lab, ...args: string[]) =>
@@ -96,6 +96,27 @@ function knownAfterSeconds(stderr: string): number {
   return Number(/known after (\d+\.\d) s/.exec(folded(stderr))?.[1] ?? Number.NaN)
 }
 
+/** The operator presses Ctrl-C when evha begins to wait its five minutes for a host. */
+function adoptedWithout(lab: Lab, down: readonly string[]) {
+  const args = [
+    'adopt',
+    withoutHosts(lab, down),
+    ...gates(lab),
+    '--state-dir',
+    join(lab.stateDir, 'elsewhere'),
+  ]
+  return evha(args, (kill, _stdout, stderr) => {
+    let said = ''
+    const hear = (bytes: Buffer) => {
+      said += String(bytes)
+      if (!folded(said).includes(waitsForHost)) return
+      stderr.off('data', hear)
+      kill('SIGINT')
+    }
+    stderr.on('data', hear)
+  })
+}
+
 const points: readonly (readonly [point: string, down: readonly string[]])[] = [
   ['step.copySigner.after', []],
   ['step.smoke.before', ['node-4', 'node-5']],
@@ -112,7 +133,7 @@ test.each(points)(
     withLab(5, async (lab) => {
       await killedAt(lab, point)
       const startedMs = performance.now()
-      const adopted = await elsewhere(lab, 'adopt', withoutHosts(lab, down), ...gates(lab))
+      const adopted = await adoptedWithout(lab, down)
       const first = JSON.parse(adopted.stdout) as Report
       const told = `${point} without ${down.join(', ')}: ${first.outcome} after ${Math.round(performance.now() - startedMs)} ms\n${adopted.stderr}`
       expect(knownAfterSeconds(adopted.stderr), told).toBeLessThan(10)

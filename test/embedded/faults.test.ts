@@ -9,7 +9,16 @@ import type { Report, RunEnd } from '../../src/run/api.ts'
 import { steps } from '../../src/steps/registry.ts'
 import type { StepContext } from '../../src/steps/step.ts'
 import { lastSigned, nextBlock, nextBlockOf, setWindow } from './chain.ts'
-import { andThen, confirm, driveWith, type Lab, pause, type Replaced, withLab } from './lab.ts'
+import {
+  andThen,
+  confirm,
+  driveWith,
+  driveWithoutWaiting,
+  type Lab,
+  pause,
+  type Replaced,
+  withLab,
+} from './lab.ts'
 import { goesNoFurther, noFurther } from './no-further.ts'
 
 const soonMs = 15_000
@@ -190,7 +199,7 @@ test(
           }, steps.startRest.apply),
         },
       }
-      const end = await driveWith(lab, losing)
+      const end = await driveWithoutWaiting(lab, losing)
       expect(end, end.failure?.message).toMatchObject({ outcome: 'failed', exitCode: 1 })
       expect(end.failure).toMatchObject({
         kind: 'unreachable',

@@ -19,6 +19,7 @@ import type { LabInfo } from '../../src/lab/layout.ts'
 import type { DriveOptions, Report, RunEnd } from '../../src/run/api.ts'
 import { abortRun, resumeRun, rollbackRun, startRun } from '../../src/run/drive/drive.ts'
 import { migration } from '../../src/run/migration.ts'
+import { realWorld } from '../../src/run/world.ts'
 import { steps as realSteps } from '../../src/steps/registry.ts'
 import type { StepContext, StepRegistry } from '../../src/steps/step.ts'
 import { labEnvironment } from '../go-ethereum/as-ev-reth.ts'
@@ -37,7 +38,8 @@ const onHostTimeoutMs = 60_000
 /** Runs the built evha without a terminal. `onStart` gets the process, for signals, and its output. */
 export function evha(
   args: readonly string[],
-  onStart: (kill: (signal: NodeJS.Signals) => void, stdout: Readable) => void = () => undefined,
+  onStart: (kill: (signal: NodeJS.Signals) => void, stdout: Readable, stderr: Readable) => void = () =>
+    undefined,
   env: Readonly<Record<string, string>> = {},
   timeoutMs = evhaTimeoutMs,
 ): Promise<Ended> {
@@ -45,7 +47,7 @@ export function evha(
     env: { ...process.env, ...env },
     stdio: ['ignore', 'pipe', 'pipe'],
   })
-  onStart((signal) => child.kill(signal), child.stdout)
+  onStart((signal) => child.kill(signal), child.stdout, child.stderr)
   return outputOf(child, { says: `evha ${args.join(' ')}`, timeoutMs }).then((ended) => {
     // An evha that was killed in the middle of a line promises no valid output.
     if (ended.code !== null) heldToSchema(args, ended.stdout)
@@ -235,6 +237,30 @@ export function driveAlong(lab: Lab, replaced: Replaced, stopNow: AbortSignal): 
     withParts(replaced),
   )
 }
+
+/** The same as `driveWith`, but the five minutes that evha waits for a silent host pass at once for its clock. */
+export function driveWithoutWaiting(lab: Lab, replaced: Replaced): Promise<RunEnd> {
+  let skippedMs = 0
+  const world = { ...realWorld, clock: { ...realWorld.clock, now: () => Date.now() + skippedMs } }
+  const progress = (text: string) => {
+    if (text.includes(waitsForHost)) skippedMs = 5 * 60_000
+  }
+  return untilHarm(
+    lab,
+    () => undefined,
+    ['cutover', 'commit'],
+    (options) =>
+      startRun(
+        migration,
+        lab.runbook,
+        { ...options, world, observer: { ...options.observer, progress } },
+        withParts(replaced),
+      ),
+  )
+}
+
+/** evha says this when it begins to wait for a host. */
+export const waitsForHost = 'maybe because it reboots'
 
 /** `evha resume` in this process, with the same replacements. */
 export function resumeWith(lab: Lab, replaced: Replaced, gates: readonly Gate[]): Promise<RunEnd> {
