@@ -62,6 +62,14 @@ test('each shell file has a name of its own, and something uses it', () => {
   expect(names.filter((name) => !all.includes(`'${name}'`) && !all.includes(`. ${name}`))).toEqual([])
 })
 
+test('no shell program of ten lines hides in a string', () => {
+  const isShell = (text: string) => /"\$[\w@(]|\$\(|=\$\d|^\s*(fi|done|esac)\b/m.test(text)
+  const long = found.filter(
+    ({ node, text }) => node.type === 'TemplateLiteral' && text().split('\n').length >= 10 && isShell(text()),
+  )
+  expect(long.map(({ place }) => place())).toEqual([])
+})
+
 test('values travel as arguments, in the order of the file', () => {
   const [, , text, , ...args] = sh(
     'change-decision.sh',
@@ -76,4 +84,17 @@ test('values travel as arguments, in the order of the file', () => {
 test('a missing value or file is an error before anything is sent', () => {
   expect(() => sh('change-decision.sh', { file: 'f' })).toThrow('change-decision.sh got no to')
   expect(() => sh('absent.sh')).toThrow('evha has no shell file absent.sh')
+})
+
+test('a name in awk is not a parameter: awk would read `$name` as the whole line', () => {
+  const programs = shellFiles.flatMap((path) =>
+    [...readFileSync(path, 'utf8').matchAll(/\bawk [^'\n]*(?:'\\t'[^'\n]*)?'([^']*)'/g)].map(
+      ([, program = '']) => ({ path, program }),
+    ),
+  )
+  expect(programs.length).toBeGreaterThan(10)
+  const wrong = programs.filter(({ path, program }) =>
+    shellProgram(basename(path)).params.some((param) => new RegExp(`\\$${param}\\b`).test(program)),
+  )
+  expect(wrong.map(({ path }) => relative(src, path))).toEqual([])
 })
