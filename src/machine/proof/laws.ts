@@ -14,7 +14,7 @@ export const ungatedEffect = {
   name: 'ungatedEffect',
   broken: 'a host was changed without the approval of the gate that guards it',
   breaks: (_: unknown, { by, needs }: Pick<Move<unknown>, 'by' | 'needs'>) =>
-    needs !== null && by?.approved.some((gate) => gate === needs) !== true,
+    needs !== null && by?.approved.includes(needs) !== true,
 } as const
 
 /** The laws of safety, the most serious first: a move that breaks two is reported by the first. */
