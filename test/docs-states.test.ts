@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { edges, stateFacts, states } from '../src/machine/graph.ts'
-import { migrateMachine } from '../src/machine/migrate.ts'
+import { migrateMachine } from '../src/machine/migrate/table.ts'
 import { graphPage } from '../src/ui/graph-text.ts'
 
 const page = join(import.meta.dirname, '..', 'docs', 'states.md')

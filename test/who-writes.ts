@@ -1,7 +1,7 @@
 // Who may write while a workstation has lost its links to all hosts, by the standing of the state.
 
 import { type StateFacts, stateFacts } from '../src/machine/graph.ts'
-import { migrateMachine } from '../src/machine/migrate.ts'
+import { migrateMachine } from '../src/machine/migrate/table.ts'
 import type { StandingName } from '../src/machine/standing.ts'
 
 export const [oldSequencer, cluster, nobody] = ['the old sequencer', 'the cluster', ''] as const

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { stepNames } from '../../src/base/names.ts'
 import { edges, states } from '../../src/machine/graph.ts'
-import { migrateMachine } from '../../src/machine/migrate.ts'
+import { migrateMachine } from '../../src/machine/migrate/table.ts'
 import { steps } from '../../src/steps/registry.ts'
 
 const all = edges(migrateMachine)

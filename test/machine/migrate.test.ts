@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { StepName } from '../../src/base/names.ts'
 import { ignores, type RunEvent, viewOf } from '../../src/machine/decider.ts'
 import { stateRows } from '../../src/machine/graph.ts'
-import { migrateMachine } from '../../src/machine/migrate.ts'
+import { migrateMachine } from '../../src/machine/migrate/table.ts'
 import {
   approve,
   chain,

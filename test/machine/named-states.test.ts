@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { states } from '../../src/machine/graph.ts'
-import { migrateMachine } from '../../src/machine/migrate.ts'
+import { migrateMachine } from '../../src/machine/migrate/table.ts'
 
 const src = join(import.meta.dirname, '..', '..', 'src')
 const files = ['run', 'ui', 'cli'].flatMap((room) =>

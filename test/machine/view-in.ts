@@ -2,7 +2,7 @@ import type { Gate } from '../../src/base/names.ts'
 import type { Question } from '../../src/machine/context.ts'
 import { begin, type StateView, viewOf } from '../../src/machine/decider.ts'
 import { stateRow } from '../../src/machine/graph.ts'
-import { migrateMachine } from '../../src/machine/migrate.ts'
+import { migrateMachine } from '../../src/machine/migrate/table.ts'
 import { standingIn } from '../../src/machine/standing.ts'
 
 const begun = viewOf(begin({ chain: 'lab-chain', source: 'node-1', nodes: 3 }, migrateMachine))

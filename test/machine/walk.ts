@@ -1,6 +1,6 @@
 import type { StepName } from '../../src/base/names.ts'
 import { advance, begin, type RunEvent, type Snapshot, viewOf } from '../../src/machine/decider.ts'
-import { migrateMachine } from '../../src/machine/migrate.ts'
+import { migrateMachine } from '../../src/machine/migrate/table.ts'
 
 export const chain = 'demo'
 

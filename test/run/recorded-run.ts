@@ -4,7 +4,7 @@ import { readJournal } from '../../src/journal/read-journal.ts'
 import type { JournalRecord } from '../../src/journal/record.ts'
 import { runFiles } from '../../src/journal/runs.ts'
 import { type Snapshot, viewOf } from '../../src/machine/decider.ts'
-import { machineVersion } from '../../src/machine/migrate.ts'
+import { machineVersion } from '../../src/machine/migrate/table.ts'
 import { readRun, type StoredRun, snapshotOf } from '../../src/run/drive/rebuild.ts'
 import { scratch } from '../journal/scratch.ts'
 

@@ -1,4 +1,4 @@
-import { migrateMachine } from '../../src/machine/migrate.ts'
+import { migrateMachine } from '../../src/machine/migrate/table.ts'
 import type { NodeSpec } from '../../src/runbook/node-spec.ts'
 import { must } from '../../src/steps/ask.ts'
 import { headOf } from '../../src/steps/chain/head.ts'

@@ -1,5 +1,5 @@
 import { begin, type StateView, viewOf } from '../../src/machine/decider.ts'
-import { migrateMachine } from '../../src/machine/migrate.ts'
+import { migrateMachine } from '../../src/machine/migrate/table.ts'
 import type { Producing, Report, Status } from '../../src/run/api.ts'
 import type { FullReport } from '../../src/run/report/full-report.ts'
 import { viewIn } from '../machine/view-in.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { stateRows } from '../../src/machine/graph.ts'
-import { migrateMachine } from '../../src/machine/migrate.ts'
+import { migrateMachine } from '../../src/machine/migrate/table.ts'
 import type { Report } from '../../src/run/api.ts'
 import { stepTimeline } from '../../src/ui/step-timeline.ts'
 

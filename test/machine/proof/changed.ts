@@ -1,11 +1,11 @@
 import type { StepName } from '../../../src/base/names.ts'
 import type { RunMachine } from '../../../src/machine/decider.ts'
-import { migrateMachine } from '../../../src/machine/migrate.ts'
+import { rules } from '../../../src/machine/migrate/rules.ts'
+import { migrateMachine } from '../../../src/machine/migrate/table.ts'
 import type { Act, Effect, Effects, Scene } from '../../../src/machine/proof/effect.ts'
 import { effects, migrate } from '../../../src/machine/proof/migrate.ts'
 import type { Subject } from '../../../src/machine/proof/subject.ts'
 import { after, type World } from '../../../src/machine/proof/world.ts'
-import { rules } from '../../../src/machine/rules.ts'
 
 /** A table of the machine's config that tests may change. */
 export type Table = { [key: string]: unknown }

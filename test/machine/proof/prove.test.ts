@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { edges, states } from '../../../src/machine/graph.ts'
-import { migrateMachine } from '../../../src/machine/migrate.ts'
+import { migrateMachine } from '../../../src/machine/migrate/table.ts'
 import { migrate } from '../../../src/machine/proof/migrate.ts'
 import { provable, prove, sizes } from '../../../src/machine/proof/prove.ts'
 import { proofText } from '../../../src/ui/proof-text.ts'

@@ -1,5 +1,5 @@
-import type { StepName } from '../base/names.ts'
-import { abortsTo, because, contradiction, runs, to, turnsBack } from './common-edges.ts'
+import type { StepName } from '../../base/names.ts'
+import { abortsTo, because, contradiction, runs, to, turnsBack } from '../common-edges.ts'
 
 // The shapes of edges that only the migration has.
 

@@ -1,7 +1,7 @@
-import { because, orStays, runs, to, toIf, tries } from './common-edges.ts'
+import { because, orStays, runs, to, toIf, tries } from '../common-edges.ts'
+import { stateOf } from '../skeleton.ts'
 import { rollable } from './edges.ts'
 import { rules } from './rules.ts'
-import { stateOf } from './skeleton.ts'
 
 const decides = stateOf('commit', 'deciding', ['reversible', 'chain-stopped', 'armed', 'watched'])
 const starts = stateOf('commit', 'starting', ['irreversible', 'chain-stopped', 'insist', 'watched'], rollable)

@@ -1,7 +1,7 @@
 import { assign, setup } from 'xstate'
-import { type Decision, type Gate, type StepName, stepNames } from '../base/names.ts'
-import { commonActions, commonGuards, endOf, nextTry, stepsNamed, typesOf } from './common-rules.ts'
-import type { MachineEvent, RunContext } from './context.ts'
+import { type Decision, type Gate, type StepName, stepNames } from '../../base/names.ts'
+import { commonActions, commonGuards, endOf, nextTry, stepsNamed, typesOf } from '../common-rules.ts'
+import type { MachineEvent, RunContext } from '../context.ts'
 
 /** The preparations during the running chain. All other facts belong to one attempt, and the next one forgets them. */
 const lasting: readonly StepName[] = ['check', 'preparePeers', 'copySigner', 'seedData', 'smoke']
@@ -31,7 +31,7 @@ const declinesRollback = (context: Context, event: MachineEvent) =>
 export const mayGoForward = ({ signedTwice, facts }: Pick<Context, 'signedTwice' | 'facts'>) =>
   signedTwice === null && facts.moveRaftDirs === undefined
 
-/** Guards, actions and steps by name, so that the table in migrate.ts reads like a runbook. */
+/** Guards, actions and steps by name, so that table.ts reads like a runbook. */
 export const rules = setup({
   types: typesOf<Context>(),
   actors: stepsNamed(stepNames),

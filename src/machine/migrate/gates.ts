@@ -1,8 +1,8 @@
-import { approves, because, turnsBack, weighs } from './common-edges.ts'
-import type { Outcome } from './context.ts'
+import { approves, because, turnsBack, weighs } from '../common-edges.ts'
+import type { Outcome } from '../context.ts'
+import { gate } from '../skeleton.ts'
 import { abortable, returnable, rollable } from './edges.ts'
 import { rules } from './rules.ts'
-import { gate } from './skeleton.ts'
 
 /** The outcome from the gate `finish` on. */
 export const migrated: Outcome = {

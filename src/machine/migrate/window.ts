@@ -1,6 +1,6 @@
+import { stateOf } from '../skeleton.ts'
 import { abortable, orReturns, returnable } from './edges.ts'
 import { rules } from './rules.ts'
-import { stateOf } from './skeleton.ts'
 
 const fences = stateOf('window', 'fencing', ['reversible', 'budgeted', 'armed', 'watched'])
 const stopped = stateOf('window', 'stopped', ['reversible', 'chain-stopped', 'budgeted', 'armed', 'watched'])

@@ -1,6 +1,6 @@
-import { runs, stays, tries } from './common-edges.ts'
+import { runs, stays, tries } from '../common-edges.ts'
+import { stateOf } from '../skeleton.ts'
 import { rules } from './rules.ts'
-import { stateOf } from './skeleton.ts'
 
 /** Until the commit is taken back, the hosts may start the cluster again by themselves when evha is silent. */
 const mayBeOvertaken = { DEAD_MAN: { target: '#rollback.again', actions: 'noteReason' as const } }

@@ -1,11 +1,11 @@
+import { because, runs, stays, to, tries } from '../common-edges.ts'
+import { aborted, checks, ends, needsHuman, stateOf, table } from '../skeleton.ts'
 import { abort } from './abort.ts'
 import { commit } from './commit.ts'
-import { because, runs, stays, to, tries } from './common-edges.ts'
 import { abortable, rollable } from './edges.ts'
 import { gates, migrated } from './gates.ts'
 import { rollback } from './rollback.ts'
 import { rules } from './rules.ts'
-import { aborted, checks, ends, needsHuman, stateOf, table } from './skeleton.ts'
 import { window } from './window.ts'
 
 /** Raised whenever an old journal would replay differently; evha refuses a journal of another version. */

@@ -1,6 +1,6 @@
-import { orStays, runs, to, toIf, tries } from './common-edges.ts'
+import { orStays, runs, to, toIf, tries } from '../common-edges.ts'
+import { stateOf } from '../skeleton.ts'
 import { rules } from './rules.ts'
-import { stateOf } from './skeleton.ts'
 
 const undoes = stateOf('abort', 'goingBack', ['reversible', 'insist'])
 
