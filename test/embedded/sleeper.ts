@@ -6,6 +6,7 @@ import type { Gate } from '../../src/base/names.ts'
 import { startRun } from '../../src/run/drive/drive.ts'
 import { migration } from '../../src/run/migration.ts'
 import { realWorld } from '../../src/run/world.ts'
+import { deadManWasFirst } from '../../src/steps/dead-man/commands.ts'
 import { silentObserver } from '../run/silent-observer.ts'
 
 const [runbook = '', stateDir = '', chain = '', sleepBefore = '', guard = ''] = process.argv.slice(2)
@@ -20,9 +21,15 @@ function sleepOn({ says }: Command): void {
   process.kill(process.pid, 'SIGSTOP')
 }
 
-/** The command as it is sent; without the guard, as if no hold covered it. */
-function handed(command: Command): Command {
-  sleepOn(command)
+/**
+ * The command as it is sent; without the guard, as if no hold covered it. The stop would also fail because no dead-man
+ * is armed. That refusal is taken out, so that the guard alone decides.
+ */
+function handed(given: Command): Command {
+  sleepOn(given)
+  const [program, ...words] = given.argv
+  const argv = [program, ...words.map((word) => word.replaceAll(`exit ${deadManWasFirst}`, ':'))] as const
+  const command = given.says.startsWith(sleepBefore) ? { ...given, argv } : given
   const { under: _, ...unguarded } = command
   return guard === 'off' ? unguarded : command
 }
