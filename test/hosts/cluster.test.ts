@@ -1,14 +1,16 @@
-// The life of a cluster on five machines: restarted node by node, then drilled in each way. With EVHA_NODE_BIN its
-// output has the figures of docs/drill.md.
+// The life of a cluster on five machines: restarted node by node, then drilled in each way. With EVHA_NODE_BIN and
+// EVHA_TEST_TIER=exhaustive its output has the figures of docs/drill.md.
 import { expect } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
 import { strikes } from '../../src/steps/drill/facts.ts'
 import { summaryText } from '../../src/ui/summary.ts'
+import { isExhaustive } from '../rotation.ts'
 import { oneChain } from './blocks.ts'
 import { confirm, type Hosts, migrate, signedTwice, withHosts } from './hosts.ts'
 import { hostsTest } from './hosts-test.ts'
 
 const minuteMs = 60_000
+const count = isExhaustive ? 20 : 1
 
 /** Runs a command and keeps its report for a reader of the figures. */
 async function reported(hosts: Hosts, ...args: string[]): Promise<Report> {
@@ -31,32 +33,29 @@ async function migrated(hosts: Hosts): Promise<void> {
 }
 
 hostsTest(
-  'a cluster of machines is restarted, and its leader is cut off: one chain, all vote',
-  { tags: 'shard-1' },
-  () =>
-    withHosts(3, async (hosts) => {
-      await migrated(hosts)
-      expect((await reported(hosts, 'restart')).nodes).toHaveLength(3)
-      expect((await reported(hosts, 'drill', '--by', 'cut')).rounds).toMatchObject([{ led: true, ok: true }])
-      await whole(hosts)
-    }),
-)
-
-hostsTest(
-  'twenty rounds of each way on five machines: complete again after each, nothing signed twice',
-  { tags: 'shard-1', timeout: 240 * minuteMs },
+  `five machines are restarted, and their leader fails in each way, ${count} times: all vote again, nothing is signed twice`,
+  { tags: 'shard-1', timeout: count * 12 * minuteMs },
   () =>
     withHosts(
       5,
       async (hosts) => {
         await migrated(hosts)
-        await reported(hosts, 'restart')
+        expect((await reported(hosts, 'restart')).nodes).toHaveLength(5)
         for (const by of strikes) {
-          const { rounds } = await reported(hosts, 'drill', '--rounds', '20', '--every', '1s', '--by', by)
-          expect(rounds?.filter(({ ok }) => ok)).toHaveLength(20)
+          const { rounds } = await reported(
+            hosts,
+            'drill',
+            '--rounds',
+            `${count}`,
+            '--every',
+            '1s',
+            '--by',
+            by,
+          )
+          expect(rounds?.filter(({ ok, led }) => ok && led)).toHaveLength(count)
           await whole(hosts)
         }
       },
-      { evhaMs: 60 * minuteMs },
+      { evhaMs: count * 3 * minuteMs },
     ),
 )
