@@ -87,9 +87,9 @@ for (const places of inRollback)
       await migrated(hosts)
       for (const place of places) {
         await untilNextBlock(hosts, `step.${place}`, 'rollback')
-        // Until the single sequencer starts, the hosts start the cluster again, and the next rollback begins anew.
+        // Until the commit is taken back, the hosts start the cluster again, and the next rollback begins anew.
         const isCommitted = hosts.file('node-1', '/var/lib/evha/decision')?.startsWith('committed')
-        expect(isCommitted, place).toBe(place !== 'startSingle.after')
+        expect(isCommitted, place).toBe(!/^(moveRaftDirs|startSingle)/.test(place))
         if (isCommitted) await goesOnWithCluster(hosts)
       }
       await rolledBackToTheEnd(hosts)
