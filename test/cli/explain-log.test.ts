@@ -102,7 +102,7 @@ describe.each(Object.entries(endless))('%s', (_name, turns) => {
     expect(story.lines).toBeGreaterThan(0)
   }, 60_000)
 
-  test('200 MB of it need less than 200 MB of memory', { tags: 'shard-1', timeout: 300_000 }, async () => {
+  test('200 MB of it need less than 200 MB of memory', { tags: 'shard-2', timeout: 300_000 }, async () => {
     const { mb } = await memoryOf(turns, 200 * 1024 * 1024)
     expect(mb).toBeGreaterThan(20)
     expect(mb).toBeLessThan(200)

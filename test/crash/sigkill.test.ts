@@ -1,4 +1,4 @@
-// @module-tag shard-1
+// @module-tag shard-4
 // Kills evha with SIGKILL at twenty random moments of a migration, up to three of them in the same one, and resumes it
 // with the same --confirm flags each time. Each migration must end migrated, with no height signed twice.
 

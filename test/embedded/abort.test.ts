@@ -4,7 +4,7 @@ import { driveWith, filesOf, type Lab, migrate, pause, resumeWith, withLab } fro
 
 test(
   'abort at the cutover gate removes keys, units and its own directory; the chain never stopped',
-  { tags: 'shard-1' },
+  { tags: 'shard-2' },
   () =>
     withLab(3, async (lab) => {
       const before = filesOf(lab)

@@ -45,7 +45,7 @@ const folded = (text: string) => text.replaceAll(/\s+/g, ' ')
 
 test(
   'killed after the commit: lock says so, release frees it by name, adopt migrates, and the first workstation learns of it',
-  { tags: 'shard-1' },
+  { tags: 'shard-5' },
   () =>
     withLab(3, async (lab) => {
       // All hosts know that the decision was begun; only node-1 knows that it was made.
@@ -128,7 +128,7 @@ const points: readonly (readonly [point: string, down: readonly string[]])[] = [
 
 test.each(points)(
   'killed at %s, with %j out of reach: adopted elsewhere it ends with a chain that produces, and nothing is signed twice',
-  { tags: 'shard-1' },
+  { tags: 'shard-2' },
   (point, down) =>
     withLab(5, async (lab) => {
       await killedAt(lab, point)
@@ -166,7 +166,7 @@ function sleeper(lab: Lab, guard: 'on' | 'off') {
 
 test.each(['on', 'off'] as const)(
   'a process that sleeps is taken over after its time; when it wakes it is refused with exit 7 and changes nothing; without the guard it stops the cluster: %s',
-  { tags: 'shard-1' },
+  { tags: 'shard-3' },
   (guard) =>
     withLab(3, async (lab) => {
       const { child, asleep, ended } = sleeper(lab, guard)

@@ -34,7 +34,7 @@ async function headerOn(lab: Lab, node: string, height: number): Promise<HeaderO
 
 test(
   'five bare hosts: evha waits at the gate, an abort leaves nothing, and after a kill halfway the chain runs on all',
-  { tags: 'shard-1' },
+  { tags: 'shard-2' },
   () =>
     withLab(
       5,

@@ -43,7 +43,7 @@ async function killedAndBack(lab: Lab, place: string, ...args: string[]): Promis
 
 test(
   'evha is killed while peers are warm: the old sequencer produces again without a command, and resume migrates in a second attempt',
-  { tags: 'shard-1' },
+  { tags: 'shard-4' },
   () =>
     withLab(3, async (lab) => {
       setWindow(lab, { deadManSeconds })
@@ -101,7 +101,7 @@ const afterCommitMs = (deadManSeconds + 6) * 1_000
 
 test(
   'a dead-man that acts after the commit makes node-1 a member, while evha is at work',
-  { tags: 'shard-1' },
+  { tags: 'shard-5' },
   () =>
     withLab(3, async (lab) => {
       setWindow(lab, { deadManSeconds })
@@ -120,7 +120,7 @@ test(
 
 test(
   'evha is killed right after the commit: the cluster produces without a command, and resume starts the others',
-  { tags: 'shard-1' },
+  { tags: 'shard-3' },
   () =>
     withLab(5, async (lab) => {
       setWindow(lab, { deadManSeconds })
@@ -140,7 +140,7 @@ test(
     }),
 )
 
-test('without the compare-and-set of the dead-man, heights are signed twice', { tags: 'shard-1' }, () =>
+test('without the compare-and-set of the dead-man, heights are signed twice', { tags: 'shard-2' }, () =>
   withLab(3, async (lab) => {
     setWindow(lab, { deadManSeconds })
     await driveWith(lab, { ...heedsNobody(lab), ...sourceStaysOut(afterCommitMs) })
@@ -148,7 +148,7 @@ test('without the compare-and-set of the dead-man, heights are signed twice', { 
   }),
 )
 
-test('without the dead-man the chain stays stopped until somebody resumes', { tags: 'shard-1' }, () =>
+test('without the dead-man the chain stays stopped until somebody resumes', { tags: 'shard-5' }, () =>
   withLab(3, async (lab) => {
     setWindow(lab, { deadManSeconds })
     const stopped = new AbortController()
@@ -203,7 +203,7 @@ function openGate(lab: Lab, answer: string) {
 
 test(
   'asleep at the commit gate until the old sequencer produces again, then awake with an approval: nothing is stopped, nothing commits',
-  { tags: 'shard-1' },
+  { tags: 'shard-4' },
   () =>
     withLab(3, async (lab) => {
       setWindow(lab, { deadManSeconds })
@@ -270,7 +270,7 @@ test(
 
 test(
   'node-1 reboots in the window: it produces again without a command, with evha alive and with evha dead',
-  { tags: 'shard-1' },
+  { tags: 'shard-3' },
   () =>
     withLab(3, async (lab) => {
       setWindow(lab, { deadManSeconds: 30 })
@@ -317,7 +317,7 @@ const atOnce = (lab: Lab, laterMs: number | 'when it has acted'): Replaced => ({
 const decisionOf = async (lab: Lab) => (await lab.on('node-1', 'cat var/lib/evha/decision')).stdout
 
 test('the dead-man races the commit: one of the two wins, and nothing is signed twice', {
-  tags: 'shard-1',
+  tags: 'shard-4',
   timeout: 15 * 60_000,
 }, async () => {
   const won: string[] = []

@@ -1,4 +1,4 @@
-// @module-tag shard-1
+// @module-tag shard-5
 // Commands from another terminal: the drive is in this process, and the other terminal is the built evha.
 
 import { expect, test } from 'vitest'

@@ -35,7 +35,7 @@ async function heldWarm(lab: Lab): Promise<void> {
   for (const name of peersOf(lab)) expect(await isUp(lab, name), name).toBe(true)
 }
 
-test('an abort while full nodes run removes them, and the sequencer never notices', { tags: 'shard-1' }, () =>
+test('an abort while full nodes run removes them, and the sequencer never notices', { tags: 'shard-5' }, () =>
   withLab(
     3,
     async (lab) => {
@@ -58,7 +58,7 @@ test('an abort while full nodes run removes them, and the sequencer never notice
 
 test(
   'reboots under a full node and after a return start nothing; the second attempt migrates, and the rollback reports every client',
-  { tags: 'shard-1' },
+  { tags: 'shard-2' },
   () =>
     withLab(
       3,

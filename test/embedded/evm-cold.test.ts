@@ -12,7 +12,7 @@ import { andThen, driveWith, type Lab, type Replaced, withLab } from './lab.ts'
 
 test(
   'a node whose client lacks the whole chain stays out of the window, and the leader replays nothing',
-  { tags: 'shard-1' },
+  { tags: 'shard-4' },
   () =>
     withLab(
       5,

@@ -1,4 +1,4 @@
-// @module-tag shard-1
+// @module-tag shard-2
 import { expect, test } from 'vitest'
 import { clientUnit, headOf } from './client-at-rest.ts'
 import { type Lab, pause, withLab } from './lab.ts'

@@ -6,7 +6,7 @@ import { confirm, driveWith, type Lab, type Replaced, withLab } from './lab.ts'
 
 test(
   'a client with another last block keeps its node out: without a quorum the run returns to the old sequencer, and after the cure it migrates',
-  { tags: 'shard-1' },
+  { tags: 'shard-4' },
   () =>
     withLab(
       3,

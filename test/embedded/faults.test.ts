@@ -56,7 +56,7 @@ const signalSequencer = (lab: Lab, signal: string) =>
 
 test(
   'node-1 does not stop: the budget ends, it is killed, and it produces again within 10 s',
-  { tags: 'shard-1' },
+  { tags: 'shard-3' },
   () =>
     withLab(3, async (lab) => {
       setWindow(lab, { budgetSeconds: 12 })
@@ -77,7 +77,7 @@ test(
     }),
 )
 
-test('node-1 stops uncleanly: its store is not copied, and it continues alone', { tags: 'shard-1' }, () =>
+test('node-1 stops uncleanly: its store is not copied, and it continues alone', { tags: 'shard-2' }, () =>
   withLab(3, async (lab) => {
     const killed: Replaced = {
       stopSource: { apply: before(() => signalSequencer(lab, 'KILL'), steps.stopSource.apply) },
@@ -89,7 +89,7 @@ test('node-1 stops uncleanly: its store is not copied, and it continues alone', 
 
 test(
   'the disk of a peer fills in the final pass: the run returns, and with free space the next attempt migrates',
-  { tags: 'shard-1' },
+  { tags: 'shard-2' },
   () =>
     withLab(3, async (lab) => {
       const tar = join(hostFiles(join(lab.root, 'node-3')).bin, 'tar')
@@ -134,7 +134,7 @@ test(
     }),
 )
 
-test('the first leader dies right after its election: another one leads, all vote', { tags: 'shard-1' }, () =>
+test('the first leader dies right after its election: another one leads, all vote', { tags: 'shard-3' }, () =>
   withLab(5, async (lab) => {
     const killed: string[] = []
     const dying: Replaced = {
@@ -239,7 +239,7 @@ function secondStarter(lab: Lab): { stop: () => Promise<number> } {
 
 test(
   'a second starter of the old node, by unit and by program, from the fence until after the commit: nothing is signed twice',
-  { tags: 'shard-1' },
+  { tags: 'shard-3' },
   () =>
     withLab(3, async (lab) => {
       let starter: ReturnType<typeof secondStarter> | undefined
@@ -267,7 +267,7 @@ test(
 
 test(
   'an operator starts the old unit by hand at each step of the window: refused, or harmless',
-  { tags: 'shard-1' },
+  { tags: 'shard-4' },
   () =>
     withLab(3, async (lab) => {
       const codes: Record<string, number | null> = {}
@@ -313,7 +313,7 @@ test(
 
 test(
   'the budget is spent before the commit: the old sequencer produces within 10 s',
-  { tags: 'shard-1' },
+  { tags: 'shard-5' },
   () =>
     withLab(3, async (lab) => {
       setWindow(lab, { budgetSeconds: 10 })

@@ -1,4 +1,4 @@
-// @module-tag shard-1
+// @module-tag shard-2
 // An ordinary sequencer with unusual settings: only its unit tells the token for DA and the place of the key.
 import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'

@@ -82,7 +82,7 @@ test('guided from the first look to finish: wrong names approve nothing, the cha
 
 test(
   'Ctrl-C or a closed terminal at the first gate leaves the chain running; `back` at the second restores the old sequencer; both times evha says how to continue',
-  { tags: 'shard-1' },
+  { tags: 'shard-3' },
   () =>
     withLab(3, async (lab) => {
       const first = guided(lab, 'migrate', lab.runbook)
@@ -143,7 +143,7 @@ async function isBack(lab: Lab): Promise<void> {
 
 test(
   'pause and abort typed in another terminal end the guided run where it waits, and a third terminal that watches shows it',
-  { tags: 'shard-1' },
+  { tags: 'shard-2' },
   () =>
     withLab(3, async (lab) => {
       const first = guided(lab, 'migrate', lab.runbook)
@@ -173,7 +173,7 @@ test(
 
 test(
   'at the second gate Ctrl-C once, twice and three times, and a closed terminal, restore the old sequencer',
-  { tags: 'shard-1' },
+  { tags: 'shard-4' },
   () =>
     withLab(3, async (lab) => {
       const once = await toCommit(lab, 'migrate', lab.runbook)
@@ -199,7 +199,7 @@ test(
 
 test(
   'at the first, the last and the rollback gate two Ctrl-C end like one: nothing is begun, and the gate asks again',
-  { tags: 'shard-1' },
+  { tags: 'shard-5' },
   () =>
     withLab(3, async (lab) => {
       /**
@@ -236,7 +236,7 @@ test(
 
 test(
   'in the window the run continues after one Ctrl-C or a closed terminal; two stop it, and the host returns without evha',
-  { tags: 'shard-1' },
+  { tags: 'shard-3' },
   () =>
     withLab(3, async (lab) => {
       const approved = ['--confirm', `cutover=${lab.chain}`, '--confirm', `commit=${lab.chain}`]

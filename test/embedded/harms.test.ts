@@ -1,4 +1,4 @@
-// @module-tag shard-1
+// @module-tag shard-3
 // Faults of a peer that show only when its node really starts: found while the chain still runs, or too late.
 import { expect, test } from 'vitest'
 import { steps } from '../../src/steps/registry.ts'

@@ -1,4 +1,4 @@
-// @module-tag shard-1
+// @module-tag shard-5
 // Members that do not come in by themselves after the commit are restarted, or reported.
 import { expect, test } from 'vitest'
 import { steps } from '../../src/steps/registry.ts'

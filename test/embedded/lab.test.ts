@@ -68,7 +68,7 @@ test('down cleans up a lab whose process was killed, with its nodes', async () =
   })
 })
 
-test('a lab whose nodes drive execution clients makes blocks', { tags: 'shard-1' }, () =>
+test('a lab whose nodes drive execution clients makes blocks', { tags: 'shard-3' }, () =>
   withLab(
     3,
     async (lab) => {

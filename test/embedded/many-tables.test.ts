@@ -37,7 +37,7 @@ async function expectMigrated(lab: Lab): Promise<string> {
 
 test(
   'a store that opens too slowly for the budget is refused while the chain runs, and measured again on resume',
-  { tags: 'shard-1' },
+  { tags: 'shard-5' },
   () =>
     withLab(3, async (lab) => {
       await layOldTables(lab, manyTables)
@@ -58,7 +58,7 @@ test(
 
 test(
   'a copy that does not open is named, and a gate that is answered soon opens nothing again',
-  { tags: 'shard-1' },
+  { tags: 'shard-5' },
   () =>
     withLab(3, async (lab) => {
       await layOldTables(lab, manyTables)

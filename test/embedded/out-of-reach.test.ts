@@ -50,7 +50,7 @@ const deadManOf = async (lab: Lab, host: string): Promise<string> =>
 
 test(
   'a peer is cut off before, during and after the start of the warm nodes: the run returns each time, and the peer stops its member itself',
-  { tags: 'shard-1' },
+  { tags: 'shard-4' },
   () =>
     withLab(3, async (lab) => {
       setWindow(lab, { deadManSeconds: 4 })
@@ -105,7 +105,7 @@ const losing = (lab: Lab, { spec, remote }: Host): Host => ({
 
 test(
   'a peer is cut off when its dead-man is ended for the decision: the run returns, reports the member, and stops it when the host answers',
-  { tags: 'shard-1' },
+  { tags: 'shard-5' },
   () =>
     withLab(3, async (lab) => {
       const end = await driveWith(lab, answerLost(lab))
@@ -158,7 +158,7 @@ test(
 
 test(
   'without that the member keeps running with nothing left to stop it, and the chain stands still',
-  { tags: 'shard-1' },
+  { tags: 'shard-2' },
   () =>
     withLab(3, async (lab) => {
       setWindow(lab, { deadManSeconds: 40 })

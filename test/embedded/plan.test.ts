@@ -22,7 +22,7 @@ const purposes = (run: string, commands: Plan['states'][number]['commands']) =>
       .map(({ host, says }) => `${host}: ${says.replaceAll(run, 'THE-RUN')}`),
   )
 
-test('a saved plan that no longer holds is refused, with the differences', { tags: 'shard-1' }, async () => {
+test('a saved plan that no longer holds is refused, with the differences', { tags: 'shard-4' }, async () => {
   const file = join(lab.stateDir, 'moved.json')
   const made = await lab.evha('plan', lab.runbook, '--out', file, '--json')
   const { plan } = JSON.parse(made.stdout) as { plan: Plan }

@@ -1,4 +1,4 @@
-// @module-tag shard-1
+// @module-tag shard-5
 // A peer that is away for longer than a few tries take, like a rebooting machine.
 import { expect, test } from 'vitest'
 import { labControl } from '../../src/lab/control.ts'

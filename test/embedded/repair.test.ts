@@ -96,7 +96,7 @@ test('the first node has lost its Raft directory: with no other node in reach a 
 })
 
 test('a new machine at an old address gets binary, unit, key and store from the others', {
-  tags: 'shard-1',
+  tags: 'shard-5',
 }, async () => {
   await does(
     'node-3',
@@ -125,7 +125,7 @@ test('an empty disk: key, genesis, configuration and store come from a running n
     expect(existsSync(join(lab.root, name, home, 'evha-snapshot')), name).toBe(false)
 })
 
-test('a store with other blocks is kept aside and replaced', { tags: 'shard-1' }, async () => {
+test('a store with other blocks is kept aside and replaced', { tags: 'shard-5' }, async () => {
   await goesAstray(lab, 'node-3')
   await does('node-3', 'systemctl start ev-node.service')
   const { repair: done, leftBehind } = await repaired('node-3')
@@ -209,7 +209,7 @@ mkdir -p ${dirname(alone)}; printf '[Service]\\nPrivateNetwork=yes\\n' > ${alone
   expect(lab.signedTwice()).toEqual([])
 })
 
-test('a second node that is away is named, and left alone if the operator says so', { tags: 'shard-1' }, () =>
+test('a second node that is away is named, and left alone if the operator says so', { tags: 'shard-5' }, () =>
   withLab(5, async (five) => {
     const made = await migrate(five, 'cutover', 'commit', 'finish')
     expect(made.code, made.stderr).toBe(0)

@@ -99,7 +99,7 @@ async function rollsBack(lab: Lab): Promise<void> {
 
 test(
   'a rollback from before the source has joined ends the guard of its store, and reaches a new block',
-  { tags: 'shard-1' },
+  { tags: 'shard-3' },
   () =>
     withLab(3, async (lab) => {
       const stuck = await driveWith(lab, {

@@ -1,4 +1,4 @@
-// @module-tag shard-1
+// @module-tag shard-5
 // What evha says about the producer matches the hosts, for a stopped chain, a returned one and a cluster.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'

@@ -1,4 +1,4 @@
-// @module-tag shard-1
+// @module-tag shard-2
 // A member's unit that its host cannot start: at most one window may find it.
 import { expect, test } from 'vitest'
 import { steps } from '../../src/steps/registry.ts'

@@ -15,7 +15,7 @@ printf '[Service]\\nExecStart=/bin/true\\n' > ${unit} && printf '[Service]\\nNic
 
 hostsTest(
   'an abort at the gate leaves files, modes, owners and units as they were; the chain never stopped',
-  { tags: 'shard-1' },
+  { tags: 'shard-2' },
   () =>
     withHosts(5, async (hosts) => {
       const invocation = () => shown(hosts, 'node-1', 'InvocationID')
@@ -45,7 +45,7 @@ hostsTest(
 
 hostsTest(
   'a peer that loses its link in the window makes the run return; with the link back, the next attempt migrates',
-  { tags: 'shard-1' },
+  { tags: 'shard-5' },
   () =>
     withHosts(3, async (hosts) => {
       const files = filesOf(hosts)
@@ -123,7 +123,7 @@ hostsTest(
 
 hostsTest(
   'evha is killed in the window, then once more and the sequencer loses its power: the chain returns each time without a command',
-  { tags: 'shard-1' },
+  { tags: 'shard-2' },
   () =>
     withHosts(3, async (hosts) => {
       const files = filesOf(hosts)

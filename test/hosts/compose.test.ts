@@ -21,7 +21,7 @@ const inFolder = (command: string) => `cd ${stack.folder} && ${command}`
 
 composeTest(
   'Docker alone cannot start a sequencer that a unit holds; the unit can, and gives it back without a stop',
-  { tags: 'shard-1' },
+  { tags: 'shard-3' },
   () =>
     withHosts(
       3,
@@ -125,7 +125,7 @@ composeTest('a sequencer in Docker Compose goes to a cluster of containers, and 
 
 composeTest(
   'evha is killed in the window of a chain in containers: the old container produces again without a command, and another workstation continues',
-  { tags: 'shard-1' },
+  { tags: 'shard-4' },
   () =>
     withHosts(
       3,
@@ -161,7 +161,7 @@ composeTest(
 
 composeTest(
   'with only Compose v1, members in containers get another image, one after the other',
-  { tags: 'shard-1' },
+  { tags: 'shard-4' },
   () =>
     withHosts(
       3,
@@ -196,7 +196,7 @@ composeTest(
 // The stand-in listens for its peers only on its own host, so full nodes cannot follow one in a container.
 const evmTest = realEvm ? composeTest : test.skip
 
-evmTest('an EVM chain goes to members in containers, each beside its own client', { tags: 'shard-1' }, () =>
+evmTest('an EVM chain goes to members in containers, each beside its own client', { tags: 'shard-3' }, () =>
   withHosts(
     3,
     async (hosts) => {

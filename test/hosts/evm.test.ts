@@ -7,7 +7,7 @@ import { hostsTest } from './hosts-test.ts'
 
 hostsTest(
   'a chain with execution clients goes to five machines, with transfers flowing all the time',
-  { tags: 'shard-1' },
+  { tags: 'shard-5' },
   () =>
     withHosts(
       5,

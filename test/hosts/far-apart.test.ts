@@ -8,7 +8,7 @@ import { hostsTest } from './hosts-test.ts'
 
 const cableMs = 40
 
-hostsTest('a cluster over three continents is made, restarted and checked', { tags: 'shard-1' }, () =>
+hostsTest('a cluster over three continents is made, restarted and checked', { tags: 'shard-3' }, () =>
   withHosts(
     3,
     async (hosts) => {

@@ -11,7 +11,7 @@ import { home, listener } from './worlds.ts'
 
 hostsTest(
   'a disk that fills up while the gate waits is reported with its cure; after an abort all hosts are as they were',
-  { tags: 'shard-1' },
+  { tags: 'shard-5' },
   () =>
     withHosts(3, async (hosts) => {
       await did(hosts, 'node-3', `mkdir ${home} && mount -t tmpfs -o size=200m small ${home}`)
@@ -38,7 +38,7 @@ hostsTest(
 
 hostsTest(
   'a port that is taken while the gate waits is reported before the chain stops; with the port free, it migrates',
-  { tags: 'shard-1' },
+  { tags: 'shard-2' },
   () =>
     withHosts(3, async (hosts) => {
       const waiting = await migrate(hosts)

@@ -98,7 +98,7 @@ for (const places of inRollback)
 
 hostsTest(
   'evha is killed in a rollback of five, and `resume` continues with the cluster without a question',
-  { tags: 'shard-1' },
+  { tags: 'shard-3' },
   () =>
     withHosts(5, async (hosts) => {
       await migrated(hosts)
@@ -117,7 +117,7 @@ const inWindow: readonly (readonly StepName[])[] = [
 for (const steps of inWindow)
   hostsTest(
     `evha is killed in the window, after ${steps.join(', ')}`,
-    { tags: 'shard-1' },
+    { tags: 'shard-2' },
     () =>
       withHosts(3, async (hosts) => {
         let args = ['migrate', hosts.runbook]
@@ -134,7 +134,7 @@ for (const place of [
   'startQuorum.after',
   'startRest.after',
 ])
-  hostsTest(`evha is killed around the commit, at ${place}`, { tags: 'shard-1' }, () =>
+  hostsTest(`evha is killed around the commit, at ${place}`, { tags: 'shard-4' }, () =>
     withHosts(5, async (hosts) => {
       await untilNextBlock(hosts, `step.${place}`, 'migrate', hosts.runbook)
       await resumedToTheEnd(hosts)
@@ -143,7 +143,7 @@ for (const place of [
 
 hostsTest(
   'evha is killed right after the commit, and all hosts lose their power: the cluster produces',
-  { tags: 'shard-1' },
+  { tags: 'shard-4' },
   () =>
     withHosts(3, async (hosts) => {
       const gates = confirm(hosts, 'cutover', 'commit')

@@ -88,7 +88,7 @@ async function rehearsedOn(
 
 hostsTest(
   'three staging hosts: the overrun returns, the migration, the failover and the rollback pass, and nothing is left',
-  { tags: 'shard-1', timeout: rehearsalMs },
+  { tags: 'shard-3', timeout: rehearsalMs },
   () =>
     withHosts(
       5,
@@ -108,7 +108,7 @@ hostsTest(
 
 hostsTest(
   'one staging host plays all five nodes, and production accepts that rehearsal',
-  { tags: 'shard-1', timeout: rehearsalMs },
+  { tags: 'shard-2', timeout: rehearsalMs },
   () =>
     withHosts(
       5,

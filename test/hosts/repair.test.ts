@@ -47,7 +47,7 @@ hostsTest('a machine that has lost its disk votes again, and the others were not
 
 composeTest(
   'a member in a container votes again after its disk was lost, and on a new machine',
-  { tags: 'shard-1' },
+  { tags: 'shard-2' },
   () =>
     withHosts(
       3,

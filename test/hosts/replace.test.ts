@@ -45,7 +45,7 @@ async function shrunk(hosts: Hosts): Promise<void> {
   await oneChain(hosts, ['node-1', 'node-3', 'node-4'])
 }
 
-hostsTest('a cluster of three machines grows to five and shrinks again', { tags: 'shard-1' }, () =>
+hostsTest('a cluster of three machines grows to five and shrinks again', { tags: 'shard-4' }, () =>
   withHosts(5, async (hosts) => {
     await migratedThree(hosts)
     await calledOff(hosts)
@@ -75,7 +75,7 @@ async function killedAfter(hosts: Hosts, step: string, runbook: string, voting: 
   expect(signedTwice(hosts)).toEqual([])
 }
 
-composeTest('members in containers: three become five, and then three again', { tags: 'shard-1' }, () =>
+composeTest('members in containers: three become five, and then three again', { tags: 'shard-3' }, () =>
   withHosts(
     5,
     async (hosts) => {
@@ -92,7 +92,7 @@ composeTest('members in containers: three become five, and then three again', { 
 
 composeTest(
   'members in containers: an abort leaves the new hosts bare; evha is killed during the switch, before and after the decision',
-  { tags: 'shard-1' },
+  { tags: 'shard-5' },
   () =>
     withHosts(
       5,

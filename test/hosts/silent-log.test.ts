@@ -36,7 +36,7 @@ for (const [what, change] of found)
 
 hostsTest(
   'a sequencer that only writes warnings to a file is migrated to five hardened hosts',
-  { tags: 'shard-1' },
+  { tags: 'shard-4' },
   () =>
     withHosts(5, async (hosts) => {
       await Promise.all(hosts.names.map((host) => did(hosts, host, strictUmask)))

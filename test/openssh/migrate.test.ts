@@ -1,4 +1,4 @@
-// @module-tag shard-1
+// @module-tag shard-5
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

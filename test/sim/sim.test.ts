@@ -62,7 +62,7 @@ test(
   60 * 60_000,
 )
 
-test('the rare planted bug is found', { tags: 'shard-1', timeout: 60 * 60_000 }, async () => {
+test('the rare planted bug is found', { tags: 'shard-3', timeout: 60 * 60_000 }, async () => {
   expect(await findPlanted(4_000, tell, (name) => name === rare)).toMatchObject([
     { seeds: expect.any(Number) },
   ])

@@ -1,4 +1,4 @@
-// @module-tag shard-1
+// @module-tag shard-3
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'

@@ -1,4 +1,4 @@
-// @module-tag shard-1
+// @module-tag shard-2
 // Forks: a leader with an old store, and a signer beside the cluster.
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'

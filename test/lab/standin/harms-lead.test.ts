@@ -1,4 +1,4 @@
-// @module-tag shard-1
+// @module-tag shard-4
 // Leaders that do harm or do not work: a wrong key, a slow clock, a lease that is too short, a silent stall.
 
 import { execFileSync } from 'node:child_process'

@@ -1,4 +1,4 @@
-// @module-tag shard-1
+// @module-tag shard-4
 // A member's first minutes: the late joiner's loop, an early election, an isolated network.
 import { rmSync } from 'node:fs'
 import { connect } from 'node:net'

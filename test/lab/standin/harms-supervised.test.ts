@@ -1,4 +1,4 @@
-// @module-tag shard-1
+// @module-tag shard-2
 // The fate of a node that exits depends on its unit: the sequencer's own, or evha's for a member.
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'

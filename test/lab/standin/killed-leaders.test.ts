@@ -1,4 +1,4 @@
-// @module-tag shard-1
+// @module-tag shard-5
 // Leaders are killed while they make blocks. Some die between a signature and its quorum, which must not cause a fork.
 
 import { expect, test } from 'vitest'
