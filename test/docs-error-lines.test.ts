@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { knownErrors } from '../src/evnode/errors.ts'
+import { knownErrors } from '../src/evnode/log/errors.ts'
 
 const page = join(import.meta.dirname, '..', 'docs', 'error-lines.md')
 

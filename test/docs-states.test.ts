@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { edges, stateFacts, states } from '../src/machine/graph.ts'
 import { migrateMachine } from '../src/machine/migrate/table.ts'
-import { graphPage } from '../src/ui/graph-text.ts'
+import { graphPage } from '../src/ui/text/graph.ts'
 
 const page = join(import.meta.dirname, '..', 'docs', 'states.md')
 const text = graphPage({ states: stateFacts(migrateMachine), edges: edges(migrateMachine) })

@@ -66,6 +66,57 @@ test('the machine has no clock and no random numbers', () => {
   expect(text.filter((one) => /Date\.now|new Date|Math\.random|setTimeout|process\./.test(one))).toEqual([])
 })
 
+/** The folder below src/steps that a file belongs to. */
+const folderOfSteps = (file: string) => /^steps\/([^/]+)\//.exec(relative(src, file))?.[1]
+
+test('a procedure imports from shared and from itself, and shared imports from no procedure', () => {
+  const ofSteps = imports.filter(({ room }) => room === 'steps')
+  expect(ofSteps.filter(({ file }) => folderOfSteps(file) === undefined).map(told)).toEqual([])
+  const borrowed = ofSteps.filter(({ file, from }) => {
+    const target = from.startsWith('.') ? folderOfSteps(join(file, '..', from)) : undefined
+    return target !== undefined && target !== 'shared' && target !== folderOfSteps(file)
+  })
+  expect(borrowed.map(told)).toEqual([])
+})
+
+test('the value of a procedure in src/run imports neither value nor steps of another one', () => {
+  const names = readdirSync(join(src, 'steps')).filter((name) => name !== 'shared')
+  const ownerOf = (file: string) =>
+    names.find((name) => file === join(src, 'run', 'procedures', `${name}.ts`))
+  const values = imports.filter(({ file }) => ownerOf(file) !== undefined)
+  expect(new Set(values.map(({ file }) => file)).size).toBe(6)
+  const borrowed = values.filter(({ file, from }) => {
+    const target = join(file, '..', from)
+    const owner = ownerOf(target) ?? folderOfSteps(target) ?? 'shared'
+    return owner !== 'shared' && owner !== ownerOf(file)
+  })
+  expect(borrowed.map(told)).toEqual([])
+})
+
+test('no folder has more than 25 files', () => {
+  const counts = new Map<string, number>()
+  for (const entry of readdirSync(src, { recursive: true, withFileTypes: true }))
+    if (entry.isFile()) counts.set(entry.parentPath, (counts.get(entry.parentPath) ?? 0) + 1)
+  expect([...counts].filter(([, count]) => count > 25)).toEqual([])
+})
+
+test('no imports form a circle, not even imports of types', () => {
+  const targets = new Map<string, string[]>()
+  for (const { file, from } of imports)
+    if (from.startsWith('.')) targets.set(file, [...(targets.get(file) ?? []), join(file, '..', from)])
+  const circles: string[] = []
+  const visited = new Set<string>()
+  const visit = (file: string, path: readonly string[]): void => {
+    if (path.includes(file))
+      circles.push([...path.slice(path.indexOf(file)), file].map((one) => relative(src, one)).join(' -> '))
+    if (visited.has(file)) return
+    visited.add(file)
+    for (const target of targets.get(file) ?? []) visit(target, [...path, file])
+  }
+  for (const file of targets.keys()) visit(file, [])
+  expect(circles).toEqual([])
+})
+
 function looksOutwards({ file, room, typeOnly, from }: Import): boolean {
   if (!from.startsWith('.')) return false
   const target = roomOf(join(file, '..', from))

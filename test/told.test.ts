@@ -6,14 +6,14 @@ import { expect, test } from 'vitest'
 import { everyCommand, treeOf } from '../src/cli/command-tree.ts'
 import { buildProgram } from '../src/cli/program.ts'
 import { commandOn, verbs } from '../src/run/drive/command-on.ts'
-import { toldOf, warns, whereIdle } from '../src/steps/finding.ts'
+import { toldOf, warns, whereIdle } from '../src/steps/shared/finding.ts'
 import { allTexts, type Told, toldAs, value } from './texts.ts'
 
 const takesAway =
   /\b(stop|kill|pkill|end|move|remove|delete|empty|wipe|disable|mask|umount|mv|rm|(?<!put-)away)\b|systemctl restart/i
 
-/** A log is read after its node has ended, or after a fork, so src/evnode/errors.ts may say what to stop. */
-const ofLogs = 'src/evnode/errors.ts'
+/** A log is read after its node has ended, or after a fork, so src/evnode/log/errors.ts may say what to stop. */
+const ofLogs = 'src/evnode/log/errors.ts'
 const said = ({ file, text }: Told) => `${file}: ${text}`
 
 test('no cure of a finding stops, moves or removes anything, except for a node that neither produces nor votes', () => {

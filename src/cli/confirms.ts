@@ -1,5 +1,5 @@
 import { usage } from '../base/errors.ts'
-import { procedures } from '../run/procedures.ts'
+import { procedures } from '../run/procedures/all.ts'
 import { nearestKey } from '../runbook/nearest-key.ts'
 
 /** The words for `--confirm`: a gate, or `forward`, which chooses the cluster at the gates of a rollback. */

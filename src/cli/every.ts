@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from 'commander'
-import { durationMs } from '../evnode/go-duration.ts'
+import { durationMs } from '../evnode/config/go-duration.ts'
 
 const everyMaxMs = 24 * 3_600_000
 

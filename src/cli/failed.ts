@@ -1,6 +1,6 @@
 import { EvhaError, type Failure, failureOf } from '../base/errors.ts'
-import { failureLines } from '../ui/failure-text.ts'
 import { paletteOf, wantsColour } from '../ui/style.ts'
+import { failureLines } from '../ui/text/failure.ts'
 import { exitCodeOf } from './exit-codes.ts'
 import { jsonOf } from './json/schema.ts'
 import { talk } from './output.ts'

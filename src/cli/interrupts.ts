@@ -1,4 +1,4 @@
-import type { Press } from '../ui/press-text.ts'
+import type { Press } from '../ui/terminal/press-text.ts'
 
 /** The effect of the operator's signals on a run. */
 export interface Interrupts {

@@ -1,7 +1,7 @@
 import type { EvhaError } from '../base/errors.ts'
-import { askLine, discardTypeAhead } from '../ui/prompt.ts'
 import { wantsColour } from '../ui/style.ts'
-import { whyNotAsked } from '../ui/terminal-approver.ts'
+import { whyNotAsked } from '../ui/terminal/approver.ts'
+import { askLine, discardTypeAhead } from '../ui/terminal/prompt.ts'
 import { talk } from './output.ts'
 import type { Shared } from './shared-options.ts'
 

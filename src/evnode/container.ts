@@ -1,6 +1,6 @@
 import { blocked } from '../base/errors.ts'
 import { fileNames } from './home.ts'
-import { homeOfStart } from './node-command.ts'
+import { homeOfStart } from './unit/node-command.ts'
 
 export interface Mount {
   /** Path on the host. */

@@ -2,10 +2,10 @@ import { usage } from '../base/errors.ts'
 import type { Secret } from '../base/secret.ts'
 import { wholeOf } from './block.ts'
 import { decodeHeaderBlob, type HeaderBlob } from './da-blob.ts'
-import type { Open } from './exchange.ts'
 import { isObject } from './json.ts'
-import { jsonRpc, type UrlTarget, urlTarget } from './json-rpc.ts'
-import type { Answer } from './rpc.ts'
+import type { Open } from './rpc/exchange.ts'
+import { jsonRpc, type UrlTarget, urlTarget } from './rpc/json-rpc.ts'
+import type { Answer } from './rpc/rpc.ts'
 
 /** Read-only questions to a data availability node. */
 export interface DaClient {

@@ -1,5 +1,5 @@
-import type { Problem } from './config-problems.ts'
-import type { NodeCommand } from './node-command.ts'
+import type { Problem } from './config/problems.ts'
+import type { NodeCommand } from './unit/node-command.ts'
 
 /**
  * Before its first block a leader replays what its client lacks, block by block; measured with a real client

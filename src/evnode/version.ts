@@ -1,4 +1,4 @@
-import type { ConfigProblem } from './config-problems.ts'
+import type { ConfigProblem } from './config/problems.ts'
 
 /** The version of a binary by its `version` command. */
 export type BinaryVersion =

@@ -7,13 +7,13 @@ import { startDa } from './da/da.ts'
 import { startClients } from './execution-clients.ts'
 import { foundChain, layHosts } from './found-chain.ts'
 import { Host } from './host.ts'
-import { journalctl } from './journalctl.ts'
 import { hostEnvironment, type LabInfo, labFiles } from './layout.ts'
 import { daNamespace, type LabPlan, labRunbook } from './plan.ts'
 import { answerShims } from './shim-calls.ts'
 import { writeShims } from './shims.ts'
 import { type LabSshServer, startSshServer } from './ssh-server.ts'
-import { systemctl } from './systemctl.ts'
+import { journalctl } from './systemd/journalctl.ts'
+import { systemctl } from './systemd/systemctl.ts'
 
 const [planFile = ''] = process.argv.slice(2)
 const plan = JSON.parse(readFileSync(planFile, 'utf8')) as LabPlan

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { mergeConfig } from '../evnode/config.ts'
+import { mergeConfig } from '../evnode/config/config.ts'
 import { hostEnvironment, hostFiles, type LabHost, type LabInfo, labFiles } from './layout.ts'
 import { applicationOf, daNamespace, type LabPlan } from './plan.ts'
 

@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { writeJournal } from './journal-files.ts'
 import { hostEnvironment, hostFiles } from './layout.ts'
 import { kill, processesMarked } from './marked-processes.ts'
-import { Service } from './service.ts'
-import { loadUnit, stampOf } from './unit-text.ts'
+import { writeJournal } from './systemd/journal-files.ts'
+import { Service } from './systemd/service.ts'
+import { loadUnit, stampOf } from './systemd/unit-text.ts'
 
 const wants = 'multi-user.target.wants'
 

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'no
 import { connect } from 'node:net'
 import { join, resolve } from 'node:path'
 import { EvhaError, usage } from '../base/errors.ts'
-import { nodeRpc } from '../evnode/rpc.ts'
+import { nodeRpc } from '../evnode/rpc/rpc.ts'
 import { labControl } from './control.ts'
 import { clearRemains } from './down.ts'
 import { hostFiles, type LabInfo, labFiles } from './layout.ts'

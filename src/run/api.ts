@@ -1,5 +1,5 @@
 import type { Failure } from '../base/errors.ts'
-import type { PassphraseOf } from '../remote/ssh-target.ts'
+import type { PassphraseOf } from '../remote/ssh/target.ts'
 import type { Approver, Observer } from './drive/observer.ts'
 import type { checkSchema } from './json/check.ts'
 import type { Described } from './json/fields.ts'
@@ -7,8 +7,8 @@ import type { reportSchema } from './json/report.ts'
 import type { statusSchema } from './json/status.ts'
 import type { World } from './world.ts'
 
-export type { Producing } from '../steps/chain/producing.ts'
-export type { Finding } from '../steps/finding.ts'
+export type { Producing } from '../steps/shared/chain/producing.ts'
+export type { Finding } from '../steps/shared/finding.ts'
 
 /** What every command that drives a run needs. */
 export interface DriveOptions {

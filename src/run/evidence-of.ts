@@ -1,8 +1,8 @@
 import type { SignedTwice } from '../machine/context.ts'
-import { membersLeft } from '../steps/abort/return-decision.ts'
-import type { ClientStand, ClientStands, Facts, Replayed } from '../steps/facts.ts'
-import { replayInWords } from '../steps/gates/prediction.ts'
-import type { Replay } from '../steps/window-figures.ts'
+import { membersLeft } from '../steps/migrate/abort/return-decision.ts'
+import { replayInWords } from '../steps/migrate/gates/prediction.ts'
+import type { ClientStand, ClientStands, Facts, Replayed } from '../steps/shared/facts.ts'
+import type { Replay } from '../steps/shared/window-figures.ts'
 
 /** Label and value. */
 export type EvidenceRow = readonly [label: string, value: string]

@@ -1,11 +1,11 @@
 import type { Secret } from '../base/secret.ts'
 import { type AuditEntry, audited } from '../remote/audit.ts'
 import { retrying } from '../remote/retry.ts'
-import { openSsh } from '../remote/ssh.ts'
-import { sshRoute } from '../remote/ssh-route.ts'
-import type { PassphraseOf } from '../remote/ssh-target.ts'
+import { sshRoute } from '../remote/ssh/route.ts'
+import { openSsh } from '../remote/ssh/ssh.ts'
+import type { PassphraseOf } from '../remote/ssh/target.ts'
 import type { LoadedRunbook } from '../runbook/load.ts'
-import type { Host } from '../steps/step.ts'
+import type { Host } from '../steps/shared/step.ts'
 
 /** A connection to each node of the runbook, made at its first use. `note` receives every command. */
 export async function openHosts(

@@ -1,9 +1,9 @@
 import { usage } from '../base/errors.ts'
 import type { JournalRecord } from '../journal/record.ts'
 import { type StateRow, stateRow } from '../machine/graph.ts'
-import { migration } from './migration.ts'
 import type { Procedure } from './procedure.ts'
-import { procedures } from './procedures.ts'
+import { procedures } from './procedures/all.ts'
+import { migration } from './procedures/migrate.ts'
 
 /** The procedure of a run, by its journal. */
 export function procedureIn(records: readonly JournalRecord[]): Procedure {

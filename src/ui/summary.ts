@@ -1,9 +1,9 @@
 import type { Report } from '../run/api.ts'
 import { twoColumns, wrap } from './columns.ts'
-import { outcomeSentence, resultOf, seenAtEnd } from './outcome-text.ts'
 import { printable } from './printable.ts'
-import { hasResult, resultRows, standInNote, standstillRows } from './result-rows.ts'
+import { hasResult, resultRows, standInNote, standstillRows } from './report/result-rows.ts'
 import { type Palette, plain } from './style.ts'
+import { outcomeSentence, resultOf, seenAtEnd } from './text/outcome.ts'
 
 /** The few lines at the end of a command that drove a run. */
 export function summaryText(

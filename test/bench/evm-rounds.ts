@@ -1,7 +1,7 @@
 import type { JournalRecord } from '../../src/journal/record.ts'
 import { windowsIn } from '../../src/run/window/seen-windows.ts'
-import type { Facts, Replayed } from '../../src/steps/facts.ts'
-import type { Replay, WindowTimes } from '../../src/steps/window-figures.ts'
+import type { Facts, Replayed } from '../../src/steps/shared/facts.ts'
+import type { Replay, WindowTimes } from '../../src/steps/shared/window-figures.ts'
 import type { WindowRound } from './window-round.ts'
 
 /**

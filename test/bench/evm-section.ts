@@ -1,5 +1,5 @@
 import { type WindowPart, windowPartNames } from '../../src/base/names.ts'
-import { replayMs, windowParts } from '../../src/steps/gates/prediction.ts'
+import { replayMs, windowParts } from '../../src/steps/migrate/gates/prediction.ts'
 import { type EvmRound, farthestOf, hostsOf, type Kind, type ReplayRound } from './evm-rounds.ts'
 import { counted, quantile } from './figures.ts'
 import { atMost, goalTable } from './goals.ts'

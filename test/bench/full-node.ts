@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs'
-import { mergeConfig } from '../../src/evnode/config.ts'
+import { mergeConfig } from '../../src/evnode/config/config.ts'
 import { peerIdOf } from '../../src/evnode/peer-id.ts'
 import { heightOf } from '../hosts/blocks.ts'
 import { addressOf, did, type Hosts, until } from '../hosts/hosts.ts'

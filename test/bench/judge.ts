@@ -1,7 +1,7 @@
 // Judges a cutover by the nodes' own blocks and by systemd's journal on the hosts. This is the same for every way of
 // migrating, and independent of the tool.
-import { type LogLine, readLogLine } from '../../src/evnode/log-line.ts'
-import { meaningOf } from '../../src/evnode/logs.ts'
+import { type LogLine, readLogLine } from '../../src/evnode/log/line.ts'
+import { meaningOf } from '../../src/evnode/log/logs.ts'
 import { type Chain, chainOf } from '../hosts/blocks.ts'
 import type { Hosts } from '../hosts/hosts.ts'
 

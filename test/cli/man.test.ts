@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'
 import { everyCommand, treeOf } from '../../src/cli/command-tree.ts'
+import { manPage } from '../../src/cli/commands/tools/man.ts'
 import { exitCodes } from '../../src/cli/exit-codes.ts'
-import { manPage } from '../../src/cli/man.ts'
 import { buildProgram } from '../../src/cli/program.ts'
 
 const program = buildProgram(() => () => Promise.resolve())

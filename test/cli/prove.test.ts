@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from 'vitest'
-import { proofResult } from '../../src/cli/prove.ts'
+import { proofResult } from '../../src/cli/commands/tools/prove.ts'
 import { type Proof, proveMachine } from '../../src/machine/proof/prove.ts'
 import { tableMutants } from '../machine/proof/table-mutants.ts'
 import { built, evha } from './built.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { changesBetween } from '../../src/cli/watch-check.ts'
+import { changesBetween } from '../../src/cli/commands/watch-check.ts'
 import type { CheckReport, Finding } from '../../src/run/api.ts'
 
 const report = (...findings: Finding[]): CheckReport => ({

@@ -1,6 +1,6 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { leaseSeconds } from '../../src/journal/lease-standing.ts'
+import { leaseSeconds } from '../../src/journal/lease/standing.ts'
 import { hostFiles, type LabInfo } from '../../src/lab/layout.ts'
 
 /**

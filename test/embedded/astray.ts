@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
-import { parseUnit, unitList } from '../../src/evnode/unit.ts'
+import { parseUnit, unitList } from '../../src/evnode/unit/unit.ts'
 import type { Lab } from './lab.ts'
 
 /** A node does not roll back this many blocks by itself. */

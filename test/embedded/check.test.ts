@@ -12,7 +12,7 @@ import {
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { nodeRpc } from '../../src/evnode/rpc.ts'
+import { nodeRpc } from '../../src/evnode/rpc/rpc.ts'
 import { labFiles } from '../../src/lab/layout.ts'
 import type { CheckReport } from '../../src/run/api.ts'
 import type { DoneFix } from '../../src/run/check/fix.ts'

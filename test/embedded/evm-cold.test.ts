@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { replayMsPerBlock } from '../../src/evnode/execution.ts'
 import type { Report } from '../../src/run/api.ts'
-import type { Facts } from '../../src/steps/facts.ts'
-import { steps as realSteps } from '../../src/steps/registry.ts'
-import type { StepContext } from '../../src/steps/step.ts'
+import { steps as realSteps } from '../../src/steps/migrate/steps.ts'
+import type { Facts } from '../../src/steps/shared/facts.ts'
+import type { StepContext } from '../../src/steps/shared/step.ts'
 import { andThen, driveWith, type Lab, type Replaced, withLab } from './lab.ts'
 
 test(

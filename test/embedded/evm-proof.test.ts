@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
-import { steps as realSteps } from '../../src/steps/registry.ts'
+import { steps as realSteps } from '../../src/steps/migrate/steps.ts'
 import { type RunningClient, startExecutionClient } from '../execution-client.ts'
 import { confirm, driveWith, type Lab, type Replaced, withLab } from './lab.ts'
 

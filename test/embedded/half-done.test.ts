@@ -5,8 +5,8 @@ import { expect, test } from 'vitest'
 import type { StepName } from '../../src/base/names.ts'
 import type { Remote } from '../../src/remote/remote.ts'
 import type { RunEnd } from '../../src/run/api.ts'
-import { steps } from '../../src/steps/registry.ts'
-import type { Host, Step, StepContext } from '../../src/steps/step.ts'
+import { steps } from '../../src/steps/migrate/steps.ts'
+import type { Host, Step, StepContext } from '../../src/steps/shared/step.ts'
 import { abortWith, driveWith, filesOf, type Lab, type Replaced, withLab } from './lab.ts'
 
 /** Steps that change hosts and that a resumed run repeats. */

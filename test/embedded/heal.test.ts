@@ -1,7 +1,7 @@
 // @module-tag shard-5
 // Members that do not come in by themselves after the commit are restarted, or reported.
 import { expect, test } from 'vitest'
-import { steps } from '../../src/steps/registry.ts'
+import { steps } from '../../src/steps/migrate/steps.ts'
 import { shownOf } from './chain.ts'
 import { andThen, driveWith, type Lab, type Replaced, withLab } from './lab.ts'
 

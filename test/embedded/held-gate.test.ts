@@ -3,9 +3,9 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { stuck } from '../../src/steps/ask.ts'
-import type { Facts } from '../../src/steps/facts.ts'
-import { steps } from '../../src/steps/registry.ts'
+import { steps } from '../../src/steps/migrate/steps.ts'
+import type { Facts } from '../../src/steps/shared/facts.ts'
+import { stuck } from '../../src/steps/shared/run-command.ts'
 import { confirm, driveWith, type Lab, migrate, withLab } from './lab.ts'
 import { layOldTables } from './old-tables.ts'
 

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { startRun } from '../../src/run/drive/drive.ts'
-import { migration } from '../../src/run/migration.ts'
+import { migration } from '../../src/run/procedures/migrate.ts'
 
 const [runbook = '', stateDir = '', chain = '', answer = ''] = process.argv.slice(2)
 const say = (text: string) => process.stdout.write(`${text}\n`)

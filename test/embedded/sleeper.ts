@@ -4,9 +4,9 @@
 import type { Command } from '../../src/base/command.ts'
 import type { Gate } from '../../src/base/names.ts'
 import { startRun } from '../../src/run/drive/drive.ts'
-import { migration } from '../../src/run/migration.ts'
+import { migration } from '../../src/run/procedures/migrate.ts'
 import { realWorld } from '../../src/run/world.ts'
-import { deadManWasFirst } from '../../src/steps/dead-man/commands.ts'
+import { deadManWasFirst } from '../../src/steps/shared/dead-man/commands.ts'
 import { silentObserver } from '../run/silent-observer.ts'
 
 const [runbook = '', stateDir = '', chain = '', sleepBefore = '', guard = ''] = process.argv.slice(2)

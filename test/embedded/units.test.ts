@@ -1,7 +1,7 @@
 // @module-tag shard-2
 // A member's unit that its host cannot start: at most one window may find it.
 import { expect, test } from 'vitest'
-import { steps } from '../../src/steps/registry.ts'
+import { steps } from '../../src/steps/migrate/steps.ts'
 import { nextBlockOf } from './chain.ts'
 import { andThen, driveWith, type Lab, resumeWith, withLab } from './lab.ts'
 

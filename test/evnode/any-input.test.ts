@@ -15,39 +15,44 @@ import {
   libp2pPublicKey,
   verifySignature,
 } from '../../src/evnode/block.ts'
-import { mergeConfig, readConfig } from '../../src/evnode/config.ts'
-import { configProblems } from '../../src/evnode/config-problems.ts'
+import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
+import { durationMs } from '../../src/evnode/config/go-duration.ts'
+import { whyNotDiffer } from '../../src/evnode/config/may-differ.ts'
+import { configProblems } from '../../src/evnode/config/problems.ts'
 import { type Container, homeIn } from '../../src/evnode/container.ts'
 import { daClient, daTarget } from '../../src/evnode/da.ts'
 import { decodeHeaderBlob } from '../../src/evnode/da-blob.ts'
-import { jwtSecretIn } from '../../src/evnode/engine-token.ts'
-import { environmentFiles, variablesOf } from '../../src/evnode/environment.ts'
-import { readEnvironmentFile } from '../../src/evnode/environment-file.ts'
-import { explainError, memberNeverIn, storeIsBroken, storeIsOther } from '../../src/evnode/errors.ts'
-import { execWords, parseExecLine } from '../../src/evnode/exec-start.ts'
 import { executionClientOf, executionFlagProblems } from '../../src/evnode/execution.ts'
-import { askEngine, executionRpc } from '../../src/evnode/execution-rpc.ts'
 import { readGenesis } from '../../src/evnode/genesis.ts'
-import { durationMs } from '../../src/evnode/go-duration.ts'
-import { urlTarget, withoutLogin } from '../../src/evnode/json-rpc.ts'
-import { readLogLine } from '../../src/evnode/log-line.ts'
-import { eventOf, readLog } from '../../src/evnode/logs.ts'
-import { whyNotDiffer } from '../../src/evnode/may-differ.ts'
-import { homeOfStart, isNodeStart, needsEnvironment, nodeCommand } from '../../src/evnode/node-command.ts'
+import { explainError, memberNeverIn, storeIsBroken, storeIsOther } from '../../src/evnode/log/errors.ts'
+import { readLogLine } from '../../src/evnode/log/line.ts'
+import { eventOf, readLog } from '../../src/evnode/log/logs.ts'
 import { peerIdOf } from '../../src/evnode/peer-id.ts'
-import { membersInRaftLog } from '../../src/evnode/raft-members.ts'
-import { nodeRpc, type Open } from '../../src/evnode/rpc.ts'
-import { namespacesIn, netInfoIn, peerAddressesIn, stateIn } from '../../src/evnode/rpc-answers.ts'
-import { seenFromHost } from '../../src/evnode/seen-from-host.ts'
+import { namespacesIn, netInfoIn, peerAddressesIn, stateIn } from '../../src/evnode/rpc/answers.ts'
+import { jwtSecretIn } from '../../src/evnode/rpc/engine-token.ts'
+import { askEngine, executionRpc } from '../../src/evnode/rpc/execution-rpc.ts'
+import { urlTarget, withoutLogin } from '../../src/evnode/rpc/json-rpc.ts'
+import { nodeRpc, type Open } from '../../src/evnode/rpc/rpc.ts'
+import { seenFromHost } from '../../src/evnode/rpc/seen-from-host.ts'
 import { readSigner } from '../../src/evnode/signer.ts'
-import { isTable, readOfflineHeight, storeAmong } from '../../src/evnode/store.ts'
-import { specifiersOf, withSpecifiers } from '../../src/evnode/surroundings.ts'
-import { parseUnit } from '../../src/evnode/unit-file.ts'
-import { fullNodeUnit } from '../../src/evnode/unit-full-node.ts'
-import { unitNeeds } from '../../src/evnode/unit-needs.ts'
-import { unitProblems } from '../../src/evnode/unit-problems.ts'
-import { raftUnit, withoutReplaced } from '../../src/evnode/unit-raft.ts'
-import { aloneUnit, frameUnit } from '../../src/evnode/unit-trial.ts'
+import { membersInRaftLog } from '../../src/evnode/store/raft-members.ts'
+import { isTable, readOfflineHeight, storeAmong } from '../../src/evnode/store/store.ts'
+import { environmentFiles, variablesOf } from '../../src/evnode/unit/environment.ts'
+import { readEnvironmentFile } from '../../src/evnode/unit/environment-file.ts'
+import { execWords, parseExecLine } from '../../src/evnode/unit/exec-start.ts'
+import { parseUnit } from '../../src/evnode/unit/file.ts'
+import { fullNodeUnit } from '../../src/evnode/unit/full-node.ts'
+import { unitNeeds } from '../../src/evnode/unit/needs.ts'
+import {
+  homeOfStart,
+  isNodeStart,
+  needsEnvironment,
+  nodeCommand,
+} from '../../src/evnode/unit/node-command.ts'
+import { unitProblems } from '../../src/evnode/unit/problems.ts'
+import { raftUnit, withoutReplaced } from '../../src/evnode/unit/raft.ts'
+import { specifiersOf, withSpecifiers } from '../../src/evnode/unit/surroundings.ts'
+import { aloneUnit, frameUnit } from '../../src/evnode/unit/trial.ts'
 import { binaryProblem, versionProblem } from '../../src/evnode/version.ts'
 import { fieldsOf } from '../../src/evnode/wire.ts'
 import { fixture } from './fixture.ts'
@@ -352,7 +357,8 @@ test('every function of src/evnode that reads text, bytes or JSON gets random in
   const dir = join(import.meta.dirname, '..', '..', 'src', 'evnode')
   const takes =
     /^export (?:async )?(?:function|const) (\w+)(?: = )?\(\s*[^):]+: (?:readonly )?(?:string|Buffer|Unit|unknown|Json)\b/gm
-  const found = readdirSync(dir).flatMap((name) =>
+  const files = readdirSync(dir, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'))
+  const found = files.flatMap((name) =>
     [...readFileSync(join(dir, name), 'utf8').matchAll(takes)].map(([, made = '']) => made),
   )
   const here = readFileSync(import.meta.filename, 'utf8').split('/** Functions of src/evnode')[0] ?? ''

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { readConfig } from '../../src/evnode/config.ts'
-import { configProblems } from '../../src/evnode/config-problems.ts'
+import { readConfig } from '../../src/evnode/config/config.ts'
+import { configProblems } from '../../src/evnode/config/problems.ts'
 import { fixture } from './fixture.ts'
 
 const recorded = fixture('homes/node-1/evnode.yaml')

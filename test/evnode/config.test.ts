@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { EvhaError } from '../../src/base/errors.ts'
-import { mergeConfig, readConfig } from '../../src/evnode/config.ts'
+import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
 import { fixture } from './fixture.ts'
 
 const recorded = fixture('homes/node-1/evnode.yaml')

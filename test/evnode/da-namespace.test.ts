@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { readConfig } from '../../src/evnode/config.ts'
+import { readConfig } from '../../src/evnode/config/config.ts'
 import { namespaceHexOf } from '../../src/evnode/da-namespace.ts'
-import { namespacesIn } from '../../src/evnode/rpc-answers.ts'
+import { namespacesIn } from '../../src/evnode/rpc/answers.ts'
 import { fixture } from './fixture.ts'
 
 test('the namespace in the recorded configuration is the one that its running node reported', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { readEnvironmentFile } from '../../src/evnode/environment-file.ts'
+import { readEnvironmentFile } from '../../src/evnode/unit/environment-file.ts'
 
 const read = (text: string) => Object.fromEntries(readEnvironmentFile(text))
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { explainError } from '../../src/evnode/errors.ts'
+import { explainError } from '../../src/evnode/log/errors.ts'
 import { fixture } from './fixture.ts'
 
 const recorded = fixture('errors.tsv')

@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { EvhaError } from '../../src/base/errors.ts'
-import { execQuote, execWords, parseExecLine, plainValue } from '../../src/evnode/exec-start.ts'
-import { givenWords } from '../../src/evnode/surroundings.ts'
+import { execQuote, execWords, parseExecLine, plainValue } from '../../src/evnode/unit/exec-start.ts'
+import { givenWords } from '../../src/evnode/unit/surroundings.ts'
 
 const values = (line: string) => execWords(line).map(plainValue)
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { executionClientOf, executionFlagProblems, noFeeRecipient } from '../../src/evnode/execution.ts'
-import { nodeCommand, parseUnit } from '../../src/evnode/unit.ts'
+import { nodeCommand, parseUnit } from '../../src/evnode/unit/unit.ts'
 
 const commandWith = (flags: string) => nodeCommand(parseUnit(`[Service]\nExecStart=/x start ${flags}\n`))
 const clientOf = (flags: string) => executionClientOf(commandWith(flags))

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { durationMs, durationText } from '../../src/evnode/go-duration.ts'
+import { durationMs, durationText } from '../../src/evnode/config/go-duration.ts'
 
 test.each([
   ['1m0s', 60_000],

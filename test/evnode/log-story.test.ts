@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { LogReader, type LogStory } from '../../src/evnode/log-story.ts'
+import { LogReader, type LogStory } from '../../src/evnode/log/story.ts'
 import { fixture } from './fixture.ts'
 
 function storyOf(text: string): LogStory {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { readLogLine } from '../../src/evnode/log-line.ts'
-import { eventOf, type LogEvent, readLog } from '../../src/evnode/logs.ts'
+import { readLogLine } from '../../src/evnode/log/line.ts'
+import { eventOf, type LogEvent, readLog } from '../../src/evnode/log/logs.ts'
 import { fixture } from './fixture.ts'
 
 const kinds = (events: readonly LogEvent[]) => events.map(({ kind }) => kind)

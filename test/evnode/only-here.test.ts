@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { expect, test } from 'vitest'
-import { readConfig } from '../../src/evnode/config.ts'
+import { readConfig } from '../../src/evnode/config/config.ts'
 import { defaults } from '../../src/runbook/defaults.ts'
 
 const src = join(import.meta.dirname, '..', '..', 'src')
@@ -59,7 +59,8 @@ const code = (text: string) => text.replace(/^\s*\/\*[\s\S]*?\*\//gm, '').replac
 
 test('there is something to test, and the patterns match their targets', () => {
   expect(files.length).toBeGreaterThan(100)
-  const evnode = readdirSync(join(src, 'evnode'))
+  const evnode = readdirSync(join(src, 'evnode'), { recursive: true, encoding: 'utf8' })
+    .filter((name) => /\.(ts|sh)$/.test(name))
     .map((name) => readFileSync(join(src, 'evnode', name), 'utf8'))
     .join('\n')
   const inEvnode = facts.filter(([, pattern]) => pattern.test(evnode)).map(([what]) => what)

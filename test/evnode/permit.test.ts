@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { permitDropIn, permitDropInName } from '../../src/evnode/permit.ts'
-import { parseUnit, unitList } from '../../src/evnode/unit.ts'
+import { permitDropIn, permitDropInName } from '../../src/evnode/unit/permit.ts'
+import { parseUnit, unitList } from '../../src/evnode/unit/unit.ts'
 
 test.each(['single', 'raft'] as const)('a unit in %s mode needs one of two files', (mode) => {
   const text = permitDropIn({ mode, durableDir: '/var/lib/evha/permits', volatileDir: '/run/evha/permits/' })

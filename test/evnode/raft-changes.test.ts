@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { EvhaError } from '../../src/base/errors.ts'
-import { mergeConfig, readConfig } from '../../src/evnode/config.ts'
-import { type Member, raftChanges } from '../../src/evnode/raft-changes.ts'
-import { nodeTiming } from '../../src/evnode/timing.ts'
+import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
+import { type Member, raftChanges } from '../../src/evnode/config/raft-changes.ts'
+import { nodeTiming } from '../../src/evnode/config/timing.ts'
 import { fixture } from './fixture.ts'
 
 const peerIds = fixture('homes/expected.txt')

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { highestInRaftLog } from '../../src/evnode/raft-heights.ts'
+import { highestInRaftLog } from '../../src/evnode/store/raft-heights.ts'
 
 const real = gunzipSync(
   readFileSync(join(import.meta.dirname, '..', 'fixtures', 'evnode', 'raft/raft-log.db.gz')),

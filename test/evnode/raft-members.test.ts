@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { expect, test } from 'vitest'
-import { membersInRaftLog } from '../../src/evnode/raft-members.ts'
+import { membersInRaftLog } from '../../src/evnode/store/raft-members.ts'
 
 const recorded = (name: string) =>
   gunzipSync(readFileSync(join(import.meta.dirname, '..', 'fixtures', 'evnode', name)))

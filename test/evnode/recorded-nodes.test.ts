@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
-import { mergeConfig, readConfig } from '../../src/evnode/config.ts'
-import { configProblems } from '../../src/evnode/config-problems.ts'
+import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
+import { configProblems } from '../../src/evnode/config/problems.ts'
+import { raftChanges } from '../../src/evnode/config/raft-changes.ts'
+import { nodeTiming } from '../../src/evnode/config/timing.ts'
 import { readGenesis } from '../../src/evnode/genesis.ts'
 import { peerIdOf } from '../../src/evnode/peer-id.ts'
-import { raftChanges } from '../../src/evnode/raft-changes.ts'
 import { readSigner } from '../../src/evnode/signer.ts'
-import { nodeTiming } from '../../src/evnode/timing.ts'
 import { fixture } from './fixture.ts'
 
 const nodes = ['node-1', 'node-2', 'node-3']

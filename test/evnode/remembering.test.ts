@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { remembering } from '../../src/evnode/remembering.ts'
+import { remembering } from '../../src/evnode/rpc/remembering.ts'
 
 test('the same question gives the remembered answer; another text or other values are computed', () => {
   const asked: string[] = []

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { readConfig } from '../../src/evnode/config.ts'
+import { readConfig } from '../../src/evnode/config/config.ts'
 import { type Container, homeIn } from '../../src/evnode/container.ts'
-import { seenFromHost } from '../../src/evnode/seen-from-host.ts'
+import { seenFromHost } from '../../src/evnode/rpc/seen-from-host.ts'
 
 const volume = { source: '/var/lib/docker/volumes/chain_data/_data', destination: '/root/.evm' }
 

@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest'
-import { databaseDirs, lockDirOf, offlineHeightArgv, readOfflineHeight } from '../../src/evnode/store.ts'
+import {
+  databaseDirs,
+  lockDirOf,
+  offlineHeightArgv,
+  readOfflineHeight,
+} from '../../src/evnode/store/store.ts'
 import { fixture } from './fixture.ts'
 
 const lastLine = (name: string) =>

@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { mergeConfig, readConfig } from '../../src/evnode/config.ts'
-import { executionClientOf } from '../../src/evnode/execution.ts'
+import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
 import {
   ballastDir,
   plainSettings,
@@ -10,8 +9,9 @@ import {
   settingsOf,
   singleConfig,
   singleUnit,
-} from '../../src/evnode/throwaway.ts'
-import { nodeCommand, parseUnit } from '../../src/evnode/unit.ts'
+} from '../../src/evnode/config/throwaway.ts'
+import { executionClientOf } from '../../src/evnode/execution.ts'
+import { nodeCommand, parseUnit } from '../../src/evnode/unit/unit.ts'
 
 const found = readFileSync(
   join(import.meta.dirname, '..', 'fixtures', 'evnode', 'homes', 'node-1', 'evnode.yaml'),

@@ -1,6 +1,12 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { distantNodes, isTooShort, nodeTiming, timingAsked, timingFor } from '../../src/evnode/timing.ts'
+import {
+  distantNodes,
+  isTooShort,
+  nodeTiming,
+  timingAsked,
+  timingFor,
+} from '../../src/evnode/config/timing.ts'
 
 test.each([null, 0.2, 23, 50])("with %s ms the node's defaults apply", (rtt) => {
   expect(timingFor(rtt)).toMatchObject(nodeTiming)

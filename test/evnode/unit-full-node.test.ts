@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { nodeCommand, parseUnit, unitValue } from '../../src/evnode/unit.ts'
-import { fullNodeUnit } from '../../src/evnode/unit-full-node.ts'
+import { fullNodeUnit } from '../../src/evnode/unit/full-node.ts'
+import { nodeCommand, parseUnit, unitValue } from '../../src/evnode/unit/unit.ts'
 
 const sequencer = parseUnit(
   `[Unit]

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { parseUnit } from '../../src/evnode/unit.ts'
-import { unitNeeds } from '../../src/evnode/unit-needs.ts'
+import { unitNeeds } from '../../src/evnode/unit/needs.ts'
+import { parseUnit } from '../../src/evnode/unit/unit.ts'
 
 const needsOf = (text: string) =>
   unitNeeds(parseUnit(text)).map(({ kind, name, written }) => `${kind} ${name} by ${written}`)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { homeOfStart, nodeCommand, parseUnit, unitValue } from '../../src/evnode/unit.ts'
-import { unitOfProcess } from '../../src/evnode/unit-of-process.ts'
+import { unitOfProcess } from '../../src/evnode/unit/of-process.ts'
+import { homeOfStart, nodeCommand, parseUnit, unitValue } from '../../src/evnode/unit/unit.ts'
 
 const node = {
   program: '/usr/local/bin/testapp',

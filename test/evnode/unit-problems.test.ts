@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { dangerousNames, environmentFiles, unitEnvironment } from '../../src/evnode/environment.ts'
-import { parseUnit } from '../../src/evnode/unit.ts'
-import { unitProblems } from '../../src/evnode/unit-problems.ts'
+import { dangerousNames, environmentFiles, unitEnvironment } from '../../src/evnode/unit/environment.ts'
+import { unitProblems } from '../../src/evnode/unit/problems.ts'
+import { parseUnit } from '../../src/evnode/unit/unit.ts'
 
 const good =
   '[Service]\nUser=ev-node\nExecStart=/usr/bin/testapp start --home /h\nEnvironment=GOMAXPROCS=2 HOME=/h\n'

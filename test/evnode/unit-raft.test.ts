@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { Secret } from '../../src/base/secret.ts'
-import { mergeConfig, readConfig } from '../../src/evnode/config.ts'
-import { flagOverrides, nodeCommand, parseUnit, unitList, unitValue } from '../../src/evnode/unit.ts'
-import { raftUnit } from '../../src/evnode/unit-raft.ts'
+import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
+import { raftUnit } from '../../src/evnode/unit/raft.ts'
+import { flagOverrides, nodeCommand, parseUnit, unitList, unitValue } from '../../src/evnode/unit/unit.ts'
 import { fixture } from './fixture.ts'
 
 const text = `# mine

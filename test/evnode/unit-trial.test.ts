@@ -1,7 +1,7 @@
 // The unit of a member on trial has everything that its start needs, and nothing that affects others.
 import { expect, test } from 'vitest'
-import { nodeCommand, parseUnit, unitList, unitValue } from '../../src/evnode/unit.ts'
-import { aloneUnit, frameUnit, type TrialInput } from '../../src/evnode/unit-trial.ts'
+import { aloneUnit, frameUnit, type TrialInput } from '../../src/evnode/unit/trial.ts'
+import { nodeCommand, parseUnit, unitList, unitValue } from '../../src/evnode/unit/unit.ts'
 
 const unit = parseUnit(
   `[Unit]

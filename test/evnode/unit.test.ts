@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { EvhaError } from '../../src/base/errors.ts'
-import { flagOverrides, nodeCommand, parseUnit, unitList, unitValue } from '../../src/evnode/unit.ts'
-import { unitEntries } from '../../src/evnode/unit-file.ts'
+import { unitEntries } from '../../src/evnode/unit/file.ts'
+import { flagOverrides, nodeCommand, parseUnit, unitList, unitValue } from '../../src/evnode/unit/unit.ts'
 
 const service = (exec: string) => `[Unit]\nDescription=x\n[Service]\n${exec}\n`
 const starting = (line: string) => nodeCommand(parseUnit(service(`ExecStart=${line}`)))

@@ -1,8 +1,8 @@
 // The questions to a node that only tests ask.
 import { wholeOf } from '../../src/evnode/block.ts'
-import { exchange, withoutEmpty } from '../../src/evnode/exchange.ts'
 import { isObject, type Json } from '../../src/evnode/json.ts'
-import { type Answer, ask, known, nodeRpc, type Open, type RpcOptions } from '../../src/evnode/rpc.ts'
+import { exchange, withoutEmpty } from '../../src/evnode/rpc/exchange.ts'
+import { type Answer, ask, known, nodeRpc, type Open, type RpcOptions } from '../../src/evnode/rpc/rpc.ts'
 
 export function wholeRpc(open: Open, options: RpcOptions) {
   const call = <T>(path: string, body: Json, read: (answer: Json) => T | undefined) =>

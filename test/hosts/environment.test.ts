@@ -1,9 +1,9 @@
 // Variables of a unit under a host's systemd: how evha reads them, and what a migration makes of them.
 import { expect } from 'vitest'
-import { variablesOf } from '../../src/evnode/environment.ts'
-import { parseExecLine } from '../../src/evnode/exec-start.ts'
-import { givenWords } from '../../src/evnode/surroundings.ts'
-import { parseUnit, specifiersOf } from '../../src/evnode/unit.ts'
+import { variablesOf } from '../../src/evnode/unit/environment.ts'
+import { parseExecLine } from '../../src/evnode/unit/exec-start.ts'
+import { givenWords } from '../../src/evnode/unit/surroundings.ts'
+import { parseUnit, specifiersOf } from '../../src/evnode/unit/unit.ts'
 import { heightOf, oneChain } from './blocks.ts'
 import { dropIn, passphrase } from './found-chain.ts'
 import {

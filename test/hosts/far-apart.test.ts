@@ -1,6 +1,6 @@
 // Hosts on three continents: 40 ms on each cable make 160 ms from one to another and back, too much for Raft's usual timeouts.
 import { expect } from 'vitest'
-import { readConfig } from '../../src/evnode/config.ts'
+import { readConfig } from '../../src/evnode/config/config.ts'
 import type { Report } from '../../src/run/api.ts'
 import { oneChain } from './blocks.ts'
 import { confirm, did, migrate, signedTwice, withHosts } from './hosts.ts'

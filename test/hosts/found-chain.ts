@@ -1,4 +1,4 @@
-import { mergeConfig } from '../../src/evnode/config.ts'
+import { mergeConfig } from '../../src/evnode/config/config.ts'
 import { heightOf } from './blocks.ts'
 import { foundClients } from './found-clients.ts'
 import { type Application, addressOf, did, type Hosts, until } from './hosts.ts'

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { type Copy, chooseCopy, epochOf } from '../../src/journal/choose-copy.ts'
+import { type Copy, chooseCopy, epochOf } from '../../src/journal/copies/choose.ts'
 import { encodeLine, lineHash, noPrevious } from '../../src/journal/line.ts'
 import { parseJournal } from '../../src/journal/read-journal.ts'
 import type { Entry } from '../../src/journal/record.ts'

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { stepNames } from '../../src/base/names.ts'
 import { edges, states } from '../../src/machine/graph.ts'
 import { migrateMachine } from '../../src/machine/migrate/table.ts'
-import { steps } from '../../src/steps/registry.ts'
+import { steps } from '../../src/steps/migrate/steps.ts'
 
 const all = edges(migrateMachine)
 

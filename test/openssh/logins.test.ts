@@ -5,8 +5,8 @@ import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { reads } from '../../src/base/command.ts'
-import { openSsh, type SshTarget } from '../../src/remote/ssh.ts'
-import { sshRoute } from '../../src/remote/ssh-route.ts'
+import { sshRoute } from '../../src/remote/ssh/route.ts'
+import { openSsh, type SshTarget } from '../../src/remote/ssh/ssh.ts'
 import { makeKey, noSshd, type OpenSsh, startOpenSsh } from './openssh.ts'
 
 const hello = reads('say hello', ['echo', 'hello'])

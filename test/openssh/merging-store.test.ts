@@ -2,9 +2,9 @@
 import { existsSync, rmSync, truncateSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { largeFileBytes } from '../../src/steps/host/read-parts.ts'
-import { copyRunning } from '../../src/steps/prepare/seeding/copy-running.ts'
-import type { Host } from '../../src/steps/step.ts'
+import { copyRunning } from '../../src/steps/shared/copy/copy-running.ts'
+import { largeFileBytes } from '../../src/steps/shared/host/transfer/read-parts.ts'
+import type { Host } from '../../src/steps/shared/step.ts'
 import { noSshd } from './openssh.ts'
 import { expectEqualStores, ground, seed, useGround } from './seeding-ground.ts'
 

@@ -9,7 +9,7 @@ import { changes, reads, script } from '../../src/base/command.ts'
 import { killDetached, startDetached, statusOfDetached } from '../../src/remote/detached.ts'
 import { relay } from '../../src/remote/relay.ts'
 import type { Remote } from '../../src/remote/remote.ts'
-import { openSsh } from '../../src/remote/ssh.ts'
+import { openSsh } from '../../src/remote/ssh/ssh.ts'
 import { makeKey, noSshd, type OpenSsh, startOpenSsh } from './openssh.ts'
 
 /** Behaviour that only a real sshd has: its session limit, its refusal of signals, its own process groups. */

@@ -5,12 +5,12 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSy
 import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach } from 'vitest'
-import { openSsh } from '../../src/remote/ssh.ts'
-import { realHands } from '../../src/run/drive/hands.ts'
+import { openSsh } from '../../src/remote/ssh/ssh.ts'
+import { realHands } from '../../src/run/drive/remote-ops.ts'
 import { type LoadedRunbook, runbookFromText } from '../../src/runbook/load.ts'
-import { closeWays, directWays } from '../../src/steps/prepare/seeding/direct-ways.ts'
-import { copyPass } from '../../src/steps/prepare/seeding/store-pass.ts'
-import type { Host, StepContext } from '../../src/steps/step.ts'
+import { closeWays, directWays } from '../../src/steps/shared/copy/direct-ways.ts'
+import { copyPass } from '../../src/steps/shared/copy/store-pass.ts'
+import type { Host, StepContext } from '../../src/steps/shared/step.ts'
 import { makeKey, type Sshd, startSshd } from './openssh.ts'
 
 interface Ground {

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { limits } from '../../src/base/limits.ts'
 import { killDetached, startDetached, statusOfDetached } from '../../src/remote/detached.ts'
 import type { Remote } from '../../src/remote/remote.ts'
-import { openSsh } from '../../src/remote/ssh.ts'
+import { openSsh } from '../../src/remote/ssh/ssh.ts'
 import { startServer, type TestServer } from './ssh-server.ts'
 
 let server: TestServer

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { fingerprint, parseKnownHosts, readKnownHosts } from '../../src/remote/known-hosts.ts'
+import { fingerprint, parseKnownHosts, readKnownHosts } from '../../src/remote/ssh/known-hosts.ts'
 
 const dir = mkdtempSync(join(tmpdir(), 'evha-known-'))
 afterAll(() => rmSync(dir, { recursive: true }))

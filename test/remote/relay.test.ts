@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { changes, reads, script } from '../../src/base/command.ts'
 import { relay } from '../../src/remote/relay.ts'
 import type { Remote } from '../../src/remote/remote.ts'
-import { openSsh } from '../../src/remote/ssh.ts'
+import { openSsh } from '../../src/remote/ssh/ssh.ts'
 import { startServer, type TestServer } from './ssh-server.ts'
 
 let servers: TestServer[]

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { sessions } from '../../src/remote/sessions.ts'
+import { sessions } from '../../src/remote/ssh/sessions.ts'
 
 test('places are given up to the limit, then in the order of the requests', async () => {
   const slots = sessions(2)

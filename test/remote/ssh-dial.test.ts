@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { changes } from '../../src/base/command.ts'
-import { openSsh } from '../../src/remote/ssh.ts'
-import { sshLimits } from '../../src/remote/ssh-target.ts'
+import { openSsh } from '../../src/remote/ssh/ssh.ts'
+import { sshLimits } from '../../src/remote/ssh/target.ts'
 import { echo, host, sleepers } from './ssh-host.ts'
 
 test('a port without a listener is unreachable, and so is a silent one', async () => {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
 import { reads } from '../../src/base/command.ts'
 import type { Remote } from '../../src/remote/remote.ts'
-import { openSsh, type SshLimits, type SshTarget } from '../../src/remote/ssh.ts'
+import { openSsh, type SshLimits, type SshTarget } from '../../src/remote/ssh/ssh.ts'
 import { type ServerOptions, startServer, type TestServer } from './ssh-server.ts'
 
 /** A server with a known key, and a connection to it; both are closed at the end of the test. */

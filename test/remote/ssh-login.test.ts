@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { Secret } from '../../src/base/secret.ts'
-import { openSsh } from '../../src/remote/ssh.ts'
+import { openSsh } from '../../src/remote/ssh/ssh.ts'
 import { echo, host } from './ssh-host.ts'
 import type { TestServer } from './ssh-server.ts'
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { reads } from '../../src/base/command.ts'
-import { fitsBecoming, fitsShell, untilMark } from '../../src/remote/ssh-shell.ts'
+import { fitsBecoming, fitsShell, untilMark } from '../../src/remote/ssh/shell.ts'
 
 test('the mark is found however the output is split, and everything before it is passed on unchanged', () => {
   const mark = 'aab'

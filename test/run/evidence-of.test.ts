@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { evidenceOf } from '../../src/run/evidence-of.ts'
-import type { Facts } from '../../src/steps/facts.ts'
+import type { Facts } from '../../src/steps/shared/facts.ts'
 
 const wayBack = (facts: Partial<Facts>) =>
   evidenceOf(facts).find(({ title }) => title === 'the way back')?.rows ?? []

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Clock } from '../../src/run/clock.ts'
 import { Forecast } from '../../src/run/window/forecast.ts'
-import type { Part } from '../../src/steps/window-figures.ts'
+import type { Part } from '../../src/steps/shared/window-figures.ts'
 import { viewIn } from '../machine/view-in.ts'
 
 const part = (name: Part['name'], p50Ms: number): Part => ({ name, p50Ms, p95Ms: p50Ms, source: 'default' })

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { stateRows } from '../../src/machine/graph.ts'
-import { procedures } from '../../src/run/procedures.ts'
+import { procedures } from '../../src/run/procedures/all.ts'
 
 test.each(procedures)('$name has what its table asks for: steps, their effects, gates', (procedure) => {
   const rows = stateRows(procedure.machine)

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest'
 import type { Proof } from '../../src/machine/proof/prove.ts'
 import { proveMachine } from '../../src/machine/proof/prove.ts'
 import { refuseUnproved } from '../../src/run/drive/refuse-unproved.ts'
-import { migration } from '../../src/run/migration.ts'
+import { migration } from '../../src/run/procedures/migrate.ts'
 import type { LoadedRunbook } from '../../src/runbook/load.ts'
-import { findingLines } from '../../src/ui/proof-text.ts'
+import { findingLines } from '../../src/ui/text/proof.ts'
 import { effectMutants } from '../machine/proof/effect-mutants.ts'
 
 const nodes = ['a', 'b', 'c'] as unknown as LoadedRunbook['nodes']

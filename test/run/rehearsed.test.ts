@@ -12,8 +12,8 @@ import {
 import { heldToRehearsal, rehearsedFor } from '../../src/run/rehearse/rehearsed.ts'
 import { subjectOf } from '../../src/run/rehearse/subject.ts'
 import { runbookFromText } from '../../src/runbook/load.ts'
-import { steps } from '../../src/steps/registry.ts'
-import type { StepContext, StepRegistry } from '../../src/steps/step.ts'
+import { steps } from '../../src/steps/migrate/steps.ts'
+import type { StepContext, StepRegistry } from '../../src/steps/shared/step.ts'
 
 let stateDir: string
 beforeEach(() => {

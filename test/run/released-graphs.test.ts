@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { edges } from '../../src/machine/graph.ts'
 import { goesOnFrom } from '../../src/run/graph-hash.ts'
-import { migration } from '../../src/run/migration.ts'
-import { procedures } from '../../src/run/procedures.ts'
+import { procedures } from '../../src/run/procedures/all.ts'
+import { migration } from '../../src/run/procedures/migrate.ts'
 
 type Row = readonly [
   from: string,

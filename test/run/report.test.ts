@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { JournalRecord } from '../../src/journal/record.ts'
 import { clientsIn, ownOverhead } from '../../src/run/report/migration-figures.ts'
-import type { Facts } from '../../src/steps/facts.ts'
+import type { Facts } from '../../src/steps/shared/facts.ts'
 
 const outcome = (step: string) => ({ type: 'outcome', step, ok: true }) as unknown as JournalRecord
 const resumed = { type: 'resumed' } as unknown as JournalRecord

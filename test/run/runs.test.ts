@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { readJournal } from '../../src/journal/read-journal.ts'
 import { runFiles } from '../../src/journal/runs.ts'
 import { runsIn } from '../../src/run/report/runs.ts'
-import { runsText } from '../../src/ui/runs-text.ts'
+import { runsText } from '../../src/ui/text/runs.ts'
 import { scratch } from '../journal/scratch.ts'
 
 const journals = join(import.meta.dirname, '..', 'fixtures', 'journals', '0.1.0-machine-3')

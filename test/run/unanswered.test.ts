@@ -4,7 +4,7 @@ import { stateRow } from '../../src/machine/graph.ts'
 import type { DriveOptions } from '../../src/run/api.ts'
 import type { OpenRun } from '../../src/run/drive/open-run.ts'
 import { mayConfirm, tellUnanswered } from '../../src/run/drive/unanswered.ts'
-import { migration } from '../../src/run/migration.ts'
+import { migration } from '../../src/run/procedures/migrate.ts'
 import { silentObserver } from './silent-observer.ts'
 
 const chain = 'demo'

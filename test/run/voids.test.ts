@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { advance, ignores, type Snapshot, viewOf } from '../../src/machine/decider.ts'
 import type { DeadMen } from '../../src/run/window/dead-men.ts'
-import { Voids } from '../../src/run/window/voids.ts'
+import { Voids } from '../../src/run/window/preemptions.ts'
 import { noAlarm, type Watch } from '../../src/run/window/watch.ts'
 import { pathsWhere, recordedRun } from './recorded-run.ts'
 

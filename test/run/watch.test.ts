@@ -6,11 +6,11 @@ import type { Command } from '../../src/base/command.ts'
 import { type Block, blockHash, encodeHeader, type Header, libp2pPublicKey } from '../../src/evnode/block.ts'
 import type { DaClient } from '../../src/evnode/da.ts'
 import type { HeaderBlob } from '../../src/evnode/da-blob.ts'
-import type { NodeRpc } from '../../src/evnode/rpc.ts'
+import type { NodeRpc } from '../../src/evnode/rpc/rpc.ts'
 import { proposerAddressOf } from '../../src/evnode/signer.ts'
 import { realClock } from '../../src/run/clock.ts'
 import { Watch } from '../../src/run/window/watch.ts'
-import type { Host, StepContext } from '../../src/steps/step.ts'
+import type { Host, StepContext } from '../../src/steps/shared/step.ts'
 import { viewIn } from '../machine/view-in.ts'
 
 function keyPair() {

@@ -3,7 +3,7 @@ import type { DriveOptions } from '../../src/run/api.ts'
 import { realClock } from '../../src/run/clock.ts'
 import { type AtGate, Gates } from '../../src/run/drive/gates.ts'
 import type { OpenRun } from '../../src/run/drive/open-run.ts'
-import type { Wishes } from '../../src/run/drive/wishes.ts'
+import type { Wishes } from '../../src/run/drive/operator-requests.ts'
 import type { Hooks } from '../../src/run/hooks/hooks.ts'
 
 interface Asked {

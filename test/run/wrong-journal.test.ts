@@ -9,7 +9,7 @@ import { encodeLine, lineHash, noPrevious } from '../../src/journal/line.ts'
 import type { Body } from '../../src/journal/record.ts'
 import type { RunFiles } from '../../src/journal/runs.ts'
 import { beginRun, closeRun, reopenRun } from '../../src/run/drive/open-run.ts'
-import { migration } from '../../src/run/migration.ts'
+import { migration } from '../../src/run/procedures/migrate.ts'
 import { loadRunbook } from '../../src/runbook/load.ts'
 import { refusedBy, scratch } from '../journal/scratch.ts'
 

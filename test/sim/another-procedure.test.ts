@@ -10,9 +10,9 @@ import { Sim } from './sim.ts'
 import { workstation } from './simulate.ts'
 import { card, visit } from './visit.ts'
 
-vi.mock('../../src/run/procedures.ts', async () => {
+vi.mock('../../src/run/procedures/all.ts', async () => {
   const [{ migration }, other] = await Promise.all([
-    import('../../src/run/migration.ts'),
+    import('../../src/run/procedures/migrate.ts'),
     import('./visit.ts'),
   ])
   return { procedures: [migration, other.visit] }

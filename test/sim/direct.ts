@@ -1,10 +1,17 @@
 import { createHash } from 'node:crypto'
 import type { Command } from '../../src/base/command.ts'
 import type { NodeSpec } from '../../src/runbook/node-spec.ts'
-import { fromInlet, sendOn } from '../../src/steps/host/direct-stream.ts'
-import { knock, knockAnswer, letIn, makeKey, noWay, shutOut } from '../../src/steps/host/run-key.ts'
-import { packStore } from '../../src/steps/host/store.ts'
-import { storeTree } from '../../src/steps/host/tree.ts'
+import { storeTree } from '../../src/steps/shared/host/files/tree.ts'
+import { fromInlet, sendOn } from '../../src/steps/shared/host/transfer/direct-stream.ts'
+import {
+  knock,
+  knockAnswer,
+  letIn,
+  makeKey,
+  noWay,
+  shutOut,
+} from '../../src/steps/shared/host/transfer/run-key.ts'
+import { packStore } from '../../src/steps/shared/host/transfer/store.ts'
 import { parentOf } from './files.ts'
 import { HostGround } from './ground.ts'
 import type { SimHost } from './host.ts'
@@ -19,7 +26,7 @@ export const authorizedKeys = '/root/.ssh/authorized_keys'
 const textOf = (command: Pick<Command, 'argv'>): string => command.argv[2] ?? ''
 
 /**
- * ssh between simulated hosts, and the scripts around it. test/steps/host/run-key.test.ts checks what the real scripts
+ * ssh between simulated hosts, and the scripts around it. test/steps/shared/host/transfer/run-key.test.ts checks what the real scripts
  * do to files, with a real shell.
  */
 export function directScripts(spec: NodeSpec): readonly (readonly [string, Model])[] {

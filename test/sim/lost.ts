@@ -1,4 +1,4 @@
-import { steps } from '../../src/steps/registry.ts'
+import { steps } from '../../src/steps/migrate/steps.ts'
 import { discard, installDisks } from './disk.ts'
 import { type Fault, Faults, type LoggedPoint } from './faults.ts'
 import { finalState, judgeEnd } from './judge-end.ts'

@@ -1,4 +1,4 @@
-import type { StepRegistry } from '../../src/steps/step.ts'
+import type { StepRegistry } from '../../src/steps/shared/step.ts'
 import { Disk, discard, installDisks } from './disk.ts'
 import type { Workstation } from './evha.ts'
 import { chosen, type Fault, type FaultKind, Faults, type LoggedPoint, type WorldKind } from './faults.ts'

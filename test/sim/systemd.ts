@@ -1,5 +1,5 @@
-import { nodeCommand, parseUnit, type Unit, unitList, unitValue } from '../../src/evnode/unit.ts'
-import { type ActiveState, afterExit, pathsHold } from '../../src/lab/unit-rules.ts'
+import { nodeCommand, parseUnit, type Unit, unitList, unitValue } from '../../src/evnode/unit/unit.ts'
+import { type ActiveState, afterExit, pathsHold } from '../../src/lab/systemd/unit-rules.ts'
 import { parentOf } from './files.ts'
 import type { SimHost } from './host.ts'
 import { type Running, spawn } from './programs.ts'

@@ -17,7 +17,7 @@ const files = ['steps', 'run'].flatMap((room) =>
 
 test('only one file builds an argv for systemd', () => {
   const building = files.filter(({ code }) => /'(systemctl|journalctl|systemd-id128)',/.test(code))
-  expect(building.map(({ path }) => path)).toEqual(['steps/host/systemd.ts'])
+  expect(building.map(({ path }) => path)).toEqual(['steps/shared/host/systemd/systemd.ts'])
 })
 
 /** A call where a shell expects a command; the group is its verb. */
@@ -28,7 +28,7 @@ test("only steps have scripts that call systemctl, and the lab's systemctl knows
   const calls = files.flatMap(({ path, code }) =>
     [...code.matchAll(call)].map(([, verb]) => ({ path, verb })),
   )
-  const lab = readFileSync(join(src, 'lab', 'systemctl.ts'), 'utf8')
+  const lab = readFileSync(join(src, 'lab', 'systemd', 'systemctl.ts'), 'utf8')
   const known = [...lab.matchAll(/(?:verb ===|case) '([a-z-]+)'/g)].map(([, verb]) => verb)
   expect(calls.filter(({ path }) => path.endsWith('.sh')).length).toBeGreaterThan(20)
   expect(calls.filter(({ path, verb }) => !path.startsWith('steps/') || !known.includes(verb))).toEqual([])

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import type { Gate } from '../../src/base/names.ts'
 import { watchInterrupts } from '../../src/cli/interrupts.ts'
 import { outliveReaders } from '../../src/cli/output.ts'
-import { TerminalApprover } from '../../src/ui/terminal-approver.ts'
+import { TerminalApprover } from '../../src/ui/terminal/approver.ts'
 import { asksAt } from '../machine/view-in.ts'
 
 // Asks one gate at the terminal it is started on, and leaves the answer in a file.

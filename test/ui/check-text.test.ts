@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { checkText } from '../../src/ui/check-text.ts'
+import { checkText } from '../../src/ui/text/check.ts'
 
 test('findings are listed by host, the worst first, each with its reason and cure', () => {
   const report = {

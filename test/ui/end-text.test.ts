@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { endLines } from '../../src/ui/end-text.ts'
+import { endLines } from '../../src/ui/text/end.ts'
 
 const failure = {
   kind: 'failed' as const,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { askLines, gateLines } from '../../src/ui/gate-text.ts'
+import { askLines, gateLines } from '../../src/ui/text/gate.ts'
 import { asksAt } from '../machine/view-in.ts'
 
 const question = {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { LiveRegion } from '../../src/ui/live-region.ts'
+import { LiveRegion } from '../../src/ui/terminal/live-region.ts'
 import { Screen } from './screen.ts'
 
 test('permanent lines scroll above the region, and the region is drawn in place', () => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { LockReport } from '../../src/run/hold/lock-of.ts'
-import { lockNext } from '../../src/ui/lock-text.ts'
+import { lockNext } from '../../src/ui/text/lock.ts'
 
 const held: LockReport = {
   chain: 'c',

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { viewOf } from '../../src/machine/decider.ts'
-import { pressLines } from '../../src/ui/press-text.ts'
+import { pressLines } from '../../src/ui/terminal/press-text.ts'
 import { committed, opened, play, stopped, warm } from '../machine/walk.ts'
 
 const at = (events: Parameters<typeof play>[0]) => viewOf(play(events))

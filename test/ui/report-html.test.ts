@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Producing, Report } from '../../src/run/api.ts'
-import { pageMark, reportPage } from '../../src/ui/report-html.ts'
+import { pageMark, reportPage } from '../../src/ui/report/html-page.ts'
 import { full, migrated, spoiled, waiting } from './examples.ts'
 import { elementsOf } from './well-formed.ts'
 

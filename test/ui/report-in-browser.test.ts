@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { FullReport } from '../../src/run/report/full-report.ts'
-import { reportPage } from '../../src/ui/report-html.ts'
+import { reportPage } from '../../src/ui/report/html-page.ts'
 import { chromium, type PageIn, withPage } from '../chromium.ts'
 import { full, spoiled, waiting } from './examples.ts'
 

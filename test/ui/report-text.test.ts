@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
-import { reportSummary, reportText } from '../../src/ui/report-text.ts'
+import { reportSummary, reportText } from '../../src/ui/report/text.ts'
 import { full, migrated, waiting } from './examples.ts'
 
 const textOf = (report: Report, more: Partial<typeof full> = {}) => reportText({ ...full, ...more, report })

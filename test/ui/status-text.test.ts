@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { statusText } from '../../src/ui/status-text.ts'
+import { statusText } from '../../src/ui/text/status.ts'
 import { status } from './examples.ts'
 
 test('the state of a waiting run, and the command to type', () => {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { stateRows } from '../../src/machine/graph.ts'
 import { migrateMachine } from '../../src/machine/migrate/table.ts'
 import type { Report } from '../../src/run/api.ts'
-import { stepTimeline } from '../../src/ui/step-timeline.ts'
+import { stepTimeline } from '../../src/ui/report/step-timeline.ts'
 
 /** The headings of a run with a step in each of these states. */
 function headings(...states: readonly string[]): string[] {

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { whyNotAsked } from '../../src/ui/terminal-approver.ts'
+import { whyNotAsked } from '../../src/ui/terminal/approver.ts'
 import { askOnTerminal } from './terminal.ts'
 
 const terminal = { isTTY: true }

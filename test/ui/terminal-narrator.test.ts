@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { plain } from '../../src/ui/style.ts'
-import { TerminalNarrator } from '../../src/ui/terminal-narrator.ts'
+import { TerminalNarrator } from '../../src/ui/terminal/narrator.ts'
 import { checkState, stoppedState } from './examples.ts'
 import { Screen } from './screen.ts'
 

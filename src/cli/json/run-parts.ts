@@ -1,7 +1,7 @@
 import * as z from 'zod'
 import { stateRows } from '../../machine/graph.ts'
 import type { Names } from '../../run/json/fields.ts'
-import { procedures } from '../../run/procedures.ts'
+import { procedures } from '../../run/procedures/all.ts'
 
 const results = procedures.flatMap(({ machine }) =>
   stateRows(machine).flatMap((row) => row.outcome?.name ?? []),

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { mergeConfig } from '../../evnode/config.ts'
+import { mergeConfig } from '../../evnode/config/config.ts'
 import { proposerAddressOf, readSigner } from '../../evnode/signer.ts'
 import type { App } from './app.ts'
 import { defaultConfig } from './default-config.ts'

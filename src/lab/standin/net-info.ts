@@ -1,4 +1,4 @@
-import { nodeRpc } from '../../evnode/rpc.ts'
+import { nodeRpc } from '../../evnode/rpc/rpc.ts'
 import { opened } from './chain/da-client.ts'
 import type { StandinEnvironment } from './environment.ts'
 import { goErrorText, NodeFailure } from './failure.ts'

@@ -1,4 +1,4 @@
-import { configDocument } from '../../evnode/config-text.ts'
+import { configDocument } from '../../evnode/config/text.ts'
 import { NodeFailure } from './failure.ts'
 
 const sections = ['DA', 'NODE', 'RAFT', 'P2P', 'LOG', 'RPC', 'SIGNER', 'PRUNING', 'INSTRUMENTATION']

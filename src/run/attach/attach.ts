@@ -1,13 +1,13 @@
 import { blocked, EvhaError } from '../../base/errors.ts'
-import { type NodeConfig, readConfig } from '../../evnode/config.ts'
+import { type NodeConfig, readConfig } from '../../evnode/config/config.ts'
 import { type Container, homeIn } from '../../evnode/container.ts'
-import { nodeRpc } from '../../evnode/rpc.ts'
-import { type SeenFromHost, seenFromHost } from '../../evnode/seen-from-host.ts'
-import { flagOverrides, nodeCommand, parseUnit } from '../../evnode/unit.ts'
+import { nodeRpc } from '../../evnode/rpc/rpc.ts'
+import { type SeenFromHost, seenFromHost } from '../../evnode/rpc/seen-from-host.ts'
+import { flagOverrides, nodeCommand, parseUnit } from '../../evnode/unit/unit.ts'
 import type { FileToSend } from '../../remote/remote.ts'
-import type { PassphraseOf } from '../../remote/ssh-target.ts'
+import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { defaults } from '../../runbook/defaults.ts'
-import { composeFile } from '../../steps/container/compose-file.ts'
+import { composeFile } from '../../steps/shared/container/compose-file.ts'
 import {
   type Holding,
   heldUnit,
@@ -16,11 +16,11 @@ import {
   makeMember,
   pidOf,
   seeFree,
-} from '../../steps/container/hold.ts'
-import { containerFiles, launcherText } from '../../steps/container/launcher.ts'
-import { lookAtData, lookForContainers } from '../../steps/container/look.ts'
-import { readClaim } from '../../steps/host/claim.ts'
-import { labelledLines } from '../../steps/host/labelled-lines.ts'
+} from '../../steps/shared/container/hold.ts'
+import { lookAtData, lookForContainers } from '../../steps/shared/container/inspect.ts'
+import { containerFiles, launcherText } from '../../steps/shared/container/launcher.ts'
+import { readClaim } from '../../steps/shared/host/fence/claim.ts'
+import { labelledLines } from '../../steps/shared/host/labelled-lines.ts'
 import { realClock } from '../clock.ts'
 import { heard, type Keys, type NamedHost, openNamed } from '../init/init-hosts.ts'
 import type { Described } from '../json/fields.ts'

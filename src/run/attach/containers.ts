@@ -1,8 +1,8 @@
 import * as z from 'zod'
 import { blocked } from '../../base/errors.ts'
 import type { Container } from '../../evnode/container.ts'
-import { isNodeStart } from '../../evnode/unit.ts'
-import { labelledLines } from '../../steps/host/labelled-lines.ts'
+import { isNodeStart } from '../../evnode/unit/unit.ts'
+import { labelledLines } from '../../steps/shared/host/labelled-lines.ts'
 
 const mount = z.object({ Source: z.string(), Destination: z.string() })
 const published = z.object({ HostIp: z.string(), HostPort: z.string() })

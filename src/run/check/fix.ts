@@ -1,10 +1,10 @@
 import { changes } from '../../base/command.ts'
 import { EvhaError } from '../../base/errors.ts'
 import { renderRedacted } from '../../remote/render.ts'
-import type { PassphraseOf } from '../../remote/ssh-target.ts'
+import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { loadRunbook } from '../../runbook/load.ts'
-import type { Finding, Fix } from '../../steps/finding.ts'
-import type { Host } from '../../steps/step.ts'
+import type { Finding, Fix } from '../../steps/shared/finding.ts'
+import type { Host } from '../../steps/shared/step.ts'
 import type { CheckReport } from '../api.ts'
 import { afterCheck, checkRunbook } from './check.ts'
 

@@ -1,17 +1,17 @@
 import type { Failure } from '../../base/errors.ts'
 import type { Approval, Question } from '../../machine/context.ts'
 import type { StateView } from '../../machine/decider.ts'
-import type { Weighed } from '../../steps/facts.ts'
+import type { Weighed } from '../../steps/shared/facts.ts'
 import type { DriveOptions } from '../api.ts'
 import type { Clock } from '../clock.ts'
 import type { Hooks } from '../hooks/hooks.ts'
 import { budgetCounts, type WindowBudget } from '../window/window-budget.ts'
 import type { Answer } from './observer.ts'
 import type { OpenRun } from './open-run.ts'
+import type { Wishes } from './operator-requests.ts'
 import type { RunState } from './run-state.ts'
 import type { Stop } from './stop.ts'
 import { mayConfirm } from './unanswered.ts'
-import type { Wishes } from './wishes.ts'
 
 /** Older evidence is weighed again before an approval counts. */
 const freshMs = 10_000

@@ -1,12 +1,12 @@
 import type { RunContext } from '../../machine/context.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import type { Facts } from '../../steps/facts.ts'
-import { withKeyAt } from '../../steps/host/key-place.ts'
-import type { Fresh, Host, StepContext, Watched } from '../../steps/step.ts'
-import type { SeenWindows } from '../../steps/window-figures.ts'
+import type { Facts } from '../../steps/shared/facts.ts'
+import { withKeyAt } from '../../steps/shared/host/transfer/key-place.ts'
+import type { Fresh, Host, StepContext, Watched } from '../../steps/shared/step.ts'
+import type { SeenWindows } from '../../steps/shared/window-figures.ts'
 import { watched as heard } from '../report/heights.ts'
 import { realWorld, type World } from '../world.ts'
-import { realHands } from './hands.ts'
+import { realHands } from './remote-ops.ts'
 
 /** For one question to a node's RPC, tunnel included. */
 const rpcTimeoutMs = 3_000

@@ -1,14 +1,14 @@
 import type { StateView } from '../../machine/decider.ts'
-import type { Fresh, Host, StepContext, Watched } from '../../steps/step.ts'
-import type { SeenWindows } from '../../steps/window-figures.ts'
+import type { Fresh, Host, StepContext, Watched } from '../../steps/shared/step.ts'
+import type { SeenWindows } from '../../steps/shared/window-figures.ts'
 import type { DriveOptions } from '../api.ts'
-import type { Holding } from '../hold/holding.ts'
+import type { Holding } from '../hold/run-lease.ts'
 import { seenWindows } from '../window/seen-windows.ts'
 import type { WindowBudget } from '../window/window-budget.ts'
 import { realWorld } from '../world.ts'
 import type { OpenRun } from './open-run.ts'
+import type { Telling } from './progress-reporter.ts'
 import { stepContext } from './step-context.ts'
-import type { Telling } from './telling.ts'
 import { chosenAhead } from './turned-by.ts'
 
 /** A run in this process, with its files, its hosts and its hold over them. */

@@ -1,7 +1,7 @@
 import { reads } from '../../base/command.ts'
 import type { Failure } from '../../base/errors.ts'
 import type { StateView } from '../../machine/decider.ts'
-import type { Host } from '../../steps/step.ts'
+import type { Host } from '../../steps/shared/step.ts'
 import { budgetCounts } from '../window/window-budget.ts'
 
 /** A state that insists repeats a failed step this many times, with this pause. */

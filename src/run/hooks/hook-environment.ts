@@ -1,7 +1,7 @@
 import type { HookName } from '../../base/names.ts'
 import type { StateView } from '../../machine/decider.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import type { Facts } from '../../steps/facts.ts'
+import type { Facts } from '../../steps/shared/facts.ts'
 import type { RunEnd } from '../api.ts'
 
 /** The environment variables of a hook. None is secret; unknown ones are not set. */

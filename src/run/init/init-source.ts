@@ -1,14 +1,12 @@
 import { blocked, EvhaError } from '../../base/errors.ts'
-import type { NodeConfig } from '../../evnode/config.ts'
-import { effectiveConfig, signerFile } from '../../evnode/effective.ts'
+import type { NodeConfig } from '../../evnode/config/config.ts'
+import { effectiveConfig, signerFile } from '../../evnode/config/effective.ts'
 import { executionClientOf } from '../../evnode/execution.ts'
 import { readGenesis } from '../../evnode/genesis.ts'
 import { homeFiles } from '../../evnode/home.ts'
-import { nodeRpc } from '../../evnode/rpc.ts'
-import { storeAmong } from '../../evnode/store.ts'
-import { type NodeCommand, nodeCommand, passphraseFileIn } from '../../evnode/unit.ts'
-import { readFile, readSecretFile } from '../../steps/host/files.ts'
-import { readUnitOf } from '../../steps/host/started-node.ts'
+import { nodeRpc } from '../../evnode/rpc/rpc.ts'
+import { storeAmong } from '../../evnode/store/store.ts'
+import { type NodeCommand, nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
 import {
   type HostLook,
   type LoadedUnit,
@@ -21,9 +19,11 @@ import {
   nodeUnits,
   readHost,
   readNode,
-} from '../../steps/init/look.ts'
-import { isInContainer } from '../../steps/prepare/starters/starter-findings.ts'
-import type { HostProcess } from '../../steps/prepare/starters/starters.ts'
+} from '../../steps/init/inspect.ts'
+import { readFile, readSecretFile } from '../../steps/shared/host/files/files.ts'
+import { readUnitOf } from '../../steps/shared/host/systemd/started-node.ts'
+import { isInContainer } from '../../steps/shared/preflight/starters/starter-findings.ts'
+import type { HostProcess } from '../../steps/shared/preflight/starters/starters.ts'
 import { heard, type NamedHost } from './init-hosts.ts'
 
 /** The sequencer runs in a container without a unit. */

@@ -1,10 +1,17 @@
 import { usage } from '../../base/errors.ts'
-import type { PassphraseOf } from '../../remote/ssh-target.ts'
+import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { defaults, runbookLimits } from '../../runbook/defaults.ts'
 import { runbookFromText } from '../../runbook/load.ts'
 import { runbookText } from '../../runbook/write.ts'
-import { type HostLook, lookAtHost, lookAtNode, pathOn, readHost, readNode } from '../../steps/init/look.ts'
-import { largestOf, roundTrips } from '../../steps/prepare/check/round-trips.ts'
+import {
+  type HostLook,
+  lookAtHost,
+  lookAtNode,
+  pathOn,
+  readHost,
+  readNode,
+} from '../../steps/init/inspect.ts'
+import { largestOf, roundTrips } from '../../steps/shared/preflight/round-trips.ts'
 import { realClock } from '../clock.ts'
 import { assumptions, type FoundRow, foundRows, warningsIn } from './init-account.ts'
 import { addressOf, draftOf, type FoundPeer, type InitWishes, type Seen } from './init-draft.ts'

@@ -1,6 +1,6 @@
 import type { StepName } from '../../base/names.ts'
-import type { Facts } from '../../steps/facts.ts'
-import type { StepContext } from '../../steps/step.ts'
+import type { Facts } from '../../steps/shared/facts.ts'
+import type { StepContext } from '../../steps/shared/step.ts'
 
 /**
  * The assumed results of each step on the straight path in a dry run: everything goes well on every host. They override

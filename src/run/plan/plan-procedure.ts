@@ -1,10 +1,10 @@
-import type { PassphraseOf } from '../../remote/ssh-target.ts'
+import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { loadRunbook } from '../../runbook/load.ts'
 import type { Described } from '../json/fields.ts'
 import type { paperRunSchema } from '../json/plan.ts'
 import type { Procedure } from '../procedure.ts'
 import { withoutRun } from '../without-run.ts'
-import { notPlanned, walkOnPaper } from './walk-on-paper.ts'
+import { notPlanned, walkOnPaper } from './dry-run.ts'
 
 /** A procedure on paper: what it would do, state by state. */
 export type PaperRun = Described<typeof paperRunSchema>

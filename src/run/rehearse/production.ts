@@ -1,20 +1,20 @@
 import { blocked, usage } from '../../base/errors.ts'
-import { effectiveConfig, signerFile } from '../../evnode/effective.ts'
+import { effectiveConfig, signerFile } from '../../evnode/config/effective.ts'
+import { type Settings, settingsOf } from '../../evnode/config/throwaway.ts'
 import { type ExecutionClient, executionClientOf } from '../../evnode/execution.ts'
-import { nodeCommand } from '../../evnode/node-command.ts'
-import { type Settings, settingsOf } from '../../evnode/throwaway.ts'
-import type { PassphraseOf } from '../../remote/ssh-target.ts'
+import { nodeCommand } from '../../evnode/unit/node-command.ts'
+import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import { must } from '../../steps/ask.ts'
-import { withKeyAt } from '../../steps/host/key-place.ts'
-import { readChain } from '../../steps/prepare/check/live-chain.ts'
-import { readSourceFiles } from '../../steps/prepare/peers/source-files.ts'
 import {
   type Identity,
   lookAtIdentity,
   readIdentity,
   sharedWithProduction,
-} from '../../steps/rehearse/identity.ts'
+} from '../../steps/migrate/rehearse/identity.ts'
+import { withKeyAt } from '../../steps/shared/host/transfer/key-place.ts'
+import { readSourceFiles } from '../../steps/shared/member/source-files.ts'
+import { readChain } from '../../steps/shared/preflight/live-chain.ts'
+import { must } from '../../steps/shared/run-command.ts'
 import { withoutRun } from '../without-run.ts'
 
 /** The production chain, as its live sequencer shows it. */

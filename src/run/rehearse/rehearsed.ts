@@ -1,10 +1,10 @@
 import { blocked } from '../../base/errors.ts'
 import type { JournalRecord } from '../../journal/record.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import type { Step, Steps } from '../../steps/step.ts'
+import type { Step, Steps } from '../../steps/shared/step.ts'
 import type { DriveOptions } from '../api.ts'
 import { goesOnFrom } from '../graph-hash.ts'
-import { migration } from '../migration.ts'
+import { migration } from '../procedures/migrate.ts'
 import { findRecord, type Subject } from './rehearsal-record.ts'
 import { subjectOf } from './subject.ts'
 

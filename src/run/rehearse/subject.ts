@@ -1,7 +1,7 @@
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import type { Facts } from '../../steps/facts.ts'
+import type { Facts } from '../../steps/shared/facts.ts'
 import { graphHash } from '../graph-hash.ts'
-import { migration } from '../migration.ts'
+import { migration } from '../procedures/migrate.ts'
 import { evhaVersion } from '../version.ts'
 import type { Subject } from './rehearsal-record.ts'
 

@@ -14,7 +14,7 @@ import type { Described } from '../json/fields.ts'
 import type { explanationSchema } from '../json/status.ts'
 import type { Procedure } from '../procedure.ts'
 import { procedureIn } from '../procedure-in.ts'
-import { procedures } from '../procedures.ts'
+import { procedures } from '../procedures/all.ts'
 import type { Producing } from './who-produces.ts'
 
 /** A command that the operator may type in a state. */

@@ -1,4 +1,4 @@
-import type { NodeRpc } from '../../evnode/rpc.ts'
+import type { NodeRpc } from '../../evnode/rpc/rpc.ts'
 import type { HeightPoint } from '../../journal/record.ts'
 
 /** A node with more points than this loses some before they are kept. */

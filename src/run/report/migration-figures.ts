@@ -1,6 +1,6 @@
 import type { StepName } from '../../base/names.ts'
 import type { JournalRecord } from '../../journal/record.ts'
-import type { Facts } from '../../steps/facts.ts'
+import type { Facts } from '../../steps/shared/facts.ts'
 import type { Figures, Report } from '../api.ts'
 
 /** The figures that the steps of a migration measured. */

@@ -3,7 +3,7 @@ import { type PutAway, putAwayMark } from '../../journal/put-away.ts'
 import type { JournalRecord } from '../../journal/record.ts'
 import { findRun } from '../../journal/runs.ts'
 import { advance, begin, type StateView, viewOf } from '../../machine/decider.ts'
-import type { SeenChain } from '../../steps/facts.ts'
+import type { SeenChain } from '../../steps/shared/facts.ts'
 import type { ApprovalReport, Figures, Report, RunOutcome, Status, StepReport } from '../api.ts'
 import { commandOn } from '../drive/command-on.ts'
 import { lastFailure, nextCommand, outcomeOf } from '../drive/ends.ts'
@@ -11,8 +11,8 @@ import { eventOf, inputOf, readRun, type StoredRun, snapshotOf } from '../drive/
 import { procedureIn } from '../procedure-in.ts'
 import { rehearsedIn } from '../rehearse/rehearsed.ts'
 import { withRunbook } from '../with-runbook.ts'
+import { standstillsIn } from './downtimes.ts'
 import { drillFigures, earlierDrill } from './earlier-drill.ts'
-import { standstillsIn } from './standstills.ts'
 import { lastSeen } from './who-produces.ts'
 
 /** The report of a run, from its journal alone, so that it outlives the hosts. Without `run` the newest one. */

@@ -1,6 +1,6 @@
 import { findRun } from '../../journal/runs.ts'
 import { viewOf } from '../../machine/decider.ts'
-import type { Facts } from '../../steps/facts.ts'
+import type { Facts } from '../../steps/shared/facts.ts'
 import { readRun, snapshotOf, windowDeadline } from '../drive/rebuild.ts'
 import type { Described } from '../json/fields.ts'
 import type { watchedSchema } from '../json/status.ts'

@@ -1,15 +1,15 @@
 import type { JournalRecord } from '../../journal/record.ts'
 import { findRun } from '../../journal/runs.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import { type Producing, whoProduces } from '../../steps/chain/producing.ts'
-import type { Host } from '../../steps/step.ts'
+import { type Producing, whoProduces } from '../../steps/shared/chain/producing.ts'
+import type { Host } from '../../steps/shared/step.ts'
 import { readRun } from '../drive/rebuild.ts'
 import { closeHosts } from '../hosts.ts'
 import { procedureIn } from '../procedure-in.ts'
 import { contextWithoutRun } from '../without-run.ts'
 import { realWorld, type World } from '../world.ts'
 
-export type { Producing } from '../../steps/chain/producing.ts'
+export type { Producing } from '../../steps/shared/chain/producing.ts'
 
 /** A run does not ask again for what it has seen this recently. */
 const freshMs = 5_000

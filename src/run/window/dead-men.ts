@@ -1,9 +1,9 @@
 import { EvhaError, type Failure, failureOf } from '../../base/errors.ts'
 import type { StateView } from '../../machine/decider.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import { beatAnswers, keyOf, putDeadManOff } from '../../steps/dead-man/commands.ts'
-import type { Facts } from '../../steps/facts.ts'
-import type { Host } from '../../steps/step.ts'
+import { beatAnswers, keyOf, putDeadManOff } from '../../steps/shared/dead-man/commands.ts'
+import type { Facts } from '../../steps/shared/facts.ts'
+import type { Host } from '../../steps/shared/step.ts'
 import type { Clock } from '../clock.ts'
 import { Heartbeat } from './heartbeat.ts'
 

@@ -1,8 +1,8 @@
 import { type WindowPart, windowPartNames } from '../../base/names.ts'
 import type { StateView } from '../../machine/decider.ts'
-import type { Facts } from '../../steps/facts.ts'
-import { seconds, withReplayLeft } from '../../steps/gates/prediction.ts'
-import type { Part } from '../../steps/window-figures.ts'
+import { seconds, withReplayLeft } from '../../steps/migrate/gates/prediction.ts'
+import type { Facts } from '../../steps/shared/facts.ts'
+import type { Part } from '../../steps/shared/window-figures.ts'
 import type { Clock } from '../clock.ts'
 
 const everyMs = 1_000

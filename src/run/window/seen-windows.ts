@@ -1,8 +1,8 @@
 import type { StepName } from '../../base/names.ts'
 import type { JournalRecord } from '../../journal/record.ts'
 import { listRuns } from '../../journal/runs.ts'
-import type { Facts, WarmedUp } from '../../steps/facts.ts'
-import type { SeenWindows, WindowTimes } from '../../steps/window-figures.ts'
+import type { Facts, WarmedUp } from '../../steps/shared/facts.ts'
+import type { SeenWindows, WindowTimes } from '../../steps/shared/window-figures.ts'
 import { readRun, type StoredRun } from '../drive/rebuild.ts'
 
 /** How many earlier runs to read. */

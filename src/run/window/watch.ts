@@ -2,8 +2,8 @@ import { setMaxListeners } from 'node:events'
 import { EvhaError, type Failure, failureOf } from '../../base/errors.ts'
 import type { SignedTwice } from '../../machine/context.ts'
 import type { StateView } from '../../machine/decider.ts'
-import type { StepContext, Watched } from '../../steps/step.ts'
-import { ChainLook } from '../../steps/watch/look.ts'
+import { ChainLook } from '../../steps/migrate/watch/inspect.ts'
+import type { StepContext, Watched } from '../../steps/shared/step.ts'
 import type { Clock } from '../clock.ts'
 
 /** The interval between two rounds over nodes and DA. */

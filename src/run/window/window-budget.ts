@@ -1,6 +1,6 @@
 import type { Failure } from '../../base/errors.ts'
 import type { StateView } from '../../machine/decider.ts'
-import type { Facts } from '../../steps/facts.ts'
+import type { Facts } from '../../steps/shared/facts.ts'
 import type { Clock } from '../clock.ts'
 import { type Deadline, untilDeadline } from '../deadline.ts'
 import type { OpenWindow } from '../drive/observer.ts'

@@ -1,5 +1,5 @@
-import type { ClientStands, Facts, SeenChain, Weighed } from '../facts.ts'
-import type { MemberFacts } from '../host/service-user.ts'
+import type { ClientStands, Facts, SeenChain, Weighed } from '../shared/facts.ts'
+import type { MemberFacts } from '../shared/host/service-user.ts'
 
 /** The results of a bootstrap's steps. Plain JSON without secrets, because it goes into the journal. */
 export interface BootstrapFacts {

@@ -1,10 +1,10 @@
-import { must, onEach } from '../ask.ts'
-import { begin } from '../cluster/start.ts'
-import { changeDecision } from '../host/decision.ts'
-import { allowRaft } from '../host/permits.ts'
-import { readUnit, showUnit } from '../host/systemd.ts'
-import { stampOf } from '../prepare/trial/smoke.ts'
-import { done, notYet, type Step } from '../step.ts'
+import { begin } from '../shared/cluster/start.ts'
+import { changeDecision } from '../shared/host/fence/decision.ts'
+import { allowRaft } from '../shared/host/fence/permits.ts'
+import { readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
+import { stampOf } from '../shared/member/trial/smoke.ts'
+import { must, onEach } from '../shared/run-command.ts'
+import { done, notYet, type Step } from '../shared/step.ts'
 import type { BootstrapFacts } from './facts.ts'
 
 /**

@@ -1,6 +1,6 @@
-import type { FoundCluster } from '../cluster/found.ts'
-import type { Turn } from '../cluster/turn.ts'
-import type { Weighed } from '../facts.ts'
+import type { FoundCluster } from '../shared/cluster/found.ts'
+import type { Turn } from '../shared/cluster/turn.ts'
+import type { Weighed } from '../shared/facts.ts'
 
 /** How a node is made to fail. */
 export const strikes = ['stop', 'kill', 'reboot', 'cut'] as const

@@ -1,5 +1,5 @@
 import { blocked } from '../../base/errors.ts'
-import type { Host } from '../step.ts'
+import type { Host } from '../shared/step.ts'
 import { clientPlace } from './client-aside.ts'
 import type { Illness } from './facts.ts'
 

@@ -1,8 +1,8 @@
 import { type Command, changes, sh } from '../../base/command.ts'
 import { ownOfClient } from '../../evnode/execution-data.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import type { CopiedClient } from '../client-copy/place.ts'
-import { warmUpUnit } from '../warm-up/place.ts'
+import type { CopiedClient } from '../shared/evm/client-copy/place.ts'
+import { warmUpUnit } from '../shared/evm/warm-up/place.ts'
 
 /**
  * The client's unit and directory from the runbook, with which evha can stop it and replace its data; null when one is

@@ -1,7 +1,7 @@
 import { duration } from '../../base/time-words.ts'
-import { memberNeverIn, storeIsBroken, storeIsOther, tooFarBack } from '../../evnode/errors.ts'
-import type { UnitState } from '../host/systemd.ts'
-import { type ClientIllness, type ClientLook, ofClient } from './client-illness.ts'
+import { memberNeverIn, storeIsBroken, storeIsOther, tooFarBack } from '../../evnode/log/errors.ts'
+import type { UnitState } from '../shared/host/systemd/systemd.ts'
+import { type ClientIllness, type ClientLook, ofClient } from './client-diagnosis.ts'
 import type { Illness } from './facts.ts'
 
 /** A member that is out, by its host and the other members. */

@@ -1,10 +1,10 @@
-import { replayPace } from '../chain/client-behind.ts'
-import { blocksInLog } from '../checkup/cluster-findings.ts'
-import { configOn } from '../host/started-node.ts'
+import { replayPace } from '../shared/evm/client-behind.ts'
+import { blocksInLog } from '../shared/health/cluster-findings.ts'
+import { configOn } from '../shared/host/systemd/started-node.ts'
 import { refuseUnhealable } from './by-hand.ts'
 import { diagnose } from './diagnose.ts'
 import type { Illness, RepairFacts } from './facts.ts'
-import { inspectDamage } from './look.ts'
+import { inspectDamage } from './inspect.ts'
 import { memberOf, othersOf, type RepairContext } from './sides.ts'
 
 /** The time for a client to replay a block, from earlier runs. */

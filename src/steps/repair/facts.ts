@@ -1,7 +1,7 @@
-import type { FoundCluster } from '../cluster/found.ts'
-import type { Weighed } from '../facts.ts'
-import type { CopyFacts } from '../prepare/seeding/store-list.ts'
-import type { ClientNeed } from './client-illness.ts'
+import type { FoundCluster } from '../shared/cluster/found.ts'
+import type { CopyFacts } from '../shared/copy/store-list.ts'
+import type { Weighed } from '../shared/facts.ts'
+import type { ClientNeed } from './client-diagnosis.ts'
 
 /** The options of `evha repair`, as plain JSON in the journal's header. */
 export interface AskedRepair {

@@ -1,14 +1,14 @@
-import type { StepsOf } from '../step.ts'
+import type { StepsOf } from '../shared/step.ts'
 import { check } from './check.ts'
 import { copyStore } from './copy-store.ts'
+import { weighRepair } from './evidence.ts'
 import type { RepairFacts } from './facts.ts'
 import { healClient } from './heal-client.ts'
 import { holdMember } from './hold.ts'
-import { layRaft } from './lay-raft.ts'
-import { letGo } from './let-go.ts'
-import { seeBack } from './see-back.ts'
+import { layRaft } from './install-raft.ts'
+import { letGo } from './release.ts'
 import { startMember } from './start-member.ts'
-import { weighRepair } from './weigh-repair.ts'
+import { seeBack } from './verify-rejoin.ts'
 
 export const repairSteps: StepsOf<RepairFacts> = {
   check,

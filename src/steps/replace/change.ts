@@ -1,9 +1,9 @@
 import { blocked } from '../../base/errors.ts'
 import { quorumOf } from '../../base/quorum.ts'
-import { raftMembers } from '../host/members.ts'
-import { isOpen } from '../prepare/check/links.ts'
+import { raftMembers } from '../shared/host/members.ts'
+import { isOpen } from '../shared/preflight/links.ts'
 import type { Change } from './facts.ts'
-import type { ReplaceContext } from './sides.ts'
+import type { ReplaceContext } from './switch/sides.ts'
 
 /**
  * The members that stay, come and leave. Throws EvhaError 'blocked' for a change that is impossible in one run.

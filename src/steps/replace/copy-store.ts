@@ -1,10 +1,10 @@
-import { clientCopy } from '../client-copy/copy.ts'
-import { copyRunning, goodFollower } from '../prepare/seeding/copy-running.ts'
-import { done, notYet, type Step } from '../step.ts'
-import { warmUp } from '../warm-up/warm-up.ts'
+import { copyRunning, goodFollower } from '../shared/copy/copy-running.ts'
+import { clientCopy } from '../shared/evm/client-copy/copy.ts'
+import { warmUp } from '../shared/evm/warm-up/warm-up.ts'
+import { done, notYet, type Step } from '../shared/step.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { warmUpScene } from './new-clients.ts'
-import { hostsThat } from './sides.ts'
+import { hostsThat } from './switch/sides.ts'
 
 /** Most of the data is copied while the chain has all its members; newer blocks follow when the new ones join. */
 export const copyStore: Step<'copyStore', ReplaceFacts> = {

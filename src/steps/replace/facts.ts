@@ -1,6 +1,6 @@
-import type { FoundCluster } from '../cluster/found.ts'
-import type { Weighed } from '../facts.ts'
-import type { CopyFacts } from '../prepare/seeding/store-list.ts'
+import type { FoundCluster } from '../shared/cluster/found.ts'
+import type { CopyFacts } from '../shared/copy/store-list.ts'
+import type { Weighed } from '../shared/facts.ts'
 
 /** The members before and after, by their names in the runbook. */
 export interface Change {

@@ -1,13 +1,13 @@
-import { clientOn } from '../chain/execution.ts'
-import type { FoundCluster } from '../cluster/found.ts'
-import type { Facts } from '../facts.ts'
-import { type Finding, toldOf } from '../finding.ts'
-import { clientCopyFindings } from '../prepare/clients/client-copy-findings.ts'
-import { clientFindings } from '../prepare/clients/client-findings.ts'
-import { copiedOver } from '../prepare/clients/execution-findings.ts'
-import { lookAtExecution } from '../prepare/clients/execution-look.ts'
-import { fact, type Host, type StepContext } from '../step.ts'
-import { hostsThat, type ReplaceContext } from './sides.ts'
+import type { FoundCluster } from '../shared/cluster/found.ts'
+import { clientOn } from '../shared/evm/execution.ts'
+import type { Facts } from '../shared/facts.ts'
+import { type Finding, toldOf } from '../shared/finding.ts'
+import { clientCopyFindings } from '../shared/preflight/clients/client-copy-findings.ts'
+import { clientFindings } from '../shared/preflight/clients/client-findings.ts'
+import { copiedOver } from '../shared/preflight/clients/execution-findings.ts'
+import { lookAtExecution } from '../shared/preflight/clients/inspect-execution.ts'
+import { fact, type Host, type StepContext } from '../shared/step.ts'
+import { hostsThat, type ReplaceContext } from './switch/sides.ts'
 
 /** Problems of the new nodes' execution clients: each node needs its own client of this chain. */
 export async function newClientFindings(

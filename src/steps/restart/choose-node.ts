@@ -1,7 +1,7 @@
-import { turnOf } from '../cluster/turn.ts'
-import { untilWhole } from '../cluster/whole.ts'
-import { clusterIn } from '../in-turn.ts'
-import { done, looksOnly, type Step } from '../step.ts'
+import { untilWhole } from '../shared/cluster/healthy.ts'
+import { turnOf } from '../shared/cluster/turn.ts'
+import { clusterIn } from '../shared/in-turn.ts'
+import { done, looksOnly, type Step } from '../shared/step.ts'
 import type { RestartFacts } from './facts.ts'
 
 /** For a member that catches up, with the leader's P2P wait (node.md: P2P wait). */

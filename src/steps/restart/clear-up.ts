@@ -1,6 +1,6 @@
 import { EvhaError } from '../../base/errors.ts'
-import { must } from '../ask.ts'
-import { done, type Host, type Step, type StepContext } from '../step.ts'
+import { must } from '../shared/run-command.ts'
+import { done, type Host, type Step, type StepContext } from '../shared/step.ts'
 import type { RestartFacts } from './facts.ts'
 import { newFiles, removeUnused } from './new-files.ts'
 

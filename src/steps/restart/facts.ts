@@ -1,6 +1,6 @@
-import type { FoundCluster } from '../cluster/found.ts'
-import type { Turn } from '../cluster/turn.ts'
-import type { Weighed } from '../facts.ts'
+import type { FoundCluster } from '../shared/cluster/found.ts'
+import type { Turn } from '../shared/cluster/turn.ts'
+import type { Weighed } from '../shared/facts.ts'
 
 /** The options of `evha restart`, as plain JSON in the journal's header. */
 export interface AskedRestart {

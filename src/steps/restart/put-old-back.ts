@@ -1,8 +1,8 @@
-import { must } from '../ask.ts'
-import { backTimeoutMs } from '../cluster/start.ts'
-import { wholeWithin } from '../cluster/whole.ts'
-import { clusterIn, nodeAtTurn } from '../in-turn.ts'
-import { done, notYet, type Step, waitFor } from '../step.ts'
+import { wholeWithin } from '../shared/cluster/healthy.ts'
+import { backTimeoutMs } from '../shared/cluster/start.ts'
+import { clusterIn, nodeAtTurn } from '../shared/in-turn.ts'
+import { must } from '../shared/run-command.ts'
+import { done, notYet, type Step, waitFor } from '../shared/step.ts'
 import type { RestartFacts } from './facts.ts'
 import { restartWithOld } from './new-files.ts'
 

@@ -1,8 +1,8 @@
-import { must, stuck } from '../ask.ts'
-import { lookAtMembers } from '../cluster/members.ts'
-import { readUnit, showUnit } from '../host/systemd.ts'
-import { nodeAtTurn } from '../in-turn.ts'
-import { done, fact, notYet, type Step } from '../step.ts'
+import { lookAtMembers } from '../shared/cluster/members.ts'
+import { readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
+import { nodeAtTurn } from '../shared/in-turn.ts'
+import { must, stuck } from '../shared/run-command.ts'
+import { done, fact, notYet, type Step } from '../shared/step.ts'
 import type { RestartFacts } from './facts.ts'
 import { restartWithNew } from './new-files.ts'
 

@@ -1,13 +1,13 @@
-import { findCluster } from '../cluster/found.ts'
-import { done, looksOnly, type Step, type StepsOf } from '../step.ts'
+import { findCluster } from '../shared/cluster/found.ts'
+import { done, looksOnly, type Step, type StepsOf } from '../shared/step.ts'
 import { chooseNode } from './choose-node.ts'
 import { clearUp } from './clear-up.ts'
+import { weighRestart } from './evidence.ts'
 import type { RestartFacts } from './facts.ts'
-import { layNew } from './lay-new.ts'
+import { layNew } from './install-files.ts'
 import { putOldBack } from './put-old-back.ts'
 import { restartNode } from './restart-node.ts'
-import { seeBack } from './see-back.ts'
-import { weighRestart } from './weigh-restart.ts'
+import { seeBack } from './verify-rejoin.ts'
 
 const check: Step<'check', RestartFacts> = {
   name: 'check',

@@ -1,6 +1,6 @@
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { readConfig } from '../../../src/evnode/config.ts'
+import { readConfig } from '../../../src/evnode/config/config.ts'
 import { readGenesis } from '../../../src/evnode/genesis.ts'
 import { peerIdOf } from '../../../src/evnode/peer-id.ts'
 import { readSigner } from '../../../src/evnode/signer.ts'

@@ -1,6 +1,6 @@
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { explainError } from '../../../src/evnode/errors.ts'
+import { explainError } from '../../../src/evnode/log/errors.ts'
 import { memberFlags, type Place, singleFlags } from '../../lab/standin/place.ts'
 import { lastLine } from '../../lab/standin/running-node.ts'
 import { until } from '../../lab/standin/until.ts'

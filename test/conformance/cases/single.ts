@@ -1,7 +1,7 @@
 import { blockHash, verifySignature } from '../../../src/evnode/block.ts'
 import { readGenesis } from '../../../src/evnode/genesis.ts'
 import { objectOr } from '../../../src/evnode/json.ts'
-import { readLog } from '../../../src/evnode/logs.ts'
+import { readLog } from '../../../src/evnode/log/logs.ts'
 import { reaches, rpcOf } from '../../lab/standin/place.ts'
 import type { RunningNode } from '../../lab/standin/running-node.ts'
 import { until } from '../../lab/standin/until.ts'

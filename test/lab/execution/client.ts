@@ -2,8 +2,8 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { engineToken, jwtSecretIn } from '../../../src/evnode/engine-token.ts'
 import { isObject } from '../../../src/evnode/json.ts'
+import { engineToken, jwtSecretIn } from '../../../src/evnode/rpc/engine-token.ts'
 import { freePorts, ownAddress } from '../own-address.ts'
 
 const main = resolve(import.meta.dirname, '..', '..', '..', 'dist', 'lab', 'execution', 'main.js')

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { explainError } from '../../../src/evnode/errors.ts'
+import { explainError } from '../../../src/evnode/log/errors.ts'
 import { recordedCases, said } from './said.ts'
 
 const tests = readdirSync(import.meta.dirname)

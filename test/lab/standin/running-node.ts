@@ -1,6 +1,6 @@
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import { once } from 'node:events'
-import { type LogEvent, readLog } from '../../../src/evnode/logs.ts'
+import { type LogEvent, readLog } from '../../../src/evnode/log/logs.ts'
 import { until } from './until.ts'
 
 const outputCharsMax = 4_000_000

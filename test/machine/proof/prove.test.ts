@@ -3,7 +3,7 @@ import { edges, states } from '../../../src/machine/graph.ts'
 import { migrateMachine } from '../../../src/machine/migrate/table.ts'
 import { migrate } from '../../../src/machine/proof/migrate.ts'
 import { provable, prove, sizes } from '../../../src/machine/proof/prove.ts'
-import { proofText } from '../../../src/ui/proof-text.ts'
+import { proofText } from '../../../src/ui/text/proof.ts'
 
 const proof = prove([provable(migrate)])
 

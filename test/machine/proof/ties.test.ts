@@ -8,7 +8,7 @@ import { effects, migrate } from '../../../src/machine/proof/migrate.ts'
 import { Pilots } from '../../../src/machine/proof/pilot.ts'
 import { search } from '../../../src/machine/proof/search.ts'
 import { sizeOf } from '../../../src/machine/proof/world.ts'
-import { steps } from '../../../src/steps/registry.ts'
+import { steps } from '../../../src/steps/migrate/steps.ts'
 import { provided } from './changed.ts'
 
 // Compares the search's statements about the machine and the steps with the real ones.

@@ -2,9 +2,9 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, wr
 import { expect, test } from 'vitest'
 import type { NodeSpec } from '../../../src/runbook/node-spec.ts'
 import { makeChain } from '../../../src/steps/bootstrap/init-chain.ts'
-import { ownDir } from '../../../src/steps/host/made.ts'
-import { genesisPath, nodeKeyPath, signerPath } from '../../../src/steps/host/unit-files.ts'
-import { locally, nodeIn, scratch } from '../host/locally.ts'
+import { ownDir } from '../../../src/steps/shared/host/files/made.ts'
+import { genesisPath, nodeKeyPath, signerPath } from '../../../src/steps/shared/host/systemd/unit-files.ts'
+import { locally, nodeIn, scratch } from '../shared/host/locally.ts'
 
 /** A node whose `init` makes another key each time, like the real one. */
 function bareHost(): NodeSpec {

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { readUnit } from '../../../src/steps/host/systemd.ts'
 import { diagnose, type MemberLook } from '../../../src/steps/repair/diagnose.ts'
 import type { Illness } from '../../../src/steps/repair/facts.ts'
-import { lacksIn } from '../../../src/steps/repair/look.ts'
+import { lacksIn } from '../../../src/steps/repair/inspect.ts'
 import { markIn } from '../../../src/steps/repair/own-store.ts'
+import { readUnit } from '../../../src/steps/shared/host/systemd/systemd.ts'
 
 const unit = (active: string, file = 'enabled') => readUnit(`ActiveState=${active}\nUnitFileState=${file}`)
 

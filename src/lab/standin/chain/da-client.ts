@@ -2,8 +2,8 @@ import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Secret } from '../../../base/secret.ts'
 import { daTarget } from '../../../evnode/da.ts'
-import { exchange } from '../../../evnode/exchange.ts'
 import { objectOr } from '../../../evnode/json.ts'
+import { exchange } from '../../../evnode/rpc/exchange.ts'
 
 /** A blob for DA. */
 export interface DaBlob {

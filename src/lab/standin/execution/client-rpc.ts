@@ -1,7 +1,7 @@
 import { Agent, request } from 'node:http'
 import type { Secret } from '../../../base/secret.ts'
-import { engineToken } from '../../../evnode/engine-token.ts'
 import { isObject } from '../../../evnode/json.ts'
+import { engineToken } from '../../../evnode/rpc/engine-token.ts'
 import { goErrorText } from '../failure.ts'
 
 /** A failed request to an execution client, in the words of go-ethereum's library. */

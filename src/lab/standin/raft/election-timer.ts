@@ -1,4 +1,4 @@
-import { nodeTiming } from '../../../evnode/timing.ts'
+import { nodeTiming } from '../../../evnode/config/timing.ts'
 import { SteadyClock } from './steady-clock.ts'
 
 /** A member's ticks, and the time until which it waits for a leader or for votes. */

@@ -1,5 +1,5 @@
-import { durationText } from '../../../evnode/go-duration.ts'
-import type { Timing } from '../../../evnode/timing.ts'
+import { durationText } from '../../../evnode/config/go-duration.ts'
+import type { Timing } from '../../../evnode/config/timing.ts'
 import { NodeFailure } from '../failure.ts'
 import type { Settings } from '../settings.ts'
 

@@ -1,0 +1,105 @@
+import { resolve } from 'node:path'
+import { type Command, InvalidArgumentError, Option } from 'commander'
+import { EvhaError } from '../../base/errors.ts'
+import { quote } from '../../remote/render.ts'
+import { type Attachment, type AttachWishes, attach, detach } from '../../run/attach/attach.ts'
+import { whyNotAsked } from '../../ui/terminal/approver.ts'
+import { askPlainly } from '../../ui/terminal/line.ts'
+import { terminalPassphrase } from '../../ui/terminal/passphrase.ts'
+import { attachedText, attachLines } from '../../ui/text/attach.ts'
+import { explain } from '../help.ts'
+import { jsonOf } from '../json/schema.ts'
+import { talk } from '../output.ts'
+import type { Act, Result } from '../result.ts'
+import type { Shared } from '../shared-options.ts'
+import { terminalOf } from '../typed-name.ts'
+
+export const usualName = 'ev-node'
+
+interface Options {
+  readonly name: string
+  readonly undo?: boolean
+  readonly identity?: string
+  readonly knownHosts?: string
+}
+
+/** `evha attach SSH` */
+export function addAttach(program: Command, act: Act): void {
+  explain(
+    program.command('attach'),
+    'put a sequencer in Docker Compose under a systemd unit, while it runs',
+    [
+      ['evha attach root@a', 'shows what it will do, then asks; the chain is not stopped'],
+      ['evha attach root@a --undo', 'gives the container back to Docker, without stopping it'],
+    ],
+  )
+    .argument(
+      '<ssh>',
+      'where the sequencer runs: [user@]host[:port]; append =ADDRESS if the other nodes use another address',
+    )
+    .addOption(
+      new Option('--name <name>', 'the name of the unit and its directories')
+        .argParser(plainName)
+        .default(usualName),
+    )
+    .option('--undo', 'give the container back to Docker')
+    .option('--identity <file>', 'the key file for the login (default: as ssh does)')
+    .option('--known-hosts <file>', 'the known_hosts file (default: as ssh does)')
+    .action((host: string, options: Options) =>
+      act((shared) => (options.undo === true ? undo(host, options, shared) : begin(host, options, shared))),
+    )
+}
+
+function plainName(text: string): string {
+  if (/^[a-z][a-z0-9-]{0,40}$/.test(text)) return text
+  throw new InvalidArgumentError('It must be lower-case letters, digits and dashes, such as ev-node.')
+}
+
+const wishesOf = (host: string, { name, identity, knownHosts }: Options): AttachWishes => ({
+  host,
+  name,
+  ...(identity === undefined ? {} : { identityFile: resolve(identity) }),
+  ...(knownHosts === undefined ? {} : { knownHostsFile: resolve(knownHosts) }),
+})
+
+/** Shows the plan, asks, and carries it out; null when the operator declined or could not be asked. */
+export function attachAsked(wishes: AttachWishes, shared: Shared): Promise<Attachment | null> {
+  const terminal = terminalOf(shared)
+  const consent = async (shown: Attachment) => {
+    talk([...attachLines(shown), ''])
+    return shared.yes || (await askPlainly(terminal, 'type yes to do it')) === 'yes'
+  }
+  return attach(wishes, consent, terminalPassphrase(terminal))
+}
+
+async function begin(host: string, options: Options, shared: Shared): Promise<Result> {
+  const done = await attachAsked(wishesOf(host, options), shared)
+  if (done !== null)
+    return {
+      exitCode: 0,
+      json: jsonOf('attached', done),
+      text: attachedText(done),
+      last: ['continue with:', `  evha init --source ${quote(host)}`],
+    }
+  const refusal = whyNotAsked(terminalOf(shared))
+  throw new EvhaError({
+    kind: 'waiting',
+    message: `nothing was changed${refusal === null ? '' : `: ${refusal}`}`,
+    changedAnything: 'no',
+    retryable: true,
+    hint: `evha attach ${quote(host)} --yes does it without asking`,
+  })
+}
+
+async function undo(host: string, options: Options, shared: Shared): Promise<Result> {
+  const {
+    unit,
+    container,
+    host: name,
+  } = await detach(wishesOf(host, options), terminalPassphrase(terminalOf(shared)))
+  return {
+    exitCode: 0,
+    json: jsonOf('detached', { host: name, unit, container }),
+    text: `${unit} is gone; Docker has the container ${container} again, which was not stopped\n`,
+  }
+}

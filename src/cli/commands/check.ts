@@ -1,0 +1,132 @@
+import { type Command, Option } from 'commander'
+import { quote } from '../../remote/render.ts'
+import type { CheckReport } from '../../run/api.ts'
+import { checkRunbook, unitFileFor } from '../../run/check/check.ts'
+import { type Fixed, fixHosts, type PlannedFix } from '../../run/check/fix.ts'
+import { widthOf } from '../../ui/columns.ts'
+import { paletteOf, wantsColour } from '../../ui/style.ts'
+import { whyNotAsked } from '../../ui/terminal/approver.ts'
+import { askPlainly } from '../../ui/terminal/line.ts'
+import { terminalPassphrase } from '../../ui/terminal/passphrase.ts'
+import { checkText } from '../../ui/text/check.ts'
+import { doneFixLines, plannedFixLines } from '../../ui/text/fix.ts'
+import { everyIn } from '../every.ts'
+import { explain } from '../help.ts'
+import { jsonOf } from '../json/schema.ts'
+import { talk, writeData } from '../output.ts'
+import type { Act, Result } from '../result.ts'
+import type { Shared } from '../shared-options.ts'
+import { writeOwn } from '../write-own.ts'
+import { watchCheck } from './watch-check.ts'
+
+interface Options {
+  readonly unitFile?: string
+  readonly fix?: boolean
+  readonly watch?: number
+}
+
+/** `evha check RUNBOOK` */
+export function addCheck(program: Command, act: Act): void {
+  explain(program.command('check'), 'check every host, change nothing, and print a cure for each problem', [
+    ['evha check runbook.yaml', 'exit code 3 when something blocks'],
+    ['evha check runbook.yaml --watch', 'look again every 30 s, and print what is new and what is gone'],
+    ['evha check runbook.yaml --fix', 'list the safe fixes, ask, then apply them'],
+    ['evha check runbook.yaml --json', 'the same for a program'],
+    ['evha check runbook.yaml --unit-file ev-node.service', 'a sequencer without a unit: write one for it'],
+  ])
+    .argument('<runbook>', 'the runbook file')
+    .option(
+      '--fix',
+      'apply the fixes that are safe and can be undone; lists them and asks first (--yes: does not ask)',
+    )
+    .addOption(
+      new Option('--watch [every]', 'look again and again until Ctrl-C, and print changes only')
+        .argParser(everyIn)
+        .preset('30s')
+        .conflicts(['fix', 'unitFile']),
+    )
+    .option('--unit-file <file>', 'write a unit here from the process that runs the sequencer without one')
+    .action((runbook: string, { unitFile, fix, watch: everyMs }: Options) =>
+      act((shared) => {
+        if (unitFile !== undefined) return writeUnit(runbook, shared, unitFile)
+        if (everyMs !== undefined) return watch(runbook, shared, everyMs)
+        return fix === true ? cure(runbook, shared) : check(runbook, shared)
+      }),
+    )
+}
+
+async function check(runbook: string, shared: Shared): Promise<Result> {
+  const report = await checkRunbook(runbook, terminalPassphrase(terminal(shared)))
+  const curable = report.findings.filter((finding) => finding.fix !== undefined).length
+  const last = curable === 0 ? [] : [`evha can fix ${curable} of these: evha check ${quote(runbook)} --fix`]
+  if (report.ok && !report.isCluster)
+    last.push(`continue with: evha ${report.isNew === true ? 'bootstrap' : 'plan'} ${quote(runbook)}`)
+  return { ...told(report, shared), last }
+}
+
+async function watch(runbook: string, shared: Shared, everyMs: number): Promise<Result> {
+  const look = () => checkRunbook(runbook, terminalPassphrase(terminal(shared)))
+  const first = await look()
+  if (!shared.json) writeData(told(first, shared).text)
+  const last = await watchCheck(first, look, { everyMs, json: shared.json })
+  return { exitCode: last.ok ? 0 : 3, json: null, text: '' }
+}
+
+async function cure(runbook: string, shared: Shared): Promise<Result> {
+  const settings = terminal(shared)
+  const palette = paletteOf(wantsColour(process.stderr, process.env, shared.color))
+  const consent = async (planned: readonly PlannedFix[]) => {
+    talk([...plannedFixLines(planned, palette), ''])
+    if (shared.yes) return true
+    return (await askPlainly(settings, 'type yes to have them done')) === 'yes'
+  }
+  const fixed = await fixHosts(runbook, consent, terminalPassphrase(settings))
+  const result = told(fixed.report, shared)
+  const json = jsonOf('fixed', { ...fixed.report, planned: fixed.planned, done: fixed.done })
+  if (fixed.done !== null) {
+    const failed = fixed.done.some((one) => one.failed !== null)
+    const exitCode = failed && result.exitCode === 0 ? 1 : result.exitCode
+    return { ...result, exitCode, json, last: doneFixLines(fixed.done, palette) }
+  }
+  return { ...result, json, ...notDone(fixed, runbook, shared, result) }
+}
+
+/** Nothing was cured: there was no safe cure, nobody could be asked, or the operator declined. */
+function notDone(
+  { planned }: Fixed,
+  runbook: string,
+  shared: Shared,
+  result: Result,
+): Pick<Result, 'exitCode' | 'last'> {
+  if (planned.length === 0)
+    return { exitCode: result.exitCode, last: ['evha can fix none of these; nothing was changed'] }
+  const refusal = whyNotAsked(terminal(shared))
+  if (refusal === null) return { exitCode: 4, last: ['nothing was changed'] }
+  return {
+    exitCode: 4,
+    last: [
+      `nothing was changed: ${refusal}; to apply these fixes:`,
+      `  evha check ${quote(runbook)} --fix --yes`,
+    ],
+  }
+}
+
+function told(report: CheckReport, shared: Shared): Result {
+  const palette = paletteOf(wantsColour(process.stdout, process.env, shared.color))
+  return {
+    exitCode: report.ok ? 0 : 3,
+    json: jsonOf('check', report),
+    text: checkText(report, widthOf(process.stdout), palette),
+  }
+}
+
+async function writeUnit(runbook: string, shared: Shared, file: string): Promise<Result> {
+  const { text, next } = await unitFileFor(runbook, terminalPassphrase(terminal(shared)))
+  const path = writeOwn(file, text, '# Written by evha')
+  return { exitCode: 0, json: jsonOf('unitFile', { file: path, text, next }), text: `${path}\n`, last: next }
+}
+
+function terminal(shared: Shared) {
+  const { stdin, stderr, env } = process
+  return { ...shared, stdin, stderr, env, closing: new AbortController().signal }
+}

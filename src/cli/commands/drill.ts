@@ -1,0 +1,68 @@
+import { type Command, InvalidArgumentError, Option } from 'commander'
+import { usage } from '../../base/errors.ts'
+import { startRun } from '../../run/drive/drive.ts'
+import { drill } from '../../run/procedures/drill.ts'
+import { loadRunbook } from '../../runbook/load.ts'
+import { type AskedDrill, type Strike, strikes } from '../../steps/drill/facts.ts'
+import { driveCommand } from '../drive.ts'
+import { everyIn } from '../every.ts'
+import { explain } from '../help.ts'
+import type { Act } from '../result.ts'
+
+interface Options {
+  readonly rounds: number
+  readonly every: number
+  readonly by: Strike
+  readonly node?: string
+}
+
+const roundsMax = 1_000
+
+/** `evha drill RUNBOOK` */
+export function addDrill(program: Command, act: Act): void {
+  explain(
+    program.command('drill'),
+    'make nodes of a running cluster fail, round by round, and measure the pauses',
+    [
+      ['evha drill runbook.yaml --by kill', 'kills the leader once'],
+      [
+        'evha drill runbook.yaml --rounds 20 --every 5m --by cut',
+        'twenty rounds, the network of the leader cut',
+      ],
+      ['evha drill runbook.yaml --node node-3 --by reboot', 'always this node'],
+    ],
+  )
+    .argument('<runbook>', 'the runbook file')
+    .option('--rounds <n>', 'how many nodes fail, one after the other', roundsIn, 1)
+    .option(
+      '--every <time>',
+      'from the beginning of one round to the next, such as 30s or 5m',
+      everyIn,
+      60_000,
+    )
+    .addOption(
+      new Option('--by <way>', 'how they fail; cut: no network for some seconds')
+        .choices(strikes)
+        .default('kill' satisfies Strike),
+    )
+    .option('--node <name>', 'this node in each round (default: the leader)')
+    .action((runbook: string, { rounds, every, by, node }: Options) =>
+      act((shared) => {
+        const asked: AskedDrill = { rounds, everyMs: every, by, node: nodeIn(runbook, node) }
+        return driveCommand(shared, (options) => startRun(drill, runbook, { ...options, asked }))
+      }),
+    )
+}
+
+function roundsIn(written: string): number {
+  const rounds = Number(written)
+  if (Number.isInteger(rounds) && rounds >= 1 && rounds <= roundsMax) return rounds
+  throw new InvalidArgumentError(`It is a whole number from 1 to ${roundsMax}.`)
+}
+
+function nodeIn(path: string, name: string | undefined): string | null {
+  if (name === undefined) return null
+  const names = loadRunbook(path).nodes.map((node) => node.name)
+  if (names.includes(name)) return name
+  throw usage(`--node ${name}: the runbook has no such node`, `it has ${names.join(', ')}`)
+}

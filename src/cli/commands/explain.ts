@@ -1,0 +1,47 @@
+import { type Command, Option } from 'commander'
+import { type EvhaError, usage } from '../../base/errors.ts'
+import { explainRun, explainState } from '../../run/report/explain.ts'
+import { askHostsOf } from '../../run/report/who-produces.ts'
+import { widthOf } from '../../ui/columns.ts'
+import { paletteOf, wantsColour } from '../../ui/style.ts'
+import { explainText } from '../../ui/text/explain.ts'
+import { explain } from '../help.ts'
+import { jsonOf } from '../json/schema.ts'
+import type { Act } from '../result.ts'
+
+/** `evha explain [RUN]` */
+export function addExplain(program: Command, act: Act): void {
+  explain(
+    program.command('explain'),
+    'who produces now, what happens if a machine is lost, and what you can type',
+    [
+      ['evha explain', 'the newest run, in its present state'],
+      ['evha explain --state gate.commit', 'any state; `evha graph` lists them'],
+      ['evha explain --json', 'the same for a program'],
+    ],
+  )
+    .argument('[run]', 'the id of a run (default: the newest)')
+    .addOption(new Option('--state <state>', 'explain this state of a migration instead of a run'))
+    .action((run: string | undefined, { state }: { state?: string }) =>
+      act(async (shared) => {
+        if (run !== undefined && state !== undefined) throw eitherOr()
+        const told =
+          state === undefined
+            ? explainRun(shared.stateDir, run, await askHostsOf(shared.stateDir, run))
+            : explainState(state)
+        const palette = paletteOf(wantsColour(process.stdout, process.env, shared.color))
+        return {
+          exitCode: 0,
+          json: jsonOf('explanation', told),
+          text: explainText(told, palette, widthOf(process.stdout)),
+        }
+      }),
+    )
+}
+
+function eitherOr(): EvhaError {
+  return usage(
+    'a run and a state were given, but evha explains only one of them',
+    'type `evha explain RUN`, or `evha explain --state STATE`',
+  )
+}

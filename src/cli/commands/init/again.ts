@@ -1,0 +1,71 @@
+import { homedir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { EvhaError, failureOf } from '../../../base/errors.ts'
+import { quoteAll } from '../../../remote/render.ts'
+import type { InitResult } from '../../../run/init/init.ts'
+import type { InitWishes } from '../../../run/init/init-draft.ts'
+import { InContainer } from '../../../run/init/init-source.ts'
+import type { TerminalSettings } from '../../../ui/terminal/approver.ts'
+import { askPlainly } from '../../../ui/terminal/line.ts'
+import { talk } from '../../output.ts'
+
+/**
+ * Looks at the hosts without losing the operator's answers after a failure. If a host accepts none of ssh's keys, a
+ * terminal asks for another one. If the sequencer runs in a container, evha offers to put it under a unit. Any other
+ * failure ends with a command that has all the answers.
+ */
+export async function lookedAround(
+  wishes: InitWishes,
+  out: string,
+  terminal: TerminalSettings,
+  look: (wishes: InitWishes) => Promise<InitResult>,
+  attach: (wishes: InitWishes) => Promise<boolean>,
+): Promise<InitResult> {
+  let asked = wishes
+  for (;;) {
+    try {
+      return await look(asked)
+    } catch (thrown) {
+      if (!(thrown instanceof EvhaError)) throw thrown
+      if (thrown instanceof InContainer && (await attach(asked))) continue
+      const key = thrown.kind === 'refused' ? await anotherKey(thrown, terminal) : null
+      if (key === null) throw withCommand(thrown, commandOf(asked, out))
+      asked = { ...asked, identityFile: key }
+    }
+  }
+}
+
+async function anotherKey(refusal: EvhaError, terminal: TerminalSettings): Promise<string | null> {
+  const { message, hint } = failureOf(refusal)
+  talk([`  ${message}`, `  ${hint}`])
+  const typed = await askPlainly(terminal, 'the key file to log in with (enter: end here)')
+  if (typed === null || typed === '') return null
+  return typed.startsWith('~/') ? join(homedir(), typed.slice(2)) : resolve(typed)
+}
+
+/** The same failure with a command that has all the answers. */
+export function withCommand(failure: unknown, command: string): unknown {
+  if (!(failure instanceof EvhaError)) return failure
+  const hint = `${failure.hint}\n  with all your answers: ${command}`
+  return new EvhaError({ ...failureOf(failure), hint }, { cause: failure })
+}
+
+export const given = (flag: string, value: string | number | undefined) =>
+  value === undefined ? [] : [flag, String(value)]
+
+/** The operator's options and answers as one command. */
+export function commandOf(wishes: InitWishes, out: string): string {
+  const { source, peers, unit, db, raftPort, identityFile, knownHostsFile } = wishes
+  return quoteAll([
+    'evha',
+    'init',
+    ...given('--source', source),
+    ...peers.flatMap((peer) => given('--peer', peer)),
+    ...given('--out', out),
+    ...given('--unit', unit),
+    ...given('--db', db),
+    ...given('--raft-port', raftPort),
+    ...given('--identity', identityFile),
+    ...given('--known-hosts', knownHostsFile),
+  ])
+}

@@ -1,0 +1,221 @@
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { type Command, InvalidArgumentError, Option } from 'commander'
+import { EvhaError, usage } from '../../../base/errors.ts'
+import { quote } from '../../../remote/render.ts'
+import { initRunbook } from '../../../run/init/init.ts'
+import type { InitWishes } from '../../../run/init/init-draft.ts'
+import type { ChooseUnit } from '../../../run/init/init-source.ts'
+import { widthOf } from '../../../ui/columns.ts'
+import { paletteOf, wantsColour } from '../../../ui/style.ts'
+import { type TerminalSettings, whyNotAsked } from '../../../ui/terminal/approver.ts'
+import { askPlainly } from '../../../ui/terminal/line.ts'
+import { terminalPassphrase } from '../../../ui/terminal/passphrase.ts'
+import { initText } from '../../../ui/text/init.ts'
+import { explain } from '../../help.ts'
+import { jsonOf } from '../../json/schema.ts'
+import { talk } from '../../output.ts'
+import type { Act, Result } from '../../result.ts'
+import type { Shared } from '../../shared-options.ts'
+import { attachAsked, usualName } from '../attach.ts'
+import { lookedAround } from './again.ts'
+import { writeExample } from './example.ts'
+import { newFile, writeNew } from './file.ts'
+import { type Asking, initNew } from './new-chain.ts'
+
+interface Options {
+  readonly source?: string
+  readonly peer?: readonly string[]
+  readonly out?: string
+  readonly unit?: string
+  readonly db?: string
+  readonly raftPort?: number
+  readonly identity?: string
+  readonly knownHosts?: string
+  readonly example?: boolean
+  readonly new?: boolean
+  readonly chain?: string
+  readonly da?: string
+  readonly binary?: string
+}
+
+/** `evha init` */
+export function addInit(program: Command, act: Act): void {
+  const collect = (value: string, before: readonly string[] = []) => [...before, value]
+  explain(
+    program.command('init'),
+    'look at the live sequencer and its peers, and write a commented runbook',
+    [
+      ['evha init', 'asks on a terminal'],
+      ['evha init --source root@a --peer root@b --peer root@c --out my-chain.yaml', 'asks nothing'],
+      ['evha init --new', 'asks for the settings of a new chain, for `evha bootstrap`; contacts no host'],
+      ['evha init --example', 'writes runbook.yaml with every key explained; contacts no host'],
+    ],
+  )
+    .option(
+      '--source <ssh>',
+      'where the live sequencer runs: [user@]host[:port]; append =ADDRESS if the other nodes use another address',
+    )
+    .option(
+      '--peer <ssh>',
+      'a host for a new node, in the same form; repeat it for 2, 4 or 6 hosts, with --new for 3, 5 or 7',
+      collect,
+    )
+    .option('--out <file>', 'the runbook to write; never overwrites a file')
+    .option('--unit <name>', 'the unit of the sequencer, if several units start a node')
+    .option('--db <name>', 'the database directory that holds the store, if there are several')
+    .addOption(new Option('--raft-port <port>', 'the port for Raft (5001)').argParser(port))
+    .option('--identity <file>', 'the key file for the login (default: as ssh does)')
+    .option('--known-hosts <file>', 'the known_hosts file (default: as ssh does)')
+    .addOption(
+      new Option(
+        '--example',
+        'write the commented example runbook instead, to fill in by hand (to runbook.yaml, or --out)',
+      ).conflicts(['source', 'peer', 'unit', 'db', 'raftPort', 'identity', 'knownHosts']),
+    )
+    .addOption(
+      new Option('--new', 'write the runbook of a new chain').conflicts([
+        'source',
+        'unit',
+        'raftPort',
+        'example',
+      ]),
+    )
+    .addOption(new Option('--chain <id>', 'the id of the new chain').implies({ new: true }))
+    .addOption(new Option('--da <url>', 'the DA node of the new chain').implies({ new: true }))
+    .addOption(new Option('--binary <path>', "the node's program for the new chain").implies({ new: true }))
+    .action((options: Options) =>
+      act((shared) => {
+        if (options.example === true) return writeExample(options.out)
+        return options.new === true
+          ? initNew(options, askingOn(terminalOf(shared, newExample)))
+          : init(options, shared)
+      }),
+    )
+}
+
+const newExample =
+  'evha init --new --chain ID --peer SSH --peer SSH --peer SSH --binary PATH --da URL --out FILE'
+
+function port(text: string): number {
+  const number = Number(text)
+  if (/^\d+$/.test(text) && number >= 1 && number <= 65_535) return number
+  throw new InvalidArgumentError('It must be a port number from 1 to 65535.')
+}
+
+interface Terminal extends TerminalSettings {
+  /** A command that needs no questions. */
+  readonly example: string
+}
+
+function terminalOf(shared: Shared, example: string): Terminal {
+  const { stdin, stderr, env } = process
+  return { ...shared, stdin, stderr, env, closing: new AbortController().signal, example }
+}
+
+const askingOn = (terminal: Terminal): Asking => ({
+  asked: (flag, question) => asked(terminal, flag, question),
+  hosts: () => askPeers(terminal, 0),
+  out: () => askOut(terminal),
+})
+
+async function init(options: Options, shared: Shared): Promise<Result> {
+  const { stdout, env } = process
+  const terminal = terminalOf(shared, 'evha init --source SSH --peer SSH --peer SSH --out FILE')
+  if (options.out !== undefined) newFile(options.out)
+  const wishes = await wishesOf(options, terminal)
+  const file = options.out ?? (await askOut(terminal))
+  const path = newFile(file)
+  const result = await lookedAround(
+    wishes,
+    file,
+    terminal,
+    (asked) => initRunbook(asked, chooseOn(terminal), terminalPassphrase(terminal)),
+    async ({ source, unit = usualName, ...keys }) => {
+      const name = unit.replace(/\.service$/, '')
+      return (await attachAsked({ ...keys, host: source, name }, shared)) !== null
+    },
+  )
+  writeNew(path, result.text)
+  return {
+    exitCode: 0,
+    json: jsonOf('init', {
+      file: path,
+      chain: result.chain,
+      found: result.found,
+      assumed: result.assumed,
+      warnings: result.warnings,
+    }),
+    text: initText(result, widthOf(stdout), paletteOf(wantsColour(stdout, env, shared.color))),
+    last: [
+      `written: ${path}; nothing was changed on any host`,
+      'read it, then continue with:',
+      `  evha check ${quote(path)}`,
+    ],
+  }
+}
+
+/** The wishes from the command line, and on a terminal from questions. */
+async function wishesOf(options: Options, terminal: Terminal): Promise<InitWishes> {
+  const source = options.source ?? (await asked(terminal, '--source', 'the sequencer, [user@]host[:port]'))
+  const peers = options.peer ?? (await askPeers(terminal))
+  return {
+    source,
+    peers,
+    ...(options.unit === undefined ? {} : { unit: options.unit }),
+    ...(options.db === undefined ? {} : { db: options.db }),
+    ...(options.raftPort === undefined ? {} : { raftPort: options.raftPort }),
+    ...(options.identity === undefined ? {} : { identityFile: resolve(options.identity) }),
+    ...(options.knownHosts === undefined ? {} : { knownHostsFile: resolve(options.knownHosts) }),
+  }
+}
+
+async function asked(terminal: Terminal, flag: string, question: string): Promise<string> {
+  const refusal = whyNotAsked(terminal)
+  if (refusal !== null) throw usage(`${flag} is not given, and ${refusal}`, terminal.example)
+  const answer = await askPlainly(terminal, question)
+  if (answer !== null && answer !== '') return answer
+  throw new EvhaError({
+    kind: 'interrupted',
+    message: 'nothing was written',
+    changedAnything: 'no',
+    retryable: true,
+    hint: 'type evha init to begin again',
+  })
+}
+
+const nodesMax = 7
+
+/** `beside`: how many nodes of the cluster are known already. */
+async function askPeers(terminal: Terminal, beside = 1): Promise<string[]> {
+  const peers = [await asked(terminal, '--peer', 'a host for a new node')]
+  while (peers.length + beside < nodesMax) {
+    const isWhole = peers.length + beside > 1 && (peers.length + beside) % 2 === 1
+    const left = isWhole
+      ? `enter: these ${peers.length}, a cluster of ${peers.length + beside}`
+      : 'at least one more'
+    const answer = await askPlainly(terminal, `another one (${left})`)
+    if (answer === null) return [await asked({ ...terminal, input: false }, '--peer', '')]
+    if (answer === '' && isWhole) return peers
+    if (answer !== '') peers.push(answer)
+  }
+  return peers
+}
+
+async function askOut(terminal: Terminal): Promise<string> {
+  for (;;) {
+    const answer = await asked(terminal, '--out', 'the runbook to write, a file name')
+    if (!existsSync(answer)) return answer
+    talk([`  ${answer} exists already; evha does not overwrite it`])
+  }
+}
+
+/** On a terminal the operator chooses the unit; elsewhere nobody can. */
+function chooseOn(terminal: TerminalSettings): ChooseUnit {
+  return async (units) => {
+    if (whyNotAsked(terminal) !== null) return null
+    talk(['several units start a node:', ...units.map(({ name, active }) => `  ${name}  ${active}`)])
+    const answer = await askPlainly(terminal, 'which one is the sequencer')
+    return answer === '' ? null : answer
+  }
+}

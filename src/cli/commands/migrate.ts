@@ -1,0 +1,66 @@
+import type { Command } from 'commander'
+import { usage } from '../../base/errors.ts'
+import type { DriveOptions } from '../../run/api.ts'
+import { startRun } from '../../run/drive/drive.ts'
+import { isPlanFile, readPlan } from '../../run/plan/plan-file.ts'
+import { startPlanned } from '../../run/plan/start-planned.ts'
+import { migration } from '../../run/procedures/migrate.ts'
+import { driveCommand } from '../drive.ts'
+import { explain } from '../help.ts'
+import type { Act } from '../result.ts'
+import { dryRun } from './plan.ts'
+
+interface Options {
+  readonly dryRun?: boolean
+  readonly rehearsal?: string
+  readonly waiveRehearsal?: string
+}
+
+/** `evha migrate RUNBOOK` */
+export function addMigrate(program: Command, act: Act): void {
+  explain(program.command('migrate'), 'the guided migration, gate by gate', [
+    ['evha migrate runbook.yaml', 'asks at each gate'],
+    ['evha migrate runbook.yaml --confirm cutover=my-chain', 'approves a gate ahead'],
+    ['evha migrate runbook.yaml --dry-run', 'looks at every host, prints every command, changes nothing'],
+    ['evha migrate plan.json', 'exactly as planned, or not at all'],
+  ])
+    .argument('<runbook>', 'the runbook file, or a saved plan')
+    .option(
+      '--rehearsal <digest>',
+      'the digest of the rehearsal for this migration; needed unless `staging: true`',
+    )
+    .option(
+      '--waive-rehearsal <name>',
+      'migrate without a rehearsal, on your responsibility; the report keeps your name',
+    )
+    .option('--dry-run', 'print what would be run on which host, and change nothing')
+    .action((file: string, { dryRun: onPaper, ...written }: Options) =>
+      act((shared) => {
+        const rehearsal = rehearsalOf(written)
+        const saved = isPlanFile(file)
+        if (onPaper === true)
+          return dryRun(saved ? readPlan(file).runbook.path : file, shared, { commands: true })
+        return driveCommand(shared, (given) => {
+          const options = rehearsal === null ? given : { ...given, rehearsal }
+          return saved ? startPlanned(file, options) : startRun(migration, file, options)
+        })
+      }),
+    )
+}
+
+function rehearsalOf({
+  rehearsal,
+  waiveRehearsal,
+}: Options): Exclude<DriveOptions['rehearsal'], undefined> | null {
+  if (rehearsal !== undefined && waiveRehearsal !== undefined)
+    throw usage('--rehearsal and --waive-rehearsal are both given', 'give one of them')
+  if (rehearsal !== undefined && !/^[0-9a-f]{12,64}$/.test(rehearsal))
+    throw usage(
+      `--rehearsal ${rehearsal} is not a digest`,
+      'give the digest that evha rehearse printed, or at least its first twelve digits',
+    )
+  if (waiveRehearsal !== undefined && !/^[^\p{Cc}]*\p{L}[^\p{Cc}]*$/u.test(waiveRehearsal))
+    throw usage('--waive-rehearsal names nobody', 'write your name: --waive-rehearsal "Ada L."')
+  if (rehearsal !== undefined) return { kind: 'named', digest: rehearsal }
+  return waiveRehearsal === undefined ? null : { kind: 'waived', by: waiveRehearsal.trim() }
+}

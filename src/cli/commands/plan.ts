@@ -1,0 +1,85 @@
+import type { Command } from 'commander'
+import { quote } from '../../remote/render.ts'
+import { planRunbook } from '../../run/plan/plan.ts'
+import { planFileText, planMark } from '../../run/plan/plan-file.ts'
+import { loadRunbook } from '../../runbook/load.ts'
+import { widthOf } from '../../ui/columns.ts'
+import { paletteOf, wantsColour } from '../../ui/style.ts'
+import { terminalPassphrase } from '../../ui/terminal/passphrase.ts'
+import { checkText } from '../../ui/text/check.ts'
+import { commandsText, planDetails, planText } from '../../ui/text/plan.ts'
+import { explain } from '../help.ts'
+import { jsonOf } from '../json/schema.ts'
+import type { Act, Result } from '../result.ts'
+import type { Shared } from '../shared-options.ts'
+import { writeOwn } from '../write-own.ts'
+
+/** `evha plan RUNBOOK` */
+export function addPlan(program: Command, act: Act): void {
+  explain(program.command('plan'), 'dry run: show what a migration would do, and change nothing', [
+    ['evha plan runbook.yaml', 'checks every host, and describes the migration'],
+    ['evha plan runbook.yaml --commands', 'the same with all details and every command'],
+    ['evha plan runbook.yaml --out plan.json', 'save it; evha migrate plan.json follows it exactly'],
+  ])
+    .argument('<runbook>', 'the runbook file')
+    .option('--out <file>', 'save the plan, with a digest')
+    .option('--commands', 'print what each step does, every changed setting and every command as well')
+    .action((runbook: string, options: PlanOptions) => act((shared) => dryRun(runbook, shared, options)))
+}
+
+export interface PlanOptions {
+  readonly out?: string
+  readonly commands?: boolean
+}
+
+/** The whole migration on paper, for `plan` and for `migrate --dry-run`; exit 3 when the preflight blocks. */
+export async function dryRun(
+  runbook: string,
+  shared: Shared,
+  { out, commands = false }: PlanOptions = {},
+): Promise<Result> {
+  const { stdin, stderr, stdout, env } = process
+  const closing = new AbortController().signal
+  const { check, plan } = await planRunbook(
+    runbook,
+    terminalPassphrase({ ...shared, stdin, stderr, env, closing }),
+  )
+  const palette = paletteOf(wantsColour(stdout, env, shared.color))
+  const width = widthOf(stdout)
+  const { chain, ok, findings } = check
+  if (plan === null)
+    return {
+      exitCode: 3,
+      json: jsonOf('plan', { chain, ok, findings, plan, file: null }),
+      text: checkText(check, width, palette),
+      last: ['no plan was made: fix the blockers first'],
+    }
+  const file = out === undefined ? null : writeOwn(out, planFileText(plan), planMark)
+  const found = findings.length === 0 ? [] : ['', checkText({ ...check, facts: [] }, width, palette)]
+  return {
+    exitCode: 0,
+    json: jsonOf('plan', { chain, ok, findings, plan, file }),
+    text: [
+      planText(plan, width, palette),
+      ...(commands ? [planDetails(plan, width, palette), commandsText(plan, palette)] : []),
+      ...found,
+    ].join('\n'),
+    last: [
+      'nothing was changed',
+      ...(commands ? [] : [`with all details: evha plan ${quote(runbook)} --commands`]),
+      ...(file === null ? [] : [`saved in ${file}`]),
+      ...nextLines(runbook, file ?? runbook),
+    ],
+  }
+}
+
+/** On hosts of value `evha migrate` alone would be refused, so its line has the flag that it still needs. */
+function nextLines(runbook: string, planned: string): string[] {
+  const { staging, rehearsal } = loadRunbook(runbook)
+  const migrate = `evha migrate ${quote(planned)}`
+  if (staging || rehearsal !== undefined) return [`continue with: ${migrate}`]
+  return [
+    `rehearse it next: evha rehearse STAGING-RUNBOOK --production ${quote(runbook)}`,
+    `then continue with: ${migrate} --rehearsal DIGEST`,
+  ]
+}

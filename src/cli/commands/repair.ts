@@ -1,0 +1,45 @@
+import type { Command } from 'commander'
+import { usage } from '../../base/errors.ts'
+import { startRun } from '../../run/drive/drive.ts'
+import { repair } from '../../run/procedures/repair.ts'
+import { loadRunbook } from '../../runbook/load.ts'
+import type { AskedRepair } from '../../steps/repair/facts.ts'
+import { driveCommand } from '../drive.ts'
+import { explain } from '../help.ts'
+import type { Act } from '../result.ts'
+
+interface Options {
+  readonly without?: readonly string[]
+}
+
+const collect = (value: string, before: readonly string[] = []) => [...before, value]
+
+/** `evha repair RUNBOOK NODE` */
+export function addRepair(program: Command, act: Act): void {
+  explain(
+    program.command('repair'),
+    'find out what keeps a node out of a running cluster, and bring it back',
+    [['evha repair runbook.yaml node-3', 'says what is wrong, asks once, then repairs it']],
+  )
+    .argument('<runbook>', 'the runbook file')
+    .argument('<node>', 'the node that is out, by its name in the runbook')
+    .option('--without <name>', 'another node that is away for long; repeatable', collect)
+    .action((runbook: string, node: string, { without = [] }: Options) =>
+      act((shared) => {
+        const asked = askedIn(runbook, node, without)
+        return driveCommand(shared, (options) => startRun(repair, runbook, { ...options, asked }))
+      }),
+    )
+}
+
+function askedIn(path: string, node: string, without: readonly string[]): AskedRepair {
+  const names = loadRunbook(path).nodes.map(({ name }) => name)
+  const unknown = [node, ...without].find((name) => !names.includes(name))
+  if (unknown !== undefined) throw usage(`the runbook has no node ${unknown}`, `it has ${names.join(', ')}`)
+  if (without.includes(node))
+    throw usage(
+      `${node} cannot be repaired and stay away at the same time`,
+      'name another node with --without, or none',
+    )
+  return { node, without }
+}

@@ -1,0 +1,20 @@
+import type { Command } from 'commander'
+import { startRun } from '../../run/drive/drive.ts'
+import { replace } from '../../run/procedures/replace.ts'
+import { driveCommand } from '../drive.ts'
+import { explain } from '../help.ts'
+import type { Act } from '../result.ts'
+
+/** `evha replace RUNBOOK` */
+export function addReplace(program: Command, act: Act): void {
+  explain(program.command('replace'), 'give a running cluster the members that the runbook names', [
+    [
+      'evha replace runbook.yaml',
+      'shows who comes and who leaves, asks once, then all members switch at once',
+    ],
+  ])
+    .argument('<runbook>', 'the runbook file, with the nodes as they are to be')
+    .action((runbook: string) =>
+      act((shared) => driveCommand(shared, (options) => startRun(replace, runbook, options))),
+    )
+}

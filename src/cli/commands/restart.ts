@@ -1,0 +1,95 @@
+import { createHash } from 'node:crypto'
+import { createReadStream } from 'node:fs'
+import { resolve } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { type Command, Option } from 'commander'
+import { usage } from '../../base/errors.ts'
+import { mayDiffer, whyNotDiffer } from '../../evnode/config/may-differ.ts'
+import { startRun } from '../../run/drive/drive.ts'
+import { restart } from '../../run/procedures/restart.ts'
+import type { AskedRestart } from '../../steps/restart/facts.ts'
+import { driveCommand } from '../drive.ts'
+import { paperRun } from '../dry-run.ts'
+import { explain } from '../help.ts'
+import type { Act } from '../result.ts'
+
+interface Options {
+  readonly binary?: string
+  readonly image?: string
+  readonly config?: readonly string[]
+  readonly dryRun?: boolean
+}
+
+const collect = (value: string, before: readonly string[] = []) => [...before, value]
+
+/** `evha restart RUNBOOK` */
+export function addRestart(program: Command, act: Act): void {
+  explain(
+    program.command('restart'),
+    'restart every node of a running cluster, one after the other, the leader last',
+    [
+      ['evha restart runbook.yaml', 'asks once, then goes from node to node'],
+      [
+        'evha restart runbook.yaml --binary ./new-build',
+        'with a new binary; a node that fails gets the old one back',
+      ],
+      ['evha restart runbook.yaml --image example/ev-node:v2', 'the same for nodes in containers'],
+      [
+        'evha restart runbook.yaml --config raft.heartbeat_timeout=500ms',
+        'with a changed setting of evnode.yaml',
+      ],
+    ],
+  )
+    .argument('<runbook>', 'the runbook file')
+    .option('--binary <file>', 'a new build of the node for every host')
+    .addOption(
+      new Option(
+        '--image <name>',
+        'the new image for nodes in containers; a host without it pulls it',
+      ).conflicts('binary'),
+    )
+    .option('--config <key=value>', 'a setting of evnode.yaml; repeatable', collect)
+    .option('--dry-run', 'print what would be run on which host, and change nothing')
+    .action((runbook: string, { dryRun, ...written }: Options) =>
+      act(async (shared) => {
+        const asked = await askedIn(written)
+        if (dryRun === true) return paperRun(restart, runbook, asked, shared)
+        return driveCommand(shared, (options) => startRun(restart, runbook, { ...options, asked }))
+      }),
+    )
+}
+
+async function askedIn({ binary, image, config }: Options): Promise<AskedRestart> {
+  return {
+    ...(binary === undefined ? {} : { binary: { path: resolve(binary), sha256: await digestOf(binary) } }),
+    ...(image === undefined ? {} : { image }),
+    ...(config === undefined ? {} : { config: Object.fromEntries(config.map(settingIn)) }),
+  }
+}
+
+async function digestOf(file: string): Promise<string> {
+  const digest = createHash('sha256')
+  try {
+    await pipeline(createReadStream(file), digest)
+  } catch (error) {
+    throw usage(`--binary ${file} cannot be read: ${(error as Error).message}`, 'give the path of a build')
+  }
+  return digest.digest('hex')
+}
+
+function settingIn(written: string): readonly [string, string] {
+  const at = written.indexOf('=')
+  const [key, value] = [written.slice(0, at).toLowerCase(), written.slice(at + 1)]
+  if (at < 1 || value === '')
+    throw usage(
+      `--config ${written} is not a setting`,
+      'write it as --config KEY=VALUE, such as log.level=warn',
+    )
+  const why = whyNotDiffer(key)
+  if (why !== null)
+    throw usage(
+      `${key} cannot be changed node by node: ${why}`,
+      `members may differ in ${mayDiffer.join(', ')}`,
+    )
+  return [key, value]
+}

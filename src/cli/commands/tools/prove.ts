@@ -1,0 +1,35 @@
+import { Argument, type Command } from 'commander'
+import { type Proof, prove } from '../../../machine/proof/prove.ts'
+import { procedureNamed } from '../../../run/procedure-in.ts'
+import { procedures } from '../../../run/procedures/all.ts'
+import { proofText } from '../../../ui/text/proof.ts'
+import { explain } from '../../help.ts'
+import { jsonOf } from '../../json/schema.ts'
+import type { Act, Result } from '../../result.ts'
+
+/** `evha prove` */
+export function addProve(program: Command, act: Act): void {
+  explain(
+    program.command('prove'),
+    'search all possible paths of a run for an unsafe one; contacts no host',
+    [
+      ['evha prove', 'exit code 3 and the steps, if there is an unsafe path'],
+      ['evha prove migrate', 'only the migration'],
+      ['evha prove --json', 'the same for a program'],
+    ],
+  )
+    .addArgument(
+      new Argument('[procedure]', 'search only this one').choices(procedures.map(({ name }) => name)),
+    )
+    .action((name: string | undefined) =>
+      act(() => {
+        const chosen = name === undefined ? procedures : [procedureNamed(name)]
+        return proofResult(prove(chosen.map(({ proof }) => proof)))
+      }),
+    )
+}
+
+/** Exit 3 when a path is unsafe, as for a preflight of evha itself; nothing was changed. */
+export function proofResult(proof: Proof): Result {
+  return { exitCode: proof.ok ? 0 : 3, json: jsonOf('proof', proof), text: proofText(proof) }
+}

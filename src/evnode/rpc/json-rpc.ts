@@ -1,0 +1,82 @@
+import { isIP } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { connect } from 'node:tls'
+import type { Secret } from '../../base/secret.ts'
+import { isObject, objectOr } from '../json.ts'
+import { exchange, type Open, withoutEmpty } from './exchange.ts'
+import type { Answer } from './rpc.ts'
+
+/** The target of a URL. */
+export interface UrlTarget {
+  readonly host: string
+  readonly port: number
+  readonly tls: boolean
+  readonly path: string
+}
+
+/** The target of an address, with HTTP as the default scheme; undefined when it is no URL. */
+export function urlTarget(address: string): UrlTarget | undefined {
+  const text = /^[a-z]+:\/\//i.test(address) ? address : `http://${address}`
+  if (!URL.canParse(text)) return undefined
+  const url = new URL(text)
+  const tls = url.protocol === 'https:' || url.protocol === 'wss:'
+  const port = url.port === '' ? (tls ? 443 : 80) : Number(url.port)
+  return { host: url.hostname.replace(/^\[|\]$/g, ''), port, tls, path: `${url.pathname}${url.search}` }
+}
+
+/** A URL without user, password and everything after its host, because hosted nodes have a key there. */
+export function withoutLogin(url: string): string {
+  // Without a scheme it is host:port, but may still have a login or a path.
+  if (!/^[a-z][a-z0-9+.-]*:\/\//i.test(url)) return (url.split('/')[0] ?? '').replace(/^.*@/, '')
+  try {
+    const { protocol, host } = new URL(url)
+    return `${protocol}//${host}`
+  } catch {
+    return url
+  }
+}
+
+export interface JsonRpcOptions {
+  /** For one whole question, with the opening of the stream. */
+  readonly timeoutMs: number
+  /** Sent as a bearer token in the header. */
+  readonly bearer?: Secret | undefined
+  readonly bytesMax?: number
+  readonly signal?: AbortSignal | undefined
+}
+
+/** One JSON-RPC 2.0 question. `open` opens a stream to host and port of the target; `null` when there is no result. */
+export async function jsonRpc(
+  open: Open,
+  target: UrlTarget,
+  { bearer, ...limits }: JsonRpcOptions,
+  method: string,
+  params: readonly unknown[],
+): Promise<Answer<unknown>> {
+  const answer = await exchange(target.tls ? async () => overTls(await open(), target.host) : open, {
+    method: 'POST',
+    path: target.path,
+    host: `${target.host}:${target.port}`,
+    headers: {
+      'content-type': 'application/json',
+      ...(bearer === undefined ? {} : { authorization: `Bearer ${bearer.reveal().toString()}` }),
+    },
+    body: JSON.stringify({ jsonrpc: '2.0', id: 1, method, params }),
+    ...limits,
+  })
+  if (answer.kind !== 'answer') return withoutEmpty(answer)
+  const parsed = objectOr(answer.body)
+  const error = parsed?.['error']
+  if (isObject(error)) return { kind: 'refused', status: answer.status, message: String(error['message']) }
+  if (answer.status !== 200)
+    return { kind: 'refused', status: answer.status, message: answer.body.slice(0, 200) }
+  if (parsed === undefined) return { kind: 'garbled', why: `${method} was not answered in JSON` }
+  return { kind: 'ok', value: parsed['result'] ?? null }
+}
+
+async function overTls(socket: Duplex, host: string): Promise<Duplex> {
+  // The certificate is checked for an IP address as such; only a name is sent along.
+  const secured = connect({ socket, host, ...(isIP(host) === 0 ? { servername: host } : {}) })
+  secured.on('close', () => socket.destroy())
+  return secured
+}

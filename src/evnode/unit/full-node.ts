@@ -1,0 +1,100 @@
+import { type ExecutionPlaces, executionFlags } from '../execution.ts'
+import { execQuote } from './exec-start.ts'
+import { type Unit, unitEntries } from './file.ts'
+import { type NodeFlag, nodeCommand, writtenWords } from './node-command.ts'
+import { withoutPermit } from './permit.ts'
+import { withoutReplaced } from './raft.ts'
+
+/** The own settings of a plain full node beside a future member; the rest comes from the sequencer's unit. */
+export interface FullNodeInput {
+  /** Absolute; never the member's. */
+  readonly home: string
+  /** Absolute. */
+  readonly binary: string
+  /** A multiaddress. */
+  readonly p2pListen: string
+  /** Multiaddresses, the live sequencer's first. */
+  readonly p2pPeers: readonly string[]
+  /** host:port. */
+  readonly rpcAddress: string
+  /** Absolute; without this file the unit cannot start. */
+  readonly permit: string
+  readonly execution?: ExecutionPlaces
+  /** The live unit is a member's, whose evnode.yaml enables Raft. */
+  readonly besideRaft?: boolean
+}
+
+/** Parts of the sequencer's command line that a full node must not have: it signs nothing, and needs its own ports. */
+const dropped =
+  /^(raft\..+|signer\..+|instrumentation\..+|p2p\.listen_address|p2p\.peers|rpc\.address|db_path|clear_cache|node\.(aggregator|promotable|based_sequencer|catchup_timeout|light))$/
+const droppedFlags = ['home', 'kv-endpoint', 'force-inclusion-server', 'solo-sequencer']
+
+/** Commands besides the node itself, which may use the sequencer's own places, and settings that enable a unit. */
+const others = /^Exec(Condition|StartPre|StartPost|Stop|StopPost|Reload)$/
+
+/**
+ * The unit of a plain full node that follows the live sequencer, made from that one's unit with its drop-ins merged. It
+ * has no aggregator, no Raft and no key. Only evha starts it, and it is never enabled. Its settings are flags, which
+ * override evnode.yaml, so that the file can be the sequencer's own. Throws EvhaError (blocked).
+ */
+export function fullNodeUnit(source: Unit, input: FullNodeInput): string {
+  const { exec, verb, flags } = nodeCommand(source)
+  const kept = [source.text, ...source.dropIns.map(({ text }) => text)].map((text) =>
+    withoutOthers(withoutPermit(text)),
+  )
+  const execution = executionFlags(input.execution ?? {})
+  const words = [
+    `${exec.prefixes.replaceAll('-', '').replaceAll('@', '')}${execQuote(input.binary)}`,
+    verb,
+    '--home',
+    execQuote(input.home),
+    ...writtenWords(flags.filter((flag) => flag.isSplit || isKept(flag, execution))),
+    ...(flags.some(({ name, isSplit }) => isSplit && name === 'home')
+      ? ['--home', execQuote(input.home)]
+      : []),
+    ...Object.entries({ ...execution, ...ownFlags(input) }).map(([name, value]) =>
+      execQuote(`--${name}=${value}`),
+    ),
+  ]
+  const own = [
+    '# Written by evha: a plain full node, so that the execution client of this host stands near the head. It signs nothing.',
+    '[Unit]',
+    `AssertPathExists=${input.permit.replaceAll('%', '%%')}`,
+    'StartLimitIntervalSec=0',
+    '[Service]',
+    `ExecStart=${words.join(' ')}`,
+    'Restart=always',
+    'RestartSec=2s',
+    'TimeoutStopSec=20s',
+  ]
+  return `${[...kept.map((text) => text.trimEnd()), own.join('\n')].filter(Boolean).join('\n\n')}\n`
+}
+
+const ownFlags = ({
+  p2pListen,
+  p2pPeers,
+  rpcAddress,
+  besideRaft = false,
+}: FullNodeInput): Readonly<Record<string, string>> => ({
+  'evnode.node.aggregator': 'false',
+  // Only a node that makes blocks may have a catch-up timeout; a member's configuration has none. Flags of a promotable
+  // node and of a based sequencer are omitted, because the node accepts only one of a group (pkg/config/config.go);
+  // check refuses a sequencer that uses one of them.
+  ...(besideRaft ? { 'evnode.raft.enable': 'false' } : { 'evnode.node.catchup_timeout': '0s' }),
+  'evnode.instrumentation.prometheus': 'false',
+  'evnode.instrumentation.pprof': 'false',
+  'evnode.db_path': 'data',
+  'evnode.p2p.listen_address': p2pListen,
+  'evnode.p2p.peers': p2pPeers.join(','),
+  'evnode.rpc.address': rpcAddress,
+})
+
+const isKept = ({ name, key }: NodeFlag, execution: Readonly<Record<string, string>>) =>
+  !droppedFlags.includes(name) && execution[name] === undefined && (key === undefined || !dropped.test(key))
+
+function withoutOthers(text: string): string {
+  return unitEntries(withoutReplaced(text))
+    .filter(({ section, key }) => section !== 'Install' && !(section === 'Service' && others.test(key)))
+    .flatMap(({ lines }) => lines)
+    .join('\n')
+}

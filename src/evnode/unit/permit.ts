@@ -1,0 +1,58 @@
+import { usage } from '../../base/errors.ts'
+
+/** Late in systemd's order, so that it comes after the operator's own drop-ins. */
+export const permitDropInName = '90-evha-permit.conf'
+
+export type PermitMode = 'single' | 'raft'
+
+export interface PermitDropIn {
+  /** The permit that this drop-in requires. */
+  readonly mode: PermitMode
+  /** Absolute; survives a reboot. */
+  readonly durableDir: string
+  /** Absolute, below /run; a reboot removes it. */
+  readonly volatileDir: string
+}
+
+/**
+ * The drop-in that lets a unit start only while a permit file exists; `|` means that either file is enough. It is an
+ * Assert, because `systemctl start` exits 0 after a failed Condition. It does not affect a running process.
+ */
+export function permitDropIn({ mode, durableDir, volatileDir }: PermitDropIn): string {
+  const lines = [durableDir, volatileDir].map((dir) => `AssertPathExists=|${assertedPath(dir)}/${mode}`)
+  return [
+    '# Written by evha. While neither of these files stands, this unit cannot be started:',
+    '# they are the permit to sign blocks. `evha status` says who may hold it.',
+    '[Unit]',
+    ...lines,
+    '',
+  ].join('\n')
+}
+
+/** A unit's text without the permits of a finished migration, because each host has its own. */
+export const withoutPermit = (unit: string): string =>
+  unit
+    .split('\n')
+    .filter((line) => !/^AssertPathExists=\|.*\/raft$/.test(line))
+    .join('\n')
+
+/** A drop-in of the same name that refuses every start until it is removed, because `path` never exists. */
+export function holdDropIn(path: string, why: string): string {
+  return [
+    `# Written by evha. This unit cannot be started: ${why}.`,
+    '[Unit]',
+    `AssertPathExists=${assertedPath(path)}`,
+    '',
+  ].join('\n')
+}
+
+function assertedPath(dir: string): string {
+  if (!dir.startsWith('/') || /[\n\r\\]/.test(dir) || dir !== dir.trim()) {
+    throw usage(
+      `${JSON.stringify(dir)} cannot hold permits: it must be an absolute path without line ends or backslashes`,
+      'change paths.evha or paths.run in the runbook',
+    )
+  }
+  // systemd expands specifiers here.
+  return dir.replace(/\/+$/, '').replaceAll('%', '%%')
+}

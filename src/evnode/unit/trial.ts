@@ -1,0 +1,127 @@
+import { isIPv6 } from 'node:net'
+import { execQuote } from './exec-start.ts'
+import type { Unit, UnitEntry } from './file.ts'
+import { nodeCommand } from './node-command.ts'
+import { specifiersOf } from './surroundings.ts'
+
+/** The input for a trial of a member's unit. */
+export interface TrialInput {
+  /** The unit's real name for `%n` and the like, because the trial runs under another one. */
+  readonly name: string
+  /** The absolute directory for the node's files. */
+  readonly home: string
+  /** The node's own address, which a private network does not have. */
+  readonly address: string
+  /**
+   * Tries only the settings in [Service], without other commands. Beside a live sequencer with the same lines these
+   * have proved themselves, and a second run could affect it.
+   */
+  readonly besideLive: boolean
+  /** The program needs time before the node runs, and notifies systemd when it does. */
+  readonly tellsWhenUp?: boolean
+}
+
+/** Commands before and after a start may not hold up a stopped chain for longer than this. */
+const trialStartSeconds = 15
+/** systemd ends the node by itself when evha is gone. */
+const trialSeconds = 30
+
+/**
+ * Settings that a trial omits: those that affect other units or the host after a failure or an end (even a reboot), and
+ * those that the trial sets itself. Everything that a start needs stays: dependencies, conditions, user, groups,
+ * directories, limits, protections.
+ */
+const never: Readonly<Record<string, RegExp>> = {
+  Unit: /^(On(Failure|Success)\w*|\w+Action(ExitStatus)?|StartLimit\w+|Job\w*Timeout\w*|PropagatesStopTo|StopPropagatedFrom|PartOf|JoinsNamespaceOf|StopWhenUnneeded|Upholds|RebootArgument|Description)$/,
+  Service:
+    /^(ExecStart|ExecStop(Post)?|ExecReload|Restart\w*|(Success|Failure)\w*|RemainAfterExit|PIDFile|Timeout\w+|Runtime(MaxSec|RandomizedExtraSec|DirectoryPreserve)|WatchdogSec|Sockets|StartLimit\w+)$/,
+}
+
+/** Only the node has its own network and an output that evha reads. */
+const neverAlone =
+  /^(ExecCondition|ExecStartPre|PrivateNetwork|NetworkNamespacePath|Standard(Input|Output|Error)\w*)$/
+const telling = /^(Type|NotifyAccess)$/
+const neverInFrame = /^(Type|ExecStartPost)$/
+const commands = /^Exec(Condition|StartPre|StartPost)$/
+
+/** Keeps the runtime directory after a stop, because a live node may use the same one. */
+const keepsRuntimeDirectory = 'RuntimeDirectoryPreserve=yes'
+
+/**
+ * The unit without the node, in the host's own network. It proves that dependencies and conditions are met, that the
+ * commands before the node succeed, and that the process gets its user, groups and directories. After success it stays
+ * up and does nothing.
+ */
+export function frameUnit(unit: Unit, input: TrialInput): string {
+  return written(unit, input, (key) => !neverInFrame.test(key), [
+    'Type=oneshot',
+    'RemainAfterExit=yes',
+    'ExecStart=/bin/sh -c :',
+  ])
+}
+
+/**
+ * The unit with the node itself, on its own home and in a private network, where it reaches nothing even with a wrong
+ * config. The commands before the node have already run.
+ */
+export function aloneUnit(unit: Unit, input: TrialInput): string {
+  const { address, tellsWhenUp = false } = input
+  const isKept = (key: string) => !neverAlone.test(key) && !(tellsWhenUp && telling.test(key))
+  return written(unit, input, isKept, [
+    ...(tellsWhenUp ? ['Type=notify', 'NotifyAccess=all'] : []),
+    'PrivateNetwork=yes',
+    `ExecStartPre=+/bin/sh -c 'ip link set lo up; ip addr add ${address}/${isIPv6(address) ? 128 : 32} dev lo'`,
+    `ExecStart=${execAlone(unit, input)}`,
+    `RuntimeMaxSec=${trialSeconds}`,
+    'StandardOutput=journal',
+    'StandardError=journal',
+  ])
+}
+
+function written(
+  unit: Unit,
+  { name, besideLive }: TrialInput,
+  isKept: (key: string) => boolean,
+  own: readonly string[],
+): string {
+  const lines = (section: string) =>
+    unit.entries
+      .filter((entry) => entry.section === section && entry.key !== '' && !never[section]?.test(entry.key))
+      .filter(({ key }) => isKept(key) && !(besideLive && (section === 'Unit' || commands.test(key))))
+      .map((entry) => lineOf(entry, name))
+  return [
+    `# Written by evha to try ${name}; it is gone when that is over.`,
+    '[Unit]',
+    `Description=evha tries ${name}`,
+    ...lines('Unit'),
+    'StartLimitIntervalSec=0',
+    '[Service]',
+    ...lines('Service'),
+    ...own,
+    'Restart=no',
+    `TimeoutStartSec=${trialStartSeconds}`,
+    'TimeoutStopSec=20',
+    keepsRuntimeDirectory,
+    '',
+  ].join('\n')
+}
+
+/** The written command line with the trial's home in place of the real one. */
+function execAlone(unit: Unit, { home }: TrialInput): string {
+  const { exec, flags } = nodeCommand(unit)
+  const [program, ...args] = exec.words
+  const ofHome = flags.filter(({ name }) => name === 'home').flatMap(({ words }) => words)
+  const words = [
+    ...args.filter((word) => !ofHome.includes(word)).map(({ raw }) => raw),
+    '--home',
+    execQuote(home),
+  ]
+  const displayed = exec.displayed === undefined ? [] : [exec.displayed.raw]
+  return [`${exec.prefixes.replaceAll('-', '')}${program.raw}`, ...displayed, ...words].join(' ')
+}
+
+/** systemd replaces some specifiers by the unit's name, and the trial has another one. */
+function lineOf({ key, value }: UnitEntry, name: string): string {
+  const specifiers = specifiersOf(name)
+  return `${key}=${value.replaceAll(/%(.)/g, (written, letter: string) => specifiers[letter] ?? written)}`
+}

@@ -1,0 +1,211 @@
+import { alreadyTaken } from '../../base/already-taken.ts'
+import { EvhaError, type Failure, failureOf } from '../../base/errors.ts'
+import type { Guard } from '../../remote/guarded.ts'
+import type { Finished } from '../../remote/remote.ts'
+import { realTime, type Time } from '../time.ts'
+import { type Holder, leaseRefused, releaseLease, renewAnswers, takeLease } from './commands.ts'
+import {
+  isOver,
+  type LeaseOn,
+  type LeasePlace,
+  leaseSeconds,
+  readLeases,
+  type Standing,
+  standingOf,
+} from './standing.ts'
+
+const lookEveryMs = 1_000
+
+/** A process that wants to hold a run. */
+export interface Wanted {
+  readonly run: string
+  /** The run works on a cluster, so it expects that another run has taken the chain there. */
+  readonly onCluster?: boolean
+  /** `user@workstation`. */
+  readonly by: string
+  /** Identifies this hold; the caller records it before it takes the lease. */
+  readonly holder: string
+  /** Earlier holds of this workstation whose processes are proved dead, so that nobody has to wait for them. */
+  readonly dead: readonly string[]
+  /** Called when the process has to wait for a silent holder. */
+  readonly waiting: (holder: Holder, seconds: number) => void
+}
+
+/** This process's hold over one run: taken on a majority of the hosts, renewed, given back. */
+export class Lease {
+  readonly #places: readonly LeasePlace[]
+  readonly #quorum: number
+  readonly #guard: Guard
+  readonly #time: Time
+
+  /** `places` are connections that bypass the guard, because taking the lease cannot wait for it. */
+  constructor(places: readonly LeasePlace[], quorum: number, guard: Guard, time: Time = realTime) {
+    this.#time = time
+    this.#places = places
+    this.#quorum = quorum
+    this.#guard = guard
+  }
+
+  /**
+   * Takes the run over with a higher epoch. Every host that takes the lease refuses commands of older epochs, and none
+   * of them still runs there. Throws EvhaError 'locked' when another process holds the run, 'unreachable' without a
+   * majority.
+   */
+  async take(wanted: Wanted, signal?: AbortSignal): Promise<Holder> {
+    const before = await this.#whenOver(wanted, signal)
+    const holder: Holder = {
+      epoch: (before?.epoch ?? 0) + 1,
+      holder: wanted.holder,
+      run: wanted.run,
+      by: wanted.by.replaceAll(/\s/g, '_'),
+      since: new Date(this.#time.now()).toISOString(),
+    }
+    const from = wanted.dead.find((one) => one === before?.holder) ?? null
+    const taken = await Promise.all(this.#places.map((place) => this.#takeOn(place, holder, from, signal)))
+    const whys = taken.flatMap((failure) => failure?.message ?? [])
+    if (taken.length - whys.length < this.#quorum) throw notTaken(taken.length, this.#quorum, whys)
+    this.#guard.held = holder
+    this.#guard.readmit = (host) => this.#readmit(host, holder)
+    return holder
+  }
+
+  /** Handles a host's answer to `renewLease`: a lease that was released by hand is lost. */
+  heard(host: string, answer: string): void {
+    if (answer === renewAnswers.released) this.#guard.lose(releasedByHand(host))
+  }
+
+  /** Gives the lease back if this process still has it; takes limited time and never fails. */
+  async end(): Promise<void> {
+    const { held, lost } = this.#guard
+    if (held === null || lost !== null) return
+    await Promise.all(
+      this.#places.map(({ remote, dir }) => remote.run(releaseLease(dir, held)).catch(() => undefined)),
+    )
+  }
+
+  /** Waits until the newest hold is over and returns it; null when there was none. */
+  async #whenOver(wanted: Wanted, signal?: AbortSignal): Promise<Holder | null> {
+    let first: Standing | null = null
+    for (;;) {
+      const seen = await readLeases(this.#places, signal)
+      const answered = seen.filter((one) => one.seen !== null)
+      if (answered.length < this.#quorum)
+        throw notTaken(
+          seen.length,
+          this.#quorum,
+          seen.flatMap(({ why }) => why ?? []),
+        )
+      refuseTakenChain(seen, wanted)
+      const standing = standingOf(seen)
+      if (standing === null) return null
+      const { holder } = standing
+      if (isOver(standing) || wanted.dead.includes(holder.holder)) return holder
+      if (first !== null && isHeardSince(first, standing)) throw heldBy(standing)
+      if (first === null) wanted.waiting(holder, leaseSeconds - (standing.silentSeconds ?? 0) + 1)
+      first = standing
+      await this.#time.sleep(lookEveryMs, signal)
+    }
+  }
+
+  /** Why the host did not accept the lease; null when it did. */
+  async #takeOn(
+    { remote, dir }: LeasePlace,
+    holder: Holder,
+    from: string | null,
+    signal?: AbortSignal,
+  ): Promise<Failure | null> {
+    try {
+      const outcome = await remote.run(takeLease(dir, holder, from, leaseSeconds), signal)
+      if (outcome.kind === 'unknown') return notLaid('unreachable', outcome.message)
+      if (outcome.exitCode === 0) return null
+      return notLaid('failed', `${remote.name}: ${whyNotTaken(outcome)}`)
+    } catch (thrown) {
+      return failureOf(thrown)
+    }
+  }
+
+  /** Gives the lease to a host that was away, if a majority still has this holder. */
+  async #readmit(host: string, held: Holder): Promise<boolean> {
+    const place = this.#places.find(({ remote }) => remote.name === host)
+    if (place === undefined) return false
+    const seen = await readLeases(this.#places)
+    const same = seen.filter((one) => one.seen?.holder?.holder === held.holder)
+    if (same.length < this.#quorum) return false
+    // An older hold there does not matter, because a majority has a newer one.
+    const older = seen.find((one) => one.host === host)?.seen?.holder?.holder ?? null
+    const failure = await this.#takeOn(place, held, older)
+    if (failure !== null) throw new EvhaError(failure)
+    return true
+  }
+}
+
+function whyNotTaken({ exitCode, stderr }: Finished): string {
+  if (exitCode === leaseRefused.newer) return 'another process has just taken the lease'
+  if (exitCode === leaseRefused.alive) return 'the holder of the lease answers again'
+  return `the lease could not be taken there: ${stderr.trim().split('\n').at(-1) || 'older commands did not end'}`
+}
+
+const notLaid = (kind: 'unreachable' | 'failed', message: string): Failure => ({
+  kind,
+  message,
+  changedAnything: 'no',
+  retryable: true,
+  hint: 'fix what the host reports, then `evha resume`',
+})
+
+/** Compares the times of the signs of life, not the silence, which is 0 s at every look for a regular holder. */
+const isHeardSince = (before: Standing, now: Standing) =>
+  now.holder.holder !== before.holder.holder ||
+  [...now.heardSeconds].some(([host, seconds]) => seconds > (before.heardSeconds.get(host) ?? seconds))
+
+/**
+ * A run that has claimed the source excludes every other run, and so does one that has taken the chain to a cluster. An
+ * older run, interrupted before its first change, knows nothing of that and would prepare the members of a living
+ * cluster again.
+ */
+function refuseTakenChain(
+  seen: readonly LeaseOn[],
+  { run, onCluster = false }: Pick<Wanted, 'run' | 'onCluster'>,
+): void {
+  for (const { host, seen: lease } of seen) {
+    if (lease === null) continue
+    if (!onCluster && lease.committed !== null && lease.committed !== run)
+      throw alreadyTaken(host, lease.committed)
+    if (lease.claim === null || lease.claim === run) continue
+    throw new EvhaError({
+      kind: 'locked',
+      message: `${host} is claimed by the run ${lease.claim}`,
+      changedAnything: 'no',
+      retryable: true,
+      hint: `continue that run with \`evha adopt RUNBOOK ${lease.claim}\`, or end it with \`evha abort\` on the workstation where it began`,
+    })
+  }
+}
+
+const releasedByHand = (host: string): Failure => ({
+  kind: 'locked',
+  message: `the run was taken from this process by hand (\`evha lock release\`), as ${host} knows`,
+  changedAnything: 'no',
+  retryable: false,
+  hint: '`evha lock` shows who holds it now',
+})
+
+function heldBy({ holder }: Standing): EvhaError {
+  return new EvhaError({
+    kind: 'locked',
+    message: `${holder.by} holds the run ${holder.run} since ${holder.since}, epoch ${holder.epoch}, and is at work`,
+    changedAnything: 'no',
+    retryable: true,
+    hint: 'wait for it, or stop it there with `evha pause`; `evha lock release RUNBOOK` takes the run from a process that nobody can reach',
+  })
+}
+
+function notTaken(hosts: number, quorum: number, whys: readonly string[]): EvhaError {
+  return new EvhaError({
+    kind: 'unreachable',
+    message: `the lease of the run could not be taken on ${quorum} of ${hosts} hosts: ${whys.join('; ')}`,
+    changedAnything: 'no',
+    retryable: true,
+    hint: 'bring the named hosts back, then type the command again',
+  })
+}

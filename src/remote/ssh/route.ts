@@ -1,0 +1,78 @@
+import { existsSync } from 'node:fs'
+import { usage } from '../../base/errors.ts'
+import { expandHome } from './login.ts'
+import { type AskedLogin, sshSettings } from './settings.ts'
+import type { PassphraseOf, SshTarget } from './target.ts'
+
+/** The login from the runbook, which overrides the operator's ssh configuration. */
+export interface WrittenLogin extends AskedLogin {
+  readonly identityFile?: string
+  readonly knownHostsFile?: string
+}
+
+interface Route {
+  /** The host's name in the runbook. */
+  readonly name: string
+  readonly passphraseOf?: PassphraseOf
+  readonly configFile?: string
+}
+
+/** The most jump hosts; a configuration may also jump in a circle. */
+const hopsMax = 5
+
+/**
+ * The login for a host: first the runbook's settings, then those of the operator's ssh, with jump hosts. Each jump host
+ * has its own settings, and its key is checked.
+ */
+export async function sshRoute(login: WrittenLogin, route: Route): Promise<SshTarget> {
+  return targetOf(login, route, hopsMax)
+}
+
+async function targetOf(login: WrittenLogin, route: Route, hopsLeft: number): Promise<SshTarget> {
+  if (hopsLeft === 0)
+    throw usage(
+      `${route.name}: the ssh configuration jumps over more than ${hopsMax - 1} hosts, or in a circle`,
+      `look at ProxyJump in: ssh -G ${login.host}`,
+    )
+  const settings = await sshSettings(login, route.configFile)
+  const { identityFile, knownHostsFile } = login
+  const through = await throughHops(settings.jumps, route, hopsLeft)
+  const { agent, hostKeyAlias } = settings
+  return {
+    name: route.name,
+    host: settings.host,
+    port: settings.port,
+    user: settings.user,
+    identityFiles: identityFile === undefined ? thereAre(settings.identityFiles) : [identityFile],
+    certificateFiles: settings.certificateFiles,
+    knownHostsFiles: knownHostsFile === undefined ? settings.knownHostsFiles : [knownHostsFile],
+    identitiesOnly: identityFile !== undefined || settings.identitiesOnly,
+    ...(agent === undefined ? {} : { agent }),
+    ...(hostKeyAlias === undefined ? {} : { hostKeyAlias }),
+    ...(route.passphraseOf === undefined ? {} : { passphraseOf: route.passphraseOf }),
+    ...(through === undefined ? {} : { through }),
+  }
+}
+
+/** The last jump host with the ones before it. Only the first may have jumps of its own, as in ssh. */
+async function throughHops(
+  jumps: readonly AskedLogin[],
+  route: Route,
+  hopsLeft: number,
+): Promise<SshTarget | undefined> {
+  let through: SshTarget | undefined
+  for (const jump of jumps) {
+    const hop = await targetOf(
+      jump,
+      { ...route, name: `${jump.host}, the way to ${route.name}` },
+      hopsLeft - 1,
+    )
+    through = through === undefined ? hop : { ...hop, through }
+  }
+  return through
+}
+
+/** ssh names its usual files whether they exist or not. */
+function thereAre(files: readonly string[]): readonly string[] {
+  return files.filter((file) => existsSync(expandHome(file)))
+}

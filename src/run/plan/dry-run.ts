@@ -1,0 +1,87 @@
+import { EvhaError, failureOf } from '../../base/errors.ts'
+import type { RunContext } from '../../machine/context.ts'
+import { advance, begin, type Snapshot, viewOf } from '../../machine/decider.ts'
+import type { LoadedRunbook } from '../../runbook/load.ts'
+import type { AnyStep, StepContext } from '../../steps/shared/step.ts'
+import { inputOf } from '../drive/rebuild.ts'
+import { ofNoRun, stepContext } from '../drive/step-context.ts'
+import type { Described } from '../json/fields.ts'
+import type { plannedStates } from '../json/plan.ts'
+import type { Procedure, Taken } from '../procedure.ts'
+import { onPaper, Paper, paperContext } from './command-recorder.ts'
+
+/** One state of the straight path: its work in words and in commands. */
+export type PlannedState = Described<typeof plannedStates>[number]
+
+/** More than the straight path has; a walk of this length goes in circles. */
+const statesMax = 100
+
+/** Walks from the first state to the last; tries each step on paper and assumes that it succeeds. */
+export async function walkOnPaper(
+  { machine, steps }: Procedure,
+  live: StepContext,
+  { found, onlyLooks }: Taken,
+): Promise<{ readonly states: PlannedState[]; readonly facts: RunContext['facts'] }> {
+  const { runbook } = live
+  const paper = new Paper()
+  const hosts = onPaper(live.nodes, paper)
+  const states: PlannedState[] = []
+  let snapshot = begin(inputOf(runbook), machine)
+  for (let at = viewOf(snapshot); !at.final; at = viewOf(snapshot)) {
+    if (at.work === null || states.length > statesMax) throw notPlanned(`the plan ends in ${at.path}`)
+    const step = steps[at.work] as AnyStep
+    const context = paperContext(
+      stepContext({
+        run: runOnPaper(runbook),
+        runbook,
+        hosts,
+        machine: at.context,
+        asked: live.asked,
+        windowDeadlineMs: null,
+        ...ofNoRun,
+        signal: live.signal,
+        tell: () => undefined,
+        passing: () => undefined,
+        sawHeight: () => undefined,
+      }),
+      paper,
+    )
+    const measured = onlyLooks.has(at.work) ? undefined : await applied(step, context)
+    states.push({
+      state: at.path,
+      phase: at.phase,
+      says: at.says,
+      words: step.plan(context),
+      gate: at.gate,
+      irreversible: at.asks?.givesUp ?? ('irreversible' in step ? step.irreversible : null),
+      commands: paper.take(),
+    })
+    snapshot = passed(snapshot, at.work, { ...measured, ...found(at.work, at.context.facts) })
+  }
+  return { states, facts: viewOf(snapshot).context.facts }
+}
+
+/** Stands for the run id in paths on the hosts. */
+const runOnPaper = ({ chain }: LoadedRunbook) => `${chain}-RUN`
+
+async function applied(step: AnyStep, context: StepContext): Promise<object | undefined> {
+  try {
+    return await step.apply(context)
+  } catch (thrown) {
+    const { message, hint } = failureOf(thrown)
+    throw notPlanned(`${message} (${step.name}, on paper)`, hint)
+  }
+}
+
+/** The machine after a successful step, and after its gate as if it had been approved. */
+function passed(snapshot: Snapshot, step: string, output: object): Snapshot {
+  const after = advance(snapshot, { type: 'STEP_DONE', step, output })
+  const { gate, context } = viewOf(after)
+  if (gate === null || context.evidence[gate] === undefined) return after
+  const digest = context.evidence[gate]
+  return advance(after, { type: 'APPROVE', gate, chain: context.chain, digest, by: 'on paper' })
+}
+
+export function notPlanned(message: string, hint = 'see `evha check`; nothing was changed'): EvhaError {
+  return new EvhaError({ kind: 'failed', message, changedAnything: 'no', retryable: true, hint })
+}

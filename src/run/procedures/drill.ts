@@ -1,0 +1,48 @@
+import type { JournalRecord } from '../../journal/record.ts'
+import { type DrillStep, drillMachine, drillVersion } from '../../machine/drill.ts'
+import { drill as searched } from '../../machine/proof/drill.ts'
+import { provable } from '../../machine/proof/prove.ts'
+import type { DrillFacts, DrillRound } from '../../steps/drill/facts.ts'
+import { drillSteps } from '../../steps/drill/steps.ts'
+import type { EvidenceRow } from '../evidence-of.ts'
+import { procedure } from '../procedure.ts'
+import { clusterSight, runsOn } from './cluster.ts'
+
+/** The rounds, with the one after which the cluster did not recover; that one has no figures. */
+function roundsIn(
+  { strikeNode, seeWhole }: Partial<DrillFacts>,
+  records: readonly JournalRecord[],
+): readonly DrillRound[] {
+  const rounds = seeWhole?.rounds ?? []
+  const last = records.findLast((record) => record.type === 'outcome')
+  if (strikeNode === undefined || last?.type !== 'outcome' || last.step !== 'seeWhole' || last.ok)
+    return rounds
+  const { node, led, by } = strikeNode
+  return [...rounds, { node, by, led, gapMs: null, allVotingMs: null, ok: false }]
+}
+
+const row = ({ node, led, by, gapMs, allVotingMs }: DrillRound, i: number): EvidenceRow => [
+  `${i + 1}. ${node}${led ? ', the leader' : ''}`,
+  `${by}: ${gapMs} ms between two blocks at most, all voted again after ${allVotingMs} ms`,
+]
+
+/** `evha drill`: lets nodes of a running cluster fail and measures the effect. */
+export const drill = procedure<DrillFacts, DrillStep>({
+  name: 'drill',
+  noun: 'drill',
+  version: drillVersion,
+  machine: drillMachine,
+  releasedGraphs: [],
+  worksOn: 'cluster',
+  isRehearsed: false,
+  abortDoes: 'makes no further node fail; the cluster keeps running',
+  whenSignedTwice: runsOn,
+  gates: ['drill'],
+  steps: drillSteps,
+  sees: { check: clusterSight },
+  evidence: ({ seeWhole }) =>
+    seeWhole === undefined ? [] : [{ title: 'the rounds', rows: seeWhole.rounds.map(row) }],
+  figures: (facts, records) => ({ rounds: roundsIn(facts, records) }),
+  isCommitted: () => false,
+  proof: provable(searched),
+})

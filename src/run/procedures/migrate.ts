@@ -1,0 +1,65 @@
+import { gates, type StepName } from '../../base/names.ts'
+import { everCommitted } from '../../machine/migrate/rules.ts'
+import { machineVersion, migrateMachine } from '../../machine/migrate/table.ts'
+import { migrate as searched } from '../../machine/proof/migrate.ts'
+import { provable } from '../../machine/proof/prove.ts'
+import { steps } from '../../steps/migrate/steps.ts'
+import type { Facts, Verified } from '../../steps/shared/facts.ts'
+import { evidenceOf } from '../evidence-of.ts'
+import { procedure, type Sight } from '../procedure.ts'
+import { figuresOf } from '../report/migration-figures.ts'
+
+const single = (source: string, height: number): Sight => ({
+  by: 'single',
+  node: source,
+  height,
+  says: `${source} produces as the single sequencer, block ${height}`,
+})
+const cluster = ({ leader, voting, head }: Verified): Sight => ({
+  by: 'cluster',
+  node: leader,
+  height: head,
+  says: `the cluster produces, block ${head}: ${voting.length} nodes vote, ${leader} leads`,
+})
+const nobody = (says: string, height: number | null = null): Sight => ({
+  by: 'nobody',
+  node: null,
+  height,
+  says: `nobody produces: ${says}`,
+})
+
+/** `evha migrate`: turns a single sequencer into a cluster, and back. */
+export const migration = procedure<Facts, StepName>({
+  name: 'migrate',
+  noun: 'migration',
+  version: machineVersion,
+  machine: migrateMachine,
+  releasedGraphs: ['238ba05f6c194412ebabe5f6b3458e3fdbfedc1b12ad26ab73d36771955e7992'],
+  worksOn: 'single',
+  isRehearsed: true,
+  abortDoes: 'brings {source} back as the single sequencer, and removes all prepared files',
+  whenSignedTwice:
+    'every node is stopped, and none starts by itself; read `evha report {run}`, find out which nodes signed, then `evha abort` before the commit or `evha rollback` after it',
+  gates,
+  steps,
+  sees: {
+    check: ({ head }, source) => single(source, head),
+    stopSource: ({ height }, source) => nobody(`${source} was stopped at block ${height}`, height),
+    startQuorum: () => ({
+      by: 'cluster',
+      node: null,
+      height: null,
+      says: 'the cluster has made its first block',
+    }),
+    verifyElection: cluster,
+    soak: cluster,
+    seeBlock: ({ height }, source) => single(source, height),
+    stopAll: () => nobody('every node of the cluster was stopped'),
+    stopWriters: () => nobody('every node was stopped, because a height was signed twice'),
+    seeSingleBlock: ({ height }, source) => single(source, height),
+  },
+  evidence: evidenceOf,
+  isCommitted: everCommitted,
+  figures: figuresOf,
+  proof: provable(searched),
+})

@@ -1,0 +1,49 @@
+import { provable } from '../../machine/proof/prove.ts'
+import { repair as searched } from '../../machine/proof/repair.ts'
+import { type RepairStep, repairMachine, repairVersion } from '../../machine/repair.ts'
+import type { RepairFacts } from '../../steps/repair/facts.ts'
+import { repairSteps } from '../../steps/repair/steps.ts'
+import type { EvidenceRow } from '../evidence-of.ts'
+import { procedure } from '../procedure.ts'
+import { clusterSight, runsOn } from './cluster.ts'
+
+const rows = ({ weighRepair, copyStore, seeBack }: Partial<RepairFacts>): EvidenceRow[] => [
+  ...(weighRepair === undefined ? [] : ([['what was wrong', weighRepair.says]] satisfies EvidenceRow[])),
+  ...(copyStore === undefined
+    ? []
+    : ([['store copied from', `${copyStore.from}, ${copyStore.bytes} bytes`]] satisfies EvidenceRow[])),
+  ...(seeBack?.isBack === true
+    ? ([['voting at the end', `${seeBack.voting.join(', ')}; block ${seeBack.head}`]] satisfies EvidenceRow[])
+    : []),
+]
+
+/** `evha repair`: brings one member back and does not touch the others. */
+export const repair = procedure<RepairFacts, RepairStep>({
+  name: 'repair',
+  noun: 'repair',
+  version: repairVersion,
+  machine: repairMachine,
+  releasedGraphs: [],
+  worksOn: 'cluster',
+  isRehearsed: false,
+  abortDoes: 'does nothing more to the node; it stays out, and the others keep running',
+  whenSignedTwice: runsOn,
+  gates: ['repair'],
+  steps: repairSteps,
+  sees: { check: clusterSight },
+  evidence: (facts) => {
+    const seen = rows(facts)
+    return seen.length === 0 ? [] : [{ title: 'the repair', rows: seen }]
+  },
+  figures: ({ weighRepair, holdMember, copyStore, seeBack, letGo }) => ({
+    nodesVoting: seeBack?.isBack === true ? seeBack.voting.length : null,
+    bytesSeeded: copyStore?.bytes ?? 0,
+    ...(weighRepair === undefined
+      ? {}
+      : { repair: { found: weighRepair.says, done: holdMember === undefined ? null : weighRepair.cure } }),
+    leftBehind: letGo?.leftBehind ?? [],
+  }),
+  // The source itself may be the member under repair, so a majority's journal is enough.
+  isCommitted: () => true,
+  proof: provable(searched),
+})

@@ -1,0 +1,64 @@
+import type { StepName } from '../../base/names.ts'
+import type { JournalRecord } from '../../journal/record.ts'
+import type { Facts } from '../../steps/shared/facts.ts'
+import type { Standstill } from '../../steps/shared/window-figures.ts'
+import type { Report } from '../api.ts'
+
+/** One standstill of the chain for the run, by the blocks' own times; null when not measured. */
+export type StoodStill = Report['standstills'][number]
+
+/** Every standstill in order, with attempts that went back and rollbacks. */
+export function standstillsIn(records: readonly JournalRecord[]): StoodStill[] {
+  const all: StoodStill[] = []
+  let open: StoodStill | null = null
+  for (const record of records) {
+    if (record.type !== 'outcome' || !record.ok) continue
+    const { attempt } = record
+    const step = record.step as StepName
+    if (step === 'stopSource')
+      open = { ...unknown, attempt, lastHeight: (record.output as Facts['stopSource']).height }
+    if (step === 'stopAll') open ??= { ...unknown, attempt }
+    // The first block was seen; its time comes with the next step.
+    if (step === 'startQuorum' && open !== null) open = { ...open, endedBy: 'cluster' }
+    const endedBy = ends[step]
+    if (endedBy === undefined) continue
+    const measured = measuredIn(step, record.output)
+    // A run may measure the same standstill twice, as an abort does after an attempt that went back.
+    const isKnown = all.some(({ lastHeight }) => lastHeight !== null && lastHeight === measured?.lastHeight)
+    if (open !== null || (measured !== null && endedBy !== 'cluster' && !isKnown))
+      all.push({ ...unknown, ...open, attempt, endedBy, ...timesOf(measured) })
+    open = null
+  }
+  return open === null ? all : [...all, open]
+}
+
+const unknown = {
+  endedBy: null,
+  lastHeight: null,
+  lastBlockAt: null,
+  firstBlockAt: null,
+  durationMs: null,
+} as const
+
+const ends: { readonly [K in StepName]?: NonNullable<StoodStill['endedBy']> } = {
+  verifyElection: 'cluster',
+  seeBlock: 'return',
+  seeSingleBlock: 'rollback',
+}
+
+function measuredIn(step: StepName, output: unknown): Standstill | null {
+  if (step !== 'verifyElection') return (output as Facts['seeBlock']).standstill ?? null
+  const { firstClusterHeight, lastBlockTimeMs, firstBlockTimeMs } = output as Facts['verifyElection']
+  return { lastHeight: firstClusterHeight - 1, lastBlockTimeMs, firstBlockTimeMs }
+}
+
+function timesOf(measured: Standstill | null): Partial<StoodStill> {
+  if (measured === null) return {}
+  const { lastHeight, lastBlockTimeMs, firstBlockTimeMs } = measured
+  return {
+    lastHeight,
+    lastBlockAt: new Date(lastBlockTimeMs).toISOString(),
+    firstBlockAt: new Date(firstBlockTimeMs).toISOString(),
+    durationMs: firstBlockTimeMs - lastBlockTimeMs,
+  }
+}

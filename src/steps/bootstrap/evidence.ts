@@ -1,0 +1,71 @@
+import { boundDigest } from '../shared/approval-digest.ts'
+import { digests } from '../shared/host/files/files.ts'
+import { readStamp } from '../shared/host/files/stamp.ts'
+import { raftMembers } from '../shared/host/members.ts'
+import { isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
+import { configPath, genesisPath, signerPath, unitPath } from '../shared/host/systemd/unit-files.ts'
+import { stampOf } from '../shared/member/trial/smoke.ts'
+import { must, onEach } from '../shared/run-command.ts'
+import { done, fact, type Host, looksOnly, notYet, type Step, type StepContext } from '../shared/step.ts'
+import type { BootstrapFacts } from './facts.ts'
+import { daOfNew } from './inspect.ts'
+
+export const weighBootstrap: Step<'weighBootstrap', BootstrapFacts> = {
+  name: 'weighBootstrap',
+  plan: () => [
+    'check once more that no node runs and that all files are there, and show the settings of the new chain',
+  ],
+  ...looksOnly,
+  verify: async (context) => {
+    const { nodes, source, runbook } = context
+    const files = await onEach(nodes, (host) => look(context, host))
+    const [wrong] = Object.entries(files).filter(([, { why }]) => why !== null)
+    if (wrong !== undefined) return notYet(`${wrong[0]}: ${wrong[1].why}`)
+    const { blockTimeMs, execution } = fact(context, 'check')
+    const { proposerAddress, genesisSha256 } = fact(context, 'initChain')
+    const { address, namespace } = daOfNew(runbook)
+    return done({
+      digest: boundDigest({ runbook: runbook.digest, members: raftMembers(runbook), genesisSha256, files }),
+      evidence: [
+        ['chain', `${runbook.chain}, a block every ${blockTimeMs} ms`],
+        ['nodes', nodes.map(({ spec }) => spec.name).join(', ')],
+        ['key', `made on ${source.spec.name}, the same on all nodes; proposer ${proposerAddress}`],
+        ['DA', `${fact(context, 'check').daAddress || address}, namespace ${namespace}`],
+        ...(execution === undefined
+          ? []
+          : [
+              [
+                'execution clients',
+                `one on each host, at block 0 of ${execution.genesisHash}; fees go to ${execution.feeRecipient}`,
+              ] as const,
+            ]),
+        ['Raft timing', fact(context, 'layMembers').timing],
+        ['tried', 'every unit, in an isolated network; each Raft directory names all members'],
+      ],
+    })
+  },
+}
+
+interface Laid {
+  readonly why: string | null
+  /** Digests of key, genesis, configuration and unit. */
+  readonly files: string
+}
+
+async function look(context: StepContext<BootstrapFacts>, host: Host): Promise<Laid> {
+  const { spec } = host
+  const [unit, stamp, files] = await Promise.all([
+    must(context, host, showUnit(spec.unit)),
+    must(context, host, readStamp(spec)),
+    must(context, host, digests([signerPath(spec), genesisPath(spec), configPath(spec), unitPath(spec)])),
+  ])
+  const isBootstrapped = stamp === stampOf(context)
+  return {
+    why: isUp(readUnit(unit))
+      ? `${spec.unit} runs already`
+      : isBootstrapped
+        ? null
+        : 'its Raft directory was not bootstrapped by this run',
+    files,
+  }
+}

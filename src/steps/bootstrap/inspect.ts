@@ -1,0 +1,136 @@
+import { namespaceHexOf } from '../../evnode/da-namespace.ts'
+import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
+import type { LoadedRunbook } from '../../runbook/load.ts'
+import { blocks, type Finding, type Found, toldOf, tried } from '../shared/finding.ts'
+import { isUp } from '../shared/host/systemd/systemd.ts'
+import {
+  type BareHost,
+  groundFindingsOf,
+  lookAtBare,
+  p2pPortOf,
+  takenFindings,
+} from '../shared/preflight/bare-host.ts'
+import { daFindings } from '../shared/preflight/da-findings.ts'
+import { binaryFindings, hostFindings } from '../shared/preflight/findings.ts'
+import { skewOf } from '../shared/preflight/inspect-host.ts'
+import { linkFindings } from '../shared/preflight/links.ts'
+import { sameHost } from '../shared/preflight/resource-findings.ts'
+import { largestRoundTrip } from '../shared/preflight/round-trips.ts'
+import { versionFindings } from '../shared/preflight/source-findings.ts'
+import { timingFindings } from '../shared/preflight/timing-findings.ts'
+import type { Host, NodesContext, StepContext } from '../shared/step.ts'
+import type { BootstrapFacts } from './facts.ts'
+import { lookAtClients } from './inspect-clients.ts'
+
+/** The hosts of a new chain, with all obstacles to it. */
+export interface BareHosts {
+  readonly findings: readonly Finding[]
+  /** null when the first host could not be read. */
+  readonly facts: BootstrapFacts['check'] | null
+}
+
+/** DA for a new chain: the runbook must have an address, and the chain id is as good a namespace as any. */
+export const daOfNew = ({ da, chain }: Pick<LoadedRunbook, 'da' | 'chain'>) => ({
+  address: da.address ?? '',
+  namespace: da.namespace ?? chain,
+})
+
+/** Looks at every host at once, read-only; `context` has only the hosts that evha can log in to. */
+export async function lookAtBareHosts(context: NodesContext & Pick<StepContext, 'da'>): Promise<BareHosts> {
+  const { nodes, source, runbook } = context
+  const { newChain, chain } = runbook
+  const da = daOfNew(runbook)
+  const findings: Found[] = []
+  const beganMs = context.now()
+  const looks = await Promise.all(nodes.map((host) => tried(findings, host, () => lookAtBare(context, host))))
+  const tookMs = context.now() - beganMs
+  const seen = looks.filter((one) => one !== null)
+  const here = seen.find(({ host }) => host === source)
+  const [links, ofDa, rttMaxMs, execution] = await Promise.all([
+    tried(findings, source, () => linkFindings(context, ({ spec }) => p2pPortOf(spec))),
+    tried(findings, source, () => daFindings(context, da.address)),
+    largestRoundTrip(context),
+    lookAtClients(context, findings),
+  ])
+  findings.push(
+    ...contained(nodes),
+    ...seen.flatMap((one) => [
+      ...takenFindings(one),
+      ...groundFindingsOf(one, one.host.spec.user ?? ''),
+      ...hostFindings(one.host.spec, { ...one.survey, passphraseThere: true }, skewOf(one, here, tookMs)),
+      ...(here === undefined ? [] : binaries(one, here, runbook)),
+    ]),
+    ...somePassphrases(seen),
+    ...(links ?? []),
+    ...(ofDa ?? []),
+    ...timingFindings(runbook, source.spec.name, rttMaxMs),
+    ...sameHost(seen),
+  )
+  const idle = new Set(seen.filter(({ unit }) => !isUp(unit)).map(({ host }) => host.spec.name))
+  return {
+    findings: findings.map((one) => toldOf(one, idle)),
+    facts:
+      here === undefined || newChain === null
+        ? null
+        : {
+            chainId: chain,
+            proposerAddress: '',
+            daAddress: withoutLogin(da.address),
+            daNamespace: namespaceHexOf(da.namespace),
+            blockTimeMs: newChain.blockTimeMs,
+            standIn: here.survey.binaryVersion.includes('stand-in'),
+            user: source.spec.user ?? '',
+            passphraseFile: source.spec.passphraseFile ?? '',
+            binarySha256: here.survey.binarySha256,
+            rttMaxMs,
+            ...(execution === null ? {} : { execution }),
+            makesPassphrase: seen.every(({ survey }) => !survey.passphraseThere),
+          },
+  }
+}
+
+function contained(nodes: readonly Host[]): Found[] {
+  const one = nodes.find(({ spec }) => spec.runs === 'compose')
+  if (one === undefined) return []
+  return [
+    blocks(
+      one.spec.name,
+      'evha cannot start a new chain in containers yet',
+      'its node would need an image and a Compose file',
+      "take out `runs: compose`; or start the chain on one host by ev-node's own guide, then `evha migrate` makes the cluster",
+      'the runbook has runs: compose',
+    ),
+  ]
+}
+
+function binaries({ host, survey }: BareHost, here: BareHost, runbook: LoadedRunbook): Found[] {
+  const { spec } = host
+  if (host !== here.host) return binaryFindings(spec, survey, here.survey, runbook)
+  if (survey.binarySha256 !== '') return versionFindings(spec, survey)
+  return [
+    blocks(
+      spec.name,
+      `${spec.binary} is missing`,
+      'the node itself makes the key and the genesis there',
+      `copy the node's binary there${runbook.copy.binary ? '; evha copies it to the others' : ''}`,
+      `there is no file ${spec.binary}`,
+    ),
+  ]
+}
+
+/** The nodes share one key and so its passphrase: either all have it, or evha makes one. */
+function somePassphrases(seen: readonly BareHost[]): Found[] {
+  const [first] = seen.filter(({ survey }) => survey.passphraseThere)
+  if (first === undefined) return []
+  return seen
+    .filter(({ survey }) => !survey.passphraseThere)
+    .map(({ host: { spec } }) =>
+      blocks(
+        spec.name,
+        `the passphrase file ${spec.passphraseFile} is missing or empty, but ${first.host.spec.name} has one`,
+        'all nodes sign with the same key, and need its passphrase',
+        `copy the file from ${first.host.spec.name}, mode 0600; evha makes a passphrase only if no host has one`,
+        `test -s ${spec.passphraseFile} fails`,
+      ),
+    )
+}

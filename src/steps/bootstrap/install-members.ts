@@ -1,0 +1,111 @@
+import { dirname } from 'node:path'
+import { mergeConfig } from '../../evnode/config/config.ts'
+import { raftChanges } from '../../evnode/config/raft-changes.ts'
+import { plainSettings, singleConfig, singleUnit } from '../../evnode/config/throwaway.ts'
+import { raftUnit } from '../../evnode/unit/raft.ts'
+import { parseUnit } from '../../evnode/unit/unit.ts'
+import { hostPort } from '../../runbook/address.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { readSecretFile } from '../shared/host/files/files.ts'
+import { type LaidFile, layInOrder, notAsLaid } from '../shared/host/files/install-file.ts'
+import { allMembers, peerIdsOf, timingIn } from '../shared/host/members.ts'
+import { serviceUser } from '../shared/host/service-user.ts'
+import { readUnit, reloadUnits, showUnit } from '../shared/host/systemd/systemd.ts'
+import { configPath, permitDropInPath, signerPath, unitPath } from '../shared/host/systemd/unit-files.ts'
+import { layNodeKey, readNodeKeyPublic } from '../shared/member/install-identity.ts'
+import { p2pPortOf } from '../shared/preflight/bare-host.ts'
+import { must, onEach, stuck } from '../shared/run-command.ts'
+import { done, fact, notYet, type Step, type StepContext } from '../shared/step.ts'
+import type { BootstrapFacts } from './facts.ts'
+import { daOfNew } from './inspect.ts'
+import { clientFor } from './inspect-clients.ts'
+
+type Context = StepContext<BootstrapFacts>
+
+export const layMembers: Step<'layMembers', BootstrapFacts> = {
+  name: 'layMembers',
+  plan: ({ nodes }) => [
+    `on ${nodes.length} nodes: write a node key, evnode.yaml with all members, and the unit, not enabled; no node can start without its permit`,
+  ],
+  apply: async (context) => {
+    await onEach(context.peers, (peer) => layNodeKey(context, peer))
+    const planned = await plan(context)
+    if (planned === null) throw stuck('not every node has a node key')
+    await onEach(context.nodes, async (host) => {
+      await layInOrder(context, host, planned.files[host.spec.name] ?? [])
+      await must(context, host, reloadUnits())
+    })
+    return undefined
+  },
+  verify: async (context) => {
+    const planned = await plan(context)
+    if (planned === null) return notYet('not every node has a node key')
+    const { files, peerIds, timing } = planned
+    for (const host of context.nodes) {
+      const { name, unit: unitName } = host.spec
+      const wrong = await notAsLaid(context, host, files[name] ?? [])
+      if (wrong !== null) return notYet(`${name}: ${wrong} is not as it should be`)
+      const unit = readUnit(await must(context, host, showUnit(unitName)))
+      if (!unit.dropIns.includes(permitDropInPath(host.spec)) || unit.needsReload)
+        return notYet(`${name}: systemd has not read the permit's drop-in`)
+    }
+    return done({ peerIds, timing })
+  },
+}
+
+interface Plan {
+  readonly files: Readonly<Record<string, readonly LaidFile[]>>
+  readonly peerIds: Readonly<Record<string, string>>
+  readonly timing: string
+}
+
+/**
+ * Every file of every node, made from the configuration that `init` wrote. `apply` lays this plan and `verify` compares
+ * with it. null while a node has no key, because its peer id comes from it.
+ */
+async function plan(context: Context): Promise<Plan | null> {
+  const { nodes, source, runbook } = context
+  const keys = await onEach(nodes, (host) => readNodeKeyPublic(context, host))
+  if (Object.values(keys).includes('')) return null
+  const written = await must(context, source, readSecretFile(configPath(source.spec)))
+  const peerIds = peerIdsOf(keys)
+  const timing = timingIn(runbook, fact(context, 'check').rttMaxMs)
+  const members = allMembers(runbook, peerIds, p2pPortOf)
+  const { blockTimeMs, execution } = fact(context, 'check')
+  const filesOf = (spec: NodeSpec): LaidFile[] => {
+    const user = serviceUser(context, spec)
+    const { address: daAddress, namespace: daNamespace } = daOfNew(runbook)
+    const place = {
+      binary: spec.binary,
+      home: spec.home,
+      passphraseFile: spec.passphraseFile ?? '',
+      rpc: hostPort(spec.rpc.host, spec.rpc.port),
+      address: spec.address,
+      p2pPort: p2pPortOf(spec),
+      daAddress,
+      daNamespace,
+      ...clientFor(spec, execution),
+    }
+    const changes = {
+      ...singleConfig(place, { ...plainSettings, blockTimeMs }),
+      ...raftChanges({
+        node: spec.name,
+        members,
+        timing,
+        raftDir: spec.raftDir,
+        signerPath: dirname(signerPath(spec)),
+        otherPeers: context.runbook.p2p.fullNodes,
+      }),
+    }
+    const unit = raftUnit(parseUnit(singleUnit(place, user)), { home: spec.home, settings: changes })
+    return [
+      { path: configPath(spec), text: mergeConfig(`${written}\n`, changes).text, mode: 0o600, owner: user },
+      { path: unitPath(spec), text: unit.text, mode: 0o644, owner: '' },
+    ]
+  }
+  return {
+    files: Object.fromEntries(nodes.map(({ spec }) => [spec.name, filesOf(spec)])),
+    peerIds,
+    timing: timing.because,
+  }
+}

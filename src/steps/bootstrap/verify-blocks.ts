@@ -1,0 +1,74 @@
+import { hashAt } from '../shared/chain/head.ts'
+import { type Expected, type Together, togetherIn, untilTogether } from '../shared/cluster/converged.ts'
+import { lookAtMembers } from '../shared/cluster/members.ts'
+import type { Head } from '../shared/facts.ts'
+import { bootstrapAgain } from '../shared/member/trial/smoke.ts'
+import { stuck, until } from '../shared/run-command.ts'
+import { done, fact, notYet, type Step, type StepContext, waitFor } from '../shared/step.ts'
+import type { BootstrapFacts } from './facts.ts'
+
+type Context = StepContext<BootstrapFacts>
+
+/**
+ * A node needs 3 to 8 s from its start to the first block, and a leader may wait 30 s for its peers
+ * (node.md: Boot times, P2P wait).
+ */
+const firstBlockTimeoutMs = 90_000
+/** The fewest blocks to compare, so that a late joiner has followed for some of them. */
+const blocksMin = 5
+const blocksTimeoutMs = 30_000
+
+export const seeBlocks: Step<'seeBlocks', BootstrapFacts> = {
+  name: 'seeBlocks',
+  plan: ({ nodes }) => [
+    `on each of ${nodes.length} nodes: process up, RPC open, one leader, heights advance; one that stays away is restarted, at most twice`,
+    `compare every block from the first one on: the same hash on all nodes, each linked to the one before; ${blocksMin} blocks at least`,
+  ],
+  apply: async (context) => {
+    const first = await firstBlock(context, firstBlockTimeoutMs)
+    if (first === null) throw stuck(`no node has made a block in ${firstBlockTimeoutMs / 1_000} s`)
+    const away = await untilTogether(context, context.nodes, {
+      ...expectedFrom(context, first, 1),
+      bootstrapAgain: (host) => bootstrapAgain(context, host),
+    })
+    const [one] = Object.entries(away)
+    if (one !== undefined) throw stuck(`${one[0]}: ${one[1]}`)
+    return {}
+  },
+  verify: async (context, measured) => {
+    const first = await firstBlock(context, 0)
+    if (first === null) return notYet('no node has a block yet')
+    let why = ''
+    const timeoutMs = waitFor(measured, blocksTimeoutMs + blocksMin * fact(context, 'check').blockTimeMs)
+    const seen = await until(context, { timeoutMs, everyMs: 250 }, async () => {
+      const look = await compared(context, first)
+      if (typeof look === 'object') return look
+      why = look
+      return null
+    })
+    if (seen === null) return notYet(why)
+    const { leader, voting, head, clients } = seen
+    return done({ leader, voting, head, ...(clients === undefined ? {} : { clients }) })
+  },
+}
+
+/** Block 1 from the first node that has it; null when the time is up. */
+const firstBlock = (context: Context, timeoutMs: number): Promise<Head | null> =>
+  until(context, { timeoutMs, everyMs: 250 }, async () => {
+    const hashes = await Promise.all(context.nodes.map((host) => hashAt(context, host, 1)))
+    const hash = hashes.find((one) => one !== null)
+    return hash === undefined || hash === null ? null : { height: 1, hash }
+  })
+
+/** Compares all blocks up to the lowest head. */
+async function compared(context: Context, first: Head): Promise<Together | string> {
+  const seen = await lookAtMembers(context, context.nodes)
+  const head = Math.min(...seen.map(({ height }) => height ?? 0))
+  return togetherIn(context, seen, expectedFrom(context, first, Math.max(blocksMin, head) - 2))
+}
+
+/** The members continue from block 1; the blocks up to two past `last` are compared one by one. */
+const expectedFrom = (context: Context, noted: Head, last: number): Expected => {
+  const { blockTimeMs, execution } = fact(context, 'check')
+  return { quorum: context.quorum, last, noted, blockTimeMs, lazyMs: 0, client: execution ?? null }
+}

@@ -1,0 +1,144 @@
+import { standstillOfReturn } from '../../shared/chain/downtime.ts'
+import { heightOf } from '../../shared/chain/head.ts'
+import { lazyMs, lazyWords } from '../../shared/chain/lazy.ts'
+import { onReachable } from '../../shared/cluster/reach.ts'
+import { endDeadMan } from '../../shared/dead-man/commands.ts'
+import { deadManFiles } from '../../shared/dead-man/place.ts'
+import { clientsBack } from '../../shared/evm/clients-back.ts'
+import { putKeyBack } from '../../shared/host/fence/key-aside.ts'
+import { givePermit, listPermits } from '../../shared/host/fence/permits.ts'
+import { digests, readDigests } from '../../shared/host/files/files.ts'
+import { fileExists } from '../../shared/host/files/swap.ts'
+import {
+  isUp,
+  killUnit,
+  readUnit,
+  resetFailed,
+  showUnit,
+  startUnit,
+  type UnitState,
+} from '../../shared/host/systemd/systemd.ts'
+import { signerPath, sourceFilesSeen } from '../../shared/host/systemd/unit-files.ts'
+import { must, stuck, until } from '../../shared/run-command.ts'
+import { done, fact, notYet, type Step, type StepContext } from '../../shared/step.ts'
+
+const newBlockTimeoutMs = 60_000
+/**
+ * How long to wait for a stop in progress. The chain stands still meanwhile, and a kill loses nothing in a store that
+ * continues alone.
+ */
+const stopMaxMs = 3_000
+
+export const checkConfigs: Step<'checkConfigs'> = {
+  name: 'checkConfigs',
+  plan: ({ source }) => [`compare config and unit of ${source.spec.name} with what check saw`],
+  apply: () => Promise.resolve({}),
+  verify: async (context) => {
+    const { source } = context
+    const seen = sourceFilesSeen(context)
+    const now = readDigests(await must(context, source, digests(seen.map(({ path }) => path))))
+    const changed = seen.filter(({ path, sha256 }) => now.get(path) !== sha256).map(({ path }) => path)
+    if (changed.length === 0) return done({})
+    throw stuck(
+      `${source.spec.name}: ${changed.join(' and ')} changed since the run began`,
+      'restore the old content, then `evha resume`',
+    )
+  },
+}
+
+export const unfence: Step<'unfence'> = {
+  name: 'unfence',
+  plan: ({ source }) => [`put the key of ${source.spec.name} back, and give it the permit for single mode`],
+  apply: async (context) => {
+    const { source } = context
+    // The key comes first, because with the permit systemd may start the unit at any moment.
+    await must(context, source, putKeyBack(source.spec))
+    await must(context, source, givePermit(source.spec, 'single', 'durable'))
+    return {}
+  },
+  verify: async (context) => {
+    const { source } = context
+    const permits = await must(context, source, listPermits(source.spec))
+    if (!permits.includes('single durable')) return notYet(`${source.spec.name}: the permit is not back yet`)
+    return (await fileExists(context, source, signerPath(source.spec)))
+      ? done({})
+      : notYet(`${source.spec.name}: the key is not back yet`)
+  },
+}
+
+/** The source's unit after a stop in progress; a stop that takes too long is ended by SIGKILL. */
+async function stopped(context: StepContext): Promise<UnitState> {
+  const { source } = context
+  const look = async () => readUnit(await must(context, source, showUnit(source.spec.unit)))
+  const settled = async () => {
+    const unit = await look()
+    return unit.active === 'deactivating' ? null : unit
+  }
+  const waits = { timeoutMs: stopMaxMs, everyMs: 200 }
+  const unit = await until(context, waits, settled)
+  if (unit !== null) return unit
+  await must(context, source, killUnit(source.spec.unit))
+  return (await until(context, waits, settled)) ?? look()
+}
+
+export const startSource: Step<'startSource'> = {
+  name: 'startSource',
+  plan: ({ source }) => [`start ${source.spec.unit} on ${source.spec.name} as the single sequencer`],
+  /** The last check before one writer starts: no Raft process may be left that could be part of a quorum. */
+  precheck: async (context) => {
+    await onReachable(context, context.peers, async (peer) => {
+      const unit = readUnit(await must(context, peer, showUnit(peer.spec.unit)))
+      if (isUp(unit))
+        throw stuck(
+          `${peer.spec.name}: ${peer.spec.unit} runs; evha does not start ${context.source.spec.name} beside it`,
+        )
+    })
+  },
+  apply: async (context) => {
+    const { source } = context
+    const heightBefore = context.facts.stopSource?.height ?? (await heightOf(context, source))
+    const unit = await stopped(context)
+    if (unit.active === 'failed') await must(context, source, resetFailed(source.spec.unit))
+    if (unit.active !== 'active') await must(context, source, startUnit(source.spec.unit))
+    return { heightBefore }
+  },
+  verify: async (context, measured) => {
+    const { source } = context
+    const unit = readUnit(await must(context, source, showUnit(source.spec.unit)))
+    if (!isUp(unit)) return notYet(`${source.spec.name}: ${source.spec.unit} is ${unit.active}`)
+    return done({ heightBefore: measured?.heightBefore ?? context.facts.stopSource?.height ?? null })
+  },
+}
+
+export const seeBlock: Step<'seeBlock'> = {
+  name: 'seeBlock',
+  plan: ({ source }) => [
+    `stop the dead-man switch of ${source.spec.name}`,
+    `wait for a new block of ${source.spec.name}`,
+  ],
+  /** Not earlier: if evha dies on the way back, the dead-man restores the old sequencer. */
+  apply: async (context) => {
+    await must(context, context.source, endDeadMan(context.source.spec))
+    return {}
+  },
+  verify: async (context) => {
+    const { source } = context
+    if (await fileExists(context, source, deadManFiles(source.spec).armed))
+      return notYet(`${source.spec.name}: its dead-man switch is still armed`)
+    let before = fact(context, 'startSource').heightBefore
+    const timeoutMs = newBlockTimeoutMs + lazyMs(context)
+    if (lazyMs(context) > 0) context.tell(lazyWords(context))
+    const height = await until(context, { timeoutMs, everyMs: 100 }, async () => {
+      const now = await heightOf(context, source)
+      before ??= now
+      return now !== null && before !== null && now > before ? now : null
+    })
+    if (height === null) return notYet(`${source.spec.name}: no new block within ${timeoutMs / 1000} s`)
+    const standstill = context.onPaper ? null : await standstillOfReturn(context, height)
+    return done({
+      height,
+      ...(standstill === null ? {} : { standstill }),
+      ...(await clientsBack(context, [source], height)),
+    })
+  },
+}

@@ -1,0 +1,94 @@
+import { EvhaError } from '../../../base/errors.ts'
+import { onReachable } from '../../shared/cluster/reach.ts'
+import { stopForGood } from '../../shared/cluster/stop.ts'
+import { claim } from '../../shared/host/fence/claim.ts'
+import { parseDecision, readDecisionFile } from '../../shared/host/fence/decision.ts'
+import { listPermits, takePermit } from '../../shared/host/fence/permits.ts'
+import { lockDir } from '../../shared/host/files/tree.ts'
+import { disableUnit, isUp, readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
+import { storeIsFree } from '../../shared/host/transfer/store.ts'
+import { whoDrives } from '../../shared/host/who.ts'
+import { ask, must, until } from '../../shared/run-command.ts'
+import { done, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
+
+/** A copy ends with its link; this waits until its process has released the store. */
+const copyEndsTimeoutMs = 30_000
+
+/**
+ * A run that was interrupted before its preparations may never have claimed the source. It must not undo another run's
+ * work there, so it claims the source now or stops.
+ */
+async function claimedForUs(context: StepContext): Promise<void> {
+  const { source, run, facts } = context
+  if (facts.preparePeers !== undefined) return
+  const { name } = source.spec
+  const stands = parseDecision(await must(context, source, readDecisionFile(source.spec)))
+  if (stands?.decision === 'committed' && stands.run !== run)
+    throw takenBy(name, stands.run, 'has migrated this chain to a cluster')
+  const claimed = await ask(context, source, claim(source.spec, run, whoDrives()))
+  if (claimed.exitCode !== 0) throw takenBy(name, claimed.stdout.trim(), 'has claimed it')
+}
+
+function takenBy(name: string, run: string, what: string): EvhaError {
+  return new EvhaError({
+    kind: 'locked',
+    message: `${name}: the run ${run} ${what}; this run has changed nothing there, so there is nothing to undo`,
+    changedAnything: 'no',
+    retryable: false,
+    hint: 'continue that run on the workstation where it began',
+  })
+}
+
+export const killCopies: Step<'killCopies'> = {
+  name: 'killCopies',
+  plan: () => ['wait until no copy writes to a peer any more'],
+  precheck: claimedForUs,
+  apply: async (context) => {
+    await onReachable(context, context.peers, async (peer) => {
+      if (isUp(readUnit(await must(context, peer, showUnit(peer.spec.unit))))) return
+      const free = await until(context, { timeoutMs: copyEndsTimeoutMs, everyMs: 500 }, async () =>
+        (await ask(context, peer, storeIsFree(peer.spec))).exitCode === 1 ? null : true,
+      )
+      if (free === null)
+        context.tell(`${peer.spec.name}: something still holds the lock of ${lockDir(peer.spec)}`)
+    })
+    return {}
+  },
+  verify: (_context, measured) =>
+    Promise.resolve(
+      measured === undefined ? notYet('the end of the copies was not waited for yet') : done({}),
+    ),
+}
+
+/** Prevents every later start of this peer's member; a running one continues. */
+export async function revokeOn(context: StepContext, peer: Host): Promise<void> {
+  await must(context, peer, takePermit(peer.spec, 'raft'))
+  const unit = readUnit(await must(context, peer, showUnit(peer.spec.unit)))
+  if (unit.unitFileState === 'enabled') await must(context, peer, disableUnit(peer.spec.unit))
+}
+
+export const revokePermits: Step<'revokePermits'> = {
+  name: 'revokePermits',
+  plan: ({ peers }) => [`take the Raft permits from ${peers.length} peers and disable their units`],
+  apply: (context) => onReachable(context, context.peers, (peer) => revokeOn(context, peer)),
+  verify: async (context) => {
+    const left: string[] = []
+    const reached = await onReachable(context, context.peers, async (peer) => {
+      if ((await must(context, peer, listPermits(peer.spec))).includes('raft')) left.push(peer.spec.name)
+    })
+    return left.length === 0 ? done(reached) : notYet(`${left.join(', ')}: the Raft permit still stands`)
+  },
+}
+
+export const stopRaft: Step<'stopRaft'> = {
+  name: 'stopRaft',
+  plan: ({ peers }) => [`stop the Raft process on ${peers.length} peers and check that it is gone`],
+  apply: (context) => onReachable(context, context.peers, (peer) => stopForGood(context, peer)),
+  verify: async (context) => {
+    const up: string[] = []
+    const reached = await onReachable(context, context.peers, async (peer) => {
+      if (isUp(readUnit(await must(context, peer, showUnit(peer.spec.unit))))) up.push(peer.spec.name)
+    })
+    return up.length === 0 ? done(reached) : notYet(`${up.join(', ')}: the Raft process still runs`)
+  },
+}

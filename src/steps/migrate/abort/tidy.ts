@@ -1,0 +1,57 @@
+import { homeFiles } from '../../../evnode/home.ts'
+import { onReachable } from '../../shared/cluster/reach.ts'
+import { claim, readClaim } from '../../shared/host/fence/claim.ts'
+import { remove } from '../../shared/host/files/files.ts'
+import { fileExists } from '../../shared/host/files/swap.ts'
+import { whoDrives } from '../../shared/host/who.ts'
+import { removeTrials } from '../../shared/member/trial/smoke.ts'
+import { ask, must } from '../../shared/run-command.ts'
+import { done, type Host, notYet, type Step } from '../../shared/step.ts'
+import { endSeeding } from '../copy-data.ts'
+import { removeCopies } from '../copy-signer.ts'
+import { bringBack } from '../prepare-peers.ts'
+import { clientsLeft } from './clients-left.ts'
+
+/** After the operator's abort: removes the key copies, then drop-ins and units, then evha's own directory. */
+export const tidy: Step<'tidy'> = {
+  name: 'tidy',
+  plan: () => [
+    'remove the copies of signer.json, the units and drop-ins that were laid, and the directory of evha',
+  ],
+  apply: async (context) => {
+    // The hosts were cleaned up before, and another run works there now.
+    const { source, run } = context
+    if ((await ask(context, source, claim(source.spec, run, whoDrives()))).exitCode !== 0) return undefined
+    await endSeeding(context)
+    await removeCopies(context)
+    await removeTrials(context)
+    await bringBack(context)
+    const removeAll = (host: Host) =>
+      must(context, host, remove('remove the directory of evha', [host.spec.paths.evha, host.spec.paths.run]))
+    await onReachable(context, context.peers, async (peer) => {
+      await removeAll(peer)
+    })
+    // Last, because this directory holds the claim.
+    await removeAll(source)
+    return undefined
+  },
+  verify: async (context) => {
+    // The directory is removed last, so while it exists, other files may be left.
+    const untidy: string[] = []
+    const [holder = ''] = (await must(context, context.source, readClaim(context.source.spec))).split(' ')
+    if (holder !== '' && holder !== context.run) return done({ leftBehind: [] })
+    await onReachable(context, context.nodes, async (host) => {
+      if (await fileExists(context, host, host.spec.paths.evha)) untidy.push(host.spec.name)
+    })
+    if (untidy.length > 0) return notYet(`${untidy.sort().join(', ')}: the directory of evha is still there`)
+    return done({
+      leftBehind: [
+        ...context.peers.map(
+          ({ spec }) =>
+            `${spec.name}: genesis.json and node_key.json below ${homeFiles(spec.home).configDir}`,
+        ),
+        ...(await clientsLeft(context)),
+      ],
+    })
+  },
+}

@@ -1,0 +1,177 @@
+import { EvhaError } from '../../base/errors.ts'
+import { defaultP2pPort, type NodeConfig } from '../../evnode/config/config.ts'
+import { effectiveConfig, signerFile } from '../../evnode/config/effective.ts'
+import { settingsDigest } from '../../evnode/config/throwaway.ts'
+import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
+import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
+import { executionFact } from '../shared/evm/execution.ts'
+import type { Facts } from '../shared/facts.ts'
+import { type Finding, type Found, refuseBlocked, toldOf, tried } from '../shared/finding.ts'
+import { passphraseFileOf } from '../shared/host/service-user.ts'
+import { withKeyAt } from '../shared/host/transfer/key-place.ts'
+import { type SourceFiles, sha256 } from '../shared/member/source-files.ts'
+import { answeringPeer } from '../shared/preflight/answering-peer.ts'
+import { daFindings } from '../shared/preflight/da-findings.ts'
+import { besideUnits, lookAtHosts, seenFindings, unitFindings } from '../shared/preflight/inspect-hosts.ts'
+import { linkFindings, seedingFindings } from '../shared/preflight/links.ts'
+import { readLive } from '../shared/preflight/live-chain.ts'
+import { liveFindings } from '../shared/preflight/live-findings.ts'
+import { refuseOtherRun } from '../shared/preflight/other-run.ts'
+import { largestRoundTrip } from '../shared/preflight/round-trips.ts'
+import { refuseWithoutUnit } from '../shared/preflight/starters/no-unit.ts'
+import { type Serving, whoServes } from '../shared/preflight/starters/who-serves.ts'
+import type { Survey } from '../shared/preflight/survey.ts'
+import { timingFindings } from '../shared/preflight/timing-findings.ts'
+import { done, type Host, looksOnly, type Step, type StepContext } from '../shared/step.ts'
+
+/** The findings, and the facts with which the migration continues when nothing blocks. */
+export interface CheckedHosts {
+  readonly findings: readonly Finding[]
+  /** null when the live sequencer could not be read well enough; a finding says why. */
+  readonly facts: Facts['check'] | null
+  /** The chain is a cluster already, so there is nothing to migrate. */
+  readonly isCluster: boolean
+}
+
+export const check: Step<'check'> = {
+  name: 'check',
+  plan: ({ nodes }) => [`look at ${nodes.length} hosts over SSH; nothing is changed`],
+  ...looksOnly,
+  verify: async (context) => {
+    const decision = await refuseOtherRun(context)
+    const { findings, facts } = await checkHosts(context)
+    refuseBlocked(findings)
+    if (facts === null) throw new Error('check saw no chain and found nothing wrong')
+    return done({ ...facts, decision })
+  },
+}
+
+/**
+ * Looks at every host at once, read-only. A failed look is a finding too, so that one sick host does not hide the
+ * findings of the others. `context` has only the hosts that evha can log in to, with or without the source.
+ */
+export async function checkHosts(context: StepContext): Promise<CheckedHosts> {
+  const serving = await whoServes(context)
+  if (serving.isAll) return { ...serving, facts: null }
+  const { findings, facts, besideUnits } = await heldAgainstRunbook(context, serving)
+  const idle = new Set([...serving.idle].filter((name) => !besideUnits.has(name)))
+  return {
+    findings: [...serving.findings, ...findings.map((one) => toldOf(one, idle))],
+    facts,
+    isCluster: false,
+  }
+}
+
+interface Held {
+  readonly findings: readonly Found[]
+  readonly facts: Facts['check'] | null
+  /** Hosts on which a process runs the node outside its unit; what it does there is unknown. */
+  readonly besideUnits: ReadonlySet<string>
+}
+
+async function heldAgainstRunbook(given: StepContext, { apart }: Serving): Promise<Held> {
+  const findings: Found[] = []
+  const isSeen = given.nodes.includes(given.source)
+  const live = isSeen ? await tried(findings, given.source, () => liveFiles(given, given.source)) : null
+  const config = live === null ? null : configOf(live)
+  const context = live === null ? given : asItRuns(given, live, config !== null)
+  const { source } = context
+  const hosts = await lookAtHosts(context, findings)
+  const { seen } = hosts
+  const here = seen.find(({ host }) => host === source) ?? null
+  const [connections, rttMaxMs, chain, needs] = await Promise.all([
+    connectionFindings(context, findings, config),
+    largestRoundTrip(context),
+    live === null ? null : tried(findings, source, () => liveFindings(context, live, config, here)),
+    live === null || config === null ? [] : unitFindings(context, findings, seen, live.unit),
+  ])
+  findings.push(
+    ...(chain?.findings ?? []),
+    ...connections,
+    ...timingFindings(context.runbook, source.spec.name, rttMaxMs),
+    ...needs,
+    ...seenFindings(context, hosts, live?.unit ?? null, apart),
+  )
+  const isWhole = live !== null && config !== null && here !== null && chain?.facts
+  return {
+    findings,
+    besideUnits: besideUnits(seen),
+    facts: isWhole
+      ? {
+          ...chain.facts,
+          ...factsOf(live, config, here.survey),
+          ...(source.spec.signerFile === undefined ? {} : { signerFile: source.spec.signerFile }),
+          user: source.spec.user ?? live.unitState.user,
+          rttMaxMs,
+          ...executionFact(nodeCommand(live.unit)),
+        }
+      : null,
+  }
+}
+
+/** The same hosts with what the runbook may leave to the live unit: user, passphrase file, and the place of the key. */
+function asItRuns(given: StepContext, live: SourceFiles, isClear: boolean): StepContext {
+  const context = isClear ? withKeyAt(given, signerFile(live)) : given
+  const passphraseFile = isClear ? passphraseFileIn(nodeCommand(live.unit)) : ''
+  const nodes = context.nodes.map(({ spec, remote }) => ({
+    remote,
+    spec: {
+      ...spec,
+      user: spec.user ?? live.unitState.user,
+      passphraseFile: passphraseFileOf(spec, passphraseFile),
+    },
+  }))
+  const now = (host: Host) => nodes[context.nodes.indexOf(host)] ?? host
+  return { ...context, nodes, source: now(context.source), peers: context.peers.map(now) }
+}
+
+/** Whether the hosts reach each other and DA. */
+async function connectionFindings(
+  context: StepContext,
+  findings: Finding[],
+  config: NodeConfig | null,
+): Promise<Finding[]> {
+  const { source, nodes } = context
+  const p2pPort = config?.p2pPort ?? defaultP2pPort
+  const p2pPortOf = (host: Host) => (host === source ? p2pPort : (host.spec.p2pPort ?? p2pPort))
+  const found = await Promise.all([
+    tried(findings, source, () => linkFindings(context, p2pPortOf)),
+    tried(findings, source, () => daFindings(context, config?.daAddress ?? '')),
+    tried(findings, source, () => seedingFindings(context)),
+    nodes.includes(source) ? answeringPeer(context) : [],
+  ])
+  return found.flatMap((one) => one ?? [])
+}
+
+async function liveFiles(context: StepContext, source: Host): Promise<SourceFiles> {
+  await refuseWithoutUnit(context, source)
+  return readLive(context, source)
+}
+
+/** null when the unit's command line is unclear; the unit has a finding for that. */
+function configOf(files: SourceFiles): NodeConfig | null {
+  try {
+    return effectiveConfig(files)
+  } catch (thrown) {
+    if (!(thrown instanceof EvhaError) || thrown.kind !== 'blocked') throw thrown
+    return null
+  }
+}
+
+function factsOf(files: SourceFiles, config: NodeConfig, here: Survey) {
+  return {
+    daAddress: withoutLogin(config.daAddress),
+    blockTimeMs: config.blockTimeMs,
+    ...(config.lazyMode ? { lazyIntervalMs: config.lazyIntervalMs } : {}),
+    settingsSha256: settingsDigest(config),
+    binarySha256: here.binarySha256,
+    genesisSha256: here.genesisSha256,
+    dataBytes: here.dataBytes,
+    sourceConfigSha256: sha256(files.configText),
+    sourceUnitSha256: sha256(files.unitText),
+    sourceUnitFile: files.unitState.fragmentPath,
+    sourceDropIns: files.dropIns,
+    standIn: here.binaryVersion.includes('stand-in'),
+    passphraseFile: passphraseFileIn(nodeCommand(files.unit)),
+  }
+}

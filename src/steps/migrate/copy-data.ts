@@ -1,0 +1,163 @@
+import { closeWays, type DirectWays, directWays } from '../shared/copy/direct-ways.ts'
+import { marksOf, passTimeoutMs } from '../shared/copy/store-list.ts'
+import { copyPass } from '../shared/copy/store-pass.ts'
+import { endDeadMan } from '../shared/dead-man/commands.ts'
+import { clientCopy } from '../shared/evm/client-copy/copy.ts'
+import { hasClients, warmUp } from '../shared/evm/warm-up/warm-up.ts'
+import type { Facts, LastPass } from '../shared/facts.ts'
+import { takePermit } from '../shared/host/fence/permits.ts'
+import { keepEarlierDigests } from '../shared/host/listing/earlier-digests.ts'
+import { isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
+import { must, onEach, stuck } from '../shared/run-command.ts'
+import { done, notYet, type Step, type StepContext } from '../shared/step.ts'
+import { movingMs } from './gates/prediction.ts'
+
+/** The first pass moves everything, the second what changed meanwhile. More follow until one is short enough for the window. */
+const passesMax = 5
+const passesMin = 2
+/** The next pass must fit into this part of the budget, with room for everything else in the window. */
+const budgetShare = 0.25
+
+export const seedData: Step<'seedData'> = {
+  name: 'seedData',
+  plan: (context) => {
+    const { peers, source, runbook } = context
+    return [
+      ...clientCopy.plan(context),
+      ...(hasClients(context) ? warmUp.plan(context) : []),
+      `copy the data of ${source.spec.name} to ${peers.length} peers while the chain runs, without holes, then copy the changes`,
+      ...(runbook.copy.via === 'relay'
+        ? []
+        : [
+            `${runbook.copy.via === 'direct' ? '' : 'where that is much: '}from host to host, by a key made on ${source.spec.name} and one line in the authorized_keys of each peer, both removed after it`,
+          ]),
+    ]
+  },
+  precheck: async (context) => {
+    for (const peer of context.peers)
+      if (isUp(readUnit(await must(context, peer, showUnit(peer.spec.unit)))))
+        throw stuck(
+          `${peer.spec.name}: ${peer.spec.unit} runs; evha never copies data under a running node`,
+          `see on ${peer.spec.name} what started it: \`systemctl status ${peer.spec.unit}\`; once it is stopped, \`evha resume\``,
+        )
+  },
+  apply: async (context) => {
+    // A permit may be left if a host did not answer during the last way back. With it more peers could start than are meant to.
+    await onEach(context.peers, async (peer) => {
+      // The keeper of an earlier rollback would give the permit back.
+      await must(context, peer, endDeadMan(peer.spec))
+      await must(context, peer, takePermit(peer.spec, 'raft'))
+    })
+    const copied = await clientCopy.begin(context)
+    const copiedClients = copied === undefined ? {} : { copiedClients: copied }
+    // The clients follow while the data is copied: on a long chain they need far longer.
+    if (hasClients(context)) await warmUp.begin(context)
+    const measured = await withWays(context, (ways) => copyPasses(context, ways))
+    return hasClients(context)
+      ? { ...measured, ...copiedClients, warmedUp: await warmUp.follow(context) }
+      : measured
+  },
+  verify: async (context, measured) => {
+    const {
+      bytes,
+      passes,
+      lastPassBytes,
+      lastPassMs,
+      manifestMs,
+      at,
+      invocation,
+      tables,
+      warmedUp,
+      copiedClients,
+    } = measured ?? {}
+    if (at === undefined) return notYet('the copy has not ended; it continues where it stopped')
+    const followed = hasClients(context) ? await warmUp.verify(context, warmedUp) : null
+    if (followed?.done === false) return followed
+    return done({
+      bytes: bytes ?? 0,
+      passes: passes ?? 0,
+      lastPassBytes: lastPassBytes ?? 0,
+      lastPassMs: lastPassMs ?? 0,
+      manifestMs: manifestMs ?? 0,
+      at,
+      ...(invocation === undefined ? {} : { invocation }),
+      ...(tables === undefined ? {} : { tables }),
+      ...(followed === null ? {} : { warmedUp: followed.output }),
+      ...(copiedClients === undefined ? {} : { copiedClients }),
+    })
+  },
+}
+
+/** Ends what the seeding left running, and removes its temporary files. Safe to repeat. */
+export async function endSeeding(context: StepContext): Promise<void> {
+  await closeWays(context)
+  if (hasClients(context)) await warmUp.undo(context)
+  await clientCopy.undo(context)
+}
+
+/** Does work with ways from the source straight to the peers. Afterwards their key is gone from all hosts, or the run says so. */
+async function withWays<T>(context: StepContext, work: (ways: DirectWays) => Promise<T>): Promise<T> {
+  const secondsMax = Math.ceil((passTimeoutMs(context, { source: 'hot' }) * passesMax) / 1_000)
+  const result = await work(directWays(context, secondsMax)).catch(async (thrown: unknown) => {
+    // The operator needs the error of the copy, not one of tidying up.
+    await closeWays(context).catch(() => undefined)
+    throw thrown
+  })
+  await closeWays(context)
+  return result
+}
+
+/** Passes until the next one would fit into the window. */
+async function untilShort(
+  { runbook }: StepContext,
+  atLeast: number,
+  pass: (number: number) => Promise<LastPass>,
+): Promise<LastPass> {
+  const fitsMs = runbook.window.budgetSeconds * 1_000 * budgetShare
+  for (let number = 1; ; number++) {
+    const last = await pass(number)
+    if (number === passesMax || (number >= atLeast && movingMs(last) <= fitsMs)) return last
+  }
+}
+
+async function copyPasses(context: StepContext, ways: DirectWays): Promise<Facts['seedData']> {
+  // After a rollback all hosts have most of the store, and have read it.
+  await onEach(context.nodes, (host) =>
+    must(context, host, keepEarlierDigests(marksOf(context, host, { source: 'hot' }))),
+  )
+  let [bytes, passes] = [0, 0]
+  const last = await untilShort(context, passesMin, async (number) => {
+    const pass = await hotPass(context, `pass ${number}`, ways)
+    bytes += pass.lastPassBytes
+    passes = number
+    return pass
+  })
+  return { bytes, passes, ...last }
+}
+
+/** Copies what has changed since the last pass. */
+export const catchUp = (context: StepContext): Promise<LastPass> =>
+  withWays(context, (ways) => untilShort(context, 1, () => hotPass(context, 'pass', ways)))
+
+/** One pass while the chain runs, reported in one line. */
+async function hotPass(context: StepContext, named: string, ways: DirectWays): Promise<LastPass> {
+  const invocation = await invocationOf(context)
+  const { bytes, files, tables, ms, copyMs, manifestMs } = await copyPass(context, {
+    source: 'hot',
+    invocation,
+    ways,
+  })
+  context.tell(`${named}: ${files} files, ${bytes} bytes in ${(ms / 1000).toFixed(1)} s`)
+  return {
+    lastPassBytes: bytes,
+    lastPassMs: copyMs,
+    manifestMs,
+    at: new Date(context.now()).toISOString(),
+    invocation,
+    tables,
+  }
+}
+
+/** Changes with each start of the old sequencer. */
+export const invocationOf = async (context: StepContext): Promise<string> =>
+  readUnit(await must(context, context.source, showUnit(context.source.spec.unit))).invocation

@@ -1,0 +1,101 @@
+import { type Command, changes, reads, script } from '../../base/command.ts'
+import { fileNames, signerOfPublicKey } from '../../evnode/home.ts'
+import { readSigner } from '../../evnode/signer.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { digests, readDigests } from '../shared/host/files/files.ts'
+import { fileExists } from '../shared/host/files/swap.ts'
+import { serviceUser } from '../shared/host/service-user.ts'
+import { signerPath } from '../shared/host/systemd/unit-files.ts'
+import { sendFile } from '../shared/host/transfer/send-file.ts'
+import { contradiction, must, onEach, stuck } from '../shared/run-command.ts'
+import { done, fact, type Host, notYet, type Step, type StepContext } from '../shared/step.ts'
+
+/**
+ * signer.json goes from host to host through a pipe and never reaches the workstation's disk, argv, environment or log.
+ */
+export const copySigner: Step<'copySigner'> = {
+  name: 'copySigner',
+  plan: ({ source, peers }) => [
+    `stream signer.json from ${source.spec.name} to ${peers.map((peer) => peer.spec.name).join(', ')} and compare digests`,
+  ],
+  precheck: async (context) => {
+    const { source } = context
+    const { proposerAddress } = readSigner(
+      signerOfPublicKey(await must(context, source, readPublicKey(source.spec))),
+    )
+    if (proposerAddress !== fact(context, 'check').proposerAddress)
+      throw contradiction(`${source.spec.name}: the key in signer.json is not the proposer of the chain`)
+  },
+  apply: async (context) => {
+    const { source } = context
+    const wanted = await digestOn(context, source)
+    if (wanted === undefined) throw stuck(`${source.spec.name}: ${signerPath(source.spec)} is not there`)
+    const lacking = await peersWithout(context, wanted)
+    if (lacking.length > 0) await sendSigner(context, lacking, wanted)
+    return undefined
+  },
+  verify: async (context) => {
+    const wanted = await digestOn(context, context.source)
+    if (wanted === undefined) return notYet(`${context.source.spec.name}: signer.json is not there`)
+    const lacking = await peersWithout(context, wanted)
+    if (lacking.length > 0)
+      return notYet(`${lacking.map((peer) => peer.spec.name).join(', ')}: signer.json is not the same`)
+    return done({ sha256: wanted, copiedTo: await copiedTo(context) })
+  },
+}
+
+/** Removes only the keys that evha copied; safe to repeat. */
+export async function removeCopies(context: StepContext): Promise<void> {
+  await onEach(context.peers, (peer) => must(context, peer, removeCopy(peer.spec)))
+}
+
+/** Written on a peer before its copy: a key without this mark was there before evha and is not removed. */
+const copiedMark = (spec: NodeSpec) => `${spec.paths.evha}/signer.copied`
+
+/** The names of the peers that hold a copy from evha, complete or not. */
+export async function copiedTo(context: StepContext): Promise<string[]> {
+  const marked = await onEach(context.peers, (peer) => fileExists(context, peer, copiedMark(peer.spec)))
+  return context.peers.map((peer) => peer.spec.name).filter((name) => marked[name] === true)
+}
+
+function removeCopy(spec: NodeSpec): Command {
+  return changes(
+    'remove the copy of signer.json',
+    script(
+      `rm -f "$1.evha-new"
+if [ -e "$2" ]; then
+  rm -f "$1"
+  sync "\${1%/*}"
+  rm -f "$2"
+fi`,
+      signerPath(spec),
+      copiedMark(spec),
+    ),
+  )
+}
+
+/** Only the public key of signer.json leaves its host. */
+const readPublicKey = (spec: NodeSpec) =>
+  reads('read the public key of signer.json', script('. public-key.sh\npublic_key "$1"', signerPath(spec)))
+
+async function digestOn(context: StepContext, host: Host): Promise<string | undefined> {
+  return readDigests(await must(context, host, digests([signerPath(host.spec)]))).get(signerPath(host.spec))
+}
+
+async function peersWithout(context: StepContext, wanted: string): Promise<Host[]> {
+  const found = await onEach(context.peers, (peer) => digestOn(context, peer))
+  return context.peers.filter((peer) => found[peer.spec.name] !== wanted)
+}
+
+const sendSigner = (context: StepContext, peers: readonly Host[], sha256: string): Promise<void> =>
+  sendFile(context, context.source, peers, {
+    name: fileNames.signer,
+    path: signerPath(context.source.spec),
+    sha256,
+    to: (spec) => ({
+      path: signerPath(spec),
+      owner: serviceUser(context, spec),
+      mode: '600',
+      mark: copiedMark(spec),
+    }),
+  })

@@ -1,0 +1,53 @@
+import { reads, script } from '../../../base/command.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
+import { deadManFiles } from '../../shared/dead-man/place.ts'
+import { watching } from '../../shared/dead-man/script.ts'
+import { changeDecision, type DecisionKey } from '../../shared/host/fence/decision.ts'
+import { putKeyBack } from '../../shared/host/fence/key-aside.ts'
+import { givePermit, permitDirs, takePermit } from '../../shared/host/fence/permits.ts'
+import { startMember } from '../../shared/host/systemd/start-member.ts'
+import { killForGood, startAgain, startUnit } from '../../shared/host/systemd/systemd.ts'
+import { sourceFilesSeen } from '../../shared/host/systemd/unit-files.ts'
+import { fact, type Host, type StepContext } from '../../shared/step.ts'
+import { guardDir } from './guard.ts'
+import { joining } from './join-source.ts'
+
+/** The script of a dead-man's unit in the window and after the commit. */
+export function watchScript(context: StepContext, host: Host, key: DecisionKey): string {
+  const { spec } = host
+  if (host !== context.source)
+    return watching(context, host, key, 'dead-man-peer.sh', {
+      may_start: mayStart(spec),
+      start_member: startUnit(spec.unit),
+      take_permit: takePermit(spec, 'raft'),
+      kill_member: killForGood(spec.unit),
+    })
+  return watching(context, host, key, 'dead-man-source.sh', {
+    decide_returned: changeDecision(spec, ['open'], 'returned', key),
+    check_unchanged: areUnchanged(context),
+    end_guard: context.hands.endOfDetached(guardDir(context)),
+    restore_key: putKeyBack(spec),
+    permit_single: givePermit(spec, 'single', 'durable'),
+    start_sequencer: startAgain(spec.unit),
+    become_member: joining(context),
+    start_member: startMember(spec, { stamp: fact(context, 'smoke').stamp }),
+  })
+}
+
+const mayStart = (spec: NodeSpec) =>
+  reads(
+    'see whether the member is to come back',
+    script('[ -e "$1" ] && [ -e "$2" ]', deadManFiles(spec).disarmed, `${permitDirs(spec).durable}/raft`),
+  )
+
+/** As on a way back by evha: the unit to be started must be the one that produced before. */
+function areUnchanged(context: StepContext) {
+  const files = sourceFilesSeen(context)
+  return reads(
+    'compare config and unit with what check saw',
+    script(
+      'printf %s "$1" | sha256sum --check --status',
+      files.map(({ path, sha256 }) => `${sha256}  ${path}\n`).join(''),
+    ),
+  )
+}

@@ -1,0 +1,35 @@
+import { type Command, changes, script } from '../../../base/command.ts'
+import { putKeyBack } from '../../shared/host/fence/key-aside.ts'
+import { allowRaft } from '../../shared/host/fence/permits.ts'
+import { copyOver, putAway } from '../../shared/host/files/swap.ts'
+import { reloadUnits } from '../../shared/host/systemd/systemd.ts'
+import { configPath, kept, permitDropInPath, staged, unitPath } from '../../shared/host/systemd/unit-files.ts'
+import { fact, type StepContext } from '../../shared/step.ts'
+import { guardDir } from './guard.ts'
+
+/**
+ * The commands that make the source a member after the commit, up to its start. Each is safe to repeat. So the run,
+ * another workstation or the source's dead-man can continue where another one stopped, even at the same moment.
+ * Wherever they stop, nothing can start the old sequencer there.
+ */
+export function joining(context: StepContext): readonly Command[] {
+  const { spec } = context.source
+  const from = staged(spec)
+  const old = kept(spec)
+  return [
+    copyOver(from.config, configPath(spec), old.config),
+    // From here on any node started in this home is a member, so it may have the key.
+    putKeyBack(spec),
+    copyOver(from.dropIn, permitDropInPath(spec), null),
+    // Their settings are part of the new unit; left there they would count twice.
+    ...fact(context, 'check').sourceDropIns.map((path) => putAway(path, old.unit)),
+    // The unit comes last: when its staged copy is gone, all files are in place.
+    copyOver(from.unit, unitPath(spec), old.unit),
+    changes('bring the swap to the disk', script('sync "$1" "$2"', spec.paths.units, spec.paths.evha)),
+    reloadUnits(),
+    allowRaft(spec),
+    // The guard ends last: a program that then opens the store outside the unit finds the member's config, not the
+    // sequencer's.
+    context.hands.endOfDetached(guardDir(context)),
+  ]
+}

@@ -1,0 +1,66 @@
+import { digestsOf } from '../../shared/copy/store-digests.ts'
+import { listStores, marksOf, type StoreOptions } from '../../shared/copy/store-list.ts'
+import { storeTree } from '../../shared/host/files/tree.ts'
+import { listChanges } from '../../shared/host/listing/list-changes.ts'
+import type { ListedAhead, Stores } from '../../shared/host/listing/listed-stores.ts'
+import {
+  type Changes,
+  type Manifest,
+  type ManifestEntry,
+  readChanges,
+  unread,
+  unreadIn,
+} from '../../shared/host/listing/manifest.ts'
+import { must } from '../../shared/run-command.ts'
+import { fact, type StepContext } from '../../shared/step.ts'
+import { openIn, storesOf, withChanges } from './stores.ts'
+
+/** Up to this much evha copies at once; for more it first asks by digest whether the peer has it. */
+const perhapsEqualBytesMax = 1024 * 1024
+
+/** All stores, by their names and known digests alone. */
+export async function listAll(context: StepContext, source: StoreOptions['source']): Promise<Stores> {
+  const { invocation } = fact(context, 'fence')
+  return storesOf(context.source, await listStores(context, context.nodes, { source, invocation }))
+}
+
+/** How the window treats the stopped sequencer's store. */
+export const stillOf = (context: StepContext): StoreOptions => ({
+  source: 'still',
+  invocation: fact(context, 'fence').invocation,
+})
+
+/** What has changed on the source since, now that its guard holds the lock. Never rejects; null if it is not known. */
+export async function listAhead(context: StepContext, before: Stores): Promise<ListedAhead | null> {
+  // If this list fails, the pass makes a whole one, which throws.
+  const changes = await allChanges(context, before).catch(() => null)
+  return changes === null ? null : withDigests(context, before, changes)
+}
+
+async function allChanges(context: StepContext, { before }: Stores): Promise<Changes> {
+  const { source } = context
+  const since = before[source.spec.name]?.id ?? ''
+  const list = listChanges(storeTree(source.spec), marksOf(context, source, stillOf(context)), since)
+  return readChanges(await must(context, source, list))
+}
+
+/** If only little has no digest, evha copies it without waiting, and compares all digests with those of the copies afterwards. */
+async function withDigests(context: StepContext, before: Stores, changes: Changes): Promise<ListedAhead> {
+  const { source, peers } = context
+  const { name } = source.spec
+  const stores = withChanges(before, name, changes)
+  const manifest = openIn(stores, name)
+  const paths = unreadIn(manifest)
+  const read = digestsOf(context, source, stillOf(context), { manifest, paths }).catch(() => null)
+  const there = peers.map(({ spec }) => openIn(stores, spec.name))
+  if (perhapsEqualBytes(manifest, there) <= perhapsEqualBytesMax) return { stores, read }
+  const known = await read
+  return { stores: known === null ? stores : withChanges(stores, name, known), read }
+}
+
+/** Files without a digest that a peer has in the same size: they may have changed in place, or not at all. */
+export function perhapsEqualBytes(named: Manifest, peers: readonly Manifest[]): number {
+  const isPerhaps = ([path, { digest, size }]: [string, ManifestEntry]) =>
+    digest === unread && peers.some((peer) => peer.get(path)?.size === size)
+  return [...named].filter(isPerhaps).reduce((sum, [, { dataBytes }]) => sum + dataBytes, 0)
+}

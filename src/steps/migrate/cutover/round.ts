@@ -1,0 +1,110 @@
+import { EvhaError } from '../../../base/errors.ts'
+import type { Started } from '../../shared/facts.ts'
+import { type HostLook, lookAtGround } from '../../shared/host/inspect.ts'
+import { onEach, stuck } from '../../shared/run-command.ts'
+import { fact, type Host, type StepContext } from '../../shared/step.ts'
+import { refuseWithoutQuorum } from '../gates/startable.ts'
+import { guardDir } from './guard.ts'
+import { notFencedIn } from './try-the-fence.ts'
+
+/** The decision rests on measurements from one round, which may not be older than this. */
+export const roundMaxMs = 2_000
+
+/** What the decision is expected to need after its round. If it needs more, it repeats the round. */
+const decidingMs = 500
+
+/** True if a round that began then will still count at the decision. */
+export function isRecent(roundAtMs: number, nowMs: number): boolean {
+  const ageMs = nowMs - roundAtMs
+  return ageMs >= 0 && ageMs <= roundMaxMs - decidingMs
+}
+
+/** A slow round is repeated whole, because nothing is decided yet. */
+const roundsMax = 3
+
+/**
+ * One round over all hosts. Throws the first condition that no longer holds, or when no round was fast enough. Returns
+ * when the round began, epoch ms, so all of it was seen after that.
+ */
+export async function measureAll(context: StepContext): Promise<number> {
+  let tookMs = 0
+  for (let round = 0; round < roundsMax; round++) {
+    const startedMs = context.now()
+    refuseSpentBudget(context, startedMs)
+    await measureOnce(context, fact(context, 'warmPeers'))
+    tookMs = context.now() - startedMs
+    if (tookMs <= roundMaxMs) return startedMs
+  }
+  throw new EvhaError({
+    kind: 'failed',
+    message: `the last round over all hosts took ${tookMs} ms, more than ${roundMaxMs} ms, so its results may be out of date`,
+    changedAnything: 'no',
+    retryable: true,
+    hint: 'find the slow host with `time ssh HOST true`; its login shell may run slow start-up files',
+  })
+}
+
+export function refuseSpentBudget({ windowDeadlineMs }: StepContext, nowMs: number): void {
+  if (windowDeadlineMs === null || nowMs < windowDeadlineMs) return
+  throw new EvhaError({
+    kind: 'budget',
+    message: 'the budget of the window is spent',
+    changedAnything: 'no',
+    retryable: false,
+    hint: 'the run goes back to the single sequencer; a run keeps its budget: for a higher one type `evha abort`, raise window.budgetSeconds in the runbook, and begin again',
+  })
+}
+
+/**
+ * The warm nodes and their starts. `isComing` names those that are still starting; the caller checks these afterwards.
+ */
+export interface Warm {
+  readonly warm: readonly string[]
+  readonly started: Readonly<Record<string, Started>>
+  readonly isComing?: (name: string) => boolean
+}
+
+/** Looks at every host at once and throws the first condition that no longer holds. */
+export async function measureOnce(context: StepContext, warm: Warm): Promise<void> {
+  const { source } = context
+  const [looks, guard] = await Promise.all([
+    onEach(context.nodes, async (host) => {
+      const look = await lookAtGround(context, host)
+      refuseOther(context, host, look, warm)
+      return look
+    }),
+    context.hands.statusOfDetached(source.remote, guardDir(context)),
+  ])
+  refuseWithoutQuorum(context, looks, warm.warm)
+  if (guard.kind !== 'running') throw stuck(`${source.spec.name}: the guard of the store is gone`)
+  const noted = fact(context, 'arm').bootIds
+  const rebooted = Object.keys(noted).filter((name) => looks[name]?.bootId !== noted[name])
+  if (rebooted.length > 0) throw stuck(`${rebooted.join(', ')}: rebooted inside the window`)
+}
+
+/**
+ * Throws unless the host is as the decision needs it: the source fenced and down, the warm peers up, all others down.
+ */
+function refuseOther(
+  context: StepContext,
+  host: Host,
+  look: HostLook,
+  { warm, started, isComing }: Warm,
+): void {
+  const { name, unit: unitName } = host.spec
+  const { unit } = look
+  if (host === context.source) {
+    const open = notFencedIn(host, look)
+    if (open !== null) throw stuck(open)
+    if (unit.active !== 'inactive' || unit.invocation !== fact(context, 'fence').invocation)
+      throw stuck(`${name}: ${unitName} was started again since the stop`)
+    return
+  }
+  if (!warm.includes(name)) {
+    if (unit.active === 'inactive' || unit.active === 'failed') return
+    throw stuck(`${name}: ${unitName} runs, but evha did not start it`)
+  }
+  if (isComing?.(name) === true) return
+  if (unit.active !== 'active' || unit.invocation !== started[name]?.invocation)
+    throw stuck(`${name}: the waiting node did not stay up (${unit.active}, ${unit.result})`)
+}

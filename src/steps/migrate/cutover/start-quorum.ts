@@ -1,0 +1,115 @@
+import { heightOf } from '../../shared/chain/head.ts'
+import { lazyMs, lazyWords } from '../../shared/chain/lazy.ts'
+import { deadManFiles } from '../../shared/dead-man/place.ts'
+import type { Facts } from '../../shared/facts.ts'
+import { givePermit } from '../../shared/host/fence/permits.ts'
+import { fileExists } from '../../shared/host/files/swap.ts'
+import { isUp, readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
+import { must, onEach, stuck, until } from '../../shared/run-command.ts'
+import { done, fact, type Host, notYet, type Step, type StepContext, waitFor } from '../../shared/step.ts'
+import { startPeer } from './start-peer.ts'
+
+/**
+ * Block N+1 on a quorum takes 3 to 5 s from the last start and up to 30 s of P2P wait (node.md: Boot times, P2P wait);
+ * a lazy chain's interval comes on top.
+ */
+const firstBlockTimeoutMs = 90_000
+
+export const startQuorum: Step<'startQuorum'> = {
+  name: 'startQuorum',
+  plan: ({ quorum }) => [
+    `make the permits of the waiting nodes durable, and start one more peer: with ${quorum} of them the cluster elects a leader and produces`,
+  ],
+  apply: async (context) => {
+    // Once a majority has the commit in its journal, the way forward no longer needs the source.
+    await context.journalKept()
+    const last = await startOneMore(context)
+    // The last start does not wait for this, because the warm nodes run with their present permits; a durable one
+    // counts at their next start. Their units are not enabled yet, so they could not start by themselves before that.
+    await onEach(hostsNamed(context, fact(context, 'warmPeers').warm), async (peer) => {
+      await must(context, peer, givePermit(peer.spec, 'raft', 'durable'))
+      await startAgain(context, peer)
+    })
+    return last
+  },
+  verify: async (context, measured) => {
+    const { height } = fact(context, 'stopSource')
+    const { equal } = fact(context, 'proveEqual')
+    // When no peer could be started, the source completes the quorum.
+    const candidates = [...hostsNamed(context, equal), context.source]
+    const lazily = lazyWords(context)
+    if (lazily !== '') context.tell(lazily)
+    const above = await until(
+      context,
+      { timeoutMs: waitFor(measured, firstBlockTimeoutMs + lazyMs(context)), everyMs: 100 },
+      async () => {
+        const heights = await onEach(candidates, (peer) => heightOf(context, peer))
+        const names = Object.keys(heights).filter((name) => (heights[name] ?? 0) > height)
+        return names.length >= context.quorum ? names : null
+      },
+    )
+    if (above === null) return notYet(`no quorum has block ${height + 1} yet`)
+    const last = measured?.last ?? lastStarted(context)
+    const { startedAtMs = 0, startedHereMs } = measured ?? {}
+    return done({
+      quorum: above,
+      last,
+      startedAtMs,
+      ...(startedHereMs === undefined ? {} : { startedHereMs }),
+    })
+  },
+  irreversible: 'the cluster may have produced a block from the moment its quorum ran',
+  keepsJournal: 'beside',
+}
+
+/**
+ * Starts the peer that completes the quorum: the first with proved content that is not warm, or the next one when it
+ * fails. When none is left, the source joins through its dead-man, because nothing puts that off any more.
+ */
+async function startOneMore(
+  context: StepContext,
+): Promise<Pick<Facts['startQuorum'], 'last' | 'startedAtMs' | 'startedHereMs'>> {
+  const { equal } = fact(context, 'proveEqual')
+  const { warm } = fact(context, 'warmPeers')
+  const candidates = hostsNamed(context, equal).filter((peer) => !warm.includes(peer.spec.name))
+  let why = 'no other peer has the same content'
+  for (const peer of candidates) {
+    try {
+      const started = await startPeer(context, peer, { permit: 'durable' })
+      const { startedAtMs, startedHereMs } = started
+      return { last: peer.spec.name, startedAtMs, ...(startedHereMs === undefined ? {} : { startedHereMs }) }
+    } catch (thrown) {
+      context.signal.throwIfAborted()
+      why = thrown instanceof Error ? thrown.message : String(thrown)
+      context.tell(`${peer.spec.name} did not start (${why}); trying the next peer`)
+    }
+  }
+  const { source } = context
+  if (!(await joinsByItself(context))) throw stuck(`no further peer started, so there is no quorum: ${why}`)
+  context.tell(`no further peer started: ${source.spec.name} joins by itself to make the quorum`)
+  return { last: source.spec.name, startedAtMs: 0 }
+}
+
+/** Its dead-man is still armed or has already made it a member; after the commit nothing else starts its unit. */
+async function joinsByItself(context: StepContext): Promise<boolean> {
+  const { source } = context
+  return (
+    (await fileExists(context, source, deadManFiles(source.spec).armed)) ||
+    isUp(readUnit(await must(context, source, showUnit(source.spec.unit))))
+  )
+}
+
+/** Restarts a warm node that went down while evha was gone. */
+async function startAgain(context: StepContext, peer: Host): Promise<void> {
+  if (context.onPaper) return
+  if (!isUp(readUnit(await must(context, peer, showUnit(peer.spec.unit))))) await startPeer(context, peer)
+}
+
+export function hostsNamed(context: StepContext, names: readonly string[]): Host[] {
+  return context.nodes.filter((host) => names.includes(host.spec.name))
+}
+
+function lastStarted(context: StepContext): string {
+  const { warm } = fact(context, 'warmPeers')
+  return fact(context, 'proveEqual').equal.find((name) => !warm.includes(name)) ?? ''
+}

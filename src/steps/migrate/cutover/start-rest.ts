@@ -1,0 +1,81 @@
+import { EvhaError } from '../../../base/errors.ts'
+import { endDeadMan } from '../../shared/dead-man/commands.ts'
+import { allowRaft } from '../../shared/host/fence/permits.ts'
+import { fileExists } from '../../shared/host/files/swap.ts'
+import { readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
+import { staged } from '../../shared/host/systemd/unit-files.ts'
+import { must, onEach } from '../../shared/run-command.ts'
+import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
+import { joining } from './join-source.ts'
+import { startPeer } from './start-peer.ts'
+import { hostsNamed } from './start-quorum.ts'
+
+export const startRest: Step<'startRest'> = {
+  name: 'startRest',
+  plan: ({ source }) => [
+    'start the remaining peers, and enable the units of all',
+    `replace config and unit of ${source.spec.name} by the staged ones, keep the old ones, restore its key, and start it as a member`,
+  ],
+  apply: async (context) => {
+    const { equal } = fact(context, 'proveEqual')
+    const rest = hostsNamed(context, equal)
+    const both = await Promise.allSettled([
+      onEach(rest, async (peer) => {
+        // Enabling makes systemd read all units again, which takes half a second, so it waits until the chain runs.
+        await must(context, peer, allowRaft(peer.spec))
+        await orLater(context, peer)
+      }),
+      // When peers are lost, the quorum needs the source, so it joins whatever became of them.
+      joinSource(context),
+    ])
+    for (const one of both) if (one.status === 'rejected') throw one.reason
+    return {}
+  },
+  /**
+   * Right after the starts a member may be down, and the next step heals it. After a crash it may never have been
+   * started.
+   */
+  verify: async (context, measured) => {
+    const { equal } = fact(context, 'proveEqual')
+    const members = [...hostsNamed(context, equal), context.source]
+    const started: string[] = []
+    for (const host of members) {
+      const unit = readUnit(await must(context, host, showUnit(host.spec.unit)))
+      if (unit.unitFileState !== 'enabled')
+        return notYet(`${host.spec.name}: ${host.spec.unit} is not enabled yet; a reboot would not start it`)
+      const isUp = unit.active === 'active' || unit.active === 'activating'
+      if (!isUp && measured === undefined)
+        return notYet(`${host.spec.name}: ${host.spec.unit} is ${unit.active}`)
+      if (isUp) started.push(host.spec.name)
+    }
+    const { source } = context
+    if (await fileExists(context, source, staged(source.spec).unit))
+      return notYet(`${source.spec.name}: the staged unit was not swapped in`)
+    return done({ started })
+  },
+  irreversible: 'the cluster produces; its members are only added to',
+  keepsJournal: 'first',
+}
+
+/**
+ * Makes the source a member: keeps its old files, puts the staged ones in place, brings its key back, gives the Raft
+ * permit, ends the guard and starts the unit.
+ */
+async function joinSource(context: StepContext): Promise<void> {
+  const { source } = context
+  // The dead-man may be doing the same; the run continues its work.
+  await must(context, source, endDeadMan(source.spec))
+  for (const command of joining(context)) await must(context, source, command)
+  await orLater(context, source)
+}
+
+/** A member that does not start now may start by itself in a moment, or the next step heals it; the others continue. */
+async function orLater(context: StepContext, host: Host): Promise<void> {
+  try {
+    await startPeer(context, host)
+  } catch (thrown) {
+    context.signal.throwIfAborted()
+    if (!(thrown instanceof EvhaError) || thrown.kind === 'unreachable') throw thrown
+    context.tell(`${thrown.message}; the cluster keeps running, and evha tries this node again next`)
+  }
+}

@@ -1,0 +1,165 @@
+import { readLog } from '../../../evnode/log/logs.ts'
+import { lastProduced } from '../../shared/chain/blocks.ts'
+import { headOf, heightOf } from '../../shared/chain/head.ts'
+import { heightQuestion } from '../../shared/chain/offline-height.ts'
+import { keyOf, whileArmed } from '../../shared/dead-man/commands.ts'
+import type { Head } from '../../shared/facts.ts'
+import { parts } from '../../shared/host/inspect.ts'
+import { eventsIn } from '../../shared/host/systemd/log.ts'
+import {
+  lookAtStopped,
+  msOf,
+  parseStopRecord,
+  stopAndRecordArgv,
+  stopLinesMax,
+} from '../../shared/host/systemd/stop-record.ts'
+import { askToStop, readUnit, type UnitState } from '../../shared/host/systemd/systemd.ts'
+import { guardArgv } from '../../shared/host/transfer/store.ts'
+import { must, until } from '../../shared/run-command.ts'
+import { done, fact, notYet, type Step, type StepContext } from '../../shared/step.ts'
+import { guardDir } from './guard.ts'
+import { lastBlock, type Witnesses } from './last-block.ts'
+import { listAhead, listAll } from './listed-ahead.ts'
+import { tryTheFence } from './try-the-fence.ts'
+
+/** One host gets up to this many at the same time while the chain stands still. */
+const commandsAtOnce = 5
+
+/** The node needs at most 13 s to stop, 28 s at the worst (node.md: Stop). */
+const stopTimeoutMs = 45_000
+
+/** evha waits no longer than this for a block: the chain may make one only when it has transactions. */
+const freshWaitMaxMs = 3_000
+
+/**
+ * The head right after a block, or null when no block comes. The stop follows at once, so little of the next block time is lost,
+ * and the hash noted here is most often that of N itself.
+ */
+async function freshHead(context: StepContext): Promise<Head | null> {
+  const { source } = context
+  if (context.onPaper) return null
+  const first = await heightOf(context, source)
+  if (first === null) return null
+  const waitMs = Math.min(freshWaitMaxMs, 2 * fact(context, 'check').blockTimeMs)
+  const risen = await until(context, { timeoutMs: waitMs, everyMs: 20 }, async () => {
+    const height = await heightOf(context, source)
+    return height !== null && height > first ? true : null
+  })
+  return risen === null ? null : headOf(context, source)
+}
+
+/**
+ * The question for the height of the stopped store. It is asked only if the log will not name N, because opening the database
+ * costs the window a tenth of a second: the log names no block, or an earlier attempt was given up. A copy of the store is asked
+ * in any case before the decision.
+ */
+async function questionForStore(context: StepContext): Promise<readonly string[]> {
+  const { source, attempt, onPaper } = context
+  if (onPaper) return []
+  if (attempt === 1) {
+    // Few lines, because the stop must follow right after a block.
+    const events = await eventsIn(context, source, fact(context, 'fence').invocation, stopLinesMax)
+    if (lastProduced(events) !== null) return []
+  }
+  return heightQuestion(context, source.spec)
+}
+
+/** The last lines may reach the systemd journal a moment after the process has ended. */
+const logComesMs = 1_000
+
+export const stopSource: Step<'stopSource'> = {
+  name: 'stopSource',
+  keepsJournal: 'first',
+  plan: ({ source }) => [
+    `stop ${source.spec.unit} on ${source.spec.name} right after a block, check that it stopped cleanly, and read the last block from its log or its store`,
+    `hold the store's lock on ${source.spec.name} until the decision`,
+  ],
+  apply: async (context) => {
+    const { source, run, attempt } = context
+    const hosts = context.onPaper ? [] : context.nodes
+    const [before] = await Promise.all([
+      // The chain still runs now: after its stop evha lists only what has changed since.
+      context.onPaper ? null : listAll(context, 'hot').catch(() => null),
+      ...hosts.map(({ remote }) => remote.ready(commandsAtOnce)),
+    ])
+    const asksToStop = whileArmed(source.spec, keyOf(context), askToStop(source.spec.unit))
+    const asks = context.hands.shellText(asksToStop.argv)
+    const [noted, question] = await Promise.all([freshHead(context), questionForStore(context)])
+    await context.hands.startDetached(source.remote, {
+      first: {
+        argv: stopAndRecordArgv(source.spec, run, attempt, asks, question),
+        says: `stop ${source.spec.unit}`,
+        timeoutMs: stopTimeoutMs,
+      },
+      dir: guardDir(context),
+      argv: guardArgv(source.spec),
+      says: `hold the store of ${source.spec.name}`,
+    })
+    // The guard has locked the store, so evha lists it and tries the fence while it looks at how the node ended.
+    if (before !== null) context.fresh.listed = { attempt, ahead: listAhead(context, before) }
+    if (!context.onPaper) {
+      context.fresh.fence = { attempt, refusal: tryTheFence(context) }
+      context.fresh.fence.refusal.catch(() => undefined)
+    }
+    return noted === null ? {} : { noted }
+  },
+  verify: async (context, measured) => {
+    const { source, run, attempt } = context
+    const { invocation, noted: fenced } = fact(context, 'fence')
+    const askedMs = context.now()
+    const [{ looked, answeredMs }, guard] = await Promise.all([
+      must(context, source, lookAtStopped(source.spec, run, attempt, invocation)).then((text) => ({
+        looked: text,
+        answeredMs: context.now(),
+      })),
+      context.hands.statusOfDetached(source.remote, guardDir(context)),
+    ])
+    const { name, unit } = source.spec
+    const [hostTime = '', shown = '', recorded = '', log = ''] = parts(looked, 4)
+    const record = parseStopRecord(recorded)
+    if (record === null) return notYet(`${name}: ${unit} was not stopped yet`)
+    const unclean = notClean(readUnit(shown))
+    if (unclean !== null) return notYet(`${name}: ${unit} ${unclean}`)
+    // A process that still had the store open would hold this lock.
+    if (guard.kind !== 'running') return notYet(`${name}: the guard of the store is not running`)
+    const { noted } = measured ?? {}
+    const { storeSaid, stopAtMs, exitAtMs } = record
+    const height = await lastOf(context, {
+      events: readLog(log),
+      storeSaid,
+      served: (noted ?? fenced).height,
+    })
+    if (typeof height === 'string') return notYet(`${name}: ${height}`)
+    // The host read its clock between question and answer: the middle gives how far it is ahead of this one.
+    const aheadMs = msOf(hostTime) - (askedMs + answeredMs) / 2
+    const exitHereMs = Math.round(exitAtMs - aheadMs)
+    return done({ height, stopAtMs, exitAtMs, exitHereMs, ...(noted === undefined ? {} : { noted }) })
+  },
+}
+
+/**
+ * Why the stop was not clean, by what systemd says; null if it was. The node exits 0 only if it closed everything within its
+ * 10 s (node.md: Stop, Exit codes).
+ */
+function notClean({ active, result, mainPid, execMainStatus }: UnitState): string | null {
+  if (execMainStatus !== 0) return `stopped with exit ${execMainStatus} (${result})`
+  if (active !== 'inactive' || mainPid !== 0) return `is ${active} after the stop`
+  return result === 'success' ? null : `did not stop cleanly (${result})`
+}
+
+/** N, or why it is not known. If only the log can name it and its end is missing, the whole log is read again for a moment. */
+async function lastOf(context: StepContext, witnesses: Witnesses): Promise<number | string> {
+  let last = lastBlock(witnesses)
+  if (typeof last === 'number' || witnesses.storeSaid !== '') return last
+  const waits = { timeoutMs: logComesMs, everyMs: 100 }
+  const told = await until(context, waits, async () => {
+    const events = await eventsIn(context, context.source, fact(context, 'fence').invocation)
+    last = lastBlock({ ...witnesses, events })
+    return typeof last === 'number' ? last : null
+  })
+  return told ?? last
+}
+
+/** The last block whose hash was read before the stop. */
+export const notedBefore = (context: Pick<StepContext, 'facts'>): Head =>
+  context.facts.stopSource?.noted ?? fact(context, 'fence').noted

@@ -1,0 +1,40 @@
+import { EvhaError } from '../../../base/errors.ts'
+import { readFenceTried, tryFence } from '../../shared/host/fence/try-fence.ts'
+import type { HostLook } from '../../shared/host/inspect.ts'
+import { permitDropInPath } from '../../shared/host/systemd/unit-files.ts'
+import { must, stuck } from '../../shared/run-command.ts'
+import { fact, type Host, type StepContext } from '../../shared/step.ts'
+
+/**
+ * Tries to start the fenced unit, which systemd must refuse. The invocation id decides, not the words of systemctl. If the
+ * fence is not there, evha starts nothing.
+ */
+export async function tryTheFence(context: StepContext): Promise<string> {
+  const { source } = context
+  const { invocation } = fact(context, 'fence')
+  const said = await must(context, source, tryFence(source.spec))
+  if (context.onPaper) return ''
+  const { look, start } = readFenceTried(said)
+  const open = notFencedIn(source, look)
+  if (open !== null) throw stuck(open)
+  if (start === null) throw stuck(`${source.spec.name}: evha has not tested the fence`)
+  const { exitCode, after } = start
+  if (exitCode !== 0 && after.invocation === invocation && after.active !== 'active')
+    return start.said.split('\n')[0] ?? 'refused'
+  throw new EvhaError({
+    kind: 'failed',
+    message: `${source.spec.name}: the fence does not work: ${source.spec.unit} could start without its permit`,
+    changedAnything: 'yes',
+    retryable: false,
+    hint: `look at \`systemctl cat ${source.spec.unit}\` on ${source.spec.name}: the drop-in must require the permit`,
+  })
+}
+
+/** Why the unit of this host could still be started as a single sequencer, from a look at it; null when it cannot. */
+export function notFencedIn({ spec }: Host, { permits, unit }: HostLook): string | null {
+  if (permits.includes('single')) return `${spec.name}: the permit for single mode is still there`
+  if (!unit.dropIns.includes(permitDropInPath(spec)))
+    return `${spec.name}: systemd has not loaded the drop-in that asks for the permit`
+  if (unit.needsReload) return `${spec.name}: a unit file of ${spec.unit} changed after systemd read it`
+  return null
+}

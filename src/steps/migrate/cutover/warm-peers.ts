@@ -1,0 +1,106 @@
+import { begin, seenUp } from '../../shared/cluster/start.ts'
+import { disarmDeadMan, keyOf } from '../../shared/dead-man/commands.ts'
+import type { Started } from '../../shared/facts.ts'
+import { storeTree } from '../../shared/host/files/tree.ts'
+import { syncStore } from '../../shared/host/transfer/store.ts'
+import { must, onEach } from '../../shared/run-command.ts'
+import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
+import { seeHeight } from './read-height.ts'
+import { measureOnce } from './round.ts'
+import { startingOf } from './start-peer.ts'
+
+/** The peers that are started before the point of no return: one less than a quorum, all with proved content. */
+export function warmSet(context: StepContext): Host[] {
+  const { equal } = fact(context, 'proveEqual')
+  return context.peers.filter((peer) => equal.includes(peer.spec.name)).slice(0, context.quorum - 1)
+}
+
+/** The peers that run nothing before the decision: their dead-man switches have nothing to end. */
+function resting(context: StepContext): Host[] {
+  const warm = warmSet(context)
+  return context.peers.filter((peer) => !warm.includes(peer))
+}
+
+export const warmPeers: Step<'warmPeers'> = {
+  name: 'warmPeers',
+  plan: ({ quorum }) => [
+    `start ${quorum - 1} peers in Raft mode, with permits that do not survive a reboot; they are not a quorum and produce nothing`,
+    "read the height of a copy that is not running: it must end with the last block in the sequencer's log",
+    'disarm the dead-man switches of the other peers for good: no node runs there before the decision, and none may be stopped after it',
+  ],
+  apply: async (context) => {
+    const { attempt, onPaper, fresh } = context
+    const { stamp } = fact(context, 'smoke')
+    delete fresh.warm
+    const up: Record<string, Started> = {}
+    const how = (peer: Host) => startingOf(context, peer, { permit: 'volatile', stamp })
+    const begun = await onEach(warmSet(context), (peer) => begin(context, peer, how(peer)))
+    const rounds = onPaper ? null : roundsMeanwhile(context, up)
+    const seeUp = onEach(warmSet(context), async (peer) => {
+      up[peer.spec.name] = await seenUp(context, peer, begun[peer.spec.name], how(peer))
+    })
+    // What the last pass wrote must be on the disk by the decision. The nodes were started first, because that takes longest.
+    const bringToDisk = onEach(context.peers, (peer) => must(context, peer, syncStore(storeTree(peer.spec))))
+    // Nothing runs on the others before the decision, and one of them starts right after it.
+    const letBe = onEach(resting(context), (peer) =>
+      must(context, peer, disarmDeadMan(peer.spec, keyOf(context), 'nothing')),
+    )
+    await Promise.all([seeUp, bringToDisk, letBe, seeHeight(context, resting(context))]).finally(() =>
+      rounds?.end(),
+    )
+    const roundAtMs = rounds?.lastAtMs() ?? null
+    if (roundAtMs !== null) fresh.warm = { attempt, roundAtMs }
+    return { started: up }
+  },
+  verify: async (context, measured) => {
+    const warm = warmSet(context)
+    if (measured?.started === undefined) return notYet('evha did not see the start of the waiting nodes')
+    // The round over all hosts comes next, and once more before the decision: it sees whether they stay up.
+    return Promise.resolve(done({ warm: warm.map((peer) => peer.spec.name), started: measured.started }))
+  },
+}
+
+/** Pause between two rounds: the last one is recent when the warm nodes are up, and most starts share their host with only one. */
+const roundPauseMs = 1_000
+
+interface Rounds {
+  /** When the last round began, epoch ms; null if there was none, or if something was wrong in it. */
+  lastAtMs(): number | null
+  /** Starts no further round. */
+  end(): void
+}
+
+/**
+ * Repeats the round over all hosts while the warm nodes start: the decision rests on it. A node that is not `up` yet is left
+ * out, because its start waits for it anyway. If something is wrong, the gate measures again and says what.
+ */
+function roundsMeanwhile(context: StepContext, up: Readonly<Record<string, Started>>): Rounds {
+  const set = warmSet(context)
+  const warm = {
+    warm: set.map(({ spec }) => spec.name),
+    started: up,
+    isComing: (name: string) => up[name] === undefined,
+  }
+  let lastAtMs: number | null = null
+  let isOver = false
+  const rounds = async (): Promise<void> => {
+    while (!isOver) {
+      const beganMs = context.now()
+      const held = await measureOnce(context, warm).then(
+        () => true,
+        () => false,
+      )
+      if (isOver) return
+      lastAtMs = held ? beganMs : null
+      await context.sleep(roundPauseMs)
+    }
+  }
+  // Its sleep ends early with the step, and the start of the nodes reports that.
+  rounds().catch(() => undefined)
+  return {
+    lastAtMs: () => lastAtMs,
+    end: () => {
+      isOver = true
+    },
+  }
+}

@@ -1,0 +1,82 @@
+import { reads, script } from '../../base/command.ts'
+import { onReachable } from '../shared/cluster/reach.ts'
+import { containerDir } from '../shared/container/compose-file.ts'
+import { containerFiles } from '../shared/container/launcher.ts'
+import { removeDeadMan } from '../shared/dead-man/commands.ts'
+import { removeFullNode } from '../shared/evm/warm-up/end.ts'
+import { hasClients } from '../shared/evm/warm-up/warm-up.ts'
+import { claimPath } from '../shared/host/fence/claim.ts'
+import { readyPath } from '../shared/host/fence/decision.ts'
+import { mergeDropIn } from '../shared/host/fence/permits.ts'
+import { remove } from '../shared/host/files/files.ts'
+import { fileExists } from '../shared/host/files/swap.ts'
+import { isUp, readUnit, reloadUnits, showUnit } from '../shared/host/systemd/systemd.ts'
+import { kept, permitDropInPath, unitPath } from '../shared/host/systemd/unit-files.ts'
+import { must, onEach } from '../shared/run-command.ts'
+import { done, type Host, notYet, type Step, type StepContext } from '../shared/step.ts'
+import { membersOf } from './members.ts'
+
+/** Makes the drop-in part of the unit and removes what only the migration needed. */
+export const finish: Step<'finish'> = {
+  name: 'finish',
+  plan: ({ nodes, source }) => [
+    `on ${nodes.length} nodes: move the permit's assertion into the unit itself and remove the drop-in`,
+    `remove the staged files on ${source.spec.name}; its old unit and config stay in ${kept(source.spec).unit.replace(/\/[^/]*$/, '')}`,
+  ],
+  apply: async (context) => {
+    await onEach(membersOf(context), async (host) => {
+      await must(context, host, mergeDropIn(host))
+      await must(context, host, removeDeadMan(host.spec))
+      await must(context, host, reloadUnits())
+      await must(
+        context,
+        host,
+        remove('remove the staged files', [
+          `${host.spec.paths.evha}/staged`,
+          `${host.spec.paths.evha}/smoke`,
+          readyPath(host.spec, 'returned'),
+        ]),
+      )
+    })
+    if (hasClients(context))
+      await onReachable(context, context.peers, (peer) => removeFullNode(context, peer))
+    await must(context, context.source, remove('end the claim of this run', [claimPath(context.source.spec)]))
+    for (const left of await oldService(context)) context.tell(left)
+    return undefined
+  },
+  verify: async (context) => {
+    for (const host of membersOf(context)) {
+      if (await fileExists(context, host, permitDropInPath(host.spec)))
+        return notYet(`${host.spec.name}: the drop-in is still there`)
+      const unit = readUnit(await must(context, host, showUnit(host.spec.unit)))
+      if (unit.needsReload) return notYet(`${host.spec.name}: systemd has not read the final unit`)
+      // A leader that loses its lease ends by design, and systemd restarts it a second later.
+      if (!isUp(unit)) return notYet(`${host.spec.name}: ${host.spec.unit} is ${unit.active}`)
+    }
+    const left = membersOf(context).map((host) => leftOn(host, context))
+    return done({ leftBehind: [...left, ...(await oldService(context))] })
+  },
+  irreversible: 'the old unit is put away; after that you can only go back by hand',
+  keepsJournal: 'first',
+}
+
+/**
+ * The sequencer's old service in the operator's compose file. Docker cannot start it, because the data is gone from
+ * there.
+ */
+async function oldService(context: StepContext): Promise<string[]> {
+  const { spec } = context.source
+  const { held } = containerFiles(containerDir(spec))
+  const read = reads('see which service it was', script('if [ -e "$1" ]; then cat -- "$1"; fi', held))
+  const [, service, folder] = (await must(context, context.source, read)).split('\n')
+  if (service === undefined || folder === undefined) return []
+  return [
+    `${spec.name}: the service ${service} in the compose file in ${folder}: delete its block, and its name under each depends_on. Until then no \`docker compose down -v\` there: the next \`up\` would begin a chain of its own`,
+  ]
+}
+
+function leftOn({ spec }: Host, context: StepContext): string {
+  const extra =
+    spec.name === context.source.spec.name ? `, the old unit and config in ${spec.paths.evha}/old` : ''
+  return `${spec.name}: the unit ${unitPath(spec)} (enabled), the Raft permit and the decision in ${spec.paths.evha}${extra}`
+}

@@ -1,0 +1,224 @@
+import { blocked, type EvhaError } from '../../../base/errors.ts'
+import { boundDigest, planFields } from '../../shared/approval-digest.ts'
+import { daHead } from '../../shared/chain/da.ts'
+import { headOf } from '../../shared/chain/head.ts'
+import { lazyMs, lazyWords } from '../../shared/chain/lazy.ts'
+import { leadsInWords } from '../../shared/cluster/who-leads.ts'
+import { standsInWords, wrongIn } from '../../shared/evm/client-state.ts'
+import { distances, distancesInWords, replayLeft } from '../../shared/evm/warm-up/distances.ts'
+import { hasClients, keepWarm } from '../../shared/evm/warm-up/warm-up.ts'
+import type { ClientStands, Weighed } from '../../shared/facts.ts'
+import { lookAtGround } from '../../shared/host/inspect.ts'
+import { keepTried } from '../../shared/member/trial/try-again.ts'
+import { onEach, stuck, until } from '../../shared/run-command.ts'
+import { done, fact, looksOnly, type Step, type StepContext } from '../../shared/step.ts'
+import type { Part } from '../../shared/window-figures.ts'
+import { isRecent, measureAll } from '../cutover/round.ts'
+import { notedBefore } from '../cutover/stop-source.ts'
+import { coldClients, coldInWords } from './cold-clients.ts'
+import { keepCopiesFresh, lastPassOf } from './fresh-copies.ts'
+import { poolRows } from './pool.ts'
+import {
+  openingInWords,
+  predictWindow,
+  replayInWords,
+  seconds,
+  sumP50,
+  sumP95,
+  windowParts,
+  withColdClient,
+} from './prediction.ts'
+import { refuseUnstartable } from './startable.ts'
+
+/** A sequencer that was just restarted answers within some seconds. */
+const headMs = 10_000
+
+export const weighCutover: Step<'weighCutover'> = {
+  name: 'weighCutover',
+  plan: () => [
+    'check the disk space of every host, and the ports of every peer',
+    "see that every member's unit is the one that was tried, and lately; else try it once more",
+    'read the head, predict the window part by part, compare it with the budget',
+  ],
+  ...looksOnly,
+  apply: async (context) => {
+    const warmedUp = hasClients(context) ? { warmedUp: await keepWarm(context) } : {}
+    // A dry run has no trial and no pass that could be old.
+    if (context.onPaper) return { pass: lastPassOf(context), ...warmedUp }
+    return { ...warmedUp, tried: await keepTried(context), ...(await keepCopiesFresh(context)) }
+  },
+  verify: async (context, measured) => {
+    const { source, runbook, peers } = context
+    const head = await until(context, { timeoutMs: headMs, everyMs: 200 }, () => headOf(context, source))
+    if (head === null)
+      throw stuck(
+        `${source.spec.name}: its RPC does not report its head`,
+        'check that the chain runs, then `evha resume`',
+      )
+    const [roundMs, daHeight] = await Promise.all([roundOf(context), daHead(context)])
+    const pass = measured?.pass ?? lastPassOf(context)
+    const { opening } = measured ?? context.facts.weighCutover ?? {}
+    const opened = opening === undefined ? {} : { opening }
+    const clients = hasClients(context) ? await distances(context) : null
+    const replay = clients === null ? null : replayLeft(context, clients)
+    const usual = predictWindow(context, { roundMs, pass, ...opened, ...(replay === null ? {} : { replay }) })
+    const cold = await coldClients(context)
+    const parts = cold.length === 0 ? usual : withColdClient(usual)
+    const delays = [
+      ...(opening === undefined ? [] : [['store', openingInWords(opening)] as const]),
+      ...(cold.length === 0 ? [] : [['just started', coldInWords(cold)] as const]),
+    ]
+    const p95 = sumP95(parts)
+    const budgetMs = runbook.window.budgetSeconds * 1_000
+    if (p95 > budgetMs) throw overBudget(parts, budgetMs, delays)
+    const { warmedUp, tried } = measured ?? {}
+    return done({
+      pass,
+      ...opened,
+      daHeight,
+      ...(warmedUp === undefined ? {} : { warmedUp }),
+      ...(tried === undefined ? {} : { tried }),
+      digest: boundDigest({ ...planFields(context), predictionBoundMs: budgetMs }),
+      predictedMs: sumP50(parts),
+      predictedP95Ms: p95,
+      parts,
+      evidence: [
+        ['head', `${head.height}  ${shortHash(head.hash)}  by ${source.spec.name}`],
+        [
+          'seeded',
+          `${peers.length}/${peers.length}, ${ago(context.now() - Date.parse(pass.at))}; the last pass moved ${pass.lastPassBytes} bytes`,
+        ],
+        ...delays,
+        ...(clients === null ? [] : [['clients', distancesInWords(clients)] as const]),
+        ['window', `predicted ${seconds(sumP50(parts))} (p95 ${seconds(p95)}), budget ${seconds(budgetMs)}`],
+        ...parts.map(
+          ({ name, p50Ms, p95Ms, source: from }) =>
+            ['', `${windowParts[name]} ${seconds(p50Ms)}, p95 ${seconds(p95Ms)} (${from})`] as const,
+        ),
+        ...(lazyMs(context) === 0
+          ? []
+          : [['lazy chain', `${lazyWords(context)}. That wait is not in the prediction`] as const]),
+        ...(await poolRows(context)),
+        [
+          'old batches',
+          'a later leader may replay transactions that wait in the old sequencer; if that matters, pause the intake',
+        ],
+        [
+          'until commit',
+          'after any failure the single sequencer comes back by itself, also if this workstation is lost',
+        ],
+        ['after commit', 'only `evha rollback` leads back'],
+      ],
+    })
+  },
+}
+
+/** The duration of one look at all hosts, ms, of which the decision consists. Throws when a peer could not start. */
+async function roundOf(context: StepContext): Promise<number> {
+  const startedMs = context.now()
+  const seen = await onEach(context.nodes, (host) => lookAtGround(context, host))
+  const tookMs = context.now() - startedMs
+  refuseUnstartable(context, seen)
+  return tookMs
+}
+
+function overBudget(parts: readonly Part[], budgetMs: number, delays: Weighed['evidence']): EvhaError {
+  const slowest = parts.reduce((one, other) => (other.p95Ms > one.p95Ms ? other : one))
+  const why = delays.map(([, words]) => `; ${words}`).join('')
+  return blocked(
+    `the chain would stand still for up to ${seconds(sumP95(parts))} (p95), longer than the budget of ${seconds(budgetMs)}; the slowest part is "${windowParts[slowest.name]}" with ${seconds(slowest.p95Ms)}${why}`,
+    'make the slow part faster, then `evha resume`, which copies the latest changes and predicts the window again; or type `evha abort`, raise window.budgetSeconds in the runbook, and begin again',
+  )
+}
+
+export const weighCommit: Step<'weighCommit'> = {
+  name: 'weighCommit',
+  plan: () => ['measure fence, guard, boot ids, warm nodes, room and ports'],
+  ...looksOnly,
+  verify: async (context) => {
+    const roundAtMs = roundWhenWarm(context) ?? (await measureAll(context))
+    const stop = fact(context, 'stopSource')
+    const noted = notedBefore(context)
+    const { warm } = fact(context, 'warmPeers')
+    const { equal, manifestSha256, refusal, clients, replay } = fact(context, 'proveEqual')
+    return done({
+      roundAtMs,
+      digest: boundDigest({
+        ...planFields(context),
+        run: context.run,
+        attempt: context.attempt,
+        lastHeight: stop.height,
+        notedHash: noted.hash,
+        manifest: manifestSha256,
+        warm,
+      }),
+      evidence: [
+        ['last block', `${stop.height}; last hash read: ${shortHash(noted.hash)} at ${noted.height}`],
+        ['same content', `${equal.length} of ${context.peers.length} peers (${manifestSha256.slice(0, 12)})`],
+        ...(clients === undefined
+          ? []
+          : [['clients', standsInWords(clients, stop.height)] satisfies Weighed['evidence'][number]]),
+        ...(replay === undefined ? [] : [['left to replay', replayInWords(replay)] as const]),
+        ['fence', `systemd refuses to start the old unit: ${refusal}`],
+        ['warm', `${warm.join(', ')}: ${warm.length} of the ${context.quorum} that a quorum needs`],
+        ['stands still', seconds(context.now() - stop.stopAtMs)],
+      ],
+    })
+  },
+}
+
+/** When the round beside the warm start began; null when it is too old for the gate, or there was none. */
+function roundWhenWarm({ fresh, attempt, now }: StepContext): number | null {
+  if (fresh.warm?.attempt !== attempt) return null
+  return isRecent(fresh.warm.roundAtMs, now()) ? fresh.warm.roundAtMs : null
+}
+
+export const weighFinish: Step<'weighFinish'> = {
+  name: 'weighFinish',
+  plan: () => ['show what the soak saw'],
+  ...looksOnly,
+  verify: (context) => {
+    const soak = fact(context, 'soak')
+    return Promise.resolve(
+      done({
+        digest: boundDigest({
+          ...planFields(context),
+          run: context.run,
+          firstClusterHeight: soak.firstClusterHeight,
+        }),
+        evidence: [
+          ['voting', `${soak.voting.length} of ${context.nodes.length}, ${leadsInWords(soak.leader)}`],
+          ...Object.entries(soak.notVoting).map(([name, why]) => ['', `${name} does not: ${why}`] as const),
+          [
+            'hash link',
+            soak.hashContinuity
+              ? `unbroken from ${soak.firstClusterHeight - 1} to ${soak.firstClusterHeight}`
+              : 'broken',
+          ],
+          ...clientRows(soak.clients),
+          ['signed twice', `none on the nodes${soak.daChecked ? ' and on DA' : '; DA did not answer'}`],
+          ['finish', 'makes the drop-ins part of the units, and removes the staged files'],
+        ],
+      }),
+    )
+  },
+}
+
+/** The state of the execution clients, and each one that does not follow the cluster. */
+function clientRows(clients: ClientStands | undefined): Weighed['evidence'] {
+  if (clients === undefined) return []
+  const wrong = wrongIn(clients)
+  const all = Object.keys(clients).length
+  return [
+    ['clients', `${all - wrong.length} of ${all} have the cluster's first block and advance`],
+    ...wrong.map(([name, why]) => ['', `${name}: ${why}`] as const),
+  ]
+}
+
+const shortHash = (base64: string) => {
+  const hex = Buffer.from(base64, 'base64').toString('hex')
+  return `0x${hex.slice(0, 4)}…${hex.slice(-2)}`
+}
+
+const ago = (ms: number) =>
+  ms < 90_000 ? `${Math.max(0, Math.round(ms / 1000))} s ago` : `${Math.round(ms / 60_000)} min ago`

@@ -1,0 +1,61 @@
+import type { Finding } from '../../shared/finding.ts'
+import type { GroundLook } from '../../shared/host/inspect.ts'
+import { portFindings, roomFindings } from '../../shared/preflight/resource-findings.ts'
+import { stuck } from '../../shared/run-command.ts'
+import type { StepContext } from '../../shared/step.ts'
+
+/** The looks at the hosts, by name. */
+type Seen = Readonly<Record<string, Pick<GroundLook, 'ground'>>>
+
+/**
+ * Before the chain stops, every host must have room and every peer its free ports; check may have seen that days ago.
+ * Throws the first obstacle.
+ */
+export function refuseUnstartable(context: StepContext, seen: Seen): void {
+  const [first] = [...noRoomOnSource(context, seen), ...Object.values(inTheWay(context, seen, [])).flat()]
+  if (first !== undefined) throw unstartable(first)
+}
+
+/**
+ * Before the commit, the source must have room for the files after it, the warm peers must have room to continue, and
+ * one other peer must be able to start. Otherwise there would be no quorum, and the chain would stand still past the
+ * point of no return.
+ */
+export function refuseWithoutQuorum(context: StepContext, seen: Seen, warm: readonly string[]): void {
+  const [full] = noRoomOnSource(context, seen)
+  if (full !== undefined) throw unstartable(full)
+  const found = inTheWay(context, seen, warm)
+  const [worse] = warm.flatMap((name) => found[name] ?? [])
+  if (worse !== undefined) throw unstartable(worse)
+  const others = Object.entries(found).filter(([name]) => !warm.includes(name))
+  const [first] = others.flatMap(([, findings]) => findings)
+  if (first !== undefined && others.every(([, findings]) => findings.length > 0)) throw unstartable(first)
+}
+
+/** After the decision the source gets a member's unit, config and permit beside the old ones. */
+const noRoomOnSource = ({ source: { spec } }: StepContext, seen: Seen) =>
+  roomFindings(spec, groundOf(spec.name, seen))
+
+/** Obstacles to the start of each peer; the warm ones hold their ports themselves. */
+function inTheWay(
+  { peers }: StepContext,
+  seen: Seen,
+  warm: readonly string[],
+): Record<string, readonly Finding[]> {
+  return Object.fromEntries(
+    peers.map(({ spec }) => {
+      const ground = groundOf(spec.name, seen)
+      const ports = warm.includes(spec.name) ? [] : portFindings(spec, ground, false)
+      return [spec.name, [...roomFindings(spec, ground), ...ports]]
+    }),
+  )
+}
+
+function groundOf(name: string, seen: Seen) {
+  const ground = seen[name]?.ground
+  if (ground === undefined) throw new Error(`nobody looked at ${name}`)
+  return ground
+}
+
+const unstartable = ({ host, what, cure }: Finding) =>
+  stuck(`${host}: ${what}`, `${cure}; then \`evha resume\``)

@@ -1,0 +1,24 @@
+import { lazyMs } from '../shared/chain/lazy.ts'
+import type { Expected } from '../shared/cluster/converged.ts'
+import { fact, type Host, type StepContext } from '../shared/step.ts'
+import { hostsNamed } from './cutover/start-quorum.ts'
+import { notedBefore } from './cutover/stop-source.ts'
+
+/** The members of the cluster: the peers with proved content, and the source. */
+export const membersOf = (context: StepContext): Host[] => [
+  ...hostsNamed(context, fact(context, 'proveEqual').equal),
+  context.source,
+]
+
+/** The chain of the single sequencer, which the members continue. */
+export function expectedOf(context: StepContext): Expected {
+  const { blockTimeMs, execution } = fact(context, 'check')
+  return {
+    quorum: context.quorum,
+    last: fact(context, 'stopSource').height,
+    noted: notedBefore(context),
+    blockTimeMs,
+    lazyMs: lazyMs(context),
+    client: execution ?? null,
+  }
+}

@@ -1,0 +1,233 @@
+import { dirname } from 'node:path'
+import { defaultP2pPort, mergeConfig } from '../../evnode/config/config.ts'
+import { effectiveConfig } from '../../evnode/config/effective.ts'
+import { raftChanges } from '../../evnode/config/raft-changes.ts'
+import { raftUnit } from '../../evnode/unit/raft.ts'
+import type { Unit } from '../../evnode/unit/unit.ts'
+import { hostPort } from '../../runbook/address.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { isContained, withoutContainer } from '../shared/container/contained.ts'
+import { removeDeadMan } from '../shared/dead-man/commands.ts'
+import { deadManUnit, deadManUnitPath, deadManUnitText } from '../shared/dead-man/place.ts'
+import { claimSource } from '../shared/host/fence/claim.ts'
+import { givePermit } from '../shared/host/fence/permits.ts'
+import { bringBefore } from '../shared/host/files/before.ts'
+import { remove } from '../shared/host/files/files.ts'
+import { type LaidFile, layInOrder, notAsLaid } from '../shared/host/files/install-file.ts'
+import { allMembers, peerIdsOf, timingIn } from '../shared/host/members.ts'
+import { serviceUser } from '../shared/host/service-user.ts'
+import { readNodeFiles } from '../shared/host/systemd/started-node.ts'
+import { enableUnit, readUnit, reloadUnits, showUnit } from '../shared/host/systemd/systemd.ts'
+import {
+  configPath,
+  genesisPath,
+  nodeKeyPath,
+  permitDropInPath,
+  signerPath,
+  staged,
+  unitPath,
+} from '../shared/host/systemd/unit-files.ts'
+import { copyEnvironment, environmentLacking, removeEnvironment } from '../shared/member/copy-environment.ts'
+import { withoutPaperIds, withPaperKeys } from '../shared/member/dry-run-keys.ts'
+import { dropInFor, layGround } from '../shared/member/install-base.ts'
+import { layContainer, makeContainer, removeContainer } from '../shared/member/install-container.ts'
+import { layBinary, layNodeKey, readNodeKeyPublic } from '../shared/member/install-identity.ts'
+import { readSourceFiles, type SourceFiles, sha256 } from '../shared/member/source-files.ts'
+import { refuseOldLook } from '../shared/preflight/other-run.ts'
+import { must, onEach, stuck } from '../shared/run-command.ts'
+import { done, fact, type Host, notYet, type Step, type StepContext } from '../shared/step.ts'
+
+export const preparePeers: Step<'preparePeers'> = {
+  name: 'preparePeers',
+  plan: ({ peers, source }) => [
+    `on ${peers.map((peer) => peer.spec.name).join(', ')}: directories, environment files of the unit that they lack, genesis, a node key of their own, merged evnode.yaml, unit with the permit's drop-in, disabled; the dead-man's unit, not armed`,
+    `on ${source.spec.name}: permit and drop-in for single mode; config and unit of the member are staged beside the live ones`,
+  ],
+  precheck: refuseOldLook,
+  apply: async (context) => {
+    const { source } = context
+    await claimSource(context, source)
+    const { unit } = await readNodeFiles(context, source)
+    await onEach(context.peers, async (peer) => {
+      await layGround(context, peer)
+      await (isContained(peer.spec, unit) ? layContainer(context, peer, unit) : layBinary(context, peer))
+      await layNodeKey(context, peer)
+    })
+    await copyEnvironment(context, unit)
+    const found = await nodeKeys(context)
+    const keys = context.onPaper ? withPaperKeys(found) : found
+    const [keyless] = withoutKey(context, keys)
+    if (keyless !== undefined)
+      throw stuck(`${keyless.spec.name}: ${nodeKeyPath(keyless.spec)} has no public key`)
+    const plan = await planFiles(context, keys)
+    await onEach(context.nodes, (host) => layFiles(context, host, plan.files[host.spec.name] ?? []))
+    await onEach(context.nodes, async (host) => {
+      await must(context, host, reloadUnits())
+      await must(context, host, enableUnit(deadManUnit(host.spec)))
+      if (isContained(host.spec, unit))
+        await makeContainer(context, host, unitIn(plan.files[host.spec.name], host.spec))
+    })
+    const diff = context.onPaper ? withoutPaperIds(plan.diff) : plan.diff
+    return { diff, timing: plan.timing, peerIds: plan.peerIds }
+  },
+  verify: async (context) => {
+    const keys = await nodeKeys(context)
+    const [keyless] = withoutKey(context, keys)
+    if (keyless !== undefined) return notYet(`${keyless.spec.name}: it has no node key yet`)
+    const plan = await planFiles(context, keys)
+    const [lacking] = await environmentLacking(context, plan.unit)
+    if (lacking !== undefined) return notYet(`${lacking.peer.spec.name}: ${lacking.path} is not there`)
+    for (const host of context.nodes) {
+      const wrong = await notAsLaid(context, host, plan.files[host.spec.name] ?? [])
+      if (wrong !== null) return notYet(`${host.spec.name}: ${wrong} is not as it should be`)
+      const unit = readUnit(await must(context, host, showUnit(host.spec.unit)))
+      if (!unit.dropIns.includes(permitDropInPath(host.spec)) || unit.needsReload)
+        return notYet(`${host.spec.name}: systemd has not read the permit's drop-in`)
+      if (host !== context.source && unit.unitFileState === 'enabled')
+        return notYet(`${host.spec.name}: ${host.spec.unit} is enabled; it must stay disabled until commit`)
+      const deadMan = readUnit(await must(context, host, showUnit(deadManUnit(host.spec))))
+      if (deadMan.unitFileState !== 'enabled')
+        return notYet(
+          `${host.spec.name}: ${deadManUnit(host.spec)} is not enabled; a reboot would not start it`,
+        )
+    }
+    const digestsOf = (pick: (file: LaidFile, spec: NodeSpec) => boolean) =>
+      Object.fromEntries(
+        context.nodes.map(({ spec }) => [
+          spec.name,
+          sha256((plan.files[spec.name] ?? []).find((file) => pick(file, spec))?.text ?? ''),
+        ]),
+      )
+    return done({
+      peerIds: plan.peerIds,
+      configSha256: digestsOf(
+        (file, spec) => file.path === configPath(spec) || file.path === staged(spec).config,
+      ),
+      unitSha256: digestsOf(isUnit),
+      diff: plan.diff,
+      timing: plan.timing,
+    })
+  },
+}
+
+/** Makes every host as it was before its preparation; safe to repeat, also on a host that had none. */
+export async function bringBack(context: StepContext): Promise<void> {
+  const { source } = context
+  await onEach(context.peers, async ({ spec, remote }) => {
+    const host = { spec, remote }
+    await must(context, host, bringBefore(spec))
+    await must(context, host, removeDeadMan(spec))
+    await must(context, host, removeEnvironment(spec))
+    await must(context, host, removeContainer(spec))
+    await must(context, host, reloadUnits())
+  })
+  // The drop-in goes first: without it the unit needs no permit, so removing the permit later blocks no start.
+  await must(context, source, remove('remove the drop-in', [permitDropInPath(source.spec)]))
+  await must(context, source, removeDeadMan(source.spec))
+  await must(context, source, reloadUnits())
+}
+
+interface FilePlan {
+  /** The live unit. */
+  readonly unit: Unit
+  readonly files: Readonly<Record<string, readonly LaidFile[]>>
+  readonly diff: Readonly<Record<string, readonly string[]>>
+  readonly timing: string
+  readonly peerIds: Readonly<Record<string, string>>
+}
+
+const isUnit = ({ path }: LaidFile, spec: NodeSpec) => path === unitPath(spec) || path === staged(spec).unit
+
+const unitIn = (files: readonly LaidFile[] | undefined, spec: NodeSpec): string =>
+  files?.find((file) => isUnit(file, spec))?.text ?? ''
+
+/** The public node keys, base64, by node name; '' for a missing one. */
+const nodeKeys = (context: StepContext) => onEach(context.nodes, (host) => readNodeKeyPublic(context, host))
+
+const withoutKey = (context: StepContext, keys: Readonly<Record<string, string>>) =>
+  context.nodes.filter((host) => keys[host.spec.name] === '')
+
+/** Every file of every host, made from the source's live ones. `apply` lays this plan and `verify` compares with it. */
+async function planFiles(context: StepContext, keys: Readonly<Record<string, string>>): Promise<FilePlan> {
+  const { source, runbook } = context
+  const live = await readSourceFiles(context, source)
+  const peerIds = peerIdsOf(keys)
+  const timing = timingIn(runbook, fact(context, 'check').rttMaxMs)
+  const config = effectiveConfig(live)
+  const members = allMembers(
+    runbook,
+    peerIds,
+    (node) =>
+      (node.name === source.spec.name ? config.p2pPort : (node.p2pPort ?? config.p2pPort)) ?? defaultP2pPort,
+  )
+  const files: Record<string, LaidFile[]> = {}
+  const diff: Record<string, readonly string[]> = {}
+  for (const { spec } of context.nodes) {
+    const isSource = spec.name === source.spec.name
+    const wanted = raftChanges({
+      node: spec.name,
+      members,
+      timing,
+      da: { address: config.daAddress, namespace: config.daNamespace },
+      raftDir: spec.raftDir,
+      signerPath: dirname(signerPath(spec)),
+      rpcAddress: hostPort(spec.rpc.host, spec.rpc.port),
+      // The source keeps its P2P address, because full nodes outside the cluster list it.
+      ...(isSource ? { p2pListen: config.p2pListen } : {}),
+      otherPeers: [...config.p2pPeers, ...context.runbook.p2p.fullNodes],
+    })
+    const unit = raftUnit(live.unit, {
+      home: spec.home,
+      binary: spec.binary,
+      ...(spec.passphraseFile === undefined ? {} : { passphraseFile: spec.passphraseFile }),
+      ...(spec.user === undefined ? {} : { user: spec.user }),
+      address: { source: source.spec.address, own: spec.address },
+      ...(spec.execution === undefined ? {} : { execution: spec.execution }),
+      settings: wanted,
+    })
+    const changed = Object.entries({ ...unit.moved, ...wanted }).filter(([key]) => !unit.stays.includes(key))
+    const merged = mergeConfig(live.configText, Object.fromEntries(changed))
+    diff[spec.name] = merged.diff
+    const text = isSource || isContained(spec, live.unit) ? unit.text : withoutContainer(unit.text)
+    files[spec.name] = filesFor(context, spec, isSource, merged.text, text, live)
+  }
+  return { unit: live.unit, files, diff, timing: timing.because, peerIds }
+}
+
+function filesFor(
+  context: StepContext,
+  spec: NodeSpec,
+  isSource: boolean,
+  config: string,
+  unit: string,
+  live: SourceFiles,
+): LaidFile[] {
+  const owner = serviceUser(context, spec)
+  const deadMan = { path: deadManUnitPath(spec), text: deadManUnitText(spec), mode: 0o644, owner: '' }
+  if (isSource) {
+    const to = staged(spec)
+    return [
+      { path: to.config, text: config, mode: 0o600, owner },
+      { path: to.unit, text: unit, mode: 0o644, owner: '' },
+      { ...dropInFor(spec, 'raft'), path: to.dropIn },
+      dropInFor(spec, 'single'),
+      deadMan,
+    ]
+  }
+  return [
+    { path: genesisPath(spec), text: live.genesisText, mode: 0o600, owner },
+    { path: configPath(spec), text: config, mode: 0o600, owner },
+    dropInFor(spec, 'raft'),
+    { path: unitPath(spec), text: unit, mode: 0o644, owner: '' },
+    deadMan,
+  ]
+}
+
+/**
+ * On the source the permit comes before the drop-in that requires it, so that a restart is never refused. On a peer the
+ * drop-in comes before the unit, so that no start ever succeeds.
+ */
+async function layFiles(context: StepContext, host: Host, files: readonly LaidFile[]): Promise<void> {
+  if (host === context.source) await must(context, host, givePermit(host.spec, 'single', 'durable'))
+  await layInOrder(context, host, files)
+}

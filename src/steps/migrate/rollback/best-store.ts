@@ -1,0 +1,90 @@
+import { type Command, changes, reads, script, sh } from '../../../base/command.ts'
+import { dataDirName } from '../../../evnode/home.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
+import { wholly } from '../../shared/copy/store-digests.ts'
+import { listStores } from '../../shared/copy/store-list.ts'
+import { copyPass } from '../../shared/copy/store-pass.ts'
+import { lockDir, storeTree, type Tree } from '../../shared/host/files/tree.ts'
+import { difference } from '../../shared/host/listing/manifest.ts'
+import { serviceUser } from '../../shared/host/service-user.ts'
+import { storeIsLocked } from '../../shared/host/transfer/store.ts'
+import { must } from '../../shared/run-command.ts'
+import { fact, type Host, type StepContext } from '../../shared/step.ts'
+
+// The best store is laid beside the source's own, with only the files that differ. Until the commit is taken back, the
+// source may have to become a member again, with its own store and Raft log.
+
+const place = (spec: NodeSpec) => `${spec.home}/evha-best-store`
+/** Names the source's files that the best store does not have. */
+const tooMany = (spec: NodeSpec) => `${place(spec)}/too-many`
+/** Exists once the copy is complete, and names its origin. */
+const whole = (spec: NodeSpec) => `${place(spec)}/whole`
+
+const placeTree = (spec: NodeSpec): Tree => ({
+  ...storeTree(spec),
+  what: 'the best store',
+  root: place(spec),
+  lock: `${place(spec)}/lock`,
+  marks: 'marks-best',
+})
+
+/** Copies the files in which the store of `best` differs from the source's to the place beside it. */
+export async function layBestBeside(context: StepContext, best: Host, says: string): Promise<void> {
+  const { source } = context
+  const { spec } = source
+  const scene = { ...context, source: best, peers: [source], nodes: [best, source] }
+  const still = { source: 'still' } as const
+  const listed = await wholly(scene, still, await listStores(scene, scene.nodes, still))
+  const there = listed[best.spec.name]?.manifest ?? new Map()
+  const { toRemove } = difference(there, listed[spec.name]?.manifest ?? new Map())
+  await must(context, source, makePlace(spec, toRemove))
+  const tree = {
+    on: (host: Host) => (host === source ? placeTree(spec) : storeTree(host.spec)),
+    owner: (host: Host) => serviceUser(context, host.spec),
+    bytes: fact(context, 'check').dataBytes,
+  }
+  await copyPass(scene, { source: 'still', tree, listed })
+  await must(context, source, noteWhole(spec, says))
+}
+
+const makePlace = (spec: NodeSpec, toRemove: readonly string[]): Command =>
+  changes(
+    'make a place for the best store',
+    script('rm -rf "$1"\nmkdir -p "$1/$2" "$1/lock"\ncat > "$3"', place(spec), dataDirName, tooMany(spec)),
+    { stdin: toRemove.map((path) => `${path}\n`).join('') },
+  )
+
+const noteWhole = (spec: NodeSpec, says: string): Command =>
+  changes(
+    'note that the best store is there',
+    script(
+      'printf \'%s\\n\' "$2" > "$1.new"\nsync -f "$1.new"\nmv -f "$1.new" "$1"\nsync "${1%/*}"',
+      whole(spec),
+      says,
+    ),
+  )
+
+/** The note of `layBestBeside`; empty when the copy is incomplete. */
+export const readWhole = (spec: NodeSpec): Command =>
+  reads('see whose store is there', script('if [ -e "$1" ]; then cat "$1"; fi', whole(spec)))
+
+/** Removes the copy, because the source continues with its own store. */
+export const dropBest = (spec: NodeSpec): Command =>
+  changes('remove the best store', script('rm -rf "$1"', place(spec)))
+
+/**
+ * Puts the copy in place, file by file, under the store's lock, which a running node would hold. Does nothing without a
+ * copy, and continues an interrupted attempt.
+ */
+export const putBestInPlace = (spec: NodeSpec): Command =>
+  changes(
+    'put the best store in place',
+    sh('install-best-store.sh', {
+      place: place(spec),
+      home: spec.home,
+      dir: dataDirName,
+      lock: lockDir(spec),
+      storeIsLocked,
+    }),
+    { timeoutMs: 120_000 },
+  )

@@ -1,0 +1,110 @@
+import { onReachable } from '../../shared/cluster/reach.ts'
+import { deadManFiles } from '../../shared/dead-man/place.ts'
+import type { Facts } from '../../shared/facts.ts'
+import { listPermits } from '../../shared/host/fence/permits.ts'
+import { fileExists } from '../../shared/host/files/swap.ts'
+import { isUp, readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
+import { signerPath } from '../../shared/host/systemd/unit-files.ts'
+import { must, stuck } from '../../shared/run-command.ts'
+import { done, type Host, notYet, type Step, type StepContext, type Verdict } from '../../shared/step.ts'
+import { holdDown } from './hold-down.ts'
+import { mustAnswer } from './unseen.ts'
+
+const noWayBack =
+  'the cluster is being stopped; if evha is lost, the hosts start it again until the commit is taken back'
+
+export const stopAll: Step<'stopAll'> = {
+  name: 'stopAll',
+  plan: ({ nodes, runbook }) => [
+    `arm a dead-man switch on each host: after ${runbook.window.deadManSeconds} s without a heartbeat of this workstation it starts its member again`,
+    `stop ${nodes.length} nodes and check that they are gone`,
+  ],
+  apply: holdDown,
+  verify: async (context) => {
+    const up: string[] = []
+    const reached = await onReachable(context, context.nodes, async (host) => {
+      if (isUp(readUnit(await must(context, host, showUnit(host.spec.unit))))) up.push(host.spec.name)
+    })
+    return up.length === 0 ? done(reached) : notYet(`${up.join(', ')}: the node still runs`)
+  },
+  irreversible: noWayBack,
+  keepsJournal: 'first',
+}
+
+/**
+ * Stops, fences and disables so many members that no quorum can form, not even after a reboot, unless their keepers
+ * act.
+ */
+export const forbidRaft: Step<'forbidRaft'> = {
+  name: 'forbidRaft',
+  plan: (context) => [
+    `set the key of ${context.source.spec.name} aside, so that a node started by hand signs nothing while evha reads the stores`,
+    `take the permits of at least ${membersToForbid(context)} members, disable their units, and stop nodes that came up again`,
+  ],
+  // A rollback needs the source, which continues alone at the end.
+  precheck: (context) => mustAnswer(context, [context.source]),
+  apply: async (context) => {
+    await holdDown(context)
+    return undefined
+  },
+  verify: async (context) => {
+    const looked = await lookForbidden(context, 'keepers may stand')
+    if (!looked.done) return looked
+    const { source } = context
+    if (await fileExists(context, source, signerPath(source.spec)))
+      return notYet(`${source.spec.name}: its key is not set aside yet`)
+    const permits = await must(context, source, listPermits(source.spec))
+    return permits.includes('single')
+      ? notYet(`${source.spec.name}: the permit for single mode is still there`)
+      : looked
+  },
+  irreversible: noWayBack,
+  keepsJournal: 'first',
+}
+
+/** Counts the forbidden members; the source must be among them. */
+async function lookForbidden(context: StepContext, keepers: Keepers): Promise<Verdict<Facts['forbidRaft']>> {
+  const forbidden: string[] = []
+  await onReachable(context, context.nodes, async (host) => {
+    if (await isForbidden(context, host, keepers)) forbidden.push(host.spec.name)
+  })
+  if (forbidden.length < membersToForbid(context))
+    return notYet(
+      `only ${forbidden.length} members can no longer run Raft; ${membersToForbid(context)} are needed`,
+    )
+  const source = context.source.spec.name
+  if (!forbidden.includes(source)) return notYet(`${source}: it can still run Raft`)
+  return done({ forbidden: forbidden.sort() })
+}
+
+/**
+ * Whether a member whose keeper would restart it counts as forbidden. It does not when a single sequencer may start.
+ */
+type Keepers = 'keepers may stand' | 'no keeper'
+
+/** n - q + 1, which leaves fewer than a quorum. */
+const membersToForbid = ({ nodes, quorum }: Pick<StepContext, 'nodes' | 'quorum'>) =>
+  nodes.length - quorum + 1
+
+async function isForbidden(context: StepContext, host: Host, keepers: Keepers): Promise<boolean> {
+  const permits = await must(context, host, listPermits(host.spec))
+  const unit = readUnit(await must(context, host, showUnit(host.spec.unit)))
+  if (permits.includes('raft')) return false
+  // The source's keeper follows the decision.
+  if (keepers === 'no keeper' && host !== context.source)
+    if (await fileExists(context, host, deadManFiles(host.spec).armed)) return false
+  // With this permit the source already continues alone, so it may be enabled and run.
+  return permits.includes('single') || (!isUp(unit) && unit.unitFileState !== 'enabled')
+}
+
+/** Before stores are read: no member runs, and only its keeper could start one. */
+export async function mustBeHeld(context: StepContext): Promise<void> {
+  const verdict = await lookForbidden(context, 'keepers may stand')
+  if (!verdict.done) throw stuck(verdict.why)
+}
+
+/** Before a single sequencer starts: neither a reboot nor a keeper can bring the cluster back. */
+export async function mustBeForbidden(context: StepContext): Promise<void> {
+  const verdict = await lookForbidden(context, 'no keeper')
+  if (!verdict.done) throw stuck(verdict.why)
+}

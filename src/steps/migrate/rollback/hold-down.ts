@@ -1,0 +1,115 @@
+import type { Command } from '../../../base/command.ts'
+import { EvhaError } from '../../../base/errors.ts'
+import { onReachable } from '../../shared/cluster/reach.ts'
+import { keyOf, whileArmed } from '../../shared/dead-man/commands.ts'
+import { parseDecision, readDecisionFile } from '../../shared/host/fence/decision.ts'
+import { setKeyAside } from '../../shared/host/fence/key-aside.ts'
+import { takePermit } from '../../shared/host/fence/permits.ts'
+import {
+  askToStop,
+  disableUnit,
+  isUp,
+  killUnit,
+  readUnit,
+  showUnit,
+} from '../../shared/host/systemd/systemd.ts'
+import { must, stuck, until } from '../../shared/run-command.ts'
+import type { Host, StepContext } from '../../shared/step.ts'
+import { membersOf } from '../members.ts'
+import { armKeeper, lookAtKeeper } from './keeper.ts'
+import { type InTurn, leaderFirst } from './leader-first.ts'
+import { orSilent } from './unseen.ts'
+
+/** A node ends within seconds of its signal; one that does not is killed. */
+const stopTimeoutMs = 20_000
+const killTimeoutMs = 10_000
+
+/**
+ * Stops every node that answers and forbids it to run Raft. The keeper of each is armed first, of all before the first one is
+ * stopped, and what stops a member is done only while its keeper would start it again. Safe to repeat: whatever came up since is
+ * held down once more. Throws where the hosts have gone on with the cluster; once the stores are `ranked` one host is enough for
+ * that, as blocks may have been made since.
+ */
+export async function holdDown(
+  context: StepContext,
+  stores?: 'ranked',
+): Promise<{ readonly unreached: readonly string[] }> {
+  const kept = await armKeepers(context, stores === 'ranked' ? 1 : context.quorum)
+  const holdOne = async (host: Host, inTurn: InTurn) => {
+    const { spec } = host
+    const careful = (command: Command) =>
+      kept.includes(host) ? whileArmed(spec, keyOf(context), command) : command
+    await must(context, host, careful(takePermit(spec, 'raft')))
+    await stop(context, host, careful, inTurn)
+    if (host === context.source) {
+      // It gets this permit back at the very end; one that a broken-off rollback gave would start it too early.
+      await must(context, host, careful(takePermit(spec, 'single')))
+      await must(context, host, careful(setKeyAside(spec)))
+    }
+    const unit = readUnit(await must(context, host, showUnit(spec.unit)))
+    if (unit.unitFileState === 'enabled') await must(context, host, careful(disableUnit(spec.unit)))
+  }
+  return stores === 'ranked'
+    ? onReachable(context, context.nodes, (host) => holdOne(host, (signal) => signal()))
+    : leaderFirst(context, context.nodes, holdOne)
+}
+
+/** Hosts whose keeper is armed now. Throws when so many may have gone on by themselves. */
+async function armKeepers(context: StepContext, enough: number): Promise<readonly Host[]> {
+  if (!mayKeep(context)) return []
+  const taken = await isTakenBack(context)
+  const wanted = taken ? [context.source] : membersOf(context)
+  const states = new Map<Host, Awaited<ReturnType<typeof lookAtKeeper>>>()
+  const { unreached } = await onReachable(context, wanted, async (host) => {
+    states.set(host, await lookAtKeeper(context, host))
+  })
+  const wentOn = [...states].flatMap(([{ spec }, state]) => (state === 'wentOn' ? [spec.name] : []))
+  // One that does not answer may have done the same. So few that they are no quorum have signed nothing.
+  if (!taken && wentOn.length > 0 && wentOn.length + unreached.length >= enough)
+    throw overtaken(context, wentOn)
+  const unarmed = [...states].flatMap(([host, state]) => (state === 'armed' ? [] : [host]))
+  await onReachable(context, unarmed, (host) => armKeeper(context, host))
+  return [...states.keys()]
+}
+
+/**
+ * Nothing starts the cluster again by itself once the operator was asked, because a block may be signed twice then, or once one
+ * was.
+ */
+const mayKeep = ({ facts }: StepContext) => facts.stopWriters === undefined && facts.weighUnseen === undefined
+
+/** Whether this rollback has taken the commit back: from then on the chain is that of node-1 alone. */
+export async function isTakenBack(context: StepContext): Promise<boolean> {
+  const { source, facts } = context
+  const said = await orSilent(() => must(context, source, readDecisionFile(source.spec)))
+  // It is not taken back before the best store is there.
+  if (said === null) return facts.restoreBest !== undefined
+  return parseDecision(said)?.decision === 'returned'
+}
+
+async function stop(
+  context: StepContext,
+  host: Host,
+  careful: (command: Command) => Command,
+  inTurn: InTurn,
+): Promise<void> {
+  const { name, unit } = host.spec
+  const isDown = async () =>
+    isUp(readUnit(await must(context, host, showUnit(unit)))) ? null : (true as const)
+  if (await isDown()) return
+  await inTurn(() => must(context, host, careful(askToStop(unit))))
+  if (await until(context, { timeoutMs: stopTimeoutMs, everyMs: 200 }, isDown)) return
+  await must(context, host, careful(killUnit(unit)))
+  if (await until(context, { timeoutMs: killTimeoutMs, everyMs: 200 }, isDown)) return
+  throw stuck(`${name}: ${unit} does not stop`)
+}
+
+/** The run goes on with the cluster: it is not stopped a second time unasked. */
+const overtaken = ({ run, runbook }: StepContext, wentOn: readonly string[]) =>
+  new EvhaError({
+    kind: 'interrupted',
+    message: `the hosts have ended the rollback: ${wentOn.join(', ')} heard nothing from this workstation for ${runbook.window.deadManSeconds} s, or rebooted, and started the cluster again`,
+    changedAnything: 'yes',
+    retryable: true,
+    hint: `\`evha rollback ${run}\` begins it again`,
+  })

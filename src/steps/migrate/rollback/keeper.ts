@@ -1,0 +1,76 @@
+import { changes, reads, script } from '../../../base/command.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
+import { armDeadMan, keyOf, putDeadManOff } from '../../shared/dead-man/commands.ts'
+import { deadManFiles, deadManUnit } from '../../shared/dead-man/place.ts'
+import { watching } from '../../shared/dead-man/script.ts'
+import { type DecisionKey, readDecisionFile, textOf } from '../../shared/host/fence/decision.ts'
+import { allowRaft } from '../../shared/host/fence/permits.ts'
+import { startMember } from '../../shared/host/systemd/start-member.ts'
+import { startAgain } from '../../shared/host/systemd/systemd.ts'
+import { must } from '../../shared/run-command.ts'
+import { fact, type Host, type StepContext } from '../../shared/step.ts'
+import { joining } from '../cutover/join-source.ts'
+import { goingAlone } from './return-to-single.ts'
+
+// A keeper is a host's dead-man during a rollback. Until the commit is taken back, it makes the host a member again, so
+// that the cluster returns without evha. After that, the source's keeper makes it the single sequencer.
+
+/** Distinguishes this rollback from an earlier one of the same run. */
+const rollbackOf = ({ facts }: StepContext) => `rollback ${facts.weighRollback?.atMs ?? 0}`
+
+/** Arms the keeper of a host, in place of any earlier dead-man, even one that has acted. */
+export async function armKeeper(context: StepContext, host: Host): Promise<void> {
+  const { deadManSeconds } = context.runbook.window
+  const key = keyOf(context)
+  await must(context, host, armDeadMan(host.spec, key, deadManSeconds, keeperScript(context, host, key)))
+  await must(context, host, putDeadManOff(host.spec, key, deadManSeconds))
+}
+
+export function keeperScript(context: StepContext, host: Host, key: DecisionKey): string {
+  const { spec } = host
+  const asMember = {
+    start_member: startMember(spec, { stamp: fact(context, 'smoke').stamp }),
+    note_went_on: noteWentOn(context, spec),
+  }
+  if (host !== context.source)
+    return watching(context, host, key, 'keeper-peer.sh', { allow_raft: allowRaft(spec), ...asMember })
+  return watching(context, host, key, 'keeper-source.sh', {
+    read_decision: readDecisionFile(spec),
+    become_member: joining(context),
+    ...asMember,
+    become_single: goingAlone(context),
+    start_sequencer: startAgain(spec.unit),
+  })
+}
+
+const noteWentOn = (context: StepContext, spec: NodeSpec) =>
+  changes(
+    'note that this host has gone on by itself',
+    script('printf \'%s\\n\' "$2" > "$1"\nsync "$1"', deadManFiles(spec).wentOn, rollbackOf(context)),
+  )
+
+/** The state of a keeper: `wentOn` when it has made the host a member again. */
+export type KeeperState = 'armed' | 'wentOn' | 'none'
+
+export async function lookAtKeeper(context: StepContext, host: Host): Promise<KeeperState> {
+  const { armed, wentOn, watch } = deadManFiles(host.spec)
+  const look = reads(
+    'look at the keeper',
+    script(
+      `line= went=
+if [ -e "$1" ]; then read -r went < "$1" || :; fi
+if [ -e "$2" ]; then read -r line < "$2" || :; fi
+if [ "$went" = "$4" ]; then echo wentOn
+elif [ "$line" = "$5 $(systemd-id128 boot-id)" ] && grep -q "$4" "$3" && systemctl --quiet is-active "$6" >/dev/null 2>&1; then echo armed
+else echo none; fi`,
+      wentOn,
+      armed,
+      watch,
+      rollbackOf(context),
+      textOf(keyOf(context)),
+      deadManUnit(host.spec),
+    ),
+  )
+  const said = await must(context, host, look)
+  return said === 'armed' || said === 'wentOn' ? said : 'none'
+}

@@ -1,0 +1,44 @@
+import { onEach } from '../../shared/run-command.ts'
+import { done, notYet, type Step, type StepContext } from '../../shared/step.ts'
+import { guardDir } from '../cutover/guard.ts'
+import { mustBeHeld } from './forbid-raft.ts'
+import { holdDown } from './hold-down.ts'
+import { rankSigned } from './last-signed.ts'
+import { askOperator, silentAmong } from './unseen.ts'
+
+/**
+ * The target is the highest height that may have been signed, because a single sequencer that continues below it signs
+ * a height twice. Stores, the nodes' own logs, their Raft logs, DA and the run's notes all count; when one is silent,
+ * the operator decides.
+ */
+export const rankStores: Step<'rankStores'> = {
+  name: 'rankStores',
+  plan: () => [
+    "read the height of every member's stopped store, of all logs and Raft logs and of DA; take a store that has the highest",
+  ],
+  // A host that was silent during the stop may be back.
+  precheck: async (context) => {
+    await silentAmong(context, context.nodes, context.chosen === null ? undefined : 0)
+  },
+  apply: async (context) => {
+    await freeStores(context)
+    const { ranked, unseen } = await rankSigned(context, context.chosen === null ? undefined : 0)
+    if (unseen.length > 0 || ranked === null) return askOperator(context, unseen)
+    return ranked
+  },
+  verify: (_context, measured) => {
+    const { heights, target, best } = measured ?? {}
+    if (heights === undefined || target === undefined || best === undefined)
+      return Promise.resolve(notYet('the stores were not ranked yet'))
+    return Promise.resolve(done({ heights, target, best }))
+  },
+  irreversible: 'reads only; the cluster stays down',
+  keepsJournal: 'first',
+}
+
+/** A store is read under its lock, so restarted nodes are stopped and the window's guard releases it. */
+export async function freeStores(context: StepContext, stores?: 'ranked'): Promise<void> {
+  await holdDown(context, stores)
+  await mustBeHeld(context)
+  await onEach([context.source], ({ remote }) => context.hands.killDetached(remote, guardDir(context)))
+}

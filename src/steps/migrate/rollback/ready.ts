@@ -1,0 +1,138 @@
+import { whyStoreIsMute } from '../../shared/chain/offline-height.ts'
+import { keyAsidePath } from '../../shared/host/fence/key-aside.ts'
+import { digests, readDigests } from '../../shared/host/files/files.ts'
+import { lookAtGround } from '../../shared/host/inspect.ts'
+import { highestInRaftLogOf } from '../../shared/host/raft-heights.ts'
+import { isUp } from '../../shared/host/systemd/systemd.ts'
+import { configPath, kept, signerPath, unitPath } from '../../shared/host/systemd/unit-files.ts'
+import { roomFindings } from '../../shared/preflight/resource-findings.ts'
+import { must } from '../../shared/run-command.ts'
+import { fact, type Host, type StepContext } from '../../shared/step.ts'
+import { membersOf } from '../members.ts'
+import { type DaRead, readDa } from './read-da.ts'
+import { hostSilent, orSilent, type Unseen } from './unseen.ts'
+
+/** The needs of a rollback, checked while the cluster still runs. */
+export interface Ready {
+  /** Obstacles that must be fixed first. */
+  readonly inTheWay: readonly Unseen[]
+  /** Sources that may know of a block above the stores and cannot be read. */
+  readonly unseen: readonly Unseen[]
+  readonly da: DaRead | null
+  /** A quorum of the members runs. */
+  readonly runs: boolean
+}
+
+interface HostReady {
+  readonly up: boolean
+  readonly raftLogRead: boolean
+  readonly inTheWay: readonly Unseen[]
+  readonly unseen: readonly Unseen[]
+}
+
+/** A log that is written during the reading may look incomplete once. */
+const raftLogLooks = 3
+
+/** Asks every host and DA everything that the rollback will need; changes nothing. */
+export async function lookAhead(context: StepContext): Promise<Ready> {
+  const { source, nodes, quorum } = context
+  const members = membersOf(context)
+  const [hosts, da, files] = await Promise.all([
+    Promise.all(nodes.map((host) => orSilent(() => lookAtHost(context, host, members.includes(host))))),
+    readDa(context, context.facts.weighRollback?.da ?? null),
+    orSilent(() => oldFiles(context)),
+  ])
+  const answers = hosts.filter((one) => one !== null)
+  const silent = nodes.filter((_, i) => hosts[i] === null)
+  const unread = nodes.filter((_, i) => hosts[i]?.raftLogRead === false)
+  return {
+    inTheWay: [
+      ...(silent.includes(source) ? [sourceSilent(source)] : []),
+      ...answers.flatMap(({ inTheWay }) => inTheWay),
+      ...(files?.inTheWay ?? []),
+    ],
+    unseen: [
+      ...(files?.unseen ?? []),
+      ...silent.filter((host) => host !== source).map(({ spec }) => hostSilent(spec.name)),
+      ...answers.flatMap(({ unseen }) => unseen),
+      ...(nodes.length - silent.length - unread.length < quorum && unread.length > 0
+        ? [raftLogsUnread(unread)]
+        : []),
+      ...('what' in da ? [da] : []),
+    ],
+    da: 'what' in da ? null : da,
+    runs: answers.filter(({ up }) => up).length >= quorum,
+  }
+}
+
+const sourceSilent = ({ spec: { name } }: Host): Unseen => ({
+  what: `${name} does not answer, but it is the node that has to continue alone`,
+  cure: `bring ${name} back`,
+})
+
+const raftLogsUnread = (hosts: readonly Host[]): Unseen => ({
+  what: `the Raft logs of ${hosts.map(({ spec }) => spec.name).join(', ')} cannot be read`,
+  cure: `make these directories readable: ${hosts.map(({ spec }) => `${spec.raftDir} on ${spec.name}`).join(', ')}`,
+})
+
+async function lookAtHost(context: StepContext, host: Host, isMember: boolean): Promise<HostReady> {
+  const { spec } = host
+  const [{ ground, unit }, mute, raftLogRead] = await Promise.all([
+    lookAtGround(context, host),
+    isMember ? whyStoreIsMute(context, host) : null,
+    canReadRaftLog(context, host),
+  ])
+  // On the other hosts files are only moved, so a full disk does not matter.
+  const room = roomFindings(spec, host === context.source ? ground : { ...ground, free: {} })
+  return {
+    up: isUp(unit),
+    raftLogRead,
+    inTheWay: room.map(({ what, cure }) => ({ what: `${spec.name}: ${what}`, cure })),
+    unseen:
+      mute === null
+        ? []
+        : [
+            {
+              what: `evha could not read the height of the store of ${spec.name} once the node is stopped (${mute})`,
+              cure: `check that ${spec.binary} runs by hand on ${spec.name}, as the user of its unit`,
+            },
+          ],
+  }
+}
+
+async function canReadRaftLog(context: StepContext, host: Host): Promise<boolean> {
+  for (let look = 0; look < raftLogLooks; look++)
+    if ((await highestInRaftLogOf(context, host)) !== null) return true
+  return false
+}
+
+/** The old config, unit and key of the source: where the cutover kept them, or still in their places. */
+async function oldFiles(context: StepContext): Promise<Pick<Ready, 'inTheWay' | 'unseen'>> {
+  const { source } = context
+  const { spec } = source
+  const { sourceConfigSha256, sourceUnitSha256 } = fact(context, 'check')
+  const old = kept(spec)
+  const wanted = [
+    ['config', old.config, configPath(spec), sourceConfigSha256],
+    ['unit', old.unit, unitPath(spec), sourceUnitSha256],
+    ['key', keyAsidePath(spec), signerPath(spec), null],
+  ] as const
+  const paths = wanted.flatMap(([, aside, live]) => [aside, live])
+  const seen = readDigests(await must(context, source, digests(paths)))
+  const inTheWay: Unseen[] = []
+  const unseen: Unseen[] = []
+  for (const [what, aside, live, sha256] of wanted) {
+    const isAside = seen.has(aside)
+    const path = isAside || sha256 !== null ? aside : live
+    const cure = `restore the ${what} that ${spec.name} had before the migration at ${path}`
+    if (isAside && sha256 !== null && seen.get(aside) !== sha256)
+      unseen.push({
+        what: `${spec.name}: its old ${what}, at ${aside}, has changed since the run began`,
+        cure,
+      })
+    // Before the cutover the old file is still in its place.
+    else if (!isAside && (sha256 === null ? !seen.has(live) : seen.get(live) !== sha256))
+      inTheWay.push({ what: `${spec.name}: its old ${what} is not at ${path}`, cure })
+  }
+  return { inTheWay, unseen }
+}

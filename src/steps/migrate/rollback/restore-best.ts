@@ -1,0 +1,104 @@
+import { offlineHeight } from '../../shared/chain/offline-height.ts'
+import { onReachable } from '../../shared/cluster/reach.ts'
+import { moveRaftDirAside } from '../../shared/host/files/stamp.ts'
+import { fileExists } from '../../shared/host/files/swap.ts'
+import { must, stuck } from '../../shared/run-command.ts'
+import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
+import { dropBest, layBestBeside, readWhole } from './best-store.ts'
+import { isTakenBack } from './hold-down.ts'
+import { freeStores } from './rank-stores.ts'
+import { endPeers, takeBack } from './take-back.ts'
+import { askOperator, mustAnswer } from './unseen.ts'
+
+export const restoreBest: Step<'restoreBest'> = {
+  name: 'restoreBest',
+  plan: ({ source }) => [
+    `copy the best store to a place beside that of ${source.spec.name}, unless it is its own; it replaces the old store once there is no way back to the cluster`,
+  ],
+  precheck: (context) => mustAnswer(context, [...new Set([context.source, bestHost(context)])]),
+  apply: async (context) => {
+    await freeStores(context, 'ranked')
+    const best = bestHost(context)
+    await must(context, context.source, dropBest(context.source.spec))
+    if (best === context.source) return undefined
+    await refuseGrown(context)
+    await layBestBeside(context, best, saysOf(context))
+    return undefined
+  },
+  verify: async (context) => {
+    const { source } = context
+    const { target, best } = fact(context, 'rankStores')
+    const { name } = source.spec
+    if (best !== name) {
+      const says = await must(context, source, readWhole(source.spec))
+      return says === saysOf(context)
+        ? done({ from: best, height: target })
+        : notYet(`${name}: the store of ${best} is not there yet`)
+    }
+    const height = await offlineHeight(context, source)
+    if (height !== target) return notYet(`${name}: its store ends at ${height}, not at ${target}`)
+    return done({ from: best, height })
+  },
+  irreversible: 'only files beside the store are written; the cluster stays down',
+  keepsJournal: 'first',
+}
+
+/** The note beside a complete copy. */
+function saysOf(context: StepContext): string {
+  const { target, best } = fact(context, 'rankStores')
+  return `${best} ${target}`
+}
+
+/** A node that was started outside its unit since the ranking may have signed blocks that the copy would remove. */
+async function refuseGrown(context: StepContext): Promise<void> {
+  if (context.onPaper) return
+  const { name } = context.source.spec
+  const { target } = fact(context, 'rankStores')
+  const height = await offlineHeight(context, context.source)
+  if (height > target)
+    await askOperator(context, [
+      {
+        what: `${name}: its store ends at ${height}, above block ${target}, the highest signed block when evha compared the stores: something has started the node since`,
+        cure: `find out what starts the node on ${name}`,
+      },
+    ])
+}
+
+function bestHost(context: StepContext): Host {
+  const { best } = fact(context, 'rankStores')
+  const host = context.nodes.find(({ spec }) => spec.name === best)
+  if (host === undefined) throw stuck(`${best} is not among the nodes`)
+  return host
+}
+
+export const moveRaftDirs: Step<'moveRaftDirs'> = {
+  name: 'moveRaftDirs',
+  plan: ({ nodes, quorum, source }) => [
+    `stop the dead-man switches of ${nodes.length - quorum} peers: from then on no quorum forms without ${source.spec.name}`,
+    `take the commit back in the decision file on ${source.spec.name}: from then on it continues alone, with or without evha`,
+    `move the Raft directories of ${nodes.length} nodes aside; nothing is deleted`,
+  ],
+  apply: async (context) => {
+    if (!(await isTakenBack(context))) await takeBack(context)
+    await endPeers(context)
+    // A member that does not answer is forbidden to run, or too few of them are left for a quorum.
+    await onReachable(context, context.nodes, async (host) => {
+      await must(context, host, moveRaftDirAside(host.spec, `${host.spec.paths.evha}/old/raft`))
+    })
+    return undefined
+  },
+  verify: async (context) => {
+    if (!(await isTakenBack(context)))
+      return notYet(`${context.source.spec.name}: the commit is not taken back yet`)
+    const left: string[] = []
+    const moved: string[] = []
+    await onReachable(context, context.nodes, async (host) => {
+      const there = await fileExists(context, host, host.spec.raftDir)
+      ;(there ? left : moved).push(host.spec.name)
+    })
+    if (left.length > 0) return notYet(`${left.join(', ')}: the Raft directory is still in its place`)
+    return done({ moved: moved.sort() })
+  },
+  irreversible: 'the cluster of these directories cannot come back; a new migration makes new directories',
+  keepsJournal: 'first',
+}

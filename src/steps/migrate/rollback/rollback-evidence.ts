@@ -1,0 +1,71 @@
+import { EvhaError } from '../../../base/errors.ts'
+import { boundDigest, planFields } from '../../shared/approval-digest.ts'
+import { heightOf } from '../../shared/chain/head.ts'
+import type { Weighed } from '../../shared/facts.ts'
+import { done, looksOnly, type Step, type StepContext } from '../../shared/step.ts'
+import { lookAhead, type Ready } from './ready.ts'
+import { orSilent, type Unseen } from './unseen.ts'
+
+export const weighRollback: Step<'weighRollback'> = {
+  name: 'weighRollback',
+  plan: () => [
+    'check everything that the rollback will need on every host and on DA, while the cluster still runs',
+    'show the heads of all nodes that answer',
+  ],
+  ...looksOnly,
+  verify: async (context) => {
+    const ready = await lookAhead(context)
+    refuseUnready(context, ready)
+    const { da, inTheWay, unseen } = ready
+    const heads = await Promise.all(
+      context.nodes.map(async (host) => {
+        const head = await orSilent(() => heightOf(context, host))
+        return `${host.spec.name} ${head ?? 'silent'}`
+      }),
+    )
+    return done({
+      atMs: context.now(),
+      ...(da === null ? {} : { da }),
+      digest: boundDigest({ ...planFields(context), run: context.run, attempt: context.attempt }),
+      evidence: [
+        ['heads', heads.join(', ')],
+        ...[...inTheWay, ...unseen].map(({ what }) => ['not seen', what] as const),
+        ...daRow(ready),
+        [
+          'goes on',
+          `${context.source.spec.name} alone, from the store with the highest height that may have been signed`,
+        ],
+        ['the others', 'stay stopped; evha moves their Raft directories aside and deletes none'],
+      ],
+    })
+  },
+}
+
+const daRow = ({ da }: Ready): Weighed['evidence'] =>
+  da === null
+    ? []
+    : [['DA', `read from its height ${da.from} to ${da.upTo}; the highest block there is ${da.highest}`]]
+
+/**
+ * While the cluster produces, missing sources must be fixed first. When it already stands still, continuing loses
+ * nothing, and the operator decides about sources that cannot be read.
+ */
+function refuseUnready({ chosen }: StepContext, { runs, inTheWay, unseen }: Ready): void {
+  if (!runs) return
+  const missing = chosen === 'unseen' ? inTheWay : [...inTheWay, ...unseen]
+  if (missing.length === 0) return
+  throw new EvhaError({
+    kind: 'blocked',
+    message: `a rollback is not possible now, and evha has stopped nothing: ${sentences(missing, 'what')}`,
+    changedAnything: 'no',
+    retryable: false,
+    hint: `${sentences(missing, 'cure')}; then type \`evha rollback\` again. The cluster keeps running meanwhile${
+      inTheWay.length > 0
+        ? ''
+        : '. To roll back without the missing evidence: docs/rolling-back.md, `--confirm unseen=CHAIN_ID`'
+    }`,
+  })
+}
+
+const sentences = (all: readonly Unseen[], part: keyof Unseen) =>
+  [...new Set(all.map((one) => one[part]))].join('; ')

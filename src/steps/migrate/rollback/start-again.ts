@@ -1,0 +1,95 @@
+import { EvhaError } from '../../../base/errors.ts'
+import { heightOf } from '../../shared/chain/head.ts'
+import { onReachable } from '../../shared/cluster/reach.ts'
+import { endDeadMan } from '../../shared/dead-man/commands.ts'
+import { putKeyBack } from '../../shared/host/fence/key-aside.ts'
+import { allowRaft, listPermits } from '../../shared/host/fence/permits.ts'
+import { fileExists } from '../../shared/host/files/swap.ts'
+import { signerPath, staged } from '../../shared/host/systemd/unit-files.ts'
+import { must, stuck, until } from '../../shared/run-command.ts'
+import { done, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
+import { startPeer } from '../cutover/start-peer.ts'
+import { membersOf } from '../members.ts'
+import { dropBest } from './best-store.ts'
+import { isTakenBack } from './hold-down.ts'
+
+/** A whole cluster took 6.6 to 8.4 s from its start to the first block, and the leader's P2P wait can add 30 s. */
+const leadsTimeoutMs = 90_000
+
+/** Gives the rollback up for the cluster: starts every former member from its own store and Raft log. */
+export const startAgain: Step<'startAgain'> = {
+  name: 'startAgain',
+  plan: ({ nodes }) => [`restore the Raft permits of ${nodes.length} members, and start them as they were`],
+  precheck: async (context) => {
+    if (await isTakenBack(context))
+      throw stuck(
+        `${context.source.spec.name}: the commit was taken back, or may have been, so this node may have produced alone since`,
+        '`evha rollback` continues with the single sequencer',
+      )
+  },
+  apply: async (context) => {
+    const started: string[] = []
+    await onReachable(context, membersOf(context), async (host) => {
+      if (!(await startMemberAgain(context, host))) return
+      started.push(host.spec.name)
+      // With its permit and an enabled unit, systemd restarts it after any failure.
+      await must(context, host, endDeadMan(host.spec))
+    })
+    await onReachable(context, [context.source], async ({ spec }) => {
+      await must(context, context.source, dropBest(spec))
+    })
+    return { started: started.sort() }
+  },
+  /** A node's RPC opens only when there is a leader. */
+  verify: async (context, measured) => {
+    const left = await notGivenBack(context)
+    if (left.length > 0) return notYet(`${left.join(', ')}: the key or the Raft permit is not restored yet`)
+    const timeoutMs = measured === undefined ? 2_000 : leadsTimeoutMs
+    const open = await until(context, { timeoutMs, everyMs: 500 }, async () => {
+      const members = membersOf(context)
+      const heights = await Promise.all(members.map((host) => heightOf(context, host).catch(() => null)))
+      const names = members.filter((_, i) => heights[i] !== null).map(({ spec }) => spec.name)
+      return names.length >= context.quorum ? names : null
+    })
+    return open === null ? notYet('no quorum of the members follows a leader yet') : done({ started: open })
+  },
+  irreversible: 'the cluster produces again',
+  keepsJournal: 'first',
+}
+
+/** False for a host that never was a member; the next step lets it join. */
+async function startMemberAgain(context: StepContext, host: Host): Promise<boolean> {
+  const { spec } = host
+  if (!(await wasMember(context, host))) return false
+  if (host === context.source) await must(context, host, putKeyBack(spec))
+  await must(context, host, allowRaft(spec))
+  try {
+    await startPeer(context, host)
+  } catch (thrown) {
+    context.signal.throwIfAborted()
+    if (!(thrown instanceof EvhaError) || thrown.kind === 'unreachable') throw thrown
+    context.tell(`${thrown.message}; the others keep running`)
+  }
+  return true
+}
+
+/** Members without their permit or key, which would not restart after an end. */
+async function notGivenBack(context: StepContext): Promise<string[]> {
+  const left: string[] = []
+  await onReachable(context, membersOf(context), async (host) => {
+    if (!(await wasMember(context, host))) return
+    const permits = await must(context, host, listPermits(host.spec))
+    const hasKey = host !== context.source || (await fileExists(context, host, signerPath(host.spec)))
+    if (!permits.includes('raft') || !hasKey) left.push(host.spec.name)
+  })
+  return left.sort()
+}
+
+/**
+ * A source whose staged unit is still there never became a member. A node without its Raft directory would bootstrap a
+ * cluster of its own.
+ */
+async function wasMember(context: StepContext, host: Host): Promise<boolean> {
+  if (host === context.source && (await fileExists(context, host, staged(host.spec).unit))) return false
+  return fileExists(context, host, host.spec.raftDir)
+}

@@ -1,0 +1,91 @@
+import { type Command, script } from '../../../base/command.ts'
+import { EvhaError } from '../../../base/errors.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
+import { onReachable } from '../../shared/cluster/reach.ts'
+import { stopForGood } from '../../shared/cluster/stop.ts'
+import {
+  deadManWasFirst,
+  disarmDeadMan,
+  keyOf,
+  removeDeadMan,
+  whileArmed,
+} from '../../shared/dead-man/commands.ts'
+import { changeDecision } from '../../shared/host/fence/decision.ts'
+import { permitDirs, takePermit } from '../../shared/host/fence/permits.ts'
+import { disableUnit, readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
+import { must, stuck } from '../../shared/run-command.ts'
+import type { Host, StepContext } from '../../shared/step.ts'
+import { membersOf } from '../members.ts'
+import { mustBeForbidden } from './forbid-raft.ts'
+import { holdDown } from './hold-down.ts'
+import { armKeeper, lookAtKeeper } from './keeper.ts'
+
+/**
+ * From this point the chain belongs to the source alone. It is a change on one host, so there is no state in between.
+ * First the keepers of enough peers are ended that the others need the source for a quorum. Then the source changes
+ * sides, under the lock of its own keeper. If evha is lost before that, the cluster returns; if it is lost after that,
+ * the source continues alone.
+ */
+export async function takeBack(context: StepContext): Promise<void> {
+  const { source } = context
+  const { spec } = source
+  await holdDown(context, 'ranked')
+  if ((await lookAtKeeper(context, source)) !== 'armed') await armKeeper(context, source)
+  await endKeepers(context)
+  await mustBeForbidden(context)
+  const key = keyOf(context)
+  const change = onlyOutside(spec, changeDecision(spec, ['committed'], 'returned', key))
+  await must(context, source, whileArmed(spec, key, change))
+}
+
+/**
+ * Runs the command only while the host has no Raft permit, because an interrupted keeper on its way into the cluster
+ * has given it one.
+ */
+export function onlyOutside(spec: NodeSpec, command: Command): Command {
+  const dirs = permitDirs(spec)
+  return {
+    ...command,
+    argv: script(
+      `if [ -e "$1/raft" ] || [ -e "$2/raft" ]; then
+  echo 'it is on its way into the cluster again' >&2
+  exit ${deadManWasFirst}
+fi
+shift 2
+"$@"`,
+      dirs.durable,
+      dirs.volatile,
+      ...command.argv,
+    ),
+  }
+}
+
+/** Ends the keepers of exactly n - q peers, so that the others with the source are still a quorum. */
+async function endKeepers(context: StepContext): Promise<void> {
+  const { peers, nodes, quorum } = context
+  const members = membersOf(context)
+  let left = nodes.length - quorum
+  // A host that never was a member does not matter for a quorum.
+  for (const peer of peers.toSorted((a, b) => Number(members.includes(a)) - Number(members.includes(b)))) {
+    if (left === 0) return
+    try {
+      await must(context, peer, disarmDeadMan(peer.spec, keyOf(context), 'nothing'))
+      left -= 1
+    } catch (thrown) {
+      if (!(thrown instanceof EvhaError) || thrown.kind !== 'unreachable') throw thrown
+    }
+  }
+  if (left > 0) throw stuck('too few peers answer; the others could be a running quorum')
+}
+
+/** After the commit is taken back no peer may run again. One that does not answer finds no quorum. */
+export async function endPeers(context: StepContext): Promise<void> {
+  await onReachable(context, context.peers, async (peer: Host) => {
+    const { spec } = peer
+    await must(context, peer, removeDeadMan(spec))
+    await must(context, peer, takePermit(spec, 'raft'))
+    await stopForGood(context, peer)
+    const unit = readUnit(await must(context, peer, showUnit(spec.unit)))
+    if (unit.unitFileState === 'enabled') await must(context, peer, disableUnit(spec.unit))
+  })
+}

@@ -1,0 +1,72 @@
+import { boundDigest, planFields } from '../../shared/approval-digest.ts'
+import type { Weighed } from '../../shared/facts.ts'
+import { done, looksOnly, type Step, type StepContext } from '../../shared/step.ts'
+import { forbidRaft } from './forbid-raft.ts'
+import { type Ranked, rankSigned } from './last-signed.ts'
+import { orSilent } from './unseen.ts'
+
+/** Shows why the rollback cannot see everything, and the risk of each way to continue. */
+export const weighUnseen: Step<'weighUnseen'> = {
+  name: 'weighUnseen',
+  plan: () => ['read all available evidence once more, and show the risk of each choice'],
+  ...looksOnly,
+  verify: async (context) => {
+    const seen = await lookOnceMore(context)
+    const without = seen.unseen.map(({ what }) => what)
+    const ranked = seen.ranked === null ? null : { ...seen.ranked, without }
+    return done({
+      ranked,
+      // Without a readable store there is nothing to approve.
+      digest:
+        ranked === null
+          ? ''
+          : boundDigest({ ...planFields(context), run: context.run, attempt: context.attempt, ...ranked }),
+      evidence: [...rowsOf(seen), ...waysOn(context, seen)],
+    })
+  },
+}
+
+/** Stores are ranked only when no member can run, because a running member's store would grow. */
+async function lookOnceMore(context: StepContext): Promise<Ranked> {
+  const forbidden = await orSilent(() => forbidRaft.verify(context))
+  // The earlier ranking has already waited for DA.
+  if (forbidden?.done === true) return rankSigned(context, 0)
+  const { name } = context.source.spec
+  const what = forbidden?.why ?? `${name} does not answer, and the rollback cannot continue without it`
+  return { ranked: null, above: null, unseen: [{ what, cure: `bring ${name} back` }] }
+}
+
+function rowsOf({ unseen, ranked }: Ranked): Weighed['evidence'] {
+  const rows =
+    unseen.length === 0
+      ? [['not seen', 'nothing: all evidence is available again'] as const]
+      : unseen.map(({ what }) => ['not seen', what] as const)
+  if (ranked === null) return rows
+  return [...rows, ['best store', `on ${ranked.best}, ends at block ${ranked.target}`]]
+}
+
+function waysOn({ source, facts }: StepContext, { unseen, ranked, above }: Ranked): Weighed['evidence'] {
+  const { name } = source.spec
+  const cures = [...new Set(unseen.map(({ cure }) => cure))].join('; ')
+  const wait = cures === '' ? '`evha resume` continues by itself' : `${cures}; then \`evha resume\``
+  const again =
+    above === null
+      ? 'a block that is in a Raft log but in no store may be signed a second time'
+      : `block ${above.height}, which no store has, may be signed a second time`
+  const next = (ranked?.target ?? 0) + 1
+  return [
+    ['to wait', `${wait}. No risk; the chain stands still until then`],
+    [
+      'to go forward',
+      facts.moveRaftDirs === undefined
+        ? `start the cluster again as it was (\`--confirm forward=CHAIN_ID\`). Risk: ${again}`
+        : 'no longer possible: the commit was taken back',
+    ],
+    [
+      'to continue',
+      ranked === null
+        ? `not possible yet: ${name} must answer, and evha must have blocked all members`
+        : `${name} continues alone from block ${ranked.target} (\`--confirm unseen=CHAIN_ID\`). Risk: if block ${next} or a later one was signed, it is signed a second time`,
+    ],
+  ]
+}

@@ -1,0 +1,84 @@
+import { EvhaError } from '../../../base/errors.ts'
+import { disarmDeadMan, keyOf } from '../../shared/dead-man/commands.ts'
+import { bootId } from '../../shared/host/systemd/systemd.ts'
+import { must, until } from '../../shared/run-command.ts'
+import type { Host, StepContext } from '../../shared/step.ts'
+
+/** A source that may know of a block above the stores and cannot be read. */
+export interface Unseen {
+  /** The source in one sentence, with the same words each time. */
+  readonly what: string
+  /** How to make it readable again. */
+  readonly cure: string
+}
+
+/** How long to wait for a rebooting host. */
+const comesBackTimeoutMs = 60_000
+
+/**
+ * The step cannot continue, and waiting may never help, so the operator chooses how to continue. Each way may sign a
+ * block twice, so the keepers are ended first and nothing continues by itself.
+ */
+export async function askOperator(context: StepContext, unseen: readonly Unseen[]): Promise<never> {
+  await Promise.all(
+    context.nodes.map((host) =>
+      orSilent(() => must(context, host, disarmDeadMan(host.spec, keyOf(context), 'nothing'))),
+    ),
+  )
+  throw new EvhaError({
+    kind: 'unseen',
+    message: unseen.map(({ what }) => what).join('; '),
+    changedAnything: 'no',
+    retryable: false,
+    hint: `${[...new Set(unseen.map(({ cure }) => cure))].join('; ')}; then \`evha resume\` reads everything again`,
+  })
+}
+
+export const hostSilent = (name: string): Unseen => ({
+  what: `${name} does not answer, and may have a higher block than all others`,
+  cure: `bring ${name} back`,
+})
+
+/** Waits for hosts that may be rebooting; returns the names of those that stay silent. */
+export async function silentAmong(
+  context: StepContext,
+  hosts: readonly Host[],
+  timeoutMs = comesBackTimeoutMs,
+): Promise<readonly string[]> {
+  let silent: readonly string[] = []
+  await until(context, { timeoutMs, everyMs: 2_000 }, async () => {
+    const answers = await Promise.all(hosts.map((host) => answering(context, host)))
+    silent = hosts.filter((_, i) => answers[i] !== true).map(({ spec }) => spec.name)
+    return silent.length === 0 ? true : null
+  })
+  return silent
+}
+
+/** Throws when one of these hosts stays silent, because the step needs it. */
+export async function mustAnswer(context: StepContext, hosts: readonly Host[]): Promise<void> {
+  const silent = await silentAmong(context, hosts, context.chosen === null ? undefined : 0)
+  if (silent.length > 0)
+    await askOperator(
+      context,
+      silent.map((name) => ({
+        what: `${name} does not answer, and the rollback cannot continue without it`,
+        cure: `bring ${name} back`,
+      })),
+    )
+}
+
+async function answering(context: StepContext, host: Host): Promise<boolean> {
+  return (await orSilent(() => must(context, host, bootId()))) !== null
+}
+
+/** A host's answer; null when the host cannot be reached. */
+export async function orSilent<T>(ask: () => Promise<T>): Promise<T | null> {
+  try {
+    return await ask()
+  } catch (thrown) {
+    if (thrown instanceof EvhaError && isSilence.includes(thrown.kind)) return null
+    throw thrown
+  }
+}
+
+const isSilence: readonly EvhaError['kind'][] = ['unreachable', 'refused', 'hostKey', 'timeout']

@@ -1,0 +1,73 @@
+import { heightOf } from '../shared/chain/head.ts'
+import { lazyMs, lazyWords } from '../shared/chain/lazy.ts'
+import { sinceThen } from '../shared/cluster/clients.ts'
+import { stuck, until } from '../shared/run-command.ts'
+import { done, fact, type Host, notYet, type Step, type StepContext } from '../shared/step.ts'
+import { membersOf } from './members.ts'
+import { verified } from './verify-election.ts'
+
+/**
+ * Waits until the soak is over, and then for the watch, which ends this step when it finds a height that was signed
+ * twice.
+ */
+export const soak: Step<'soak'> = {
+  name: 'soak',
+  plan: ({ runbook }) => [
+    `watch every node and DA for ${runbook.window.soakSeconds} s: heights advance, none is signed twice`,
+  ],
+  apply: async (context) => {
+    const { soakSeconds } = context.runbook.window
+    const before = await lowestThatAnswers(context)
+    await context.sleep(soakSeconds * 1_000)
+    const after = await lowestAbove(context, before)
+    if (after <= before) {
+      const waited = soakSeconds + lazyMs(context) / 1_000
+      throw stuck(`no node made a block in ${waited} s; the lowest head is ${after}`)
+    }
+    const { daRead } = await context.watched()
+    return { daChecked: daRead }
+  },
+  verify: async (context, measured) => {
+    if (measured?.daChecked === undefined) return notYet('the watch was interrupted')
+    const cluster = await verified(context, fact(context, 'verifyElection').notVoting)
+    if (typeof cluster === 'string') return notYet(cluster)
+    const { clients } = cluster
+    const before = fact(context, 'verifyElection').clients
+    return done({
+      ...cluster,
+      ...(clients === undefined ? {} : { clients: sinceThen(clients, before ?? {}) }),
+      daChecked: measured.daChecked,
+    })
+  },
+}
+
+const members = (context: StepContext): Host[] =>
+  membersOf(context).filter(({ spec }) => fact(context, 'verifyElection').notVoting[spec.name] === undefined)
+
+/**
+ * Leaves out silent members, which must answer at the end: with a 0 here, a chain that stands still would seem to grow.
+ */
+async function lowestThatAnswers(context: StepContext): Promise<number> {
+  const answered = (await heights(context)).filter((height) => height !== null)
+  return answered.length === 0 ? fact(context, 'verifyElection').firstClusterHeight : Math.min(...answered)
+}
+
+/** The time beyond its interval that a lazy chain's block may need to reach every node. */
+const comesToAllMs = 10_000
+
+/** The lowest head now. On a lazy chain whose heads have not risen above `before`, it waits until they have. */
+async function lowestAbove(context: StepContext, before: number): Promise<number> {
+  const lowest = async () => Math.min(...(await heights(context)).map((height) => height ?? 0))
+  const now = await lowest()
+  if (now > before || lazyMs(context) === 0) return now
+  context.tell(`no block came yet: ${lazyWords(context)}`)
+  const waits = { timeoutMs: lazyMs(context) + comesToAllMs, everyMs: 1_000 }
+  const risen = await until(context, waits, async () => {
+    const height = await lowest()
+    return height > before ? height : null
+  })
+  return risen ?? lowest()
+}
+
+const heights = (context: StepContext): Promise<(number | null)[]> =>
+  Promise.all(members(context).map((host) => heightOf(context, host)))

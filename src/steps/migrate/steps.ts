@@ -1,0 +1,77 @@
+import { smoke } from '../shared/member/trial/smoke.ts'
+import type { StepRegistry } from '../shared/step.ts'
+import { checkConfigs, seeBlock, startSource, unfence } from './abort/restart-source.ts'
+import { disarm, returnDecision } from './abort/return-decision.ts'
+import { killCopies, revokePermits, stopRaft } from './abort/stop-cluster.ts'
+import { tidy } from './abort/tidy.ts'
+import { check } from './check.ts'
+import { seedData } from './copy-data.ts'
+import { copySigner } from './copy-signer.ts'
+import { arm } from './cutover/arm.ts'
+import { decide, readDecision } from './cutover/decide.ts'
+import { fence } from './cutover/fence.ts'
+import { finalSync } from './cutover/final-sync.ts'
+import { proveEqual } from './cutover/prove-equal.ts'
+import { startQuorum } from './cutover/start-quorum.ts'
+import { startRest } from './cutover/start-rest.ts'
+import { stopSource } from './cutover/stop-source.ts'
+import { warmPeers } from './cutover/warm-peers.ts'
+import { finish } from './finish.ts'
+import { weighCommit, weighCutover, weighFinish } from './gates/evidence.ts'
+import { preparePeers } from './prepare-peers.ts'
+import { forbidRaft, stopAll } from './rollback/forbid-raft.ts'
+import { rankStores } from './rollback/rank-stores.ts'
+import { moveRaftDirs, restoreBest } from './rollback/restore-best.ts'
+import { weighRollback } from './rollback/rollback-evidence.ts'
+import { startAgain } from './rollback/start-again.ts'
+import { seeSingleBlock, startSingle } from './rollback/start-single.ts'
+import { weighUnseen } from './rollback/unseen-evidence.ts'
+import { soak } from './soak.ts'
+import { verifyElection } from './verify-election.ts'
+import { stopWriters } from './watch/stop-writers.ts'
+
+/** One step for each name that the machine invokes; a missing one does not compile. */
+export const steps: StepRegistry = {
+  check,
+  preparePeers,
+  copySigner,
+  seedData,
+  smoke,
+  weighCutover,
+  arm,
+  fence,
+  stopSource,
+  finalSync,
+  proveEqual,
+  warmPeers,
+  weighCommit,
+  decide,
+  readDecision,
+  startQuorum,
+  startRest,
+  verifyElection,
+  soak,
+  weighFinish,
+  finish,
+  stopWriters,
+  killCopies,
+  revokePermits,
+  stopRaft,
+  disarm,
+  returnDecision,
+  checkConfigs,
+  unfence,
+  startSource,
+  seeBlock,
+  tidy,
+  weighRollback,
+  stopAll,
+  forbidRaft,
+  rankStores,
+  restoreBest,
+  moveRaftDirs,
+  startSingle,
+  seeSingleBlock,
+  weighUnseen,
+  startAgain,
+}

@@ -1,0 +1,81 @@
+import { togetherIn, untilTogether } from '../shared/cluster/converged.ts'
+import { lookAtMembers } from '../shared/cluster/members.ts'
+import { eventsSinceStart, replayedIn } from '../shared/evm/client-log.ts'
+import { wrongIn } from '../shared/evm/client-state.ts'
+import { clientOf } from '../shared/evm/execution.ts'
+import type { Facts, Verified } from '../shared/facts.ts'
+import { bootstrapAgain } from '../shared/member/trial/smoke.ts'
+import { until } from '../shared/run-command.ts'
+import { done, fact, notYet, type Step, type StepContext } from '../shared/step.ts'
+import { expectedOf, membersOf } from './members.ts'
+
+export const verifyElection: Step<'verifyElection'> = {
+  name: 'verifyElection',
+  plan: ({ nodes, source, facts }) => [
+    `on each of ${nodes.length} nodes: process up, RPC open, one leader, heights advance`,
+    'a member that stays away is restarted, at most twice, beside a leader and a quorum of others',
+    `the last block of ${source.spec.name} has the same hash everywhere and the first block of the cluster links to it`,
+    ...(facts.check?.execution === undefined
+      ? []
+      : [
+          "ask every member's execution client for the first block of the cluster: it must be that of the leader's",
+        ]),
+  ],
+  apply: async (context) => ({
+    notVoting: await untilTogether(context, membersOf(context), {
+      ...expectedOf(context),
+      bootstrapAgain: (host) => bootstrapAgain(context, host),
+    }),
+  }),
+  verify: async (context, measured) => {
+    let why = ''
+    const seen = await until(context, { timeoutMs: 1_000, everyMs: 250 }, async () => {
+      const look = await verified(context)
+      if (typeof look === 'object') return look
+      why = look
+      return null
+    })
+    if (seen !== null) return done(await withReplay(context, telling(context, seen)))
+    // The cluster continues without the members that could not be brought in; the gate and the report name them.
+    const without = await verified(context, measured?.notVoting ?? {})
+    return typeof without === 'object'
+      ? done(await withReplay(context, telling(context, without)))
+      : notYet(why)
+  },
+}
+
+/**
+ * A wrong client does not stop the run, because the cluster signs no height twice for it. But that client answers its
+ * users wrongly.
+ */
+function telling(context: StepContext, seen: Verified): Verified {
+  for (const [name, why] of wrongIn(seen.clients ?? {})) context.tell(`${name}: ${why}`)
+  return seen
+}
+
+/**
+ * Adds what the leader replayed to its client: the chain waited for that, and it improves the next window's prediction.
+ */
+async function withReplay(context: StepContext, seen: Verified): Promise<Facts['verifyElection']> {
+  const leader = context.nodes.find(({ spec }) => spec.name === seen.leader)
+  if (context.onPaper || leader === undefined || clientOf(context, leader) === null) return seen
+  const replayed = replayedIn(await eventsSinceStart(context, leader))
+  return replayed === null ? seen : { ...seen, replayed }
+}
+
+/** The cluster, or a sentence on what is still missing. `given`: members that do not count, and why. */
+export async function verified(
+  context: StepContext,
+  given: Readonly<Record<string, string>> = {},
+): Promise<Verified | string> {
+  const seen = await lookAtMembers(context, membersOf(context))
+  const counted = seen.filter(({ host }) => given[host.spec.name] === undefined)
+  const cluster = await togetherIn(context, counted, expectedOf(context))
+  if (typeof cluster === 'string') return cluster
+  return {
+    ...cluster,
+    notVoting: { ...fact(context, 'proveEqual').different, ...given },
+    hashContinuity: true,
+    firstClusterHeight: fact(context, 'stopSource').height + 1,
+  }
+}

@@ -1,0 +1,129 @@
+import { EvhaError } from '../../../base/errors.ts'
+import { type Block, verifySignature } from '../../../evnode/block.ts'
+import type { DaClient } from '../../../evnode/da.ts'
+import { readBlock } from '../../shared/chain/blocks.ts'
+import { daOf, signedHeaders } from '../../shared/chain/da.ts'
+import { heightOf } from '../../shared/chain/head.ts'
+import { answersInOrder } from '../../shared/chain/in-order.ts'
+import { fact, type Host, type StepContext } from '../../shared/step.ts'
+import { SignatureWatch } from './signatures.ts'
+
+/**
+ * How many of the single sequencer's blocks to read when the watch begins, because a stale store signs some of them
+ * again.
+ */
+const historyBlocks = 64
+/** How many blocks of a new member to read below its head or the noted one. */
+const overlapBlocks = 4
+/** After a pause of the watch: how far back to read at most, and how much from one node in one round. */
+const behindMax = 2_000
+const blocksARound = 200
+const daHeightsARound = 400
+/**
+ * A silent node is asked again in the third round after, because hosts have other work while the chain stands still.
+ */
+const silentRounds = 3
+
+/**
+ * Reads heads and headers of all nodes that answer, and of DA, round after round, and remembers the signed headers.
+ * After no answer it asks DA again in the next round, and a node in the third.
+ */
+export class ChainLook {
+  readonly signatures = new SignatureWatch()
+  readonly #next = new Map<string, number>()
+  /** How many rounds to leave out a silent node. */
+  readonly #skip = new Map<string, number>()
+  #daNext: number | null = null
+  #da: DaClient | null = null
+  /** The index of the node through which DA is asked; without an answer the next node's turn comes. */
+  #daThrough = 0
+  #daRead = false
+
+  /** True when the last round has read DA up to its head. */
+  get daRead(): boolean {
+    return this.#daRead
+  }
+
+  async round(context: StepContext): Promise<void> {
+    await Promise.all([
+      ...context.nodes.map((host) => orSilent(() => this.#readNode(context, host))),
+      orSilent(() => this.#readDa(context)),
+    ])
+  }
+
+  async #readNode(context: StepContext, host: Host): Promise<void> {
+    const { name } = host.spec
+    const skip = this.#skip.get(name) ?? 0
+    this.#skip.set(name, skip - 1)
+    if (skip > 0) return
+    const head = await heightOf(context, host)
+    if (head === null) {
+      this.#skip.set(name, silentRounds - 1)
+      return
+    }
+    // The head is read again each time: if a store was replaced under a node, its blocks differ from some height on.
+    const first = Math.max(1, Math.min(this.#next.get(name) ?? firstOf(context, host, head), head))
+    const last = Math.min(head, first + blocksARound - 1)
+    for await (const [, block] of answersInOrder(first, last, (at) => readBlock(context, host, at))) {
+      if (block === null) return
+      if (this.#isSigned(context, block)) this.#note(block, name)
+      this.#next.set(name, block.header.height + 1)
+    }
+  }
+
+  /** Any node can serve a block, but only the proposer can have signed it. A known signature is not verified again. */
+  #isSigned(context: StepContext, { header, hash, signature, signerPubKey }: Block): boolean {
+    return (
+      this.signatures.has(header.height, hash) ||
+      (header.proposerAddress === fact(context, 'check').proposerAddress &&
+        verifySignature(header, signature, signerPubKey))
+    )
+  }
+
+  #note(
+    { header, hash, signature, signerPubKey }: Pick<Block, 'header' | 'hash' | 'signature' | 'signerPubKey'>,
+    where: string,
+  ): void {
+    this.signatures.note({ height: header.height, hash, signature, signerPubKey }, where)
+  }
+
+  async #readDa(context: StepContext): Promise<void> {
+    this.#daRead = false
+    const through = context.nodes[this.#daThrough % context.nodes.length]
+    if (through === undefined) return
+    const turn = () => {
+      this.#da = null
+      this.#daThrough += 1
+    }
+    this.#da ??= await daOf(context, through).catch((thrown: unknown) => {
+      turn()
+      throw thrown
+    })
+    const head = await this.#da.localHead()
+    if (head.kind !== 'ok') return turn()
+    const first = this.#daNext ?? context.facts.arm?.daHeight ?? head.value
+    const last = Math.min(head.value, first + daHeightsARound - 1)
+    for await (const [height, headers] of signedHeaders(context, this.#da, first, last)) {
+      if (headers.kind !== 'ok') return
+      for (const header of headers.value) this.#note(header, `DA at its height ${height}`)
+      this.#daNext = height + 1
+    }
+    this.#daRead = last === head.value
+  }
+}
+
+/** The next round reads what this one could not; the heartbeat and the steps report a node that stays silent. */
+async function orSilent(look: () => Promise<void>): Promise<void> {
+  try {
+    await look()
+  } catch (thrown) {
+    if (!(thrown instanceof EvhaError)) throw thrown
+  }
+}
+
+/** The first height to read from a new node. */
+function firstOf(context: StepContext, host: Host, head: number): number {
+  const noted = context.facts.fence?.noted.height ?? head
+  const wanted = Math.min(head, noted) - (host === context.source ? historyBlocks : overlapBlocks)
+  return Math.max(wanted, head - behindMax)
+}

@@ -1,0 +1,78 @@
+import { type Command, changes, script } from '../../../base/command.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
+import { onReachable } from '../../shared/cluster/reach.ts'
+import { endDeadMan } from '../../shared/dead-man/commands.ts'
+import { setKeyAside } from '../../shared/host/fence/key-aside.ts'
+import { permitDirs } from '../../shared/host/fence/permits.ts'
+import { fileExists } from '../../shared/host/files/swap.ts'
+import { lookAt } from '../../shared/host/inspect.ts'
+import { isUp } from '../../shared/host/systemd/systemd.ts'
+import { signerPath } from '../../shared/host/systemd/unit-files.ts'
+import { must, stuck } from '../../shared/run-command.ts'
+import { done, notYet, type Step, type StepContext } from '../../shared/step.ts'
+
+/**
+ * A height was signed twice: every node that may have signed it ends now, and none starts again before a human has
+ * looked, after a reboot either. First all nodes at once, then the dead-man switches. The source's dead-man could have
+ * restarted its node in between, so the nodes are ended once more.
+ */
+export const stopWriters: Step<'stopWriters'> = {
+  name: 'stopWriters',
+  plan: ({ nodes, source }) => [
+    `take all permits of ${nodes.length} nodes and kill the nodes, all at once`,
+    `stop the dead-man switches, and set the key of ${source.spec.name} aside, so that nothing starts by itself`,
+  ],
+  apply: async (context) => {
+    await onReachable(context, context.nodes, async (host) => {
+      await must(context, host, stopWriter(host.spec))
+    })
+    const { unreached } = await onReachable(context, context.nodes, async (host) => {
+      await must(context, host, endDeadMan(host.spec))
+      // The source could still start outside its unit; the others sign nothing without a quorum.
+      if (host === context.source) await must(context, host, setKeyAside(host.spec))
+      await must(context, host, stopWriter(host.spec))
+    })
+    return { unreached }
+  },
+  verify: async (context) => {
+    const left: string[] = []
+    const reached = await onReachable(context, context.nodes, async (host) => {
+      const { permits, unit } = await lookAt(context, host)
+      if (permits !== '') left.push(`${host.spec.name}: a permit is still there`)
+      if (host === context.source && (await fileExists(context, host, signerPath(host.spec))))
+        left.push(`${host.spec.name}: its key is not set aside yet`)
+      if (isUp(unit)) left.push(`${host.spec.name}: ${host.spec.unit} is ${unit.active}`)
+    })
+    if (left.length > 0) return notYet(left.join('; '))
+    const source = context.source.spec.name
+    // Before the commit the source can sign alone; after it the source needs the others.
+    if (reached.unreached.includes(source) && !isCommitted(context))
+      throw stuck(`${source} does not answer and may still sign`, 'bring that host back, then `evha resume`')
+    return done(reached)
+  },
+}
+
+const isCommitted = ({ facts }: StepContext) =>
+  facts.decide?.decision === 'committed' || facts.readDecision?.decision === 'committed'
+
+/**
+ * The permits go first, so that systemd restarts nothing. SIGKILL, because a node signs on for seconds during a normal
+ * stop.
+ */
+function stopWriter(spec: NodeSpec): Command {
+  const dirs = permitDirs(spec)
+  return changes(
+    `take all permits and kill ${spec.unit}`,
+    script(
+      `. unit-control.sh
+unit=$1
+shift
+for dir in "$@"; do rm -f "$dir/single" "$dir/raft"; done
+kill_unit "$unit" 2>/dev/null || true
+for dir in "$@"; do if [ -d "$dir" ]; then sync "$dir"; fi; done`,
+      spec.unit,
+      dirs.durable,
+      dirs.volatile,
+    ),
+  )
+}

@@ -1,0 +1,142 @@
+import { blocked } from '../../base/errors.ts'
+import { explainError } from '../../evnode/log/errors.ts'
+import { boundDigest } from '../shared/approval-digest.ts'
+import { findCluster } from '../shared/cluster/found.ts'
+import { leadsInWords } from '../shared/cluster/who-leads.ts'
+import { lookAtGround } from '../shared/host/inspect.ts'
+import { raftMembers } from '../shared/host/members.ts'
+import { stuck } from '../shared/run-command.ts'
+import { done, fact, looksOnly, type Step } from '../shared/step.ts'
+import { clientKeptAt, clientPlace } from './client-aside.ts'
+import { type ClientNeed, replayText } from './client-diagnosis.ts'
+import { examine, replayMsIn } from './examine.ts'
+import type { Cure, Illness, RepairFacts } from './facts.ts'
+import { copySource } from './led-client.ts'
+import { askedOf, memberOf, othersOf, type RepairContext, withoutMember } from './sides.ts'
+
+const does: Readonly<Record<Cure, string>> = {
+  start: 'enable its unit and start it',
+  raft: 'set its Raft directory aside, make a new one in a network of its own, and start it',
+  store:
+    'set its store and its Raft directory aside, copy the store of a good node while that runs, and start it',
+  client:
+    'the same for its store and its Raft directory, and bring its execution client to the head before it is started',
+}
+
+/** What happens to its execution client, unless that stays as it is. */
+const leads: Readonly<Record<ClientNeed, string>> = {
+  start: 'start it before the node',
+  lead: 'a full node without a key or a vote leads it to the head',
+  fromStart:
+    'set its data aside; a full node without a key or a vote leads it from the first block to the head',
+  copy: 'set its data aside, and copy that of a client at rest; a full node without a key or a vote leads it on from there',
+}
+
+export const weighRepair: Step<'weighRepair', RepairFacts> = {
+  name: 'weighRepair',
+  plan: (context) => [`look at ${askedOf(context).node} once more, and show what is wrong and what heals it`],
+  ...looksOnly,
+  verify: async (context) => {
+    const member = memberOf(context)
+    const { spec } = member
+    const { leader, head } = await findCluster(withoutMember(context))
+    const found = { ...fact(context, 'check'), leader, head }
+    const illness = await examine(context, found)
+    // Without an illness the member came in by itself while the gate waited.
+    const next = await withCopy(
+      context,
+      found,
+      notTried(context, illness ?? { says: 'it votes now', cure: 'start' }),
+    )
+    const { says, cure, client, copyOn } = next
+    const room = cure === 'store' || cure === 'client' ? await roomFor(context, cure) : []
+    const others = othersOf(context).map((host) => host.spec.name)
+    return done({
+      ...next,
+      digest: boundDigest({
+        runbook: context.runbook.digest,
+        members: raftMembers(context.runbook),
+        asked: askedOf(context),
+        cure,
+        client: client ?? '',
+        copyOn: copyOn ?? '',
+      }),
+      evidence: [
+        [spec.name, says],
+        ['what is done', does[cure]],
+        ...clientRows(next, replayMsIn(context)),
+        ...room,
+        ['the others', `${others.join(', ')} run on; ${leadsInWords(leader)}, block ${head}`],
+        ...(cure === 'start' ? [] : [['set aside', setAsideIn(context, next)] as const]),
+      ],
+    })
+  },
+}
+
+/** A cure is not repeated in the same run. A node without any error gets a stronger one; any other needs a human. */
+function notTried(context: RepairContext, illness: Illness): Illness {
+  const { tried = [], why = '' } = context.facts.seeBack ?? {}
+  if (!tried.includes(illness.cure)) return illness
+  const { name, unit } = memberOf(context).spec
+  if (
+    illness.cure === 'start' &&
+    illness.client === undefined &&
+    !illness.says.includes('it said: ') &&
+    !tried.includes('raft')
+  )
+    return { ...illness, cure: 'raft' }
+  const said = why || illness.says
+  const cure =
+    explainError(said)?.cure ??
+    `read why: \`journalctl -u ${unit} > FILE\` on ${name}, then \`evha explain-log FILE\`; cure that`
+  throw stuck(`${name} was repaired and does not come in: ${said}`, `${cure}; then \`evha resume\``)
+}
+
+type Next = Illness & { readonly copyOn?: string }
+
+/** If the runbook asks for copies of clients and one has data at rest, that way is shorter. */
+async function withCopy(
+  context: RepairContext,
+  found: RepairFacts['check'],
+  illness: Illness,
+): Promise<Next> {
+  if (illness.cure !== 'client') return illness
+  const from = await copySource(context, found)
+  return from === null ? illness : { ...illness, client: 'copy', copyOn: from.spec.name }
+}
+
+function clientRows(
+  { client, copyOn, replays = 0 }: Next,
+  msPerBlock: number,
+): (readonly [string, string])[] {
+  if (replays === 0 && client === undefined) return []
+  const how = client === undefined ? 'its node replays what it lacks when it starts' : leads[client]
+  const from = copyOn === undefined ? '' : ` (from ${copyOn})`
+  // The end of a copy is unknown until it is in place.
+  const long = client === 'copy' ? '' : `: ${replayText(replays, msPerBlock)}`
+  return [['its execution client', `${how}${from}${long}`]]
+}
+
+function setAsideIn(context: RepairContext, { client }: Next): string {
+  const { spec } = memberOf(context)
+  const place = client === 'fromStart' || client === 'copy' ? clientPlace(spec) : null
+  const own =
+    place === null ? '' : `, the data of its execution client in ${clientKeptAt(place, context.run)}`
+  return `in ${spec.paths.evha}/old on ${spec.name}${own}`
+}
+
+/** Its own store stays beside the copy, and so does the store of the full node that leads its client. */
+async function roomFor(context: RepairContext, cure: Cure): Promise<readonly (readonly [string, string])[]> {
+  const member = memberOf(context)
+  const dataBytes = fact(context, 'check').dataBytes * (cure === 'client' ? 2 : 1)
+  const { ground } = await lookAtGround(context, member)
+  const free = ground.free[member.spec.home] ?? 0
+  if (free < dataBytes)
+    throw blocked(
+      `${member.spec.name} has no room for the copy: ${mib(free)} MiB are free, it needs ${mib(dataBytes)}`,
+      `make room below ${member.spec.home}, then \`evha resume\``,
+    )
+  return [['copy', `${mib(dataBytes)} MiB; ${mib(free)} MiB are free`]]
+}
+
+const mib = (bytes: number) => Math.ceil(bytes / 1_048_576)

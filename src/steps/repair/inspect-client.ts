@@ -1,0 +1,54 @@
+import type { ExecutionRpc } from '../../evnode/rpc/execution-rpc.ts'
+import { partingBelow } from '../shared/chain/first-other.ts'
+import { clusterOf } from '../shared/cluster/found.ts'
+import { askClient, silence } from '../shared/evm/client-state.ts'
+import { clientOn, executionOn } from '../shared/evm/execution.ts'
+import type { Host } from '../shared/step.ts'
+import type { ClientLook } from './client-diagnosis.ts'
+import type { RepairFacts } from './facts.ts'
+import { othersOf, type RepairContext } from './sides.ts'
+
+/** For one question to a client on its own host. */
+const timeoutMs = 3_000
+
+/** Compares the client of a member with a good member's; null on a chain without clients. Reads only. */
+export async function lookAtClient(
+  context: RepairContext,
+  host: Host,
+  found: RepairFacts['check'],
+): Promise<ClientLook | null> {
+  const rpc = clientIn(context, host, found)
+  if (found.execution === undefined) return null
+  const { latest } = await askClient(context, rpc, 0)
+  if (latest.kind !== 'ok') return { silent: silence(latest), height: null, differsAt: null }
+  const height = latest.value.number
+  for (const other of othersOf(context)) {
+    const good = clientIn(context, other, found)
+    const said = await askClient(context, good, 0)
+    if (said.latest.kind !== 'ok' || rpc === null || good === null) continue
+    const top = Math.min(height, said.latest.value.number)
+    return { silent: '', height, differsAt: await partsAt(rpc, good, top) }
+  }
+  return { silent: '', height, differsAt: null }
+}
+
+/** The first different block. A client has a single chain, so a common newest block means that all are common. */
+async function partsAt(own: ExecutionRpc, good: ExecutionRpc, top: number): Promise<number | null> {
+  const same = async (height: number) => {
+    const [one, other] = await Promise.all([own.block(height), good.block(height)])
+    return one.kind !== 'ok' || other.kind !== 'ok' ? null : one.value.hash === other.value.hash
+  }
+  return (await same(top)) === false ? partingBelow(same, top) : null
+}
+
+/** The JSON-RPC of a member's client; null when it has none. */
+export function clientIn(
+  context: RepairContext,
+  host: Host,
+  found: RepairFacts['check'],
+): ExecutionRpc | null {
+  const [member = host] = clusterOf({ nodes: [host], quorum: context.quorum }, found).members
+  return found.execution === undefined
+    ? null
+    : executionOn(context, member, clientOn(member, found.execution), timeoutMs)
+}

@@ -1,0 +1,130 @@
+import { reads, sh } from '../../base/command.ts'
+import { EvhaError } from '../../base/errors.ts'
+import { fileNames } from '../../evnode/home.ts'
+import { type LogEvent, lastFatalError } from '../../evnode/log/logs.ts'
+import { raftLogName } from '../../evnode/store/raft-heights.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { firstOther } from '../shared/chain/first-other.ts'
+import { hashAt, heightOf } from '../shared/chain/head.ts'
+import { clusterOf } from '../shared/cluster/found.ts'
+import { untilWhole } from '../shared/cluster/healthy.ts'
+import { lockDir } from '../shared/host/files/tree.ts'
+import { raftMembers } from '../shared/host/members.ts'
+import { highestInRaftLogOf } from '../shared/host/raft-heights.ts'
+import { eventsOfUnit } from '../shared/host/systemd/log.ts'
+import { readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
+import { configPath, genesisPath, nodeKeyPath, signerPath } from '../shared/host/systemd/unit-files.ts'
+import { must } from '../shared/run-command.ts'
+import type { Host } from '../shared/step.ts'
+import type { MemberLook } from './diagnose.ts'
+import type { Cure, RepairFacts } from './facts.ts'
+import { lookAtClient } from './inspect-client.ts'
+import { clientMarkPath, markPath } from './own-store.ts'
+import { othersOf, type RepairContext } from './sides.ts'
+
+/** A member that was just restarted comes in within this time; its P2P wait alone may take 30 s (node.md: P2P wait). */
+const comesInMs = 35_000
+
+/** Prints the names of missing files without which a member cannot start. */
+export const lookForFiles = (spec: NodeSpec) =>
+  reads(
+    'look for its configuration, store and Raft directory',
+    sh(
+      'find-missing-files.sh',
+      {
+        lock: lockDir(spec),
+        raft: `${spec.raftDir}/${raftLogName}`,
+        half: markPath(spec),
+        led: clientMarkPath(spec),
+      },
+      ...[fileNames.config, configPath(spec), fileNames.genesis, genesisPath(spec)],
+      ...[fileNames.signer, signerPath(spec), fileNames.nodeKey, nodeKeyPath(spec)],
+    ),
+  )
+
+/** The smallest cure for the missing files. */
+export function lacksIn(printed: string): Cure {
+  const absent = printed.split('\n').filter(Boolean)
+  if (absent.length === 0) return 'start'
+  if (absent.includes('client')) return 'client'
+  return absent.every((one) => one === 'raft') ? 'raft' : 'store'
+}
+
+/** Looks at the member that is out; reads only. `found` is the cluster of the others. */
+export async function inspectDamage(
+  context: RepairContext,
+  host: Host,
+  found: RepairFacts['check'],
+): Promise<MemberLook> {
+  const unit = readUnit(await must(context, host, showUnit(host.spec.unit)))
+  const absent = (await must(context, host, lookForFiles(host.spec))).split('\n').filter(Boolean)
+  const events = sinceWorking(await eventsOfUnit(context, host))
+  const words = lastFatalError(events)
+  const isIn = unit.active === 'active' && words === '' && (await comesIn(context, host, found))
+  const running = unit.active === 'active' ? await heightOf(context, host) : null
+  return {
+    unit,
+    lacks: absent.filter((one) => one.startsWith('file ')).map((one) => one.slice(5)),
+    hasStore: !absent.includes('store'),
+    isHalf: absent.includes('half'),
+    isHalfLed: absent.includes('client'),
+    hasRaft: !absent.includes('raft'),
+    foreign: foreignIn(events, raftMembers(context.runbook)),
+    words,
+    height: running ?? (await lastHeight(context, host, events)),
+    differsAt: running === null ? null : await differsAt(context, host, Math.min(running, found.head)),
+    client: await lookAtClient(context, host, found),
+    isIn,
+  }
+}
+
+/** The log since the node last made or took over a block. */
+function sinceWorking(events: readonly LogEvent[]): readonly LogEvent[] {
+  const at = events.findLastIndex(({ kind }) => kind === 'produced' || kind === 'syncing')
+  return events.slice(Math.max(0, at))
+}
+
+/** The members in its Raft directory at its last start, if they differ from the runbook's. */
+function foreignIn(events: readonly LogEvent[], members: readonly string[]): readonly string[] {
+  const last = events.findLast(({ kind }) => kind === 'configuration')
+  if (last?.kind !== 'configuration' || last.index === 0) return []
+  const named = last.voters.map(({ nodeId, address }) => `${nodeId}@${address}`).sort()
+  return named.length === 0 || named.join() === [...members].sort().join() ? [] : named
+}
+
+async function lastHeight(
+  context: RepairContext,
+  host: Host,
+  events: readonly LogEvent[],
+): Promise<number | null> {
+  // A new store starts below the heights that were logged before it.
+  const opened = events.findLastIndex(({ kind }) => kind === 'initialized')
+  const heights = events
+    .slice(Math.max(0, opened))
+    .flatMap((one) => ('height' in one && !one.kind.startsWith('client') ? one.height : []))
+  if (heights.length > 0) return Math.max(...heights)
+  return highestInRaftLogOf(context, host)
+}
+
+/** It votes with the others and has every block, now or soon. */
+async function comesIn(context: RepairContext, host: Host, found: RepairFacts['check']): Promise<boolean> {
+  const nodes = [...othersOf(context), host]
+  try {
+    await untilWhole(context, clusterOf({ nodes, quorum: context.quorum }, found), { timeoutMs: comesInMs })
+    return true
+  } catch (thrown) {
+    // The other looks find the reason.
+    if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
+    return false
+  }
+}
+
+/** The first block that differs from a good member's; null when none was found. */
+export async function differsAt(context: RepairContext, host: Host, head: number): Promise<number | null> {
+  const [good] = othersOf(context)
+  if (good === undefined) return null
+  return firstOther(async (height) => {
+    const [own, others] = await Promise.all([host, good].map((one) => hashAt(context, one, height)))
+    return typeof own !== 'string' || typeof others !== 'string' ? null : own === others
+  }, head)
+}

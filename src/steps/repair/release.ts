@@ -1,0 +1,63 @@
+import { fileExists } from '../shared/host/files/swap.ts'
+import { permitDropInPath } from '../shared/host/systemd/unit-files.ts'
+import { endTrials } from '../shared/member/trial/trial.ts'
+import { must } from '../shared/run-command.ts'
+import { done, fact, type Step } from '../shared/step.ts'
+import { clientHoldPath, clientPlace } from './client-aside.ts'
+import { endCopy } from './copy-store.ts'
+import type { RepairFacts } from './facts.ts'
+import { holderOf } from './hold.ts'
+import { endLeading } from './led-client.ts'
+import { forgetThrough, markIn, readMark } from './own-store.ts'
+import { memberOf, type RepairContext } from './sides.ts'
+
+export const letGo: Step<'letGo', RepairFacts> = {
+  name: 'letGo',
+  plan: () => ['take away what only the repair needed; what was set aside stays'],
+  apply: async (context) => {
+    const member = memberOf(context)
+    if (wasTouched(context)) {
+      const { cure } = context.facts.weighRepair ?? {}
+      // If another run holds the member now, the full node may be that run's.
+      if (cure === 'client' && (await holderOf(context, member)) === context.run)
+        await endLeading(context, fact(context, 'check'))
+      await endCopy(context)
+      await must(context, member, endTrials(member.spec))
+      await must(context, member, forgetThrough(member.spec))
+    }
+    return undefined
+  },
+  verify: async (context) => done({ leftBehind: wasTouched(context) ? await leftOn(context) : [] }),
+}
+
+const wasTouched = ({ facts }: RepairContext) => facts.holdMember !== undefined || facts.seeBack !== undefined
+
+async function leftOn(context: RepairContext): Promise<string[]> {
+  const member = memberOf(context)
+  const { spec } = member
+  const { keptAt } = markIn(await must(context, member, readMark(spec, context.run)), 'store', context.run)
+  const client = clientPlace(spec)
+  const isClientHeld = client !== null && (await fileExists(context, member, clientHoldPath(spec, client)))
+  const clientAt = context.facts.healClient?.keptAt ?? ''
+  return [
+    ...(keptAt === ''
+      ? []
+      : [`${spec.name}: the store that it had, in ${keptAt}; delete it when nobody needs it`]),
+    ...(clientAt === ''
+      ? []
+      : [
+          `${spec.name}: the data that its execution client had, in ${clientAt}; delete it when nobody needs it`,
+        ]),
+    ...(context.facts.layRaft === undefined
+      ? []
+      : [`${spec.name}: the Raft directory that it had, if it had one, below ${spec.paths.evha}/old`]),
+    ...(isClientHeld
+      ? [
+          `${spec.name}: ${client.unit} cannot be started until \`evha repair RUNBOOK ${spec.name}\` has ended`,
+        ]
+      : []),
+    ...((await fileExists(context, member, permitDropInPath(spec)))
+      ? [`${spec.name}: ${spec.unit} cannot be started until \`evha repair RUNBOOK ${spec.name}\` has ended`]
+      : []),
+  ]
+}

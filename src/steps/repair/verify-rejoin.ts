@@ -1,0 +1,49 @@
+import { clusterOf } from '../shared/cluster/found.ts'
+import { untilWhole } from '../shared/cluster/healthy.ts'
+import { isIn, probeMember, readLastFatalError } from '../shared/cluster/members.ts'
+import { backTimeoutMs, failedStartsMax } from '../shared/cluster/start.ts'
+import { readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
+import { must, until } from '../shared/run-command.ts'
+import { done, fact, looksOnly, type Step } from '../shared/step.ts'
+import type { RepairFacts } from './facts.ts'
+import { differsAt } from './inspect.ts'
+import { memberOf, othersOf, type RepairContext } from './sides.ts'
+
+export const seeBack: Step<'seeBack', RepairFacts> = {
+  name: 'seeBack',
+  plan: (context) => [`wait until ${memberOf(context).spec.name} votes and has every block`],
+  ...looksOnly,
+  verify: async (context) => {
+    const member = memberOf(context)
+    const tried = [...(context.facts.seeBack?.tried ?? []), fact(context, 'weighRepair').cure]
+    const why = await whyNotUp(context)
+    if (why !== '') {
+      context.tell(`${member.spec.name} does not come in: ${why}`)
+      return done({ isBack: false, why, tried, voting: [], head: 0 })
+    }
+    const nodes = [...othersOf(context), member]
+    const cluster = clusterOf({ nodes, quorum: context.quorum }, fact(context, 'check'))
+    const { voting, head } = await untilWhole(context, cluster, { timeoutMs: backTimeoutMs })
+    return done({ isBack: true, why: '', tried, voting, head })
+  },
+}
+
+/** Waits until the member serves the chain of the others; returns '' or the reason why it does not. */
+async function whyNotUp(context: RepairContext): Promise<string> {
+  const member = memberOf(context)
+  const begun = new Set<string>()
+  const why = await until(context, { timeoutMs: backTimeoutMs, everyMs: 250, onPaper: '' }, async () => {
+    const seen = await probeMember(context, member)
+    if (seen.unit === null) return null
+    const { active, invocation } = seen.unit
+    if (isIn(seen) && (seen.height ?? 0) > 0) {
+      const at = await differsAt(context, member, seen.height ?? 0)
+      return at === null ? '' : `its block ${at} is another one than that of the other nodes`
+    }
+    if (active !== 'active') begun.add(invocation)
+    if (active !== 'failed' && begun.size < failedStartsMax) return null
+    const unit = readUnit(await must(context, member, showUnit(member.spec.unit)))
+    return (await readLastFatalError(context, member, unit)) || `it ended ${begun.size} times`
+  })
+  return why ?? 'its RPC does not answer'
+}

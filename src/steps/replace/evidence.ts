@@ -1,0 +1,51 @@
+import { boundDigest } from '../shared/approval-digest.ts'
+import { clusterOf } from '../shared/cluster/found.ts'
+import { untilWhole } from '../shared/cluster/healthy.ts'
+import { leadsInWords } from '../shared/cluster/who-leads.ts'
+import { raftMembers } from '../shared/host/members.ts'
+import { stuck } from '../shared/run-command.ts'
+import { done, fact, looksOnly, type Step } from '../shared/step.ts'
+import type { ReplaceFacts } from './facts.ts'
+import { hostsThat } from './switch/sides.ts'
+
+/** For a cluster that was whole a moment ago. */
+const wholeTimeoutMs = 60_000
+/** After this many returns, the switch would only go back again. */
+const timesMax = 3
+
+export const weighReplace: Step<'weighReplace', ReplaceFacts> = {
+  name: 'weighReplace',
+  plan: () => ['see once more that every member that stays votes, and show who comes and who leaves'],
+  ...looksOnly,
+  verify: async (context) => {
+    const { comes, leaves, stays } = fact(context, 'check')
+    const { times = 0 } = context.facts.settle ?? {}
+    if (times >= timesMax)
+      throw stuck(
+        `the switch went back ${times} times; the members run as before`,
+        '`evha report` says why each time; fix that, then `evha abort` and begin again',
+      )
+    const cluster = clusterOf(
+      { nodes: hostsThat(context, 'stays'), quorum: context.quorum },
+      fact(context, 'check'),
+    )
+    const { leader, head } = await untilWhole(context, cluster, { timeoutMs: wholeTimeoutMs })
+    return done({
+      digest: boundDigest({
+        runbook: context.runbook.digest,
+        members: raftMembers(context.runbook),
+        stays,
+      }),
+      evidence: [
+        ['stay', `${stays.join(', ')}; ${leadsInWords(leader)}, block ${head}`],
+        ['come', comes.length === 0 ? 'none' : comes.join(', ')],
+        ['leave', leaves.length === 0 ? 'none' : leaves.join(', ')],
+        ['the chain', 'stops for some seconds, while the members that stay are started with the new list'],
+        ['if it fails', 'the members start again as they were, also without this workstation'],
+        ...(comes.length === 0
+          ? []
+          : [['then', `${comes.join(', ')} get the last blocks and join`] as const]),
+      ],
+    })
+  },
+}

@@ -1,0 +1,38 @@
+import { claimSource } from '../shared/host/fence/claim.ts'
+import { digests, readDigests } from '../shared/host/files/files.ts'
+import { noteAbsent } from '../shared/host/files/made.ts'
+import { serviceUser } from '../shared/host/service-user.ts'
+import { configPath, genesisPath, signerPath, unitPath } from '../shared/host/systemd/unit-files.ts'
+import { layMember } from '../shared/member/install-member.ts'
+import { must, onEach } from '../shared/run-command.ts'
+import { done, notYet, type Step } from '../shared/step.ts'
+import type { ReplaceFacts } from './facts.ts'
+import { hostsThat } from './switch/sides.ts'
+
+export const layNew: Step<'layNew', ReplaceFacts> = {
+  name: 'layNew',
+  plan: ({ source }) => [
+    `claim ${source.spec.name} for this run`,
+    `on each new node: the drop-in without whose permit it does not start, then directories, binary, key, genesis, evnode.yaml and unit as ${source.spec.name} has them`,
+  ],
+  apply: async (context) => {
+    await claimSource(context, context.source)
+    await onEach(hostsThat(context, 'comes'), async (host) => {
+      await must(context, host, noteAbsent(host.spec, serviceUser(context, host.spec)))
+      await layMember(context, context.source, host)
+    })
+    return undefined
+  },
+  verify: async (context) => {
+    const coming = hostsThat(context, 'comes')
+    for (const host of coming) {
+      const { spec } = host
+      const paths = [unitPath(spec), signerPath(spec), genesisPath(spec), configPath(spec)]
+      const there = readDigests(await must(context, host, digests(paths)))
+      const absent = paths.find((path) => !there.has(path))
+      if (absent !== undefined) return notYet(`${spec.name}: ${absent} is not there yet`)
+    }
+    return done({ laid: coming.map(({ spec }) => spec.name) })
+  },
+  keepsJournal: 'first',
+}

@@ -1,0 +1,36 @@
+import { armDeadMan, keyOf, putDeadManOff, readArmed } from '../../shared/dead-man/commands.ts'
+import { holds, must, onEach } from '../../shared/run-command.ts'
+import { done, fact, notYet, type Step } from '../../shared/step.ts'
+import { refuseLeaversUp } from '../change.ts'
+import type { ReplaceFacts } from '../facts.ts'
+import { openDecision, replaceWatchScript } from './decision.ts'
+import { hostsThat } from './sides.ts'
+
+export const arm: Step<'arm', ReplaceFacts> = {
+  name: 'arm',
+  plan: ({ runbook, source }) => [
+    `write "open" into a decision file on ${source.spec.name}`,
+    `arm the dead-man on each member that stays: ${runbook.window.deadManSeconds} s without a heartbeat of this workstation, and it starts its member again as it was`,
+  ],
+  precheck: (context) => refuseLeaversUp(context, fact(context, 'check')),
+  apply: async (context) => {
+    const { deadManSeconds } = context.runbook.window
+    const key = keyOf(context)
+    await must(context, context.source, openDecision(context.source, key))
+    await onEach(hostsThat(context, 'stays'), async (host) => {
+      const watch = replaceWatchScript(context, host, key)
+      await must(context, host, armDeadMan(host.spec, key, deadManSeconds, watch))
+      await must(context, host, putDeadManOff(host.spec, key, deadManSeconds))
+    })
+    return undefined
+  },
+  verify: async (context) => {
+    const key = keyOf(context)
+    for (const host of hostsThat(context, 'stays')) {
+      if (!(await holds(context, host, readArmed(host.spec, key))))
+        return notYet(`${host.spec.name}: its dead-man is not armed`)
+    }
+    return done({ epoch: key.epoch })
+  },
+  keepsJournal: 'first',
+}

@@ -1,0 +1,77 @@
+import type { Command } from '../../../base/command.ts'
+import { deadManWasFirst, keyOf, whileArmed } from '../../shared/dead-man/commands.ts'
+import { watching } from '../../shared/dead-man/script.ts'
+import { changeDecision, type DecisionKey, lostCompare } from '../../shared/host/fence/decision.ts'
+import { startAgain } from '../../shared/host/systemd/systemd.ts'
+import { ask, must, stuck } from '../../shared/run-command.ts'
+import type { Host } from '../../shared/step.ts'
+import { nextPlace } from '../next.ts'
+import type { ReplaceContext } from './sides.ts'
+import { putBack, takeNext } from './swap.ts'
+
+// The source alone decides which list the cluster continues with, in a decision file of its own that only a
+// compare-and-set changes. Every other member waits with a Raft directory without entries, or is down. So the cluster
+// gets the list with which the source starts.
+
+/** Any state that an earlier attempt or run may have left there. */
+const anything = ['absent', 'open', 'returned', 'other:open', 'other:returned', 'other:committed']
+
+export const openDecision = ({ spec }: Host, key: DecisionKey): Command =>
+  changeDecision(nextPlace(spec), anything, 'open', key)
+
+const decideFor = ({ spec }: Host, to: 'committed' | 'returned', key: DecisionKey): Command =>
+  changeDecision(nextPlace(spec), ['open'], to, key)
+
+/** The point of no return. Throws when the source has gone back by itself. */
+export async function decideForNew(context: ReplaceContext): Promise<void> {
+  const { source } = context
+  const key = keyOf(context)
+  const decided = await ask(
+    context,
+    source,
+    whileArmed(source.spec, key, decideFor(source, 'committed', key)),
+  )
+  if (decided.exitCode !== 0)
+    throw stuck(`${source.spec.name} was started again as it was, before it could go over`)
+}
+
+/** Decides for the old list, unless the new one was chosen already; then it returns true. */
+export async function isDecidedForNew(context: ReplaceContext): Promise<boolean> {
+  const { source } = context
+  const key = keyOf(context)
+  const { exitCode, stdout, stderr } = await ask(context, source, decideFor(source, 'returned', key))
+  if (exitCode !== 0 && exitCode !== lostCompare)
+    throw stuck(`${source.spec.name}: the decision cannot be read: ${stderr.trim()}`)
+  return stdout.startsWith(`committed ${key.run} ${key.attempt} `)
+}
+
+/**
+ * Runs a command on a member whose dead-man may be doing the same. Only one of them acts at a time, and the dead-man
+ * stays armed until the command has finished. If the dead-man has acted or was ended, nothing else works there.
+ */
+export async function besideDeadMan(context: ReplaceContext, host: Host, command: Command): Promise<string> {
+  const { exitCode, stdout, stderr } = await ask(
+    context,
+    host,
+    whileArmed(host.spec, keyOf(context), command),
+  )
+  if (exitCode === deadManWasFirst) return must(context, host, command)
+  if (exitCode !== 0)
+    throw stuck(`${host.spec.name}: ${command.says}: ${stderr.trim().split('\n').at(-1) ?? ''}`)
+  return stdout
+}
+
+/** Gives the source the new list and starts it. Safe to repeat. */
+export const sourceGoesOver = (context: ReplaceContext): Promise<string> =>
+  besideDeadMan(context, context.source, takeNext(context.source.spec))
+
+/** The script of a member's dead-man switch. */
+export function replaceWatchScript(context: ReplaceContext, host: Host, key: DecisionKey): string {
+  const back = { restore_old_list: putBack(host.spec), start_member: startAgain(host.spec.unit) }
+  if (host !== context.source) return watching(context, host, key, 'replace-dead-man-peer.sh', back)
+  return watching(context, host, key, 'replace-dead-man-source.sh', {
+    decide_returned: decideFor(host, 'returned', key),
+    ...back,
+    take_new_list: takeNext(host.spec),
+  })
+}

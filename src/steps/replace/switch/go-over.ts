@@ -1,0 +1,37 @@
+import { keyOf } from '../../shared/dead-man/commands.ts'
+import { parseDecision, readDecisionFile } from '../../shared/host/fence/decision.ts'
+import { must } from '../../shared/run-command.ts'
+import { done, fact, notYet, type Step } from '../../shared/step.ts'
+import type { ReplaceFacts } from '../facts.ts'
+import { nextPlace } from '../next.ts'
+import { decideForNew, sourceGoesOver } from './decision.ts'
+import { spareMembers, stayDown } from './start-waiting.ts'
+
+/**
+ * One change of one file on the source decides. Before it only the old list can have a quorum, because the waiting
+ * members vote for the source as it was. After it only the new list can, because no member that stays can start with
+ * its old Raft directory any more.
+ */
+export const goOver: Step<'goOver', ReplaceFacts> = {
+  name: 'goOver',
+  plan: ({ source }) => [
+    'disarm the dead-man switches of the members that are not needed to begin: they stay down until the cluster goes on',
+    `change the decision file on ${source.spec.name} from open to committed; put the new Raft directory and the new list in place there, and start the node`,
+  ],
+  apply: async (context) => {
+    await Promise.all([context.journalKept(), stayDown(context, spareMembers(context))])
+    await decideForNew(context)
+    await sourceGoesOver(context)
+    return undefined
+  },
+  verify: async (context) => {
+    const { source } = context
+    const { run, attempt } = keyOf(context)
+    const stands = parseDecision(await must(context, source, readDecisionFile(nextPlace(source.spec))))
+    if (stands?.decision !== 'committed' || stands.run !== run || stands.attempt !== attempt)
+      return notYet(`${source.spec.name}: it is not decided for the new list`)
+    return done({ over: [source.spec.name, ...fact(context, 'startWaiting').waits] })
+  },
+  irreversible: 'the new members may make a block from here on',
+  keepsJournal: 'beside',
+}

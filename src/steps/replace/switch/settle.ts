@@ -1,0 +1,67 @@
+import { clusterOf } from '../../shared/cluster/found.ts'
+import { untilWhole, wholeWithin } from '../../shared/cluster/healthy.ts'
+import { endDeadMan } from '../../shared/dead-man/commands.ts'
+import { startAgain } from '../../shared/host/systemd/systemd.ts'
+import { must, onEach } from '../../shared/run-command.ts'
+import { done, fact, type Host, notYet, type Step, waitFor } from '../../shared/step.ts'
+import type { ReplaceFacts } from '../facts.ts'
+import { besideDeadMan, isDecidedForNew } from './decision.ts'
+import { hostsThat, named, type ReplaceContext, sidesOf } from './sides.ts'
+import { putBack } from './swap.ts'
+
+/** A whole cluster at once, with the leader's wait for its peers (node.md: P2P wait). */
+const wholeTimeoutMs = 120_000
+
+/**
+ * The decision says which way. Back: all that are down start as they were, and with those that wait they make blocks. Only then those that wait get
+ * their old Raft directories, one after the other: each of them may have a block that the old directories lack.
+ */
+export const settle: Step<'settle', ReplaceFacts> = {
+  name: 'settle',
+  plan: ({ source }) => [
+    `read the decision file on ${source.spec.name}; where it is not decided for the new list, start all members as they were`,
+  ],
+  apply: async (context) => {
+    if (await isDecidedForNew(context)) return undefined
+    const staying = hostsThat(context, 'stays')
+    const waiting = await waitingNow(context)
+    await onEach(
+      staying.filter((host) => !waiting.includes(host)),
+      async (host) => {
+        await besideDeadMan(context, host, putBack(host.spec))
+        await besideDeadMan(context, host, startAgain(host.spec.unit))
+      },
+    )
+    await onEach(staying, (host) => must(context, host, endDeadMan(host.spec)))
+    for (const host of waiting) {
+      await untilWhole(context, oldOnes(context), { timeoutMs: wholeTimeoutMs })
+      await must(context, host, putBack(host.spec))
+      await must(context, host, startAgain(host.spec.unit))
+    }
+    return {}
+  },
+  verify: async (context, measured) => {
+    const times = context.facts.settle?.times ?? 0
+    const waiting = (await waitingNow(context)).map(({ spec }) => spec.name)
+    if (await isDecidedForNew(context))
+      return done({ isOver: true, over: [...new Set([context.source.spec.name, ...waiting])], times })
+    if (waiting.length > 0) return notYet(`${waiting.join(', ')}: the old Raft directory is not back yet`)
+    const timeoutMs = waitFor(measured, wholeTimeoutMs)
+    const whole = await wholeWithin(context, oldOnes(context), { timeoutMs })
+    if (typeof whole === 'string') return notYet(whole)
+    return done({ isOver: false, over: [], times: times + 1 })
+  },
+  keepsJournal: 'first',
+}
+
+/** Members that run with a new Raft directory, whichever one it is. */
+async function waitingNow(context: ReplaceContext): Promise<Host[]> {
+  const sides = await sidesOf(context)
+  return named(
+    context,
+    Object.keys(sides).filter((name) => sides[name] === 'waits' || sides[name] === 'over'),
+  )
+}
+
+const oldOnes = (context: ReplaceContext) =>
+  clusterOf({ nodes: hostsThat(context, 'stays'), quorum: context.quorum }, fact(context, 'check'))

@@ -1,0 +1,65 @@
+import { seenUp } from '../../shared/cluster/start.ts'
+import { disarmDeadMan, keyOf, whileArmed } from '../../shared/dead-man/commands.ts'
+import { must, onEach, stuck } from '../../shared/run-command.ts'
+import { done, fact, type Host, notYet, type Step } from '../../shared/step.ts'
+import type { ReplaceFacts } from '../facts.ts'
+import { hostsThat, named, type ReplaceContext, sidesOf, waitingIn } from './sides.ts'
+import { takeNew } from './swap.ts'
+
+/**
+ * One less than a quorum wait with a Raft directory without entries. They elect nobody, and vote for a member with a
+ * longer log. If the source returns with the old list, they complete its quorum, so their own change needs no way back.
+ */
+export const startWaiting: Step<'startWaiting', ReplaceFacts> = {
+  name: 'startWaiting',
+  plan: (context) => [
+    `on one less than a quorum of the members that stay: put a new Raft directory and the new list in place, and start the node; without ${context.source.spec.name} they make no block`,
+  ],
+  apply: async (context) => {
+    const { full } = fact(context, 'stopMembers')
+    const { count, placeOf } = waitingIn(context)
+    const others = hostsThat(context, 'stays').filter((host) => host !== context.source)
+    const has = ({ spec }: Host) => full.includes(spec.name)
+    // A member without the last block could win the votes of the waiting ones.
+    await stayDown(
+      context,
+      others.filter((host) => !has(host)),
+    )
+    const waiting = others.filter(has).slice(0, count)
+    await onEach(waiting, async (host) => {
+      const { spec } = host
+      const start = whileArmed(spec, keyOf(context), takeNew(spec, placeOf(spec), true))
+      const startedAtMs = Number(await must(context, host, start))
+      await seenUp(context, host, { startedAtMs, startedHereMs: context.now() }, {})
+    })
+    return { waits: waiting.map(({ spec }) => spec.name) }
+  },
+  verify: async (context, measured) => {
+    const waits = measured?.waits ?? []
+    const sides = await sidesOf(context)
+    const down = waits.filter((name) => sides[name] === 'was' || sides[name] === 'aside')
+    return waits.length < waitingIn(context).count || down.length > 0
+      ? notYet(`too few members wait: ${waits.join(', ')}`)
+      : done({ waits })
+  },
+}
+
+/**
+ * Ends the dead-man switches of these members for good, so that only evha or the next command starts them. Throws when
+ * one has acted.
+ */
+export async function stayDown(context: ReplaceContext, members: readonly Host[]): Promise<void> {
+  const said = await onEach(members, (host) =>
+    must(context, host, disarmDeadMan(host.spec, keyOf(context), 'nothing')),
+  )
+  if (context.onPaper) return
+  const acted = Object.keys(said).filter((name) => said[name] !== 'armed')
+  if (acted.length > 0) throw stuck(`${acted.join(', ')}: its dead-man switch has started it again as it was`)
+}
+
+/** Members that stay, have the last block, and are not needed at first. */
+export const spareMembers = (context: ReplaceContext): Host[] => {
+  const { waits } = fact(context, 'startWaiting')
+  const { full } = fact(context, 'stopMembers')
+  return named(context, full).filter((host) => host !== context.source && !waits.includes(host.spec.name))
+}

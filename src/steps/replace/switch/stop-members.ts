@@ -1,0 +1,95 @@
+import { heightOf } from '../../shared/chain/head.ts'
+import { offlineHeight } from '../../shared/chain/offline-height.ts'
+import { deadManWasFirst, keyOf, whileArmed } from '../../shared/dead-man/commands.ts'
+import { highestInRaftLogOf } from '../../shared/host/raft-heights.ts'
+import { askToStop, isUp, readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
+import { ask, must, onEach, stuck, until } from '../../shared/run-command.ts'
+import { done, fact, type Host, notYet, type Step } from '../../shared/step.ts'
+import type { ReplaceFacts } from '../facts.ts'
+import { hostsThat, type ReplaceContext, waitingIn } from './sides.ts'
+import { runsAgain, setAside } from './swap.ts'
+
+/** A leader first hands over, for up to 3 s; the rest takes up to 10 s (node.md: Stop). */
+const stopTimeoutMs = 20_000
+/** How long to wait for a block on a slow chain. */
+const freshWaitMaxMs = 3_000
+
+/**
+ * Stops all members at once, right after a block, so that none has begun the next one. A block in a Raft log but in no
+ * store would be signed a second time; the old members, which have that log, then continue. After this step only evha
+ * or its dead-man can start any of them.
+ */
+export const stopMembers: Step<'stopMembers', ReplaceFacts> = {
+  name: 'stopMembers',
+  plan: () => [
+    'right after a block stop all members that stay, see that they have stopped, and read the last block of each store and each Raft log',
+    'set their Raft directories aside: none of them can start until the cluster goes on with one list or the other',
+  ],
+  apply: async (context) => {
+    const staying = hostsThat(context, 'stays')
+    const key = keyOf(context)
+    await freshBlock(context, staying)
+    await onEach(staying, ({ spec, remote }) =>
+      must(context, { spec, remote }, whileArmed(spec, key, askToStop(spec.unit))),
+    )
+    const down = await until(context, { timeoutMs: stopTimeoutMs, everyMs: 50 }, async () =>
+      (await stillUp(context, staying)).length === 0 ? true : null,
+    )
+    if (down === null) throw stuck(`${(await stillUp(context, staying)).join(', ')}: the node does not stop`)
+    const [stores, logs] = await Promise.all([
+      onEach(staying, (host) => offlineHeight(context, host)),
+      onEach(staying, (host) => highestInRaftLogOf(context, host)),
+    ])
+    const height = Math.max(...Object.values(stores))
+    const ahead = Object.entries(logs).find(([, logged]) => (logged ?? 0) > height)
+    if (ahead !== undefined)
+      throw stuck(`block ${ahead[1]} is in the Raft log of ${ahead[0]} and in no store yet`)
+    const full = Object.keys(stores).filter((name) => stores[name] === height)
+    const needed = waitingIn(context).count + 1
+    if (full.length < needed || !full.includes(context.source.spec.name))
+      throw stuck(
+        `only ${full.join(', ')} had block ${height}; ${needed} have to begin with it, ${context.source.spec.name} among them`,
+      )
+    await onEach(staying, async (host) => {
+      const { spec } = host
+      const { exitCode, stderr } = await ask(context, host, whileArmed(spec, key, setAside(spec)))
+      if (exitCode === deadManWasFirst || exitCode === runsAgain)
+        throw stuck(`${spec.name} was started again as it was, before it could go over`)
+      if (exitCode !== 0)
+        throw stuck(
+          `${spec.name}: its Raft directory stays where it is: ${stderr.trim().split('\n').at(-1) ?? ''}`,
+        )
+    })
+    return { height, full }
+  },
+  verify: async (context, measured) => {
+    const up = await stillUp(context, hostsThat(context, 'stays'))
+    if (up.length > 0) return notYet(`${up.join(', ')}: the node still runs`)
+    const { height, full } = measured ?? {}
+    return height === undefined || full === undefined
+      ? notYet('the last block was not read')
+      : done({ height, full })
+  },
+  keepsJournal: 'first',
+}
+
+async function stillUp(context: ReplaceContext, hosts: readonly Host[]): Promise<readonly string[]> {
+  const up = await onEach(hosts, async (host) =>
+    isUp(readUnit(await must(context, host, showUnit(host.spec.unit)))),
+  )
+  return Object.keys(up).filter((name) => up[name] === true)
+}
+
+/**
+ * Waits for a new block until each of them has it, because a member without the last block cannot start with the
+ * others.
+ */
+async function freshBlock(context: ReplaceContext, staying: readonly Host[]): Promise<void> {
+  const first = await heightOf(context, context.source)
+  const waitMs = Math.min(freshWaitMaxMs, 2 * fact(context, 'check').blockTimeMs)
+  await until(context, { timeoutMs: waitMs, everyMs: 20 }, async () => {
+    const heights = Object.values(await onEach(staying, (host) => heightOf(context, host)))
+    const height = Math.max(...heights.map((one) => one ?? 0))
+    return height > (first ?? 0) && heights.every((one) => one === height) ? true : null
+  })
+}

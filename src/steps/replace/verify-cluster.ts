@@ -1,0 +1,59 @@
+import { heightOf } from '../shared/chain/head.ts'
+import { onReachable } from '../shared/cluster/reach.ts'
+import { endDeadMan } from '../shared/dead-man/commands.ts'
+import { isUp, readUnit, showUnit, startAgain } from '../shared/host/systemd/systemd.ts'
+import { must, onEach, until } from '../shared/run-command.ts'
+import { done, fact, notYet, type Step, waitFor } from '../shared/step.ts'
+import type { ReplaceFacts } from './facts.ts'
+import { sourceGoesOver } from './switch/decision.ts'
+import { hostsThat, named, overMembers, type ReplaceContext } from './switch/sides.ts'
+import { takeNext } from './switch/swap.ts'
+
+/** The first block takes 3 to 8 s, and a leader may wait 30 s for its peers (node.md: Boot times, P2P wait). */
+const firstBlockTimeoutMs = 90_000
+
+export const seeNew: Step<'seeNew', ReplaceFacts> = {
+  name: 'seeNew',
+  plan: () => ['wait until a quorum of the members has a block above the last one of the old list'],
+  apply: async (context) => {
+    await sourceGoesOver(context)
+    await onReachable(context, overMembers(context), async (host) => {
+      const { spec } = host
+      await must(context, host, endDeadMan(spec))
+      if (!isUp(readUnit(await must(context, host, showUnit(spec.unit)))))
+        await must(context, host, startAgain(spec.unit))
+    })
+    await startSpare(context)
+    return {}
+  },
+  verify: async (context, measured) => {
+    const { height } = fact(context, 'stopMembers')
+    const waits = {
+      timeoutMs: waitFor(measured, firstBlockTimeoutMs + (fact(context, 'check').lazyIntervalMs ?? 0)),
+      everyMs: 100,
+    }
+    const producing = await until(context, waits, async () => {
+      const heights = await onEach(hostsThat(context, 'stays'), (host) => heightOf(context, host))
+      const names = Object.keys(heights).filter((name) => (heights[name] ?? 0) > height)
+      return names.length >= context.quorum ? names : null
+    })
+    return producing === null ? notYet(`no quorum has block ${height + 1} yet`) : done({ producing })
+  },
+  irreversible: 'the new members may have made a block',
+  keepsJournal: 'first',
+}
+
+/**
+ * Those that were not needed to begin: with them the chain begins though one that waited is lost. Each has the last block; once there is a newer
+ * one, they get the others first.
+ */
+async function startSpare(context: ReplaceContext): Promise<void> {
+  const { full, height } = fact(context, 'stopMembers')
+  const over = overMembers(context)
+  const heights = await onEach(over, (host) => heightOf(context, host))
+  if (Object.values(heights).some((one) => (one ?? 0) > height)) return
+  const spare = named(context, full).filter((host) => !over.includes(host))
+  await onReachable(context, spare, async (host) => {
+    await must(context, host, takeNext(host.spec))
+  })
+}

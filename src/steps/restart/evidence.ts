@@ -1,0 +1,63 @@
+import { boundDigest } from '../shared/approval-digest.ts'
+import { untilWhole } from '../shared/cluster/healthy.ts'
+import { leadsInWords } from '../shared/cluster/who-leads.ts'
+import { raftMembers } from '../shared/host/members.ts'
+import { clusterIn } from '../shared/in-turn.ts'
+import { done, fact, looksOnly, type Step, type StepContext } from '../shared/step.ts'
+import type { RestartFacts } from './facts.ts'
+import { askedOf } from './install-files.ts'
+
+/** How long the gate waits for a cluster that was whole a moment ago. */
+const wholeTimeoutMs = 60_000
+
+export const weighRestart: Step<'weighRestart', RestartFacts> = {
+  name: 'weighRestart',
+  plan: () => ['check once more that every node votes, and show the order of the restarts'],
+  ...looksOnly,
+  verify: async (context) => {
+    const { leader, head, voting } = await untilWhole(context, clusterIn(context), {
+      timeoutMs: wholeTimeoutMs,
+    })
+    const names = context.nodes.map(({ spec }) => spec.name)
+    return done({
+      digest: boundDigest({
+        runbook: context.runbook.digest,
+        members: raftMembers(context.runbook),
+        asked: askedOf(context),
+        binaries: fact(context, 'check').binaries,
+      }),
+      evidence: [
+        ['cluster', `${voting.length} of ${names.length} nodes vote, ${leadsInWords(leader)}, block ${head}`],
+        ['order', [...names.filter((name) => name !== leader), leader].filter(Boolean).join(', ')],
+        ...whatIsNew(context),
+        ['meanwhile', 'one node at a time is down; the next follows when all vote again'],
+        ['the chain', 'pauses for one failover, when its leader restarts'],
+      ],
+    })
+  },
+}
+
+function whatIsNew(context: StepContext<RestartFacts>): (readonly [string, string])[] {
+  const { binary, image } = askedOf(context)
+  const { diff } = fact(context, 'layNew')
+  const lines = [...new Set(Object.values(diff).flat())]
+  return [
+    ...(binary === undefined ? [] : [['binary', newBinaryWords(binary, context)] as const]),
+    ...(image === undefined ? [] : [['image', image] as const]),
+    ...lines.map((line) => ['evnode.yaml', line] as const),
+    ...(binary === undefined && image === undefined
+      ? []
+      : [['if it fails', 'a node that does not come back gets the old one again'] as const]),
+  ]
+}
+
+function newBinaryWords(
+  { path, sha256 }: { readonly path: string; readonly sha256: string },
+  context: StepContext<RestartFacts>,
+): string {
+  const before = [...new Set(Object.values(fact(context, 'check').binaries))]
+  const short = (digest: string) => digest.slice(0, 12)
+  return before.includes(sha256)
+    ? `${path} (sha256 ${short(sha256)}…), which runs there already`
+    : `${path}: sha256 ${before.map(short).join(', ')}… becomes ${short(sha256)}…`
+}

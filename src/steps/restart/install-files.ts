@@ -1,0 +1,122 @@
+import { hash } from 'node:crypto'
+import { Secret } from '../../base/secret.ts'
+import { mergeConfig, readConfig } from '../../evnode/config/config.ts'
+import { flagOverrides, nodeCommand } from '../../evnode/unit/unit.ts'
+import { binaryProblem } from '../../evnode/version.ts'
+import { pointless } from '../shared/cluster/found.ts'
+import { refuseFlags } from '../shared/cluster/refuse-flags.ts'
+import { type Binary, lookAtBinary, readBinary } from '../shared/host/binary.ts'
+import { layInOrder } from '../shared/host/files/install-file.ts'
+import { readNodeFiles } from '../shared/host/systemd/started-node.ts'
+import { must, onEach } from '../shared/run-command.ts'
+import type { CommonContext, Host, Step, StepContext } from '../shared/step.ts'
+import { done } from '../shared/step.ts'
+import type { AskedRestart, RestartFacts } from './facts.ts'
+import { layImage } from './install-image.ts'
+import { forgetOld, newBinary, newConfig } from './new-files.ts'
+
+export const askedOf = ({ asked }: Pick<StepContext, 'asked'>) => (asked ?? {}) as AskedRestart
+
+/**
+ * Lays a new binary or image and a changed evnode.yaml beside the old ones, and tries the program on each host. The
+ * nodes run on.
+ */
+export const layNew: Step<'layNew', RestartFacts> = {
+  name: 'layNew',
+  plan: (context) => {
+    const { binary, image, config } = askedOf(context)
+    return [
+      ...(binary === undefined
+        ? []
+        : [`lay ${binary.path} beside each node's binary, and see that it runs there`]),
+      ...(image === undefined
+        ? []
+        : [
+            `have ${image} on every host, see that it runs there, and write it into a copy of each compose file`,
+          ]),
+      ...(config === undefined
+        ? []
+        : [`write ${Object.keys(config).join(', ')} into a copy of each node's evnode.yaml`]),
+      ...(binary === undefined && image === undefined && config === undefined
+        ? ['no new files: the nodes are only restarted']
+        : []),
+    ]
+  },
+  apply: async (context) => {
+    const { binary, image, config } = askedOf(context)
+    if (binary === undefined && image === undefined && config === undefined) return { isNew: false, diff: {} }
+    const content = binary === undefined ? null : await context.hands.readHere(binary.path)
+    if (content !== null && hash('sha256', content) !== binary?.sha256)
+      throw pointless(`${binary?.path} has changed since you typed the command`, again('the right file'))
+    const diff = await onEach(context.nodes, async (host) => {
+      await must(context, host, forgetOld(host.spec))
+      if (content !== null) await layBinary(context, host, content)
+      if (image !== undefined) refuseUnfit(context, host, await layImage(context, host, image), 'image')
+      return config === undefined ? [] : layConfig(context, host, config)
+    })
+    return { isNew: true, diff }
+  },
+  verify: (_context, measured) =>
+    Promise.resolve(
+      measured?.diff === undefined
+        ? { done: false, why: 'evha did not see whether every host has the new files' }
+        : done({ isNew: measured.isNew === true, diff: measured.diff }),
+    ),
+}
+
+/** A run keeps what it was asked for, so `evha resume` would only fail again. */
+const again = (right: string) =>
+  `no node was restarted; \`evha abort\` ends this restart, then type it again with ${right}`
+
+async function layBinary(context: CommonContext, host: Host, content: Buffer): Promise<void> {
+  const { next } = newBinary(host.spec)
+  await layInOrder(context, host, [{ path: next, text: content, mode: 0o755, owner: '' }])
+  if (context.onPaper) return
+  refuseUnfit(context, host, readBinary(await must(context, host, lookAtBinary(next))), 'binary')
+}
+
+function refuseUnfit(
+  { onPaper }: CommonContext,
+  host: Host,
+  { version, knownFlags }: Binary,
+  what: 'binary' | 'image',
+): void {
+  if (onPaper) return
+  const problem = binaryProblem(version, knownFlags)
+  if (knownFlags === null || problem?.blocks === true)
+    throw pointless(
+      `${host.spec.name}: ${problem?.blocks === true ? problem.problem : `the new ${what} does not run there: ${version || 'it says nothing'}`}`,
+      again('a build for the architecture of that host'),
+    )
+}
+
+/** Lays the changed configuration and returns the changed lines. */
+async function layConfig(
+  context: CommonContext,
+  host: Host,
+  config: Readonly<Record<string, string>>,
+): Promise<readonly string[]> {
+  const files = await readNodeFiles(context, host)
+  refuseFlags(host, files, Object.keys(config))
+  const { text, diff } = mergeConfig(files.configText, config)
+  refuseTiming(host, readConfig(text, flagOverrides(nodeCommand(files.unit))).raft)
+  if (diff.length > 0) {
+    const secret = new Secret(text)
+    await layInOrder(context, host, [
+      { path: newConfig(host.spec).next, text: secret, mode: 0o600, owner: '' },
+    ])
+  }
+  return diff
+}
+
+/** Refuses timeouts that the Raft library would refuse at the start (node.md: Raft timeouts). */
+function refuseTiming(
+  { spec }: Host,
+  { heartbeatMs, electionMs, leaseMs }: ReturnType<typeof readConfig>['raft'],
+): void {
+  if (leaseMs <= heartbeatMs && electionMs >= heartbeatMs && Math.min(leaseMs, heartbeatMs) >= 5) return
+  throw pointless(
+    `${spec.name}: with a heartbeat of ${heartbeatMs} ms, an election of ${electionMs} ms and a lease of ${leaseMs} ms the node does not start`,
+    again('a lease that is not longer than the heartbeat, and an election timeout that is not shorter'),
+  )
+}

@@ -1,0 +1,69 @@
+import { Healer } from '../shared/cluster/heal.ts'
+import { untilWhole } from '../shared/cluster/healthy.ts'
+import { type MemberStatus, readLastFatalError } from '../shared/cluster/members.ts'
+import { backTimeoutMs, failedStartsMax } from '../shared/cluster/start.ts'
+import { gapSince } from '../shared/cluster/turn.ts'
+import { clusterIn, nodeAtTurn } from '../shared/in-turn.ts'
+import { stuck } from '../shared/run-command.ts'
+import { done, fact, looksOnly, type Step, type StepContext } from '../shared/step.ts'
+import type { RestartFacts } from './facts.ts'
+
+export const seeBack: Step<'seeBack', RestartFacts> = {
+  name: 'seeBack',
+  plan: (context) => [`wait until ${nodeAtTurn(context).spec.name} votes and has every block again`],
+  ...looksOnly,
+  verify: async (context) => {
+    const host = nodeAtTurn(context)
+    const turn = fact(context, 'chooseNode')
+    const cluster = clusterIn(context)
+    const { head } = await untilWhole(context, cluster, {
+      timeoutMs: backTimeoutMs,
+      beside: fact(context, 'layNew').isNew ? refusing(context) : healing(context),
+    })
+    const { askedAtMs } = fact(context, 'restartNode')
+    const back = {
+      node: host.spec.name,
+      led: turn.led,
+      gapMs: await gapSince(context, host, turn, head),
+      allVotingMs: askedAtMs === null ? null : context.now() - askedAtMs,
+      ok: true,
+    }
+    return done({ nodes: [...(context.facts.seeBack?.nodes ?? []), back] })
+  },
+}
+
+/** With unchanged files, a node that hangs or stays down is restarted. */
+function healing(context: StepContext<RestartFacts>): (seen: readonly MemberStatus[]) => Promise<void> {
+  const { noted } = fact(context, 'chooseNode')
+  const healer = new Healer(context, {
+    quorum: context.quorum,
+    last: noted.height,
+    lazyMs: fact(context, 'check').lazyIntervalMs ?? 0,
+    bootstrapAgain: ({ spec }) =>
+      Promise.reject(
+        stuck(
+          `${spec.name} ends at every start`,
+          `read why: \`journalctl -u ${spec.unit}\` on ${spec.name}, then \`evha resume\``,
+        ),
+      ),
+  })
+  return (seen) => healer.round(seen)
+}
+
+/** With new files a node is not restarted again and again; the run gives it the old ones back. */
+function refusing(context: StepContext<RestartFacts>): (seen: readonly MemberStatus[]) => Promise<void> {
+  const { name } = nodeAtTurn(context).spec
+  const begun = new Set<string>()
+  return async (seen) => {
+    const one = seen.find(({ host }) => host.spec.name === name)
+    if (one?.reason !== 'unitNotRunning' || one.unit === null) return
+    const { unit } = one
+    begun.add(unit.invocation)
+    if (unit.active !== 'failed' && begun.size < failedStartsMax) return
+    const error = await readLastFatalError(context, one.host, unit)
+    throw stuck(
+      `${name} does not come up with the new files${error === '' ? '' : `: ${error}`}`,
+      `read its log on ${name}: \`journalctl -u ${one.host.spec.unit}\`; fix the cause, then begin again`,
+    )
+  }
+}

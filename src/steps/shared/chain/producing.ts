@@ -1,0 +1,133 @@
+import { EvhaError } from '../../../base/errors.ts'
+import { whoLeads } from '../cluster/who-leads.ts'
+import { isUp, readUnit, showUnit, type UnitState } from '../host/systemd/systemd.ts'
+import { must, until } from '../run-command.ts'
+import type { Host, StepContext } from '../step.ts'
+import { heightOf } from './head.ts'
+
+/** Who makes blocks, by the answers of the hosts at one moment. Plain JSON, because a journal keeps it. */
+export interface Producing {
+  /** ISO time by the clock of the workstation that asked. */
+  readonly at: string
+  /** `unknown`: too few hosts answered. */
+  readonly by: 'single' | 'cluster' | 'nobody' | 'unknown'
+  /** The single sequencer or the leader; null if absent or not seen. */
+  readonly node: string | null
+  /** The newest block seen. */
+  readonly height: number | null
+  /** The same as a clause: `node-1 produces as the single sequencer, block 120`. */
+  readonly says: string
+}
+
+/** How long to wait for a new block. A lazy chain may make none for minutes. */
+const newBlockMs = 3_000
+/** For one host, with the login. */
+const lookMs = 4_000
+
+/** One look at one node. `alone`: it answers and runs no Raft. */
+interface Look {
+  readonly host: Host
+  readonly unit: UnitState | null
+  readonly role: 'leads' | 'member' | 'alone' | 'silent' | 'down' | 'unreached'
+  readonly height: number | null
+}
+
+/** Asks every host and waits for a new block. Reads only. */
+export async function whoProduces(context: StepContext): Promise<Producing> {
+  const looks = await Promise.all(context.nodes.map((host) => look(context, host)))
+  const members = looks.filter(({ role }) => role === 'leads' || role === 'member')
+  const single = looks.find(({ host, role }) => host === context.source && role === 'alone')
+  const makers = members.length > 0 ? members : single === undefined ? [] : [single]
+  const before = newest(makers)
+  const risen = makers.length === 0 ? null : await newBlock(context, makers, before)
+  const height = risen ?? before
+  const at = new Date(context.now()).toISOString()
+  if (members.length > 0)
+    return { at, height, ...cluster(context, members, risen, await leaderOf(context, members)) }
+  if (single !== undefined) {
+    const { name } = single.host.spec
+    return {
+      at,
+      height,
+      by: 'single',
+      node: name,
+      says:
+        risen === null
+          ? `${name} runs as the single sequencer, and made no block in ${newBlockMs / 1_000} s: its last one is ${height}`
+          : `${name} produces as the single sequencer, block ${risen}`,
+    }
+  }
+  return { at, height: null, node: null, ...nobody(looks) }
+}
+
+/** A silent host must not hold up the answer about the others. */
+const look = (context: StepContext, host: Host): Promise<Look> =>
+  Promise.race([
+    asked(context, host),
+    context.sleep(lookMs).then((): Look => ({ host, unit: null, role: 'unreached', height: null })),
+  ])
+
+async function asked(context: StepContext, host: Host): Promise<Look> {
+  try {
+    const unit = readUnit(await must(context, host, showUnit(host.spec.unit)))
+    if (!isUp(unit)) return { host, unit, role: 'down', height: null }
+    const [height, raft] = await Promise.all([heightOf(context, host), context.rpc(host).raftNode()])
+    if (raft.kind === 'ok') return { host, unit, role: raft.value.isLeader ? 'leads' : 'member', height }
+    return { host, unit, role: raft.kind === 'noRaft' && height !== null ? 'alone' : 'silent', height }
+  } catch (thrown) {
+    if (!(thrown instanceof EvhaError)) throw thrown
+    return { host, unit: null, role: 'unreached', height: null }
+  }
+}
+
+const newest = (looks: readonly Pick<Look, 'height'>[]): number =>
+  Math.max(0, ...looks.map(({ height }) => height ?? 0))
+
+const newBlock = (context: StepContext, makers: readonly Look[], before: number): Promise<number | null> =>
+  until(context, { timeoutMs: newBlockMs, everyMs: 200 }, async () => {
+    const heights = await Promise.all(makers.map(({ host }) => heightOf(context, host)))
+    const now = newest(heights.map((height) => ({ height })))
+    return now > before ? now : null
+  })
+
+/** The leader by its blocks; null when that is unclear now. */
+async function leaderOf(context: StepContext, members: readonly Look[]): Promise<string | null> {
+  const seen = members.map((one) => ({ ...one, isLeader: one.role === 'leads' }))
+  try {
+    return (await whoLeads(context, seen)) || null
+  } catch (thrown) {
+    if (!(thrown instanceof EvhaError)) throw thrown
+    return null
+  }
+}
+
+function cluster(
+  { nodes }: StepContext,
+  members: readonly Look[],
+  risen: number | null,
+  leader: string | null,
+): Pick<Producing, 'by' | 'node' | 'says'> {
+  const led = leader === null ? 'who leads is not clear' : `${leader} leads`
+  const of = `${members.length} of ${nodes.length} nodes answer as members, ${led}`
+  return {
+    by: 'cluster',
+    node: leader,
+    says:
+      risen === null
+        ? `the cluster runs and made no block in ${newBlockMs / 1_000} s: ${of}, its last block is ${newest(members)}`
+        : `the cluster produces, block ${risen}: ${of}`,
+  }
+}
+
+function nobody(looks: readonly Look[]): Pick<Producing, 'by' | 'says'> {
+  const named = (role: Look['role']) =>
+    looks
+      .filter((one) => one.role === role)
+      .map(({ host }) => host.spec.name)
+      .join(', ')
+  const [unreached, silent] = [named('unreached'), named('silent')]
+  const waits = silent === '' ? '' : `; ${silent}: the node runs and does not answer yet`
+  return unreached === ''
+    ? { by: 'nobody', says: `nobody produces${waits}` }
+    : { by: 'unknown', says: `who produces is not known: no answer from ${unreached}${waits}` }
+}

@@ -1,0 +1,171 @@
+import { linked } from '../../../evnode/block.ts'
+import type { ExecutionClient } from '../../../evnode/execution.ts'
+import { blocksBetween, type ReadBlock } from '../chain/blocks.ts'
+import { heightOf } from '../chain/head.ts'
+import type { ClientStands, Head } from '../facts.ts'
+import { contradiction, stuck, until } from '../run-command.ts'
+import type { CommonContext, Host } from '../step.ts'
+import { clientsOfCluster } from './clients.ts'
+import { Healer, type ToHeal } from './heal.ts'
+import { explainStatus, highestHead, isIn, lookAtMembers, type MemberStatus } from './members.ts'
+import { whoLeads } from './who-leads.ts'
+
+/**
+ * Long enough for two restarts of a silent member, a transient exit and the leader's P2P wait
+ * (node.md: Late joiner, P2P wait).
+ */
+const settleTimeoutMs = 150_000
+/** The next block comes within two block times plus this. */
+const nextBlockMs = 1_000
+
+/** What is known of a chain before its cluster is looked at; the members have to continue it. */
+export interface Expected {
+  readonly quorum: number
+  /** N: every member has it, and blocks above it. */
+  readonly last: number
+  /** Block N or one below it, as it was served before the members were started. */
+  readonly noted: Head
+  readonly blockTimeMs: number
+  /** How long a lazy chain without transactions makes no block; 0 for any other chain. */
+  readonly lazyMs: number
+  /** null on a chain whose nodes drive no execution client. */
+  readonly client: ExecutionClient | null
+}
+
+/** A cluster whose members are all in, serve the same chain and make new blocks. */
+export interface Together {
+  /** '' while the nodes agree on no leader but blocks come. */
+  readonly leader: string
+  readonly voting: readonly string[]
+  /** The lowest head of the members. */
+  readonly head: number
+  /** Times of block N and of the next one, epoch ms. */
+  readonly lastBlockTimeMs: number
+  readonly firstBlockTimeMs: number
+  /** The members' execution clients against block N+1; absent on a chain without them. */
+  readonly clients?: ClientStands
+}
+
+/**
+ * Waits until all members are in and heals those that do not come in by themselves. Returns why each missing member is
+ * not in, by name; empty when all are in, or in a dry run.
+ */
+export async function untilTogether(
+  context: CommonContext,
+  members: readonly Host[],
+  expected: Expected & ToHeal,
+): Promise<Record<string, string>> {
+  const healer = new Healer(context, expected)
+  const areIn = await until(
+    context,
+    { timeoutMs: settleTimeoutMs + expected.lazyMs, everyMs: 250, onPaper: true },
+    async () => {
+      const seen = await lookAtMembers(context, members)
+      if (typeof (await togetherIn(context, seen, expected)) === 'object') return true
+      await healer.round(seen)
+      return null
+    },
+  )
+  return areIn === null ? healer.givenUp() : {}
+}
+
+/** The cluster of these members, or a sentence on what is still missing. Throws on a contradiction. */
+export async function lookAtCluster(
+  context: CommonContext,
+  members: readonly Host[],
+  expected: Expected,
+): Promise<Together | string> {
+  return togetherIn(context, await lookAtMembers(context, members), expected)
+}
+
+/** The same for members that were just looked at. */
+export async function togetherIn(
+  context: CommonContext,
+  seen: readonly MemberStatus[],
+  expected: Expected,
+): Promise<Together | string> {
+  const { quorum, last, lazyMs, client } = expected
+  if (seen.length < quorum) return `only ${seen.length} members are in; a quorum needs ${quorum}`
+  // A member without a head counts as one at block 0 below.
+  const absent = seen.find((one) => !isIn(one) && one.reason !== 'noHead')
+  if (absent !== undefined) return `${absent.host.spec.name}: ${explainStatus(absent, 'wait')}`
+  const head = Math.min(...seen.map(({ height }) => height ?? 0))
+  // The second block of a lazy chain may be minutes away.
+  const wanted = lazyMs === 0 ? last + 2 : last + 1
+  if (head < wanted) return `not every node has block ${wanted} yet; the lowest head is ${head}`
+  const members = seen.map(({ host }) => host)
+  const chain = await continuity(context, members, expected, head)
+  if (typeof chain === 'string') return chain
+  const leader = await whoLeads(context, seen)
+  if (leader === '' && !(await goesOn(context, seen, expected)))
+    return `${seen.filter(({ isLeader }) => isLeader).length} nodes say that they lead, but no new block comes`
+  const at = seen.map(({ host, height }) => ({ host, head: height }))
+  return {
+    leader,
+    voting: members.map((host) => host.spec.name),
+    head,
+    ...chain,
+    ...(client === null || context.onPaper
+      ? {}
+      : { clients: await clientsOfCluster(context, at, { client, leader, block: last + 1 }) }),
+  }
+}
+
+/** A new block comes, so there is a leader whatever the nodes report. */
+async function goesOn(
+  context: CommonContext,
+  members: readonly MemberStatus[],
+  { blockTimeMs }: Expected,
+): Promise<boolean> {
+  const top = highestHead(members)
+  const waits = { timeoutMs: nextBlockMs + 2 * blockTimeMs, everyMs: 200 }
+  const risen = await until(context, waits, async () => {
+    const heights = await Promise.all(members.map(({ host }) => heightOf(context, host)))
+    return heights.some((height) => (height ?? 0) > top) ? true : null
+  })
+  return risen !== null
+}
+
+/**
+ * Checks that every member has the same blocks, each linked to the one before, from the head noted before the stop up
+ * to two past N. Heights alone prove nothing: a follower can splice a forked block onto its own
+ * (node.md: Fork on a follower).
+ */
+async function continuity(
+  context: CommonContext,
+  members: readonly Host[],
+  { last, noted }: Expected,
+  head: number,
+): Promise<{ lastBlockTimeMs: number; firstBlockTimeMs: number } | string> {
+  const from = Math.min(noted.height, last)
+  const to = Math.min(head, last + 2)
+  const chains = await Promise.all(members.map((host) => blocksBetween(context, host, from, to)))
+  const missing = members.find((_, i) => chains[i] === null)
+  if (missing !== undefined)
+    return `${missing.spec.name}: its RPC does not give the blocks ${from} to ${to} yet`
+  for (const [i, chain] of chains.entries())
+    checkChain(members[i]?.spec.name ?? '', chain ?? [], chains[0] ?? [], noted)
+  const at = (height: number) => chains[0]?.find((block) => block.header.height === height)
+  const before = at(last)
+  const after = at(last + 1)
+  if (before === undefined || after === undefined) throw stuck(`block ${last} or ${last + 1} was not read`)
+  return { lastBlockTimeMs: before.timeMs, firstBlockTimeMs: after.timeMs }
+}
+
+function checkChain(
+  name: string,
+  chain: readonly ReadBlock[],
+  reference: readonly ReadBlock[],
+  noted: Head,
+): void {
+  for (const [i, block] of chain.entries()) {
+    const { height } = block.header
+    if (block.hash !== reference[i]?.hash)
+      throw contradiction(`${name}: block ${height} has another hash than on the other nodes`)
+    if (height === noted.height && block.hash !== noted.hash)
+      throw contradiction(`${name}: block ${height} is not the one that was served before the stop`)
+    const before = chain[i - 1]
+    if (before !== undefined && !linked(before.hash, block.header))
+      throw contradiction(`${name}: block ${height} does not link to block ${height - 1}`)
+  }
+}

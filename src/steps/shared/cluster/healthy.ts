@@ -1,0 +1,84 @@
+import { headOf } from '../chain/head.ts'
+import { wrongIn } from '../evm/client-state.ts'
+import type { Head, SeenChain } from '../facts.ts'
+import { stuck, until } from '../run-command.ts'
+import type { CommonContext, Host } from '../step.ts'
+import { type Expected, type Together, togetherIn } from './converged.ts'
+import { lookAtMembers, type MemberStatus } from './members.ts'
+
+/** A cluster that runs already, and what its chain is like. */
+export interface RunningCluster {
+  readonly members: readonly Host[]
+  readonly quorum: number
+  readonly chain: Pick<SeenChain, 'blockTimeMs' | 'lazyIntervalMs' | 'execution'>
+}
+
+export interface WholeWaits {
+  readonly timeoutMs: number
+  /** Hears of each look after which the cluster was not whole. */
+  readonly beside?: (seen: readonly MemberStatus[]) => Promise<void>
+}
+
+/**
+ * Waits until every member is up, has every block there was at the first look, goes on with the others, and has an execution
+ * client that stands there, too: then each of them could lead. Throws what is missing when the time is out.
+ */
+export async function untilWhole(
+  context: CommonContext,
+  cluster: RunningCluster,
+  waits: WholeWaits,
+): Promise<Together> {
+  const whole = await wholeWithin(context, cluster, waits)
+  if (typeof whole === 'string') throw stuck(whole)
+  return whole
+}
+
+/** The same, and gives what is missing when the time is out. */
+export async function wholeWithin(
+  context: CommonContext,
+  cluster: RunningCluster,
+  { timeoutMs, beside }: WholeWaits,
+): Promise<Together | string> {
+  let noted: Head | null = null
+  let why = 'no node reports its head'
+  const { lazyIntervalMs = 0 } = cluster.chain
+  const waits = { timeoutMs: timeoutMs + lazyIntervalMs, everyMs: 250 }
+  const whole = await until(context, waits, async () => {
+    const seen = await lookAtMembers(context, cluster.members)
+    noted ??= await highest(context, seen)
+    if (noted !== null) {
+      const look = await togetherIn(context, seen, expectedAfter(noted, cluster))
+      const wrong = typeof look === 'string' ? look : clientsWrong(look)
+      if (typeof look === 'object' && wrong === '') return look
+      why = wrong
+    }
+    await beside?.(seen)
+    return null
+  })
+  return whole ?? why
+}
+
+/** The newest block that any member has: who has it as well has caught up. */
+async function highest(context: CommonContext, seen: readonly MemberStatus[]): Promise<Head | null> {
+  const [first] = seen.toSorted((one, other) => (other.height ?? 0) - (one.height ?? 0))
+  return first === undefined || first.height === null ? null : headOf(context, first.host)
+}
+
+/** From that block on; a lazy chain is not waited for: that everybody has the block is enough. */
+function expectedAfter(noted: Head, { quorum, chain }: RunningCluster): Expected {
+  const { blockTimeMs, lazyIntervalMs = 0, execution } = chain
+  return {
+    quorum,
+    last: lazyIntervalMs === 0 ? noted.height : Math.max(1, noted.height - 1),
+    noted,
+    blockTimeMs,
+    lazyMs: lazyIntervalMs,
+    client: execution ?? null,
+  }
+}
+
+/** A node leads whatever its client lacks, and makes no block until that has caught up (node.md: Replay). */
+const clientsWrong = ({ clients = {} }: Together): string =>
+  wrongIn(clients)
+    .map(([name, said]) => `${name}: ${said}`)
+    .join('; ')

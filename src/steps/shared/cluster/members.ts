@@ -1,0 +1,84 @@
+import { EvhaError } from '../../../base/errors.ts'
+import { lastFatalError } from '../../../evnode/log/logs.ts'
+import { heightOf } from '../chain/head.ts'
+import { eventsIn } from '../host/systemd/log.ts'
+import { readUnit, showUnit, type UnitState } from '../host/systemd/systemd.ts'
+import { must } from '../run-command.ts'
+import type { CommonContext, Host } from '../step.ts'
+
+/** A follower applies a block some moments after its leader; one that is this far behind is falling back. */
+const behindMaxMs = 10_000
+const behindMaxBlocks = 10
+
+/** Why a member is not healthy. The first reason that holds counts. */
+export type Reason =
+  /** The host does not answer, or cannot show the unit. */
+  | 'hostUnreachable'
+  | 'unitNotRunning'
+  /** How the RPC failed when it was asked for the member's role; see `Answer` and `NoRaft`. */
+  | ('closed' | 'timeout' | 'refused' | 'garbled' | 'noRaft')
+  /** The RPC gives the role but no head. */
+  | 'noHead'
+  /** Set by `markBehind`. Such a member is still in the cluster. */
+  | 'behind'
+
+/** How a member stands at one moment. */
+export interface MemberStatus {
+  readonly host: Host
+  /** null: the host does not answer. */
+  readonly unit: UnitState | null
+  readonly height: number | null
+  readonly isLeader: boolean
+  /** null: the member is healthy. */
+  readonly reason: Reason | null
+}
+
+/** Reads the unit, then head and role where the unit is active. A failure of the host is a status, not an error. */
+export async function probeMember(context: CommonContext, host: Host): Promise<MemberStatus> {
+  const silent = { host, height: null, isLeader: false }
+  try {
+    const unit = readUnit(await must(context, host, showUnit(host.spec.unit)))
+    if (unit.active !== 'active') return { ...silent, unit, reason: 'unitNotRunning' }
+    const [height, role] = await Promise.all([heightOf(context, host), context.rpc(host).raftNode()])
+    if (role.kind !== 'ok') return { ...silent, unit, height, reason: role.kind }
+    return { host, unit, height, isLeader: role.value.isLeader, reason: height === null ? 'noHead' : null }
+  } catch (thrown) {
+    if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
+    return { ...silent, unit: null, reason: 'hostUnreachable' }
+  }
+}
+
+/** Probes all members at once. */
+export const lookAtMembers = (context: CommonContext, members: readonly Host[]): Promise<MemberStatus[]> =>
+  Promise.all(members.map((host) => probeMember(context, host)))
+
+/** Its unit runs, and it answers as a member. */
+export const isIn = ({ reason }: MemberStatus) => reason === null || reason === 'behind'
+
+export const highestHead = (members: readonly Pick<MemberStatus, 'height'>[]): number =>
+  Math.max(0, ...members.map(({ height }) => height ?? 0))
+
+/** Gives the reason `behind` to each otherwise healthy member that is far below the highest head. */
+export function markBehind(members: readonly MemberStatus[], blockTimeMs: number): MemberStatus[] {
+  const lowest = highestHead(members) - Math.max(behindMaxBlocks, behindMaxMs / blockTimeMs)
+  return members.map((one) => (isIn(one) && (one.height ?? 0) < lowest ? { ...one, reason: 'behind' } : one))
+}
+
+/** The reason in words. For a node that runs, `check`, a wait and the healer each have their own sentence. */
+export function explainStatus(
+  { host, unit, height, reason }: MemberStatus,
+  to: 'check' | 'wait' | 'heal',
+): string {
+  if (unit === null) return 'its host does not answer'
+  if (reason === 'unitNotRunning') return `${host.spec.unit} is ${unit.active}`
+  if (to === 'heal') return height === null ? 'its RPC does not answer' : `its head stays at ${height}`
+  if (to === 'wait') return `its RPC is not open yet (${reason})`
+  return `its unit runs, but its RPC does not answer as a member's${reason === 'noHead' ? '' : ` (${reason})`}`
+}
+
+/** The error that ended one start of a member's unit; '' when the log has none. */
+export const readLastFatalError = async (
+  context: CommonContext,
+  host: Host,
+  { invocation }: UnitState,
+): Promise<string> => lastFatalError(await eventsIn(context, host, invocation))

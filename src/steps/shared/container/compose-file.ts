@@ -1,0 +1,77 @@
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
+import { permitDirs } from '../host/fence/permits.ts'
+import { memberContainer } from './launcher.ts'
+
+/** An image and its program, under the same names on every host. */
+export interface ImageProgram {
+  /** The image's name for Compose. */
+  readonly image: string
+  /** Absolute path within the image. */
+  readonly program: string
+}
+
+/** An environment variable that only processes of a member's container have; its value is their unit. */
+export const unitVariable = 'EVHA_UNIT'
+
+/** The values for the container's files. */
+export type MemberPlace = Pick<NodeSpec, 'binary' | 'home' | 'unit' | 'paths' | 'raftDir'>
+
+/** The directory of a launcher; Compose uses its name as the project's. */
+export const containerDir = ({ binary }: Pick<NodeSpec, 'binary'>) => binary.slice(0, binary.lastIndexOf('/'))
+
+/**
+ * A member as one service of Compose. Paths are the same inside and outside, and it uses the host's network, because
+ * Raft binds and advertises one address. Without a permit the entrypoint refuses, so that `docker compose up` cannot
+ * start a member past its unit.
+ */
+export function composeFile(
+  { image, program }: ImageProgram,
+  place: MemberPlace,
+  files: readonly string[],
+): string {
+  const { home, unit, paths, raftDir } = place
+  const permits = permitDirs(place)
+  const dirs = [
+    ...new Set([
+      home,
+      raftDir,
+      paths.evha,
+      paths.run,
+      ...files.map((file) => file.slice(0, file.lastIndexOf('/'))),
+    ]),
+  ]
+  const mounted = dirs.filter((dir) => !dirs.some((other) => other !== dir && dir.startsWith(`${other}/`)))
+  return `# The node of ${unit}, as evha laid it. systemd starts and stops it; follow it with \`docker compose logs -f\`.
+# Its flags stand in the unit: \`systemctl cat ${unit}\`. Another image: change the tag here, then \`systemctl restart ${unit}\`.
+services:
+  node:
+    image: ${quoted(image)}
+    container_name: ${quoted(memberContainer(containerDir(place)))}
+    network_mode: host
+    restart: "no"
+    stop_grace_period: 45s
+    entrypoint:
+      - /bin/sh
+      - -c
+      - ${quoted(refusing)}
+      - ${quoted(program)}
+    environment:
+      ${unitVariable}: ${quoted(unit)}
+      EVHA_PERMIT: ${quoted(`${permits.durable}/raft`)}
+      EVHA_WAITS: ${quoted(`${paths.run}/${unit}.waits`)}
+      EVHA_PERMIT_UNTIL_REBOOT: ${quoted(`${permits.volatile}/raft`)}
+    labels:
+      evha.home: ${quoted(home)}
+    volumes:
+${mounted.map((dir) => `      - ${quoted(`${dir}:${dir}`)}\n`).join('')}`
+}
+
+/** A container that evha started early waits here, and then runs nothing without a permit. */
+const refusing =
+  'trap "exit 0" TERM; if [ -p "$EVHA_WAITS" ]; then cat "$EVHA_WAITS" & wait $!; fi; trap - TERM; if [ ! -e "$EVHA_PERMIT" ] && [ ! -e "$EVHA_PERMIT_UNTIL_REBOOT" ]; then echo "no permit to run as a member: $EVHA_PERMIT is missing" >&2; exit 1; fi; exec "$0" "$@"'
+
+/**
+ * Quotes text for YAML, which accepts JSON strings, and for Compose, which would replace a variable after a single
+ * dollar sign.
+ */
+const quoted = (text: string) => JSON.stringify(text).replaceAll('$', () => '$$')

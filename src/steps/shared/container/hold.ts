@@ -1,0 +1,109 @@
+import { changes, reads, script, sh } from '../../../base/command.ts'
+import { execQuote } from '../../../evnode/unit/exec-start.ts'
+import { killsClientLast } from './contained.ts'
+import { containerFiles, doorOf, launcherVerbs, memberContainer } from './launcher.ts'
+
+/** A container for a unit, and the places of its files. */
+export interface Holding {
+  /** With its `.service`. */
+  readonly unit: string
+  /** The launcher, in its own directory. */
+  readonly binary: string
+  /** The data's directory on the host by the operator's compose file. */
+  readonly data: string
+  /** The data's directory while a unit holds the container. */
+  readonly place: string
+  readonly container: string
+  /** Its restart policy, which `--undo` restores. */
+  readonly restart: string
+}
+
+const unitDir = '/etc/systemd/system'
+const dirOf = (path: string) => path.slice(0, path.lastIndexOf('/'))
+
+/** The unit that holds the container; its command line is the node's own, with the host's paths and addresses. */
+export function heldUnit(binary: string, words: readonly string[]): string {
+  return `# Written by \`evha attach\`: it holds the container of the sequencer, which Docker alone starts no more.
+[Unit]
+Description=ev-node in a container
+Wants=network-online.target docker.service
+After=network-online.target docker.service
+StartLimitIntervalSec=0
+
+[Service]
+ExecStart=${[binary, ...words].map(execQuote).join(' ')}
+ExecStopPost=${execQuote(binary)} ${launcherVerbs.end}
+${killsClientLast}
+Restart=always
+RestartSec=1s
+TimeoutStopSec=60s
+
+[Install]
+WantedBy=multi-user.target
+`
+}
+
+/** Fails when a file exists at any of the places that evha needs. */
+export const seeFree = ({ unit, binary, place }: Pick<Holding, 'unit' | 'binary' | 'place'>) =>
+  reads(
+    'see that nothing is in the way',
+    script(
+      `for path; do if [ -e "$path" ]; then echo "$path is there already" >&2; exit 1; fi; done`,
+      `${unitDir}/${unit}`,
+      dirOf(binary),
+      place,
+    ),
+  )
+
+/** Makes the container of a later member from its compose file, without starting it. */
+export const makeMember = (binary: string) =>
+  changes(`make the container ${memberContainer(dirOf(binary))}`, [binary, launcherVerbs.about], {
+    timeoutMs: 120_000,
+  })
+
+/**
+ * Puts the running container under its unit. The data moves to a place that Docker can only find through the unit, and
+ * the unit attaches to the container. The node runs all the time, because its mount follows the data. Safe to repeat.
+ */
+export function hold(holding: Holding, secrets: readonly { from: string; to: string }[]) {
+  const { unit, binary, data, place, container } = holding
+  return changes(
+    `put the container ${container} under ${unit}`,
+    sh(
+      'hold-container.sh',
+      { data, place, door: doorOf(dirOf(binary)), container, unit },
+      ...secrets.flatMap(({ from, to }) => [from, to]),
+    ),
+    { timeoutMs: 60_000 },
+  )
+}
+
+/** The first process of a container; a different one means that the container was restarted. */
+export const pidOf = (container: string) =>
+  reads(`see the process of ${container}`, ['docker', 'inspect', '--format', '{{.State.Pid}}', container])
+
+/**
+ * Gives the container back to Docker: the unit releases it without a stop, the data returns to its place, the restart
+ * policy is restored, and evha's files are removed. Safe to repeat, also after an interrupted `hold`.
+ */
+export function letGo(holding: Holding, secrets: string) {
+  const { unit, binary, data, place, container, restart } = holding
+  const dir = dirOf(binary)
+  return changes(
+    `let ${unit} go of the container ${container}`,
+    sh('release-container.sh', {
+      unit,
+      file: `${unitDir}/${unit}`,
+      dir,
+      mark: containerFiles(dir).letGo,
+      data,
+      place,
+      container,
+      restart,
+      member: memberContainer(dir),
+      secrets,
+      door: doorOf(dir),
+    }),
+    { timeoutMs: 60_000 },
+  )
+}

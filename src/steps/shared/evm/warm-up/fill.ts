@@ -1,0 +1,96 @@
+import { dataBytesOf } from '../../cluster/data-bytes.ts'
+import { closeWays, directWays } from '../../copy/direct-ways.ts'
+import { PassProgress } from '../../copy/pass-progress.ts'
+import { snapshotPass } from '../../copy/snapshot-pass.ts'
+import { passTimeoutMs } from '../../copy/store-list.ts'
+import { storeTree, type Tree } from '../../host/files/tree.ts'
+import { dropSnapshot, snapshotTree } from '../../host/listing/snapshot.ts'
+import { serviceUser } from '../../host/service-user.ts'
+import { must, onEach } from '../../run-command.ts'
+import { fact, type Host, type StepContext } from '../../step.ts'
+import { clientHeadOf } from '../client-head.ts'
+import { layFromSeed, lookAtStore, markStoreWhole } from './commands.ts'
+import { stopFullNode } from './end.ts'
+import { fullNodeOf } from './place.ts'
+
+/**
+ * Peers whose full node has no complete store although their client has blocks. On an empty store the node would begin
+ * with block 0, and ev-reth does not go back that far (node.md: ev-reth).
+ */
+export async function withoutStore(context: StepContext): Promise<readonly Host[]> {
+  if (context.onPaper) return []
+  const lacks = await onEach(context.peers, async (peer) => {
+    const [said, head] = await Promise.all([
+      must(context, peer, lookAtStore(peer.spec)),
+      clientHeadOf(context, peer),
+    ])
+    return said === 'half' || (said === 'none' && (head ?? 0) > 0)
+  })
+  return context.peers.filter(({ spec }) => lacks[spec.name])
+}
+
+/**
+ * Gives the full nodes of these peers the live sequencer's store as of one moment: first the seed beside them, then the
+ * differences from a snapshot. The seed alone would not open, because the node wrote while it was copied. Each full
+ * node is ended before.
+ */
+export async function fillStores(context: StepContext, peers: readonly Host[]): Promise<void> {
+  if (peers.length === 0) return
+  const { source } = context
+  context.tell(
+    `${peers.map(({ spec }) => spec.name).join(', ')}: the execution client has blocks already, so its full node begins with a copy of the data of ${source.spec.name}`,
+  )
+  await onEach(peers, (peer) => stopFullNode(context, peer))
+  await laySeeds(context, peers)
+  const scene = { ...context, peers, nodes: [source, ...peers] }
+  const tree = {
+    on: (host: Host) => (host === source ? snapshotTree(host.spec) : fullNodeTree(host)),
+    owner: (host: Host) => serviceUser(context, host.spec),
+    bytes: fact(context, 'check').dataBytes,
+  }
+  const ways = directWays(scene, Math.ceil(passTimeoutMs(scene, { source: 'resting', tree }) / 1_000))
+  try {
+    await snapshotPass(scene, source, { tree, ways })
+  } finally {
+    await dropHalfFilled(context)
+    await closeWays(scene)
+  }
+  await onEach(peers, (peer) => must(context, peer, markStoreWhole(peer.spec)))
+}
+
+const lookEveryMs = 1_000
+
+/** Copies the seeds on their own hosts, which takes an hour where there are hundreds of gigabytes, and tells how far that is. */
+export async function laySeeds(context: StepContext, peers: readonly Host[]): Promise<void> {
+  const { dataBytes } = fact(context, 'check')
+  const progress = new PassProgress(
+    context,
+    'copying the data once more on each peer, for its full node',
+    peers.map(() => dataBytes),
+  )
+  let isLaid = context.onPaper
+  const laid = onEach(peers, (peer) => must(context, peer, layFromSeed(peer.spec))).finally(() => {
+    isLaid = true
+  })
+  const watched = (async () => {
+    while (!isLaid) {
+      await context.sleep(lookEveryMs)
+      if (isLaid) return
+      const bytes = await onEach(peers, (peer) => dataBytesOf(context, fullNodeOf(peer)))
+      for (const [k, { spec }] of peers.entries()) progress.moved(k, bytes[spec.name] ?? 0)
+    }
+    // The copy matters, not how far it is.
+  })().catch(() => undefined)
+  await Promise.all([laid, watched])
+}
+
+/** Removes what an interrupted fill left on the source; safe when there is nothing. */
+export const dropHalfFilled = (context: StepContext) =>
+  must(context, context.source, dropSnapshot(context.source.spec))
+
+/** With its own file of digests, because the window needs the seed's. */
+const fullNodeTree = (peer: Host): Tree => ({
+  ...storeTree(fullNodeOf(peer).spec),
+  what: 'the store of the full node',
+  marks: 'marks-warm-up',
+})

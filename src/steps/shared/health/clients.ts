@@ -1,0 +1,55 @@
+import { duration } from '../../../base/time-words.ts'
+import { replayMsPerBlock } from '../../../evnode/execution.ts'
+import { clientsOfCluster } from '../cluster/clients.ts'
+import { clusterOf } from '../cluster/found.ts'
+import type { MemberStatus } from '../cluster/members.ts'
+import { clientStartOn, startFindings } from '../evm/client-start.ts'
+import { blocks, type Finding } from '../finding.ts'
+import { onEach } from '../run-command.ts'
+import type { StepContext } from '../step.ts'
+import type { MemberLook } from './inspect.ts'
+
+/**
+ * The execution clients of a cluster. A node may lead although its client lacks blocks, and makes no block until the
+ * client has caught up (node.md: Replay).
+ */
+export async function clientFindings(
+  context: StepContext,
+  looks: readonly MemberLook[],
+  seen: readonly MemberStatus[],
+  leader: string | null,
+): Promise<Finding[]> {
+  const clients = Object.fromEntries(
+    looks.flatMap(({ host, execution }) => (execution === undefined ? [] : [[host.spec.name, execution]])),
+  )
+  const [client] = Object.values(clients)
+  if (client === undefined) return []
+  const heights = new Map(seen.map(({ host, height }) => [host.spec.name, height]))
+  const { members } = clusterOf(context, { clients, blockTimeMs: 0 })
+  const at = members
+    .filter(({ spec }) => clients[spec.name] !== undefined)
+    .map((host) => ({ host, head: heights.get(host.spec.name) ?? null }))
+  const known = at.flatMap(({ head }) => head ?? [])
+  if (known.length === 0) return []
+  const head = Math.max(...known)
+  const block = Math.max(1, Math.min(...known) - 1)
+  const stands = await clientsOfCluster(context, at, { client, leader: leader ?? '', block })
+  const wrong = Object.entries(stands)
+    .filter(([, { why }]) => why !== '')
+    .map(([name, { why, height }]) =>
+      blocks(
+        name,
+        why,
+        height === null
+          ? 'if this node led, the chain would make no block'
+          : `if this node led, the chain would stand still for about ${duration((head - height) * replayMsPerBlock)}`,
+        `evha repair RUNBOOK ${name}`,
+        `asked over its JSON-RPC; the chain is at block ${head}`,
+      ),
+    )
+  const starts = await onEach(
+    at.map(({ host }) => host),
+    (host) => clientStartOn(context, host, client),
+  )
+  return [...wrong, ...startFindings(starts)]
+}

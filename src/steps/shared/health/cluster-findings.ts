@@ -1,0 +1,154 @@
+import { duration } from '../../../base/time-words.ts'
+import type { RaftConfig } from '../../../evnode/config/config.ts'
+import { durationText } from '../../../evnode/config/go-duration.ts'
+import {
+  distantNodes,
+  isTooShort,
+  type MeasuredLink,
+  skewMaxMs,
+  timingFor,
+} from '../../../evnode/config/timing.ts'
+import { blocks, type Finding, warns } from '../finding.ts'
+import type { MemberLook } from './inspect.ts'
+
+/** Each block has two barriers and itself in the Raft log (node.md: Raft log). */
+const entriesPerBlock = 3
+/** A host that reboots and checks its disks may be away for this long. */
+const logMinMs = 600_000
+
+/** The host of a finding that all members share. */
+export const everyNode = 'every node'
+
+/** Settings that should be the same on all members or fit the network between them. */
+export function clusterFindings(
+  members: readonly MemberLook[],
+  links: readonly MeasuredLink[] | null,
+  tookMs: number,
+): Finding[] {
+  return [
+    ...otherPeers(members),
+    ...otherBinaries(members),
+    ...otherClocks(members, tookMs),
+    ...onceForAll(members, (one) => shortTimeouts(one, links)),
+    ...onceForAll(members, shortLog),
+  ]
+}
+
+/** One finding when all members have the same. */
+function onceForAll(
+  members: readonly MemberLook[],
+  findingsOf: (member: MemberLook) => readonly Finding[],
+): Finding[] {
+  const all = members.map(findingsOf)
+  const same = new Set(all.map((findings) => JSON.stringify(findings.map((one) => ({ ...one, host: '' })))))
+  const [first = []] = all
+  if (members.length < 2 || same.size > 1) return all.flat()
+  return first.map((one) => ({ ...one, host: everyNode }))
+}
+
+/** The voters by a node's own configuration, with itself. */
+export const membersIn = ({ peers, nodeId, address }: RaftConfig): readonly string[] =>
+  [...new Set([...peers, `${nodeId}@${address}`])].sort()
+
+export const votersIn = (raft: RaftConfig) => membersIn(raft).join(', ')
+
+function otherPeers(members: readonly MemberLook[]): Finding[] {
+  const [first, ...others] = members
+  if (first === undefined) return []
+  const voters = votersIn(first.config.raft)
+  return others
+    .filter(({ config }) => votersIn(config.raft) !== voters)
+    .map(({ host, config }) =>
+      warns(
+        host.spec.name,
+        `its evnode.yaml names other members than the one on ${first.host.spec.name}`,
+        'a new Raft directory takes its members from this list; two different lists make two clusters',
+        'write the same members into raft.peers of every node; this needs no restart',
+        `${votersIn(config.raft)} here, ${voters} there`,
+      ),
+    )
+}
+
+function otherBinaries(members: readonly MemberLook[]): Finding[] {
+  const [first, ...others] = members
+  if (first === undefined) return []
+  const { sha256 } = first.binary
+  return others
+    .filter(({ binary }) => binary.sha256 !== sha256)
+    .map(({ host, binary }) =>
+      warns(
+        host.spec.name,
+        `it has another binary than ${first.host.spec.name}`,
+        'members with different binaries may compute different blocks',
+        '`evha restart RUNBOOK --binary FILE` gives every node the same binary, one after the other',
+        `sha256 ${binary.sha256.slice(0, 12)}… here, ${sha256.slice(0, 12)}… there`,
+      ),
+    )
+}
+
+/** The error is the duration of the looks. */
+function otherClocks(members: readonly MemberLook[], tookMs: number): Finding[] {
+  const [first, ...others] = members
+  if (first === undefined) return []
+  return others.flatMap(({ host, upkeep }) => {
+    const offMs = upkeep.clockMs - first.upkeep.clockMs
+    if (Math.abs(offMs) <= skewMaxMs + tookMs) return []
+    return [
+      blocks(
+        host.spec.name,
+        `its clock is ${duration(Math.abs(offMs))} ${offMs > 0 ? 'ahead of' : 'behind'} that of ${first.host.spec.name}`,
+        'a leader whose clock is behind makes no block, and followers refuse blocks from the future',
+        'let NTP set the clock in small steps: timedatectl set-ntp true',
+        'date +%s%3N on both hosts at once',
+      ),
+    ]
+  })
+}
+
+function shortTimeouts({ host, config }: MemberLook, links: readonly MeasuredLink[] | null): Finding[] {
+  if (links === null || links.length === 0) return []
+  const rttMs = Math.max(...links.map((link) => link.rttMs))
+  const { heartbeatMs, electionMs, leaseMs } = config.raft
+  if (!isTooShort(config.raft, rttMs)) return []
+  const { because, ...wanted } = timingFor(rttMs)
+  const far = distantNodes(links)
+  const [heartbeat, election, lease, send] = [
+    wanted.heartbeatMs,
+    wanted.electionMs,
+    wanted.leaseMs,
+    wanted.sendMs,
+  ].map(durationText)
+  return [
+    warns(
+      host.spec.name,
+      `its Raft timeouts are too short for the network: heartbeat ${heartbeatMs} ms, election ${electionMs} ms, lease ${leaseMs} ms`,
+      `leaders lose the lead without a fault, and an election may take minutes${far.length === 0 ? '' : `; ${far.join(' and ')} is far from the others`}`,
+      `\`evha restart RUNBOOK --config raft.heartbeat_timeout=${heartbeat} --config raft.election_timeout=${election} --config raft.leader_lease_timeout=${lease} --config raft.send_timeout=${send}\``,
+      because,
+    ),
+  ]
+}
+
+/** How many blocks a member's Raft log holds. */
+export const blocksInLog = ({ trailingLogs }: Pick<RaftConfig, 'trailingLogs'>) =>
+  trailingLogs / entriesPerBlock
+
+/** How long a member may be away and still get every block from the others' Raft logs. */
+export const logReachMs = ({ config }: MemberLook) => blocksInLog(config.raft) * config.blockTimeMs
+
+function shortLog(member: MemberLook): Finding[] {
+  const { host, config } = member
+  const { trailingLogs } = config.raft
+  const reachMs = logReachMs(member)
+  if (reachMs >= logMinMs) return []
+  const wanted = Math.ceil((logMinMs / config.blockTimeMs) * entriesPerBlock)
+  return [
+    warns(
+      host.spec.name,
+      `its Raft log reaches back ${duration(reachMs)}`,
+      'a member that was down for longer gets a snapshot, and needs another source for the blocks before it',
+      `\`evha restart RUNBOOK --config raft.trailing_logs=${wanted}\` keeps ${duration(logMinMs)}`,
+      `raft.trailing_logs is ${trailingLogs}, with ${entriesPerBlock} entries a block of ${config.blockTimeMs} ms`,
+    ),
+  ]
+}

@@ -1,0 +1,113 @@
+import { type Finding, type Found, notes, warns } from '../finding.ts'
+import { enableUnit } from '../host/systemd/systemd.ts'
+import { keyFindings, roomFindings, unkeptClock } from '../preflight/resource-findings.ts'
+import type { MemberLook } from './inspect.ts'
+import type { Upkeep } from './upkeep.ts'
+
+const dayMs = 86_400_000
+/** evha warns this many days before a disk is full. */
+const roomDaysMin = 30
+/** More restarts by systemd than this are no accident. */
+const restartsMax = 3
+
+/** The age of a chain, by its blocks. */
+export interface Pace {
+  readonly head: number
+  readonly blockTimeMs: number
+  readonly nowMs: number
+}
+
+/** What may harm one member later, regardless of the others. */
+export function memberFindings(look: MemberLook, pace: Pace): Found[] {
+  const { host, ground, user } = look
+  return [
+    ...restartFindings(look),
+    ...diskFindings(host.spec.name, look.upkeep, pace),
+    ...roomFindings(host.spec, ground),
+    ...keyFindings(host.spec, ground, user, true),
+    ...unkeptClock(host.spec, ground),
+    ...openRpc(look),
+  ]
+}
+
+function restartFindings({ host, upkeep }: MemberLook): Finding[] {
+  const { name, unit } = host.spec
+  const { restart, unitFileState, restarts, limitInterval, limitBurst } = upkeep
+  const seen = (properties: string) => `systemctl show ${unit}: ${properties}`
+  const found: Finding[] = []
+  if (restart !== 'always')
+    found.push(
+      warns(
+        name,
+        `systemd does not always restart ${unit}`,
+        'a leader that loses the lead ends its process, and expects systemd to restart it',
+        `write Restart=always below [Service] of ${unit}, then: systemctl daemon-reload`,
+        seen(`Restart=${restart || 'no'}`),
+      ),
+    )
+  if (unitFileState === 'disabled')
+    found.push({
+      ...warns(
+        name,
+        `a reboot does not start ${unit}`,
+        'after the next reboot of its host the member stays down',
+        `systemctl enable ${unit}`,
+        seen('UnitFileState=disabled'),
+      ),
+      fix: { commands: [enableUnit(unit).argv], undo: `systemctl disable ${unit}` },
+    })
+  if (limitInterval !== '' && limitInterval !== '0')
+    found.push(
+      warns(
+        name,
+        `after ${limitBurst} starts within ${limitInterval} systemd leaves ${unit} down`,
+        'members may restart several times while the cluster elects a leader',
+        `write StartLimitIntervalSec=0 below [Unit] of ${unit}, then: systemctl daemon-reload`,
+        seen(`StartLimitIntervalUSec=${limitInterval}, StartLimitBurst=${limitBurst}`),
+      ),
+    )
+  if (restarts >= restartsMax)
+    found.push(
+      warns(
+        name,
+        `systemd has restarted ${unit} ${restarts} times`,
+        'the member was down each time, and if it led, the chain paused',
+        `read its last lines: journalctl -u ${unit} > FILE; evha explain-log FILE`,
+        seen(`NRestarts=${restarts}`),
+      ),
+    )
+  return found
+}
+
+/** Predicts from the bytes per block so far; a chain younger than a day is no basis for that. */
+function diskFindings(name: string, { dataBytes, freeBytes }: Upkeep, pace: Pace): Finding[] {
+  const ageDays = (pace.head * pace.blockTimeMs) / dayMs
+  if (ageDays < 1 || dataBytes === 0) return []
+  const bytesPerDay = dataBytes / ageDays
+  const days = freeBytes / bytesPerDay
+  if (days >= roomDaysMin) return []
+  const full = new Date(pace.nowMs + days * dayMs).toISOString().slice(0, 10)
+  return [
+    warns(
+      name,
+      `its disk will be full about ${full}`,
+      'a node that cannot write stops; if that happens on a quorum, the chain stops',
+      'give the disk more room',
+      `${freeBytes} bytes are free, the data has grown by ${Math.round(bytesPerDay)} bytes a day`,
+    ),
+  ]
+}
+
+function openRpc({ host, config, ground }: MemberLook): Finding[] {
+  const { port } = config.rpc
+  if (!ground.listening.includes(`*:${port}`)) return []
+  return [
+    notes(
+      host.spec.name,
+      `its RPC answers on every address of the host, port ${port}`,
+      "anybody who can reach the port can read the chain and the node's state",
+      `limit the port with a firewall; evha itself uses SSH`,
+      `a socket listens on *:${port}`,
+    ),
+  ]
+}

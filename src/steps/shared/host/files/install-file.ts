@@ -1,0 +1,45 @@
+import { hash } from 'node:crypto'
+import type { FileToSend } from '../../../../remote/remote.ts'
+import { must, stuck } from '../../run-command.ts'
+import type { CommonContext, Host } from '../../step.ts'
+import { digests, makeDirs, readDigests } from './files.ts'
+
+/** A file that evha lays. */
+export interface LaidFile {
+  readonly path: string
+  readonly text: string
+  readonly mode: number
+  readonly owner: string
+}
+
+/** The first of these files that is missing or different; null when all are right. */
+export async function notAsLaid(
+  context: CommonContext,
+  host: Host,
+  files: readonly LaidFile[],
+): Promise<string | null> {
+  const found = readDigests(await must(context, host, digests(files.map((file) => file.path))))
+  return files.find((file) => found.get(file.path) !== hash('sha256', file.text))?.path ?? null
+}
+
+/** Lays files one after the other, directories first. */
+export async function layInOrder(
+  context: CommonContext,
+  host: Host,
+  files: readonly (Omit<LaidFile, 'text'> & { readonly text: FileToSend['content'] })[],
+): Promise<void> {
+  const { spec, remote } = host
+  const dirs = [...new Set(files.map((file) => file.path.replace(/\/[^/]*$/, '')))]
+  await must(context, host, makeDirs('0755', '', dirs))
+  for (const file of files) {
+    const sent = await remote.send(
+      { content: file.text, mode: file.mode, ...(file.owner === '' ? {} : { owner: file.owner }) },
+      file.path,
+      context.signal,
+    )
+    if (sent.kind !== 'finished' || sent.exitCode !== 0)
+      throw stuck(
+        `${spec.name}: ${file.path} could not be written: ${sent.kind === 'finished' ? sent.stderr.trim() : sent.message}`,
+      )
+  }
+}

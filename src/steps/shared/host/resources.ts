@@ -1,0 +1,78 @@
+import { dirname } from 'node:path'
+import { reads, sh } from '../../../base/command.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
+import { signerPath } from './systemd/unit-files.ts'
+
+/** What a host offers to a node: room, rights, ports, clock. */
+export interface Ground {
+  /** Of home, Raft directory, evha and units: the nearest existing directories that cannot be written. */
+  readonly readOnly: readonly string[]
+  /** Free bytes by directory. */
+  readonly free: Readonly<Record<string, number>>
+  readonly userThere: boolean
+  /** Key and passphrase files that the service user cannot read. */
+  readonly unreadable: readonly string[]
+  /** Permission bits of the existing key and passphrase files, octal. */
+  readonly modes: Readonly<Record<string, string>>
+  /** Their owners. */
+  readonly owners: Readonly<Record<string, string>>
+  /** TCP sockets that listen, as `address:port`; `*` for every address. */
+  readonly listening: readonly string[]
+  readonly bootId: string
+  /** The NTP state from systemd; '' when it reports none. */
+  readonly ntp: string
+}
+
+/** One read-only look that prints `key value` lines. `user` is the service user, '' for root. */
+export function surveyGround(spec: NodeSpec, user: string) {
+  return reads(
+    'look at room, rights and ports',
+    sh(
+      'inspect-resources.sh',
+      { user, pass: spec.passphraseFile ?? '', signer: signerPath(spec) },
+      ...groundDirs(spec),
+    ),
+  )
+}
+
+/** The directories evha or the node writes to, each once. */
+export const groundDirs = (spec: NodeSpec): readonly string[] => {
+  // The key is set aside there by a rename.
+  const keyDir = spec.signerFile === undefined ? [] : [dirname(spec.signerFile)]
+  return [...new Set([spec.home, spec.raftDir, spec.paths.evha, spec.paths.units, ...keyDir])]
+}
+
+export function readGround(text: string): Ground {
+  const lines = text.split('\n').map((line) => line.split(' '))
+  const all = (key: string) => lines.filter(([name]) => name === key).map(([, ...rest]) => rest)
+  const one = (key: string) => all(key)[0]?.join(' ') ?? ''
+  return {
+    readOnly: [...new Set(all('readonly').map((words) => words.join(' ')))],
+    free: Object.fromEntries(all('free').map(([bytes, ...dir]) => [dir.join(' '), Number(bytes)])),
+    userThere: one('user') !== '',
+    unreadable: all('unreadable').map((words) => words.join(' ')),
+    modes: Object.fromEntries(all('mode').map(([mode = '', ...file]) => [file.join(' '), mode])),
+    owners: Object.fromEntries(all('owner').map(([owner = '', ...file]) => [file.join(' '), owner])),
+    listening: all('listen').flatMap(([hex = '']) => socketOf(hex) ?? []),
+    bootId: one('boot'),
+    ntp: one('ntp'),
+  }
+}
+
+/** `0100007F:1CA3` of /proc/net/tcp (proc(5): address in host byte order, port in hex) as `127.0.0.1:7331`. */
+function socketOf(hex: string): string | undefined {
+  const [, address = '', port = ''] = /^((?:[0-9A-F]{8}){1,4}):([0-9A-F]{4})$/.exec(hex) ?? []
+  if (address.length !== 8 && address.length !== 32) return undefined
+  const bytes = (address.match(/.{8}/g) ?? []).flatMap((word) => (word.match(/../g) ?? []).reverse())
+  const number = Number.parseInt(port, 16)
+  if (bytes.every((byte) => byte === '00')) return `*:${number}`
+  const isMapped =
+    bytes.length === 16 && bytes.slice(0, 12).join('') === '00000000000000000000ffff'.toUpperCase()
+  if (bytes.length === 4 || isMapped)
+    return `${bytes
+      .slice(-4)
+      .map((byte) => Number.parseInt(byte, 16))
+      .join('.')}:${number}`
+  const groups = bytes.join('').match(/.{4}/g) ?? []
+  return `${new URL(`http://[${groups.join(':')}]/`).hostname}:${number}`
+}

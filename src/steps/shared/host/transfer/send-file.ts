@@ -1,0 +1,31 @@
+import { reads } from '../../../../base/command.ts'
+import type { NodeSpec } from '../../../../runbook/node-spec.ts'
+import { stuck } from '../../run-command.ts'
+import type { Host, StepContext } from '../../step.ts'
+import { type ReceivedFile, receiveFile } from './receive-file.ts'
+
+/** A file of one host that others get unchanged. */
+export interface SentFile extends Pick<ReceivedFile, 'name' | 'sha256'> {
+  readonly path: string
+  /** Where it goes on a host, and who owns it there. */
+  readonly to: (spec: NodeSpec) => Omit<ReceivedFile, 'name' | 'sha256'>
+}
+
+/** Sends it through a pipe to all of them at once. Throws when it did not arrive whole. */
+export async function sendFile(
+  { hands, signal }: Pick<StepContext, 'hands' | 'signal'>,
+  from: Host,
+  hosts: readonly Host[],
+  { name, sha256, path, to }: SentFile,
+): Promise<void> {
+  const relayed = await hands.relay(
+    { remote: from.remote, command: reads(`read ${name}`, ['cat', '--', path], { sensitive: true }) },
+    hosts.map(({ spec, remote }) => ({
+      remote,
+      command: receiveFile({ name, sha256, ...to(spec) }),
+    })),
+    signal,
+  )
+  const failed = relayed.to.findIndex((end) => end.kind !== 'finished' || end.exitCode !== 0)
+  if (failed !== -1) throw stuck(`${hosts[failed]?.spec.name}: ${name} did not arrive whole`)
+}

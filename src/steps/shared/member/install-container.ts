@@ -1,0 +1,122 @@
+import { changes, reads, script } from '../../../base/command.ts'
+import { executionClientOf } from '../../../evnode/execution.ts'
+import { nodeCommand, parseUnit, type Unit } from '../../../evnode/unit/unit.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
+import { composeFile, containerDir, type ImageProgram } from '../container/compose-file.ts'
+import { containerFiles, launcherText, launcherVerbs, memberContainer } from '../container/launcher.ts'
+import { layInOrder } from '../host/files/install-file.ts'
+import { type MemberFacts, passphraseFileOf } from '../host/service-user.ts'
+import { ask, must, stuck } from '../run-command.ts'
+import { fact, type Host, type StepContext } from '../step.ts'
+
+/** An image has some GB at most; the slowest link that is worth a migration carries it in this time. */
+const copyTimeoutMs = 1_800_000
+
+interface Image extends ImageProgram {
+  /** `sha256:…`, the same on every host. */
+  readonly id: string
+}
+
+/** Lays what the member's container needs on a peer: the source's image, the launcher and a compose file. */
+export async function layContainer(context: StepContext<MemberFacts>, peer: Host, unit: Unit): Promise<void> {
+  const { spec } = peer
+  const image = await imageOf(context, context.source)
+  const known = await ask(
+    context,
+    peer,
+    reads('look for the image', ['docker', 'image', 'inspect', '--format', '{{.Id}}', image.image]),
+  )
+  if (known.stdout.trim() !== image.id) await copyImage(context, peer, image)
+  const files = [
+    passphraseFileOf(spec, fact(context, 'check').passphraseFile),
+    spec.execution?.jwtSecretFile ?? executionClientOf(nodeCommand(unit))?.jwtSecretFile ?? '',
+  ]
+  const text = composeFile(image, spec, files.filter(Boolean))
+  await layInOrder(context, peer, [
+    { path: spec.binary, text: launcherText, mode: 0o755, owner: '' },
+    { path: containerFiles(containerDir(spec)).compose, text, mode: 0o644, owner: '' },
+  ])
+}
+
+async function imageOf(context: StepContext<MemberFacts>, { spec, remote }: Host): Promise<Image> {
+  const about = reads('see which image the node runs', [spec.binary, launcherVerbs.about])
+  const [id = '', image = '', program = ''] = (await must(context, { spec, remote }, about)).trim().split(' ')
+  return { id, image, program }
+}
+
+async function copyImage(context: StepContext<MemberFacts>, peer: Host, { image, id }: Image): Promise<void> {
+  context.tell(`${peer.spec.name}: receiving the image ${image}`)
+  const { source } = context
+  const relayed = await context.hands.relay(
+    {
+      remote: source.remote,
+      command: reads('read the image', ['docker', 'save', image], { timeoutMs: copyTimeoutMs }),
+    },
+    [
+      {
+        remote: peer.remote,
+        command: changes(
+          'receive the image',
+          script(
+            'docker load --quiet >/dev/null\n[ "$(docker image inspect --format "{{.Id}}" "$1")" = "$2" ]',
+            image,
+            id,
+          ),
+          { timeoutMs: copyTimeoutMs },
+        ),
+      },
+    ],
+    context.signal,
+  )
+  const [end] = relayed.to
+  if (end?.kind !== 'finished' || end.exitCode !== 0)
+    throw stuck(`${peer.spec.name}: the image ${image} did not arrive whole`)
+}
+
+/** Makes the container of a member from its unit, so that the window only has to start it. */
+export async function makeContainer(
+  context: StepContext<MemberFacts>,
+  host: Host,
+  unitText: string,
+): Promise<void> {
+  const { binary } = host.spec
+  const words = nodeCommand(parseUnit(unitText)).given
+  await must(
+    context,
+    host,
+    changes(
+      `make the container ${memberContainer(containerDir(host.spec))}`,
+      ['xargs', '-0', binary, launcherVerbs.make],
+      {
+        stdin: words,
+        timeoutMs: 120_000,
+      },
+    ),
+  )
+}
+
+/**
+ * Removes the files of a member's container from a peer; the image stays. Does nothing when the node is a program of
+ * the host: then a compose file beside it belongs to the operator.
+ */
+export const removeContainer = ({ binary }: Pick<NodeSpec, 'binary'>) => {
+  const dir = containerDir({ binary })
+  return changes(
+    'remove the container of the member',
+    script(
+      `. program-bytes.sh
+name=$1 dir=$2 attached=$3 binary=$4
+if [ -e "$binary" ] && [ ! -e "$attached" ] && launches "$binary"; then
+  docker rm --force "$name" >/dev/null 2>&1 || :
+  # The launcher marks the directory as evha's, so it goes last.
+  for file in "$dir"/* "$dir"/.[!.]*; do [ "$file" = "$binary" ] || rm -rf -- "$file"; done
+  rm -rf -- "$dir"
+fi`,
+      memberContainer(dir),
+      dir,
+      containerFiles(dir).attached,
+      binary,
+    ),
+    { timeoutMs: 60_000 },
+  )
+}

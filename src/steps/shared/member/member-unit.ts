@@ -1,0 +1,20 @@
+import { withoutPermit } from '../../../evnode/unit/permit.ts'
+import { type RaftUnit, raftUnit } from '../../../evnode/unit/raft.ts'
+import { parseUnit, type Unit } from '../../../evnode/unit/unit.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
+import { isContained, withoutContainer } from '../container/contained.ts'
+import type { Host } from '../step.ts'
+
+/** Another member's unit with this node's own values. */
+export function memberUnit(good: Host, unit: Unit, spec: NodeSpec): RaftUnit {
+  const bare = parseUnit(withoutPermit(unit.text), unit.dropIns, unit.surroundings)
+  const made = raftUnit(bare, {
+    home: spec.home,
+    binary: spec.binary,
+    ...(spec.passphraseFile === undefined ? {} : { passphraseFile: spec.passphraseFile }),
+    ...(spec.user === undefined ? {} : { user: spec.user }),
+    address: { source: good.spec.address, own: spec.address },
+    ...(spec.execution === undefined ? {} : { execution: spec.execution }),
+  })
+  return { ...made, text: isContained(spec, unit) ? made.text : withoutContainer(made.text) }
+}

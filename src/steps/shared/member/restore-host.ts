@@ -1,0 +1,31 @@
+import { bringBefore } from '../host/files/before.ts'
+import { remove } from '../host/files/files.ts'
+import { ownDir, removeMade } from '../host/files/made.ts'
+import { fileExists } from '../host/files/swap.ts'
+import { type MemberFacts, serviceUser } from '../host/service-user.ts'
+import { reloadUnits } from '../host/systemd/systemd.ts'
+import { must, onEach } from '../run-command.ts'
+import type { Host, StepContext } from '../step.ts'
+import { removeEnvironment } from './copy-environment.ts'
+import { removeContainer } from './install-container.ts'
+import { endTrials } from './trial/trial.ts'
+
+/** Makes every host as it was before it got a member, file by file. A host without notes was not touched. */
+export async function bareAgain(context: StepContext<MemberFacts>, hosts: readonly Host[]): Promise<void> {
+  await onEach(hosts, async (host) => {
+    const { spec } = host
+    if (!(await fileExists(context, host, ownDir(spec)))) return
+    await must(context, host, endTrials(spec))
+    await must(context, host, removeEnvironment(spec))
+    await must(context, host, removeContainer(spec))
+    await restoreHost(context, host)
+    await must(context, host, remove('remove the directory of evha', [spec.paths.evha, spec.paths.run]))
+  })
+}
+
+/** Brings back what was there before and removes what was not. */
+export async function restoreHost(context: StepContext<MemberFacts>, host: Host): Promise<void> {
+  await must(context, host, bringBefore(host.spec))
+  await must(context, host, removeMade(host.spec, serviceUser(context, host.spec)))
+  await must(context, host, reloadUnits())
+}

@@ -1,0 +1,98 @@
+import { type Command, changes, script } from '../../../../base/command.ts'
+import { homeFiles } from '../../../../evnode/home.ts'
+import { permitDropInName } from '../../../../evnode/unit/permit.ts'
+import { aloneUnit, frameUnit } from '../../../../evnode/unit/trial.ts'
+import { parseUnit, type Unit, unitList } from '../../../../evnode/unit/unit.ts'
+import type { NodeSpec } from '../../../../runbook/node-spec.ts'
+import { holdsContainer } from '../../container/contained.ts'
+import { readFile } from '../../host/files/files.ts'
+import { serviceUser } from '../../host/service-user.ts'
+import { readUnit, reloadUnits, showUnit } from '../../host/systemd/systemd.ts'
+import {
+  configPath,
+  genesisPath,
+  nodeKeyPath,
+  signerPath,
+  staged,
+  unitPath,
+} from '../../host/systemd/unit-files.ts'
+import { must } from '../../run-command.ts'
+import type { Host } from '../../step.ts'
+import { sha256 } from '../source-files.ts'
+import { scratchOf, type TrialContext } from './trial.ts'
+
+/** The unit of a member in the two parts in which it is tried. */
+export interface OnTrial {
+  /** The unit without the node; null beside the live sequencer, which runs with the same lines. */
+  readonly frame: string | null
+  readonly alone: string
+  /** Commands that run before each start of the node; they also take time in the window. */
+  readonly hasCommandsBefore: boolean
+  /** sha256 over both parts; another digest means another unit. */
+  readonly digest: string
+}
+
+/** On a live sequencer, the member's unit and config are only staged until it starts as a member. */
+const isStaged = ({ source, facts, runbook }: TrialContext, host: Pick<Host, 'spec'>) =>
+  runbook.newChain === null && host.spec.name === source.spec.name && facts.startRest === undefined
+
+export async function unitOnTrial(context: TrialContext, host: Host): Promise<OnTrial> {
+  const { spec } = host
+  const unit = await futureUnit(context, host)
+  const besideLive = isStaged(context, host)
+  const tellsWhenUp = holdsContainer(unit)
+  const input = { name: spec.unit, home: scratchOf(spec), address: spec.address, besideLive, tellsWhenUp }
+  const frame = besideLive ? null : frameUnit(unit, input)
+  const alone = aloneUnit(unit, input)
+  return {
+    frame,
+    alone,
+    digest: sha256(`${frame ?? ''}\n${alone}`),
+    hasCommandsBefore: !besideLive && unitList(unit, 'Service', 'ExecStartPre').length > 0,
+  }
+}
+
+/**
+ * The future or present unit of the member with the drop-ins of others. Its permit is left out, because only the member
+ * needs it.
+ */
+async function futureUnit(context: TrialContext, host: Host): Promise<Unit> {
+  const { spec } = host
+  if (isStaged(context, host)) return parseUnit(await must(context, host, readFile(staged(spec).unit)))
+  const state = readUnit(await must(context, host, showUnit(spec.unit)))
+  // The trial must use what systemd will start in the window.
+  if (state.needsReload) await must(context, host, reloadUnits())
+  const paths = state.dropIns.filter(
+    (path) => path.includes(`/${spec.unit}.d/`) && !path.endsWith(permitDropInName),
+  )
+  const [text = '', ...dropIns] = await Promise.all(
+    [unitPath(spec), ...paths].map((path) => must(context, host, readFile(path))),
+  )
+  return parseUnit(
+    text,
+    paths.map((path, i) => ({ name: path.slice(path.lastIndexOf('/') + 1), text: dropIns[i] ?? '' })),
+  )
+}
+
+/** The config as the cluster will read it; key, genesis and node key are links, not copies. */
+export function layScratch(context: TrialContext, spec: NodeSpec): Command {
+  const there = homeFiles(scratchOf(spec))
+  return changes(
+    'write a scratch home',
+    script(
+      `scratch=$1 raft=$2 user=$3 config=$4 to=$5
+shift 5
+rm -rf "$scratch"
+mkdir -p "\${to%/*}" "$raft"
+cp "$config" "$to"
+while [ "$#" -gt 1 ]; do ln -s "$1" "$2"; shift 2; done
+if [ -n "$user" ]; then chown -R "$user" "$scratch" "$raft"; fi`,
+      scratchOf(spec),
+      spec.raftDir,
+      serviceUser(context, spec),
+      isStaged(context, { spec }) ? staged(spec).config : configPath(spec),
+      there.config,
+      ...[genesisPath(spec), there.genesis, nodeKeyPath(spec), there.nodeKey, signerPath(spec), there.signer],
+    ),
+  )
+}

@@ -1,0 +1,33 @@
+import { type Ground, readGround, surveyGround } from '../host/resources.ts'
+import { readUnit, showUnit, type UnitState } from '../host/systemd/systemd.ts'
+import { must } from '../run-command.ts'
+import type { CommonContext, Host } from '../step.ts'
+import { readSurvey, type Survey, surveyHost } from './survey.ts'
+
+/** What evha saw of one host. */
+export interface SeenHost {
+  readonly host: Host
+  readonly survey: Survey
+  readonly unit: UnitState
+  readonly ground: Ground
+}
+
+/** Looks at files, unit, room and rights of a host at once. `user` is the service user, '' for root. */
+export async function lookAtHost(context: CommonContext, host: Host, user: string): Promise<SeenHost> {
+  const { spec } = host
+  const [survey, unit, ground] = await Promise.all([
+    must(context, host, surveyHost(spec)),
+    must(context, host, showUnit(spec.unit)),
+    must(context, host, surveyGround(spec, user)),
+  ])
+  return { host, survey: readSurvey(survey), unit: readUnit(unit), ground: readGround(ground) }
+}
+
+/**
+ * How far a host's clock is off the source's, ms. Both were read within `tookMs`, so a smaller difference counts as
+ * none: this only has to find clocks that are seconds off.
+ */
+export function skewOf({ survey }: SeenHost, source: SeenHost | undefined, tookMs: number): number {
+  const off = source === undefined ? 0 : survey.clockMs - source.survey.clockMs
+  return Math.abs(off) <= tookMs ? 0 : off
+}

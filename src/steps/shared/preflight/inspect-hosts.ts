@@ -1,0 +1,105 @@
+import type { Unit } from '../../../evnode/unit/unit.ts'
+import { type Finding, type Found, tried } from '../finding.ts'
+import { isUp } from '../host/systemd/systemd.ts'
+import { must } from '../run-command.ts'
+import type { StepContext } from '../step.ts'
+import { clientInUnit } from './clients/execution-findings.ts'
+import { lookAtDocker } from './docker-findings.ts'
+import { hostFindings, peerFindings, sharedNodeKeys } from './findings.ts'
+import { lookAtHost, type SeenHost, skewOf } from './inspect-host.ts'
+import { lookAtNeeds } from './need-findings.ts'
+import { groundFindings, sameHost } from './resource-findings.ts'
+import { nodeProcesses, starterFindings } from './starters/starter-findings.ts'
+import { lookForStarters, readStarters, type Starters } from './starters/starters.ts'
+
+/** A host with everything on it that could start a node. */
+export interface Seen extends SeenHost {
+  readonly starters: Starters
+}
+
+/** The hosts that could be read, and how long that took. */
+export interface SeenHosts {
+  readonly seen: readonly Seen[]
+  readonly tookMs: number
+}
+
+/** Looks at all hosts at once; a host that cannot be read becomes a finding. */
+export async function lookAtHosts(context: StepContext, findings: Finding[]): Promise<SeenHosts> {
+  const beganMs = context.now()
+  const looks = await Promise.all(
+    context.nodes.map((host) =>
+      tried(findings, host, async (): Promise<Seen> => {
+        const [seen, starters] = await Promise.all([
+          lookAtHost(context, host, host.spec.user ?? ''),
+          must(context, host, lookForStarters(host.spec)),
+        ])
+        return { ...seen, starters: readStarters(starters) }
+      }),
+    ),
+  )
+  return { seen: looks.filter((one) => one !== null), tookMs: context.now() - beganMs }
+}
+
+/** Hosts on which a process runs the node outside its unit; what it does there is unknown. */
+export const besideUnits = (seen: readonly Seen[]): ReadonlySet<string> =>
+  new Set(
+    seen
+      .filter(({ host, unit, starters }) => !isUp(unit) && nodeProcesses(host.spec, starters).length > 0)
+      .map(({ host }) => host.spec.name),
+  )
+
+/**
+ * What is wrong on each host, alone and beside the others. `live`: the sequencer's unit. `apart`: hosts whose only
+ * finding is another one.
+ */
+export function seenFindings(
+  { source, runbook }: StepContext,
+  { seen, tookMs }: SeenHosts,
+  live: Unit | null,
+  apart: ReadonlySet<string>,
+): Found[] {
+  const here = seen.find(({ host }) => host === source)
+  const homes = runbook.nodes.map(({ home }) => home)
+  const isEvm = live !== null && clientInUnit(live) !== null
+  return [
+    ...sameHost(seen),
+    ...seen
+      .filter(({ host }) => !apart.has(host.spec.name))
+      .flatMap((one) => {
+        const { survey, unit, ground, starters } = one
+        const { spec } = one.host
+        return [
+          ...groundFindings(spec, ground, spec.user ?? '', one === here),
+          ...starterFindings(spec, starters, unit, homes),
+          ...hostFindings(spec, survey, skewOf(one, here, tookMs)),
+          ...(one === here || here === undefined
+            ? []
+            : peerFindings(spec, survey, unit, here.survey, runbook, isEvm)),
+        ]
+      }),
+    ...sharedNodeKeys(
+      // The source comes first, so that a peer with the same key gets the new one.
+      Object.fromEntries(
+        seen
+          .toSorted((one, other) => Number(other === here) - Number(one === here))
+          .map(({ host, survey }) => [host.spec.name, survey.nodeKeyPublic]),
+      ),
+    ),
+  ]
+}
+
+/** What the sequencer's unit needs and a host lacks. */
+export async function unitFindings(
+  context: StepContext,
+  findings: Finding[],
+  seen: readonly Seen[],
+  live: Unit,
+): Promise<Finding[]> {
+  const found = await Promise.all(
+    seen.flatMap(({ host }) => [
+      tried(findings, host, () => lookAtNeeds(context, host, live, host.spec.user ?? '')),
+      tried(findings, host, () => lookAtDocker(context, host, live)),
+    ]),
+  )
+  return found.flatMap((one) => one ?? [])
+}

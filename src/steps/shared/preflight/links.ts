@@ -1,0 +1,138 @@
+import { EvhaError } from '../../../base/errors.ts'
+import type { Remote } from '../../../remote/remote.ts'
+import { hostPort } from '../../../runbook/address.ts'
+import { blocks, type Finding, warns } from '../finding.ts'
+import type { CommonContext, Host, NodesContext, StepContext } from '../step.ts'
+
+/** A dropped packet gets no answer; a reachable host answers or refuses at once. */
+export const linkTimeoutMs = 4_000
+
+/**
+ * Tries every directed link between hosts, for Raft and P2P, with a connection that the host's own sshd opens. A
+ * refusing port proves the link, because nothing listens there yet. A firewall that drops packets gives no answer.
+ */
+export async function linkFindings(
+  context: NodesContext,
+  p2pPortOf: (host: Host) => number,
+): Promise<Finding[]> {
+  const { nodes } = context
+  const late = context.sleep(linkTimeoutMs).then(() => 'no answer')
+  const tried = nodes.flatMap((from) =>
+    nodes
+      .filter((to) => to !== from)
+      .flatMap((to) =>
+        [['Raft', to.spec.raftPort] as const, ['P2P', p2pPortOf(to)] as const].map(async ([what, port]) => {
+          const why = await whyNoLink(from, { host: to.spec.address, port }, late)
+          return why === null ? null : finding(from, to, what, port, why)
+        }),
+      ),
+  )
+  const found = (await Promise.all(tried)).filter((one) => one !== null)
+  // An sshd that forbids forwarding says so for each of its links; once is enough.
+  return [...new Map(found.map((one) => [`${one.host} ${one.what}`, one])).values()]
+}
+
+/**
+ * Peers whose sshd the source cannot reach; their data will go through the workstation. The port is the one that evha
+ * dials. Only the host knows a port that is forwarded on the way; that one is tried when it is needed.
+ */
+export async function seedingFindings(context: StepContext): Promise<Finding[]> {
+  const { source, nodes, runbook } = context
+  if (runbook.copy.via === 'relay' || !nodes.includes(source)) return []
+  const late = context.sleep(linkTimeoutMs).then(() => 'no answer')
+  const found = await Promise.all(
+    nodes
+      .filter((to) => to !== source)
+      .map(async (to) => {
+        const { port } = await to.remote.sshd()
+        const { address } = to.spec
+        const why = await whyNoLink(source, { host: address, port }, late, 'refused')
+        // The findings of the links already say so.
+        if (why === null || /prohibited/.test(why)) return []
+        return warns(
+          source.spec.name,
+          `it cannot reach the sshd of ${to.spec.name} on ${hostPort(address, port)} (${why})`,
+          'the data for it passes through this workstation, at its bandwidth, instead of from host to host',
+          `open TCP ${port} from ${source.spec.address} to ${address}; or write \`copy.via: relay\` into the runbook`,
+          `a connection from there to ${hostPort(address, port)}: ${why}`,
+        )
+      }),
+  )
+  return found.flat()
+}
+
+function finding(from: Host, to: Host, what: string, port: number, why: string): Finding {
+  const { address } = to.spec
+  return /prohibited/i.test(why)
+    ? blocks(
+        from.spec.name,
+        'its sshd forwards no connections',
+        'evha talks to the node through them',
+        'sshd_config: AllowTcpForwarding yes (or local) for this login, then systemctl reload ssh',
+        `it refused to open a connection to ${hostPort(address, port)}: ${why}`,
+      )
+    : blocks(
+        from.spec.name,
+        `it cannot reach ${to.spec.name} on ${hostPort(address, port)} (${why})`,
+        `members talk ${what} to each other in both directions`,
+        `open TCP ${port} from ${from.spec.address} to ${address} in the firewalls between them`,
+        `a connection from there to ${hostPort(address, port)}: ${why}`,
+      )
+}
+
+/** null when the link works, else the reason in a few words. `refusal` is the result for a port that refuses. */
+async function whyNoLink(
+  from: Pick<Host, 'remote'>,
+  to: { readonly host: string; readonly port: number },
+  late: Promise<string>,
+  refusal: string | null = null,
+): Promise<string | null> {
+  const opened = from.remote.tunnel(to).then(
+    (stream) => {
+      stream.destroy()
+      return null
+    },
+    (thrown: unknown) => {
+      if (!(thrown instanceof EvhaError)) throw thrown
+      if (thrown.kind !== 'failed') throw thrown
+      return refusedIn(thrown.message, to.host) ?? refusal
+    },
+  )
+  return Promise.race([opened, late])
+}
+
+/** Whether that port answers a host, open or closed. `late` ends the wait. */
+export const answers = async (
+  from: Remote,
+  to: { readonly host: string; readonly port: number },
+  late: Promise<unknown>,
+) =>
+  (await whyNoLink(
+    { remote: from },
+    to,
+    late.then(() => 'no answer'),
+  )) === null
+
+/** Whether something listens there, seen from a host. */
+export const isOpen = async (
+  context: CommonContext,
+  from: Host,
+  to: { readonly host: string; readonly port: number },
+) =>
+  (await whyNoLink(
+    from,
+    to,
+    context.sleep(linkTimeoutMs).then(() => 'no answer'),
+    'refused',
+  )) === null
+
+/**
+ * sshd's own words for why it could not connect. A plain refusal came from the other host. When its own kernel refuses
+ * at once, by a route or a firewall, sshd only says "open failed"; on loopback that is a closed port.
+ */
+function refusedIn(message: string, host: string): string | null {
+  const known = /prohibited|timed out|no route to host|unreachable|no answer/i.exec(message)
+  if (known !== null) return known[0].toLowerCase()
+  const loopback = host.startsWith('127.') || host === '::1'
+  return !loopback && /open failed/i.test(message) ? 'refused by its own routes or firewall' : null
+}

@@ -1,0 +1,205 @@
+import { hostPort } from '../../../runbook/address.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
+import { blocks, type Finding, type Found, warns, whereIdle } from '../finding.ts'
+import type { Ground } from '../host/resources.ts'
+
+/** Room for the journal of the run, staged files, old Raft directories, and a Raft directory with its snapshots. */
+const roomBytes = 64 * 1024 * 1024
+
+/** What is wrong with room, ports, clock and key files of one host. `user` is the service user, '' for root. */
+export function groundFindings(spec: NodeSpec, ground: Ground, user: string, isSource: boolean): Found[] {
+  return [
+    ...roomFindings(spec, ground),
+    ...keyFindings(spec, ground, user, isSource),
+    ...portFindings(spec, ground, isSource),
+    ...unkeptClock(spec, ground),
+  ]
+}
+
+/** Directories that cannot be written, or have no room. */
+export function roomFindings(spec: NodeSpec, ground: Ground): Found[] {
+  return [
+    ...ground.readOnly.map((dir) =>
+      blocks(
+        spec.name,
+        `${dir} cannot be written`,
+        'the file system is read-only, or the login may not write there',
+        `mount -o remount,rw ${dir}; or name another directory in the runbook`,
+        `test -w ${dir} fails`,
+      ),
+    ),
+    ...Object.entries(ground.free)
+      .filter(([dir, bytes]) => bytes < roomBytes && !ground.readOnly.includes(dir))
+      .map(([dir, bytes]) =>
+        blocks(
+          spec.name,
+          `only ${bytes} bytes are free at ${dir}`,
+          'if the disk fills up in the window, the cutover fails',
+          `make room: at least ${roomBytes} bytes; df -h ${dir}`,
+          `df -P ${dir}`,
+        ),
+      ),
+  ]
+}
+
+/** A clock that nothing keeps in sync. */
+export function unkeptClock({ name }: NodeSpec, { ntp }: Ground): Found[] {
+  if (ntp === 'yes') return []
+  return [
+    warns(
+      name,
+      ntp === 'no' ? 'NTP does not keep its clock' : 'it is unknown whether NTP keeps its clock',
+      'if the clocks drift apart, the leader or its followers stop',
+      ntp === 'no'
+        ? 'timedatectl set-ntp true; then check that it reaches a time server'
+        : 'check that a time service runs: timedatectl; if that does not say: systemctl status systemd-timesyncd chrony ntp',
+      `timedatectl show: ${ntp === '' ? 'no answer' : `NTPSynchronized=${ntp}`}`,
+    ),
+  ]
+}
+
+/** Key and passphrase files that the service user cannot read, or others can. */
+export function keyFindings(spec: NodeSpec, ground: Ground, user: string, isSource: boolean): Found[] {
+  return [
+    ...openKeys(spec, ground, user),
+    ...passphraseWithoutUser(spec, ground, user),
+    ...ground.unreadable.map((file) => closedKey(spec, ground, user, file, isSource)),
+  ]
+}
+
+function openKeys(spec: NodeSpec, ground: Ground, user: string): Found[] {
+  return Object.entries(ground.modes)
+    .filter(([, mode]) => /[1-7]$|[1-7].$/.test(mode.slice(-2)))
+    .map(([file, mode]) => ({
+      ...warns(
+        spec.name,
+        `${file} has mode ${mode}`,
+        'other users of the host can read or change the file, and sign for the chain',
+        `chmod 600 ${file}`,
+        `stat -c %a ${file}: ${mode}, its owner is ${ground.owners[file]}`,
+      ),
+      // Only the owner keeps access after this; a node that is not the owner may read the file through its group.
+      ...(ground.owners[file] === (user === '' ? 'root' : user)
+        ? { fix: { commands: [['chmod', '600', file] as const], undo: `chmod ${mode} ${file}` } }
+        : {}),
+    }))
+}
+
+function passphraseWithoutUser(spec: NodeSpec, ground: Ground, user: string): Found[] {
+  const file = spec.passphraseFile ?? ''
+  if (file === '' || ground.userThere || ground.modes[file] === undefined) return []
+  const useradd = [
+    'useradd',
+    '--system',
+    '--home-dir',
+    spec.home,
+    '--no-create-home',
+    '--shell',
+    '/usr/sbin/nologin',
+    user,
+  ] as const
+  return [
+    {
+      ...blocks(
+        spec.name,
+        `the user ${user} does not exist, so it cannot own ${file}`,
+        'the node could not read its passphrase',
+        `${useradd.join(' ')} && chown ${user} ${file}`,
+        `id -u ${user} fails`,
+      ),
+      fix: {
+        commands: [useradd, ['chown', user, file]],
+        undo: `chown ${ground.owners[file]} ${file} && userdel ${user}`,
+      },
+    },
+  ]
+}
+
+function closedKey(spec: NodeSpec, ground: Ground, user: string, file: string, isSource: boolean): Finding {
+  const [mode, owner] = [ground.modes[file], ground.owners[file]]
+  return {
+    ...blocks(
+      spec.name,
+      `${user} cannot read ${file}`,
+      'the node runs as that user',
+      `chown ${user} ${file} && chmod 600 ${file}; its directories must be searchable for that user: namei -l ${file}`,
+      `runuser -u ${user} -- test -r ${file} fails; its owner is ${owner}, its mode ${mode}`,
+    ),
+    // No automatic cure on the source, where another user may read the file today.
+    ...(isSource
+      ? {}
+      : {
+          fix: {
+            commands: [
+              ['chown', user, file],
+              ['chmod', '600', file],
+            ],
+            undo: `chown ${owner} ${file} && chmod ${mode} ${file}`,
+          },
+        }),
+  }
+}
+
+/** The source's P2P and RPC ports belong to the live node; a running peer is another finding. */
+export function portFindings(spec: NodeSpec, ground: Ground, isSource: boolean): Found[] {
+  return takenPorts(spec.name, ground, [
+    ['Raft', spec.address, spec.raftPort],
+    ...(isSource || spec.p2pPort === undefined ? [] : [['P2P', spec.address, spec.p2pPort] as const]),
+    ...(isSource ? [] : [['RPC', spec.rpc.host, spec.rpc.port] as const]),
+  ])
+}
+
+/** The wanted ports of a host on which something already listens. */
+export function takenPorts(
+  name: string,
+  ground: Pick<Ground, 'listening'>,
+  wanted: readonly (readonly [what: string, host: string, port: number])[],
+): Found[] {
+  return wanted
+    .filter(([, host, port]) =>
+      ground.listening.some((socket) => socket === `*:${port}` || socket === hostPort(host, port)),
+    )
+    .map(([what, host, port]) =>
+      whereIdle(
+        `ss -ltnp 'sport = :${port}' shows the process; end it, or name another port in the runbook`,
+        blocks(
+          name,
+          `another process already listens on ${hostPort(host, port)}`,
+          `the node needs it for ${what}`,
+          `ss -ltnp 'sport = :${port}' shows the process; name another port in the runbook`,
+          '/proc/net/tcp lists a listening socket there',
+        ),
+      ),
+    )
+}
+
+/** Two names for one host are not two hosts: it would hold two votes and get its files twice. */
+export function sameHost(
+  hosts: readonly { readonly host: { readonly spec: NodeSpec }; readonly ground: Ground }[],
+): Found[] {
+  const seen = new Map<string, NodeSpec>()
+  return hosts.flatMap(({ host: { spec }, ground: { bootId } }) => {
+    if (bootId === '') return []
+    const found: Found[] = []
+    for (const [what, path] of [
+      ['home', spec.home],
+      ['unit', `${spec.paths.units}/${spec.unit}`],
+      ['directory of evha', spec.paths.evha],
+    ] as const) {
+      const key = `${bootId} ${path}`
+      const other = seen.get(key)
+      if (other === undefined) seen.set(key, spec)
+      else if (found.length === 0)
+        found.push(
+          blocks(
+            spec.name,
+            `it is the same host as ${other.name}, with the same ${what} (${path})`,
+            "one host must not count twice for a quorum, and the two nodes would overwrite each other's files",
+            'name another host; or, if the nodes must share a host, give each its own home, unit, rpc, ports and paths',
+            `the boot id is ${bootId} on both`,
+          ),
+        )
+    }
+    return found
+  })
+}

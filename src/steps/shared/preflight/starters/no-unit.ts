@@ -1,0 +1,69 @@
+import { blocked, usage } from '../../../../base/errors.ts'
+import { unitOfProcess } from '../../../../evnode/unit/of-process.ts'
+import { readUnit, showUnit } from '../../host/systemd/systemd.ts'
+import { unitPath } from '../../host/systemd/unit-files.ts'
+import { must } from '../../run-command.ts'
+import type { Host, StepContext } from '../../step.ts'
+import { isInContainer, leaveContainer, nodeProcesses } from './starter-findings.ts'
+import { type HostProcess, lookForStarters, readStarters } from './starters.ts'
+
+/** A unit for a source without one, and the commands that make systemd run it. */
+export interface UnitForProcess {
+  readonly text: string
+  readonly next: readonly string[]
+}
+
+/** Throws EvhaError 'blocked' when systemd has no such unit on the source, and says what runs there instead. */
+export async function refuseWithoutUnit(context: StepContext, source: Host): Promise<void> {
+  const { name, unit } = source.spec
+  if (readUnit(await must(context, source, showUnit(unit))).load !== 'not-found') return
+  const [one, ...more] = await processesOn(context, source)
+  const noUnit = `${name}: systemd has no unit ${unit}`
+  const rightOne = 'name the right unit in the runbook: node.unit'
+  if (one === undefined)
+    throw blocked(
+      `${noUnit}, and no process runs a node on ${source.spec.home}`,
+      `${rightOne}, or the right home: node.home`,
+    )
+  if (isInContainer(one))
+    throw blocked(`${noUnit}; process ${one.pid} runs the node in a container`, leaveContainer)
+  if (more.length > 0)
+    throw blocked(
+      `${noUnit}; ${1 + more.length} processes run the node: ${[one, ...more].map(({ pid }) => pid).join(', ')}`,
+      'only one may run this node. Find out which one signs, and what started the others: ps -f',
+    )
+  throw blocked(
+    `${noUnit}; process ${one.pid} of ${one.user} runs the node without one`,
+    `${rightOne}; or let evha write a unit from that process: evha check ${context.runbook.path} --unit-file ${unit}`,
+  )
+}
+
+/**
+ * Writes a unit from the one process that runs the node. Throws EvhaError 'usage' when the unit exists or there is no
+ * single such process.
+ */
+export async function unitForProcess(context: StepContext): Promise<UnitForProcess> {
+  const { source } = context
+  const { name, unit } = source.spec
+  if (readUnit(await must(context, source, showUnit(unit))).load !== 'not-found')
+    throw usage(`${name} has the unit ${unit} already`, `systemctl cat ${unit} shows it`)
+  const [one, ...more] = await processesOn(context, source)
+  if (one === undefined || more.length > 0 || isInContainer(one))
+    throw usage(
+      `evha cannot write a unit: ${name} has no single process that runs the node`,
+      `evha check ${context.runbook.path} shows what runs there`,
+    )
+  return {
+    text: unitOfProcess(one),
+    next: [
+      `read it; then copy it to ${name} as ${unitPath(source.spec)}`,
+      `on ${name}: systemctl daemon-reload`,
+      `on ${name}: kill -INT ${one.pid}    # the chain stands still from here`,
+      `on ${name}: systemctl enable --now ${unit}    # once process ${one.pid} is gone`,
+    ],
+  }
+}
+
+async function processesOn(context: StepContext, source: Host): Promise<readonly HostProcess[]> {
+  return nodeProcesses(source.spec, readStarters(await must(context, source, lookForStarters(source.spec))))
+}

@@ -1,0 +1,99 @@
+import { reads, sh } from '../../../base/command.ts'
+import { homeFiles } from '../../../evnode/home.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
+import { type Binary, readBinary } from '../host/binary.ts'
+import { leftBehindWords } from '../host/files/left-behind.ts'
+import { lockDir } from '../host/files/tree.ts'
+import { configPath, genesisPath, nodeKeyPath, signerPath, unitPath } from '../host/systemd/unit-files.ts'
+
+/** The result of one look at a host. Empty text: the thing does not exist. */
+export interface Survey {
+  readonly missingTools: readonly string[]
+  readonly gnuTar: boolean
+  readonly binarySha256: string
+  readonly binaryVersion: string
+  readonly knownFlags: Binary['knownFlags']
+  readonly unitThere: boolean
+  readonly configThere: boolean
+  readonly raftDirThere: boolean
+  readonly genesisSha256: string
+  readonly signerSha256: string
+  /** base64; the private half never leaves the host. */
+  readonly signerPublic: string
+  /** The file is a mount of its own, so nothing can move it. */
+  readonly signerIsMount: boolean
+  readonly nodeKeyPublic: string
+  readonly passphraseThere: boolean
+  readonly storeThere: boolean
+  /** The data directory has any content. */
+  readonly anyDataThere: boolean
+  /** Paths that a rollback left there, untouched since: the unit, evnode.yaml and the data. */
+  readonly leftBehind: readonly string[]
+  /** Bytes on the disk, without holes. */
+  readonly dataBytes: number
+  /** Files and directories of the data. */
+  readonly dataFiles: number
+  readonly freeBytes: number
+  /** The host's clock, epoch ms. */
+  readonly clockMs: number
+}
+
+/** The programs that a host must have besides a POSIX sh. */
+const tools =
+  'tar cmp find grep ls xargs sort stat sha256sum flock setsid fallocate mktemp sync systemctl journalctl systemd-id128'
+
+/** One read-only look: prints `key value` lines. */
+export function surveyHost(spec: NodeSpec) {
+  const [dropin, old] = leftBehindWords(spec)
+  return reads(
+    'look at the host',
+    sh('survey-host.sh', {
+      tools,
+      binary: spec.binary,
+      unit: unitPath(spec),
+      genesis: genesisPath(spec),
+      signer: signerPath(spec),
+      identity: nodeKeyPath(spec),
+      passphrase: spec.passphraseFile ?? '',
+      store: lockDir(spec),
+      data: homeFiles(spec.home).data,
+      config: configPath(spec),
+      raft: spec.raftDir,
+      dropin,
+      old,
+    }),
+    { timeoutMs: 60_000 },
+  )
+}
+
+export function readSurvey(text: string): Survey {
+  const lines = text.split('\n').map((line) => {
+    const at = line.indexOf(' ')
+    return at === -1 ? ([line, ''] as const) : ([line.slice(0, at), line.slice(at + 1).trim()] as const)
+  })
+  const value = (key: string) => lines.find(([name]) => name === key)?.[1] ?? ''
+  const binary = readBinary(text)
+  return {
+    missingTools: lines.filter(([name]) => name === 'missing').map(([, tool]) => tool),
+    gnuTar: value('tar') === 'gnu',
+    binarySha256: binary.sha256,
+    binaryVersion: binary.version,
+    knownFlags: binary.knownFlags,
+    unitThere: value('unit') !== '',
+    configThere: value('config') !== '',
+    raftDirThere: value('raft') !== '',
+    genesisSha256: value('genesis'),
+    signerSha256: value('signer'),
+    signerPublic: value('signer-public'),
+    signerIsMount: value('signer-mount') !== '',
+    nodeKeyPublic: value('nodekey'),
+    passphraseThere: value('passphrase') !== '',
+    storeThere: value('store') !== '',
+    anyDataThere: value('any-data') !== '',
+    leftBehind: lines.filter(([name]) => name === 'left').map(([, path]) => path),
+    dataBytes: Number(value('data')) || 0,
+    dataFiles: Number(value('files')) || 0,
+    freeBytes: Number(value('free')) || 0,
+    clockMs: Number(value('clock')) || 0,
+  }
+}

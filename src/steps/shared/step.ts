@@ -1,0 +1,168 @@
+import type { DaClient, DaOptions } from '../../evnode/da.ts'
+import type { NodeRpc } from '../../evnode/rpc/rpc.ts'
+import type { Remote } from '../../remote/remote.ts'
+import type { LoadedRunbook } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import type { Facts } from './facts.ts'
+import type { ListedAhead, Stores } from './host/listing/listed-stores.ts'
+import type { Hands } from './remote-ops.ts'
+import type { SeenWindows } from './window-figures.ts'
+
+/** A node of the runbook and the connection to its host. */
+export interface Host {
+  readonly spec: NodeSpec
+  readonly remote: Remote
+}
+
+/** The result of a whole round of the watch. A height signed twice is not a result: it ends the step. */
+export interface Watched {
+  /** DA was read up to its head. */
+  readonly daRead: boolean
+}
+
+/**
+ * What a step has seen on the hosts in this attempt, so that the next one need not ask again while the chain stands
+ * still. A step asks for whatever is missing here.
+ */
+export interface Fresh {
+  /** The stores, listed while the source stopped; the source's own once its guard held it. Never rejects. */
+  listed?: { readonly attempt: number; readonly ahead: Promise<ListedAhead | null> }
+  /**
+   * systemd's message when it refused to start the fenced unit, tried after the guard took the store. Rejects when it
+   * did not refuse.
+   */
+  fence?: { readonly attempt: number; readonly refusal: Promise<string> }
+  /** When the round over all hosts beside the warm start began, epoch ms. */
+  warm?: { readonly attempt: number; readonly roundAtMs: number }
+  /** The stores after the window's pass. */
+  stores?: { readonly attempt: number; readonly stores: Stores }
+}
+
+/** What work on hosts needs in every procedure. */
+export interface CommonContext {
+  /** '' outside of a run. */
+  readonly run: string
+  /** True in a dry run: commands that only read run; commands that change something are printed and count as done. */
+  readonly onPaper: boolean
+  readonly signal: AbortSignal
+  rpc(host: Host): NodeRpc
+  /** One line for the operator. */
+  tell(text: string): void
+  now(): number
+  sleep(ms: number): Promise<void>
+}
+
+/** The same with the nodes of the runbook. */
+export interface NodesContext extends CommonContext {
+  readonly runbook: LoadedRunbook
+  readonly nodes: readonly Host[]
+  readonly source: Host
+  /** floor(n / 2) + 1. */
+  readonly quorum: number
+}
+
+/**
+ * Everything that a step may look at or use. Steps keep nothing between two calls, because their facts come from the
+ * journal. `F` has the facts of the procedure by step name; by default those of the migration.
+ */
+export interface StepContext<F = Facts> extends NodesContext {
+  readonly attempt: number
+  readonly peers: readonly Host[]
+  readonly facts: Partial<F>
+  /** What the command line asked of the procedure when the run began; null when it asked nothing. */
+  readonly asked: unknown
+  /** Earlier windows, the best evidence first; only for the prediction. */
+  readonly seen: readonly SeenWindows[]
+  /** Epoch ms at which the budget of the open window ends; null outside the window. */
+  readonly windowDeadlineMs: number | null
+  /** The epoch of this process's lease; it rises with each process that continues the run. */
+  readonly epoch: number
+  readonly hands: Hands
+  /** DA through this host. */
+  da(host: Host, options: DaOptions): DaClient
+  /** Returns when a majority of the hosts has the whole journal; throws when none accepts it. */
+  journalKept(): Promise<void>
+  /** Returns when the run's watch has looked at all nodes and at DA once more. */
+  watched(): Promise<Watched>
+  /** Belongs to this process alone and starts empty. */
+  readonly fresh: Fresh
+  /**
+   * The operator's choice in advance for a rollback that cannot see everything: to continue without it, or to return to
+   * the cluster.
+   */
+  readonly chosen: 'unseen' | 'forward' | null
+  /** Progress of something; the next line replaces it. */
+  passing(text: string): void
+}
+
+/** The result of `verify`, which alone decides whether the step is done. */
+export type Verdict<T> =
+  | { readonly done: true; readonly output: T }
+  | { readonly done: false; readonly why: string }
+
+interface Parts<K extends string, Fact, F> {
+  readonly name: K
+  /** What the step will do, in words. */
+  plan(context: StepContext<F>): readonly string[]
+  /** Throws when the step must not be tried; reads only. */
+  precheck?(context: StepContext<F>): Promise<void>
+  /** Changes the hosts. Safe to repeat, because a resumed run may call it a second time. Returns what it measured. */
+  apply(context: StepContext<F>): Promise<Partial<Fact> | undefined>
+  /** Reads only. Settles an unknown outcome after a crash; `measured` exists only right after an `apply`. */
+  verify(context: StepContext<F>, measured?: Partial<Fact>): Promise<Verdict<Fact>>
+}
+
+interface Reversible {
+  readonly keepsJournal?: KeepsJournal
+}
+
+/**
+ * A majority of the hosts must have the journal before the step changes anything, so that another workstation that
+ * takes the run over knows that the step may have begun. `first`: the run waits for that before the step. `beside`: the
+ * step itself calls `journalKept`, beside other work and before its own point of no return, because the chain stands
+ * still meanwhile.
+ */
+export type KeepsJournal = 'first' | 'beside'
+
+interface Irreversible {
+  /** Why no way back leads from here. */
+  readonly irreversible: string
+  readonly keepsJournal: KeepsJournal
+}
+
+/** A step answers four questions; an irreversible one also says why it is. A way back is made of steps of its own. */
+export type Step<K extends keyof F & string, F = Facts> = Parts<K, F[K], F> & (Reversible | Irreversible)
+
+/** A step for each fact of a procedure; a missing one does not compile. */
+export type StepsOf<F> = { readonly [K in keyof F & string]: Step<K, F> }
+export type StepRegistry = StepsOf<Facts>
+
+/** The steps of any procedure by name, for the engine. */
+export type Steps = Readonly<Record<string, AnyStep>>
+export type AnyStep = Step<string, Record<string, unknown>>
+
+/** For steps that change nothing. */
+export const looksOnly = {
+  apply: () => Promise.resolve(undefined),
+}
+
+/** The fact of an earlier step. A missing one is a defect, because the machine's order guarantees it. */
+export function fact<F, K extends keyof F & string>(
+  context: Pick<StepContext<F>, 'facts'>,
+  name: K,
+): NonNullable<F[K]> {
+  const found = context.facts[name]
+  if (found === undefined || found === null) throw new Error(`the step ${name} left no fact`)
+  return found
+}
+
+/**
+ * How long a verify waits for what its apply has begun. After a crash nobody knows whether apply ran, so the wait is
+ * short then, and apply runs again.
+ */
+export const waitFor = (measured: unknown, timeoutMs: number): number =>
+  measured === undefined ? Math.min(soonMs, timeoutMs) : timeoutMs
+const soonMs = 2_000
+
+export const done = <T>(output: T): Verdict<T> => ({ done: true, output })
+export const notYet = (why: string): { readonly done: false; readonly why: string } => ({ done: false, why })

@@ -1,0 +1,60 @@
+import type { Report } from '../../run/api.ts'
+import { migration } from '../../run/procedures/migrate.ts'
+import type { FullReport } from '../../run/report/full-report.ts'
+import type { Row } from '../columns.ts'
+import { counted, duration, time } from '../figures.ts'
+import { outcomeSentence } from '../text/outcome.ts'
+
+/** The result of a run for a reader who does not know evha's terms. */
+export function resultSentence(full: Pick<FullReport, 'report' | 'source'>): string {
+  const { report } = full
+  const { chain, forks } = report
+  const came = report.procedure === migration.name ? results[report.outcome]?.(full) : undefined
+  const sentence = came === undefined ? outcomeSentence(report) : `The chain ${chain} ${came}.`
+  if (forks.length === 0) return sentence
+  return `${sentence} Blocks were signed twice, at ${forks.join(', ')}: this must be investigated.`
+}
+
+type Came = (full: Pick<FullReport, 'report' | 'source'>) => string
+
+/** The results of a migration; other procedures use their usual sentences. */
+const results: Readonly<Record<string, Came>> = {
+  migrated: ({ report }) =>
+    `went from one sequencer to a cluster of ${counted(report.nodesTotal, 'node')}${voting(report)}; it ${stoodStill(report)}`,
+  returned: (full) => `was not migrated yet; it ${stoodStill(full.report)}, and ${alone(full)}`,
+  aborted: (full) =>
+    full.report.standstills.length === 0
+      ? 'was not migrated: the run was aborted before the chain was stopped'
+      : `was not migrated; it ${stoodStill(full.report)}, and ${alone(full)}`,
+  rolledBack: (full) => `was rolled back and ${stoodStill(full.report)}: ${alone(full)}`,
+}
+
+const voting = ({ nodesVoting, nodesTotal }: Report): string =>
+  nodesVoting === null || nodesVoting === nodesTotal ? '' : `, of which ${nodesVoting} vote`
+
+/** The last standstill, because the result depends on it. */
+function stoodStill({ standstills }: Report): string {
+  const last = standstills.at(-1)?.durationMs ?? null
+  if (last === null) return 'stood still, for how long was not measured'
+  if (standstills.length === 1) return `stood still for ${duration(last)}`
+  return `stood still ${standstills.length} times, the last time for ${duration(last)}`
+}
+
+function alone({ report: { producing }, source }: Pick<FullReport, 'report' | 'source'>): string {
+  if (producing !== null && producing.by !== 'single') return producing.says
+  return `${producing?.node ?? source} produces alone again`
+}
+
+/** The run and the people behind it. */
+export function runRows({ report, by, nodes, resumed }: FullReport): Row[] {
+  const later = resumed.flatMap(({ evhaVersion }) => evhaVersion ?? [])
+  const until = report.endedAt === null ? ', not ended yet' : ` to ${time(report.endedAt)}`
+  return [
+    ['chain', report.chain],
+    ['date', `${time(report.startedAt)}${until}`],
+    ['run', report.run],
+    ['run by', by ?? 'not recorded'],
+    ['hosts', nodes.map(({ name, address }) => `${name} (${address})`).join(', ')],
+    ['evha', [...new Set([report.evhaVersion, ...later])].join(', then ')],
+  ]
+}

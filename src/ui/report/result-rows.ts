@@ -1,0 +1,171 @@
+import type { Report } from '../../run/api.ts'
+import { procedureNamed } from '../../run/procedure-in.ts'
+import type { Row } from '../columns.ts'
+import { duration, time } from '../figures.ts'
+
+const unknown = 'not measured'
+
+/**
+ * The figures of a run as label and value, the same in summary and report. After a rollback they are the rollback's.
+ */
+export function resultRows(report: Report): Row[] {
+  if (report.nodes !== undefined) return nodeRows(report, report.nodes)
+  if (report.rounds !== undefined) return roundRows(report, report.rounds)
+  if (report.repair !== undefined) return repairRows(report, report.repair)
+  if (report.outcome === 'rolledBack') return rollbackRows(report)
+  return [
+    // A chain that begins as a cluster has no old blocks, so there is no gap.
+    ...(procedureNamed(report.procedure).worksOn === 'nothing' ? [] : gapRows(report)),
+    ['voting', report.nodesVoting === null ? unknown : `${report.nodesVoting} of ${report.nodesTotal}`],
+    ['hash link', link(report.hashContinuity)],
+    ['heights signed twice', forks(report)],
+    ...clients(report),
+  ]
+}
+
+const gapRows = (report: Report): Row[] => [
+  ['last old height', number(report.lastOldHeight)],
+  ['first cluster height', number(report.firstClusterHeight)],
+  ['gap', span(report.gapMs)],
+  ["evha's own part", span(report.ownOverheadMs)],
+  ...(report.operatorWaitMs === 0
+    ? []
+    : ([['waited for you', `${duration(report.operatorWaitMs)} at the commit gate`]] satisfies Row[])),
+  ['gap predicted', span(report.predictedGapMs)],
+]
+
+/** A rolling restart, node by node. */
+function nodeRows(report: Report, nodes: NonNullable<Report['nodes']>): Row[] {
+  return [
+    ['restarted', `${nodes.filter(({ ok }) => ok).length} of ${report.nodesTotal}`],
+    ...nodes.map(
+      ({ node, led, gapMs, allVotingMs, ok }): Row => [
+        led ? `${node}, the leader` : node,
+        ok
+          ? `${duration(gapMs)} between two blocks at most; all voted again after ${span(allVotingMs)}`
+          : 'did not come back with the new files; it runs with the old ones again',
+      ],
+    ),
+    ['heights signed twice', report.forks.length === 0 ? 'none' : report.forks.join(', ')],
+  ]
+}
+
+/** A drill: its figures, the previous drill, then each round. */
+function roundRows(report: Report, rounds: NonNullable<Report['rounds']>): Row[] {
+  const { gap = null, allVoting = null, earlier = null } = report.drill ?? {}
+  return [
+    ['rounds', `${rounds.filter(({ ok }) => ok).length} after which every node voted again`],
+    ['gap', spreadText(gap)],
+    ['until all voted', spreadText(allVoting)],
+    ...(earlier === null
+      ? []
+      : ([
+          [
+            'the last drill',
+            `gap ${spreadText(earlier.gap)}; until all voted ${spreadText(earlier.allVoting)}`,
+          ],
+        ] satisfies Row[])),
+    ...rounds.map(
+      ({ node, by, led, gapMs, allVotingMs, ok }, i): Row => [
+        `${i + 1}. ${led ? `${node}, the leader` : node}`,
+        ok
+          ? `${by}: gap ${span(gapMs)}; all voted again after ${span(allVotingMs)}`
+          : `${by}: not every node came back`,
+      ],
+    ),
+    ['heights signed twice', report.forks.length === 0 ? 'none' : report.forks.join(', ')],
+  ]
+}
+
+const repairs = {
+  start: 'it was started',
+  raft: 'it got a new Raft directory and was started',
+  store: 'it got the store of another node and was started',
+  client: 'its execution client was brought to the head, it got the store of another node and was started',
+} as const
+
+function repairRows(report: Report, { found, done }: NonNullable<Report['repair']>): Row[] {
+  return [
+    ['what was wrong', found],
+    [
+      'what was done',
+      done === null ? 'nothing yet' : report.ok ? repairs[done] : 'not all of it: the node is not back',
+    ],
+    ['voting', report.nodesVoting === null ? unknown : `${report.nodesVoting} of ${report.nodesTotal}`],
+    ['heights signed twice', report.forks.length === 0 ? 'none' : report.forks.join(', ')],
+  ]
+}
+
+const spreadText = (spread: { readonly p50Ms: number; readonly p95Ms: number } | null) =>
+  spread === null ? unknown : `${duration(spread.p50Ms)}, p95 ${duration(spread.p95Ms)}`
+
+function rollbackRows(report: Report): Row[] {
+  const last = report.standstills.findLast(({ endedBy }) => endedBy === 'rollback')
+  const height = last?.lastHeight ?? null
+  return [
+    ['last cluster height', number(height)],
+    ['next height, alone', number(height === null ? null : height + 1)],
+    ['gap of the rollback', span(last?.durationMs ?? null)],
+    ['heights signed twice', forks(report)],
+    ...clients(report),
+  ]
+}
+
+const enders = {
+  cluster: 'then the cluster produced',
+  return: 'then the single sequencer produced again',
+  rollback: 'then the sequencer produced that a rollback left',
+} as const
+
+/** Every standstill of the chain, whatever the result of its attempt. */
+export const standstillRows = ({ standstills }: Report): Row[] =>
+  standstills.map(({ attempt, endedBy, lastHeight, lastBlockAt, durationMs }) => {
+    const since = lastBlockAt === null ? '' : ` from ${time(lastBlockAt)}`
+    const how = durationMs === null ? 'not measured' : `${duration(durationMs)}${since}`
+    const after = lastHeight === null ? '' : `, after block ${lastHeight}`
+    const end = endedBy === null ? 'no next block was seen' : enders[endedBy]
+    return [`stood still, attempt ${attempt}`, `${how}${after}; ${end}`]
+  })
+
+/** A run on an existing cluster copies no data, and had no single sequencer. */
+export const isOfCluster = ({ nodes, rounds, repair }: Report) =>
+  nodes !== undefined || rounds !== undefined || repair !== undefined
+
+/** True once the cluster was seen to produce; before that the figures belong to an attempt that went back. */
+export function hasResult(report: Report): boolean {
+  return (
+    report.firstClusterHeight !== null ||
+    report.outcome === 'rolledBack' ||
+    report.repair !== undefined ||
+    (report.nodes ?? report.rounds ?? []).length > 0
+  )
+}
+
+const number = (value: number | null) => (value === null ? unknown : String(value))
+const span = (ms: number | null) => (ms === null ? unknown : duration(ms))
+
+function link(continuity: boolean | null): string {
+  if (continuity === null) return unknown
+  return continuity ? 'unbroken' : 'BROKEN'
+}
+
+function clients({ clients: seen }: Report): Row[] {
+  if (seen === undefined) return []
+  const wrong = seen.flatMap(({ node, why }) => (why === null ? [] : [`${node}: ${why}`]))
+  return [
+    [
+      'execution clients',
+      [`${seen.length - wrong.length} of ${seen.length} have the chain`, ...wrong].join('; '),
+    ],
+  ]
+}
+
+/** An empty list means "none" only after a look, which comes when the cluster was seen to produce. */
+function forks({ forks: heights, firstClusterHeight }: Report): string {
+  if (heights.length > 0) return heights.join(', ')
+  return firstClusterHeight === null ? unknown : 'none'
+}
+
+/** Shown with all figures of a lab. */
+export const standInNote =
+  'The nodes were stand-ins of the embedded lab, so these figures do not apply to the real node.'

@@ -1,0 +1,24 @@
+import type { Attachment } from '../../run/attach/attach.ts'
+import { printable } from '../printable.ts'
+
+/** The plan of `evha attach`, shown before the question. */
+export function attachLines(shown: Attachment): string[] {
+  const { host, container, project, service, folder, unit, data, place } = shown
+  return [
+    `${host}: the sequencer runs in the container ${container} (service ${service} of the project ${project}, ${folder})`,
+    '',
+    `evha puts this container under ${unit}. The chain keeps running: evha stops and restarts nothing.`,
+    `  data       moves by one rename from ${data} to ${place}`,
+    `  starts     only ${unit} can start the container; docker start and docker compose up are refused`,
+    `  back with  evha attach ${host} --undo`,
+  ].map(printable)
+}
+
+/** The result of `evha attach`. */
+export function attachedText({ unit, container, rpc, directory }: Attachment): string {
+  return `${printable(unit)} holds the container ${printable(container)}; it was not stopped
+  log      journalctl -u ${printable(unit)}
+  RPC      ${printable(rpc)}
+  files    ${printable(directory)}
+`
+}

@@ -1,0 +1,50 @@
+import type { RunEnd } from '../../run/api.ts'
+import { wrap } from '../columns.ts'
+import { type Palette, plain } from '../style.ts'
+import { failureLines } from './failure.ts'
+import { isOnlyTold, isPointless } from './outcome.ts'
+
+/** The end of a command that drove a run: the failure, the log file, and the next command to type. */
+export interface EndFacts {
+  readonly end: Pick<RunEnd, 'outcome' | 'exitCode' | 'failure' | 'next'>
+  /** The run's log file, absolute. */
+  readonly log: string | null
+  /** True when the command only looked at a finished run. */
+  readonly untouched: boolean
+  /** True when somebody can be asked. */
+  readonly asks: boolean
+  /** The gate at which the run waits, if `--confirm` with its name is the way on. */
+  readonly gate?: string | null
+  /** No host was changed yet, so the operator may as well begin again, with a corrected runbook. */
+  readonly isFresh?: boolean
+}
+
+/** The last lines on stderr. */
+export function endLines(
+  facts: EndFacts,
+  palette: Palette = plain,
+  width = Number.POSITIVE_INFINITY,
+): string[] {
+  const { end, log, untouched } = facts
+  const lines: string[] = []
+  if (untouched) lines.push('this run is finished already; nothing was done')
+  if (end.failure !== null && !untouched) lines.push('', ...failureLines(end.failure, palette))
+  if (end.failure !== null && log !== null) lines.push(`log: ${log}`)
+  if (end.next === null || (!untouched && isPointless(end.failure))) return lines
+  // On its own line and never wrapped, so that it can be copied.
+  return [
+    ...lines,
+    ...wrap(isOnlyTold(end.next) ? 'the whole report:' : whyNext(facts), width),
+    `  ${end.next}`,
+  ]
+}
+
+function whyNext({ end, asks, gate, isFresh }: EndFacts): string {
+  if (end.exitCode === 4 && asks) return 'waiting for your approval at the gate. To be asked again, type:'
+  if (end.exitCode === 4)
+    return `waiting for your approval at the gate. At a terminal type this command; a script adds --confirm ${gate ?? 'GATE'}=CHAIN_ID, and the same for each later gate:`
+  if (end.outcome === 'returned') return 'the next attempt begins with:'
+  if (isFresh === true)
+    return 'continue with this; after a change of the runbook type your first command again instead:'
+  return 'continue with:'
+}

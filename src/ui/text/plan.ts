@@ -1,0 +1,134 @@
+import type { PlannedCommand } from '../../run/plan/command-recorder.ts'
+import type { PlannedState } from '../../run/plan/dry-run.ts'
+import type { Plan } from '../../run/plan/plan.ts'
+import type { PaperRun } from '../../run/plan/plan-procedure.ts'
+import { wrap } from '../columns.ts'
+import { counted } from '../figures.ts'
+import { printable } from '../printable.ts'
+import { withScriptNamed } from '../report/command-groups.ts'
+import { type Palette, plain } from '../style.ts'
+
+/** The plan on one screen: a line for each step, the irreversible points, and the number of changes in the configs. */
+export function planText(plan: Plan, width: number, palette: Palette = plain): string {
+  const changed = Object.entries(plan.diff).map(([node, { length }]) => `${node} ${length}`)
+  const lines = [
+    palette.strong(
+      `Plan: ${printable(plan.chain)}, from ${plan.source} alone to a Raft cluster of ${plan.nodes.length}`,
+    ),
+    `runbook ${printable(plan.runbook.path)}, at block ${plan.world.head.height}`,
+    '',
+    palette.strong('Steps'),
+    ...plan.states.flatMap((state) => wordLines({ ...state, words: [] }, width, palette)),
+    '',
+    palette.strong('Not known yet'),
+    ...plan.unknown.flatMap((sentence) => listed(printable(sentence), width)),
+    '',
+    palette.strong('Changes in evnode.yaml'),
+    ...wrap(`settings that change: ${changed.join(', ')}`, width - 2).map((line) => `  ${line}`),
+    `  Raft timing: ${printable(plan.timing)}`,
+  ]
+  return `${lines.join('\n')}\n`
+}
+
+/** Each step in words, and every changed line in the configs. */
+export function planDetails(plan: Plan, width: number, palette: Palette = plain): string {
+  const lines = [
+    palette.strong('In words'),
+    ...plan.states.flatMap((state) => wordLines(state, width, palette)),
+    '',
+    palette.strong('Changes in evnode.yaml, line by line'),
+    ...Object.entries(plan.diff).flatMap(([node, changed]) => [
+      `  ${node}`,
+      ...changed.map((line) => `    ${printable(line)}`),
+    ]),
+  ]
+  return `${lines.join('\n')}\n`
+}
+
+/** Each step of a plan with its exact commands, which may be thousands of lines. */
+export function commandsText({ states }: Pick<Plan, 'states'>, palette: Palette = plain): string {
+  const scripts: string[] = []
+  const steps = states.flatMap((state) => stepLines(state, scripts, palette))
+  const lines = [
+    palette.strong('Step by step, with the commands'),
+    ...steps,
+    ...scriptLines(scripts, palette),
+  ]
+  return `${lines.join('\n')}\n`
+}
+
+/** The plan of a procedure on a running cluster, in words only. */
+export function paperRunText(
+  { chain, procedure, states }: PaperRun,
+  width: number,
+  palette: Palette = plain,
+): string {
+  const lines = [
+    palette.strong(`Plan: ${procedure} of ${printable(chain)}`),
+    '',
+    palette.strong('In words'),
+    ...states.flatMap((state) => wordLines(state, width, palette)),
+  ]
+  return `${lines.join('\n')}\n`
+}
+
+const nameWidth = 18
+
+function wordLines(
+  { state, says, words, gate, irreversible }: PlannedState,
+  width: number,
+  palette: Palette,
+) {
+  const indent = ' '.repeat(nameWidth + 2)
+  const folded = (text: string) => wrap(printable(text), width - indent.length)
+  const asks = gate === null ? says : `asks you: ${says}`
+  const label = gate === null ? 'no way back' : 'if you approve'
+  const warned = irreversible === null ? [] : folded(`${label}: ${irreversible}`)
+  const [first = '', ...rest] = folded(asks)
+  return [
+    `  ${state.padEnd(nameWidth)}${first}`,
+    ...[...rest, ...words.flatMap(folded)].map((line) => indent + line),
+    ...warned.map((line) => indent + palette.warn(line)),
+  ]
+}
+
+function stepLines({ state, commands }: PlannedState, scripts: string[], palette: Palette): string[] {
+  if (commands.length === 0) return []
+  return ['', `  ${palette.strong(state)}`, ...commandLines(commands, scripts, palette)]
+}
+
+/** By their purpose; the same text for several hosts is listed once. */
+function commandLines(commands: readonly PlannedCommand[], scripts: string[], palette: Palette): string[] {
+  const purposes = new Map<string, Map<string, string[]>>()
+  for (const { host, says, text, mutates } of commands) {
+    const purpose = mutates ? says : `${says} (changes nothing)`
+    const short = withScriptNamed(text, scripts)
+    const texts = purposes.get(purpose) ?? new Map<string, string[]>()
+    purposes.set(purpose, texts)
+    texts.set(short, [...(texts.get(short) ?? []), host])
+  }
+  return [...purposes].flatMap(([purpose, texts]) => [
+    `    ${palette.dim(`# ${printable(purpose)}`)}`,
+    ...[...texts].flatMap(([text, hosts]) => [
+      `    ${hosts.join(', ')}:`,
+      ...text.split('\n').map((line) => `      ${printable(line)}`),
+    ]),
+  ])
+}
+
+function scriptLines(scripts: readonly string[], palette: Palette): string[] {
+  if (scripts.length === 0) return []
+  return [
+    '',
+    palette.strong(`The ${counted(scripts.length, 'script')} in them`),
+    ...scripts.flatMap((script, i) => [
+      '',
+      `  SCRIPT_${i + 1}`,
+      ...script.split('\n').map((line) => `    ${printable(line)}`),
+    ]),
+  ]
+}
+
+function listed(sentence: string, width: number): string[] {
+  return wrap(sentence, width - 4).map((line, i) => `${i === 0 ? '  - ' : '    '}${line}`)
+}

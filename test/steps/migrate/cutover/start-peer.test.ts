@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest'
+import { startingOf } from '../../../../src/steps/migrate/cutover/start-peer.ts'
+import type { Host, StepContext } from '../../../../src/steps/shared/step.ts'
+import { recording } from '../../../remote/recording.ts'
+import { nodeIn } from '../../shared/host/locally.ts'
+
+const peer: Host = { spec: nodeIn('/d'), remote: recording('node-2') }
+
+function firstLookAfter(trialMs: number): number | undefined {
+  const facts = { check: {}, smoke: { startMs: { [peer.spec.name]: trialMs } } }
+  return startingOf({ facts } as unknown as StepContext, peer).firstLookMs
+}
+
+test('evha looks at a starting member after a part of the time of its trial', () => {
+  expect(firstLookAfter(400)).toBe(100)
+})
+
+test('a slow trial does not put the first look behind the quickest start of the real node', () => {
+  expect(firstLookAfter(5_000)).toBeLessThan(250)
+})

@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest'
+import type { MemberStatus } from '../../../../src/steps/shared/cluster/members.ts'
+import { forkFindings } from '../../../../src/steps/shared/health/forks.ts'
+import type { CommonContext } from '../../../../src/steps/shared/step.ts'
+
+/** Members with these heights and the first forked block of each; Infinity for none. */
+function members(heights: readonly number[], forks: readonly number[]) {
+  const seen = heights.map(
+    (height, i) => ({ host: { spec: { name: `node-${i + 1}` } }, height }) as MemberStatus,
+  )
+  const context = {
+    rpc: ({ spec }: MemberStatus['host']) => ({
+      block: (height: number) => {
+        const from = forks[Number(spec.name.slice(5)) - 1] ?? Number.POSITIVE_INFINITY
+        return Promise.resolve({
+          kind: 'ok',
+          value: { hash: height >= from ? `${spec.name} ${height}` : `${height}` },
+        })
+      },
+    }),
+  } as unknown as CommonContext
+  return forkFindings(context, seen)
+}
+const never = Number.POSITIVE_INFINITY
+
+test('a member on a fork is named with its first block there, however old that is', async () => {
+  const [found, ...others] = await members([2_000_000, 2_000_001, 1_999_990], [never, never, 1_234])
+  expect(found).toMatchObject({ level: 'blocks', host: 'node-3', cure: 'evha repair RUNBOOK node-3' })
+  expect(found?.what).toContain('from block 1234 on')
+  expect(others).toEqual([])
+})
+
+test('no member is named when all agree, when none answers, and without a majority', async () => {
+  expect(await members([10, 11, 12], [never, never, never])).toEqual([])
+  expect(await members([], [])).toEqual([])
+  expect(await members([10, 11], [never, 5])).toEqual([])
+})
