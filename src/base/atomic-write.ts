@@ -35,7 +35,7 @@ export function writeInPlace(
   const file = openSync(path, flag, mode)
   try {
     if (typeof content === 'function') content(file)
-    else writeWhole(file, content)
+    else writeAll(file, content)
     if (sync) fsyncSync(file)
   } finally {
     closeSync(file)
@@ -43,7 +43,7 @@ export function writeInPlace(
 }
 
 /** Writes everything at the file's position; a short write continues where it stopped. */
-export function writeWhole(file: number, content: string | Buffer): void {
+export function writeAll(file: number, content: string | Buffer): void {
   const bytes = Buffer.from(content)
   for (let written = 0; written < bytes.length; ) {
     written += writeSync(file, bytes, written, bytes.length - written)

@@ -20,11 +20,11 @@ import { type Interrupts, watchInterrupts } from './interrupts.ts'
 import { jsonOf } from './json/schema.ts'
 import { talk } from './output.ts'
 import type { Result } from './result.ts'
-import type { Shared } from './shared-options.ts'
+import type { SharedOptions } from './shared-options.ts'
 
 /** Shared by all commands that drive a run: output, questions, Ctrl-C and the end. */
 export async function driveCommand(
-  shared: Shared,
+  shared: SharedOptions,
   drive: (options: DriveOptions) => Promise<RunEnd>,
 ): Promise<Result> {
   const { stderr, stdin, env } = process
@@ -110,7 +110,7 @@ export function tellPress(
   press: Press,
   signal: NodeJS.Signals,
   narrator: Narrator,
-  shared: Shared,
+  shared: SharedOptions,
   isTakenBack = false,
 ): void {
   const { run, state } = narrator

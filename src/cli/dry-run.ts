@@ -3,17 +3,17 @@ import type { Procedure } from '../run/procedure.ts'
 import { widthOf } from '../ui/columns.ts'
 import { paletteOf, wantsColour } from '../ui/style.ts'
 import { terminalPassphrase } from '../ui/terminal/passphrase.ts'
-import { commandsText, paperRunText } from '../ui/text/plan.ts'
+import { commandsText, dryRunText } from '../ui/text/plan.ts'
 import { jsonOf } from './json/schema.ts'
 import type { Result } from './result.ts'
-import type { Shared } from './shared-options.ts'
+import type { SharedOptions } from './shared-options.ts'
 
 /** The dry run of a procedure other than the migration. */
-export async function paperRun(
+export async function printDryRun(
   procedure: Procedure,
   runbook: string,
   asked: unknown,
-  shared: Shared,
+  shared: SharedOptions,
 ): Promise<Result> {
   const { stdin, stderr, stdout, env } = process
   const closing = new AbortController().signal
@@ -23,7 +23,7 @@ export async function paperRun(
   return {
     exitCode: 0,
     json: jsonOf('paperRun', planned),
-    text: [paperRunText(planned, widthOf(stdout), palette), commandsText(planned, palette)].join('\n'),
+    text: [dryRunText(planned, widthOf(stdout), palette), commandsText(planned, palette)].join('\n'),
     last: ['nothing was changed'],
   }
 }

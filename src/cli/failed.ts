@@ -5,11 +5,11 @@ import { exitCodeOf } from './exit-codes.ts'
 import { jsonOf } from './json/schema.ts'
 import { talk } from './output.ts'
 import type { Result } from './result.ts'
-import type { Shared } from './shared-options.ts'
+import type { SharedOptions } from './shared-options.ts'
 
 /** The context of a failure, as far as it is known. */
 export interface FailedIn {
-  readonly shared: Pick<Shared, 'color' | 'verbose'>
+  readonly shared: Pick<SharedOptions, 'color' | 'verbose'>
   readonly run?: {
     readonly id: string
     readonly log: string

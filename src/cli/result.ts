@@ -1,6 +1,6 @@
 import type { ExitCode } from './exit-codes.ts'
 import type { Json } from './json/schema.ts'
-import type { Shared } from './shared-options.ts'
+import type { SharedOptions } from './shared-options.ts'
 
 /** The output of a command in both forms, and its exit code. */
 export interface Result {
@@ -14,4 +14,4 @@ export interface Result {
 }
 
 /** Runs a command's work with the shared options; one place prints all results. */
-export type Act = (work: (shared: Shared) => Promise<Result> | Result) => Promise<void>
+export type Act = (work: (shared: SharedOptions) => Promise<Result> | Result) => Promise<void>

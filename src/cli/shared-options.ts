@@ -5,7 +5,7 @@ import { stateDirectory } from '../journal/runs.ts'
 import { parseConfirms } from './confirms.ts'
 
 /** The options of every command. */
-export interface Shared {
+export interface SharedOptions {
   readonly json: boolean
   readonly color: boolean
   /** Absolute, so that a printed command works from any directory. */
@@ -17,7 +17,7 @@ export interface Shared {
   readonly verbose: boolean
 }
 
-interface Written {
+interface WrittenOptions {
   readonly json?: boolean
   readonly color: boolean
   readonly stateDir?: string
@@ -46,8 +46,8 @@ export function addSharedOptions(program: Command): void {
 }
 
 /** The values of the shared options. Throws EvhaError 'usage' for a wrong one. */
-export function sharedOf(program: Command, env: Readonly<NodeJS.ProcessEnv>): Shared {
-  const written = program.opts<Written>()
+export function sharedOf(program: Command, env: Readonly<NodeJS.ProcessEnv>): SharedOptions {
+  const written = program.opts<WrittenOptions>()
   if (written.stateDir === '') {
     throw usage('--state-dir names no directory', 'give a path, or leave the option out')
   }

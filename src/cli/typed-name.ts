@@ -3,10 +3,10 @@ import { wantsColour } from '../ui/style.ts'
 import { whyNotAsked } from '../ui/terminal/approver.ts'
 import { askLine, discardTypeAhead } from '../ui/terminal/prompt.ts'
 import { talk } from './output.ts'
-import type { Shared } from './shared-options.ts'
+import type { SharedOptions } from './shared-options.ts'
 
 /** The terminal's settings for a question. */
-export const terminalOf = (shared: Shared) => ({
+export const terminalOf = (shared: SharedOptions) => ({
   ...shared,
   stdin: process.stdin,
   stderr: process.stderr,
@@ -14,7 +14,7 @@ export const terminalOf = (shared: Shared) => ({
   closing: new AbortController().signal,
 })
 
-interface Asked {
+interface NameQuestion {
   /** The name of the requested text, for the prompt. */
   readonly what: string
   /** The lines before the question. */
@@ -24,7 +24,10 @@ interface Asked {
 }
 
 /** Asks the operator to type a name, so that nobody releases the wrong thing. */
-export async function typedName(shared: Shared, { what, says, notNamed }: Asked): Promise<string> {
+export async function typedName(
+  shared: SharedOptions,
+  { what, says, notNamed }: NameQuestion,
+): Promise<string> {
   const { stdin, stderr } = process
   const why = whyNotAsked(terminalOf(shared))
   if (why !== null) throw notNamed(why)

@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, fsyncSync, ftruncateSync } from 'node:fs'
-import { writeWhole } from '../base/atomic-write.ts'
+import { writeAll } from '../base/atomic-write.ts'
 import { EvhaError } from '../base/errors.ts'
 import { crashPoint } from './crash-point.ts'
 import { encodeLine, lineHash } from './line.ts'
@@ -92,7 +92,7 @@ export class JournalWriter {
 
   #write(bytes: Buffer): void {
     try {
-      writeWhole(this.#file, bytes)
+      writeAll(this.#file, bytes)
       crashPoint('journal.after-write')
     } catch (cause) {
       this.#takeBack(cause)

@@ -60,14 +60,14 @@ export type Decoded =
   | { readonly kind: 'record'; readonly record: JournalRecord; readonly text: string; readonly hash: string }
   | { readonly kind: 'damaged'; readonly why: string }
 
-type Whole = Extract<Decoded, { kind: 'record' }>
+type CompleteRecord = Extract<Decoded, { kind: 'record' }>
 
 /**
  * Lines that passed the check, by their text, because the journal and the hosts' copies share them. The content of a
  * line depends only on its bytes, so only its position is checked each time. A line with a replacement character is not
  * kept, because different invalid UTF-8 bytes read the same.
  */
-const whole = new Map<string, Whole>()
+const whole = new Map<string, CompleteRecord>()
 let wholeBytes = 0
 const wholeBytesMax = 4 * 1024 * 1024
 

@@ -70,14 +70,14 @@ export function readLock(
   return owner === undefined ? undefined : { owner, liveness: livenessOf(owner), path: place.path }
 }
 
-interface Place {
+interface LockLocation {
   readonly directory: string
   /** CHAIN.lock */
   readonly name: string
   readonly path: string
 }
 
-function placeOf(stateDir: string, chain: string): Place {
+function placeOf(stateDir: string, chain: string): LockLocation {
   if (!/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/.test(chain)) {
     throw usage(`${JSON.stringify(chain)} cannot name a lock`, 'fix the chain id in the runbook')
   }
@@ -91,7 +91,7 @@ function placeOf(stateDir: string, chain: string): Place {
  * the guard for the dead owner's nonce may do that. So a slow contender that still sees a dead owner cannot remove the
  * lock of a living one.
  */
-function contend(place: Place, claim: string, self: LockOwner): LockOwner | undefined {
+function contend(place: LockLocation, claim: string, self: LockOwner): LockOwner | undefined {
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
     if (linked(claim, place.path)) return undefined
     const owner = readOwner(place)
@@ -114,7 +114,7 @@ function contend(place: Place, claim: string, self: LockOwner): LockOwner | unde
  * it. No guard is removed while the dead owner's lock exists, so at most one living process can pass the last line
  * here.
  */
-function takeOver(place: Place, claim: string, self: LockOwner, dead: LockOwner): boolean {
+function takeOver(place: LockLocation, claim: string, self: LockOwner, dead: LockOwner): boolean {
   for (let number = 0; number < attemptsMax; number += 1) {
     const guard = join(place.directory, `${place.name}.takeover-${dead.nonce}-${number}`)
     if (!linked(claim, guard)) {
@@ -133,7 +133,7 @@ function takeOver(place: Place, claim: string, self: LockOwner, dead: LockOwner)
   return false
 }
 
-function removeGuards(place: Place, nonce: string): void {
+function removeGuards(place: LockLocation, nonce: string): void {
   for (const name of readdirSync(place.directory)) {
     if (name.startsWith(`${place.name}.takeover-${nonce}-`))
       rmSync(join(place.directory, name), { force: true })
@@ -144,7 +144,7 @@ function removeGuards(place: Place, nonce: string): void {
  * Removes the leftovers of processes that died on the way: claims older than an hour, which is far longer than any
  * contention, and guards of that age unless their lock still exists.
  */
-function sweep(place: Place): void {
+function sweep(place: LockLocation): void {
   const current = readOwner(place)?.nonce
   for (const name of readdirSync(place.directory)) {
     if (!name.startsWith(`${place.name}.`)) continue
@@ -166,7 +166,7 @@ function linked(from: string, to: string): boolean {
   }
 }
 
-function readOwner(place: Place): LockOwner | undefined {
+function readOwner(place: LockLocation): LockOwner | undefined {
   return readOwnerFile(place.path)
 }
 

@@ -101,26 +101,26 @@ export function createRun(
 }
 
 /** Writes a run that began on another workstation, from a copy of its journal. Like a new run it appears as a whole. */
-export function layRun(
+export function createRunDir(
   stateDir: string,
   run: string,
-  laid: { readonly lines: readonly string[]; readonly runbookText: string; readonly reachText: string },
+  installed: { readonly lines: readonly string[]; readonly runbookText: string; readonly reachText: string },
 ): RunFiles {
   return bear(stateDir, run, (unborn) => {
-    writeNewFile(join(unborn, 'runbook.yaml'), laid.runbookText)
-    writeNewFile(join(unborn, 'reach.yaml'), laid.reachText)
-    writeNewFile(join(unborn, journalName), laid.lines.map((line) => `${line}\n`).join(''))
+    writeNewFile(join(unborn, 'runbook.yaml'), installed.runbookText)
+    writeNewFile(join(unborn, 'reach.yaml'), installed.reachText)
+    writeNewFile(join(unborn, journalName), installed.lines.map((line) => `${line}\n`).join(''))
   })
 }
 
-function bear(stateDir: string, run: string, lay: (unborn: string) => void): RunFiles {
+function bear(stateDir: string, run: string, install: (unborn: string) => void): RunFiles {
   const files = runFiles(stateDir, run)
   const runs = join(stateDir, 'runs')
   makePrivateDirectory(runs)
   const unborn = join(runs, `.new-${randomBytes(8).toString('hex')}`)
   makePrivateDirectory(unborn)
   inStateDirectory(() => {
-    lay(unborn)
+    install(unborn)
     syncDirectory(unborn)
   })
   if (existsSync(files.dir)) throw usage(`a run ${run} exists already`, 'run the command again')

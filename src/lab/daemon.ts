@@ -5,7 +5,7 @@ import { type Answer, fails, ok } from './answer.ts'
 import { type LabRequest, listenOn } from './control.ts'
 import { startDa } from './da/da.ts'
 import { startClients } from './execution-clients.ts'
-import { foundChain, layHosts } from './found-chain.ts'
+import { foundChain, installHosts } from './found-chain.ts'
 import { Host } from './host.ts'
 import { hostEnvironment, type LabInfo, labFiles } from './layout.ts'
 import { daNamespace, type LabPlan, labRunbook } from './plan.ts'
@@ -34,7 +34,7 @@ const hosts = new Map(
 const servers = new Map<string, LabSshServer>()
 
 for (const host of plan.hosts) writeShims(host, files.socket, plan)
-layHosts(plan)
+installHosts(plan)
 const evm = plan.evm ? await startClients(plan, hosts) : undefined
 if (!plan.bare) await foundChain(plan, evm)
 const control = await listenOn(files.socket, answer)

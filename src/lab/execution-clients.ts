@@ -33,7 +33,7 @@ export async function startClients(
   for (const one of plan.hosts) {
     const host = hosts.get(one.name)
     if (host === undefined || one.execution === undefined) continue
-    layClient(one)
+    installClient(one)
     await systemctl(host, ['enable', one.execution.unit])
     await systemctl(host, ['start', one.execution.unit])
   }
@@ -41,7 +41,7 @@ export async function startClients(
   return { chainId: labGenesis.config.chainId, genesisHash: hashes[0] ?? '', feeRecipient }
 }
 
-function layClient(host: LabHost): void {
+function installClient(host: LabHost): void {
   const { genesisFile, jwtSecretFile, dataDir, unit } = clientOf(host)
   const { units } = hostFiles(host.dir)
   for (const dir of [dirname(genesisFile), dirname(jwtSecretFile), dataDir, units])

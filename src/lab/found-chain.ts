@@ -7,7 +7,7 @@ import { hostEnvironment, hostFiles, type LabHost, type LabInfo, labFiles } from
 import { applicationOf, daNamespace, type LabPlan } from './plan.ts'
 
 /** Makes everything that a host has before evha comes: its directories and, with a chain, its passphrase. */
-export function layHosts(plan: LabPlan): void {
+export function installHosts(plan: LabPlan): void {
   // Each lab has its own, so that these bytes identify it everywhere.
   const passphrase = `lab-${randomBytes(16).toString('hex')}`
   for (const host of plan.hosts) {

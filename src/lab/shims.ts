@@ -55,7 +55,7 @@ export function writeShims(
 
 /**
  * Every look at a host asks the binary these two questions, and starting Node.js for each would take longer than the
- * rest of the look.
+ * rest of the inspection.
  */
 const answered = (app: 'testapp' | 'evm') => `case "$*" in
   version) printf %s ${quote(versionText)}; exit ;;

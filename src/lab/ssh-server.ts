@@ -51,7 +51,7 @@ export async function startSshServer(options: Options): Promise<LabSshServer> {
     close: () =>
       new Promise((resolve) => {
         handle.dropLinks()
-        door.close(() => resolve())
+        listener.close(() => resolve())
       }),
   }
   const server = new ssh2.Server({ hostKeys: [options.hostKey] }, (client) => {
@@ -90,13 +90,13 @@ export async function startSshServer(options: Options): Promise<LabSshServer> {
     })
   })
   // Connections arrive at a separate listener, which can delay them.
-  const door = createServer((socket) => {
+  const listener = createServer((socket) => {
     socket.on('error', () => socket.destroy())
     overLine(socket, handle.rttMs, (line) => server.injectSocket(line as Socket))
   })
   await new Promise<void>((resolve, reject) => {
-    door.once('error', reject)
-    door.listen(options.port, options.host, () => resolve())
+    listener.once('error', reject)
+    listener.listen(options.port, options.host, () => resolve())
   })
   return handle
 }

@@ -31,7 +31,7 @@ const rules = setup({
   guards: commonGuards,
   actions: {
     ...commonActions,
-    /** The first look could not find the proposer, because the chain did not exist yet. */
+    /** The first inspection could not find the proposer, because the chain did not exist yet. */
     noteProposer: assign(({ context, event }) => {
       const { proposerAddress } = endOf(event).value as { readonly proposerAddress?: string }
       const { facts } = context
@@ -46,7 +46,7 @@ const prepares = stateOf('prepare', 'noChain', ['reversible', 'preflight'], call
 const starts = stateOf('after', 'beginning', ['irreversible', 'watched', 'insist'], alarms('#unclear'))
 const undoes = stateOf('abort', 'noChain', ['reversible', 'insist', 'leaves-hosts'])
 
-/** A new chain, state by state: everything is laid and tried before the gate, and started after it. */
+/** A new chain, state by state: everything is installed and tried before the gate, and started after it. */
 const states = table('bootstrap', {
   check: checks('noChain', 'looking at every host; nothing is changed', tries('check', '#layGround')),
   layGround: prepares(

@@ -66,7 +66,7 @@ export const alarms = (human = '#needsHuman') => ({
 })
 
 /** A gate weighs its evidence first; a failed weighing can be repeated. */
-export const weighs = <S extends string>(src: S, gate: string) =>
+export const collectsEvidence = <S extends string>(src: S, gate: string) =>
   runs(src, { actions: { type: 'noteEvidence', params: { gate } } }, stays)
 
 /** Evidence counts only while the run waits at the gate; a run that returns there is shown it again. */

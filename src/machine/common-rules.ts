@@ -44,26 +44,28 @@ export function endOf(event: { readonly type: string }): { step: string; value: 
   return { step: name, value: 'output' in ended ? ended.output : ended.error }
 }
 
-interface Asked {
+interface GuardArguments {
   readonly context: RunContext
   readonly event: MachineEvent
 }
 
 export const commonGuards = {
   /** The approval names this chain and the digest that the gate shows now. */
-  approvalHolds: ({ context, event }: Asked, { gate }: { gate: string }) =>
+  approvalHolds: ({ context, event }: GuardArguments, { gate }: { gate: string }) =>
     event.type === 'APPROVE' &&
     event.gate === gate &&
     event.chain === context.chain &&
     event.digest !== '' &&
     event.digest === context.evidence[gate],
-  isGate: ({ event }: Asked, { gate }: { gate: string }) => event.type === 'DECLINE' && event.gate === gate,
-  contradicts: ({ event }: Asked) => (endOf(event).value as Failure | undefined)?.kind === 'contradiction',
+  isGate: ({ event }: GuardArguments, { gate }: { gate: string }) =>
+    event.type === 'DECLINE' && event.gate === gate,
+  contradicts: ({ event }: GuardArguments) =>
+    (endOf(event).value as Failure | undefined)?.kind === 'contradiction',
   /** The step that chooses the next node found none. */
-  noneIsLeft: ({ event }: Asked) =>
+  noneIsLeft: ({ event }: GuardArguments) =>
     (endOf(event).value as { readonly next?: string | null } | undefined)?.next === null,
   /** The operator wants the end of the run, whatever else led back. */
-  byOperator: ({ context }: Asked) => context.returnCause === 'operator',
+  byOperator: ({ context }: GuardArguments) => context.returnCause === 'operator',
 }
 
 /** An action that changes the run's memory. */

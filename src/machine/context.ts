@@ -102,7 +102,7 @@ export interface Question {
   readonly givesUp: string
   /** The word for a no, and where it leads; absent when the gate can only be approved or wait. */
   readonly no?: { readonly typed: string; readonly leads: 'back' | 'forward' }
-  /** The next gate, which asks while the chain stands still; an approval here needs somebody who can answer there. */
+  /** The next gate, which asks while the chain is down; an approval here needs somebody who can answer there. */
   readonly leadsTo?: string
   /** The operator's hook before an approval counts; its failure stops the run. */
   readonly lastHook?: HookName

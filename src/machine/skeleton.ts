@@ -1,5 +1,5 @@
 import type { HookName } from '../base/names.ts'
-import { anywhere, approves, forgets, weighs } from './common-edges.ts'
+import { anywhere, approves, collectsEvidence, forgets } from './common-edges.ts'
 import { begun } from './common-rules.ts'
 import type { Meta, Outcome, Phase, Question, RunInput, Tag } from './context.ts'
 import type { StandingName } from './standing.ts'
@@ -47,7 +47,7 @@ export const gate = <S extends string, const On>(
 ) => ({
   meta: { phase: 'gate' as const, ...meta },
   tags,
-  invoke: weighs(step, name),
+  invoke: collectsEvidence(step, name),
   exit: forgets(name),
   on,
 })

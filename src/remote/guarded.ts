@@ -10,7 +10,7 @@ import { untouched } from './untouched.ts'
 const refusedByGuard = 79
 
 /** The hold under which this process sends every changing command. */
-export interface Held {
+export interface HeldLease {
   readonly epoch: number
   /** Distinguishes two holds with the same epoch. */
   readonly holder: string
@@ -19,7 +19,7 @@ export interface Held {
 /** Shared by all guarded connections of one process. */
 export interface Guard {
   /** null before this process holds the run; commands are then sent without a guard. */
-  held: Held | null
+  held: HeldLease | null
   /** Why this process may no longer change anything; null while it may. */
   readonly lost: Failure | null
   /** Aborts once the hold is lost. */
@@ -64,8 +64,8 @@ export function inOnePiece(command: Command): Command {
  * when another process holds it by now; the command did not run, and no later one will.
  */
 export function guarded(remote: Remote, leaseDir: string, guard: Guard): Remote {
-  const admitted = new Set<Held>()
-  const sentUnder = (command: Command, { epoch, holder }: Held): Command => ({
+  const admitted = new Set<HeldLease>()
+  const sentUnder = (command: Command, { epoch, holder }: HeldLease): Command => ({
     ...command,
     under: { leaseDir, mine: `${epoch} ${holder}` },
   })

@@ -39,10 +39,10 @@ shift
 ]
 
 /** How a waiting shell runs a command: with this text as stdin, with no input, or by becoming it with all streams. */
-export type Feeding = { readonly text: string } | 'nothing' | 'become'
+export type StdinMode = { readonly text: string } | 'nothing' | 'become'
 
 /** The line that makes a waiting shell run `argv`. `read -r` reads it, so a variable replaces each newline. */
-export function waitingShellLine(argv: readonly string[], mark: string, feeding: Feeding): string {
+export function waitingShellLine(argv: readonly string[], mark: string, feeding: StdinMode): string {
   const words = typeof feeding === 'string' ? [feeding, ''] : ['fed', feeding.text]
   return `${quoteAll([mark, ...words, ...argv]).replaceAll('\n', `'"$nl"'`)}\n`
 }

@@ -8,7 +8,7 @@ import type { Figures } from './api.ts'
 import type { Evidence } from './evidence-of.ts'
 
 /** Who produces, by the results of a step. */
-export type Sight = Omit<Producing, 'at'>
+export type ProducerStatus = Omit<Producing, 'at'>
 
 /**
  * A procedure that evha can run on a chain. All code that drives, resumes, watches or reports on a run uses only this
@@ -40,7 +40,7 @@ export interface Procedure {
   readonly gates: readonly string[]
   readonly steps: Steps
   /** The steps that see who produces, or stop the producer. */
-  readonly sees: Readonly<Partial<Record<string, (output: never, source: string) => Sight>>>
+  readonly sees: Readonly<Partial<Record<string, (output: never, source: string) => ProducerStatus>>>
   /** The evidence from the steps, for the report. */
   evidence(facts: RunContext['facts']): Evidence[]
   /** The figures that only reports of this procedure have. */
@@ -48,29 +48,29 @@ export interface Procedure {
   /** True when the source may be gone for good, so that a journal is chosen without its copy. */
   isCommitted(context: RunContext): boolean
   /** The assumed results of its steps in a dry run; absent when the procedure has its own planning. */
-  readonly onPaper?: Taken
+  readonly dryRun?: DryRunAssumptions
   /** The input of `prove`. */
   readonly proof: Provable
 }
 
 /** The same as its author writes it: `F` has the facts of its steps by name, `S` the names in its table. */
-interface Parts<F, S extends keyof F & string>
+interface ProcedureParts<F, S extends keyof F & string>
   extends Omit<Procedure, 'steps' | 'sees' | 'evidence' | 'figures'> {
   readonly steps: { readonly [K in S]: Step<K, F> }
-  readonly sees: { readonly [K in S]?: (output: F[K], source: string) => Sight }
+  readonly sees: { readonly [K in S]?: (output: F[K], source: string) => ProducerStatus }
   evidence(facts: Partial<F>): Evidence[]
   figures(facts: Partial<F>, records: readonly JournalRecord[]): Partial<Figures>
 }
 
 /** Joins a table with its steps. A step in the table without a fact or a file does not compile. */
-export const procedure = <F, S extends keyof F & string>(parts: Parts<F, S>): Procedure => parts
+export const procedure = <F, S extends keyof F & string>(parts: ProcedureParts<F, S>): Procedure => parts
 
 /** The assumptions of a dry run. */
-export interface Taken {
+export interface DryRunAssumptions {
   /**
-   * The assumed results of a step, which override what it measured on paper; `facts` are those of the steps before it.
+   * The assumed results of a step, which override what it measured in a dry run; `facts` are those of the steps before it.
    */
   found(step: string, facts: RunContext['facts']): object | undefined
   /** Steps that change nothing and would only wait for something that a dry run does not start. */
-  readonly onlyLooks: ReadonlySet<string>
+  readonly readOnly: ReadonlySet<string>
 }

@@ -7,7 +7,7 @@ import type { Problem } from './problem.ts'
 import type { WrittenCluster } from './schema.ts'
 
 /** Mistakes that no single key can show: wrong counts, equal names, shared places. */
-export function checkTogether(written: WrittenCluster, nodes: readonly NodeSpec[]): Problem[] {
+export function checkConsistency(written: WrittenCluster, nodes: readonly NodeSpec[]): Problem[] {
   return [
     ...nodeCount(nodes.length),
     ...missing(nodes),

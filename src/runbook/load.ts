@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { usage } from '../base/errors.ts'
 import { type HookName, hookNames } from '../base/names.ts'
 import { quorumOf } from '../base/quorum.ts'
-import { checkTogether, countOfNodes } from './check-together.ts'
+import { checkConsistency, countOfNodes } from './check-together.ts'
 import { defaults } from './defaults.ts'
 import { fileText } from './file-text.ts'
 import type { NodeSpec } from './node-spec.ts'
@@ -108,7 +108,7 @@ function loadedFrom(text: string, path: string): LoadedRunbook {
   const [first, ...rest] = [
     ...source.problems,
     ...problemsOf(read.success ? [] : read.error.issues, source),
-    ...(cluster.success ? checkTogether(cluster.data, nodesOf(cluster.data)) : countOfNodes(source.value)),
+    ...(cluster.success ? checkConsistency(cluster.data, nodesOf(cluster.data)) : countOfNodes(source.value)),
   ]
   if (first !== undefined) throw source.refuse([first, ...rest])
   if (!read.success) throw usage(`${path}: ${read.error.message}`, example)

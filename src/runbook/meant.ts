@@ -1,7 +1,7 @@
 import { runbookSchema } from './schema.ts'
 
 /** A runbook's values with their original text. */
-export interface Written {
+export interface WrittenValue {
   readonly value: unknown
   textAt(path: readonly PropertyKey[]): string | undefined
 }
@@ -13,7 +13,7 @@ interface Meant {
 }
 
 /** The cure for a right value in a wrong form: a number in quotes, `30s` for seconds, `yes` for true. */
-export function meantBy(path: readonly PropertyKey[], written: Written): string | undefined {
+export function meantBy(path: readonly PropertyKey[], written: WrittenValue): string | undefined {
   const key = String(path.findLast((part) => typeof part === 'string') ?? '')
   return guesses(valueAt(written.value, path), key, written.textAt(path)).find(({ value }) =>
     isTaken(path, value, written.value),

@@ -1,6 +1,6 @@
-import type { Found } from './problem.ts'
+import type { LocatedProblem } from './problem.ts'
 
-interface Written {
+interface WrittenChain {
   readonly source?: unknown
   readonly newChain?: unknown
   readonly da?: { readonly address?: unknown } | null
@@ -10,9 +10,9 @@ interface Written {
  * An existing chain has a `source`. A new one has `newChain`, and needs the settings that a source would provide. This
  * check uses the text as written, whatever other mistakes it has.
  */
-export function sourceOrNewChain(runbook: unknown): Found[] {
+export function sourceOrNewChain(runbook: unknown): LocatedProblem[] {
   if (typeof runbook !== 'object' || runbook === null || Array.isArray(runbook)) return []
-  const { source, newChain, da } = runbook as Written
+  const { source, newChain, da } = runbook as WrittenChain
   if (newChain === undefined)
     return source === undefined
       ? [
@@ -24,7 +24,7 @@ export function sourceOrNewChain(runbook: unknown): Found[] {
           },
         ]
       : []
-  const found: Found[] = []
+  const found: LocatedProblem[] = []
   if (source !== undefined)
     found.push({
       path: ['source'],

@@ -15,7 +15,7 @@ export interface Problem {
 
 export type Mistake = Pick<YAMLError, 'code' | 'message' | 'pos'>
 
-export interface Found extends Problem {
+export interface LocatedProblem extends Problem {
   /** `path` has no value. */
   readonly isMissing?: boolean
   /** The intended key for an unknown one. */

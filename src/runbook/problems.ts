@@ -1,8 +1,8 @@
 import type * as z from 'zod'
-import { meantBy, type Written } from './meant.ts'
+import { meantBy, type WrittenValue } from './meant.ts'
 import { nearestKey } from './nearest-key.ts'
 import { sourceOrNewChain } from './new-chain.ts'
-import type { Found, Problem } from './problem.ts'
+import type { LocatedProblem, Problem } from './problem.ts'
 import { keysAt, sectionsWith } from './schema.ts'
 
 type Issue = z.core.$ZodIssue
@@ -11,8 +11,8 @@ type Issue = z.core.$ZodIssue
 const issuesMax = 50
 
 /** zod's findings, and mistakes across several keys, in the operator's words. */
-export function problemsOf(issues: readonly Issue[], written: Written): Problem[] {
-  const found: Found[] = [
+export function problemsOf(issues: readonly Issue[], written: WrittenValue): Problem[] {
+  const found: LocatedProblem[] = [
     ...issues.slice(0, issuesMax).flatMap((issue) => problemOf(issue, written)),
     ...sourceOrNewChain(written.value),
   ]
@@ -21,7 +21,7 @@ export function problemsOf(issues: readonly Issue[], written: Written): Problem[
   return found.filter((one) => one.isMissing !== true || !meant.has(one.path.join('\n')))
 }
 
-function problemOf(issue: Issue, written: Written): Found[] {
+function problemOf(issue: Issue, written: WrittenValue): LocatedProblem[] {
   const { value } = written
   if (issue.code === 'unrecognized_keys') return issue.keys.map((key) => unknownKey(key, issue.path, value))
   const place = placeOf(issue.path, value)
@@ -50,7 +50,7 @@ function branchMeant(issue: z.core.$ZodIssueInvalidUnion): readonly Issue[] {
   return deep ?? issue.errors[0] ?? []
 }
 
-function unknownKey(key: string, path: readonly PropertyKey[], value: unknown): Found {
+function unknownKey(key: string, path: readonly PropertyKey[], value: unknown): LocatedProblem {
   const where = path.length === 0 ? 'at the top of the runbook' : `in ${placeOf(path, value)}`
   const { says, ...found } = keyMeant(key, path)
   return {
@@ -64,7 +64,7 @@ function unknownKey(key: string, path: readonly PropertyKey[], value: unknown): 
 function keyMeant(
   key: string,
   path: readonly PropertyKey[],
-): Pick<Found, 'hint' | 'meant'> & { readonly says: string } {
+): Pick<LocatedProblem, 'hint' | 'meant'> & { readonly says: string } {
   const sections = path.length === 0 ? sectionsWith(key).map((section) => `\`${section}\``) : []
   if (sections.length > 0) {
     const names = sections.join(' or ')
@@ -102,7 +102,7 @@ function isAbsent(input: unknown): boolean {
   return input === undefined || input === null
 }
 
-function missing(path: readonly PropertyKey[], place: string): Found {
+function missing(path: readonly PropertyKey[], place: string): LocatedProblem {
   const message = path.length === 0 ? 'the runbook is empty' : `${place} is missing`
   return { path, isMissing: true, message, hint: '' }
 }

@@ -2,7 +2,7 @@ import type { ErrorCode, LineCounter } from 'yaml'
 import { named, oddSpace, retype } from './odd-spaces.ts'
 import type { Mistake, Problem } from './problem.ts'
 
-type Told = readonly [message: string, hint: string]
+type Advice = readonly [message: string, hint: string]
 
 /** Mistakes that do not prevent reading the values, so the rest of the file can be checked. */
 const readable: readonly ErrorCode[] = ['DUPLICATE_KEY', 'MULTIPLE_DOCS']
@@ -33,7 +33,7 @@ export function yamlMistakes(mistakes: readonly Mistake[], text: string, counter
   })
 }
 
-const problemAt = (line: number, [message, hint]: Told): Problem => ({ path: [], line, message, hint })
+const problemAt = (line: number, [message, hint]: Advice): Problem => ({ path: [], line, message, hint })
 
 const isContent = (line = '') => /^\s*[^\s#]/.test(line.replace('\uFEFF', ''))
 
@@ -47,7 +47,7 @@ function toldOf(
   { code, message }: Mistake,
   lines: readonly string[],
   { line, col }: { line: number; col: number },
-): readonly [line: number, told: Told] {
+): readonly [line: number, told: Advice] {
   const text = lines[line - 1] ?? ''
   if (code === 'MULTIPLE_DOCS') return [secondBegins(lines), secondDocument]
   if (code === 'DUPLICATE_KEY') {
@@ -89,28 +89,28 @@ function secondBegins(lines: readonly string[]): number {
   return next < 0 ? lines.length : next + 1
 }
 
-const markdown: Told = ['this line is Markdown, not YAML', 'delete each line that begins with ```']
-const secondDocument: Told = [
+const markdown: Advice = ['this line is Markdown, not YAML', 'delete each line that begins with ```']
+const secondDocument: Advice = [
   'a second YAML document begins here; a runbook is a single one',
   'delete the line `---`, or move what follows to a file of its own',
 ]
-const offColumn: Told = [
+const offColumn: Advice = [
   'this line is not indented like the lines it belongs to',
   'give it as many spaces as they have',
 ]
 
-function notAPair(line: string): Told {
+function notAPair(line: string): Advice {
   const odd = oddSpace.exec(line)?.[0]
   if (odd !== undefined) return [`this line contains ${named(odd)}`, retype]
   return noPair
 }
 
-const noPair: Told = [
+const noPair: Advice = [
   'this is not a `key: value`',
   'write a space after the colon, and put a value that contains a colon in quotes',
 ]
 
-const sentences: { readonly [Code in ErrorCode]?: Told } = {
+const sentences: { readonly [Code in ErrorCode]?: Advice } = {
   BAD_INDENT: offColumn,
   MISSING_CHAR: noPair,
   MULTILINE_IMPLICIT_KEY: noPair,

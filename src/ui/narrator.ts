@@ -7,7 +7,7 @@ import { printable } from './printable.ts'
 import { type Palette, plain, type TextSink } from './style.ts'
 
 /** The run for the narrator. */
-export type Told = Parameters<Observer['opened']>[0]
+export type OpenedRun = Parameters<Observer['opened']>[0]
 
 const phaseWidth = 10
 /** How often a progress line is printed. */
@@ -21,7 +21,7 @@ const indent = ' '.repeat(phaseWidth)
 export class Narrator implements Observer {
   readonly #out: TextSink
   readonly #palette: Palette
-  #run: Told | null = null
+  #run: OpenedRun | null = null
   #state: StateView | null = null
   #lastProgress = ''
   #passedMs = 0
@@ -32,7 +32,7 @@ export class Narrator implements Observer {
   }
 
   /** The opened run; null before there is one. */
-  get run(): Told | null {
+  get run(): OpenedRun | null {
     return this.#run
   }
 
@@ -41,7 +41,7 @@ export class Narrator implements Observer {
     return this.#state
   }
 
-  opened(run: Told): void {
+  opened(run: OpenedRun): void {
     this.#run = run
     const verb = run.resumed ? 'resuming' : 'beginning'
     this.#write(`${verb} run ${this.#palette.strong(printable(run.id))}`)

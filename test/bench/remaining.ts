@@ -9,7 +9,7 @@ export interface Told {
   readonly leftMs: number
 }
 
-const lookEveryMs = 1_000
+const pollEveryMs = 1_000
 /** From the second minute on the time must be right; a copy of seconds needs no forecast. */
 const fromMs = 60_000
 const untilMs = 10_000
@@ -25,7 +25,7 @@ export function noteRemaining(stateDir: string): () => readonly Told[] {
       if (live === null || leftMs === null || told.at(-1)?.atMs === Date.parse(live.at)) continue
       told.push({ atMs: Date.parse(live.at), leftMs })
     }
-  }, lookEveryMs)
+  }, pollEveryMs)
   return () => {
     clearInterval(timer)
     return told

@@ -93,10 +93,10 @@ const cold = (
 })
 
 function withPace({ facts, ...others }: StepContext, msPerBlock: number): StepContext {
-  const { weighCutover } = facts
-  if (weighCutover?.warmedUp === undefined) throw new Error('no client was warmed up')
-  const warmedUp = { ...weighCutover.warmedUp, msPerBlock }
-  return { ...others, facts: { ...facts, weighCutover: { ...weighCutover, warmedUp } } }
+  const { weighCutover: collectCutoverEvidence } = facts
+  if (collectCutoverEvidence?.warmedUp === undefined) throw new Error('no client was warmed up')
+  const warmedUp = { ...collectCutoverEvidence.warmedUp, msPerBlock }
+  return { ...others, facts: { ...facts, weighCutover: { ...collectCutoverEvidence, warmedUp } } }
 }
 
 /** Stops the full node first, because it would drive the new client. */

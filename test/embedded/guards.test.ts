@@ -34,7 +34,7 @@ const startsUnit =
   }
 
 /** Removes the guard of the store, as a reboot of the host would. */
-const guardGone: Deed = (context) => context.hands.killDetached(context.source.remote, guardDir(context))
+const guardGone: Deed = (context) => context.ops.killDetached(context.source.remote, guardDir(context))
 
 /** The command of the old sequencer's unit, limited to this time. */
 function pastItsUnit(lab: Lab, atMostS: number): string {

@@ -77,11 +77,11 @@ test('a table that is merged right before the stop reaches the peers', () =>
     const table = (node: string, number: number) =>
       join(hostFiles(join(lab.root, node)).home, `data/old/${number}.sst`)
     const apply = (context: StepContext) => {
-      const startDetached: StepContext['hands']['startDetached'] = (...words) => {
+      const startDetached: StepContext['ops']['startDetached'] = (...words) => {
         renameSync(table('node-1', 7), table('node-1', 9_000))
-        return context.hands.startDetached(...words)
+        return context.ops.startDetached(...words)
       }
-      return steps.stopSource.apply({ ...context, hands: { ...context.hands, startDetached } })
+      return steps.stopSource.apply({ ...context, ops: { ...context.ops, startDetached } })
     }
     const end = await driveWith(lab, { stopSource: { apply } })
     expect(end.outcome, end.failure?.message).toBe('migrated')

@@ -8,7 +8,7 @@ import { untouched } from '../../src/remote/untouched.ts'
 import { guardDir } from '../../src/steps/migrate/cutover/guard.ts'
 import { steps } from '../../src/steps/migrate/steps.ts'
 import { endDeadMan } from '../../src/steps/shared/dead-man/commands.ts'
-import { must, stuck } from '../../src/steps/shared/run-command.ts'
+import { runOk, stuck } from '../../src/steps/shared/run-command.ts'
 import type { Host, StepContext } from '../../src/steps/shared/step.ts'
 import { nextBlockOf, setWindow, shownOf } from './chain.ts'
 import { andThen, driveWith, type Lab, pause, type Replaced, withLab } from './lab.ts'
@@ -165,8 +165,8 @@ test(
       const deadMenAlone = {
         disarm: {
           apply: async (context: StepContext) => {
-            for (const peer of context.peers) await must(context, peer, endDeadMan(peer.spec))
-            await context.hands.killDetached(context.source.remote, guardDir(context))
+            for (const peer of context.peers) await runOk(context, peer, endDeadMan(peer.spec))
+            await context.ops.killDetached(context.source.remote, guardDir(context))
             return {}
           },
         },

@@ -102,7 +102,7 @@ test('a plan changes nothing, and names exactly what the migration after it does
   expect(outcome).toBe('migrated')
   const { commands, missing } = commandsOf(runFiles(lab.stateDir, run).log)
   expect(missing).toBeNull()
-  const onPaper = purposes(
+  const dryRun = purposes(
     `${lab.chain}-RUN`,
     plan.states.flatMap((state) => state.commands),
   )
@@ -113,6 +113,6 @@ test('a plan changes nothing, and names exactly what the migration after it does
       // Besides the steps, every drive keeps its lease and journal on the hosts; docs/plan.md says so.
       !/: (take|renew|give) the lease|: (keep|lay) the journal/.test(one),
   )
-  expect(onPaper.size).toBeGreaterThan(50)
-  expect([...onPaper].sort()).toEqual(done.sort())
+  expect(dryRun.size).toBeGreaterThan(50)
+  expect([...dryRun].sort()).toEqual(done.sort())
 })

@@ -190,7 +190,7 @@ mkdir -p ${dirname(alone)}; printf '[Service]\\nPrivateNetwork=yes\\n' > ${alone
   )
   // The state of such a node: a term and no members.
   const contacted = `mkdir ${home}/raft; printf '{"term":1,"votedFor":""}' > ${home}/raft/raft-stable.db`
-  const layRaft: AnyStep = {
+  const installRaft: AnyStep = {
     ...real('layRaft'),
     apply: async () => {
       await does('node-3', contacted)
@@ -198,7 +198,7 @@ mkdir -p ${dirname(alone)}; printf '[Service]\\nPrivateNetwork=yes\\n' > ${alone
     },
     verify: () => Promise.resolve({ done: true, output: { stamp: '' } }),
   }
-  const end = await repairedWith('node-3', { layRaft })
+  const end = await repairedWith('node-3', { layRaft: installRaft })
   expect(end.failure?.message).toContain('bootstrap only works on new clusters')
   expect((await lab.evha('abort')).code).toBe(5)
   await does(

@@ -144,7 +144,7 @@ export async function letRunThere(hosts: Hosts, host: string): Promise<void> {
 }
 
 /** Puts the passphrase on the new hosts, as docs/docker-compose.md says. */
-async function layPassphrase(hosts: Hosts): Promise<void> {
+async function installPassphrase(hosts: Hosts): Promise<void> {
   const { stdout } = await did(hosts, 'node-1', 'cat /etc/ev-node/passphrase.txt')
   for (const host of hosts.names.slice(1))
     await did(hosts, host, 'install -D -m 600 /dev/stdin /etc/ev-node/passphrase.txt', stdout)
@@ -164,7 +164,7 @@ export const detach = (hosts: Hosts) => hosts.evha('attach', sshOf('node-1'), '-
  * value.
  */
 export async function writeRunbook(hosts: Hosts): Promise<void> {
-  await layPassphrase(hosts)
+  await installPassphrase(hosts)
   const [source = '', ...peers] = hosts.names.map(sshOf)
   const named = peers.flatMap((peer) => ['--peer', peer])
   const init = await hosts.evha('init', '--source', source, ...named, '--out', hosts.runbook, ...login())

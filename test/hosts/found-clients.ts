@@ -12,7 +12,7 @@ const dataDir = '/var/lib/ev-reth'
  * node uses it.
  */
 export async function foundClients(hosts: Hosts): Promise<string> {
-  await Promise.all(hosts.names.map((host) => layClient(hosts, host)))
+  await Promise.all(hosts.names.map((host) => installClient(hosts, host)))
   const [genesisHash] = await Promise.all(hosts.names.map((host) => genesisHashOn(hosts, host)))
   return ` \\
   --evm.eth-url ${ethUrlOf('node-1')} --evm.jwt-secret-file ${jwtSecretFile} \\
@@ -35,7 +35,7 @@ RestartSec=1s
 WantedBy=multi-user.target
 `
 
-async function layClient(hosts: Hosts, host: string): Promise<void> {
+async function installClient(hosts: Hosts, host: string): Promise<void> {
   const secret = `${randomBytes(32).toString('hex')}\n`
   await did(hosts, host, `install -o root -g ev-node -m 640 /dev/stdin ${jwtSecretFile}`, secret)
   await did(hosts, host, `install -D -m 644 /dev/stdin ${genesisFile}`, JSON.stringify(labGenesis))

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { changes, script } from '../../src/base/command.ts'
 import { leaseDir, readLease, releaseLease, renewLease } from '../../src/journal/lease/commands.ts'
-import { Lease, type Wanted } from '../../src/journal/lease/lease.ts'
+import { Lease, type LeaseRequest } from '../../src/journal/lease/lease.ts'
 import { type LeaseOn, type LeasePlace, readLeases, standingOf } from '../../src/journal/lease/standing.ts'
 import { realTime, type Time } from '../../src/journal/time.ts'
 import { type Guard, guarded, newGuard } from '../../src/remote/guarded.ts'
@@ -38,7 +38,7 @@ const heartbeat = ({ lease, doors }: ReturnType<typeof workstation>, hosts: read
     },
   )
 
-const wanted = (by: string, more: Partial<Wanted> = {}): Wanted => ({
+const wanted = (by: string, more: Partial<LeaseRequest> = {}): LeaseRequest => ({
   run,
   by,
   holder: `of-${by}`,

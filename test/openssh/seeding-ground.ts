@@ -6,7 +6,7 @@ import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach } from 'vitest'
 import { openSsh } from '../../src/remote/ssh/ssh.ts'
-import { realHands } from '../../src/run/drive/remote-ops.ts'
+import { realOps } from '../../src/run/drive/remote-ops.ts'
 import { type LoadedRunbook, runbookFromText } from '../../src/runbook/load.ts'
 import { closeWays, directWays } from '../../src/steps/shared/copy/direct-ways.ts'
 import { copyPass } from '../../src/steps/shared/copy/store-pass.ts'
@@ -113,9 +113,9 @@ async function layGround(): Promise<Ground> {
     source,
     peers: nodes.slice(1),
     facts: { check: { dataBytes: 1, user: '' } },
-    onPaper: false,
+    dryRun: false,
     signal,
-    hands: realHands(signal),
+    ops: realOps(signal),
     tell: (text: string) => void told.push(text),
     passing: () => undefined,
     now: () => Date.now(),

@@ -15,7 +15,7 @@ import { dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { changes, script } from '../../src/base/command.ts'
 import type { Finished } from '../../src/remote/remote.ts'
-import { onPaper, Paper, paperContext } from '../../src/run/plan/command-recorder.ts'
+import { CommandRecorder, dryRun, dryRunContext } from '../../src/run/plan/command-recorder.ts'
 import { copyRunning } from '../../src/steps/shared/copy/copy-running.ts'
 import { closeWays, directWays } from '../../src/steps/shared/copy/direct-ways.ts'
 import { copyPass } from '../../src/steps/shared/copy/store-pass.ts'
@@ -162,10 +162,10 @@ describe.skipIf(noSshd !== undefined)(
     }, 1_200_000)
 
     test('a dry run prints everything and changes nothing', async () => {
-      const paper = new Paper()
-      const nodes = onPaper(ground.context.nodes, paper)
+      const paper = new CommandRecorder()
+      const nodes = dryRun(ground.context.nodes, paper)
       const source = nodes[0] as Host
-      const context = paperContext({ ...ground.context, nodes, source, peers: nodes.slice(1) }, paper)
+      const context = dryRunContext({ ...ground.context, nodes, source, peers: nodes.slice(1) }, paper)
       await copyPass(context, { source: 'hot', ways: directWays(context, 60) })
       await closeWays(context)
       const printed = paper.take().map(({ host, says }) => `${host}: ${says}`)

@@ -1,10 +1,15 @@
 import { expect, test } from 'vitest'
 import type { Clock } from '../../src/run/clock.ts'
 import { Forecast } from '../../src/run/window/forecast.ts'
-import type { Part } from '../../src/steps/shared/window-figures.ts'
+import type { PredictedPart } from '../../src/steps/shared/window-figures.ts'
 import { viewIn } from '../machine/view-in.ts'
 
-const part = (name: Part['name'], p50Ms: number): Part => ({ name, p50Ms, p95Ms: p50Ms, source: 'default' })
+const part = (name: PredictedPart['name'], p50Ms: number): PredictedPart => ({
+  name,
+  p50Ms,
+  p95Ms: p50Ms,
+  source: 'default',
+})
 const parts = [part('stop', 500), part('height', 500), part('sync', 1_000), part('produce', 3_000)]
 
 /** A clock that the test moves. */
@@ -57,12 +62,12 @@ test('the missing blocks of execution clients are predicted again after the chai
   const told: string[] = []
   const forecast = new Forecast(clock, (text) => told.push(text))
   const window = { deadlineMs: 120_000, budgetMs: 20_000 }
-  const weighCutover = { parts: [...parts, part('replay', 0)] }
-  forecast.entered(view('window.prove', { weighCutover }), window)
+  const collectCutoverEvidence = { parts: [...parts, part('replay', 0)] }
+  forecast.entered(view('window.prove', { weighCutover: collectCutoverEvidence }), window)
   second()
   expect(told.at(-1)).toContain('first cluster block predicted at 4.0 s')
   const proveEqual = { replay: { blocks: 10, msPerBlock: 200, source: 'measured here' } }
-  forecast.entered(view('window.warm', { weighCutover, proveEqual }), window)
+  forecast.entered(view('window.warm', { weighCutover: collectCutoverEvidence, proveEqual }), window)
   second()
   expect(told.at(-1)).toContain('first cluster block predicted at 7.1 s')
 })

@@ -4,7 +4,7 @@ import { viewOf } from '../../src/machine/decider.ts'
 import type { DriveOptions } from '../../src/run/api.ts'
 import { type AtGate, Gates } from '../../src/run/drive/gates.ts'
 import type { OpenRun } from '../../src/run/drive/open-run.ts'
-import { Wishes } from '../../src/run/drive/operator-requests.ts'
+import { OperatorRequests } from '../../src/run/drive/operator-requests.ts'
 import type { Hooks } from '../../src/run/hooks/hooks.ts'
 import type { WindowBudget } from '../../src/run/window/window-budget.ts'
 import { realWorld } from '../../src/run/world.ts'
@@ -31,7 +31,13 @@ async function atCommit(confirms: Map<'commit', string>, meanwhile: () => void =
   } as unknown as DriveOptions
   const run = { runbook: { chain }, journal: { appendWithNext: () => undefined } } as unknown as OpenRun
   const { clock } = realWorld
-  const gates = new Gates(run, options, {} as Hooks, new Wishes(scratch(), options, false, clock), clock)
+  const gates = new Gates(
+    run,
+    options,
+    {} as Hooks,
+    new OperatorRequests(scratch(), options, false, clock),
+    clock,
+  )
   const at: AtGate = {
     state: { refuses: () => false, give: ({ type }) => void given.push(type) },
     view,
@@ -40,7 +46,7 @@ async function atCommit(confirms: Map<'commit', string>, meanwhile: () => void =
     gone: [],
     // Old enough for a second look.
     weighedAtMs: () => 0,
-    weighAgain: () => {
+    refreshEvidence: () => {
       meanwhile()
       return Promise.resolve({ stop: null, same: true })
     },

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { advance, ignores, type Snapshot, viewOf } from '../../src/machine/decider.ts'
 import type { DeadMen } from '../../src/run/window/dead-men.ts'
-import { Voids } from '../../src/run/window/preemptions.ts'
+import { Preemptions } from '../../src/run/window/preemptions.ts'
 import { noAlarm, type Watch } from '../../src/run/window/watch.ts'
 import { pathsWhere, recordedRun } from './recorded-run.ts'
 
@@ -12,7 +12,7 @@ const quiet = { alarm: null, signal: new AbortController().signal } as unknown a
 const there = { failure: null, signals: [] } as unknown as DeadMen
 
 const voidsAt = (snapshot: Snapshot, watch: Watch, deadMen: DeadMen) =>
-  new Voids(watch, deadMen, (event) => ignores(snapshot, event))
+  new Preemptions(watch, deadMen, (event) => ignores(snapshot, event))
 
 const { moments } = recordedRun('done')
 
@@ -42,8 +42,8 @@ test('each such event leads to a chain with one writer or none', () => {
 
 test('without such an event nothing is void', () => {
   for (const { snapshot } of moments) {
-    const voids = voidsAt(snapshot, quiet, there)
-    expect([voids.twice, voids.back, voids.isAlarmed]).toEqual([null, null, false])
-    expect(voids.signals.some((signal) => signal.aborted)).toBe(false)
+    const preemptions = voidsAt(snapshot, quiet, there)
+    expect([preemptions.twice, preemptions.back, preemptions.isAlarmed]).toEqual([null, null, false])
+    expect(preemptions.signals.some((signal) => signal.aborted)).toBe(false)
   }
 })

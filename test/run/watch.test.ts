@@ -156,7 +156,7 @@ function watching(chain: FakeChain) {
       source: hosts[0],
       facts,
       signal,
-      onPaper: false,
+      dryRun: false,
       rpc: ({ spec }: Host) => chain.rpc(spec.name as Name),
       da: () => chain.client(),
       tell: (text: string) => told.push(text),

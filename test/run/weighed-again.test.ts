@@ -3,7 +3,7 @@ import type { DriveOptions } from '../../src/run/api.ts'
 import { realClock } from '../../src/run/clock.ts'
 import { type AtGate, Gates } from '../../src/run/drive/gates.ts'
 import type { OpenRun } from '../../src/run/drive/open-run.ts'
-import type { Wishes } from '../../src/run/drive/operator-requests.ts'
+import type { OperatorRequests } from '../../src/run/drive/operator-requests.ts'
 import type { Hooks } from '../../src/run/hooks/hooks.ts'
 
 interface Asked {
@@ -27,9 +27,9 @@ async function approved({ hooks: commands = {}, by, isStopped = false }: Asked):
     stopSoon: () => false,
   } as unknown as DriveOptions
   const hooks = { call: () => Promise.resolve(null) } as unknown as Hooks
-  const wishes = {
+  const requests = {
     watch: () => ({ asked: () => false, signal: new AbortController().signal, release: () => undefined }),
-  } as unknown as Wishes
+  } as unknown as OperatorRequests
   const at = {
     gate: 'cutover',
     view: {
@@ -41,13 +41,13 @@ async function approved({ hooks: commands = {}, by, isStopped = false }: Asked):
     window: { deadlineMs: 0 },
     gone: [],
     weighedAtMs: () => Date.now(),
-    weighAgain: () => {
+    refreshEvidence: () => {
       did.push('weighed')
       return Promise.resolve({ stop: null, same: true })
     },
     state: { refuses: () => false, give: ({ type }: { type: string }) => did.push(type) },
   } as unknown as AtGate
-  expect(await new Gates(run, options, hooks, wishes, realClock).ask(at)).toBeNull()
+  expect(await new Gates(run, options, hooks, requests, realClock).ask(at)).toBeNull()
   return did
 }
 

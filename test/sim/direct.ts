@@ -4,12 +4,12 @@ import type { NodeSpec } from '../../src/runbook/node-spec.ts'
 import { storeTree } from '../../src/steps/shared/host/files/tree.ts'
 import { fromInlet, sendOn } from '../../src/steps/shared/host/transfer/direct-stream.ts'
 import {
+  authorizeKey,
   knock,
   knockAnswer,
-  letIn,
   makeKey,
   noWay,
-  shutOut,
+  revokeKey,
 } from '../../src/steps/shared/host/transfer/run-key.ts'
 import { packStore } from '../../src/steps/shared/host/transfer/store.ts'
 import { parentOf } from './files.ts'
@@ -35,8 +35,8 @@ export function directScripts(spec: NodeSpec): readonly (readonly [string, Model
   const pack = packStore(storeTree(spec), [], false, 1)
   return [
     [textOf(makeKey(spec, '')), make],
-    [textOf(letIn(spec, line)), lay],
-    [textOf(shutOut(spec, '')), take],
+    [textOf(authorizeKey(spec, line)), lay],
+    [textOf(revokeKey(spec, '')), take],
     [textOf(knock(spec, way)), knocks],
     [textOf(sendOn(spec, pack, { ways: [], bytesPerSecondMax: 0 })), send],
     [textOf(fromInlet(spec, pack)), receive],

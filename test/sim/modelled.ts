@@ -1,13 +1,13 @@
 import type { Command } from '../../src/base/command.ts'
 import { killScript, startScript, statusScript } from '../../src/remote/detached-scripts.ts'
 import type { NodeSpec } from '../../src/runbook/node-spec.ts'
-import { lookAtReturn } from '../../src/steps/drill/strike.ts'
-import { lookAtSize } from '../../src/steps/shared/cluster/data-bytes.ts'
-import { lookAtBinary } from '../../src/steps/shared/host/binary.ts'
+import { inspectReturn } from '../../src/steps/drill/strike.ts'
+import { inspectSize } from '../../src/steps/shared/cluster/data-bytes.ts'
+import { inspectBinary } from '../../src/steps/shared/host/binary.ts'
 import { keepEarlierDigests } from '../../src/steps/shared/host/listing/earlier-digests.ts'
 import { emptiedIn, snapshotTree, takeSnapshot } from '../../src/steps/shared/host/listing/snapshot.ts'
-import { surveyGround } from '../../src/steps/shared/host/resources.ts'
-import { lookForStarters } from '../../src/steps/shared/preflight/starters/starters.ts'
+import { surveyResources } from '../../src/steps/shared/host/resources.ts'
+import { findStarters } from '../../src/steps/shared/preflight/starters/starters.ts'
 import { surveyHost } from '../../src/steps/shared/preflight/survey.ts'
 import { directScripts } from './direct.ts'
 import { parentOf } from './files.ts'
@@ -45,13 +45,13 @@ const textOf = (command: Pick<Command, 'argv'>): string => command.argv[2] ?? ''
 export function modelledScripts(spec: NodeSpec): ReadonlyMap<string, Model> {
   return new Map<string, Model>([
     [textOf(surveyHost(spec)), survey],
-    [textOf(lookAtBinary(spec.binary)), binaryThere],
-    [textOf(lookAtReturn(spec)), comesBack],
-    [textOf(surveyGround(spec, '')), ground],
-    [textOf(lookForStarters(spec)), starters],
+    [textOf(inspectBinary(spec.binary)), binaryThere],
+    [textOf(inspectReturn(spec)), comesBack],
+    [textOf(surveyResources(spec, '')), ground],
+    [textOf(findStarters(spec)), starters],
     [textOf(takeSnapshot(spec)), snapshot],
     [textOf(emptiedIn(spec)), () => ok()],
-    [textOf(lookAtSize(spec)), () => ok('65536\n')],
+    [textOf(inspectSize(spec)), () => ok('65536\n')],
     // No simulated host has had an earlier migration.
     [textOf(keepEarlierDigests({ file: '' })), () => ok()],
     [startScript, startJob],

@@ -7,8 +7,8 @@ import { commitDecision } from '../../src/steps/shared/host/fence/commit-decisio
 import { changeDecision } from '../../src/steps/shared/host/fence/decision.ts'
 import { takePermit } from '../../src/steps/shared/host/fence/permits.ts'
 import { readUnit, showUnit } from '../../src/steps/shared/host/systemd/systemd.ts'
-import { shutOut } from '../../src/steps/shared/host/transfer/run-key.ts'
-import { must } from '../../src/steps/shared/run-command.ts'
+import { revokeKey } from '../../src/steps/shared/host/transfer/run-key.ts'
+import { runOk } from '../../src/steps/shared/run-command.ts'
 import { done, type Step, type StepContext, type StepRegistry } from '../../src/steps/shared/step.ts'
 import type { Fault, FaultKind } from './faults.ts'
 import type { Model } from './modelled.ts'
@@ -59,7 +59,7 @@ const fenceAfterStop: Parts = {
     apply: () => Promise.resolve(undefined),
     verify: async (context: StepContext) => {
       const { source } = context
-      const unit = readUnit(await must(context, source, showUnit(source.spec.unit)))
+      const unit = readUnit(await runOk(context, source, showUnit(source.spec.unit)))
       const noted = await headOf(context, source)
       return noted === null ? { done: false, why: 'no head' } : done({ noted, invocation: unit.invocation })
     },
@@ -67,7 +67,7 @@ const fenceAfterStop: Parts = {
   stopSource: {
     apply: async (context: StepContext) => {
       const measured = await realSteps.stopSource.apply(context)
-      await must(context, context.source, takePermit(context.source.spec, 'single'))
+      await runOk(context, context.source, takePermit(context.source.spec, 'single'))
       return measured
     },
   },
@@ -183,7 +183,7 @@ export function plantedBugs(simOf: () => Sim): readonly Planted[] {
     {
       name: "the run's key is not taken out of the peers' login keys",
       prepare: (sim) => {
-        const script = scriptOf(shutOut(sim.source.spec, '').argv)
+        const script = scriptOf(revokeKey(sim.source.spec, '').argv)
         const { modelled } = sim as unknown as { modelled: Map<string, Model> }
         if (!modelled.has(script)) throw new Error('nobody takes a key out any more')
         modelled.set(script, () => ({ code: 0, out: '' }))
@@ -201,7 +201,7 @@ export function plantedBugs(simOf: () => Sim): readonly Planted[] {
               remote.run(disarmDeadMan(spec, keyOf(context), 'nothing')),
             )
             await Promise.allSettled(told)
-            await must(
+            await runOk(
               context,
               context.source,
               changeDecision(context.source.spec, ['open'], 'committed', keyOf(context)),

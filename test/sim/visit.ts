@@ -1,12 +1,12 @@
 import { setup } from 'xstate'
 import { changes, reads } from '../../src/base/command.ts'
-import { approved, forgets, tries, weighs } from '../../src/machine/common-edges.ts'
+import { approved, collectsEvidence, forgets, tries } from '../../src/machine/common-edges.ts'
 import { begun, commonActions, commonGuards, endOf, stepsNamed } from '../../src/machine/common-rules.ts'
 import type { MachineEvent, Meta, RunContext, RunInput, Tag } from '../../src/machine/context.ts'
 import { migrate } from '../../src/machine/proof/migrate.ts'
 import { provable } from '../../src/machine/proof/prove.ts'
 import { procedure } from '../../src/run/procedure.ts'
-import { done, fact, looksOnly, notYet, type Step } from '../../src/steps/shared/step.ts'
+import { done, fact, notYet, readsOnly, type Step } from '../../src/steps/shared/step.ts'
 
 // The smallest possible procedure: it leaves a card on every host, one after the other.
 
@@ -58,7 +58,7 @@ const machine = rules.createMachine({
         },
       },
       tags: ['reversible', 'waiting'],
-      invoke: weighs('weighVisit', 'visit'),
+      invoke: collectsEvidence('weighVisit', 'visit'),
       exit: forgets('visit'),
       on: {
         APPROVE: {
@@ -104,7 +104,7 @@ export const card = '/var/lib/card'
 const look: Step<'look', Facts> = {
   name: 'look',
   plan: () => ['look at the source'],
-  ...looksOnly,
+  ...readsOnly,
   verify: async (context) => {
     const state = await context.rpc(context.source).state()
     if (state.kind !== 'ok') return notYet('the source says nothing')
@@ -115,7 +115,7 @@ const look: Step<'look', Facts> = {
 const weighVisit: Step<'weighVisit', Facts> = {
   name: 'weighVisit',
   plan: () => ['show where the chain stands'],
-  ...looksOnly,
+  ...readsOnly,
   verify: (context) => {
     const { height } = fact(context, 'look')
     return Promise.resolve(done({ digest: `at ${height}`, evidence: [['head', String(height)]] }))

@@ -15,7 +15,7 @@ import {
   readListed,
   readManifest,
 } from '../../src/steps/shared/host/listing/manifest.ts'
-import { readGround } from '../../src/steps/shared/host/resources.ts'
+import { readResources } from '../../src/steps/shared/host/resources.ts'
 import { parseStopRecord } from '../../src/steps/shared/host/systemd/stop-record.ts'
 import { isUp, readUnit } from '../../src/steps/shared/host/systemd/systemd.ts'
 import { readLargeFile } from '../../src/steps/shared/host/transfer/large-files.ts'
@@ -38,7 +38,7 @@ const readers: readonly (readonly [name: string, read: (text: string) => unknown
   ['readUnit', (text) => isUp(readUnit(text)), 'ActiveState=active\nMainPID=7\nDropInPaths=/a /b\n'],
   [
     'readGround',
-    readGround,
+    readResources,
     'listen 0100007F:1CA3\nlisten 0000000000000000FFFF00000100007F:0001\nfree 7 /a\nmode 600 /b\n',
   ],
   [

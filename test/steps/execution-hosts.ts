@@ -44,7 +44,7 @@ export async function executionHosts(
     peers: nodes.slice(1),
     quorum: Math.floor(nodes.length / 2) + 1,
     facts: { check: { execution } as Facts['check'], ...facts },
-    onPaper: false,
+    dryRun: false,
     seen: [],
     signal,
     now: Date.now,

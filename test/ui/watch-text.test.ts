@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
-import type { Watched } from '../../src/run/report/watched.ts'
+import type { WatchedStatus } from '../../src/run/report/watched.ts'
 import { printable } from '../../src/ui/printable.ts'
 import { watchLine, watchLines } from '../../src/ui/text/watch.ts'
 import { migrated, status } from './examples.ts'
 
 const nowMs = Date.parse('2026-01-31T12:02:03.400Z')
 
-const inWindow: Watched = {
+const inWindow: WatchedStatus = {
   ...status,
   state: 'window.prove',
   says: 'proving that every node to be started has the same content',

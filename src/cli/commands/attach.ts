@@ -2,7 +2,7 @@ import { resolve } from 'node:path'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { EvhaError } from '../../base/errors.ts'
 import { quote } from '../../remote/render.ts'
-import { type Attachment, type AttachWishes, attach, detach } from '../../run/attach/attach.ts'
+import { type Attachment, type AttachOptions, attach, detach } from '../../run/attach/attach.ts'
 import { whyNotAsked } from '../../ui/terminal/approver.ts'
 import { askPlainly } from '../../ui/terminal/line.ts'
 import { terminalPassphrase } from '../../ui/terminal/passphrase.ts'
@@ -11,7 +11,7 @@ import { explain } from '../help.ts'
 import { jsonOf } from '../json/schema.ts'
 import { talk } from '../output.ts'
 import type { Act, Result } from '../result.ts'
-import type { Shared } from '../shared-options.ts'
+import type { SharedOptions } from '../shared-options.ts'
 import { terminalOf } from '../typed-name.ts'
 
 export const usualName = 'ev-node'
@@ -55,7 +55,7 @@ function plainName(text: string): string {
   throw new InvalidArgumentError('It must be lower-case letters, digits and dashes, such as ev-node.')
 }
 
-const wishesOf = (host: string, { name, identity, knownHosts }: Options): AttachWishes => ({
+const optionsOf = (host: string, { name, identity, knownHosts }: Options): AttachOptions => ({
   host,
   name,
   ...(identity === undefined ? {} : { identityFile: resolve(identity) }),
@@ -63,7 +63,7 @@ const wishesOf = (host: string, { name, identity, knownHosts }: Options): Attach
 })
 
 /** Shows the plan, asks, and carries it out; null when the operator declined or could not be asked. */
-export function attachAsked(wishes: AttachWishes, shared: Shared): Promise<Attachment | null> {
+export function attachAsked(wishes: AttachOptions, shared: SharedOptions): Promise<Attachment | null> {
   const terminal = terminalOf(shared)
   const consent = async (shown: Attachment) => {
     talk([...attachLines(shown), ''])
@@ -72,8 +72,8 @@ export function attachAsked(wishes: AttachWishes, shared: Shared): Promise<Attac
   return attach(wishes, consent, terminalPassphrase(terminal))
 }
 
-async function begin(host: string, options: Options, shared: Shared): Promise<Result> {
-  const done = await attachAsked(wishesOf(host, options), shared)
+async function begin(host: string, options: Options, shared: SharedOptions): Promise<Result> {
+  const done = await attachAsked(optionsOf(host, options), shared)
   if (done !== null)
     return {
       exitCode: 0,
@@ -91,12 +91,12 @@ async function begin(host: string, options: Options, shared: Shared): Promise<Re
   })
 }
 
-async function undo(host: string, options: Options, shared: Shared): Promise<Result> {
+async function undo(host: string, options: Options, shared: SharedOptions): Promise<Result> {
   const {
     unit,
     container,
     host: name,
-  } = await detach(wishesOf(host, options), terminalPassphrase(terminalOf(shared)))
+  } = await detach(optionsOf(host, options), terminalPassphrase(terminalOf(shared)))
   return {
     exitCode: 0,
     json: jsonOf('detached', { host: name, unit, container }),

@@ -15,7 +15,7 @@ import { explain } from '../help.ts'
 import { jsonOf } from '../json/schema.ts'
 import { talk, writeData } from '../output.ts'
 import type { Act, Result } from '../result.ts'
-import type { Shared } from '../shared-options.ts'
+import type { SharedOptions } from '../shared-options.ts'
 import { writeOwn } from '../write-own.ts'
 import { watchCheck } from './watch-check.ts'
 
@@ -55,7 +55,7 @@ export function addCheck(program: Command, act: Act): void {
     )
 }
 
-async function check(runbook: string, shared: Shared): Promise<Result> {
+async function check(runbook: string, shared: SharedOptions): Promise<Result> {
   const report = await checkRunbook(runbook, terminalPassphrase(terminal(shared)))
   const curable = report.findings.filter((finding) => finding.fix !== undefined).length
   const last = curable === 0 ? [] : [`evha can fix ${curable} of these: evha check ${quote(runbook)} --fix`]
@@ -64,7 +64,7 @@ async function check(runbook: string, shared: Shared): Promise<Result> {
   return { ...told(report, shared), last }
 }
 
-async function watch(runbook: string, shared: Shared, everyMs: number): Promise<Result> {
+async function watch(runbook: string, shared: SharedOptions, everyMs: number): Promise<Result> {
   const look = () => checkRunbook(runbook, terminalPassphrase(terminal(shared)))
   const first = await look()
   if (!shared.json) writeData(told(first, shared).text)
@@ -72,7 +72,7 @@ async function watch(runbook: string, shared: Shared, everyMs: number): Promise<
   return { exitCode: last.ok ? 0 : 3, json: null, text: '' }
 }
 
-async function cure(runbook: string, shared: Shared): Promise<Result> {
+async function cure(runbook: string, shared: SharedOptions): Promise<Result> {
   const settings = terminal(shared)
   const palette = paletteOf(wantsColour(process.stderr, process.env, shared.color))
   const consent = async (planned: readonly PlannedFix[]) => {
@@ -95,7 +95,7 @@ async function cure(runbook: string, shared: Shared): Promise<Result> {
 function notDone(
   { planned }: Fixed,
   runbook: string,
-  shared: Shared,
+  shared: SharedOptions,
   result: Result,
 ): Pick<Result, 'exitCode' | 'last'> {
   if (planned.length === 0)
@@ -111,7 +111,7 @@ function notDone(
   }
 }
 
-function told(report: CheckReport, shared: Shared): Result {
+function told(report: CheckReport, shared: SharedOptions): Result {
   const palette = paletteOf(wantsColour(process.stdout, process.env, shared.color))
   return {
     exitCode: report.ok ? 0 : 3,
@@ -120,13 +120,13 @@ function told(report: CheckReport, shared: Shared): Result {
   }
 }
 
-async function writeUnit(runbook: string, shared: Shared, file: string): Promise<Result> {
+async function writeUnit(runbook: string, shared: SharedOptions, file: string): Promise<Result> {
   const { text, next } = await unitFileFor(runbook, terminalPassphrase(terminal(shared)))
   const path = writeOwn(file, text, '# Written by evha')
   return { exitCode: 0, json: jsonOf('unitFile', { file: path, text, next }), text: `${path}\n`, last: next }
 }
 
-function terminal(shared: Shared) {
+function terminal(shared: SharedOptions) {
   const { stdin, stderr, env } = process
   return { ...shared, stdin, stderr, env, closing: new AbortController().signal }
 }

@@ -10,7 +10,7 @@ import { lockNext, lockText } from '../../ui/text/lock.ts'
 import { explain } from '../help.ts'
 import { jsonOf } from '../json/schema.ts'
 import type { Act, Result } from '../result.ts'
-import type { Shared } from '../shared-options.ts'
+import type { SharedOptions } from '../shared-options.ts'
 import { terminalOf, typedName } from '../typed-name.ts'
 
 const runbookArgument = 'the runbook of the chain (default: that of the newest run here)'
@@ -43,22 +43,26 @@ export function addLock(program: Command, act: Act): void {
     )
 }
 
-const passphraseOf = (shared: Shared) => terminalPassphrase(terminalOf(shared))
+const passphraseOf = (shared: SharedOptions) => terminalPassphrase(terminalOf(shared))
 
-function shown(report: LockReport, runbook: string | undefined, shared: Shared): Result {
+function shown(report: LockReport, runbook: string | undefined, shared: SharedOptions): Result {
   const palette = paletteOf(wantsColour(process.stdout, process.env, shared.color))
   const last = lockNext(report, runbook === undefined ? null : quote(runbook), resumeHere(report, shared))
   return { exitCode: 0, json: jsonOf('lock', report), text: lockText(report, palette), last }
 }
 
 /** The command that continues the run, if this workstation has its files. */
-function resumeHere({ run }: LockReport, { stateDir }: Shared): string | null {
+function resumeHere({ run }: LockReport, { stateDir }: SharedOptions): string | null {
   const isHere = listRuns(stateDir).some((files) => files.run === run)
   return run === null || !isHere ? null : commandOn('resume', run, stateDir)
 }
 
 /** The operator must type the holder's name, so that nobody releases the wrong one. */
-const typedHolder = (report: LockReport, runbook: string | undefined, shared: Shared): Promise<string> =>
+const typedHolder = (
+  report: LockReport,
+  runbook: string | undefined,
+  shared: SharedOptions,
+): Promise<string> =>
   typedName(shared, {
     what: 'holder',
     says: [

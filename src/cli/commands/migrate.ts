@@ -34,11 +34,11 @@ export function addMigrate(program: Command, act: Act): void {
       'migrate without a rehearsal, on your responsibility; the report keeps your name',
     )
     .option('--dry-run', 'print what would be run on which host, and change nothing')
-    .action((file: string, { dryRun: onPaper, ...written }: Options) =>
+    .action((file: string, { dryRun: isDryRun, ...written }: Options) =>
       act((shared) => {
         const rehearsal = rehearsalOf(written)
         const saved = isPlanFile(file)
-        if (onPaper === true)
+        if (isDryRun === true)
           return dryRun(saved ? readPlan(file).runbook.path : file, shared, { commands: true })
         return driveCommand(shared, (given) => {
           const options = rehearsal === null ? given : { ...given, rehearsal }

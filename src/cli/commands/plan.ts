@@ -11,7 +11,7 @@ import { commandsText, planDetails, planText } from '../../ui/text/plan.ts'
 import { explain } from '../help.ts'
 import { jsonOf } from '../json/schema.ts'
 import type { Act, Result } from '../result.ts'
-import type { Shared } from '../shared-options.ts'
+import type { SharedOptions } from '../shared-options.ts'
 import { writeOwn } from '../write-own.ts'
 
 /** `evha plan RUNBOOK` */
@@ -32,10 +32,10 @@ export interface PlanOptions {
   readonly commands?: boolean
 }
 
-/** The whole migration on paper, for `plan` and for `migrate --dry-run`; exit 3 when the preflight blocks. */
+/** The whole migration in a dry run, for `plan` and for `migrate --dry-run`; exit 3 when the preflight blocks. */
 export async function dryRun(
   runbook: string,
-  shared: Shared,
+  shared: SharedOptions,
   { out, commands = false }: PlanOptions = {},
 ): Promise<Result> {
   const { stdin, stderr, stdout, env } = process

@@ -17,7 +17,7 @@ import { watchInterrupts } from '../interrupts.ts'
 import { jsonOf } from '../json/schema.ts'
 import { talk } from '../output.ts'
 import type { Act, Result } from '../result.ts'
-import type { Shared } from '../shared-options.ts'
+import type { SharedOptions } from '../shared-options.ts'
 import { labStage } from './tools/lab-stage.ts'
 
 interface Options {
@@ -88,7 +88,7 @@ function times(text: string): number {
   throw new InvalidArgumentError('It must be a whole number from 1 to 20.')
 }
 
-async function run(runbook: string | undefined, options: Options, shared: Shared): Promise<Result> {
+async function run(runbook: string | undefined, options: Options, shared: SharedOptions): Promise<Result> {
   const { stderr, stdin, stdout, env } = process
   const palette = paletteOf(wantsColour(stderr, env, shared.color))
   const narrator = new Narrator(stderr, palette)
@@ -125,7 +125,12 @@ async function run(runbook: string | undefined, options: Options, shared: Shared
   }
 }
 
-function stageOf(runbook: string | undefined, options: Options, shared: Shared, drive: DriveOptions): Stage {
+function stageOf(
+  runbook: string | undefined,
+  options: Options,
+  shared: SharedOptions,
+  drive: DriveOptions,
+): Stage {
   if (options.on === 'lab')
     return labStage({
       stateDir: shared.stateDir,
@@ -165,7 +170,7 @@ function nextAfterFailure(
   runbook: string | undefined,
   run: string | undefined,
   { on }: Options,
-  shared: Shared,
+  shared: SharedOptions,
 ): string[] {
   const why = run === undefined ? [] : ['what happened:', `  ${commandOn('report', run, shared.stateDir)}`]
   if (on === 'lab' || runbook === undefined) return why
@@ -181,7 +186,7 @@ function nextAfterFailure(
   ]
 }
 
-async function clean(runbook: string | undefined, shared: Shared): Promise<Result> {
+async function clean(runbook: string | undefined, shared: SharedOptions): Promise<Result> {
   if (runbook === undefined) throw usage('no runbook is given', 'evha rehearse STAGING-RUNBOOK --clean')
   const { stderr, stdin, env } = process
   const closing = new AbortController().signal

@@ -9,7 +9,7 @@ import { startRun } from '../../run/drive/drive.ts'
 import { restart } from '../../run/procedures/restart.ts'
 import type { AskedRestart } from '../../steps/restart/facts.ts'
 import { driveCommand } from '../drive.ts'
-import { paperRun } from '../dry-run.ts'
+import { printDryRun } from '../dry-run.ts'
 import { explain } from '../help.ts'
 import type { Act } from '../result.ts'
 
@@ -53,7 +53,7 @@ export function addRestart(program: Command, act: Act): void {
     .action((runbook: string, { dryRun, ...written }: Options) =>
       act(async (shared) => {
         const asked = await askedIn(written)
-        if (dryRun === true) return paperRun(restart, runbook, asked, shared)
+        if (dryRun === true) return printDryRun(restart, runbook, asked, shared)
         return driveCommand(shared, (options) => startRun(restart, runbook, { ...options, asked }))
       }),
     )

@@ -1,11 +1,11 @@
-import { type Watched, watchedOf } from '../../run/report/watched.ts'
+import { type WatchedStatus, watchedOf } from '../../run/report/watched.ts'
 import { widthOf } from '../../ui/columns.ts'
 import { paletteOf, wantsColour } from '../../ui/style.ts'
 import { LiveRegion } from '../../ui/terminal/live-region.ts'
 import { watchLine, watchLines } from '../../ui/text/watch.ts'
 import { jsonOf } from '../json/schema.ts'
 import { writeData } from '../output.ts'
-import type { Shared } from '../shared-options.ts'
+import type { SharedOptions } from '../shared-options.ts'
 
 /** Each look reads the journal again; this is often enough to show the window's seconds. */
 const everyMs = 500
@@ -14,7 +14,7 @@ const everyMs = 500
  * Shows a run until no process drives it, or until Ctrl-C: redrawn on a terminal, otherwise one line for each change,
  * and one object with --json. On a terminal it also waits for a run that no process drives yet.
  */
-export async function watchStatus(shared: Shared, run: string | undefined): Promise<Watched> {
+export async function watchStatus(shared: SharedOptions, run: string | undefined): Promise<WatchedStatus> {
   const stopped = new AbortController()
   const onInt = () => stopped.abort()
   process.on('SIGINT', onInt)
@@ -56,18 +56,18 @@ class Screen {
   readonly #region = new LiveRegion(process.stdout)
   #last = ''
 
-  constructor({ json, color }: Shared) {
+  constructor({ json, color }: SharedOptions) {
     this.#json = json
     this.redraws = process.stdout.isTTY === true && process.env['TERM'] !== 'dumb' && !json
     this.#palette = paletteOf(wantsColour(process.stdout, process.env, color))
   }
 
-  show(seen: Watched): void {
+  show(seen: WatchedStatus): void {
     if (this.redraws) this.#draw(seen)
     else this.#tell(seen)
   }
 
-  #tell(seen: Watched): void {
+  #tell(seen: WatchedStatus): void {
     const line = this.#json ? JSON.stringify(jsonOf('watched', seen)) : watchLine(seen)
     if (line === this.#last) return
     this.#last = line
@@ -79,7 +79,7 @@ class Screen {
     if (this.redraws) this.#region.show([])
   }
 
-  #draw(seen: Watched): void {
+  #draw(seen: WatchedStatus): void {
     this.#region.show(watchLines(seen, Date.now(), widthOf(process.stdout) - 1, this.#palette))
   }
 }

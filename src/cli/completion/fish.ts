@@ -1,8 +1,8 @@
 import type { OptionShape, Values } from '../command-tree.ts'
-import { filledIn, namesOf, type Place } from './places.ts'
+import { type CompletionContext, filledIn, namesOf } from './places.ts'
 
 /** The completion script for fish. */
-export function fishCompletion(places: readonly Place[]): string {
+export function fishCompletion(places: readonly CompletionContext[]): string {
   return filledIn('completion.fish', {
     valued: valued(places),
     commands: places.flatMap(({ path }) => (path === '' ? [] : [quoted(path)])).join(' '),
@@ -10,7 +10,7 @@ export function fishCompletion(places: readonly Place[]): string {
   })
 }
 
-function placeLines(place: Place): string[] {
+function placeLines(place: CompletionContext): string[] {
   const at = `-n ${quoted(`__evha_at ${quoted(place.path)}`)}`
   const first = `-n ${quoted(`__evha_at ${quoted(place.path)} 0`)}`
   return [
@@ -56,7 +56,7 @@ function valueWords(values: Values): string {
 }
 
 /** Options with a value, each with its command. */
-const valued = (places: readonly Place[]) =>
+const valued = (places: readonly CompletionContext[]) =>
   places
     .flatMap((place) =>
       place.options.flatMap((option) =>

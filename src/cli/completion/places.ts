@@ -2,7 +2,7 @@ import { shellFile } from '../../base/shell-files.ts'
 import { type CommandShape, everyCommand, type OptionShape, type Values } from '../command-tree.ts'
 
 /** What may follow the words of a command. */
-export interface Place {
+export interface CompletionContext {
   /** The command's words joined by a space; empty for evha itself. */
   readonly path: string
   readonly commands: readonly { readonly name: string; readonly summary: string }[]
@@ -16,7 +16,7 @@ export interface Place {
 const onlyAlone = ['--version']
 
 /** Every place of a command line, from the tree. */
-export function placesOf(tree: CommandShape): Place[] {
+export function placesOf(tree: CommandShape): CompletionContext[] {
   const shared = tree.options.filter(({ long }) => !onlyAlone.includes(long))
   return everyCommand(tree).map((command) => {
     const own = command.options

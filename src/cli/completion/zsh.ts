@@ -1,22 +1,22 @@
 import type { Values } from '../command-tree.ts'
-import { filledIn, namesOf, type Place, single } from './places.ts'
+import { type CompletionContext, filledIn, namesOf, single } from './places.ts'
 
 /** The completion script for zsh. */
-export function zshCompletion(places: readonly Place[]): string {
+export function zshCompletion(places: readonly CompletionContext[]): string {
   return filledIn('completion.zsh', {
     commands: places.map(placeLines).join('\n'),
     options: places.flatMap(optionLines).join('\n'),
   })
 }
 
-function placeLines(place: Place): string {
+function placeLines(place: CompletionContext): string {
   const commands = place.commands.map(({ name, summary }) => described(name, summary))
   const options = place.options.map(({ long, summary }) => described(long, summary))
   const values = place.arguments.map((one) => single(told(one)))
   return `    (${single(place.path)}) commands=(${commands.join(' ')}) options=(${options.join(' ')}) arguments=(${values.join(' ')}) ;;`
 }
 
-function optionLines(place: Place): string[] {
+function optionLines(place: CompletionContext): string[] {
   return place.options.flatMap((option) => {
     const { value } = option
     if (value === null) return []

@@ -5,7 +5,7 @@ import { type LogMeaning, meaningOf } from './logs.ts'
 import { ReplaySeen } from './replay-seen.ts'
 
 /** An event, or a sequence: successive blocks are one entry. */
-export interface Happening {
+export interface StoryEntry {
   /** Milliseconds since 1970; absent when the log has no dates. */
   readonly atMs?: number
   readonly says: string
@@ -35,7 +35,7 @@ export interface LogStory {
   readonly produced: { readonly from: number; readonly to: number; readonly count: number } | null
   /** Heights that this node produced twice: two signatures for one height, unless the first block was lost. */
   readonly producedTwice: readonly number[]
-  readonly happenings: readonly Happening[]
+  readonly happenings: readonly StoryEntry[]
   /** How many entries in the middle were left out. */
   readonly leftOut: number
   readonly errors: readonly ErrorSeen[]
@@ -68,8 +68,8 @@ export class LogReader {
   #lastBlock: number | undefined
   #produced: { from: number; to: number; count: number } | null = null
   readonly #twice = new Set<number>()
-  readonly #first: Happening[] = []
-  readonly #latest: Happening[] = []
+  readonly #first: StoryEntry[] = []
+  readonly #latest: StoryEntry[] = []
   #leftOut = 0
   #open: { kind: 'produced' | 'syncing'; atMs: number | undefined; from: number; to: number } | undefined
   readonly #replay = new ReplaySeen()
@@ -167,7 +167,7 @@ export class LogReader {
     this.#produced = { from: Math.min(from, height), to: Math.max(to, height), count: count + 1 }
   }
 
-  #tell(happening: Happening): void {
+  #tell(happening: StoryEntry): void {
     const before = this.#latest.at(-1) ?? this.#first.at(-1)
     const kept = { ...happening, says: cut(happening.says, saysCharsMax) }
     if (before?.says === kept.says) return

@@ -5,7 +5,7 @@ import { EvhaError } from '../../base/errors.ts'
 /** Opens a new byte stream to a listener, through a host's tunnel or a socket. */
 export type Open = () => Promise<Duplex>
 
-export interface Asked {
+export interface HttpRequest {
   readonly method: 'GET' | 'POST'
   readonly path: string
   readonly host?: string
@@ -41,7 +41,7 @@ const answerBytesMax = 32 * 1024 * 1024
  * One HTTP request over a new stream. Rejects only with an error of `open` when the host itself is out of reach, or
  * when the signal aborts.
  */
-export async function exchange(open: Open, asked: Asked): Promise<Exchanged> {
+export async function exchange(open: Open, asked: HttpRequest): Promise<Exchanged> {
   const deadline = Date.now() + asked.timeoutMs
   const stream = await opened(open, asked)
   if (!('stream' in stream)) return stream
@@ -56,7 +56,7 @@ export async function exchange(open: Open, asked: Asked): Promise<Exchanged> {
   }
 }
 
-async function opened(open: Open, asked: Asked): Promise<{ stream: Duplex } | NoAnswer> {
+async function opened(open: Open, asked: HttpRequest): Promise<{ stream: Duplex } | NoAnswer> {
   asked.signal?.throwIfAborted()
   let late = false
   const opening = open().then((stream) => {
@@ -90,7 +90,10 @@ function closedBy(thrown: unknown): NoAnswer {
 }
 
 /** Resolves when the time is up, and rejects when the signal aborts. */
-function waiting(asked: Asked, shownMs = asked.timeoutMs): { over: Promise<NoAnswer>; stop: () => void } {
+function waiting(
+  asked: HttpRequest,
+  shownMs = asked.timeoutMs,
+): { over: Promise<NoAnswer>; stop: () => void } {
   let stop = () => {}
   const over = new Promise<NoAnswer>((resolve, reject) => {
     const timer = setTimeout(() => resolve({ kind: 'timeout', afterMs: shownMs }), asked.timeoutMs)
@@ -105,7 +108,7 @@ function waiting(asked: Asked, shownMs = asked.timeoutMs): { over: Promise<NoAns
   return { over, stop }
 }
 
-async function answered(stream: Duplex, asked: Asked, shownMs: number): Promise<Exchanged> {
+async function answered(stream: Duplex, asked: HttpRequest, shownMs: number): Promise<Exchanged> {
   const patience = waiting(asked, shownMs)
   try {
     return await Promise.race([conversation(stream, asked), patience.over])
@@ -114,7 +117,7 @@ async function answered(stream: Duplex, asked: Asked, shownMs: number): Promise<
   }
 }
 
-function conversation(stream: Duplex, asked: Asked): Promise<Exchanged> {
+function conversation(stream: Duplex, asked: HttpRequest): Promise<Exchanged> {
   const bytesMax = asked.bytesMax ?? answerBytesMax
   return new Promise((resolve) => {
     const sent = request({

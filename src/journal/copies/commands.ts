@@ -11,7 +11,7 @@ export const notThatCopy = 3
 
 /** A copy grows by a few lines a second at most; the run does not wait for a slower host. */
 const appendTimeoutMs = 5_000
-const layTimeoutMs = 30_000
+const installTimeoutMs = 30_000
 /** No run of evha ever writes a larger journal. */
 const copyBytesMax = 64 * 1024 * 1024
 
@@ -54,7 +54,7 @@ ${isWord ? asWord : onStdin}`,
  * Writes journal and runbook as a whole into `dir`. An older journal stays beside it unless the new one begins with all
  * of it.
  */
-export function layCopy(dir: string, lines: readonly string[], runbookText: string): Command {
+export function installCopy(dir: string, lines: readonly string[], runbookText: string): Command {
   const journal = bytesOf(lines)
   return changes(
     'lay the journal',
@@ -65,7 +65,7 @@ export function layCopy(dir: string, lines: readonly string[], runbookText: stri
       runbookBytes: Buffer.byteLength(runbookText),
       digest: lineHash(journal),
     }),
-    { stdin: `${runbookText}${journal}`, timeoutMs: layTimeoutMs },
+    { stdin: `${runbookText}${journal}`, timeoutMs: installTimeoutMs },
   )
 }
 

@@ -3,7 +3,7 @@ import type { Remote } from '../../remote/remote.ts'
 import { type FirstLines, firstLinesOf } from '../first-lines.ts'
 import type { Journal } from '../journal.ts'
 import { realTime, type Time } from '../time.ts'
-import { appendToCopy, layCopy, notThatCopy } from './commands.ts'
+import { appendToCopy, installCopy, notThatCopy } from './commands.ts'
 
 /** Where a host keeps its copy. */
 export interface CopyPlace {
@@ -151,10 +151,10 @@ export class JournalCopies {
       if (appended.kind === 'unknown') throw notBrought(appended.message)
       if (appended.exitCode !== notThatCopy) throw notBrought(saidBy(remote, appended.stderr))
     }
-    const lay = layCopy(dir, lines.slice(0, upTo), this.#runbookText)
-    const laid = await remote.run(lay, this.#stopped.signal)
-    if (laid.kind === 'unknown') throw notBrought(laid.message)
-    if (laid.exitCode !== 0) throw notBrought(saidBy(remote, laid.stderr))
+    const install = installCopy(dir, lines.slice(0, upTo), this.#runbookText)
+    const installed = await remote.run(install, this.#stopped.signal)
+    if (installed.kind === 'unknown') throw notBrought(installed.message)
+    if (installed.exitCode !== 0) throw notBrought(saidBy(remote, installed.stderr))
     return upTo
   }
 

@@ -1,11 +1,11 @@
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
-import type { Held } from '../../remote/guarded.ts'
+import type { HeldLease } from '../../remote/guarded.ts'
 
 /** The host's files about the lease: the `holder`, its last sign of life (`alive`), and the guard's `lock`. */
 export const leaseDir = (paths: { readonly evha: string }) => `${paths.evha}/lease`
 
 /** The holder of a run, as the hosts have it. */
-export interface Holder extends Held {
+export interface Holder extends HeldLease {
   readonly run: string
   /** `user@workstation`. */
   readonly by: string
@@ -101,7 +101,7 @@ echo ${renewAnswers.heard}`,
   )
 
 /** Gives the lease back if this holder has it; does nothing otherwise. */
-export const releaseLease = (dir: string, { epoch, holder }: Held): Command =>
+export const releaseLease = (dir: string, { epoch, holder }: HeldLease): Command =>
   changes(
     'give the lease back',
     script(

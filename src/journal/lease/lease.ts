@@ -8,16 +8,16 @@ import {
   isOver,
   type LeaseOn,
   type LeasePlace,
+  type LeaseStatus,
   leaseSeconds,
   readLeases,
-  type Standing,
   standingOf,
 } from './standing.ts'
 
-const lookEveryMs = 1_000
+const pollEveryMs = 1_000
 
 /** A process that wants to hold a run. */
-export interface Wanted {
+export interface LeaseRequest {
   readonly run: string
   /** The run works on a cluster, so it expects that another run has taken the chain there. */
   readonly onCluster?: boolean
@@ -51,7 +51,7 @@ export class Lease {
    * of them still runs there. Throws EvhaError 'locked' when another process holds the run, 'unreachable' without a
    * majority.
    */
-  async take(wanted: Wanted, signal?: AbortSignal): Promise<Holder> {
+  async take(wanted: LeaseRequest, signal?: AbortSignal): Promise<Holder> {
     const before = await this.#whenOver(wanted, signal)
     const holder: Holder = {
       epoch: (before?.epoch ?? 0) + 1,
@@ -84,8 +84,8 @@ export class Lease {
   }
 
   /** Waits until the newest hold is over and returns it; null when there was none. */
-  async #whenOver(wanted: Wanted, signal?: AbortSignal): Promise<Holder | null> {
-    let first: Standing | null = null
+  async #whenOver(wanted: LeaseRequest, signal?: AbortSignal): Promise<Holder | null> {
+    let first: LeaseStatus | null = null
     for (;;) {
       const seen = await readLeases(this.#places, signal)
       const answered = seen.filter((one) => one.seen !== null)
@@ -103,7 +103,7 @@ export class Lease {
       if (first !== null && isHeardSince(first, standing)) throw heldBy(standing)
       if (first === null) wanted.waiting(holder, leaseSeconds - (standing.silentSeconds ?? 0) + 1)
       first = standing
-      await this.#time.sleep(lookEveryMs, signal)
+      await this.#time.sleep(pollEveryMs, signal)
     }
   }
 
@@ -116,9 +116,9 @@ export class Lease {
   ): Promise<Failure | null> {
     try {
       const outcome = await remote.run(takeLease(dir, holder, from, leaseSeconds), signal)
-      if (outcome.kind === 'unknown') return notLaid('unreachable', outcome.message)
+      if (outcome.kind === 'unknown') return notInstalled('unreachable', outcome.message)
       if (outcome.exitCode === 0) return null
-      return notLaid('failed', `${remote.name}: ${whyNotTaken(outcome)}`)
+      return notInstalled('failed', `${remote.name}: ${whyNotTaken(outcome)}`)
     } catch (thrown) {
       return failureOf(thrown)
     }
@@ -145,7 +145,7 @@ function whyNotTaken({ exitCode, stderr }: Finished): string {
   return `the lease could not be taken there: ${stderr.trim().split('\n').at(-1) || 'older commands did not end'}`
 }
 
-const notLaid = (kind: 'unreachable' | 'failed', message: string): Failure => ({
+const notInstalled = (kind: 'unreachable' | 'failed', message: string): Failure => ({
   kind,
   message,
   changedAnything: 'no',
@@ -154,7 +154,7 @@ const notLaid = (kind: 'unreachable' | 'failed', message: string): Failure => ({
 })
 
 /** Compares the times of the signs of life, not the silence, which is 0 s at every look for a regular holder. */
-const isHeardSince = (before: Standing, now: Standing) =>
+const isHeardSince = (before: LeaseStatus, now: LeaseStatus) =>
   now.holder.holder !== before.holder.holder ||
   [...now.heardSeconds].some(([host, seconds]) => seconds > (before.heardSeconds.get(host) ?? seconds))
 
@@ -165,7 +165,7 @@ const isHeardSince = (before: Standing, now: Standing) =>
  */
 function refuseTakenChain(
   seen: readonly LeaseOn[],
-  { run, onCluster = false }: Pick<Wanted, 'run' | 'onCluster'>,
+  { run, onCluster = false }: Pick<LeaseRequest, 'run' | 'onCluster'>,
 ): void {
   for (const { host, seen: lease } of seen) {
     if (lease === null) continue
@@ -190,7 +190,7 @@ const releasedByHand = (host: string): Failure => ({
   hint: '`evha lock` shows who holds it now',
 })
 
-function heldBy({ holder }: Standing): EvhaError {
+function heldBy({ holder }: LeaseStatus): EvhaError {
   return new EvhaError({
     kind: 'locked',
     message: `${holder.by} holds the run ${holder.run} since ${holder.since}, epoch ${holder.epoch}, and is at work`,

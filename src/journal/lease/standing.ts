@@ -50,7 +50,7 @@ async function readLeaseOn({ remote, dir }: LeasePlace, signal?: AbortSignal): P
 }
 
 /** The state of the newest hold by all answers; null when nobody has ever held the chain. */
-export interface Standing {
+export interface LeaseStatus {
   readonly holder: Holder
   readonly released: boolean
   /** By the host with the latest sign of life; null when no host has had one since its boot. */
@@ -59,7 +59,7 @@ export interface Standing {
   readonly heardSeconds: ReadonlyMap<string, number>
 }
 
-export function standingOf(seen: readonly LeaseOn[]): Standing | null {
+export function standingOf(seen: readonly LeaseOn[]): LeaseStatus | null {
   const all = seen.flatMap((one) =>
     one.seen?.holder ? [{ ...one.seen, host: one.host, holder: one.seen.holder }] : [],
   )
@@ -81,5 +81,5 @@ export function standingOf(seen: readonly LeaseOn[]): Standing | null {
 }
 
 /** True when the lease can be taken without waiting. */
-export const isOver = ({ released, silentSeconds }: Standing) =>
+export const isOver = ({ released, silentSeconds }: LeaseStatus) =>
   released || silentSeconds === null || silentSeconds > leaseSeconds

@@ -1,4 +1,4 @@
-import { approves, because, turnsBack, weighs } from '../common-edges.ts'
+import { approves, because, collectsEvidence, turnsBack } from '../common-edges.ts'
 import type { Outcome } from '../context.ts'
 import { gate } from '../skeleton.ts'
 import { abortable, returnable, rollable } from './edges.ts'
@@ -65,7 +65,7 @@ export const gates = rules.createStateConfig({
           },
         },
       }),
-      invoke: { ...weighs('weighCommit', 'commit'), onError: turnsBack('#abort') },
+      invoke: { ...collectsEvidence('weighCommit', 'commit'), onError: turnsBack('#abort') },
     },
     finish: gate('finish', 'weighFinish', {
       standing: 'cluster',

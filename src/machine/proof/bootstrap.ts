@@ -1,5 +1,5 @@
 import { bootstrapMachine } from '../bootstrap.ts'
-import { act, byItself, given, looks, type Scene, when } from './effect.ts'
+import { act, byItself, given, inspects, type Scene, when } from './effect.ts'
 import { type Law, ungatedEffect } from './laws.ts'
 import type { Subject } from './subject.ts'
 import type { Run, Size } from './world.ts'
@@ -41,12 +41,13 @@ const acts = act<NewChain>
 const isOwn = ({ claim }: NewChain, { run }: Pick<Scene, 'run'>) => claim === run
 
 /** A change by a run on hosts that it has claimed, before any permit is given. */
-const lays = (says: string, mayHappen: (world: NewChain) => boolean, changes: Partial<NewChain>) =>
+const installs = (says: string, mayHappen: (world: NewChain) => boolean, changes: Partial<NewChain>) =>
   acts(says, (world, scene) =>
     given(isOwn(world, scene) && !world.permitted && mayHappen(world), () => ({ ...world, ...changes })),
   )
 
-const mayStart = ({ laid, fenced, keys, permitted }: NewChain) => permitted || (laid && !fenced && keys > 0)
+const mayStart = ({ laid: installed, fenced, keys, permitted }: NewChain) =>
+  permitted || (installed && !fenced && keys > 0)
 
 const host: Subject<NewChain>['actors'][number] = {
   name: 'a host',
@@ -103,7 +104,7 @@ export const bootstrap: Subject<NewChain> = {
   name: 'bootstrap',
   machine: bootstrapMachine,
   effects: {
-    check: looks(({ claim, laid }) => when(claim === null && !laid)),
+    check: inspects(({ claim, laid: installed }) => when(claim === null && !installed)),
     layGround: {
       needs: null,
       acts: [
@@ -120,25 +121,25 @@ export const bootstrap: Subject<NewChain> = {
     },
     initChain: {
       needs: null,
-      acts: [lays('the node makes a key and a genesis', ({ keys }) => keys === 0, { keys: 1 })],
+      acts: [installs('the node makes a key and a genesis', ({ keys }) => keys === 0, { keys: 1 })],
       done: (world, scene) => when(isOwn(world, scene) && world.keys > 0),
     },
     shareChain: {
       needs: null,
-      acts: [lays('the other hosts get key and genesis', ({ keys }) => keys > 0, { shared: true })],
+      acts: [installs('the other hosts get key and genesis', ({ keys }) => keys > 0, { shared: true })],
       done: (world, scene) => when(isOwn(world, scene) && world.shared),
     },
-    layMembers: looks((world, scene) => when(isOwn(world, scene) && world.shared)),
+    layMembers: inspects((world, scene) => when(isOwn(world, scene) && world.shared)),
     smoke: {
       needs: null,
       acts: [
-        lays('each Raft directory is bootstrapped, in a network of its own', ({ shared }) => shared, {
+        installs('each Raft directory is bootstrapped, in a network of its own', ({ shared }) => shared, {
           bootstrapped: true,
         }),
       ],
       done: (world, scene) => when(isOwn(world, scene) && world.bootstrapped),
     },
-    weighBootstrap: looks((world, scene) =>
+    weighBootstrap: inspects((world, scene) =>
       when(isOwn(world, scene) && world.bootstrapped, { digest: 'evidence of bootstrap' }),
     ),
     startNodes: {
@@ -155,7 +156,7 @@ export const bootstrap: Subject<NewChain> = {
       ],
       done: (world, { nodes }) => when(world.permitted && world.up === nodes),
     },
-    seeBlocks: looks((world, { nodes }) => when(world.signed && world.up === nodes)),
+    seeBlocks: inspects((world, { nodes }) => when(world.signed && world.up === nodes)),
     tidy: {
       needs: 'bootstrap',
       acts: [
@@ -167,7 +168,7 @@ export const bootstrap: Subject<NewChain> = {
     },
     takeBack: {
       needs: null,
-      acts: [lays('the hosts are made as they were', () => true, bare)],
+      acts: [installs('the hosts are made as they were', () => true, bare)],
       done: (world, scene) => when(!isOwn(world, scene)),
     },
   },

@@ -1,14 +1,14 @@
 import { drillMachine } from '../drill.ts'
-import { given, looks, when } from './effect.ts'
+import { given, inspects, when } from './effect.ts'
 import {
   acts,
   chooses,
-  isWhole,
+  collectsEvidence,
+  healthyAgain,
+  isHealthy,
   type OneByOne,
   oneByOne,
   turnIsOver,
-  weighs,
-  wholeAgain,
 } from './one-by-one.ts'
 import type { Subject } from './subject.ts'
 
@@ -21,20 +21,20 @@ export const drill: Subject<OneByOne> = {
   name: 'drill',
   machine: drillMachine,
   effects: {
-    check: wholeAgain,
-    weighDrill: weighs('drill'),
+    check: healthyAgain,
+    weighDrill: collectsEvidence('drill'),
     chooseNode: chooses(() => rounds),
     strikeNode: {
       needs: 'drill',
       acts: [
         acts('the node fails', (world, size) =>
-          given(isWhole(world, size) && world.turn === 'untouched', () => ({ ...world, turn: 'down' })),
+          given(isHealthy(world, size) && world.turn === 'untouched', () => ({ ...world, turn: 'down' })),
         ),
       ],
       done: ({ turn }) => when(turn !== 'untouched'),
     },
-    seeWhole: looks(turnIsOver),
-    rest: looks(),
+    seeWhole: inspects(turnIsOver),
+    rest: inspects(),
   },
   goal: 'drilled',
   owes: {

@@ -45,7 +45,7 @@ export const byItself = <W = World>(says: string, to: Act<W>['to'], sure = false
   sure,
 })
 /** A step that only looks. */
-export const looks = <W = World>(done: Effect<W>['done'] = () => when(true)): Effect<W> => ({
+export const inspects = <W = World>(done: Effect<W>['done'] = () => when(true)): Effect<W> => ({
   needs: null,
   acts: [],
   done,

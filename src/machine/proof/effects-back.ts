@@ -1,5 +1,5 @@
-import { type Act, act, type Effect, type Effects, given, looks, type Scene, when } from './effect.ts'
-import { oneMoreMember, weighs } from './effects-forward.ts'
+import { type Act, act, type Effect, type Effects, given, inspects, type Scene, when } from './effect.ts'
+import { collectsEvidence, oneMoreMember } from './effects-forward.ts'
 import {
   after,
   canStartSingle,
@@ -129,7 +129,7 @@ const abort = {
     // The remaining ones do not answer.
     done: (world, { quorum }) => when(world.warm + world.durable < quorum),
   },
-  // This step looks at the peers: if the commit was made after all, the source may be a member by now.
+  // This step inspects the peers: if the commit was made after all, the source may be a member by now.
   stopRaft: {
     needs: null,
     acts: [stopsPeer],
@@ -161,7 +161,7 @@ const abort = {
       return when(world.decision === 'committed' && world.decisionOf === run, { decision: 'committed' })
     },
   },
-  checkConfigs: looks((world) => when(world.unit === 'single')),
+  checkConfigs: inspects((world) => when(world.unit === 'single')),
   unfence: {
     needs: null,
     acts: [
@@ -206,7 +206,7 @@ const abort = {
 
 /** The way back after it, through its own gate. */
 const rollback = {
-  weighRollback: weighs('rollback', () => true),
+  weighRollback: collectsEvidence('rollback', () => true),
   stopAll: {
     needs: 'rollback',
     acts: holds,
@@ -224,7 +224,7 @@ const rollback = {
     // DA may never answer again, and a host or a Raft log may be lost.
     ends: 'allIsSeen',
   },
-  // The best store is laid beside the source's own, because the source may have to become a member again.
+  // The best store is installed beside the source's own, because the source may have to become a member again.
   restoreBest: {
     needs: 'rollback',
     acts: [...holds, endsGuard],
@@ -298,7 +298,7 @@ const rollback = {
     done: (world) => when(world.process === 'single' && !world.armed),
   },
   // The gate can be approved only while the members are held down, because restoring comes next.
-  weighUnseen: looks((world, scene) => [{ digest: isHeld(world, scene) ? 'evidence of unseen' : '' }]),
+  weighUnseen: inspects((world, scene) => [{ digest: isHeld(world, scene) ? 'evidence of unseen' : '' }]),
   startAgain: {
     needs: 'rollback',
     acts: [

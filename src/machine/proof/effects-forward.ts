@@ -1,4 +1,4 @@
-import { act, type Effect, type Effects, given, looks, type Scene, when } from './effect.ts'
+import { act, type Effect, type Effects, given, inspects, type Scene, when } from './effect.ts'
 import { after, mayRunRaft, type Run, type World, waits } from './world.ts'
 
 const peersRest = ({ lingering, warm, durable, kept }: World) => lingering + warm + durable + kept === 0
@@ -6,8 +6,8 @@ const ours = (world: World, { run }: Scene) => world.claim === run
 const fenced = ({ asserts, permit, key }: World) => asserts && !permit && !key
 
 /** The evidence for an approval, with one digest for each gate; the search also tries changed evidence. */
-export const weighs = (gate: string, holds: (world: World, scene: Scene) => boolean): Effect =>
-  looks((world, scene) => when(holds(world, scene), { digest: `evidence of ${gate}` }))
+export const collectsEvidence = (gate: string, holds: (world: World, scene: Scene) => boolean): Effect =>
+  inspects((world, scene) => when(holds(world, scene), { digest: `evidence of ${gate}` }))
 
 /** Everything that a round before the decision measures. */
 const measured = (world: World, { quorum }: Scene) =>
@@ -26,9 +26,9 @@ const speaksOf = (world: World, run: Run) => world.decisionOf === run && !world.
 const mayOpen = (world: World, run: Run) =>
   world.decision === 'absent' || (world.decision === 'returned' && !speaksOf(world, run))
 
-/** From the first look to the end of the migration. */
+/** From the first inspection to the end of the migration. */
 export const forward = {
-  check: looks((world, { run }) =>
+  check: inspects((world, { run }) =>
     when(
       (world.claim ?? run) === run &&
         world.process === 'single' &&
@@ -49,7 +49,7 @@ export const forward = {
     ],
     done: (world, scene) => when(ours(world, scene) && world.asserts),
   },
-  copySigner: looks(),
+  copySigner: inspects(),
   seedData: {
     needs: null,
     acts: [
@@ -62,8 +62,8 @@ export const forward = {
     ],
     done: (world) => when(peersRest(world)),
   },
-  smoke: looks(),
-  weighCutover: weighs('cutover', (world) => world.process === 'single'),
+  smoke: inspects(),
+  weighCutover: collectsEvidence('cutover', (world) => world.process === 'single'),
   arm: {
     needs: 'cutover',
     acts: [
@@ -142,7 +142,7 @@ export const forward = {
     done: (world, { quorum }) => when(world.warm === quorum - 1),
   },
   // Right after the warm start the gate shows what was seen until then; the decision measures everything again.
-  weighCommit: weighs('commit', () => true),
+  weighCommit: collectsEvidence('commit', () => true),
   decide: {
     needs: 'commit',
     acts: [
@@ -167,7 +167,7 @@ export const forward = {
     ],
     done: readsDecision,
   },
-  readDecision: looks(readsDecision),
+  readDecision: inspects(readsDecision),
   startQuorum: {
     needs: null,
     acts: [
@@ -204,9 +204,9 @@ export const forward = {
     ],
     done: allIn,
   },
-  verifyElection: looks(allIn),
-  soak: looks(allIn),
-  weighFinish: weighs('finish', () => true),
+  verifyElection: inspects(allIn),
+  soak: inspects(allIn),
+  weighFinish: collectsEvidence('finish', () => true),
   finish: {
     needs: 'finish',
     acts: [

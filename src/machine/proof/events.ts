@@ -4,20 +4,20 @@ import { approval, failedStep, failedWith, type Pilot } from './pilot.ts'
 import type { Run } from './world.ts'
 
 /** An event for a run, with its sentence. */
-export interface Told {
+export interface NamedEvent {
   readonly name: string
   readonly event: RunEvent
   readonly label: Label
 }
 
-const told = (name: string, says: string, event: RunEvent, fair: boolean, where?: Where): Told => ({
+const told = (name: string, says: string, event: RunEvent, fair: boolean, where?: Where): NamedEvent => ({
   name,
   event,
   label: labelOf(says, fair, where),
 })
 
 /** Every event that may reach any run at any moment, besides the ends of its steps. */
-const always: readonly Told[] = [
+const always: readonly NamedEvent[] = [
   told('RESUME', 'evha dies and the run is resumed', { type: 'RESUME', windowOverran: false }, true),
   told(
     'RESUME late',
@@ -60,7 +60,7 @@ const unseen = told(
 )
 
 /** The events that the run may get now, without the ends of its step. */
-export function toldTo({ view }: Pilot): readonly Told[] {
+export function toldTo({ view }: Pilot): readonly NamedEvent[] {
   const { gate, work } = view
   const gated =
     gate === null
@@ -89,7 +89,7 @@ export function toldTo({ view }: Pilot): readonly Told[] {
 }
 
 /** The end of the step with the result of `verify`. */
-export function ended(run: Run, work: string, output: unknown, where: Where | undefined): Told {
+export function ended(run: Run, work: string, output: unknown, where: Where | undefined): NamedEvent {
   const words = JSON.stringify(output)
   const says = words === '{}' || words.includes('digest') ? '' : ` with ${words}`
   const event = { type: 'STEP_DONE', step: work, output } as const

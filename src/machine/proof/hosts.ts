@@ -1,5 +1,5 @@
 import type { Act, Effect } from './effect.ts'
-import { ended, type Told } from './events.ts'
+import { ended, type NamedEvent } from './events.ts'
 import { type Label, labelOf, saidOf } from './move.ts'
 import type { Subject } from './subject.ts'
 import type { Run, Size } from './world.ts'
@@ -15,7 +15,7 @@ export interface Changes {
 
 /** What a step can do in each world. */
 export interface Step extends Changes {
-  readonly ends: (id: WorldId) => readonly Told[]
+  readonly ends: (id: WorldId) => readonly NamedEvent[]
   readonly mustFail: (id: WorldId) => boolean
 }
 
@@ -79,7 +79,7 @@ export class Hosts<W> {
 
   #stepOf(name: string, { acts, needs, done, fails, ends }: Effect<W>, run: Run): Step {
     const scene = { ...this.#size, run }
-    const byOutputs = new Map<string, readonly Told[]>()
+    const byOutputs = new Map<string, readonly NamedEvent[]>()
     return {
       labels: acts.map(({ says }) => labelOf(saidOf(run, says), true, undefined, needs)),
       from: this.#changes(acts, run),

@@ -1,4 +1,4 @@
-import { act, byItself, type Effect, given, looks, when } from './effect.ts'
+import { act, byItself, type Effect, given, inspects, when } from './effect.ts'
 import { type Law, ungatedEffect } from './laws.ts'
 import type { Subject } from './subject.ts'
 import type { Size } from './world.ts'
@@ -20,15 +20,15 @@ export const acts = act<OneByOne>
 /** How many nodes run and vote. */
 const up = ({ away, turn }: OneByOne, { nodes }: Size) =>
   nodes - away - (turn === 'down' || turn === 'broken' ? 1 : 0)
-export const isWhole = (world: OneByOne, size: Size) => up(world, size) === size.nodes
+export const isHealthy = (world: OneByOne, size: Size) => up(world, size) === size.nodes
 
 /** A look that waits for every node. */
-export const wholeAgain = looks<OneByOne>((world, size) => when(isWhole(world, size)))
-export const weighs = (gate: string) =>
-  looks<OneByOne>((world, size) => when(isWhole(world, size), { digest: `evidence of ${gate}` }))
+export const healthyAgain = inspects<OneByOne>((world, size) => when(isHealthy(world, size)))
+export const collectsEvidence = (gate: string) =>
+  inspects<OneByOne>((world, size) => when(isHealthy(world, size), { digest: `evidence of ${gate}` }))
 /** The present node votes again, and so do all others. */
 export const turnIsOver: Effect<OneByOne>['done'] = (world, size) =>
-  when(world.turn === 'back' && isWhole(world, size))
+  when(world.turn === 'back' && isHealthy(world, size))
 
 /** Waits for a whole cluster, then chooses the next node; none is left after `turns` of them. */
 export const chooses = (turns: (size: Size) => number): Effect<OneByOne> => ({
@@ -39,7 +39,7 @@ export const chooses = (turns: (size: Size) => number): Effect<OneByOne> => ({
     ),
   ],
   done: (world, size) => {
-    if (!isWhole(world, size)) return null
+    if (!isHealthy(world, size)) return null
     if (world.over >= turns(size)) return [{ next: null }]
     return when(world.turn === 'untouched', { next: 'node' })
   },

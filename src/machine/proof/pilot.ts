@@ -88,8 +88,8 @@ export class Pilots {
   /** The search's own notes of shown and approved gates after an event. */
   #noted(from: Pilot, event: RunEvent, to: StateView): Pick<Pilot, 'shown' | 'approved'> {
     const stays = to.path === from.view.path && event.type !== 'RESUME'
-    const weighed = event.type === 'STEP_DONE' && event.step === from.view.work ? from.view.gate : null
-    const shown = stays ? including(from.shown, weighed) : []
+    const gateEvidence = event.type === 'STEP_DONE' && event.step === from.view.work ? from.view.gate : null
+    const shown = stays ? including(from.shown, gateEvidence) : []
     const given = event.type === 'APPROVE' && isRight(from, event) ? event.gate : null
     const before = event.type === 'RESUME' ? from.approved.filter((gate) => gate !== 'commit') : from.approved
     const { reaches } = this.#subject

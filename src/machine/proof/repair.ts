@@ -1,5 +1,5 @@
 import { cures, repairMachine } from '../repair.ts'
-import { type Act, act, byItself, type Effect, given, looks, when } from './effect.ts'
+import { type Act, act, byItself, type Effect, given, inspects, when } from './effect.ts'
 import { type Law, ungatedEffect } from './laws.ts'
 import type { Subject } from './subject.ts'
 import type { Run, Size } from './world.ts'
@@ -25,7 +25,7 @@ const acts = act<OneSick>
 const good = ({ away }: OneSick, { nodes }: Size) => nodes - 1 - away
 /** Only while all others are in. */
 const besideAll = (output: (world: OneSick) => readonly unknown[]): Effect<OneSick> =>
-  looks((world) => (world.away === 0 ? output(world) : null))
+  inspects((world) => (world.away === 0 ? output(world) : null))
 
 /** A change by a run to the member, unless another run holds it. */
 const changes = (
@@ -165,8 +165,8 @@ export const repair: Subject<OneSick> = {
       ],
       done: ({ held }) => when(held === null),
     },
-    seeBack: looks(({ up }) => (up ? [{ isBack: true }, { isBack: false }] : null)),
-    letGo: looks(),
+    seeBack: inspects(({ up }) => (up ? [{ isBack: true }, { isBack: false }] : null)),
+    letGo: inspects(),
   },
   actors: [
     {

@@ -1,15 +1,15 @@
 import { replaceMachine } from '../replace.ts'
-import { type Act, act, given, looks, type Scene, when } from './effect.ts'
+import { type Act, act, given, inspects, type Scene, when } from './effect.ts'
 import { type Law, ungatedEffect } from './laws.ts'
 import {
   actorsBesideReplace,
   isAsItWas,
   isOver,
+  type MemberPhase,
   moved,
   newOnesLead,
   oldOnesLead,
   others,
-  type Place,
   type Replaced,
   runsOld,
   untouched,
@@ -33,8 +33,8 @@ const changes = (
 
 const moves = (
   says: string,
-  from: Place,
-  to: Place,
+  from: MemberPhase,
+  to: MemberPhase,
   may: (world: Replaced, size: Size) => boolean = () => true,
 ): Act<Replaced> =>
   changes(
@@ -79,15 +79,15 @@ export const replace: Subject<Replaced> = {
   machine: replaceMachine,
   effects: {
     // A runbook may name the members that the cluster has.
-    check: looks(({ claim }) => (claim === null ? [{}, { comes: [], leaves: [] }] : null)),
+    check: inspects(({ claim }) => (claim === null ? [{}, { comes: [], leaves: [] }] : null)),
     layNew: { needs: null, acts: [begins], done: (world, scene) => when(isOwn(world, scene)) },
-    copyStore: looks((world, scene) => when(isOwn(world, scene))),
+    copyStore: inspects((world, scene) => when(isOwn(world, scene))),
     stageMembers: {
       needs: null,
       acts: [changes('the next Raft directories are made', isAsItWas, () => ({ staged: true }))],
       done: (world, scene) => when(isOwn(world, scene) && world.staged),
     },
-    weighReplace: looks((world, scene) =>
+    weighReplace: inspects((world, scene) =>
       when(isOwn(world, scene) && isAsItWas(world, scene), { digest: 'evidence of replace' }),
     ),
     arm: {

@@ -61,9 +61,9 @@ export const isOver = ({ decision }: Replaced) => decision === 'committed'
 export const isAsItWas = (world: Replaced, size: Size) =>
   world.first === 'runs' && untouched(world, size) + world.back === others(world, size)
 
-export type Place = 'down' | 'aside' | 'out' | 'waits' | 'back' | 'behind'
+export type MemberPhase = 'down' | 'aside' | 'out' | 'waits' | 'back' | 'behind'
 /** Moves one of the others from one count to another. */
-export const moved = (world: Replaced, from: Place, to: Place): Partial<Replaced> => ({
+export const moved = (world: Replaced, from: MemberPhase, to: MemberPhase): Partial<Replaced> => ({
   [from]: world[from] - 1,
   [to]: world[to] + 1,
 })

@@ -1,14 +1,14 @@
 import { restartMachine } from '../restart.ts'
-import { given, looks, when } from './effect.ts'
+import { given, inspects, when } from './effect.ts'
 import {
   acts,
   chooses,
-  isWhole,
+  collectsEvidence,
+  healthyAgain,
+  isHealthy,
   type OneByOne,
   oneByOne,
   turnIsOver,
-  weighs,
-  wholeAgain,
 } from './one-by-one.ts'
 import type { Subject } from './subject.ts'
 
@@ -18,19 +18,19 @@ export const restart: Subject<OneByOne> = {
   name: 'restart',
   machine: restartMachine,
   effects: {
-    check: wholeAgain,
+    check: healthyAgain,
     layNew: {
       needs: null,
       acts: [acts('something new is laid beside the old', (world) => [{ ...world, laid: true }])],
-      done: ({ laid }) => [{ isNew: laid }],
+      done: ({ laid: installed }) => [{ isNew: installed }],
     },
-    weighRestart: weighs('restart'),
+    weighRestart: collectsEvidence('restart'),
     chooseNode: chooses(({ nodes }) => nodes),
     restartNode: {
       needs: 'restart',
       acts: [
         acts('the node is restarted', (world, size) =>
-          isWhole(world, size) && world.turn === 'untouched'
+          isHealthy(world, size) && world.turn === 'untouched'
             ? [
                 { ...world, turn: 'down' },
                 ...given<OneByOne>(world.laid, () => ({ ...world, turn: 'broken' })),
@@ -40,7 +40,7 @@ export const restart: Subject<OneByOne> = {
       ],
       done: ({ turn }) => when(turn !== 'untouched'),
     },
-    seeBack: { ...looks(turnIsOver), fails: ({ turn }) => turn === 'broken' },
+    seeBack: { ...inspects(turnIsOver), fails: ({ turn }) => turn === 'broken' },
     putOldBack: {
       needs: 'restart',
       acts: [
@@ -50,7 +50,7 @@ export const restart: Subject<OneByOne> = {
       ],
       done: turnIsOver,
     },
-    clearUp: looks(),
+    clearUp: inspects(),
   },
   goal: 'restarted',
   owes: {

@@ -12,7 +12,7 @@ export interface Broken {
   readonly says: string
   /** The state of the run at the violation. */
   readonly state: string
-  /** One sentence for each event, from the first look at the hosts. */
+  /** One sentence for each event, from the first inspection of the hosts. */
   readonly path: readonly string[]
 }
 

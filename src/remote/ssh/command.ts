@@ -7,41 +7,41 @@ import { type Captured, capture, drain } from '../capture.ts'
 import type { Outcome, Running, Unknown } from '../remote.ts'
 import type { Exit } from './link.ts'
 import { commandRefused } from './refusals.ts'
-import { launch, type Prepared, type Watched } from './session.ts'
+import { type KillableSession, launch, type WatchedSession } from './session.ts'
 import { type KillPlace, stop } from './stop.ts'
 import type { SshTarget } from './target.ts'
 
 /** The connection for a command and its settings. */
-export interface Place extends KillPlace {
+export interface CommandChannel extends KillPlace {
   readonly target: SshTarget
   /** Takes no more commands on this link, because a process may still hold one of its sessions. */
   readonly retire: () => void
 }
 
 /** A started command. `done` rejects with EvhaError `refused` when the host did not run it. */
-export type Started = Running & { readonly launched: Promise<boolean> }
+export type StartedCommand = Running & { readonly launched: Promise<boolean> }
 
 /**
  * Starts a command on a link. With `keepStdout` its output is captured; otherwise the caller reads `stdout`. Throws
  * ChannelRefused when the host opens no session; nothing happened then.
  */
 export async function start(
-  place: Place,
+  place: CommandChannel,
   command: Command,
   signal: AbortSignal | undefined,
   keepStdout: boolean,
-): Promise<Started> {
+): Promise<StartedCommand> {
   const session = await launch(place.link, command.argv, place.asRoot)
   return startIn(place, command, signal, { session, stdout: session.channel, keepStdout })
 }
 
 /** The same in a session that already runs the command. */
 export function startIn(
-  place: Place,
+  place: CommandChannel,
   command: Command,
   signal: AbortSignal | undefined,
-  { session, stdout, keepStdout }: { session: Prepared; stdout: Readable; keepStdout: boolean },
-): Started {
+  { session, stdout, keepStdout }: { session: WatchedSession; stdout: Readable; keepStdout: boolean },
+): StartedCommand {
   const startedAt = performance.now()
   const { channel, launched } = session
   const bytesMax = command.outputBytesMax ?? limits.outputBytesMax
@@ -57,7 +57,7 @@ export function startIn(
 }
 
 /** A running command, its output so far, and its start by `performance.now()`. */
-export interface Going extends Watched {
+export interface RunningCommand extends KillableSession {
   readonly out: Captured
   readonly err: Captured
   readonly startedAt: number
@@ -65,10 +65,10 @@ export interface Going extends Watched {
 
 /** Waits for the end of a running command, or stops it. Throws EvhaError `refused` when the host never ran it. */
 export async function outcomeOf(
-  place: Place,
+  place: CommandChannel,
   command: Command,
   signal: AbortSignal | undefined,
-  going: Going,
+  going: RunningCommand,
 ): Promise<Outcome> {
   const stopped = await endOf(place, command, signal, going)
   const durationMs = performance.now() - going.startedAt
@@ -93,7 +93,7 @@ function feed(channel: ClientChannel, stdin: Command['stdin'], close: boolean): 
   else if (close) channel.end()
 }
 
-function linkLost(place: Place, command: Command): Omit<Unknown, 'durationMs'> {
+function linkLost(place: CommandChannel, command: Command): Omit<Unknown, 'durationMs'> {
   const message = `the link to ${place.target.name} was lost while it ran: ${command.says}`
   return { kind: 'unknown', why: 'linkLost', message }
 }
@@ -103,10 +103,10 @@ function linkLost(place: Place, command: Command): Omit<Unknown, 'durationMs'> {
  * stop.
  */
 async function endOf(
-  place: Place,
+  place: CommandChannel,
   command: Command,
   signal: AbortSignal | undefined,
-  watched: Watched,
+  watched: KillableSession,
 ): Promise<Omit<Unknown, 'durationMs'> | undefined> {
   const why = await endOrStop(watched.closed, command.timeoutMs, signal)
   if (why === undefined) return undefined

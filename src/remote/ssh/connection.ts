@@ -37,7 +37,7 @@ export function connectionTo(target: SshTarget, limits: SshLimits): Connection {
     } catch (error) {
       forget()
       // A host that refuses at once may be asked again at once. But each wait for a silent host may extend the chain's
-      // standstill.
+      // downtime.
       const slow = performance.now() - startedAt >= timeoutMs / 2
       if (slow && error instanceof EvhaError && error.kind === 'unreachable')
         silence = { error, until: performance.now() + silentMs }

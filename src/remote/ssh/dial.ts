@@ -5,7 +5,7 @@ import { EvhaError } from '../../base/errors.ts'
 import { fingerprint, type HostKeyVerdict, type KnownHosts, keyText, readKnownHosts } from './known-hosts.ts'
 import { type Link, linkOf } from './link.ts'
 import { expandHome, type Login, loginFor, unusableIn } from './login.ts'
-import { hostKeyRefused, loginRefused, refused, type Tried, unreachable } from './refusals.ts'
+import { hostKeyRefused, type LoginAttempt, loginRefused, refused, unreachable } from './refusals.ts'
 import type { SshLimits, SshTarget } from './target.ts'
 
 /** Host key types by their names in known_hosts, each with its signature algorithms. */
@@ -18,7 +18,7 @@ const algorithmsOfType: Readonly<Record<string, readonly ServerHostKeyAlgorithm[
 }
 
 /** What happened during the connection, which decides the kind of failure. */
-interface Course {
+interface DialProgress {
   verdict?: { verdict: HostKeyVerdict; fingerprint: string; key: string }
   handshaken: boolean
   agentFailed: boolean
@@ -39,9 +39,9 @@ export async function dial(target: SshTarget, limits: SshLimits, sock?: Duplex):
 
 /** The host accepted none of the logins. */
 class LoginFailed extends Error {
-  readonly tried: readonly Tried[]
+  readonly tried: readonly LoginAttempt[]
 
-  constructor(tried: readonly Tried[], cause: unknown) {
+  constructor(tried: readonly LoginAttempt[], cause: unknown) {
     super('the login was refused', { cause })
     this.tried = tried
   }
@@ -55,7 +55,7 @@ async function logIn(
   login: Login,
 ): Promise<Link> {
   const client = new ssh2.Client()
-  const course: Course = { handshaken: false, agentFailed: false }
+  const course: DialProgress = { handshaken: false, agentFailed: false }
   const link = linkOf(client, limits.connectTimeoutMs, () => course.verdict?.key ?? '')
   await new Promise<void>((resolve, reject) => {
     client.on('connect', () => client.setNoDelay(true))
@@ -91,7 +91,7 @@ function configOf(
   limits: SshLimits,
   known: KnownHosts,
   login: Login,
-  course: Course,
+  course: DialProgress,
   sock: Duplex | undefined,
 ): ConnectConfig {
   const types = known.keyTypes(...knownAs(target))
@@ -123,7 +123,7 @@ function configOf(
 function failureOfDial(
   target: SshTarget,
   login: Login,
-  course: Course,
+  course: DialProgress,
   known: KnownHosts,
   error: Error & { level?: string; code?: unknown },
 ): EvhaError | LoginFailed {

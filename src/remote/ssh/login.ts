@@ -6,7 +6,7 @@ import type { AnyAuthMethod, ParsedKey } from 'ssh2'
 import ssh2 from 'ssh2'
 import type { Secret } from '../../base/secret.ts'
 import { agentKeyTypes } from './agent-keys.ts'
-import type { Tried } from './refusals.ts'
+import type { LoginAttempt } from './refusals.ts'
 import type { PassphraseOf, SshTarget } from './target.ts'
 
 /** `~/x` as a path of this user. */
@@ -17,7 +17,7 @@ export function expandHome(path: string): string {
 /** Every way to log in, and the keys that could not be used. */
 export interface Login {
   readonly methods: readonly AnyAuthMethod[]
-  readonly tried: readonly Tried[]
+  readonly tried: readonly LoginAttempt[]
 }
 
 /** Key files in their order, then the agent. Unusable keys are named in `tried`. */
@@ -27,7 +27,7 @@ export async function loginFor(target: SshTarget): Promise<Login> {
   for (const file of target.identityFiles ?? [])
     files.push(await keyFile(expandHome(file), target.passphraseOf))
   const methods: AnyAuthMethod[] = []
-  const tried: Tried[] = []
+  const tried: LoginAttempt[] = []
   for (const { key, tried: words } of files) {
     tried.push(...words)
     if (key !== undefined) methods.push({ type: 'publickey', username: target.user, key })
@@ -41,7 +41,7 @@ export async function loginFor(target: SshTarget): Promise<Login> {
 }
 
 /** Keys that ssh could use and evha cannot; the operator sees them only when no login works. Never rejects. */
-export async function unusableIn(agent: string | undefined): Promise<readonly Tried[]> {
+export async function unusableIn(agent: string | undefined): Promise<readonly LoginAttempt[]> {
   const types = agent === undefined ? [] : await agentKeyTypes(agent)
   return types.flatMap((type) => {
     const kind = unusableKind(type)
@@ -56,7 +56,7 @@ function unusableKind(type: string): string | undefined {
 }
 
 /** Certificates beside a key, where ssh looks for them, and those that its configuration names. */
-function certificatesOf({ identityFiles = [], certificateFiles = [] }: SshTarget): readonly Tried[] {
+function certificatesOf({ identityFiles = [], certificateFiles = [] }: SshTarget): readonly LoginAttempt[] {
   const files = [...identityFiles.map((file) => `${file}-cert.pub`), ...certificateFiles].map(expandHome)
   return [...new Set(files)]
     .filter((file) => existsSync(file))
@@ -65,7 +65,7 @@ function certificatesOf({ identityFiles = [], certificateFiles = [] }: SshTarget
 
 interface KeyFile {
   readonly key?: ParsedKey
-  readonly tried: readonly Tried[]
+  readonly tried: readonly LoginAttempt[]
 }
 
 async function keyFile(file: string, passphraseOf?: PassphraseOf): Promise<KeyFile> {

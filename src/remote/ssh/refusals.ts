@@ -45,7 +45,7 @@ export function refused(target: SshTarget, why: string, hint: string, cause?: un
 }
 
 /** One attempted login in words, e.g. `key /home/me/.ssh/id_ed25519`. */
-export interface Tried {
+export interface LoginAttempt {
   readonly what: string
   /** The key file is encrypted and could not be used. */
   readonly encryptedFile?: string
@@ -54,7 +54,7 @@ export interface Tried {
 }
 
 /** The host refused every available login. */
-export function loginRefused(target: SshTarget, tried: readonly Tried[], cause?: unknown): EvhaError {
+export function loginRefused(target: SshTarget, tried: readonly LoginAttempt[], cause?: unknown): EvhaError {
   const encrypted = tried.flatMap(({ encryptedFile }) => encryptedFile ?? [])
   const list = tried.map(({ what }) => what).join(', ')
   const why = tried.length === 0 ? 'no key file and no ssh-agent to log in with' : `tried ${list}`

@@ -4,14 +4,14 @@ import { type GroupFinder, groupFinder, launchText } from '../process-group.ts'
 import type { Link, Session } from './link.ts'
 
 /** What the end or the killer of a command needs to know of it. */
-export interface Watched extends Pick<Session, 'exit' | 'closed'> {
+export interface KillableSession extends Pick<Session, 'exit' | 'closed'> {
   readonly finder: GroupFinder
   /** Stops reading the command's output. */
   drop(): void
 }
 
 /** A session that watches for the process group from its first byte. */
-export interface Prepared extends Session, Watched {
+export interface WatchedSession extends Session, KillableSession {
   /** Resolves with true once the group is known, with false when the host did not run the launcher. */
   readonly launched: Promise<boolean>
   /** Sends stderr there from now on, with everything that came before. */
@@ -19,7 +19,7 @@ export interface Prepared extends Session, Watched {
 }
 
 /** Opens a session that runs `argv` in its own process group. Throws ChannelRefused, LinkGone. */
-export async function launch(link: Link, argv: readonly string[], asRoot: boolean): Promise<Prepared> {
+export async function launch(link: Link, argv: readonly string[], asRoot: boolean): Promise<WatchedSession> {
   const nonce = newNonce()
   return prepare(await link.exec(launchText(argv, nonce, asRoot)), nonce)
 }
@@ -29,7 +29,7 @@ export function newNonce(): string {
   return randomBytes(8).toString('hex')
 }
 
-function prepare(session: Session, nonce: string): Prepared {
+function prepare(session: Session, nonce: string): WatchedSession {
   const finder = groupFinder(nonce)
   const early: Buffer[] = []
   let captured: Pick<Captured, 'add'> | undefined

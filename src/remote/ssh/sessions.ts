@@ -1,10 +1,10 @@
 /** Gives a session of a host back; a second call does nothing. */
-export type Place = () => void
+export type ReleaseSession = () => void
 
 /** Hands out at most `max` places at a time, in the order of the requests. */
 export interface Sessions {
   /** undefined when the wait ended first, through `signal` or after `waitMsMax` ms. */
-  take(waitMsMax: number, signal?: AbortSignal): Promise<Place | undefined>
+  take(waitMsMax: number, signal?: AbortSignal): Promise<ReleaseSession | undefined>
   readonly taken: number
   /** How many requests wait for a place. */
   readonly waiting: number
@@ -15,7 +15,7 @@ export function sessions(max: number): Sessions {
   const waiting: (() => void)[] = []
   let taken = 0
 
-  const place = (): Place => {
+  const place = (): ReleaseSession => {
     let given = false
     return () => {
       if (given) return

@@ -4,10 +4,10 @@ import type { Command } from '../../base/command.ts'
 import { limits } from '../../base/limits.ts'
 import { Secret } from '../../base/secret.ts'
 import { type Captured, capture } from '../capture.ts'
-import { type Feeding, groupFinder, waitingShellArgv, waitingShellLine } from '../process-group.ts'
-import type { Going } from './command.ts'
+import { groupFinder, type StdinMode, waitingShellArgv, waitingShellLine } from '../process-group.ts'
+import type { RunningCommand } from './command.ts'
 import type { Exit, Link } from './link.ts'
-import { launch, newNonce, type Prepared } from './session.ts'
+import { launch, newNonce, type WatchedSession } from './session.ts'
 
 /**
  * A shell on the host that runs short commands one after the other, without a channel, a login and start-up files for
@@ -19,9 +19,9 @@ export interface WaitingShell {
   /** Resolves when its session is over. Never rejects. */
   readonly closed: Promise<void>
   /** Runs a command; the next one only after its end. */
-  run(command: Command): Going
+  run(command: Command): RunningCommand
   /** Becomes a command with the session's own streams. The shell cannot run anything after it. */
-  become(command: Command): { readonly session: Prepared; readonly stdout: Readable }
+  become(command: Command): { readonly session: WatchedSession; readonly stdout: Readable }
   end(): void
 }
 
@@ -29,13 +29,13 @@ export interface WaitingShell {
 const lineBytesMax = 16_384
 
 /** How to pass a command's stdin; undefined when a shell variable cannot hold it. */
-function feedingOf({ stdin }: Command): Feeding | undefined {
+function feedingOf({ stdin }: Command): StdinMode | undefined {
   if (stdin === undefined) return 'nothing'
   const bytes = Buffer.from(stdin instanceof Secret ? stdin.reveal() : stdin)
   return isUtf8(bytes) && !bytes.includes(0) ? { text: bytes.toString() } : undefined
 }
 
-const fitsLine = (argv: Command['argv'], feeding: Feeding): boolean =>
+const fitsLine = (argv: Command['argv'], feeding: StdinMode): boolean =>
   Buffer.byteLength(waitingShellLine(argv, '', feeding)) <= lineBytesMax
 
 /**
@@ -55,7 +55,7 @@ export function fitsBecoming({ argv }: Command): boolean {
 export async function openShell(link: Link, asRoot: boolean): Promise<WaitingShell | undefined> {
   const session = await launch(link, waitingShellArgv, asRoot)
   const { channel, closed } = session
-  let turn: Turn | undefined
+  let turn: ShellTurn | undefined
   let alive = true
   const read = (bytes: Buffer): void => turn?.stdout(bytes)
   channel.on('data', read)
@@ -94,16 +94,16 @@ export async function openShell(link: Link, asRoot: boolean): Promise<WaitingShe
   }
 }
 
-interface Turn {
+interface ShellTurn {
   readonly mark: string
-  readonly going: Going
+  readonly going: RunningCommand
   stdout(bytes: Buffer): void
   stderr(bytes: Buffer): void
   lost(): void
 }
 
 /** One command of a waiting shell: it ends with its mark on both outputs, or with the shell. */
-function newTurn(bytesMax: number, drop: () => void): Turn {
+function newTurn(bytesMax: number, drop: () => void): ShellTurn {
   const mark = newNonce()
   const finder = groupFinder(mark)
   const [out, err] = [capture(bytesMax), capture(bytesMax)]

@@ -3,7 +3,7 @@ import type { Sessions } from './sessions.ts'
 import { openShell, type WaitingShell } from './shell.ts'
 
 /** A shell that is reserved for one command. */
-export interface Lent {
+export interface ReservedShell {
   readonly shell: WaitingShell
   giveBack(): void
 }
@@ -11,7 +11,7 @@ export interface Lent {
 /** The waiting shells of one host. A command without a free shell opens one, which lasts as long as its link. */
 export interface Shells {
   /** undefined when no shell becomes free soon and no more may be opened, or the host refuses. Never throws. */
-  take(link: Link, asRoot: boolean): Promise<Lent | undefined>
+  take(link: Link, asRoot: boolean): Promise<ReservedShell | undefined>
   /** Opens shells until this many are free, or no more may be opened. Never throws. */
   ready(link: Link, asRoot: boolean, count: number): Promise<void>
   /** Opens another shell in the background, in place of one that became a command. */
@@ -20,7 +20,7 @@ export interface Shells {
   drop(): void
 }
 
-interface Kept {
+interface PooledShell {
   readonly shell: WaitingShell
   readonly link: Link
   busy: boolean
@@ -32,13 +32,13 @@ const slotsLeftMin = 2
 const patienceMs = 150
 
 export function shells(max: number, slots: Sessions): Shells {
-  let kept: Kept[] = []
+  let kept: PooledShell[] = []
   let opening = 0
   let waiting: (() => void)[] = []
 
   const wakeOne = (): void => waiting.shift()?.()
 
-  const lend = (one: Kept): Lent => {
+  const lend = (one: PooledShell): ReservedShell => {
     one.busy = true
     return {
       shell: one.shell,
@@ -49,12 +49,12 @@ export function shells(max: number, slots: Sessions): Shells {
     }
   }
 
-  const freeOn = (link: Link): Kept[] =>
+  const freeOn = (link: Link): PooledShell[] =>
     kept.filter((one) => one.link === link && !one.busy && one.shell.alive)
 
   const mayOpen = (): boolean => kept.length + opening < max && slots.taken + slotsLeftMin < slots.max
 
-  const open = async (link: Link, asRoot: boolean): Promise<Kept | undefined> => {
+  const open = async (link: Link, asRoot: boolean): Promise<PooledShell | undefined> => {
     opening += 1
     try {
       const slot = await slots.take(0)
@@ -65,7 +65,7 @@ export function shells(max: number, slots: Sessions): Shells {
         slot()
         return undefined
       }
-      const one: Kept = { shell, link, busy: false }
+      const one: PooledShell = { shell, link, busy: false }
       kept.push(one)
       void shell.closed.then(() => {
         kept = kept.filter((other) => other !== one)

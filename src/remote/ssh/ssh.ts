@@ -5,7 +5,7 @@ import { inOnePiece } from '../guarded.ts'
 import type { FileToSend, Outcome, Remote, Running, Unknown } from '../remote.ts'
 import { render } from '../render.ts'
 import { sendCommand } from '../send.ts'
-import { outcomeOf, type Place, type Started, start, startIn } from './command.ts'
+import { type CommandChannel, outcomeOf, type StartedCommand, start, startIn } from './command.ts'
 import { openTunnel } from './connect.ts'
 import { connectionTo } from './connection.ts'
 import { ChannelRefused, type Link, LinkGone } from './link.ts'
@@ -31,7 +31,7 @@ export function openSsh(target: SshTarget, adjusted: Partial<SshLimits> = {}): R
   const waiting = shells(limits.shellsMax, slots)
   const connection = connectionTo(target, limits)
 
-  const placeOn = ({ link, asRoot }: { link: Link; asRoot: boolean }): Place => ({
+  const placeOn = ({ link, asRoot }: { link: Link; asRoot: boolean }): CommandChannel => ({
     target,
     limits,
     link,
@@ -70,7 +70,7 @@ export function openSsh(target: SshTarget, adjusted: Partial<SshLimits> = {}): R
   const becoming = async (
     command: Command,
     signal: AbortSignal | undefined,
-  ): Promise<Started | undefined> => {
+  ): Promise<StartedCommand | undefined> => {
     const lent = fitsBecoming(command) ? await lend(signal) : undefined
     if (lent === undefined) return undefined
     const { shell, connected } = lent
@@ -99,7 +99,7 @@ export function openSsh(target: SshTarget, adjusted: Partial<SshLimits> = {}): R
     command: Command,
     signal: AbortSignal | undefined,
     keepStdout: boolean,
-  ): Promise<Started | Unknown> => {
+  ): Promise<StartedCommand | Unknown> => {
     for (let attempt = 1; ; attempt += 1) {
       const connected = await unlessAborted(connection.use(), signal)
       if (connected === undefined) return notStarted(target, command, signal)

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { loginText, stopGroupArgv } from '../process-group.ts'
 import { ChannelRefused, type Link } from './link.ts'
-import { plainExec, type Watched } from './session.ts'
+import { type KillableSession, plainExec } from './session.ts'
 import type { Sessions } from './sessions.ts'
 import type { SshLimits } from './target.ts'
 
@@ -20,7 +20,7 @@ export interface KillPlace {
 const groupWaitMs = 2_000
 
 /** Kills the command's process group through a second command; true when all of it is gone. */
-export async function stop(place: KillPlace, watched: Watched): Promise<boolean> {
+export async function stop(place: KillPlace, watched: KillableSession): Promise<boolean> {
   const groupBy = performance.now() + groupWaitMs
   while (watched.finder.group === undefined && watched.exit() === undefined && performance.now() < groupBy) {
     await sleep(20)

@@ -9,7 +9,7 @@ import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { defaults } from '../../runbook/defaults.ts'
 import { composeFile } from '../../steps/shared/container/compose-file.ts'
 import {
-  type Holding,
+  type AttachedContainer,
   heldUnit,
   hold,
   letGo,
@@ -17,7 +17,7 @@ import {
   pidOf,
   seeFree,
 } from '../../steps/shared/container/hold.ts'
-import { lookAtData, lookForContainers } from '../../steps/shared/container/inspect.ts'
+import { findContainers, inspectData } from '../../steps/shared/container/inspect.ts'
 import { containerFiles, launcherText } from '../../steps/shared/container/launcher.ts'
 import { readClaim } from '../../steps/shared/host/fence/claim.ts'
 import { labelledLines } from '../../steps/shared/host/labelled-lines.ts'
@@ -28,7 +28,7 @@ import type { attachedSchema } from '../json/hold.ts'
 import { readAttached } from './attached.ts'
 import { containersIn, sequencerAmong } from './containers.ts'
 
-export interface AttachWishes extends Keys {
+export interface AttachOptions extends Keys {
   /** `[user@]host[:port]`, followed by `=ADDRESS` when the nodes reach the host under another address. */
   readonly host: string
   /** Without its `.service`. */
@@ -38,10 +38,10 @@ export interface AttachWishes extends Keys {
 /** The plan that the operator reads first. */
 export type Attachment = Described<typeof attachedSchema>
 
-interface Prepared {
+interface PreparedAttachment {
   readonly shown: Attachment
   readonly container: Container
-  readonly holding: Holding
+  readonly holding: AttachedContainer
   readonly seen: SeenFromHost
   readonly secrets: string
 }
@@ -55,7 +55,7 @@ const secretsOf = (name: string) => `/etc/${name}`
  * The container never stops. Throws EvhaError after it has undone its changes.
  */
 export async function attach(
-  wishes: AttachWishes,
+  wishes: AttachOptions,
   consent: (shown: Attachment) => Promise<boolean>,
   ask?: PassphraseOf,
 ): Promise<Attachment | null> {
@@ -76,8 +76,8 @@ export async function attach(
   }
 }
 
-async function prepare(at: NamedHost, name: string): Promise<Prepared> {
-  const containers = containersIn(await heard(at, lookForContainers()))
+async function prepare(at: NamedHost, name: string): Promise<PreparedAttachment> {
+  const containers = containersIn(await heard(at, findContainers()))
   const container = sequencerAmong(containers, at.name)
   const home = homeIn(container)
   const unit = `${name}.service`
@@ -87,7 +87,7 @@ async function prepare(at: NamedHost, name: string): Promise<Prepared> {
     `/var/lib/docker/${name}`,
     `${data.slice(0, data.lastIndexOf('/'))}/.${name}`,
   ]
-  const text = await heard(at, lookAtData(data, `${data}${home.rest}`, places))
+  const text = await heard(at, inspectData(data, `${data}${home.rest}`, places))
   const value = labelledLines(text)
   const place = placeFor(at, value, text, data)
   const config = configOf(container, Buffer.from(value('config'), 'base64').toString('utf8'))
@@ -157,12 +157,12 @@ function configOf({ argv }: Container, configText: string): NodeConfig {
   return readConfig(`${configText}\n`, flagOverrides(nodeCommand(unit)))
 }
 
-async function doAttach(at: NamedHost, name: string, prepared: Prepared): Promise<void> {
+async function doAttach(at: NamedHost, name: string, prepared: PreparedAttachment): Promise<void> {
   const { container, holding, seen, secrets, shown } = prepared
   const files = containerFiles(directoryOf(name))
   const { project, service, folder } = container
   const member = { ...memberPlace(holding, seen.home), raftDir: `${seen.home}/${defaults.raft.dir}` }
-  const laid: readonly (readonly [string, string, number])[] = [
+  const installed: readonly (readonly [string, string, number])[] = [
     [files.attached, `${JSON.stringify({ ...holding, secrets })}\n`, 0o600],
     [holding.binary, launcherText, 0o755],
     [
@@ -184,7 +184,7 @@ async function doAttach(at: NamedHost, name: string, prepared: Prepared): Promis
     mutates: true,
     timeoutMs: 10_000,
   })
-  for (const [path, content, mode] of laid) await lay(at, { content, mode }, path)
+  for (const [path, content, mode] of installed) await install(at, { content, mode }, path)
   await heard(at, makeMember(holding.binary))
   const before = (await heard(at, pidOf(container.name))).trim()
   await heard(at, hold(holding, seen.secrets))
@@ -193,14 +193,14 @@ async function doAttach(at: NamedHost, name: string, prepared: Prepared): Promis
   await seeAnswer(at, shown)
 }
 
-const memberPlace = ({ binary, unit }: Holding, home: string) => ({
+const memberPlace = ({ binary, unit }: AttachedContainer, home: string) => ({
   binary,
   unit,
   home,
   paths: defaults.paths,
 })
 
-async function lay(at: NamedHost, file: FileToSend, path: string): Promise<void> {
+async function install(at: NamedHost, file: FileToSend, path: string): Promise<void> {
   const sent = await at.remote.send(file, path)
   if (sent.kind === 'finished' && sent.exitCode === 0) return
   throw failed(
@@ -224,7 +224,7 @@ async function seeAnswer(at: NamedHost, { rpc }: Attachment): Promise<void> {
  * Returns the container to Docker without a stop. Throws EvhaError 'blocked' while a run or a cluster needs the unit.
  */
 export async function detach(
-  wishes: AttachWishes,
+  wishes: AttachOptions,
   ask?: PassphraseOf,
 ): Promise<Pick<Attachment, 'host' | 'unit' | 'container'>> {
   const at = await openNamed(wishes.host.split('=')[0] ?? wishes.host, wishes.host, wishes, ask)
@@ -238,7 +238,7 @@ export async function detach(
   }
 }
 
-async function refuseInUse(at: NamedHost, { unit, container }: Holding): Promise<void> {
+async function refuseInUse(at: NamedHost, { unit, container }: AttachedContainer): Promise<void> {
   const [run = ''] = (await heard(at, readClaim({ paths: defaults.paths }))).split(' ')
   if (run.trim() !== '')
     throw blocked(`${at.name}: the run ${run} needs ${unit}`, `end that run first: evha abort ${run}`)

@@ -18,7 +18,7 @@ const attached = z.object({
 /**
  * Prints what `attach` noted of the container under a unit, or a line `else NAME` for each other name with a container.
  */
-const lookForAttached = (file: string) =>
+const findAttached = (file: string) =>
   reads(
     'look for an attached container',
     script(
@@ -36,7 +36,7 @@ export async function readAttached(
   typed: string,
   directory: string,
 ): Promise<z.infer<typeof attached>> {
-  const said = await heard(at, lookForAttached(containerFiles(directory).attached))
+  const said = await heard(at, findAttached(containerFiles(directory).attached))
   if (said.startsWith('{')) return attached.parse(JSON.parse(said))
   const others = [...said.matchAll(/^else (.+)$/gm)].map(([, name = '']) => name)
   throw blocked(

@@ -3,7 +3,7 @@ import { duration } from '../../base/time-words.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
 import type { BootstrapFacts } from '../../steps/bootstrap/facts.ts'
-import { daOfNew, lookAtBareHosts } from '../../steps/bootstrap/inspect.ts'
+import { daOfNew, inspectBareHosts } from '../../steps/bootstrap/inspect.ts'
 import { checkHosts } from '../../steps/migrate/check.ts'
 import type { Facts } from '../../steps/shared/facts.ts'
 import { blocks, type Finding } from '../../steps/shared/finding.ts'
@@ -90,23 +90,23 @@ async function preflightOf(whole: StepContext, hooks: readonly Finding[]): Promi
 }
 
 /** The result for the hosts; `rows` is null when too little could be read. */
-interface Looked {
+interface InspectedHosts {
   readonly findings: readonly Finding[]
   readonly facts: Facts['check'] | null
   readonly rows: CheckReport['facts'] | null
   readonly isCluster: boolean
 }
 
-async function liveHosts(context: StepContext): Promise<Looked> {
-  const looked = await checkHosts(context)
-  return { ...looked, rows: looked.facts === null ? null : told(looked.facts) }
+async function liveHosts(context: StepContext): Promise<InspectedHosts> {
+  const inspected = await checkHosts(context)
+  return { ...inspected, rows: inspected.facts === null ? null : told(inspected.facts) }
 }
 
 /** The hosts of a new chain; once the chain has begun, the state of its cluster matters instead. */
-async function bareHosts(context: StepContext): Promise<Looked> {
+async function bareHosts(context: StepContext): Promise<InspectedHosts> {
   const { findings, isAll, isCluster } = await whoServes(context)
   if (isAll) return { findings, facts: null, rows: null, isCluster }
-  const bare = await lookAtBareHosts(context)
+  const bare = await inspectBareHosts(context)
   return {
     findings: bare.findings,
     facts: null,

@@ -9,10 +9,10 @@ import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
 import { whoDrives } from '../../steps/shared/host/who.ts'
 import type { Steps } from '../../steps/shared/step.ts'
 import type { DriveOptions, RunEnd } from '../api.ts'
-import { behindGuard, type Door } from '../hold/behind-guard.ts'
+import { behindGuard, type GuardedHost } from '../hold/behind-guard.ts'
 import { catchUp } from '../hold/catch-up.ts'
 import { abortElsewhere } from '../hold/from-elsewhere.ts'
-import { Holding } from '../hold/run-lease.ts'
+import { RunLease } from '../hold/run-lease.ts'
 import { refuseUnusableHooks } from '../hooks/hooks.ts'
 import { closeHosts } from '../hosts.ts'
 import { refuseOtherKind } from '../other-kind.ts'
@@ -155,7 +155,7 @@ async function reopened(
   options: DriveOptions,
   wants: 'onwards' | 'abort' | 'rollback',
 ): Promise<Engine> {
-  const { run, holding } = driven
+  const { run, runLease } = driven
   const { records } = run.journal
   const engine = new Engine(driven, steps ?? run.procedure.steps, options, {
     snapshot: snapshotOf({ records, runbook: run.runbook }),
@@ -164,7 +164,7 @@ async function reopened(
   if (engine.state.view.final) return engine
   if (touchesHosts(run)) {
     tellUnfinished(run, options)
-    await holding.take(options.stopNow)
+    await runLease.take(options.stopNow)
   }
   // A request to the earlier process does not apply to this one.
   clearControl(run.files.dir)
@@ -176,7 +176,7 @@ async function reopened(
   return engine
 }
 
-/** Before the first look is finished no host was changed, and none has a copy of the journal. */
+/** Before the first inspection is finished no host was changed, and none has a copy of the journal. */
 function touchesHosts({ journal, runbook }: OpenRun): boolean {
   const view = viewOf(snapshotOf({ records: journal.records, runbook }))
   return !view.final && !view.tags.has('untouched')
@@ -213,8 +213,8 @@ async function withHosts(
   const guard = newGuard()
   const tell = (text: string) => options.observer.progress(text)
   let run = begun
-  let hosts: readonly Door[] = []
-  let holding: Holding | null = null
+  let hosts: readonly GuardedHost[] = []
+  let runLease: RunLease | null = null
   try {
     const world = options.world ?? realWorld
     const opened = await world.openHosts(run.runbook, (entry) => run.log.command(entry), options.passphraseOf)
@@ -222,8 +222,8 @@ async function withHosts(
     options.observer.opened({ id: run.files.run, chain: run.runbook.chain, dir: run.files.dir, resumed })
     let known: ReadonlyMap<string, number> = new Map()
     if (resumed && touchesHosts(run)) ({ run, known } = await catchUp(run, hosts, tell, world.clock))
-    holding = new Holding(run, hosts, guard, world, tell, known)
-    return await work({ run, hosts, holding })
+    runLease = new RunLease(run, hosts, guard, world, tell, known)
+    return await work({ run, hosts, runLease })
   } catch (error) {
     run.log.problem(failureOf(error).message)
     // The journal itself may have failed, and then it does not show the chain's state; so the hosts are asked.
@@ -232,7 +232,7 @@ async function withHosts(
       tell(`seen just now: ${seen.says}${seen.by === 'nobody' ? `; ${followsAlone(run)}` : ''}`)
     throw error
   } finally {
-    await holding?.end()
+    await runLease?.end()
     await closeHosts(hosts)
     closeRun(run)
   }

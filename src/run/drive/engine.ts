@@ -5,19 +5,19 @@ import type { Snapshot, StateView } from '../../machine/decider.ts'
 import type { AnyStep, Host, StepContext, Steps } from '../../steps/shared/step.ts'
 import type { DriveOptions, RunEnd } from '../api.ts'
 import type { Clock } from '../clock.ts'
-import type { Holding } from '../hold/run-lease.ts'
+import type { RunLease } from '../hold/run-lease.ts'
 import { Hooks } from '../hooks/hooks.ts'
 import { DeadMen } from '../window/dead-men.ts'
 import { Forecast } from '../window/forecast.ts'
-import { type Voiding, Voids } from '../window/preemptions.ts'
+import { type Preemption, Preemptions } from '../window/preemptions.ts'
 import { Watch } from '../window/watch.ts'
 import { WindowBudget } from '../window/window-budget.ts'
 import { failureWithRunbook } from '../with-runbook.ts'
 import { realWorld } from '../world.ts'
 import { type AtGate, Gates } from './gates.ts'
 import type { OpenRun } from './open-run.ts'
-import { Wishes } from './operator-requests.ts'
-import { Telling } from './progress-reporter.ts'
+import { OperatorRequests } from './operator-requests.ts'
+import { ProgressReporter } from './progress-reporter.ts'
 import { RunState } from './run-state.ts'
 import { type Driven, StepContexts } from './step-contexts.ts'
 import type { Stop } from './stop.ts'
@@ -32,7 +32,7 @@ import { turnedBy } from './turned-by.ts'
 export class Engine {
   readonly state: RunState
   readonly #run: OpenRun
-  readonly #holding: Holding
+  readonly #runLease: RunLease
   readonly #hosts: readonly Host[]
   readonly #steps: Steps
   readonly #contexts: StepContexts
@@ -40,12 +40,12 @@ export class Engine {
   readonly #clock: Clock
   readonly #hooks: Hooks
   readonly #gates: Gates
-  readonly #telling: Telling
-  readonly #wishes: Wishes
+  readonly #reporter: ProgressReporter
+  readonly #requests: OperatorRequests
   readonly #deadMen: DeadMen
   readonly #forecast: Forecast
   readonly #watch: Watch
-  readonly #voids: Voids
+  readonly #preemptions: Preemptions
   readonly #window: WindowBudget
   readonly #wantsRollback: boolean
   #tries = new Tries()
@@ -60,9 +60,9 @@ export class Engine {
     options: DriveOptions,
     start: { readonly snapshot: Snapshot; readonly wants: 'onwards' | 'abort' | 'rollback' },
   ) {
-    const { run, hosts, holding } = driven
+    const { run, hosts, runLease } = driven
     this.#run = run
-    this.#holding = holding
+    this.#runLease = runLease
     this.#hosts = hosts
     this.#steps = steps
     this.#options = options
@@ -70,22 +70,22 @@ export class Engine {
     setMaxListeners(0, options.stopNow)
     this.state = new RunState(run.journal, start.snapshot)
     this.#wantsRollback = start.wants === 'rollback'
-    this.#wishes = new Wishes(run.files.dir, options, start.wants === 'abort', this.#clock)
+    this.#requests = new OperatorRequests(run.files.dir, options, start.wants === 'abort', this.#clock)
     this.#hooks = new Hooks(run, options)
-    this.#gates = new Gates(run, options, this.#hooks, this.#wishes, this.#clock)
+    this.#gates = new Gates(run, options, this.#hooks, this.#requests, this.#clock)
     this.#deadMen = new DeadMen(run.files.run, run.runbook, hosts, this.#clock, (text) =>
       options.observer.progress(text),
     )
-    this.#telling = new Telling(run, options.observer, this.#clock)
+    this.#reporter = new ProgressReporter(run, options.observer, this.#clock)
     this.#window = new WindowBudget(run, this.#clock)
-    this.#contexts = new StepContexts(driven, options, this.#window, this.#telling)
+    this.#contexts = new StepContexts(driven, options, this.#window, this.#reporter)
     this.#watch = new Watch(
       run.procedure.whenSignedTwice.replaceAll('{run}', run.files.run),
       this.#clock,
       (view, signal) => this.#context(view, signal),
     )
-    this.#voids = new Voids(this.#watch, this.#deadMen, (event) => this.state.refuses(event))
-    this.#forecast = new Forecast(this.#clock, (text) => this.#telling.passing(text))
+    this.#preemptions = new Preemptions(this.#watch, this.#deadMen, (event) => this.state.refuses(event))
+    this.#forecast = new Forecast(this.#clock, (text) => this.#reporter.passing(text))
   }
 
   /** Drives until the run ends, waits, fails or is stopped. */
@@ -94,7 +94,7 @@ export class Engine {
       return await this.#untilStop()
     } finally {
       try {
-        this.#telling.keepHeights()
+        this.#reporter.keepHeights()
       } finally {
         // Also on a full disk, so that the heartbeat ends and the dead-man switches can act.
         await this.#endAll()
@@ -104,7 +104,7 @@ export class Engine {
 
   async #endAll(): Promise<void> {
     this.#forecast.end()
-    this.#telling.end()
+    this.#reporter.end()
     await this.#watch.end()
     await this.#deadMen.end()
     await this.#hooks.settled()
@@ -123,18 +123,18 @@ export class Engine {
       const { view } = this.state
       if (view.path !== this.#shown) this.#enter(view)
       // Inside the window the chain does not wait for a line that only the report needs.
-      if (!view.tags.has('chain-stopped') && view.phase !== 'window') this.#telling.keepHeights()
-      if (this.#isVoid(view, this.#voids.twice)) continue
-      if (this.#wishes.turnsBack(view, this.#canAbort)) {
+      if (!view.tags.has('chain-stopped') && view.phase !== 'window') this.#reporter.keepHeights()
+      if (this.#isPreempted(view, this.#preemptions.twice)) continue
+      if (this.#requests.turnsBack(view, this.#canAbort)) {
         this.state.give({ type: 'ABORT' })
         continue
       }
-      this.#holding.quiet(standsStill(view))
+      this.#runLease.quiet(standsStill(view))
       await this.#deadMen.follow(view)
       this.#watch.follow(view)
-      if (this.#isVoid(view, this.#voids.back)) continue
+      if (this.#isPreempted(view, this.#preemptions.back)) continue
       const over = view.final || view.work === null
-      const stop = over ? null : this.#wishes.stopsHere(view)
+      const stop = over ? null : this.#requests.stopsHere(view)
       if (stop !== null) return stop
       const failure = view.path === hooked ? null : await this.#hooks.entered(view)
       if (over) return { why: 'end' }
@@ -148,17 +148,17 @@ export class Engine {
   #enter(view: StateView): void {
     this.#tries = new Tries()
     this.#options.observer.entered(view, this.#window.openIn(view))
-    this.#telling.entered()
+    this.#reporter.entered()
     const { deadlineMs, budgetMs } = this.#window
     this.#forecast.entered(view, deadlineMs === null ? null : { deadlineMs, budgetMs })
     this.#shown = view.path
   }
 
   /** True when another event takes precedence over the state's own work. */
-  #isVoid(view: StateView, voiding: Voiding | null): boolean {
-    if (voiding === null) return false
-    this.#options.observer.failed(view, voiding.failure, false)
-    this.state.give(voiding)
+  #isPreempted(view: StateView, preemption: Preemption | null): boolean {
+    if (preemption === null) return false
+    this.#options.observer.failed(view, preemption.failure, false)
+    this.state.give(preemption)
     return true
   }
 
@@ -185,19 +185,19 @@ export class Engine {
     const held = await this.#held(view)
     if (held !== null) return held
     const window = this.#window.signalIn(view, this.#options.stopNow)
-    const asked = this.#wishes.watch(view, this.#canAbort, ['abort'])
-    const gone = this.#voids.signals
-    const signal = AbortSignal.any([window.signal, asked.signal, this.#holding.signal, ...gone])
+    const asked = this.#requests.watch(view, this.#canAbort, ['abort'])
+    const gone = this.#preemptions.signals
+    const signal = AbortSignal.any([window.signal, asked.signal, this.#runLease.signal, ...gone])
     const ended = await this.#try(view, name, signal).finally(() => {
       window.clear()
       asked.release()
     })
-    const { lost } = this.#holding
+    const { lost } = this.#runLease
     // Another process holds the run and writes its journal, so this one adds nothing.
     if (lost !== null) return { why: 'lost', failure: lost }
     if (ended.kind === 'failed') {
-      const isVoid = [asked.signal, ...gone].some(({ aborted }) => aborted)
-      return this.#broken(view, name, ended.failure, { isSpent: window.spent(), isVoid })
+      const isPreempted = [asked.signal, ...gone].some(({ aborted }) => aborted)
+      return this.#broken(view, name, ended.failure, { isSpent: window.spent(), isPreempted })
     }
     this.state.done(name, ended.output)
     this.#weighedAtMs = this.#clock.now()
@@ -222,15 +222,15 @@ export class Engine {
     view: StateView,
     name: string,
     failure: Failure,
-    { isSpent, isVoid }: { readonly isSpent: boolean; readonly isVoid: boolean },
+    { isSpent, isPreempted }: { readonly isSpent: boolean; readonly isPreempted: boolean },
   ): Promise<Stop | null> {
-    if (isSpent && !this.#voids.isAlarmed) return this.#overrun(view, name)
+    if (isSpent && !this.#preemptions.isAlarmed) return this.#overrun(view, name)
     if (this.#options.stopNow.aborted) return { why: 'paused' }
     const { failure: back } = this.#deadMen
     // The state of the decision accepts no turn back, because it must first read which way the decision fell.
     if (back !== null && this.state.refuses({ type: 'DEAD_MAN', failure: back }))
       return this.#failed(view, name, back)
-    if (!isVoid) return this.#failed(view, name, failure)
+    if (!isPreempted) return this.#failed(view, name, failure)
     // The loop finds the reason and turns back; the way back undoes the step.
     this.state.interrupted(name)
     return null
@@ -239,8 +239,8 @@ export class Engine {
   /** Makes sure that this process holds the run before the step begins; returns why it stops otherwise. */
   async #held(view: StateView): Promise<Stop | null> {
     try {
-      await this.#holding.before(view, this.#options.stopNow)
-      const { lost } = this.#holding
+      await this.#runLease.before(view, this.#options.stopNow)
+      const { lost } = this.#runLease
       return lost === null ? null : { why: 'lost', failure: lost }
     } catch (thrown) {
       if (this.#options.stopNow.aborted) return { why: 'paused' }
@@ -264,7 +264,7 @@ export class Engine {
     this.#options.observer.failed(view, failure, next !== null)
     if (moved) return null
     if (next === null) return { why: 'failed', failure }
-    if (next.away !== null && next.away !== this.#awaited) this.#telling.progress(waitingFor(next.away))
+    if (next.away !== null && next.away !== this.#awaited) this.#reporter.progress(waitingFor(next.away))
     this.#awaited = next.away
     await this.#clock.sleep(next.pauseMs)
     this.state.give({ type: 'RETRY' })
@@ -291,9 +291,9 @@ export class Engine {
       view,
       gate,
       window: this.#window,
-      gone: this.#voids.signals,
+      gone: this.#preemptions.signals,
       weighedAtMs: () => this.#weighedAtMs,
-      weighAgain: async () => {
+      refreshEvidence: async () => {
         const stop = await this.#work(view, view.work as string)
         return { stop, same: this.state.view.path === view.path }
       },

@@ -1,14 +1,14 @@
 import type { Failure } from '../../base/errors.ts'
 import type { Approval, Question } from '../../machine/context.ts'
 import type { StateView } from '../../machine/decider.ts'
-import type { Weighed } from '../../steps/shared/facts.ts'
+import type { GateEvidence } from '../../steps/shared/facts.ts'
 import type { DriveOptions } from '../api.ts'
 import type { Clock } from '../clock.ts'
 import type { Hooks } from '../hooks/hooks.ts'
 import { budgetCounts, type WindowBudget } from '../window/window-budget.ts'
 import type { Answer } from './observer.ts'
 import type { OpenRun } from './open-run.ts'
-import type { Wishes } from './operator-requests.ts'
+import type { OperatorRequests } from './operator-requests.ts'
 import type { RunState } from './run-state.ts'
 import type { Stop } from './stop.ts'
 import { mayConfirm } from './unanswered.ts'
@@ -29,7 +29,7 @@ export interface AtGate {
   readonly gone: readonly AbortSignal[]
   weighedAtMs(): number
   /** Weighs the evidence once more; `same` is false when the run has left this gate. */
-  weighAgain(): Promise<{ readonly stop: Stop | null; readonly same: boolean }>
+  refreshEvidence(): Promise<{ readonly stop: Stop | null; readonly same: boolean }>
   hookFailed(failure: Failure): Stop
 }
 
@@ -42,7 +42,7 @@ interface Answered {
    * True when the answer no longer counts: because of a request from another terminal, a lost host, or a Ctrl-C that
    * removed the confirmation.
    */
-  readonly isVoid: () => boolean
+  readonly isPreempted: () => boolean
 }
 
 /** Asks at the gates of a run and gives the machine the answer; an approval is on the disk before it counts. */
@@ -50,14 +50,14 @@ export class Gates {
   readonly #run: OpenRun
   readonly #options: DriveOptions
   readonly #hooks: Hooks
-  readonly #wishes: Wishes
+  readonly #requests: OperatorRequests
   readonly #clock: Clock
 
-  constructor(run: OpenRun, options: DriveOptions, hooks: Hooks, wishes: Wishes, clock: Clock) {
+  constructor(run: OpenRun, options: DriveOptions, hooks: Hooks, requests: OperatorRequests, clock: Clock) {
     this.#run = run
     this.#options = options
     this.#hooks = hooks
-    this.#wishes = wishes
+    this.#requests = requests
     this.#clock = clock
   }
 
@@ -65,24 +65,24 @@ export class Gates {
   async ask(at: AtGate): Promise<Stop | null> {
     // The digest of the evidence shown; if the evidence changes, the approval is void.
     const digest = at.view.context.evidence[at.gate] as string
-    const weighed = at.view.context.facts[at.view.work as string] as Weighed
-    const answered = await this.#answer(at, weighed)
+    const gateEvidence = at.view.context.facts[at.view.work as string] as GateEvidence
+    const answered = await this.#answer(at, gateEvidence)
     // Another request takes precedence over the answer. This is checked again right before the answer counts.
-    if (answered.isVoid()) return null
+    if (answered.isPreempted()) return null
     if (answered.answer !== 'approved') return this.#turn(at, answered.answer)
     if (digest === '') return this.#nothingToApprove(at)
     const refused = await this.#lastHook(at)
     if (refused !== null) return refused
     if (this.#mayHaveChanged(at, answered)) {
-      const again = await at.weighAgain()
+      const again = await at.refreshEvidence()
       if (again.stop !== null || !again.same) return again.stop
     }
-    if (answered.isVoid()) return null
-    this.#approve(at, digest, weighed, answered)
+    if (answered.isPreempted()) return null
+    this.#approve(at, digest, gateEvidence, answered)
     return null
   }
 
-  async #answer(at: AtGate, { evidence }: Weighed): Promise<Answered> {
+  async #answer(at: AtGate, { evidence }: GateEvidence): Promise<Answered> {
     const { view, gate, gone } = at
     const { chain } = this.#run.runbook
     const asks = view.asks as Question
@@ -91,10 +91,11 @@ export class Gates {
     const isConfirmed = () => counts && this.#options.confirms.get(gate) === chain
     const confirmed = isConfirmed()
     if (!confirmed && asks.no?.leads === 'forward' && this.#options.confirms.get('forward') === chain)
-      return { answer: 'declined', by: '--confirm', waitedMs: 0, isVoid: () => false }
+      return { answer: 'declined', by: '--confirm', waitedMs: 0, isPreempted: () => false }
     const askedMs = this.#clock.now()
-    const asked = this.#wishes.watch(view, !at.state.refuses({ type: 'ABORT' }), ['abort', 'pause'])
-    const isVoid = () => asked.asked() || gone.some(({ aborted }) => aborted) || (confirmed && !isConfirmed())
+    const asked = this.#requests.watch(view, !at.state.refuses({ type: 'ABORT' }), ['abort', 'pause'])
+    const isPreempted = () =>
+      asked.asked() || gone.some(({ aborted }) => aborted) || (confirmed && !isConfirmed())
     const answer = confirmed
       ? 'approved'
       : await this.#options.approver.ask(
@@ -103,7 +104,7 @@ export class Gates {
         )
     asked.release()
     const waitedMs = confirmed ? 0 : this.#clock.now() - askedMs
-    return { answer, by: confirmed ? '--confirm' : 'terminal', waitedMs, isVoid }
+    return { answer, by: confirmed ? '--confirm' : 'terminal', waitedMs, isPreempted }
   }
 
   /** Without an approval, the run goes back when the chain waits for the answer; elsewhere the run waits. */
@@ -151,7 +152,7 @@ export class Gates {
   }
 
   /** The approval is valid only while the gate has the digest that was shown. */
-  #approve({ state, gate }: AtGate, digest: string, { evidence }: Weighed, answered: Answered): void {
+  #approve({ state, gate }: AtGate, digest: string, { evidence }: GateEvidence, answered: Answered): void {
     const { by, waitedMs } = answered
     const { chain } = this.#run.runbook
     const event = { type: 'APPROVE', gate, chain, digest, by } as const

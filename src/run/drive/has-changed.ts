@@ -1,14 +1,14 @@
 import type { Failure } from '../../base/errors.ts'
 import type { JournalRecord } from '../../journal/record.ts'
 import { findRun } from '../../journal/runs.ts'
-import { looksOnly } from '../../steps/shared/step.ts'
+import { readsOnly } from '../../steps/shared/step.ts'
 import { procedureIn } from '../procedure-in.ts'
 import { readRun, unsettled } from './rebuild.ts'
 
 /** True once a step of the run has changed a host, or may have. */
 export function hasChanged(records: readonly JournalRecord[]): boolean {
   const { steps } = procedureIn(records)
-  const changes = (step: string) => steps[step]?.apply !== looksOnly.apply
+  const changes = (step: string) => steps[step]?.apply !== readsOnly.apply
   const begun = unsettled(records)
   return (
     (begun !== null && changes(begun)) ||

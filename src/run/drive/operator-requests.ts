@@ -4,7 +4,7 @@ import type { DriveOptions } from '../api.ts'
 import type { Clock } from '../clock.ts'
 import type { Stop } from './stop.ts'
 
-const lookEveryMs = 200
+const pollEveryMs = 200
 
 /** Looks for a request from another terminal during other work. */
 export interface Watch {
@@ -16,7 +16,7 @@ export interface Watch {
 }
 
 /** The operator's requests besides the gates: Ctrl-C on this terminal, pause and abort from another. */
-export class Wishes {
+export class OperatorRequests {
   readonly #runDir: string
   readonly #options: Pick<DriveOptions, 'observer' | 'stopSoon' | 'stopNow'>
   readonly #clock: Clock
@@ -68,14 +68,14 @@ export class Wishes {
   }
 
   /** Looks for requests from another terminal that this state can fulfil. */
-  watch(view: StateView, canAbort: boolean, wishes: readonly Control[]): Watch {
+  watch(view: StateView, canAbort: boolean, requests: readonly Control[]): Watch {
     const can = { abort: canAbort && view.phase !== 'abort', pause: isSafePoint(view) }
     const controller = new AbortController()
     const look = () => {
       const control = readControl(this.#runDir)
-      if (control !== undefined && wishes.includes(control) && can[control]) controller.abort()
+      if (control !== undefined && requests.includes(control) && can[control]) controller.abort()
     }
-    const release = this.#clock.every(lookEveryMs, look)
+    const release = this.#clock.every(pollEveryMs, look)
     return {
       signal: controller.signal,
       asked: () => {

@@ -8,7 +8,7 @@ import type { OpenRun } from './open-run.ts'
  * Reports the progress inside a step to this terminal, to other terminals through the run's live file, and later to the
  * report.
  */
-export class Telling {
+export class ProgressReporter {
   readonly #run: OpenRun
   readonly #observer: Observer
   readonly #clock: Clock

@@ -5,10 +5,10 @@ import { hostToHost } from '../../remote/host-to-host.ts'
 import { relay } from '../../remote/relay.ts'
 import type { Outcome, Remote, Unknown } from '../../remote/remote.ts'
 import { quoteAll } from '../../remote/render.ts'
-import type { Hands } from '../../steps/shared/remote-ops.ts'
+import type { RemoteOps } from '../../steps/shared/remote-ops.ts'
 
 /** The steps' `hands`, with real commands. */
-export function realHands(signal: AbortSignal): Hands {
+export function realOps(signal: AbortSignal): RemoteOps {
   return {
     readHere,
     relay,

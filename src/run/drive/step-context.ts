@@ -2,16 +2,16 @@ import type { RunContext } from '../../machine/context.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { Facts } from '../../steps/shared/facts.ts'
 import { withKeyAt } from '../../steps/shared/host/transfer/key-place.ts'
-import type { Fresh, Host, StepContext, Watched } from '../../steps/shared/step.ts'
+import type { Fresh, Host, StepContext, WatchResult } from '../../steps/shared/step.ts'
 import type { SeenWindows } from '../../steps/shared/window-figures.ts'
 import { watched as heard } from '../report/heights.ts'
 import { realWorld, type World } from '../world.ts'
-import { realHands } from './remote-ops.ts'
+import { realOps } from './remote-ops.ts'
 
 /** For one question to a node's RPC, tunnel included. */
 const rpcTimeoutMs = 3_000
 
-interface Parts {
+interface ContextParts {
   readonly run: string
   readonly runbook: LoadedRunbook
   readonly hosts: readonly Host[]
@@ -25,7 +25,7 @@ interface Parts {
   readonly epoch: number
   /** Returns when a majority of the hosts has the whole journal. */
   readonly journalKept: () => Promise<void>
-  readonly watched: () => Promise<Watched>
+  readonly watched: () => Promise<WatchResult>
   readonly fresh?: Fresh
   readonly chosen?: StepContext['chosen']
   readonly signal: AbortSignal
@@ -61,7 +61,7 @@ export function stepContext({
   tell,
   passing,
   sawHeight,
-}: Parts): StepContext {
+}: ContextParts): StepContext {
   const source = hosts.find((host) => host.spec.name === runbook.source.name)
   if (source === undefined) throw new Error('the source is not among the hosts')
   // The journal keeps outputs as JSON; each was written by the step of that name.
@@ -85,9 +85,9 @@ export function stepContext({
     watched,
     fresh,
     chosen,
-    onPaper: false,
+    dryRun: false,
     signal,
-    hands: realHands(signal),
+    ops: realOps(signal),
     rpc: (host) =>
       heard(world.rpc(host, { timeoutMs: rpcTimeoutMs, signal }), (height) =>
         sawHeight(host.spec.name, height),

@@ -1,13 +1,13 @@
 import type { StateView } from '../../machine/decider.ts'
-import type { Fresh, Host, StepContext, Watched } from '../../steps/shared/step.ts'
+import type { Fresh, Host, StepContext, WatchResult } from '../../steps/shared/step.ts'
 import type { SeenWindows } from '../../steps/shared/window-figures.ts'
 import type { DriveOptions } from '../api.ts'
-import type { Holding } from '../hold/run-lease.ts'
+import type { RunLease } from '../hold/run-lease.ts'
 import { seenWindows } from '../window/seen-windows.ts'
 import type { WindowBudget } from '../window/window-budget.ts'
 import { realWorld } from '../world.ts'
 import type { OpenRun } from './open-run.ts'
-import type { Telling } from './progress-reporter.ts'
+import type { ProgressReporter } from './progress-reporter.ts'
 import { stepContext } from './step-context.ts'
 import { chosenAhead } from './turned-by.ts'
 
@@ -15,7 +15,7 @@ import { chosenAhead } from './turned-by.ts'
 export interface Driven {
   readonly run: OpenRun
   readonly hosts: readonly Host[]
-  readonly holding: Holding
+  readonly runLease: RunLease
 }
 
 /** The contexts of a run's steps; they share what this process has seen. */
@@ -23,20 +23,20 @@ export class StepContexts {
   readonly #driven: Driven
   readonly #options: DriveOptions
   readonly #window: WindowBudget
-  readonly #telling: Telling
+  readonly #reporter: ProgressReporter
   readonly #fresh: Fresh = {}
   #windows: readonly SeenWindows[] | null = null
 
-  constructor(driven: Driven, options: DriveOptions, window: WindowBudget, telling: Telling) {
+  constructor(driven: Driven, options: DriveOptions, window: WindowBudget, reporter: ProgressReporter) {
     this.#driven = driven
     this.#options = options
     this.#window = window
-    this.#telling = telling
+    this.#reporter = reporter
   }
 
   /** For one call of a step. `watched` returns when the run's watch has finished a round. */
-  in(view: StateView, signal: AbortSignal, watched: () => Promise<Watched>): StepContext {
-    const { run, hosts, holding } = this.#driven
+  in(view: StateView, signal: AbortSignal, watched: () => Promise<WatchResult>): StepContext {
+    const { run, hosts, runLease } = this.#driven
     const { confirms, world = realWorld } = this.#options
     if (view.gate !== null) this.#windows = null
     return stepContext({
@@ -47,16 +47,16 @@ export class StepContexts {
       machine: view.context,
       asked: run.journal.header.asked,
       windowDeadlineMs: this.#window.deadlineMs,
-      epoch: holding.epoch,
-      journalKept: () => holding.kept(signal),
+      epoch: runLease.epoch,
+      journalKept: () => runLease.kept(signal),
       watched,
       fresh: this.#fresh,
       chosen: chosenAhead(confirms, run.runbook.chain),
       signal,
       seen: () => this.#seen(),
-      tell: (text) => this.#telling.progress(text),
-      passing: (text) => this.#telling.passing(text),
-      sawHeight: (node, height) => this.#telling.sawHeight(node, height),
+      tell: (text) => this.#reporter.progress(text),
+      passing: (text) => this.#reporter.passing(text),
+      sawHeight: (node, height) => this.#reporter.sawHeight(node, height),
     })
   }
 

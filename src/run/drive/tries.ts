@@ -34,7 +34,7 @@ export class Tries {
     this.#count += 1
     if (!failure.retryable) return null
     if (view.tags.has('insist') && this.#count < triesMax) return { pauseMs, away: null }
-    // At the first look a silent host probably has a misspelt name; in the window the budget sets the limit.
+    // At the first inspection a silent host probably has a misspelt name; in the window the budget sets the limit.
     if (view.tags.has('untouched') || budgetCounts(view)) return null
     this.#awaySinceMs ??= nowMs
     if (nowMs - this.#awaySinceMs >= awayMaxMs) return null

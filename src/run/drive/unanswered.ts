@@ -3,13 +3,17 @@ import { stateRows } from '../../machine/graph.ts'
 import type { DriveOptions } from '../api.ts'
 import type { OpenRun } from './open-run.ts'
 
-type Asked = Pick<DriveOptions, 'confirms' | 'approver' | 'observer'>
+type ApprovalOptions = Pick<DriveOptions, 'confirms' | 'approver' | 'observer'>
 
 /**
  * The gate at which the chain would stand still without anybody to answer if this one were approved; null when there is
  * none.
  */
-function unansweredAfter({ leadsTo }: Question, chain: string, { confirms, approver }: Asked): string | null {
+function unansweredAfter(
+  { leadsTo }: Question,
+  chain: string,
+  { confirms, approver }: ApprovalOptions,
+): string | null {
   if (leadsTo === undefined || confirms.get(leadsTo) === chain) return null
   return approver.isNobody?.() === true ? leadsTo : null
 }
@@ -18,7 +22,7 @@ function unansweredAfter({ leadsTo }: Question, chain: string, { confirms, appro
  * Whether `--confirm` approves the gate. It does not when the chain would stop only to go back; the operator learns
  * why.
  */
-export function mayConfirm(gate: string, asks: Question, chain: string, options: Asked): boolean {
+export function mayConfirm(gate: string, asks: Question, chain: string, options: ApprovalOptions): boolean {
   const unanswered = unansweredAfter(asks, chain, options)
   if (unanswered !== null && options.confirms.get(gate) === chain)
     options.observer.progress(
@@ -28,7 +32,7 @@ export function mayConfirm(gate: string, asks: Question, chain: string, options:
 }
 
 /** The preparation may take hours, so the operator learns at the start that the run will wait after it. */
-export function tellUnanswered({ procedure, runbook: { chain } }: OpenRun, options: Asked): void {
+export function tellUnanswered({ procedure, runbook: { chain } }: OpenRun, options: ApprovalOptions): void {
   for (const { gate, asks } of stateRows(procedure.machine)) {
     if (gate === null || asks === null || options.confirms.get(gate) !== chain) continue
     const unanswered = unansweredAfter(asks, chain, options)

@@ -7,7 +7,7 @@ import { leaseDir } from '../../journal/lease/commands.ts'
 import { type LeaseOn, readLeases, standingOf } from '../../journal/lease/standing.ts'
 import { inStateDirectory } from '../../journal/private-directory.ts'
 import type { RecordOf } from '../../journal/record.ts'
-import { layRun, type RunFiles, runFiles } from '../../journal/runs.ts'
+import { createRunDir, type RunFiles, runFiles } from '../../journal/runs.ts'
 import type { Time } from '../../journal/time.ts'
 import { replaceFile } from '../../journal/write-file.ts'
 import { type LoadedRunbook, loadRunbook, runbookFromText } from '../../runbook/load.ts'
@@ -71,12 +71,12 @@ async function runOnHosts(runbook: LoadedRunbook, hosts: readonly Host[], time: 
   throw noSuchRun(`no host of ${runbook.path} keeps a run of ${runbook.chain}`)
 }
 
-interface Kept {
+interface HostRecords {
   readonly lease: LeaseOn
   readonly runs: readonly string[]
 }
 
-async function whatItKeeps(host: Host): Promise<Kept> {
+async function whatItKeeps(host: Host): Promise<HostRecords> {
   const { spec, remote } = host
   const [[lease = nothingSaid(spec.name).lease], runs] = await Promise.all([
     readLeases([{ remote, dir: leaseDir(spec.paths) }]),
@@ -85,7 +85,7 @@ async function whatItKeeps(host: Host): Promise<Kept> {
   return { lease, runs }
 }
 
-const nothingSaid = (host: string): Kept => ({
+const nothingSaid = (host: string): HostRecords => ({
   lease: { host, seen: null, why: lateWhy(host) },
   runs: [],
 })
@@ -124,7 +124,7 @@ async function bringHere(
     )
   const runbookText = await runbookOf(header, chosen, hosts)
   refuseOtherNodes(runbook, runbookFromText(runbookText, `the runbook of ${run}`))
-  layRun(stateDir, run, { lines: chosen.content.lines, runbookText, reachText: runbook.text })
+  createRunDir(stateDir, run, { lines: chosen.content.lines, runbookText, reachText: runbook.text })
   const whole = read.filter(({ kind }) => kind === 'whole').length
   observer.progress(
     `the journal of ${run} was read from ${whole} of ${hosts.length} hosts; it is now in ${stateDir}`,

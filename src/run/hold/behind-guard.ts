@@ -4,12 +4,12 @@ import type { Remote } from '../../remote/remote.ts'
 import type { Host } from '../../steps/shared/step.ts'
 
 /** A host whose changing commands go through the guard, with a connection that bypasses it. */
-export interface Door extends Host {
+export interface GuardedHost extends Host {
   /** For taking the lease, which cannot wait for its own guard. */
   readonly pastGuard: Remote
 }
 
-export const behindGuard = ({ spec, remote }: Host, guard: Guard): Door => ({
+export const behindGuard = ({ spec, remote }: Host, guard: Guard): GuardedHost => ({
   spec,
   remote: guarded(remote, leaseDir(spec.paths), guard),
   pastGuard: remote,

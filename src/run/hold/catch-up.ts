@@ -99,9 +99,9 @@ async function refuseForgotten(
   if (read.some(({ kind }) => kind === 'whole' || kind === 'damaged')) return
   const steps = journal.records.flatMap((record) => (record.type === 'intent' ? [record.step] : []))
   if (stepsIn(machine, 'leaves-hosts').includes(steps.at(-1) ?? '')) return
-  const looks = stepsIn(machine, 'untouched')
+  const inspections = stepsIn(machine, 'untouched')
   if (
-    steps.every((step) => looks.includes(step)) &&
+    steps.every((step) => inspections.includes(step)) &&
     !(await hasLostItsLease(files.run, journal.records, hosts))
   )
     return

@@ -14,7 +14,7 @@ import { realWorld } from '../world.ts'
 
 /** How long a running process may take to restore the old sequencer after an abort. */
 const abortElsewhereMs = 180_000
-const lookEveryMs = 200
+const pollEveryMs = 200
 
 const viewNow = (files: RunFiles): StateView => viewOf(snapshotOf(readRun(files)))
 
@@ -32,7 +32,7 @@ export async function abortElsewhere(files: RunFiles, options: DriveOptions): Pr
   let shown = before.path
   while (isDriven(options.stateDir, files)) {
     if (options.stopNow.aborted || clock.now() >= deadlineMs) throw stillGoing(files, options)
-    await clock.sleep(lookEveryMs)
+    await clock.sleep(pollEveryMs)
     const view = viewNow(files)
     if (view.path !== shown) options.observer.progress(view.says)
     shown = view.path

@@ -25,7 +25,7 @@ export async function lockOf(
   runbookPath: string | undefined,
   ask?: PassphraseOf,
 ): Promise<LockReport> {
-  return withRunbook(stateDir, runbookPath, ask, (runbook, hosts) => look(stateDir, runbook, hosts))
+  return withRunbook(stateDir, runbookPath, ask, (runbook, hosts) => inspect(stateDir, runbook, hosts))
 }
 
 /**
@@ -39,7 +39,7 @@ export async function releaseLock(
   ask?: PassphraseOf,
 ): Promise<LockReport> {
   return withRunbook(stateDir, runbookPath, ask, async (runbook, hosts) => {
-    const before = await look(stateDir, runbook, hosts)
+    const before = await inspect(stateDir, runbook, hosts)
     const holder = standingOf(await leasesOn(hosts, runbook))?.holder
     if (holder === undefined || before.state === 'free' || before.state === 'released') return before
     const given = await name(before)
@@ -49,7 +49,7 @@ export async function releaseLock(
         remote.run(releaseLease(leaseDir(spec.paths), holder)).catch(() => undefined),
       ),
     )
-    const after = await look(stateDir, runbook, hosts)
+    const after = await inspect(stateDir, runbook, hosts)
     if (after.state === 'released') return after
     throw new EvhaError({
       kind: 'unreachable',
@@ -89,7 +89,11 @@ const leasesOn = (hosts: readonly Host[], { quorum }: Pick<LoadedRunbook, 'quoru
     { time: realTime, isEnough: (said) => said.filter(({ seen }) => seen !== null).length >= quorum },
   )
 
-async function look(stateDir: string, runbook: LoadedRunbook, hosts: readonly Host[]): Promise<LockReport> {
+async function inspect(
+  stateDir: string,
+  runbook: LoadedRunbook,
+  hosts: readonly Host[],
+): Promise<LockReport> {
   const seen = await leasesOn(hosts, runbook)
   const standing = standingOf(seen)
   const lock = readLock(stateDir, runbook.chain)

@@ -66,7 +66,7 @@ export async function putAwayRun(
   }
 }
 
-const look = ({ spec }: Host, run: string) =>
+const inspect = ({ spec }: Host, run: string) =>
   reads('look for remains of the run', sh('list-run-remains.sh', { evha: spec.paths.evha, run }))
 
 async function askAll(
@@ -91,7 +91,7 @@ async function askAll(
 async function heldOn(host: Host, run: string): Promise<HeldThere> {
   const { name } = host.spec
   try {
-    const said = await host.remote.run(look(host, run))
+    const said = await host.remote.run(inspect(host, run))
     if (said.kind === 'unknown') return { host: name, holds: null, why: said.message }
     if (said.exitCode !== 0) return { host: name, holds: null, why: said.stderr.trim() }
     return { host: name, holds: said.stdout.split('\n').filter(Boolean), why: null }
@@ -106,16 +106,16 @@ function refuseHeld(
   { source }: LoadedRunbook,
   hosts: readonly HeldThere[],
 ): void {
-  const holding = hosts.filter(({ holds }) => holds !== null && holds.length > 0)
-  if (holding.length === 0) return
-  const isCommitted = holding.some(({ holds }) => holds?.includes('its decision: committed'))
+  const runLease = hosts.filter(({ holds }) => holds !== null && holds.length > 0)
+  if (runLease.length === 0) return
+  const isCommitted = runLease.some(({ holds }) => holds?.includes('its decision: committed'))
   const properly = isCommitted
     ? `\`${commandOn('resume', run, stateDir)}\` completes it, \`${commandOn('rollback', run, stateDir)}\` back`
     : `\`${commandOn('abort', run, stateDir)}\` ends it there`
   const isSourceGone = hosts.some(({ host, holds }) => host === source.name && holds === null)
-  const byHand = `; it needs ${source.name}, which does not answer. If that host is gone for good, remove the unit, signer.json and ${source.paths.evha} on ${holding.map(({ host }) => host).join(', ')}, and type this again`
+  const byHand = `; it needs ${source.name}, which does not answer. If that host is gone for good, remove the unit, signer.json and ${source.paths.evha} on ${runLease.map(({ host }) => host).join(', ')}, and type this again`
   throw blocked(
-    `the run ${run} still has files on its hosts: ${holding.map(({ host, holds }) => `${host} holds ${holds?.join(', ')}`).join('; ')}`,
+    `the run ${run} still has files on its hosts: ${runLease.map(({ host, holds }) => `${host} holds ${holds?.join(', ')}`).join('; ')}`,
     `${properly}${isSourceGone && !isCommitted ? byHand : ''}`,
   )
 }

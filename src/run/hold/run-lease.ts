@@ -12,7 +12,7 @@ import { whoDrives } from '../../steps/shared/host/who.ts'
 import type { OpenRun } from '../drive/open-run.ts'
 import { Heartbeat } from '../window/heartbeat.ts'
 import type { World } from '../world.ts'
-import type { Door } from './behind-guard.ts'
+import type { GuardedHost } from './behind-guard.ts'
 
 /** The run's directory on a host. */
 export const runDirOn = ({ paths }: Pick<NodeSpec, 'paths'>, run: string) => `${paths.evha}/runs/${run}`
@@ -25,9 +25,9 @@ const renewEveryMs = 3_000
 const holdsMax = 50
 
 /** This process's hold over the run on the hosts: the lease, and the copies of the journal under it. */
-export class Holding {
+export class RunLease {
   readonly #run: OpenRun
-  readonly #doors: readonly Door[]
+  readonly #doors: readonly GuardedHost[]
   readonly #guard: Guard
   readonly #lease: Lease
   readonly #world: Pick<World, 'clock' | 'random'>
@@ -43,7 +43,7 @@ export class Holding {
   /** `known`: how many lines of the journal each host already had. */
   constructor(
     run: OpenRun,
-    doors: readonly Door[],
+    doors: readonly GuardedHost[],
     guard: Guard,
     world: Pick<World, 'clock' | 'random'>,
     tell: (text: string) => void,
@@ -129,7 +129,7 @@ export class Holding {
     await this.#copies?.kept(signal)
   }
 
-  /** While the chain stands still, lines are copied only when a step waits for them. */
+  /** While the chain is down, lines are copied only when a step waits for them. */
   quiet(isQuiet: boolean): void {
     if (this.#isQuiet === isQuiet) return
     this.#isQuiet = isQuiet

@@ -34,7 +34,7 @@ export const hookVariables = {
 
 type Variable = keyof typeof hookVariables
 
-interface Told {
+interface HookFacts {
   readonly hook: HookName
   readonly times: number
   readonly run: string
@@ -46,7 +46,7 @@ interface Told {
 }
 
 /** The variables of one call. */
-export function hookEnvironment(told: Told): Readonly<Partial<Record<Variable, string>>> {
+export function hookEnvironment(told: HookFacts): Readonly<Partial<Record<Variable, string>>> {
   const { view, runbook, end } = told
   const facts = view.context.facts as Partial<Facts>
   const seen = facts.soak ?? facts.verifyElection

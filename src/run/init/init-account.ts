@@ -5,13 +5,13 @@ import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import { hostPort } from '../../runbook/address.ts'
 import { defaults } from '../../runbook/defaults.ts'
 import type { RunbookDraft } from '../../runbook/write.ts'
-import type { FoundPeer, Seen } from './init-draft.ts'
+import type { FoundPeer, InitFindings } from './init-draft.ts'
 
 /** A fact for the new runbook: label, value, and its source. */
 export type FoundRow = readonly [label: string, value: string, evidence: string]
 
 /** The facts behind a draft, row by row. */
-export function foundRows({ found, source, rttMaxMs }: Seen, draft: RunbookDraft): FoundRow[] {
+export function foundRows({ found, source, rttMaxMs }: InitFindings, draft: RunbookDraft): FoundRow[] {
   const { config, unit, command } = found
   const flags = `ExecStart of ${unit.name}`
   const yaml = `${homeFiles(found.home).config} and the flags of ${unit.name}`
@@ -47,7 +47,7 @@ export function foundRows({ found, source, rttMaxMs }: Seen, draft: RunbookDraft
 }
 
 /** Assumptions without evidence, as sentences. */
-export function assumptions({ wishes, found, peers, rttMaxMs }: Seen, draft: RunbookDraft): string[] {
+export function assumptions({ wishes, found, peers, rttMaxMs }: InitFindings, draft: RunbookDraft): string[] {
   return [
     ...(wishes.raftPort === undefined
       ? [`port ${draft.raftPort} is free for Raft on every host, and open between them`]
@@ -73,7 +73,7 @@ export function assumptions({ wishes, found, peers, rttMaxMs }: Seen, draft: Run
 const names = (peers: readonly FoundPeer[]) => peers.map(({ at }) => at.name).join(', ')
 
 /** Known obstacles to a migration, as sentences. */
-export function warningsIn({ found, peers, source }: Seen): string[] {
+export function warningsIn({ found, peers, source }: InitFindings): string[] {
   const others = peers.filter(
     ({ binarySha256 }) => binarySha256 !== '' && binarySha256 !== found.node.binarySha256,
   )

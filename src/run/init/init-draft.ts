@@ -6,14 +6,14 @@ import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import { hostPort } from '../../runbook/address.ts'
 import { defaults } from '../../runbook/defaults.ts'
 import type { DraftNode, RunbookDraft } from '../../runbook/write.ts'
-import { type HostLook, pathOn } from '../../steps/init/inspect.ts'
+import { type InitHostInspection, pathOn } from '../../steps/init/inspect.ts'
 import type { NamedHost } from './init-hosts.ts'
 import type { FoundSource } from './init-source.ts'
 
 /** The host of a new node, and what is already there. */
 export interface FoundPeer {
   readonly at: NamedHost
-  readonly host: HostLook
+  readonly host: InitHostInspection
   readonly binary: string
   readonly binarySha256: string
   readonly passphraseThere: boolean
@@ -21,8 +21,8 @@ export interface FoundPeer {
 }
 
 /** The operator's wishes and what evha saw on the hosts. */
-export interface Seen {
-  readonly wishes: InitWishes
+export interface InitFindings {
+  readonly wishes: InitOptions
   readonly source: NamedHost
   readonly found: FoundSource
   readonly peers: readonly FoundPeer[]
@@ -30,7 +30,7 @@ export interface Seen {
 }
 
 /** Makes the runbook from what was seen. Throws EvhaError 'usage' when the operator must name something first. */
-export function draftOf(seen: Seen): RunbookDraft {
+export function draftOf(seen: InitFindings): RunbookDraft {
   const { wishes, found, peers, source } = seen
   const db = wishes.db ?? found.db
   if (db === null)
@@ -70,7 +70,7 @@ export function draftOf(seen: Seen): RunbookDraft {
 }
 
 /** Peers reach the live node at its P2P listen address; without one, at its login address. */
-function sourceAddress({ source, found }: Seen): { ip: string; from: string } {
+function sourceAddress({ source, found }: InitFindings): { ip: string; from: string } {
   const listened = /^\/ip[46]\/([^/]+)\/tcp/.exec(found.config.p2pListen)?.[1] ?? ''
   const isConcrete = !['', '0.0.0.0', '::', '127.0.0.1', '::1'].includes(listened)
   const isNamed = source.address?.from === 'you named it'
@@ -80,9 +80,9 @@ function sourceAddress({ source, found }: Seen): { ip: string; from: string } {
 
 function draftNode(
   at: NamedHost,
-  host: HostLook,
+  host: InitHostInspection,
   address: { ip: string; from: string },
-  { found }: Seen,
+  { found }: InitFindings,
   isOwnRpc: boolean,
 ): DraftNode {
   const on = (path: string) => pathOn(path, found.host, host)
@@ -111,7 +111,7 @@ export function addressOf(at: NamedHost): { ip: string; from: string } {
   )
 }
 
-export interface InitWishes {
+export interface InitOptions {
   /** `[user@]host[:port]`, followed by `=ADDRESS` when the nodes reach the host under another address. */
   readonly source: string
   readonly peers: readonly string[]

@@ -8,7 +8,7 @@ import { installedIn } from '../installed.ts'
 import { type Keys, placeOf } from './init-hosts.ts'
 
 /** What a runbook for a new chain needs. */
-export interface NewChainWishes {
+export interface NewChainRequest {
   readonly chain: string
   readonly da: string
   /** `[user@]host[:port]`, followed by `=ADDRESS` when the other nodes reach the host under another address. */
@@ -23,7 +23,7 @@ export interface NewChainWishes {
  * Fills runbooks/new-cluster.yaml with the operator's chain and hosts, without asking any host. Throws EvhaError
  * 'usage'.
  */
-export async function newChainRunbook(wishes: NewChainWishes, file: string): Promise<string> {
+export async function newChainRunbook(wishes: NewChainRequest, file: string): Promise<string> {
   const { chain, da, hosts, binary, keys } = wishes
   const places = await Promise.all(hosts.map((typed, i) => placeOf(`node-${i + 1}`, typed, keys)))
   const nodes = places.map(({ written, address }, i) => {

@@ -8,13 +8,13 @@ import { nodeRpc } from '../../evnode/rpc/rpc.ts'
 import { storeAmong } from '../../evnode/store/store.ts'
 import { type NodeCommand, nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
 import {
-  type HostLook,
+  findProcesses,
+  findUnits,
+  type InitHostInspection,
+  type InitNodeInspection,
+  inspectHostForInit,
+  inspectNode,
   type LoadedUnit,
-  lookAtHost,
-  lookAtNode,
-  lookForProcesses,
-  lookForUnits,
-  type NodeLook,
   nodeProcessesIn,
   nodeUnits,
   readHost,
@@ -31,7 +31,7 @@ export class InContainer extends EvhaError {}
 
 /** The live sequencer as evha found it. */
 export interface FoundSource {
-  readonly host: HostLook
+  readonly host: InitHostInspection
   readonly unit: LoadedUnit
   readonly command: NodeCommand
   readonly home: string
@@ -41,7 +41,7 @@ export interface FoundSource {
   readonly chain: string
   /** The database of the store; null when several are possible. */
   readonly db: string | null
-  readonly node: NodeLook
+  readonly node: InitNodeInspection
   readonly passphraseFile: string
   /** Height; null when the RPC did not answer. */
   readonly head: number | null
@@ -52,12 +52,12 @@ export interface FoundSource {
 export type ChooseUnit = (units: readonly LoadedUnit[]) => Promise<string | null>
 
 /** Looks for the sequencer on a host; reads only. Throws EvhaError with one sentence on the problem. */
-export async function lookAtSource(
+export async function inspectSource(
   at: NamedHost,
   wantedUnit: string | undefined,
   choose: ChooseUnit,
 ): Promise<FoundSource> {
-  const host = readHost(await heard(at, lookAtHost()))
+  const host = readHost(await heard(at, inspectHostForInit()))
   const unit = await oneUnit(at, wantedUnit, choose)
   const read = await readUnitOf((look) => heard(at, look), unit)
   const command = nodeCommand(read.unit)
@@ -74,7 +74,7 @@ export async function lookAtSource(
   const started = { unit: read.unit, configText }
   const config = effectiveConfig(started)
   const passphraseFile = passphraseFileIn(command)
-  const node = readNode(await heard(at, lookAtNode({ home, binary: command.binary, passphraseFile })))
+  const node = readNode(await heard(at, inspectNode({ home, binary: command.binary, passphraseFile })))
   const state = await nodeRpc(() => at.remote.tunnel(config.rpc), { timeoutMs: 3_000 }).state()
   return {
     host,
@@ -93,11 +93,11 @@ export async function lookAtSource(
 }
 
 async function oneUnit(at: NamedHost, wanted: string | undefined, choose: ChooseUnit): Promise<LoadedUnit> {
-  const units = nodeUnits(await heard(at, lookForUnits()))
+  const units = nodeUnits(await heard(at, findUnits()))
   const full = wanted === undefined || wanted.endsWith('.service') ? wanted : `${wanted}.service`
   if (full !== undefined) return named(at, units, full)
   const [first, ...more] = units
-  if (first === undefined) throw withoutUnit(at.name, nodeProcessesIn(await heard(at, lookForProcesses())))
+  if (first === undefined) throw withoutUnit(at.name, nodeProcessesIn(await heard(at, findProcesses())))
   if (more.length === 0) return first
   const chosen = await choose(units)
   if (chosen !== null) return named(at, units, chosen)

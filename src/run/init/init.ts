@@ -4,9 +4,9 @@ import { defaults, runbookLimits } from '../../runbook/defaults.ts'
 import { runbookFromText } from '../../runbook/load.ts'
 import { runbookText } from '../../runbook/write.ts'
 import {
-  type HostLook,
-  lookAtHost,
-  lookAtNode,
+  type InitHostInspection,
+  inspectHostForInit,
+  inspectNode,
   pathOn,
   readHost,
   readNode,
@@ -14,9 +14,9 @@ import {
 import { largestOf, roundTrips } from '../../steps/shared/preflight/round-trips.ts'
 import { realClock } from '../clock.ts'
 import { assumptions, type FoundRow, foundRows, warningsIn } from './init-account.ts'
-import { addressOf, draftOf, type FoundPeer, type InitWishes, type Seen } from './init-draft.ts'
+import { addressOf, draftOf, type FoundPeer, type InitFindings, type InitOptions } from './init-draft.ts'
 import { heard, type Keys, type NamedHost, openNamed, parseTarget } from './init-hosts.ts'
-import { type ChooseUnit, type FoundSource, lookAtSource } from './init-source.ts'
+import { type ChooseUnit, type FoundSource, inspectSource } from './init-source.ts'
 
 export interface InitResult {
   readonly chain: string
@@ -29,9 +29,9 @@ export interface InitResult {
   readonly warnings: readonly string[]
 }
 
-/** Looks at the live sequencer and its future peers; changes nothing anywhere. Throws EvhaError with one sentence. */
+/** Inspects the live sequencer and its future peers; changes nothing anywhere. Throws EvhaError with one sentence. */
 export async function initRunbook(
-  wishes: InitWishes,
+  wishes: InitOptions,
   choose: ChooseUnit,
   ask?: PassphraseOf,
 ): Promise<InitResult> {
@@ -48,8 +48,8 @@ export async function initRunbook(
   const [source, ...peers] = named
   if (source === undefined) throw new Error('there is a source')
   try {
-    const found = await lookAtSource(source, wishes.unit, choose)
-    const seen = await Promise.all(peers.map((peer) => lookAtPeer(peer, found)))
+    const found = await inspectSource(source, wishes.unit, choose)
+    const seen = await Promise.all(peers.map((peer) => inspectPeer(peer, found)))
     refuseSameHost([{ at: source, host: found.host }, ...seen])
     const hosts = named.map((host) => ({
       name: host.name,
@@ -75,12 +75,15 @@ function refuseCount(peers: number): void {
   )
 }
 
-async function lookAtPeer(at: NamedHost, source: FoundSource): Promise<FoundPeer> {
-  const host = readHost(await heard(at, lookAtHost()))
+async function inspectPeer(at: NamedHost, source: FoundSource): Promise<FoundPeer> {
+  const host = readHost(await heard(at, inspectHostForInit()))
   const on = (path: string) => pathOn(path, source.host, host)
   const binary = on(source.command.binary)
   const node = readNode(
-    await heard(at, lookAtNode({ home: on(source.home), binary, passphraseFile: on(source.passphraseFile) })),
+    await heard(
+      at,
+      inspectNode({ home: on(source.home), binary, passphraseFile: on(source.passphraseFile) }),
+    ),
   )
   return {
     at,
@@ -92,7 +95,7 @@ async function lookAtPeer(at: NamedHost, source: FoundSource): Promise<FoundPeer
   }
 }
 
-function refuseSameHost(all: readonly { readonly at: NamedHost; readonly host: HostLook }[]): void {
+function refuseSameHost(all: readonly { readonly at: NamedHost; readonly host: InitHostInspection }[]): void {
   const seen = new Map<string, string>()
   for (const { at, host } of all) {
     const key = `${host.bootId} ${host.root}`
@@ -106,7 +109,7 @@ function refuseSameHost(all: readonly { readonly at: NamedHost; readonly host: H
   }
 }
 
-function written(seen: Seen): InitResult {
+function written(seen: InitFindings): InitResult {
   const draft = draftOf(seen)
   const text = runbookText(draft)
   // The runbook must pass the same schema as one written by hand.

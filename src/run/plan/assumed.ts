@@ -4,14 +4,14 @@ import type { StepContext } from '../../steps/shared/step.ts'
 
 /**
  * The assumed results of each step on the straight path in a dry run: everything goes well on every host. They override
- * what a step measured on paper; for missing ones the step's own results count.
+ * what a step measured in a dry run; for missing ones the step's own results count.
  */
 export type Assumed = { readonly [K in StepName]?: Partial<Facts[K]> }
 
 const noPass = { lastPassBytes: 0, lastPassMs: 0, manifestMs: 0, at: '' }
-const weighed = { digest: 'on paper', evidence: [] }
+const gateEvidence = { digest: 'on paper', evidence: [] }
 
-/** For the attempt in `context`; no step on paper looks at heights or times. */
+/** For the attempt in `context`; no step in a dry run inspects heights or times. */
 export function assumed({ peers, nodes, source, quorum }: StepContext): Assumed {
   const peerNames = peers.map(({ spec }) => spec.name)
   const warm = peerNames.slice(0, quorum - 1)
@@ -32,20 +32,20 @@ export function assumed({ peers, nodes, source, quorum }: StepContext): Assumed 
     copySigner: { sha256: '', copiedTo: peerNames },
     seedData: { bytes: 0, passes: 0, ...noPass },
     smoke: { stamp: '', startMs },
-    weighCutover: { ...weighed, predictedMs: 0, predictedP95Ms: 0, parts: [], pass: noPass },
+    weighCutover: { ...gateEvidence, predictedMs: 0, predictedP95Ms: 0, parts: [], pass: noPass },
     arm: { epoch: 1, bootIds: {}, daHeight: null },
     fence: { noted: { height: 0, hash: '' }, invocation: '' },
     stopSource: { height: 0, stopAtMs: 0, exitAtMs: 0 },
     finalSync: { bytes: 0, files: 0 },
     proveEqual: { equal: peerNames, different: {}, manifestSha256: '', refusal: '' },
     warmPeers: { warm, started: Object.fromEntries(warm.map((name) => [name, started])) },
-    weighCommit: { ...weighed, roundAtMs: 0 },
+    weighCommit: { ...gateEvidence, roundAtMs: 0 },
     decide: { decision: 'committed' },
     startQuorum: { quorum: peerNames.slice(0, quorum), last: peerNames[quorum - 1] ?? '', startedAtMs: 0 },
     startRest: { started: [...peerNames, source.spec.name] },
     verifyElection: cluster,
     soak: { ...cluster, daChecked: true },
-    weighFinish: weighed,
+    weighFinish: gateEvidence,
     finish: { leftBehind: [] },
   }
 }

@@ -2,7 +2,7 @@ import type { Command } from '../../base/command.ts'
 import { killCommand, startCommand } from '../../remote/detached.ts'
 import { printed, printing } from '../../remote/printing.ts'
 import { quoteAll, renderRedacted } from '../../remote/render.ts'
-import type { Hands } from '../../steps/shared/remote-ops.ts'
+import type { RemoteOps } from '../../steps/shared/remote-ops.ts'
 import type { Host, StepContext } from '../../steps/shared/step.ts'
 import { readHere } from '../drive/remote-ops.ts'
 import type { Described } from '../json/fields.ts'
@@ -12,7 +12,7 @@ import type { plannedCommand } from '../json/plan.ts'
 export type PlannedCommand = Described<typeof plannedCommand>
 
 /** Collects the commands of a dry run in order, a repeated one once. */
-export class Paper {
+export class CommandRecorder {
   readonly #commands = new Map<string, PlannedCommand>()
 
   write(host: string, command: Command): void {
@@ -30,36 +30,36 @@ export class Paper {
 }
 
 /** The hosts of a dry run: they really answer, but nothing changes on them. */
-export const onPaper = (hosts: readonly Host[], paper: Paper): Host[] =>
+export const dryRun = (hosts: readonly Host[], recorder: CommandRecorder): Host[] =>
   hosts.map(({ spec, remote }) => ({
     spec,
-    remote: printing(remote, (host, command) => paper.write(host, command)),
+    remote: printing(remote, (host, command) => recorder.write(host, command)),
   }))
 
-/** The context of a step in a dry run; the hosts in `context` must be on paper already. */
-export function paperContext(context: StepContext, paper: Paper): StepContext {
-  return { ...context, onPaper: true, hands: paperHands(paper), sleep: () => Promise.resolve() }
+/** The context of a step in a dry run; the hosts in `context` must be in a dry run already. */
+export function dryRunContext(context: StepContext, recorder: CommandRecorder): StepContext {
+  return { ...context, dryRun: true, ops: dryRunOps(recorder), sleep: () => Promise.resolve() }
 }
 
 /** Prints copies and background jobs. It never finds a job, because none was started. */
-function paperHands(paper: Paper): Hands {
+function dryRunOps(recorder: CommandRecorder): RemoteOps {
   return {
     readHere,
     relay: (from, to) => {
-      for (const { remote, command } of [from, ...to]) paper.write(remote.name, command)
+      for (const { remote, command } of [from, ...to]) recorder.write(remote.name, command)
       return Promise.resolve({ bytes: 0, from: printed, to: to.map(() => printed) })
     },
     hostToHost: (from, to) => {
-      for (const { remote, command } of [from, ...to]) paper.write(remote.name, command)
+      for (const { remote, command } of [from, ...to]) recorder.write(remote.name, command)
       return Promise.resolve({ from: printed, to: to.map(() => printed) })
     },
     startDetached: (remote, job) => {
-      paper.write(remote.name, startCommand(job))
+      recorder.write(remote.name, startCommand(job))
       return Promise.resolve()
     },
     statusOfDetached: () => Promise.resolve({ kind: 'none' }),
     killDetached: (remote, dir) => {
-      paper.write(remote.name, killCommand(dir))
+      recorder.write(remote.name, killCommand(dir))
       return Promise.resolve()
     },
     endOfDetached: killCommand,

@@ -7,8 +7,8 @@ import { inputOf } from '../drive/rebuild.ts'
 import { ofNoRun, stepContext } from '../drive/step-context.ts'
 import type { Described } from '../json/fields.ts'
 import type { plannedStates } from '../json/plan.ts'
-import type { Procedure, Taken } from '../procedure.ts'
-import { onPaper, Paper, paperContext } from './command-recorder.ts'
+import type { DryRunAssumptions, Procedure } from '../procedure.ts'
+import { CommandRecorder, dryRun, dryRunContext } from './command-recorder.ts'
 
 /** One state of the straight path: its work in words and in commands. */
 export type PlannedState = Described<typeof plannedStates>[number]
@@ -16,23 +16,23 @@ export type PlannedState = Described<typeof plannedStates>[number]
 /** More than the straight path has; a walk of this length goes in circles. */
 const statesMax = 100
 
-/** Walks from the first state to the last; tries each step on paper and assumes that it succeeds. */
-export async function walkOnPaper(
+/** Walks from the first state to the last; tries each step in a dry run and assumes that it succeeds. */
+export async function walkDry(
   { machine, steps }: Procedure,
   live: StepContext,
-  { found, onlyLooks }: Taken,
+  { found, readOnly }: DryRunAssumptions,
 ): Promise<{ readonly states: PlannedState[]; readonly facts: RunContext['facts'] }> {
   const { runbook } = live
-  const paper = new Paper()
-  const hosts = onPaper(live.nodes, paper)
+  const recorder = new CommandRecorder()
+  const hosts = dryRun(live.nodes, recorder)
   const states: PlannedState[] = []
   let snapshot = begin(inputOf(runbook), machine)
   for (let at = viewOf(snapshot); !at.final; at = viewOf(snapshot)) {
     if (at.work === null || states.length > statesMax) throw notPlanned(`the plan ends in ${at.path}`)
     const step = steps[at.work] as AnyStep
-    const context = paperContext(
+    const context = dryRunContext(
       stepContext({
-        run: runOnPaper(runbook),
+        run: runDry(runbook),
         runbook,
         hosts,
         machine: at.context,
@@ -44,9 +44,9 @@ export async function walkOnPaper(
         passing: () => undefined,
         sawHeight: () => undefined,
       }),
-      paper,
+      recorder,
     )
-    const measured = onlyLooks.has(at.work) ? undefined : await applied(step, context)
+    const measured = readOnly.has(at.work) ? undefined : await applied(step, context)
     states.push({
       state: at.path,
       phase: at.phase,
@@ -54,7 +54,7 @@ export async function walkOnPaper(
       words: step.plan(context),
       gate: at.gate,
       irreversible: at.asks?.givesUp ?? ('irreversible' in step ? step.irreversible : null),
-      commands: paper.take(),
+      commands: recorder.take(),
     })
     snapshot = passed(snapshot, at.work, { ...measured, ...found(at.work, at.context.facts) })
   }
@@ -62,7 +62,7 @@ export async function walkOnPaper(
 }
 
 /** Stands for the run id in paths on the hosts. */
-const runOnPaper = ({ chain }: LoadedRunbook) => `${chain}-RUN`
+const runDry = ({ chain }: LoadedRunbook) => `${chain}-RUN`
 
 async function applied(step: AnyStep, context: StepContext): Promise<object | undefined> {
   try {

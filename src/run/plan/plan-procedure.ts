@@ -4,13 +4,13 @@ import type { Described } from '../json/fields.ts'
 import type { paperRunSchema } from '../json/plan.ts'
 import type { Procedure } from '../procedure.ts'
 import { withoutRun } from '../without-run.ts'
-import { notPlanned, walkOnPaper } from './dry-run.ts'
+import { notPlanned, walkDry } from './dry-run.ts'
 
-/** A procedure on paper: what it would do, state by state. */
-export type PaperRun = Described<typeof paperRunSchema>
+/** A procedure in a dry run: what it would do, state by state. */
+export type DryRun = Described<typeof paperRunSchema>
 
 /**
- * Looks at the real hosts, then walks through the procedure on paper; changes nothing. Throws EvhaError as its first
+ * Inspects the real hosts, then walks through the procedure in a dry run; changes nothing. Throws EvhaError as its first
  * step does.
  */
 export async function planProcedure(
@@ -18,15 +18,15 @@ export async function planProcedure(
   runbookPath: string,
   asked: unknown,
   ask?: PassphraseOf,
-): Promise<PaperRun> {
+): Promise<DryRun> {
   return withoutRun(loadRunbook(runbookPath), { ask }, async (context) => {
     const live = { ...context, asked }
     const seen = await procedure.steps['check']?.verify(live as never)
-    if (seen?.done !== true || procedure.onPaper === undefined)
+    if (seen?.done !== true || procedure.dryRun === undefined)
       throw notPlanned(seen?.done === false ? seen.why : `a ${procedure.noun} has no dry run`)
-    const { found, onlyLooks } = procedure.onPaper
-    const { states } = await walkOnPaper(procedure, live, {
-      onlyLooks,
+    const { found, readOnly } = procedure.dryRun
+    const { states } = await walkDry(procedure, live, {
+      readOnly,
       found: (step, facts) => (step === 'check' ? (seen.output as object) : found(step, facts)),
     })
     return { chain: context.runbook.chain, procedure: procedure.name, states }

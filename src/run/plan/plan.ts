@@ -14,12 +14,12 @@ import { refuseOtherKind } from '../other-kind.ts'
 import { migration } from '../procedures/migrate.ts'
 import { evhaVersion } from '../version.ts'
 import { type Assumed, assumed } from './assumed.ts'
-import { notPlanned, walkOnPaper } from './dry-run.ts'
+import { notPlanned, walkDry } from './dry-run.ts'
 
 /** The facts for which a plan was made; any change makes the plan void. */
 export type World = Plan['world']
 
-/** The whole migration on paper; the output of `plan --json`. */
+/** The whole migration in a dry run; the output of `plan --json`. */
 export type Plan = Described<typeof planSchema>
 
 /** The result of planning: a plan, unless the preflight blocks. */
@@ -29,7 +29,7 @@ export interface Planned {
 }
 
 /**
- * Looks at every host as `check` does, then walks through the machine with every step on paper: hosts really answer,
+ * Inspects every host as `check` does, then walks through the machine with every step in a dry run: hosts really answer,
  * but nothing changes on them. Throws EvhaError as `check` does.
  */
 export async function planRunbook(runbookPath: string, ask?: PassphraseOf): Promise<Planned> {
@@ -45,9 +45,9 @@ async function planFor(runbook: LoadedRunbook, live: StepContext, check: Facts['
   const head = await headOf(live, live.source)
   if (head === null) throw notPlanned(`${live.source.spec.name}: its RPC does not report its head`)
   const found: Assumed = { ...assumed(live), check }
-  const walked = await walkOnPaper(migration, live, {
+  const walked = await walkDry(migration, live, {
     found: (step) => found[step as StepName],
-    onlyLooks,
+    readOnly,
   })
   const facts = walked.facts as Partial<Facts>
   return {
@@ -71,7 +71,7 @@ export function worldOf(check: Facts['check'], head: Head): World {
 }
 
 /** Steps that change nothing and would only wait for something that a dry run does not start. */
-const onlyLooks: ReadonlySet<string> = new Set<StepName>([
+const readOnly: ReadonlySet<string> = new Set<StepName>([
   'check',
   'weighCutover',
   'weighCommit',

@@ -6,9 +6,14 @@ import { bootstrapSteps } from '../../steps/bootstrap/steps.ts'
 import type { Evidence, EvidenceRow } from '../evidence-of.ts'
 import { procedure } from '../procedure.ts'
 import { clientsIn } from '../report/migration-figures.ts'
-import { clusterSight, runsOn } from './cluster.ts'
+import { clusterProducer, runsOn } from './cluster.ts'
 
-function evidence({ initChain, layMembers, smoke, seeBlocks }: Partial<BootstrapFacts>): Evidence[] {
+function evidence({
+  initChain,
+  layMembers: installMembers,
+  smoke,
+  seeBlocks,
+}: Partial<BootstrapFacts>): Evidence[] {
   const parts: readonly [string, readonly EvidenceRow[]][] = [
     [
       'the new chain',
@@ -20,7 +25,7 @@ function evidence({ initChain, layMembers, smoke, seeBlocks }: Partial<Bootstrap
             ['signer.json, sha256', initChain.signerSha256],
           ],
     ],
-    ['the members', layMembers === undefined ? [] : [['Raft timing', layMembers.timing]]],
+    ['the members', installMembers === undefined ? [] : [['Raft timing', installMembers.timing]]],
     [
       'the trial start',
       Object.entries(smoke?.startMs ?? {}).map(([node, ms]) => [node, `bootstrapped after ${ms} ms`]),
@@ -52,7 +57,7 @@ export const bootstrap = procedure<BootstrapFacts, BootstrapStep>({
   whenSignedTwice: runsOn,
   gates: ['bootstrap'],
   steps: bootstrapSteps,
-  sees: { seeBlocks: clusterSight },
+  sees: { seeBlocks: clusterProducer },
   evidence,
   figures: ({ seeBlocks, tidy }) => ({
     nodesVoting: seeBlocks?.voting.length ?? null,

@@ -1,12 +1,12 @@
 import type { FoundCluster } from '../../steps/shared/cluster/found.ts'
-import type { Sight } from '../procedure.ts'
+import type { ProducerStatus } from '../procedure.ts'
 
 /** The run leaves the cluster running, because it is not known yet which node signed twice. */
 export const runsOn =
   'the nodes keep running, and evha does nothing more to them; read `evha report {run}`, find out which node signed twice, and stop it'
 
-/** A cluster at the run's last look. */
-export const clusterSight = ({ leader, head }: Pick<FoundCluster, 'leader' | 'head'>): Sight => ({
+/** A cluster at the run's last inspection. */
+export const clusterProducer = ({ leader, head }: Pick<FoundCluster, 'leader' | 'head'>): ProducerStatus => ({
   by: 'cluster',
   node: leader === '' ? null : leader,
   height: head,

@@ -6,14 +6,14 @@ import type { DrillFacts, DrillRound } from '../../steps/drill/facts.ts'
 import { drillSteps } from '../../steps/drill/steps.ts'
 import type { EvidenceRow } from '../evidence-of.ts'
 import { procedure } from '../procedure.ts'
-import { clusterSight, runsOn } from './cluster.ts'
+import { clusterProducer, runsOn } from './cluster.ts'
 
 /** The rounds, with the one after which the cluster did not recover; that one has no figures. */
 function roundsIn(
-  { strikeNode, seeWhole }: Partial<DrillFacts>,
+  { strikeNode, seeWhole: verifyHealthy }: Partial<DrillFacts>,
   records: readonly JournalRecord[],
 ): readonly DrillRound[] {
-  const rounds = seeWhole?.rounds ?? []
+  const rounds = verifyHealthy?.rounds ?? []
   const last = records.findLast((record) => record.type === 'outcome')
   if (strikeNode === undefined || last?.type !== 'outcome' || last.step !== 'seeWhole' || last.ok)
     return rounds
@@ -39,9 +39,9 @@ export const drill = procedure<DrillFacts, DrillStep>({
   whenSignedTwice: runsOn,
   gates: ['drill'],
   steps: drillSteps,
-  sees: { check: clusterSight },
-  evidence: ({ seeWhole }) =>
-    seeWhole === undefined ? [] : [{ title: 'the rounds', rows: seeWhole.rounds.map(row) }],
+  sees: { check: clusterProducer },
+  evidence: ({ seeWhole: verifyHealthy }) =>
+    verifyHealthy === undefined ? [] : [{ title: 'the rounds', rows: verifyHealthy.rounds.map(row) }],
   figures: (facts, records) => ({ rounds: roundsIn(facts, records) }),
   isCommitted: () => false,
   proof: provable(searched),

@@ -6,22 +6,22 @@ import { provable } from '../../machine/proof/prove.ts'
 import { steps } from '../../steps/migrate/steps.ts'
 import type { Facts, Verified } from '../../steps/shared/facts.ts'
 import { evidenceOf } from '../evidence-of.ts'
-import { procedure, type Sight } from '../procedure.ts'
+import { type ProducerStatus, procedure } from '../procedure.ts'
 import { figuresOf } from '../report/migration-figures.ts'
 
-const single = (source: string, height: number): Sight => ({
+const single = (source: string, height: number): ProducerStatus => ({
   by: 'single',
   node: source,
   height,
   says: `${source} produces as the single sequencer, block ${height}`,
 })
-const cluster = ({ leader, voting, head }: Verified): Sight => ({
+const cluster = ({ leader, voting, head }: Verified): ProducerStatus => ({
   by: 'cluster',
   node: leader,
   height: head,
   says: `the cluster produces, block ${head}: ${voting.length} nodes vote, ${leader} leads`,
 })
-const nobody = (says: string, height: number | null = null): Sight => ({
+const nobody = (says: string, height: number | null = null): ProducerStatus => ({
   by: 'nobody',
   node: null,
   height,

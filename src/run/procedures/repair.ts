@@ -5,10 +5,16 @@ import type { RepairFacts } from '../../steps/repair/facts.ts'
 import { repairSteps } from '../../steps/repair/steps.ts'
 import type { EvidenceRow } from '../evidence-of.ts'
 import { procedure } from '../procedure.ts'
-import { clusterSight, runsOn } from './cluster.ts'
+import { clusterProducer, runsOn } from './cluster.ts'
 
-const rows = ({ weighRepair, copyStore, seeBack }: Partial<RepairFacts>): EvidenceRow[] => [
-  ...(weighRepair === undefined ? [] : ([['what was wrong', weighRepair.says]] satisfies EvidenceRow[])),
+const rows = ({
+  weighRepair: collectRepairEvidence,
+  copyStore,
+  seeBack,
+}: Partial<RepairFacts>): EvidenceRow[] => [
+  ...(collectRepairEvidence === undefined
+    ? []
+    : ([['what was wrong', collectRepairEvidence.says]] satisfies EvidenceRow[])),
   ...(copyStore === undefined
     ? []
     : ([['store copied from', `${copyStore.from}, ${copyStore.bytes} bytes`]] satisfies EvidenceRow[])),
@@ -30,17 +36,22 @@ export const repair = procedure<RepairFacts, RepairStep>({
   whenSignedTwice: runsOn,
   gates: ['repair'],
   steps: repairSteps,
-  sees: { check: clusterSight },
+  sees: { check: clusterProducer },
   evidence: (facts) => {
     const seen = rows(facts)
     return seen.length === 0 ? [] : [{ title: 'the repair', rows: seen }]
   },
-  figures: ({ weighRepair, holdMember, copyStore, seeBack, letGo }) => ({
+  figures: ({ weighRepair: collectRepairEvidence, holdMember, copyStore, seeBack, letGo }) => ({
     nodesVoting: seeBack?.isBack === true ? seeBack.voting.length : null,
     bytesSeeded: copyStore?.bytes ?? 0,
-    ...(weighRepair === undefined
+    ...(collectRepairEvidence === undefined
       ? {}
-      : { repair: { found: weighRepair.says, done: holdMember === undefined ? null : weighRepair.cure } }),
+      : {
+          repair: {
+            found: collectRepairEvidence.says,
+            done: holdMember === undefined ? null : collectRepairEvidence.cure,
+          },
+        }),
     leftBehind: letGo?.leftBehind ?? [],
   }),
   // The source itself may be the member under repair, so a majority's journal is enough.

@@ -5,7 +5,7 @@ import type { ReplaceFacts } from '../../steps/replace/facts.ts'
 import { replaceSteps } from '../../steps/replace/steps.ts'
 import type { EvidenceRow } from '../evidence-of.ts'
 import { procedure } from '../procedure.ts'
-import { clusterSight, runsOn } from './cluster.ts'
+import { clusterProducer, runsOn } from './cluster.ts'
 
 const listed = (names: readonly string[]) => (names.length === 0 ? 'none' : names.join(', '))
 
@@ -43,7 +43,7 @@ export const replace = procedure<ReplaceFacts, ReplaceStep>({
   whenSignedTwice: runsOn,
   gates: ['replace'],
   steps: replaceSteps,
-  sees: { check: clusterSight, joinRest: clusterSight },
+  sees: { check: clusterProducer, joinRest: clusterProducer },
   evidence: (facts) => {
     const seen = rows(facts)
     return seen.length === 0 ? [] : [{ title: 'the members', rows: seen }]

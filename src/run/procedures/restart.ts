@@ -5,14 +5,14 @@ import type { RestartedNode, RestartFacts } from '../../steps/restart/facts.ts'
 import { restartSteps } from '../../steps/restart/steps.ts'
 import type { EvidenceRow } from '../evidence-of.ts'
 import { procedure } from '../procedure.ts'
-import { clusterSight, runsOn } from './cluster.ts'
+import { clusterProducer, runsOn } from './cluster.ts'
 
 const row = ({ node, led, gapMs, allVotingMs }: RestartedNode): EvidenceRow => [
   node,
   `${led ? 'led until then; ' : ''}longest time between two blocks ${gapMs} ms${allVotingMs === null ? '' : `, all voted again after ${allVotingMs} ms`}`,
 ]
 
-/** On paper every node comes back, in runbook order, the leader last. */
+/** In a dry run every node comes back, in runbook order, the leader last. */
 function found(step: string, facts: Partial<RestartFacts>): object | undefined {
   const { check, chooseNode, seeBack } = facts
   const over = seeBack?.nodes ?? []
@@ -38,7 +38,7 @@ export const restart = procedure<RestartFacts, RestartStep>({
   whenSignedTwice: runsOn,
   gates: ['restart'],
   steps: restartSteps,
-  sees: { check: clusterSight },
+  sees: { check: clusterProducer },
   evidence: ({ layNew, seeBack }) => [
     ...(layNew?.isNew === true
       ? [
@@ -62,6 +62,6 @@ export const restart = procedure<RestartFacts, RestartStep>({
     leftBehind: clearUp?.leftBehind ?? [],
   }),
   isCommitted: () => false,
-  onPaper: { onlyLooks: new Set<RestartStep>(['check', 'weighRestart', 'chooseNode', 'seeBack']), found },
+  dryRun: { readOnly: new Set<RestartStep>(['check', 'weighRestart', 'chooseNode', 'seeBack']), found },
   proof: provable(searched),
 })

@@ -7,14 +7,14 @@ import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import {
   type Identity,
-  lookAtIdentity,
+  inspectIdentity,
   readIdentity,
   sharedWithProduction,
 } from '../../steps/migrate/rehearse/identity.ts'
 import { withKeyAt } from '../../steps/shared/host/transfer/key-place.ts'
 import { readSourceFiles } from '../../steps/shared/member/source-files.ts'
 import { readChain } from '../../steps/shared/preflight/live-chain.ts'
-import { must } from '../../steps/shared/run-command.ts'
+import { runOk } from '../../steps/shared/run-command.ts'
 import { withoutRun } from '../without-run.ts'
 
 /** The production chain, as its live sequencer shows it. */
@@ -45,7 +45,7 @@ export async function productionOf(
     const { source } = context
     const [chain, text] = await Promise.all([
       readChain(context, files),
-      must(context, source, lookAtIdentity(source.spec)),
+      runOk(context, source, inspectIdentity(source.spec)),
     ])
     return {
       identity: { ...readIdentity(text), chainId: chain.facts.chainId, daNamespace: chain.facts.daNamespace },

@@ -12,21 +12,21 @@ import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { hostPort } from '../../runbook/address.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { type Identity, lookAtIdentity, readIdentity } from '../../steps/migrate/rehearse/identity.ts'
+import { type Identity, inspectIdentity, readIdentity } from '../../steps/migrate/rehearse/identity.ts'
 import {
   initHome,
-  laidFor,
-  layBallast,
-  layPassphrase,
+  installBallast,
+  installedFor,
+  installPassphrase,
   occupied,
-  removeLaid,
+  removeInstalled,
 } from '../../steps/migrate/rehearse/throwaway-chain.ts'
 import { throwawayClient } from '../../steps/migrate/rehearse/throwaway-clients.ts'
 import { heightOf } from '../../steps/shared/chain/head.ts'
 import { readSecretFile } from '../../steps/shared/host/files/files.ts'
 import { enableUnit, reloadUnits, startUnit } from '../../steps/shared/host/systemd/systemd.ts'
 import { configPath, unitPath } from '../../steps/shared/host/systemd/unit-files.ts'
-import { must, onEach, until } from '../../steps/shared/run-command.ts'
+import { onEach, runOk, until } from '../../steps/shared/run-command.ts'
 import type { StepContext } from '../../steps/shared/step.ts'
 import { refuseOtherKind } from '../other-kind.ts'
 import { migration } from '../procedures/migrate.ts'
@@ -34,7 +34,7 @@ import { withoutRun } from '../without-run.ts'
 import { type Production, productionOf, refuseProductions } from './production.ts'
 import type { Stage } from './rehearse.ts'
 
-export interface StagingWishes {
+export interface StagingOptions {
   readonly runbook: LoadedRunbook
   readonly production: LoadedRunbook | null
   readonly stateDir: string
@@ -56,12 +56,12 @@ const firstBlocksTimeoutMs = 120_000
  * runbook, and removes them at the end. One host can have all nodes. Throws EvhaError 'usage' or 'blocked' before any
  * change when something there may belong to production.
  */
-export function stagingStage(wishes: StagingWishes): Stage {
+export function stagingStage(wishes: StagingOptions): Stage {
   const { runbook } = wishes
   refuseNotStaging(runbook)
   return {
     on: 'staging',
-    up: () => layChain(wishes),
+    up: () => installChain(wishes),
     down: async () => {
       if (wishes.keep) return
       wishes.tell('removing the throwaway chain')
@@ -70,11 +70,11 @@ export function stagingStage(wishes: StagingWishes): Stage {
   }
 }
 
-/** Removes everything that a rehearsal laid; returns the names of the nodes. */
+/** Removes everything that a rehearsal installed; returns the names of the nodes. */
 export async function cleanStaging(runbook: LoadedRunbook, ask: PassphraseOf | undefined): Promise<string[]> {
   refuseNotStaging(runbook)
   return withoutRun(runbook, { ask }, async (context) => {
-    const chain = (await must(context, context.source, laidFor(context.source.spec))).trim()
+    const chain = (await runOk(context, context.source, installedFor(context.source.spec))).trim()
     if (chain !== runbook.chain)
       throw blocked(
         `${context.source.spec.name}: ${context.source.spec.home} was not made by a rehearsal of ${runbook.chain}; nothing was removed`,
@@ -88,11 +88,11 @@ export async function cleanStaging(runbook: LoadedRunbook, ask: PassphraseOf | u
 /** The source comes last, because its home has the mark that tells a second attempt what it may remove. */
 async function takeAway(context: StepContext): Promise<void> {
   const { source, peers, runbook } = context
-  await onEach(peers, (host) => must(context, host, removeLaid(host.spec, runbook.chain)))
-  await must(context, source, removeLaid(source.spec, runbook.chain))
+  await onEach(peers, (host) => runOk(context, host, removeInstalled(host.spec, runbook.chain)))
+  await runOk(context, source, removeInstalled(source.spec, runbook.chain))
 }
 
-async function layChain(wishes: StagingWishes): Promise<string> {
+async function installChain(wishes: StagingOptions): Promise<string> {
   const { runbook, production, tell, ask } = wishes
   const known = production === null ? null : await productionOf(production, ask)
   const place = placeOf(wishes, known)
@@ -112,14 +112,16 @@ async function layChain(wishes: StagingWishes): Promise<string> {
     const user = source.spec.user ?? ''
     const passphrase = randomBytes(24).toString('base64url')
     tell('making a throwaway key and chain')
-    await onEach(context.nodes, (host) => must(context, host, layPassphrase(host.spec, user, passphrase)))
-    await must(context, source, initHome(source.spec, runbook.chain, user))
+    await onEach(context.nodes, (host) =>
+      runOk(context, host, installPassphrase(host.spec, user, passphrase)),
+    )
+    await runOk(context, source, initHome(source.spec, runbook.chain, user))
     const { text } = mergeConfig(
-      await must(context, source, readSecretFile(configPath(source.spec))),
+      await runOk(context, source, readSecretFile(configPath(source.spec))),
       singleConfig(place, known?.settings ?? plainSettings),
     )
-    await must(context, source, overwrite('write its evnode.yaml', configPath(source.spec), text))
-    await must(
+    await runOk(context, source, overwrite('write its evnode.yaml', configPath(source.spec), text))
+    await runOk(
       context,
       source,
       overwrite(
@@ -130,14 +132,14 @@ async function layChain(wishes: StagingWishes): Promise<string> {
     )
     if (wishes.ballastBytes > 0) {
       tell(`writing ${wishes.ballastBytes} bytes to copy; no node opens them`)
-      await must(context, source, layBallast(source.spec, wishes.ballastBytes, user))
+      await runOk(context, source, installBallast(source.spec, wishes.ballastBytes, user))
     }
     // Checks the new chain once more: only a copy could give it production's key, and such a key must not sign.
-    const made = readIdentity(await must(context, source, lookAtIdentity(source.spec)))
+    const made = readIdentity(await runOk(context, source, inspectIdentity(source.spec)))
     if (known !== null) refuseProductions({ ...planned, ...made }, known.identity)
-    await must(context, source, reloadUnits())
-    await must(context, source, enableUnit(source.spec.unit))
-    await must(context, source, startUnit(source.spec.unit))
+    await runOk(context, source, reloadUnits())
+    await runOk(context, source, enableUnit(source.spec.unit))
+    await runOk(context, source, startUnit(source.spec.unit))
     tell('waiting for its first blocks')
     await seeBlocks(
       context,
@@ -167,7 +169,7 @@ async function seeBlocks(context: StepContext, wanted: number, { blockTimeMs }: 
 }
 
 /** A copy of the rehearsal's runbook, so that an edit meanwhile changes nothing. */
-function ownCopy({ runbook, stateDir }: StagingWishes): string {
+function ownCopy({ runbook, stateDir }: StagingOptions): string {
   const dir = join(stateDir, 'rehearsals')
   makePrivateDirectory(dir)
   const path = join(dir, 'staging-runbook.yaml')
@@ -175,7 +177,7 @@ function ownCopy({ runbook, stateDir }: StagingWishes): string {
   return path
 }
 
-function placeOf({ runbook, production }: StagingWishes, known: Production | null) {
+function placeOf({ runbook, production }: StagingOptions, known: Production | null) {
   const { source } = runbook
   const daAddress = runbook.da.address ?? known?.daAddress
   if (daAddress === undefined)
@@ -207,7 +209,7 @@ function placeOf({ runbook, production }: StagingWishes, known: Production | nul
 }
 
 async function refuseOccupied(context: StepContext): Promise<void> {
-  const there = await onEach(context.nodes, (host) => must(context, host, occupied(host.spec)))
+  const there = await onEach(context.nodes, (host) => runOk(context, host, occupied(host.spec)))
   const [first] = Object.entries(there).filter(([, paths]) => paths !== '')
   if (first === undefined) return
   const [name, paths] = first

@@ -34,10 +34,10 @@ export interface Stage {
 }
 
 /** Receives the title of each part of the rehearsal. */
-export type Part = (title: string) => void
+export type OnSection = (title: string) => void
 
 /** The measurements of one pass through the rehearsal. */
-interface Seen {
+interface RehearsalMeasurements {
   run: string
   subject: Subject | null
   standIn: boolean
@@ -60,9 +60,9 @@ export async function rehearse(
   stage: Stage,
   options: DriveOptions,
   times: number,
-  tell: Part,
+  tell: OnSection,
 ): Promise<RehearsalRecord> {
-  const seen: Seen[] = []
+  const seen: RehearsalMeasurements[] = []
   let failure: string | null = null
   for (let time = 1; time <= times && failure === null; time++) {
     const one = nothingSeen()
@@ -82,7 +82,7 @@ export async function rehearse(
   return recordOf(stage.on, seen, failure)
 }
 
-const nothingSeen = (): Seen => ({
+const nothingSeen = (): RehearsalMeasurements => ({
   run: '',
   subject: null,
   standIn: false,
@@ -97,7 +97,12 @@ const nothingSeen = (): Seen => ({
   signedTwice: [],
 })
 
-async function once(runbookPath: string, options: DriveOptions, seen: Seen, tell: Part): Promise<void> {
+async function once(
+  runbookPath: string,
+  options: DriveOptions,
+  seen: RehearsalMeasurements,
+  tell: OnSection,
+): Promise<void> {
   const runbook = loadRunbook(runbookPath)
   if (!runbook.staging) throw new Error('a stage gives a runbook that is marked staging')
   seen.chain = runbook.chain
@@ -170,7 +175,7 @@ async function failOver(runbook: LoadedRunbook, run: string, options: DriveOptio
 }
 
 /** The measurements in the run's journal so far. */
-function read(seen: Seen, stateDir: string): void {
+function read(seen: RehearsalMeasurements, stateDir: string): void {
   const stored = readRun(findRun(stateDir, seen.run))
   const facts = viewOf(snapshotOf(stored)).context.facts as Partial<Facts>
   const report = reportOf(stateDir, seen.run)
@@ -207,10 +212,14 @@ function mustEnd(end: RunEnd, outcome: RunEnd['outcome'], sentence: string): voi
   throw failed(`${sentence}: ${why} (run ${end.run})`)
 }
 
-function recordOf(on: Stage['on'], seen: readonly Seen[], failure: string | null): RehearsalRecord {
+function recordOf(
+  on: Stage['on'],
+  seen: readonly RehearsalMeasurements[],
+  failure: string | null,
+): RehearsalRecord {
   const at = new Date(realClock.now()).toISOString()
   const [first = nothingSeen()] = seen
-  const of = (value: (one: Seen) => number | null | undefined) =>
+  const of = (value: (one: RehearsalMeasurements) => number | null | undefined) =>
     spreadOf(seen.flatMap((one) => value(one) ?? []))
   const subject = first.subject ?? {
     binarySha256: '',

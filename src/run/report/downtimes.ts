@@ -1,16 +1,16 @@
 import type { StepName } from '../../base/names.ts'
 import type { JournalRecord } from '../../journal/record.ts'
 import type { Facts } from '../../steps/shared/facts.ts'
-import type { Standstill } from '../../steps/shared/window-figures.ts'
+import type { Downtime } from '../../steps/shared/window-figures.ts'
 import type { Report } from '../api.ts'
 
-/** One standstill of the chain for the run, by the blocks' own times; null when not measured. */
-export type StoodStill = Report['standstills'][number]
+/** One downtime of the chain for the run, by the blocks' own times; null when not measured. */
+export type ReportedDowntime = Report['standstills'][number]
 
-/** Every standstill in order, with attempts that went back and rollbacks. */
-export function standstillsIn(records: readonly JournalRecord[]): StoodStill[] {
-  const all: StoodStill[] = []
-  let open: StoodStill | null = null
+/** Every downtime in order, with attempts that went back and rollbacks. */
+export function standstillsIn(records: readonly JournalRecord[]): ReportedDowntime[] {
+  const all: ReportedDowntime[] = []
+  let open: ReportedDowntime | null = null
   for (const record of records) {
     if (record.type !== 'outcome' || !record.ok) continue
     const { attempt } = record
@@ -23,7 +23,7 @@ export function standstillsIn(records: readonly JournalRecord[]): StoodStill[] {
     const endedBy = ends[step]
     if (endedBy === undefined) continue
     const measured = measuredIn(step, record.output)
-    // A run may measure the same standstill twice, as an abort does after an attempt that went back.
+    // A run may measure the same downtime twice, as an abort does after an attempt that went back.
     const isKnown = all.some(({ lastHeight }) => lastHeight !== null && lastHeight === measured?.lastHeight)
     if (open !== null || (measured !== null && endedBy !== 'cluster' && !isKnown))
       all.push({ ...unknown, ...open, attempt, endedBy, ...timesOf(measured) })
@@ -40,19 +40,19 @@ const unknown = {
   durationMs: null,
 } as const
 
-const ends: { readonly [K in StepName]?: NonNullable<StoodStill['endedBy']> } = {
+const ends: { readonly [K in StepName]?: NonNullable<ReportedDowntime['endedBy']> } = {
   verifyElection: 'cluster',
   seeBlock: 'return',
   seeSingleBlock: 'rollback',
 }
 
-function measuredIn(step: StepName, output: unknown): Standstill | null {
+function measuredIn(step: StepName, output: unknown): Downtime | null {
   if (step !== 'verifyElection') return (output as Facts['seeBlock']).standstill ?? null
   const { firstClusterHeight, lastBlockTimeMs, firstBlockTimeMs } = output as Facts['verifyElection']
   return { lastHeight: firstClusterHeight - 1, lastBlockTimeMs, firstBlockTimeMs }
 }
 
-function timesOf(measured: Standstill | null): Partial<StoodStill> {
+function timesOf(measured: Downtime | null): Partial<ReportedDowntime> {
   if (measured === null) return {}
   const { lastHeight, lastBlockTimeMs, firstBlockTimeMs } = measured
   return {

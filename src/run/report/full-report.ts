@@ -31,7 +31,7 @@ export interface Window {
   readonly stopAtMs: number | null
   readonly lastBlockTimeMs: number | null
   readonly firstBlockTimeMs: number | null
-  /** The nodes that had the first cluster block at the run's last look. */
+  /** The nodes that had the first cluster block at the run's last inspection. */
   readonly voting: readonly string[]
   readonly budgetSeconds: number
 }

@@ -31,16 +31,16 @@ const leftByRollback = ({ seeSingleBlock }: Partial<Facts>): readonly string[] =
         "every peer keeps its unit, config, data and the chain's key; the unit is stopped, disabled and without a permit, and the next `evha migrate` uses the data again",
       ]
 
-/** The facts that may have a look at the execution clients. */
-type ClientLooks = {
+/** The facts that may have an inspection of the execution clients. */
+type ClientInspections = {
   readonly [K in 'seeSingleBlock' | 'seeBlock' | 'soak' | 'verifyElection' | 'proveEqual']?: Pick<
     Facts[K],
     'clients'
   >
 }
 
-/** The last look at the execution clients, from any step. */
-export function clientsIn(facts: ClientLooks): Pick<Report, 'clients'> {
+/** The last inspection of the execution clients, from any step. */
+export function clientsIn(facts: ClientInspections): Pick<Report, 'clients'> {
   const { seeSingleBlock, seeBlock, soak, verifyElection, proveEqual } = facts
   const seen = [seeSingleBlock, seeBlock, soak, verifyElection, proveEqual].find(
     (one) => one?.clients !== undefined,
@@ -56,7 +56,7 @@ export function clientsIn(facts: ClientLooks): Pick<Report, 'clients'> {
   }
 }
 
-/** How long the chain stood still for the operator's answer at the commit gate. */
+/** How long the chain was down for the operator's answer at the commit gate. */
 function operatorWait(records: readonly JournalRecord[]): number {
   const last = records.findLast((record) => record.type === 'approval' && record.gate === 'commit')
   return last?.type === 'approval' ? last.waitedMs : 0

@@ -9,12 +9,12 @@ import { readLive } from './live.ts'
 import { reportOf, statusOf } from './report.ts'
 
 /** The data of `status --watch`; with --json it prints one object for each change. */
-export type Watched = Described<typeof watchedSchema>
+export type WatchedStatus = Described<typeof watchedSchema>
 
 const stepsShown = 6
 
 /** Reads a run from its files alone, so it may be called as often as needed. */
-export function watchedOf(stateDir: string, run?: string): Watched {
+export function watchedOf(stateDir: string, run?: string): WatchedStatus {
   const stored = readRun(findRun(stateDir, run))
   const view = viewOf(snapshotOf(stored))
   const status = statusOf(stateDir, stored.header.run)

@@ -44,14 +44,14 @@ export async function askHostsOf(stateDir: string, run: string | undefined): Pro
   }
 }
 
-/** Who produced at the run's last look, by its journal; null before the first look. */
+/** Who produced at the run's last inspection, by its journal; null before the first inspection. */
 export function lastSeen(records: readonly JournalRecord[], source: string): Producing | null {
   const { sees } = procedureIn(records)
   for (const record of records.toReversed()) {
     if (record.type === 'ended' && record.producing !== undefined) return record.producing as Producing
     if (record.type !== 'outcome' || !record.ok) continue
-    const sight = sees[record.step]?.(record.output as never, source)
-    if (sight !== undefined) return { at: record.at, ...sight }
+    const producer = sees[record.step]?.(record.output as never, source)
+    if (producer !== undefined) return { at: record.at, ...producer }
   }
   return null
 }

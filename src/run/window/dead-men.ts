@@ -1,7 +1,7 @@
 import { EvhaError, type Failure, failureOf } from '../../base/errors.ts'
 import type { StateView } from '../../machine/decider.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import { beatAnswers, keyOf, putDeadManOff } from '../../steps/shared/dead-man/commands.ts'
+import { beatAnswers, extendDeadline, keyOf } from '../../steps/shared/dead-man/commands.ts'
 import type { Facts } from '../../steps/shared/facts.ts'
 import type { Host } from '../../steps/shared/step.ts'
 import type { Clock } from '../clock.ts'
@@ -117,7 +117,7 @@ export class DeadMen {
     const key = keyOf({ run: this.#run, attempt, epoch: 0, facts })
     const listeners = this.#hosts.map(({ spec, remote }) => ({
       remote,
-      command: putDeadManOff(spec, key, window.deadManSeconds),
+      command: extendDeadline(spec, key, window.deadManSeconds),
     }))
     const heartbeat = new Heartbeat(listeners, {
       clock: this.#clock,

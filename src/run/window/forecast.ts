@@ -2,7 +2,7 @@ import { type WindowPart, windowPartNames } from '../../base/names.ts'
 import type { StateView } from '../../machine/decider.ts'
 import { seconds, withReplayLeft } from '../../steps/migrate/gates/prediction.ts'
 import type { Facts } from '../../steps/shared/facts.ts'
-import type { Part } from '../../steps/shared/window-figures.ts'
+import type { PredictedPart } from '../../steps/shared/window-figures.ts'
 import type { Clock } from '../clock.ts'
 
 const everyMs = 1_000
@@ -14,8 +14,8 @@ interface Window {
 }
 
 /** The data of a line, from the moment when the state was entered. */
-interface Foretold {
-  readonly parts: readonly Part[]
+interface ForecastInput {
+  readonly parts: readonly PredictedPart[]
   readonly spends: readonly WindowPart[]
   readonly view: StateView
   readonly window: Window
@@ -26,7 +26,7 @@ interface Foretold {
  * the parts `spends`: the rest of these parts, then all later ones. A part that is late counts as almost finished.
  */
 function predictedEnd(
-  parts: readonly Part[],
+  parts: readonly PredictedPart[],
   spends: readonly WindowPart[],
   enteredMs: number,
   nowMs: number,
@@ -55,8 +55,8 @@ export class Forecast {
   /** Call it for each new state. `window` is null outside of an open window. */
   entered(view: StateView, window: Window | null): void {
     const { spends } = view
-    const { weighCutover, proveEqual } = view.context.facts as Partial<Facts>
-    const parts = withReplayLeft(weighCutover?.parts ?? [], proveEqual?.replay)
+    const { weighCutover: collectCutoverEvidence, proveEqual } = view.context.facts as Partial<Facts>
+    const parts = withReplayLeft(collectCutoverEvidence?.parts ?? [], proveEqual?.replay)
     // The gate before the decision and the decision itself are one part.
     if (spends?.join() === this.#spends?.join()) return
     this.#spends = spends
@@ -71,7 +71,7 @@ export class Forecast {
     this.#callOff = null
   }
 
-  #line({ parts, spends, view, window: { deadlineMs, budgetMs } }: Foretold): string {
+  #line({ parts, spends, view, window: { deadlineMs, budgetMs } }: ForecastInput): string {
     const nowMs = this.#clock.now()
     const end = predictedEnd(parts, spends, this.#enteredMs, nowMs)
     const beganMs = deadlineMs - budgetMs

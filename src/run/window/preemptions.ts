@@ -4,12 +4,12 @@ import type { DeadMen } from './dead-men.ts'
 import { noAlarm, type Watch } from './watch.ts'
 
 /** An event that takes precedence over the run's next work, with its reason. */
-export type Voiding = Extract<MachineEvent, { readonly type: 'SIGNED_TWICE' | 'DEAD_MAN' }>
+export type Preemption = Extract<MachineEvent, { readonly type: 'SIGNED_TWICE' | 'DEAD_MAN' }>
 
 /**
  * Makes a step, a question or an answer void: a height that was signed twice, or a source that has gone back by itself.
  */
-export class Voids {
+export class Preemptions {
   readonly #watch: Watch
   readonly #deadMen: DeadMen
   readonly #refuses: (event: RunEvent) => boolean
@@ -22,13 +22,13 @@ export class Voids {
   }
 
   /** A height was signed twice; null when none was, or the state ignores it. */
-  get twice(): Voiding | null {
+  get twice(): Preemption | null {
     const { alarm } = this.#watch
     return alarm === null ? null : this.#heeded({ type: 'SIGNED_TWICE', ...alarm })
   }
 
   /** The source has gone back by itself; null when it has not, or the state ignores it. */
-  get back(): Voiding | null {
+  get back(): Preemption | null {
     const { failure } = this.#deadMen
     return failure === null ? null : this.#heeded({ type: 'DEAD_MAN', failure })
   }
@@ -51,7 +51,7 @@ export class Voids {
     return this.#refuses({ type: 'SIGNED_TWICE', ...noAlarm }) ? [] : [this.#watch.signal]
   }
 
-  #heeded(event: Voiding): Voiding | null {
+  #heeded(event: Preemption): Preemption | null {
     return this.#refuses(event) ? null : event
   }
 }

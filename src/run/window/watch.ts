@@ -2,8 +2,8 @@ import { setMaxListeners } from 'node:events'
 import { EvhaError, type Failure, failureOf } from '../../base/errors.ts'
 import type { SignedTwice } from '../../machine/context.ts'
 import type { StateView } from '../../machine/decider.ts'
-import { ChainLook } from '../../steps/migrate/watch/inspect.ts'
-import type { StepContext, Watched } from '../../steps/shared/step.ts'
+import { ChainInspection } from '../../steps/migrate/watch/inspect.ts'
+import type { StepContext, WatchResult } from '../../steps/shared/step.ts'
 import type { Clock } from '../clock.ts'
 
 /** The interval between two rounds over nodes and DA. */
@@ -24,7 +24,7 @@ export class Watch {
   readonly #clock: Clock
   readonly #contextOf: (view: StateView, signal: AbortSignal) => StepContext
   readonly #alarm = new AbortController()
-  readonly #look = new ChainLook()
+  readonly #look = new ChainInspection()
   #view: StateView | null = null
   #over: AbortController | null = null
   #ended: Promise<void> = Promise.resolve()
@@ -61,7 +61,7 @@ export class Watch {
   }
 
   /** Resolves at the end of a whole round that begins after this call. */
-  async watched(): Promise<Watched> {
+  async watched(): Promise<WatchResult> {
     // The present round began before the call.
     for (let round = 0; round < 2; round++)
       await new Promise<void>((resolve) => {
@@ -117,7 +117,7 @@ export class Watch {
   }
 }
 
-/** The table marks these states. The proposer's address is known after the run's first look. */
+/** The table marks these states. The proposer's address is known after the run's first inspection. */
 const isWatchedIn = ({ tags, context }: StateView): boolean =>
   tags.has('watched') && context.facts['check'] !== undefined
 

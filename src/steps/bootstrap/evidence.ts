@@ -5,20 +5,20 @@ import { raftMembers } from '../shared/host/members.ts'
 import { isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
 import { configPath, genesisPath, signerPath, unitPath } from '../shared/host/systemd/unit-files.ts'
 import { stampOf } from '../shared/member/trial/smoke.ts'
-import { must, onEach } from '../shared/run-command.ts'
-import { done, fact, type Host, looksOnly, notYet, type Step, type StepContext } from '../shared/step.ts'
+import { onEach, runOk } from '../shared/run-command.ts'
+import { done, fact, type Host, notYet, readsOnly, type Step, type StepContext } from '../shared/step.ts'
 import type { BootstrapFacts } from './facts.ts'
 import { daOfNew } from './inspect.ts'
 
-export const weighBootstrap: Step<'weighBootstrap', BootstrapFacts> = {
+export const collectBootstrapEvidence: Step<'weighBootstrap', BootstrapFacts> = {
   name: 'weighBootstrap',
   plan: () => [
     'check once more that no node runs and that all files are there, and show the settings of the new chain',
   ],
-  ...looksOnly,
+  ...readsOnly,
   verify: async (context) => {
     const { nodes, source, runbook } = context
-    const files = await onEach(nodes, (host) => look(context, host))
+    const files = await onEach(nodes, (host) => inspect(context, host))
     const [wrong] = Object.entries(files).filter(([, { why }]) => why !== null)
     if (wrong !== undefined) return notYet(`${wrong[0]}: ${wrong[1].why}`)
     const { blockTimeMs, execution } = fact(context, 'check')
@@ -46,18 +46,18 @@ export const weighBootstrap: Step<'weighBootstrap', BootstrapFacts> = {
   },
 }
 
-interface Laid {
+interface Installed {
   readonly why: string | null
   /** Digests of key, genesis, configuration and unit. */
   readonly files: string
 }
 
-async function look(context: StepContext<BootstrapFacts>, host: Host): Promise<Laid> {
+async function inspect(context: StepContext<BootstrapFacts>, host: Host): Promise<Installed> {
   const { spec } = host
   const [unit, stamp, files] = await Promise.all([
-    must(context, host, showUnit(spec.unit)),
-    must(context, host, readStamp(spec)),
-    must(context, host, digests([signerPath(spec), genesisPath(spec), configPath(spec), unitPath(spec)])),
+    runOk(context, host, showUnit(spec.unit)),
+    runOk(context, host, readStamp(spec)),
+    runOk(context, host, digests([signerPath(spec), genesisPath(spec), configPath(spec), unitPath(spec)])),
   ])
   const isBootstrapped = stamp === stampOf(context)
   return {

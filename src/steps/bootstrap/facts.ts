@@ -1,4 +1,4 @@
-import type { ClientStands, Facts, SeenChain, Weighed } from '../shared/facts.ts'
+import type { ClientStands, Facts, GateEvidence, SeenChain } from '../shared/facts.ts'
 import type { MemberFacts } from '../shared/host/service-user.ts'
 
 /** The results of a bootstrap's steps. Plain JSON without secrets, because it goes into the journal. */
@@ -22,7 +22,7 @@ export interface BootstrapFacts {
     readonly timing: string
   }
   smoke: Facts['smoke']
-  weighBootstrap: Weighed
+  weighBootstrap: GateEvidence
   startNodes: { readonly started: readonly string[] }
   seeBlocks: {
     /** '' while the nodes agree on no leader but blocks come. */

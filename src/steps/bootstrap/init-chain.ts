@@ -7,7 +7,7 @@ import { digests, readDigests, readFile } from '../shared/host/files/files.ts'
 import { ownDir } from '../shared/host/files/made.ts'
 import { asServiceUser, serviceUser } from '../shared/host/service-user.ts'
 import { genesisPath, signerPath } from '../shared/host/systemd/unit-files.ts'
-import { contradiction, must } from '../shared/run-command.ts'
+import { contradiction, runOk } from '../shared/run-command.ts'
 import { done, fact, notYet, type Step, type StepContext } from '../shared/step.ts'
 import type { BootstrapFacts } from './facts.ts'
 
@@ -20,8 +20,8 @@ export const initChain: Step<'initChain', BootstrapFacts> = {
   ],
   apply: async (context) => {
     const { source } = context
-    if (fact(context, 'check').makesPassphrase) await must(context, source, makePassphrase(context))
-    await must(
+    if (fact(context, 'check').makesPassphrase) await runOk(context, source, makePassphrase(context))
+    await runOk(
       context,
       source,
       makeChain(source.spec, serviceUser(context, source.spec), context.runbook.chain),
@@ -32,12 +32,12 @@ export const initChain: Step<'initChain', BootstrapFacts> = {
     const { source, runbook } = context
     const { name } = source.spec
     const [genesis, signer] = [genesisPath(source.spec), signerPath(source.spec)]
-    const found = readDigests(await must(context, source, digests([genesis, signer])))
+    const found = readDigests(await runOk(context, source, digests([genesis, signer])))
     const [genesisSha256, signerSha256] = [found.get(genesis), found.get(signer)]
     if (genesisSha256 === undefined || signerSha256 === undefined)
       return notYet(`${name}: key and genesis are not there yet`)
-    const { chainId, proposerAddress } = readGenesis(await must(context, source, readFile(genesis)))
-    const publicKey = await must(
+    const { chainId, proposerAddress } = readGenesis(await runOk(context, source, readFile(genesis)))
+    const publicKey = await runOk(
       context,
       source,
       reads('read the public key of signer.json', script('. public-key.sh\npublic_key "$1"', signer)),

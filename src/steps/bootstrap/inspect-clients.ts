@@ -2,33 +2,33 @@ import { drivesClient, type ExecutionClient, noFeeRecipient, usualClient } from 
 import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { clientOn } from '../shared/evm/execution.ts'
-import { blocks, type Found, tried, whereIdle } from '../shared/finding.ts'
+import { blocks, type RawFinding, tried, whereIdle } from '../shared/finding.ts'
 import { clientFindings, unnamedDisks } from '../shared/preflight/clients/client-findings.ts'
 import { ownClient } from '../shared/preflight/clients/execution-findings.ts'
-import { type ExecutionLook, lookAtExecution } from '../shared/preflight/clients/inspect-execution.ts'
+import { type ExecutionInspection, inspectExecution } from '../shared/preflight/clients/inspect-execution.ts'
 import type { NodesContext } from '../shared/step.ts'
 
 /**
  * Checks the execution clients of an EVM chain's nodes, one on each host, all at block 0 of one genesis. Each node's
  * own client is the returned one with its entry in the runbook; null for a chain without clients.
  */
-export async function lookAtClients(
+export async function inspectClients(
   context: NodesContext,
-  findings: Found[],
+  findings: RawFinding[],
 ): Promise<ExecutionClient | null> {
   const { nodes, source, runbook } = context
   if (!nodes.some(({ spec }) => drivesClient(spec))) return null
   const feeRecipient = runbook.newChain?.feeRecipient?.toLowerCase() ?? noFeeRecipient
   const usual = { ...usualClient, feeRecipient }
   const chain = { sourceClient: clientOn(source, usual), head: 0 }
-  const looks = await Promise.all(
+  const inspections = await Promise.all(
     nodes.map((host) =>
       tried(findings, host, () =>
-        lookAtExecution(context, host, clientOn(host, usual), chain, host.spec.user ?? ''),
+        inspectExecution(context, host, clientOn(host, usual), chain, host.spec.user ?? ''),
       ),
     ),
   )
-  const seen = looks.filter((look) => look !== null)
+  const seen = inspections.filter((look) => look !== null)
   const here = seen.find(({ host }) => host === source.spec.name)
   findings.push(
     ...(here === undefined ? [] : ownClient(source, here, 0)),
@@ -38,9 +38,9 @@ export async function lookAtClients(
   return { ...usual, genesisHash: here?.genesis.kind === 'ok' ? here.genesis.value.hash : '' }
 }
 
-function notFresh({ host, client, head }: ExecutionLook): Found[] {
+function notFresh({ host, client, head }: ExecutionInspection): RawFinding[] {
   const url = withoutLogin(client.ethUrl)
-  const found: Found[] = []
+  const found: RawFinding[] = []
   if (client.jwtSecretFile === '')
     found.push(
       blocks(

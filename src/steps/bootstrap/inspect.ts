@@ -1,13 +1,13 @@
 import { namespaceHexOf } from '../../evnode/da-namespace.ts'
 import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import { blocks, type Finding, type Found, toldOf, tried } from '../shared/finding.ts'
+import { blocks, type Finding, type RawFinding, toldOf, tried } from '../shared/finding.ts'
 import { isUp } from '../shared/host/systemd/systemd.ts'
 import {
   type BareHost,
-  groundFindingsOf,
-  lookAtBare,
+  inspectBare,
   p2pPortOf,
+  resourceFindingsOf,
   takenFindings,
 } from '../shared/preflight/bare-host.ts'
 import { daFindings } from '../shared/preflight/da-findings.ts'
@@ -20,7 +20,7 @@ import { versionFindings } from '../shared/preflight/source-findings.ts'
 import { timingFindings } from '../shared/preflight/timing-findings.ts'
 import type { Host, NodesContext, StepContext } from '../shared/step.ts'
 import type { BootstrapFacts } from './facts.ts'
-import { lookAtClients } from './inspect-clients.ts'
+import { inspectClients } from './inspect-clients.ts'
 
 /** The hosts of a new chain, with all obstacles to it. */
 export interface BareHosts {
@@ -35,28 +35,30 @@ export const daOfNew = ({ da, chain }: Pick<LoadedRunbook, 'da' | 'chain'>) => (
   namespace: da.namespace ?? chain,
 })
 
-/** Looks at every host at once, read-only; `context` has only the hosts that evha can log in to. */
-export async function lookAtBareHosts(context: NodesContext & Pick<StepContext, 'da'>): Promise<BareHosts> {
+/** Inspects every host at once, read-only; `context` has only the hosts that evha can log in to. */
+export async function inspectBareHosts(context: NodesContext & Pick<StepContext, 'da'>): Promise<BareHosts> {
   const { nodes, source, runbook } = context
   const { newChain, chain } = runbook
   const da = daOfNew(runbook)
-  const findings: Found[] = []
+  const findings: RawFinding[] = []
   const beganMs = context.now()
-  const looks = await Promise.all(nodes.map((host) => tried(findings, host, () => lookAtBare(context, host))))
+  const inspections = await Promise.all(
+    nodes.map((host) => tried(findings, host, () => inspectBare(context, host))),
+  )
   const tookMs = context.now() - beganMs
-  const seen = looks.filter((one) => one !== null)
+  const seen = inspections.filter((one) => one !== null)
   const here = seen.find(({ host }) => host === source)
   const [links, ofDa, rttMaxMs, execution] = await Promise.all([
     tried(findings, source, () => linkFindings(context, ({ spec }) => p2pPortOf(spec))),
     tried(findings, source, () => daFindings(context, da.address)),
     largestRoundTrip(context),
-    lookAtClients(context, findings),
+    inspectClients(context, findings),
   ])
   findings.push(
     ...contained(nodes),
     ...seen.flatMap((one) => [
       ...takenFindings(one),
-      ...groundFindingsOf(one, one.host.spec.user ?? ''),
+      ...resourceFindingsOf(one, one.host.spec.user ?? ''),
       ...hostFindings(one.host.spec, { ...one.survey, passphraseThere: true }, skewOf(one, here, tookMs)),
       ...(here === undefined ? [] : binaries(one, here, runbook)),
     ]),
@@ -89,7 +91,7 @@ export async function lookAtBareHosts(context: NodesContext & Pick<StepContext, 
   }
 }
 
-function contained(nodes: readonly Host[]): Found[] {
+function contained(nodes: readonly Host[]): RawFinding[] {
   const one = nodes.find(({ spec }) => spec.runs === 'compose')
   if (one === undefined) return []
   return [
@@ -103,7 +105,7 @@ function contained(nodes: readonly Host[]): Found[] {
   ]
 }
 
-function binaries({ host, survey }: BareHost, here: BareHost, runbook: LoadedRunbook): Found[] {
+function binaries({ host, survey }: BareHost, here: BareHost, runbook: LoadedRunbook): RawFinding[] {
   const { spec } = host
   if (host !== here.host) return binaryFindings(spec, survey, here.survey, runbook)
   if (survey.binarySha256 !== '') return versionFindings(spec, survey)
@@ -119,7 +121,7 @@ function binaries({ host, survey }: BareHost, here: BareHost, runbook: LoadedRun
 }
 
 /** The nodes share one key and so its passphrase: either all have it, or evha makes one. */
-function somePassphrases(seen: readonly BareHost[]): Found[] {
+function somePassphrases(seen: readonly BareHost[]): RawFinding[] {
   const [first] = seen.filter(({ survey }) => survey.passphraseThere)
   if (first === undefined) return []
   return seen

@@ -7,14 +7,14 @@ import { parseUnit } from '../../evnode/unit/unit.ts'
 import { hostPort } from '../../runbook/address.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { readSecretFile } from '../shared/host/files/files.ts'
-import { type LaidFile, layInOrder, notAsLaid } from '../shared/host/files/install-file.ts'
+import { type InstalledFile, installInOrder, notAsInstalled } from '../shared/host/files/install-file.ts'
 import { allMembers, peerIdsOf, timingIn } from '../shared/host/members.ts'
 import { serviceUser } from '../shared/host/service-user.ts'
 import { readUnit, reloadUnits, showUnit } from '../shared/host/systemd/systemd.ts'
 import { configPath, permitDropInPath, signerPath, unitPath } from '../shared/host/systemd/unit-files.ts'
-import { layNodeKey, readNodeKeyPublic } from '../shared/member/install-identity.ts'
+import { installNodeKey, readNodeKeyPublic } from '../shared/member/install-identity.ts'
 import { p2pPortOf } from '../shared/preflight/bare-host.ts'
-import { must, onEach, stuck } from '../shared/run-command.ts'
+import { onEach, runOk, stuck } from '../shared/run-command.ts'
 import { done, fact, notYet, type Step, type StepContext } from '../shared/step.ts'
 import type { BootstrapFacts } from './facts.ts'
 import { daOfNew } from './inspect.ts'
@@ -22,18 +22,18 @@ import { clientFor } from './inspect-clients.ts'
 
 type Context = StepContext<BootstrapFacts>
 
-export const layMembers: Step<'layMembers', BootstrapFacts> = {
+export const installMembers: Step<'layMembers', BootstrapFacts> = {
   name: 'layMembers',
   plan: ({ nodes }) => [
     `on ${nodes.length} nodes: write a node key, evnode.yaml with all members, and the unit, not enabled; no node can start without its permit`,
   ],
   apply: async (context) => {
-    await onEach(context.peers, (peer) => layNodeKey(context, peer))
+    await onEach(context.peers, (peer) => installNodeKey(context, peer))
     const planned = await plan(context)
     if (planned === null) throw stuck('not every node has a node key')
     await onEach(context.nodes, async (host) => {
-      await layInOrder(context, host, planned.files[host.spec.name] ?? [])
-      await must(context, host, reloadUnits())
+      await installInOrder(context, host, planned.files[host.spec.name] ?? [])
+      await runOk(context, host, reloadUnits())
     })
     return undefined
   },
@@ -43,9 +43,9 @@ export const layMembers: Step<'layMembers', BootstrapFacts> = {
     const { files, peerIds, timing } = planned
     for (const host of context.nodes) {
       const { name, unit: unitName } = host.spec
-      const wrong = await notAsLaid(context, host, files[name] ?? [])
+      const wrong = await notAsInstalled(context, host, files[name] ?? [])
       if (wrong !== null) return notYet(`${name}: ${wrong} is not as it should be`)
-      const unit = readUnit(await must(context, host, showUnit(unitName)))
+      const unit = readUnit(await runOk(context, host, showUnit(unitName)))
       if (!unit.dropIns.includes(permitDropInPath(host.spec)) || unit.needsReload)
         return notYet(`${name}: systemd has not read the permit's drop-in`)
     }
@@ -54,25 +54,25 @@ export const layMembers: Step<'layMembers', BootstrapFacts> = {
 }
 
 interface Plan {
-  readonly files: Readonly<Record<string, readonly LaidFile[]>>
+  readonly files: Readonly<Record<string, readonly InstalledFile[]>>
   readonly peerIds: Readonly<Record<string, string>>
   readonly timing: string
 }
 
 /**
- * Every file of every node, made from the configuration that `init` wrote. `apply` lays this plan and `verify` compares
+ * Every file of every node, made from the configuration that `init` wrote. `apply` installs this plan and `verify` compares
  * with it. null while a node has no key, because its peer id comes from it.
  */
 async function plan(context: Context): Promise<Plan | null> {
   const { nodes, source, runbook } = context
   const keys = await onEach(nodes, (host) => readNodeKeyPublic(context, host))
   if (Object.values(keys).includes('')) return null
-  const written = await must(context, source, readSecretFile(configPath(source.spec)))
+  const written = await runOk(context, source, readSecretFile(configPath(source.spec)))
   const peerIds = peerIdsOf(keys)
   const timing = timingIn(runbook, fact(context, 'check').rttMaxMs)
   const members = allMembers(runbook, peerIds, p2pPortOf)
   const { blockTimeMs, execution } = fact(context, 'check')
-  const filesOf = (spec: NodeSpec): LaidFile[] => {
+  const filesOf = (spec: NodeSpec): InstalledFile[] => {
     const user = serviceUser(context, spec)
     const { address: daAddress, namespace: daNamespace } = daOfNew(runbook)
     const place = {

@@ -8,31 +8,31 @@ import { digests, readDigests } from '../shared/host/files/files.ts'
 import { noteAbsent } from '../shared/host/files/made.ts'
 import { serviceUser } from '../shared/host/service-user.ts'
 import { permitDropInPath } from '../shared/host/systemd/unit-files.ts'
-import { layGround as layMemberGround } from '../shared/member/install-base.ts'
-import { layBinary } from '../shared/member/install-identity.ts'
-import { must, onEach } from '../shared/run-command.ts'
+import { installBase } from '../shared/member/install-base.ts'
+import { installBinary } from '../shared/member/install-identity.ts'
+import { onEach, runOk } from '../shared/run-command.ts'
 import { done, fact, notYet, type Step } from '../shared/step.ts'
 import type { BootstrapFacts } from './facts.ts'
-import { lookAtBareHosts } from './inspect.ts'
+import { inspectBareHosts } from './inspect.ts'
 
-export const layGround: Step<'layGround', BootstrapFacts> = {
+export const prepareHosts: Step<'layGround', BootstrapFacts> = {
   name: 'layGround',
   plan: ({ nodes, source }) => [
     `claim ${source.spec.name} for this run`,
     `on ${nodes.length} nodes: note the missing files; create the drop-in that blocks the unit until it has its permit, the service user, the directories and the binary`,
   ],
-  // The first look may be old. Once this run has the claim, the files there are its own.
+  // The first inspection may be old. Once this run has the claim, the files there are its own.
   precheck: async (context) => {
     const { source, run } = context
-    const [holder = ''] = (await must(context, source, readClaim(source.spec))).split(' ')
-    if (holder !== run) refuseBlocked((await lookAtBareHosts(context)).findings)
+    const [holder = ''] = (await runOk(context, source, readClaim(source.spec))).split(' ')
+    if (holder !== run) refuseBlocked((await inspectBareHosts(context)).findings)
   },
   apply: async (context) => {
     await claimSource(context, context.source)
     await onEach(context.nodes, async (host) => {
-      await must(context, host, noteAbsent(host.spec, serviceUser(context, host.spec)))
-      await layMemberGround(context, host)
-      await layBinary(context, host)
+      await runOk(context, host, noteAbsent(host.spec, serviceUser(context, host.spec)))
+      await installBase(context, host)
+      await installBinary(context, host)
     })
     return undefined
   },
@@ -41,10 +41,10 @@ export const layGround: Step<'layGround', BootstrapFacts> = {
     for (const host of context.nodes) {
       const { name, binary } = host.spec
       const dropIn = permitDropInPath(host.spec)
-      const found = readDigests(await must(context, host, digests([binary, dropIn])))
+      const found = readDigests(await runOk(context, host, digests([binary, dropIn])))
       if (found.get(binary) !== wanted) return notYet(`${name}: ${binary} is not there`)
       if (!found.has(dropIn)) return notYet(`${name}: ${dropIn} is not there`)
-      const lacking = await must(context, host, firstLacking(host.spec, serviceUser(context, host.spec)))
+      const lacking = await runOk(context, host, firstLacking(host.spec, serviceUser(context, host.spec)))
       if (lacking !== '') return notYet(`${name}: ${lacking} is not there`)
     }
     return done({ laid: context.nodes.map(({ spec }) => spec.name) })

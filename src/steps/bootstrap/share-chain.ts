@@ -5,7 +5,7 @@ import { ownDir } from '../shared/host/files/made.ts'
 import { serviceUser } from '../shared/host/service-user.ts'
 import { genesisPath, signerPath } from '../shared/host/systemd/unit-files.ts'
 import { type SentFile, sendFile } from '../shared/host/transfer/send-file.ts'
-import { must } from '../shared/run-command.ts'
+import { runOk } from '../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../shared/step.ts'
 import type { BootstrapFacts } from './facts.ts'
 
@@ -42,12 +42,12 @@ export const shareChain: Step<'shareChain', BootstrapFacts> = {
   },
 }
 
-interface Shared {
+interface SharedFile {
   readonly name: string
   readonly pathOn: (spec: NodeSpec) => string
 }
 
-const shared = (context: Context): readonly Shared[] => [
+const shared = (context: Context): readonly SharedFile[] => [
   ...(fact(context, 'check').makesPassphrase
     ? [{ name: 'the passphrase', pathOn: ({ passphraseFile = '' }: NodeSpec) => passphraseFile }]
     : []),
@@ -55,7 +55,7 @@ const shared = (context: Context): readonly Shared[] => [
   { name: fileNames.genesis, pathOn: genesisPath },
 ]
 
-const sent = (context: Context, { name, pathOn }: Shared): Omit<SentFile, 'sha256'> => ({
+const sent = (context: Context, { name, pathOn }: SharedFile): Omit<SentFile, 'sha256'> => ({
   name,
   path: pathOn(context.source.spec),
   to: (spec) => ({
@@ -66,7 +66,7 @@ const sent = (context: Context, { name, pathOn }: Shared): Omit<SentFile, 'sha25
   }),
 })
 
-async function digestOn(context: Context, host: Host, { pathOn }: Shared): Promise<string | undefined> {
+async function digestOn(context: Context, host: Host, { pathOn }: SharedFile): Promise<string | undefined> {
   const path = pathOn(host.spec)
-  return readDigests(await must(context, host, digests([path]))).get(path)
+  return readDigests(await runOk(context, host, digests([path]))).get(path)
 }

@@ -3,7 +3,7 @@ import { changeDecision } from '../shared/host/fence/decision.ts'
 import { allowRaft } from '../shared/host/fence/permits.ts'
 import { readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
 import { stampOf } from '../shared/member/trial/smoke.ts'
-import { must, onEach } from '../shared/run-command.ts'
+import { onEach, runOk } from '../shared/run-command.ts'
 import { done, notYet, type Step } from '../shared/step.ts'
 import type { BootstrapFacts } from './facts.ts'
 
@@ -21,17 +21,21 @@ export const startNodes: Step<'startNodes', BootstrapFacts> = {
     const { source, run, attempt, epoch } = context
     // The decision comes before any node runs, so that a repeated abort from another workstation finds that the chain
     // has begun.
-    await must(context, source, changeDecision(source.spec, ['absent'], 'committed', { run, attempt, epoch }))
+    await runOk(
+      context,
+      source,
+      changeDecision(source.spec, ['absent'], 'committed', { run, attempt, epoch }),
+    )
     const stamp = stampOf(context)
     await onEach(context.nodes, async (host) => {
       await begin(context, host, { permit: 'durable', stamp })
-      await must(context, host, allowRaft(host.spec))
+      await runOk(context, host, allowRaft(host.spec))
     })
     return undefined
   },
   verify: async (context) => {
     for (const host of context.nodes) {
-      const { unitFileState } = readUnit(await must(context, host, showUnit(host.spec.unit)))
+      const { unitFileState } = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
       if (unitFileState !== 'enabled')
         return notYet(`${host.spec.name}: ${host.spec.unit} is not enabled; a reboot would not start it`)
     }

@@ -1,13 +1,13 @@
 import { refuseBlocked } from '../shared/finding.ts'
 import { smoke } from '../shared/member/trial/smoke.ts'
 import { refuseOtherRun } from '../shared/preflight/other-run.ts'
-import { done, looksOnly, type Step, type StepsOf } from '../shared/step.ts'
-import { weighBootstrap } from './evidence.ts'
+import { done, readsOnly, type Step, type StepsOf } from '../shared/step.ts'
+import { collectBootstrapEvidence } from './evidence.ts'
 import type { BootstrapFacts } from './facts.ts'
 import { initChain } from './init-chain.ts'
-import { lookAtBareHosts } from './inspect.ts'
-import { layMembers } from './install-members.ts'
-import { layGround } from './prepare-hosts.ts'
+import { inspectBareHosts } from './inspect.ts'
+import { installMembers } from './install-members.ts'
+import { prepareHosts } from './prepare-hosts.ts'
 import { shareChain } from './share-chain.ts'
 import { startNodes } from './start-nodes.ts'
 import { takeBack } from './take-back.ts'
@@ -17,10 +17,10 @@ import { seeBlocks } from './verify-blocks.ts'
 const check: Step<'check', BootstrapFacts> = {
   name: 'check',
   plan: ({ nodes }) => [`look at ${nodes.length} hosts: none may hold a chain; nothing is changed`],
-  ...looksOnly,
+  ...readsOnly,
   verify: async (context) => {
     await refuseOtherRun(context)
-    const { findings, facts } = await lookAtBareHosts(context)
+    const { findings, facts } = await inspectBareHosts(context)
     refuseBlocked(findings)
     if (facts === null) throw new Error('the first host was not seen, and nothing is wrong with it')
     return done(facts)
@@ -29,12 +29,12 @@ const check: Step<'check', BootstrapFacts> = {
 
 export const bootstrapSteps: StepsOf<BootstrapFacts> = {
   check,
-  layGround,
+  layGround: prepareHosts,
   initChain,
   shareChain,
-  layMembers,
+  layMembers: installMembers,
   smoke,
-  weighBootstrap,
+  weighBootstrap: collectBootstrapEvidence,
   startNodes,
   seeBlocks,
   tidy,

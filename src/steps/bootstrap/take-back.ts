@@ -5,7 +5,7 @@ import { fileExists } from '../shared/host/files/swap.ts'
 import { whoDrives } from '../shared/host/who.ts'
 import { restoreHost } from '../shared/member/restore-host.ts'
 import { removeTrials } from '../shared/member/trial/smoke.ts'
-import { ask, must, onEach } from '../shared/run-command.ts'
+import { onEach, runCommand, runOk } from '../shared/run-command.ts'
 import { done, type Host, notYet, type Step, type StepContext } from '../shared/step.ts'
 import type { BootstrapFacts } from './facts.ts'
 
@@ -18,19 +18,20 @@ export const takeBack: Step<'takeBack', BootstrapFacts> = {
   apply: async (context) => {
     const { source, peers, run } = context
     // The hosts were cleaned up before, and another run works there now.
-    if ((await ask(context, source, claim(source.spec, run, whoDrives()))).exitCode !== 0) return undefined
+    if ((await runCommand(context, source, claim(source.spec, run, whoDrives()))).exitCode !== 0)
+      return undefined
     // A host without notes was not touched, whatever lies there now.
     const noted = await onEach(context.nodes, (host) => fileExists(context, host, ownDir(host.spec)))
     await removeTrials({ ...context, nodes: context.nodes.filter(({ spec }) => noted[spec.name] === true) })
     await onEach(context.nodes, (host) => restoreHost(context, host))
-    await onEach(peers, (peer) => must(context, peer, removeOwn(peer)))
+    await onEach(peers, (peer) => runOk(context, peer, removeOwn(peer)))
     // Last, because this directory holds the claim.
-    await must(context, source, removeOwn(source))
+    await runOk(context, source, removeOwn(source))
     return undefined
   },
   verify: async (context) => {
     const { source, run } = context
-    const [holder = ''] = (await must(context, source, readClaim(source.spec))).split(' ')
+    const [holder = ''] = (await runOk(context, source, readClaim(source.spec))).split(' ')
     if (holder !== '' && holder !== run) return done({})
     const there = await onEach(context.nodes, (host) => isThere(context, host))
     const [untidy] = Object.keys(there).filter((name) => there[name] === true)

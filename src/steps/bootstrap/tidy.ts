@@ -6,7 +6,7 @@ import { ownDir } from '../shared/host/files/made.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
 import { readUnit, reloadUnits, showUnit } from '../shared/host/systemd/systemd.ts'
 import { permitDropInPath, signerPath, unitPath } from '../shared/host/systemd/unit-files.ts'
-import { must, onEach } from '../shared/run-command.ts'
+import { onEach, runOk } from '../shared/run-command.ts'
 import { done, notYet, type Step } from '../shared/step.ts'
 import type { BootstrapFacts } from './facts.ts'
 
@@ -19,16 +19,16 @@ export const tidy: Step<'tidy', BootstrapFacts> = {
   ],
   apply: async (context) => {
     await onEach(context.nodes, async (host) => {
-      await must(context, host, mergeDropIn(host))
-      await must(context, host, reloadUnits())
-      await must(
+      await runOk(context, host, mergeDropIn(host))
+      await runOk(context, host, reloadUnits())
+      await runOk(
         context,
         host,
         remove('remove the files that only an abort needs', [ownDir(host.spec), beforeDir(host.spec)]),
       )
     })
     const { source } = context
-    await must(context, source, remove('end the claim of this run', [claimPath(source.spec)]))
+    await runOk(context, source, remove('end the claim of this run', [claimPath(source.spec)]))
     return undefined
   },
   verify: async (context) => {
@@ -36,7 +36,7 @@ export const tidy: Step<'tidy', BootstrapFacts> = {
     for (const host of context.nodes) {
       if (await fileExists(context, host, permitDropInPath(host.spec)))
         return notYet(`${host.spec.name}: the drop-in is still there`)
-      if (readUnit(await must(context, host, showUnit(host.spec.unit))).needsReload)
+      if (readUnit(await runOk(context, host, showUnit(host.spec.unit))).needsReload)
         return notYet(`${host.spec.name}: systemd has not read the final unit`)
     }
     if (await fileExists(context, source, claimPath(source.spec)))

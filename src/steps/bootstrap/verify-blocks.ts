@@ -1,6 +1,11 @@
 import { hashAt } from '../shared/chain/head.ts'
-import { type Expected, type Together, togetherIn, untilTogether } from '../shared/cluster/converged.ts'
-import { lookAtMembers } from '../shared/cluster/members.ts'
+import {
+  type ConvergedCluster,
+  convergedIn,
+  type Expected,
+  waitUntilConverged,
+} from '../shared/cluster/converged.ts'
+import { probeMembers } from '../shared/cluster/members.ts'
 import type { Head } from '../shared/facts.ts'
 import { bootstrapAgain } from '../shared/member/trial/smoke.ts'
 import { stuck, until } from '../shared/run-command.ts'
@@ -27,7 +32,7 @@ export const seeBlocks: Step<'seeBlocks', BootstrapFacts> = {
   apply: async (context) => {
     const first = await firstBlock(context, firstBlockTimeoutMs)
     if (first === null) throw stuck(`no node has made a block in ${firstBlockTimeoutMs / 1_000} s`)
-    const away = await untilTogether(context, context.nodes, {
+    const away = await waitUntilConverged(context, context.nodes, {
       ...expectedFrom(context, first, 1),
       bootstrapAgain: (host) => bootstrapAgain(context, host),
     })
@@ -61,10 +66,10 @@ const firstBlock = (context: Context, timeoutMs: number): Promise<Head | null> =
   })
 
 /** Compares all blocks up to the lowest head. */
-async function compared(context: Context, first: Head): Promise<Together | string> {
-  const seen = await lookAtMembers(context, context.nodes)
+async function compared(context: Context, first: Head): Promise<ConvergedCluster | string> {
+  const seen = await probeMembers(context, context.nodes)
   const head = Math.min(...seen.map(({ height }) => height ?? 0))
-  return togetherIn(context, seen, expectedFrom(context, first, Math.max(blocksMin, head) - 2))
+  return convergedIn(context, seen, expectedFrom(context, first, Math.max(blocksMin, head) - 2))
 }
 
 /** The members continue from block 1; the blocks up to two past `last` are compared one by one. */

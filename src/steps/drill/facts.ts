@@ -1,6 +1,6 @@
 import type { FoundCluster } from '../shared/cluster/found.ts'
 import type { Turn } from '../shared/cluster/turn.ts'
-import type { Weighed } from '../shared/facts.ts'
+import type { GateEvidence } from '../shared/facts.ts'
 
 /** How a node is made to fail. */
 export const strikes = ['stop', 'kill', 'reboot', 'cut'] as const
@@ -37,7 +37,7 @@ export interface DrillRound {
 /** The results of a drill's steps. Plain JSON without secrets, because it goes into the journal. */
 export interface DrillFacts {
   check: FoundCluster
-  weighDrill: Weighed
+  weighDrill: GateEvidence
   chooseNode: Turn & { readonly atMs: number }
   strikeNode: {
     readonly node: string

@@ -1,16 +1,16 @@
 import { blocked } from '../../base/errors.ts'
 import { boundDigest } from '../shared/approval-digest.ts'
 import { findCluster } from '../shared/cluster/found.ts'
-import { untilWhole } from '../shared/cluster/healthy.ts'
+import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { probeMember } from '../shared/cluster/members.ts'
 import { gapSince, turnOf } from '../shared/cluster/turn.ts'
 import { leadsInWords } from '../shared/cluster/who-leads.ts'
 import { raftMembers } from '../shared/host/members.ts'
 import { clusterIn, nodeAtTurn } from '../shared/in-turn.ts'
-import { must, stuck, until } from '../shared/run-command.ts'
-import { done, fact, looksOnly, notYet, type Step, type StepContext, type StepsOf } from '../shared/step.ts'
+import { runOk, stuck, until } from '../shared/run-command.ts'
+import { done, fact, notYet, readsOnly, type Step, type StepContext, type StepsOf } from '../shared/step.ts'
 import type { AskedDrill, DrillFacts, Strike } from './facts.ts'
-import { cutSeconds, lookAtReturn, strike, whyStaysAway } from './strike.ts'
+import { cutSeconds, inspectReturn, strike, whyStaysAway } from './strike.ts'
 
 /** For a cluster that was whole a moment ago. */
 const wholeTimeoutMs = 60_000
@@ -24,13 +24,13 @@ const check: Step<'check', DrillFacts> = {
   plan: ({ nodes }) => [
     `check that all ${nodes.length} nodes vote, and that each comes back by itself after such a failure`,
   ],
-  ...looksOnly,
+  ...readsOnly,
   verify: async (context) => {
     const found = await findCluster(context)
     const { by, node } = askedOf(context)
     for (const host of context.nodes) {
       if (node !== null && host.spec.name !== node) continue
-      const why = whyStaysAway(host.spec, by, await must(context, host, lookAtReturn(host.spec)))
+      const why = whyStaysAway(host.spec, by, await runOk(context, host, inspectReturn(host.spec)))
       if (why !== null) throw blocked(`${host.spec.name}: ${why[0]}`, why[1])
     }
     return done(found)
@@ -44,12 +44,12 @@ const ways: Readonly<Record<Strike, string>> = {
   cut: `its host is cut off for ${cutSeconds} s`,
 }
 
-const weighDrill: Step<'weighDrill', DrillFacts> = {
+const collectDrillEvidence: Step<'weighDrill', DrillFacts> = {
   name: 'weighDrill',
   plan: () => ['check once more that every node votes, and show which node will fail how often'],
-  ...looksOnly,
+  ...readsOnly,
   verify: async (context) => {
-    const { leader, head, voting } = await untilWhole(context, clusterIn(context), {
+    const { leader, head, voting } = await waitUntilHealthy(context, clusterIn(context), {
       timeoutMs: wholeTimeoutMs,
     })
     const { rounds, everyMs, by, node } = askedOf(context)
@@ -88,10 +88,10 @@ const weighDrill: Step<'weighDrill', DrillFacts> = {
 const chooseNode: Step<'chooseNode', DrillFacts> = {
   name: 'chooseNode',
   plan: () => ['check that every node votes and has every block; then choose the leader, or the named node'],
-  ...looksOnly,
+  ...readsOnly,
   verify: async (context) => {
     const { rounds, node } = askedOf(context)
-    const { leader } = await untilWhole(context, clusterIn(context), { timeoutMs: wholeTimeoutMs })
+    const { leader } = await waitUntilHealthy(context, clusterIn(context), { timeoutMs: wholeTimeoutMs })
     const atMs = context.now()
     const over = context.facts.seeWhole?.rounds.length ?? 0
     const { source } = context
@@ -107,7 +107,7 @@ const strikeNode: Step<'strikeNode', DrillFacts> = {
   plan: (context) => [`${nodeAtTurn(context).spec.name}: ${ways[askedOf(context).by]}`],
   // The run may have waited since it chose the node.
   precheck: async (context) => {
-    await untilWhole(context, clusterIn(context), { timeoutMs: wholeTimeoutMs })
+    await waitUntilHealthy(context, clusterIn(context), { timeoutMs: wholeTimeoutMs })
   },
   apply: async (context) => {
     const host = nodeAtTurn(context)
@@ -131,14 +131,14 @@ const strikeNode: Step<'strikeNode', DrillFacts> = {
   keepsJournal: 'first',
 }
 
-const seeWhole: Step<'seeWhole', DrillFacts> = {
+const verifyHealthy: Step<'seeWhole', DrillFacts> = {
   name: 'seeWhole',
   plan: () => ['wait until every node votes and has every block; measure the gap'],
-  ...looksOnly,
+  ...readsOnly,
   verify: async (context) => {
     const { node, by, led, struckAtMs } = fact(context, 'strikeNode')
     await untilRestarted(context)
-    const { head } = await untilWhole(context, clusterIn(context), { timeoutMs: againTimeoutMs })
+    const { head } = await waitUntilHealthy(context, clusterIn(context), { timeoutMs: againTimeoutMs })
     const allVotingMs = context.now() - struckAtMs
     const gapMs = await gapSince(context, nodeAtTurn(context), fact(context, 'chooseNode'), head)
     const round = { node, by, led, gapMs, allVotingMs, ok: true }
@@ -164,7 +164,7 @@ async function untilRestarted(context: StepContext<DrillFacts>): Promise<void> {
 const rest: Step<'rest', DrillFacts> = {
   name: 'rest',
   plan: () => ['wait for the next round'],
-  ...looksOnly,
+  ...readsOnly,
   verify: async (context) => {
     const { rounds, everyMs } = askedOf(context)
     const untilMs = fact(context, 'chooseNode').atMs + everyMs
@@ -175,4 +175,11 @@ const rest: Step<'rest', DrillFacts> = {
   },
 }
 
-export const drillSteps: StepsOf<DrillFacts> = { check, weighDrill, chooseNode, strikeNode, seeWhole, rest }
+export const drillSteps: StepsOf<DrillFacts> = {
+  check,
+  weighDrill: collectDrillEvidence,
+  chooseNode,
+  strikeNode,
+  seeWhole: verifyHealthy,
+  rest,
+}

@@ -39,7 +39,7 @@ systemd-run --quiet --collect --unit=evha-cut --property="ExecStopPost=/bin/sh -
  * Prints what decides whether the node returns by itself: its unit's `Restart=` and state, and the number of routing
  * rules.
  */
-export const lookAtReturn = ({ unit }: Pick<NodeSpec, 'unit'>): Command =>
+export const inspectReturn = ({ unit }: Pick<NodeSpec, 'unit'>): Command =>
   reads(
     'find out what brings the node back',
     script(

@@ -7,7 +7,7 @@ import { showServices } from '../shared/host/systemd/systemd.ts'
 import type { HostProcess } from '../shared/preflight/starters/starters.ts'
 
 /** What a host reports before evha knows anything about it. */
-export interface HostLook {
+export interface InitHostInspection {
   readonly hostname: string
   readonly bootId: string
   /** The path before /etc/systemd/system under which this host's files lie: '' on a real host, a directory in a lab. */
@@ -31,7 +31,7 @@ export interface LoadedUnit {
 const unitDir = '/etc/systemd/system'
 
 /** Prints `key value` lines. */
-export const lookAtHost = () =>
+export const inspectHostForInit = () =>
   reads(
     'see what host it is',
     script(`echo "hostname $(uname -n)"
@@ -40,7 +40,7 @@ echo "unitpath $(systemctl show --property=UnitPath --value)"
 echo "addresses $(hostname -I 2>/dev/null || true)"`),
   )
 
-export function readHost(text: string): HostLook {
+export function readHost(text: string): InitHostInspection {
   const value = labelledLines(text)
   const units = value('unitpath')
     .split(' ')
@@ -54,7 +54,7 @@ export function readHost(text: string): HostLook {
 }
 
 /** All services that are loaded; their command lines may hold secrets. */
-export const lookForUnits = () =>
+export const findUnits = () =>
   showServices(
     'Id',
     'LoadState',
@@ -93,7 +93,7 @@ function unitOf(shown: string): LoadedUnit {
 }
 
 /** Processes with a word that may start a node; their command lines may hold secrets. */
-export const lookForProcesses = () =>
+export const findProcesses = () =>
   reads(
     'look for a node that runs without a unit',
     script(`set +e # A process that ended meanwhile is nothing found.
@@ -127,7 +127,7 @@ export function nodeProcessesIn(text: string): readonly HostProcess[] {
 }
 
 /** Prints size and databases of a node's data, its binary and its passphrase file as `key value` lines. */
-export const lookAtNode = (node: {
+export const inspectNode = (node: {
   readonly home: string
   readonly binary: string
   readonly passphraseFile: string
@@ -151,7 +151,7 @@ if [ -n "$pass" ] && [ -s "$pass" ]; then echo 'passphrase there'; fi`,
     { timeoutMs: 60_000 },
   )
 
-export interface NodeLook {
+export interface InitNodeInspection {
   readonly dataBytes: number
   readonly databases: readonly string[]
   /** sha256; '' if absent. */
@@ -159,7 +159,7 @@ export interface NodeLook {
   readonly passphraseThere: boolean
 }
 
-export function readNode(text: string): NodeLook {
+export function readNode(text: string): InitNodeInspection {
   const lines = text.split('\n').map((line) => line.split(' '))
   const all = (key: string) => lines.filter(([name]) => name === key).map(([, ...rest]) => rest.join(' '))
   return {
@@ -171,7 +171,7 @@ export function readNode(text: string): NodeLook {
 }
 
 /** The path on another host that corresponds to one on the source: the same, below the other host's root. */
-export function pathOn(path: string, from: HostLook, to: HostLook): string {
+export function pathOn(path: string, from: InitHostInspection, to: InitHostInspection): string {
   const isBelow = from.root !== '' && path.startsWith(`${from.root}/`)
   return isBelow ? `${to.root}${path.slice(from.root.length)}` : path
 }

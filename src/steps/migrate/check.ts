@@ -6,13 +6,13 @@ import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
 import { executionFact } from '../shared/evm/execution.ts'
 import type { Facts } from '../shared/facts.ts'
-import { type Finding, type Found, refuseBlocked, toldOf, tried } from '../shared/finding.ts'
+import { type Finding, type RawFinding, refuseBlocked, toldOf, tried } from '../shared/finding.ts'
 import { passphraseFileOf } from '../shared/host/service-user.ts'
 import { withKeyAt } from '../shared/host/transfer/key-place.ts'
 import { type SourceFiles, sha256 } from '../shared/member/source-files.ts'
 import { answeringPeer } from '../shared/preflight/answering-peer.ts'
 import { daFindings } from '../shared/preflight/da-findings.ts'
-import { besideUnits, lookAtHosts, seenFindings, unitFindings } from '../shared/preflight/inspect-hosts.ts'
+import { besideUnits, inspectHosts, seenFindings, unitFindings } from '../shared/preflight/inspect-hosts.ts'
 import { linkFindings, seedingFindings } from '../shared/preflight/links.ts'
 import { readLive } from '../shared/preflight/live-chain.ts'
 import { liveFindings } from '../shared/preflight/live-findings.ts'
@@ -22,7 +22,7 @@ import { refuseWithoutUnit } from '../shared/preflight/starters/no-unit.ts'
 import { type Serving, whoServes } from '../shared/preflight/starters/who-serves.ts'
 import type { Survey } from '../shared/preflight/survey.ts'
 import { timingFindings } from '../shared/preflight/timing-findings.ts'
-import { done, type Host, looksOnly, type Step, type StepContext } from '../shared/step.ts'
+import { done, type Host, readsOnly, type Step, type StepContext } from '../shared/step.ts'
 
 /** The findings, and the facts with which the migration continues when nothing blocks. */
 export interface CheckedHosts {
@@ -36,7 +36,7 @@ export interface CheckedHosts {
 export const check: Step<'check'> = {
   name: 'check',
   plan: ({ nodes }) => [`look at ${nodes.length} hosts over SSH; nothing is changed`],
-  ...looksOnly,
+  ...readsOnly,
   verify: async (context) => {
     const decision = await refuseOtherRun(context)
     const { findings, facts } = await checkHosts(context)
@@ -47,7 +47,7 @@ export const check: Step<'check'> = {
 }
 
 /**
- * Looks at every host at once, read-only. A failed look is a finding too, so that one sick host does not hide the
+ * Inspects every host at once, read-only. A failed look is a finding too, so that one sick host does not hide the
  * findings of the others. `context` has only the hosts that evha can log in to, with or without the source.
  */
 export async function checkHosts(context: StepContext): Promise<CheckedHosts> {
@@ -62,21 +62,21 @@ export async function checkHosts(context: StepContext): Promise<CheckedHosts> {
   }
 }
 
-interface Held {
-  readonly findings: readonly Found[]
+interface CheckResult {
+  readonly findings: readonly RawFinding[]
   readonly facts: Facts['check'] | null
   /** Hosts on which a process runs the node outside its unit; what it does there is unknown. */
   readonly besideUnits: ReadonlySet<string>
 }
 
-async function heldAgainstRunbook(given: StepContext, { apart }: Serving): Promise<Held> {
-  const findings: Found[] = []
+async function heldAgainstRunbook(given: StepContext, { apart }: Serving): Promise<CheckResult> {
+  const findings: RawFinding[] = []
   const isSeen = given.nodes.includes(given.source)
   const live = isSeen ? await tried(findings, given.source, () => liveFiles(given, given.source)) : null
   const config = live === null ? null : configOf(live)
   const context = live === null ? given : asItRuns(given, live, config !== null)
   const { source } = context
-  const hosts = await lookAtHosts(context, findings)
+  const hosts = await inspectHosts(context, findings)
   const { seen } = hosts
   const here = seen.find(({ host }) => host === source) ?? null
   const [connections, rttMaxMs, chain, needs] = await Promise.all([

@@ -1,5 +1,5 @@
 import { closeWays, type DirectWays, directWays } from '../shared/copy/direct-ways.ts'
-import { marksOf, passTimeoutMs } from '../shared/copy/store-list.ts'
+import { digestCacheOf, passTimeoutMs } from '../shared/copy/store-list.ts'
 import { copyPass } from '../shared/copy/store-pass.ts'
 import { endDeadMan } from '../shared/dead-man/commands.ts'
 import { clientCopy } from '../shared/evm/client-copy/copy.ts'
@@ -8,7 +8,7 @@ import type { Facts, LastPass } from '../shared/facts.ts'
 import { takePermit } from '../shared/host/fence/permits.ts'
 import { keepEarlierDigests } from '../shared/host/listing/earlier-digests.ts'
 import { isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
-import { must, onEach, stuck } from '../shared/run-command.ts'
+import { onEach, runOk, stuck } from '../shared/run-command.ts'
 import { done, notYet, type Step, type StepContext } from '../shared/step.ts'
 import { movingMs } from './gates/prediction.ts'
 
@@ -35,7 +35,7 @@ export const seedData: Step<'seedData'> = {
   },
   precheck: async (context) => {
     for (const peer of context.peers)
-      if (isUp(readUnit(await must(context, peer, showUnit(peer.spec.unit)))))
+      if (isUp(readUnit(await runOk(context, peer, showUnit(peer.spec.unit)))))
         throw stuck(
           `${peer.spec.name}: ${peer.spec.unit} runs; evha never copies data under a running node`,
           `see on ${peer.spec.name} what started it: \`systemctl status ${peer.spec.unit}\`; once it is stopped, \`evha resume\``,
@@ -45,8 +45,8 @@ export const seedData: Step<'seedData'> = {
     // A permit may be left if a host did not answer during the last way back. With it more peers could start than are meant to.
     await onEach(context.peers, async (peer) => {
       // The keeper of an earlier rollback would give the permit back.
-      await must(context, peer, endDeadMan(peer.spec))
-      await must(context, peer, takePermit(peer.spec, 'raft'))
+      await runOk(context, peer, endDeadMan(peer.spec))
+      await runOk(context, peer, takePermit(peer.spec, 'raft'))
     })
     const copied = await clientCopy.begin(context)
     const copiedClients = copied === undefined ? {} : { copiedClients: copied }
@@ -123,7 +123,7 @@ async function untilShort(
 async function copyPasses(context: StepContext, ways: DirectWays): Promise<Facts['seedData']> {
   // After a rollback all hosts have most of the store, and have read it.
   await onEach(context.nodes, (host) =>
-    must(context, host, keepEarlierDigests(marksOf(context, host, { source: 'hot' }))),
+    runOk(context, host, keepEarlierDigests(digestCacheOf(context, host, { source: 'hot' }))),
   )
   let [bytes, passes] = [0, 0]
   const last = await untilShort(context, passesMin, async (number) => {
@@ -160,4 +160,4 @@ async function hotPass(context: StepContext, named: string, ways: DirectWays): P
 
 /** Changes with each start of the old sequencer. */
 export const invocationOf = async (context: StepContext): Promise<string> =>
-  readUnit(await must(context, context.source, showUnit(context.source.spec.unit))).invocation
+  readUnit(await runOk(context, context.source, showUnit(context.source.spec.unit))).invocation

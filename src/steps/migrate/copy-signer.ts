@@ -7,7 +7,7 @@ import { fileExists } from '../shared/host/files/swap.ts'
 import { serviceUser } from '../shared/host/service-user.ts'
 import { signerPath } from '../shared/host/systemd/unit-files.ts'
 import { sendFile } from '../shared/host/transfer/send-file.ts'
-import { contradiction, must, onEach, stuck } from '../shared/run-command.ts'
+import { contradiction, onEach, runOk, stuck } from '../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../shared/step.ts'
 
 /**
@@ -21,7 +21,7 @@ export const copySigner: Step<'copySigner'> = {
   precheck: async (context) => {
     const { source } = context
     const { proposerAddress } = readSigner(
-      signerOfPublicKey(await must(context, source, readPublicKey(source.spec))),
+      signerOfPublicKey(await runOk(context, source, readPublicKey(source.spec))),
     )
     if (proposerAddress !== fact(context, 'check').proposerAddress)
       throw contradiction(`${source.spec.name}: the key in signer.json is not the proposer of the chain`)
@@ -46,7 +46,7 @@ export const copySigner: Step<'copySigner'> = {
 
 /** Removes only the keys that evha copied; safe to repeat. */
 export async function removeCopies(context: StepContext): Promise<void> {
-  await onEach(context.peers, (peer) => must(context, peer, removeCopy(peer.spec)))
+  await onEach(context.peers, (peer) => runOk(context, peer, removeCopy(peer.spec)))
 }
 
 /** Written on a peer before its copy: a key without this mark was there before evha and is not removed. */
@@ -79,7 +79,7 @@ const readPublicKey = (spec: NodeSpec) =>
   reads('read the public key of signer.json', script('. public-key.sh\npublic_key "$1"', signerPath(spec)))
 
 async function digestOn(context: StepContext, host: Host): Promise<string | undefined> {
-  return readDigests(await must(context, host, digests([signerPath(host.spec)]))).get(signerPath(host.spec))
+  return readDigests(await runOk(context, host, digests([signerPath(host.spec)]))).get(signerPath(host.spec))
 }
 
 async function peersWithout(context: StepContext, wanted: string): Promise<Host[]> {

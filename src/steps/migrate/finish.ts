@@ -12,7 +12,7 @@ import { remove } from '../shared/host/files/files.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
 import { isUp, readUnit, reloadUnits, showUnit } from '../shared/host/systemd/systemd.ts'
 import { kept, permitDropInPath, unitPath } from '../shared/host/systemd/unit-files.ts'
-import { must, onEach } from '../shared/run-command.ts'
+import { onEach, runOk } from '../shared/run-command.ts'
 import { done, type Host, notYet, type Step, type StepContext } from '../shared/step.ts'
 import { membersOf } from './members.ts'
 
@@ -25,10 +25,10 @@ export const finish: Step<'finish'> = {
   ],
   apply: async (context) => {
     await onEach(membersOf(context), async (host) => {
-      await must(context, host, mergeDropIn(host))
-      await must(context, host, removeDeadMan(host.spec))
-      await must(context, host, reloadUnits())
-      await must(
+      await runOk(context, host, mergeDropIn(host))
+      await runOk(context, host, removeDeadMan(host.spec))
+      await runOk(context, host, reloadUnits())
+      await runOk(
         context,
         host,
         remove('remove the staged files', [
@@ -40,7 +40,11 @@ export const finish: Step<'finish'> = {
     })
     if (hasClients(context))
       await onReachable(context, context.peers, (peer) => removeFullNode(context, peer))
-    await must(context, context.source, remove('end the claim of this run', [claimPath(context.source.spec)]))
+    await runOk(
+      context,
+      context.source,
+      remove('end the claim of this run', [claimPath(context.source.spec)]),
+    )
     for (const left of await oldService(context)) context.tell(left)
     return undefined
   },
@@ -48,7 +52,7 @@ export const finish: Step<'finish'> = {
     for (const host of membersOf(context)) {
       if (await fileExists(context, host, permitDropInPath(host.spec)))
         return notYet(`${host.spec.name}: the drop-in is still there`)
-      const unit = readUnit(await must(context, host, showUnit(host.spec.unit)))
+      const unit = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
       if (unit.needsReload) return notYet(`${host.spec.name}: systemd has not read the final unit`)
       // A leader that loses its lease ends by design, and systemd restarts it a second later.
       if (!isUp(unit)) return notYet(`${host.spec.name}: ${host.spec.unit} is ${unit.active}`)
@@ -68,7 +72,7 @@ async function oldService(context: StepContext): Promise<string[]> {
   const { spec } = context.source
   const { held } = containerFiles(containerDir(spec))
   const read = reads('see which service it was', script('if [ -e "$1" ]; then cat -- "$1"; fi', held))
-  const [, service, folder] = (await must(context, context.source, read)).split('\n')
+  const [, service, folder] = (await runOk(context, context.source, read)).split('\n')
   if (service === undefined || folder === undefined) return []
   return [
     `${spec.name}: the service ${service} in the compose file in ${folder}: delete its block, and its name under each depends_on. Until then no \`docker compose down -v\` there: the next \`up\` would begin a chain of its own`,

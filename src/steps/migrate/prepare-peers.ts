@@ -13,7 +13,7 @@ import { claimSource } from '../shared/host/fence/claim.ts'
 import { givePermit } from '../shared/host/fence/permits.ts'
 import { bringBefore } from '../shared/host/files/before.ts'
 import { remove } from '../shared/host/files/files.ts'
-import { type LaidFile, layInOrder, notAsLaid } from '../shared/host/files/install-file.ts'
+import { type InstalledFile, installInOrder, notAsInstalled } from '../shared/host/files/install-file.ts'
 import { allMembers, peerIdsOf, timingIn } from '../shared/host/members.ts'
 import { serviceUser } from '../shared/host/service-user.ts'
 import { readNodeFiles } from '../shared/host/systemd/started-node.ts'
@@ -28,13 +28,13 @@ import {
   unitPath,
 } from '../shared/host/systemd/unit-files.ts'
 import { copyEnvironment, environmentLacking, removeEnvironment } from '../shared/member/copy-environment.ts'
-import { withoutPaperIds, withPaperKeys } from '../shared/member/dry-run-keys.ts'
-import { dropInFor, layGround } from '../shared/member/install-base.ts'
-import { layContainer, makeContainer, removeContainer } from '../shared/member/install-container.ts'
-import { layBinary, layNodeKey, readNodeKeyPublic } from '../shared/member/install-identity.ts'
+import { withDryRunKeys, withoutDryRunIds } from '../shared/member/dry-run-keys.ts'
+import { dropInFor, installBase } from '../shared/member/install-base.ts'
+import { installContainer, makeContainer, removeContainer } from '../shared/member/install-container.ts'
+import { installBinary, installNodeKey, readNodeKeyPublic } from '../shared/member/install-identity.ts'
 import { readSourceFiles, type SourceFiles, sha256 } from '../shared/member/source-files.ts'
-import { refuseOldLook } from '../shared/preflight/other-run.ts'
-import { must, onEach, stuck } from '../shared/run-command.ts'
+import { refuseStaleInspection } from '../shared/preflight/other-run.ts'
+import { onEach, runOk, stuck } from '../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../shared/step.ts'
 
 export const preparePeers: Step<'preparePeers'> = {
@@ -43,31 +43,33 @@ export const preparePeers: Step<'preparePeers'> = {
     `on ${peers.map((peer) => peer.spec.name).join(', ')}: directories, environment files of the unit that they lack, genesis, a node key of their own, merged evnode.yaml, unit with the permit's drop-in, disabled; the dead-man's unit, not armed`,
     `on ${source.spec.name}: permit and drop-in for single mode; config and unit of the member are staged beside the live ones`,
   ],
-  precheck: refuseOldLook,
+  precheck: refuseStaleInspection,
   apply: async (context) => {
     const { source } = context
     await claimSource(context, source)
     const { unit } = await readNodeFiles(context, source)
     await onEach(context.peers, async (peer) => {
-      await layGround(context, peer)
-      await (isContained(peer.spec, unit) ? layContainer(context, peer, unit) : layBinary(context, peer))
-      await layNodeKey(context, peer)
+      await installBase(context, peer)
+      await (isContained(peer.spec, unit)
+        ? installContainer(context, peer, unit)
+        : installBinary(context, peer))
+      await installNodeKey(context, peer)
     })
     await copyEnvironment(context, unit)
     const found = await nodeKeys(context)
-    const keys = context.onPaper ? withPaperKeys(found) : found
+    const keys = context.dryRun ? withDryRunKeys(found) : found
     const [keyless] = withoutKey(context, keys)
     if (keyless !== undefined)
       throw stuck(`${keyless.spec.name}: ${nodeKeyPath(keyless.spec)} has no public key`)
     const plan = await planFiles(context, keys)
-    await onEach(context.nodes, (host) => layFiles(context, host, plan.files[host.spec.name] ?? []))
+    await onEach(context.nodes, (host) => installFiles(context, host, plan.files[host.spec.name] ?? []))
     await onEach(context.nodes, async (host) => {
-      await must(context, host, reloadUnits())
-      await must(context, host, enableUnit(deadManUnit(host.spec)))
+      await runOk(context, host, reloadUnits())
+      await runOk(context, host, enableUnit(deadManUnit(host.spec)))
       if (isContained(host.spec, unit))
         await makeContainer(context, host, unitIn(plan.files[host.spec.name], host.spec))
     })
-    const diff = context.onPaper ? withoutPaperIds(plan.diff) : plan.diff
+    const diff = context.dryRun ? withoutDryRunIds(plan.diff) : plan.diff
     return { diff, timing: plan.timing, peerIds: plan.peerIds }
   },
   verify: async (context) => {
@@ -78,20 +80,20 @@ export const preparePeers: Step<'preparePeers'> = {
     const [lacking] = await environmentLacking(context, plan.unit)
     if (lacking !== undefined) return notYet(`${lacking.peer.spec.name}: ${lacking.path} is not there`)
     for (const host of context.nodes) {
-      const wrong = await notAsLaid(context, host, plan.files[host.spec.name] ?? [])
+      const wrong = await notAsInstalled(context, host, plan.files[host.spec.name] ?? [])
       if (wrong !== null) return notYet(`${host.spec.name}: ${wrong} is not as it should be`)
-      const unit = readUnit(await must(context, host, showUnit(host.spec.unit)))
+      const unit = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
       if (!unit.dropIns.includes(permitDropInPath(host.spec)) || unit.needsReload)
         return notYet(`${host.spec.name}: systemd has not read the permit's drop-in`)
       if (host !== context.source && unit.unitFileState === 'enabled')
         return notYet(`${host.spec.name}: ${host.spec.unit} is enabled; it must stay disabled until commit`)
-      const deadMan = readUnit(await must(context, host, showUnit(deadManUnit(host.spec))))
+      const deadMan = readUnit(await runOk(context, host, showUnit(deadManUnit(host.spec))))
       if (deadMan.unitFileState !== 'enabled')
         return notYet(
           `${host.spec.name}: ${deadManUnit(host.spec)} is not enabled; a reboot would not start it`,
         )
     }
-    const digestsOf = (pick: (file: LaidFile, spec: NodeSpec) => boolean) =>
+    const digestsOf = (pick: (file: InstalledFile, spec: NodeSpec) => boolean) =>
       Object.fromEntries(
         context.nodes.map(({ spec }) => [
           spec.name,
@@ -115,30 +117,31 @@ export async function bringBack(context: StepContext): Promise<void> {
   const { source } = context
   await onEach(context.peers, async ({ spec, remote }) => {
     const host = { spec, remote }
-    await must(context, host, bringBefore(spec))
-    await must(context, host, removeDeadMan(spec))
-    await must(context, host, removeEnvironment(spec))
-    await must(context, host, removeContainer(spec))
-    await must(context, host, reloadUnits())
+    await runOk(context, host, bringBefore(spec))
+    await runOk(context, host, removeDeadMan(spec))
+    await runOk(context, host, removeEnvironment(spec))
+    await runOk(context, host, removeContainer(spec))
+    await runOk(context, host, reloadUnits())
   })
   // The drop-in goes first: without it the unit needs no permit, so removing the permit later blocks no start.
-  await must(context, source, remove('remove the drop-in', [permitDropInPath(source.spec)]))
-  await must(context, source, removeDeadMan(source.spec))
-  await must(context, source, reloadUnits())
+  await runOk(context, source, remove('remove the drop-in', [permitDropInPath(source.spec)]))
+  await runOk(context, source, removeDeadMan(source.spec))
+  await runOk(context, source, reloadUnits())
 }
 
 interface FilePlan {
   /** The live unit. */
   readonly unit: Unit
-  readonly files: Readonly<Record<string, readonly LaidFile[]>>
+  readonly files: Readonly<Record<string, readonly InstalledFile[]>>
   readonly diff: Readonly<Record<string, readonly string[]>>
   readonly timing: string
   readonly peerIds: Readonly<Record<string, string>>
 }
 
-const isUnit = ({ path }: LaidFile, spec: NodeSpec) => path === unitPath(spec) || path === staged(spec).unit
+const isUnit = ({ path }: InstalledFile, spec: NodeSpec) =>
+  path === unitPath(spec) || path === staged(spec).unit
 
-const unitIn = (files: readonly LaidFile[] | undefined, spec: NodeSpec): string =>
+const unitIn = (files: readonly InstalledFile[] | undefined, spec: NodeSpec): string =>
   files?.find((file) => isUnit(file, spec))?.text ?? ''
 
 /** The public node keys, base64, by node name; '' for a missing one. */
@@ -147,7 +150,7 @@ const nodeKeys = (context: StepContext) => onEach(context.nodes, (host) => readN
 const withoutKey = (context: StepContext, keys: Readonly<Record<string, string>>) =>
   context.nodes.filter((host) => keys[host.spec.name] === '')
 
-/** Every file of every host, made from the source's live ones. `apply` lays this plan and `verify` compares with it. */
+/** Every file of every host, made from the source's live ones. `apply` installs this plan and `verify` compares with it. */
 async function planFiles(context: StepContext, keys: Readonly<Record<string, string>>): Promise<FilePlan> {
   const { source, runbook } = context
   const live = await readSourceFiles(context, source)
@@ -160,7 +163,7 @@ async function planFiles(context: StepContext, keys: Readonly<Record<string, str
     (node) =>
       (node.name === source.spec.name ? config.p2pPort : (node.p2pPort ?? config.p2pPort)) ?? defaultP2pPort,
   )
-  const files: Record<string, LaidFile[]> = {}
+  const files: Record<string, InstalledFile[]> = {}
   const diff: Record<string, readonly string[]> = {}
   for (const { spec } of context.nodes) {
     const isSource = spec.name === source.spec.name
@@ -201,7 +204,7 @@ function filesFor(
   config: string,
   unit: string,
   live: SourceFiles,
-): LaidFile[] {
+): InstalledFile[] {
   const owner = serviceUser(context, spec)
   const deadMan = { path: deadManUnitPath(spec), text: deadManUnitText(spec), mode: 0o644, owner: '' }
   if (isSource) {
@@ -227,7 +230,11 @@ function filesFor(
  * On the source the permit comes before the drop-in that requires it, so that a restart is never refused. On a peer the
  * drop-in comes before the unit, so that no start ever succeeds.
  */
-async function layFiles(context: StepContext, host: Host, files: readonly LaidFile[]): Promise<void> {
-  if (host === context.source) await must(context, host, givePermit(host.spec, 'single', 'durable'))
-  await layInOrder(context, host, files)
+async function installFiles(
+  context: StepContext,
+  host: Host,
+  files: readonly InstalledFile[],
+): Promise<void> {
+  if (host === context.source) await runOk(context, host, givePermit(host.spec, 'single', 'durable'))
+  await installInOrder(context, host, files)
 }

@@ -17,15 +17,15 @@ import { startRest } from './cutover/start-rest.ts'
 import { stopSource } from './cutover/stop-source.ts'
 import { warmPeers } from './cutover/warm-peers.ts'
 import { finish } from './finish.ts'
-import { weighCommit, weighCutover, weighFinish } from './gates/evidence.ts'
+import { collectCommitEvidence, collectCutoverEvidence, collectFinishEvidence } from './gates/evidence.ts'
 import { preparePeers } from './prepare-peers.ts'
 import { forbidRaft, stopAll } from './rollback/forbid-raft.ts'
 import { rankStores } from './rollback/rank-stores.ts'
 import { moveRaftDirs, restoreBest } from './rollback/restore-best.ts'
-import { weighRollback } from './rollback/rollback-evidence.ts'
+import { collectRollbackEvidence } from './rollback/rollback-evidence.ts'
 import { startAgain } from './rollback/start-again.ts'
 import { seeSingleBlock, startSingle } from './rollback/start-single.ts'
-import { weighUnseen } from './rollback/unseen-evidence.ts'
+import { collectUnseenEvidence } from './rollback/unseen-evidence.ts'
 import { soak } from './soak.ts'
 import { verifyElection } from './verify-election.ts'
 import { stopWriters } from './watch/stop-writers.ts'
@@ -37,21 +37,21 @@ export const steps: StepRegistry = {
   copySigner,
   seedData,
   smoke,
-  weighCutover,
+  weighCutover: collectCutoverEvidence,
   arm,
   fence,
   stopSource,
   finalSync,
   proveEqual,
   warmPeers,
-  weighCommit,
+  weighCommit: collectCommitEvidence,
   decide,
   readDecision,
   startQuorum,
   startRest,
   verifyElection,
   soak,
-  weighFinish,
+  weighFinish: collectFinishEvidence,
   finish,
   stopWriters,
   killCopies,
@@ -64,7 +64,7 @@ export const steps: StepRegistry = {
   startSource,
   seeBlock,
   tidy,
-  weighRollback,
+  weighRollback: collectRollbackEvidence,
   stopAll,
   forbidRaft,
   rankStores,
@@ -72,6 +72,6 @@ export const steps: StepRegistry = {
   moveRaftDirs,
   startSingle,
   seeSingleBlock,
-  weighUnseen,
+  weighUnseen: collectUnseenEvidence,
   startAgain,
 }

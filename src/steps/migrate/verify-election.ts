@@ -1,5 +1,5 @@
-import { togetherIn, untilTogether } from '../shared/cluster/converged.ts'
-import { lookAtMembers } from '../shared/cluster/members.ts'
+import { convergedIn, waitUntilConverged } from '../shared/cluster/converged.ts'
+import { probeMembers } from '../shared/cluster/members.ts'
 import { eventsSinceStart, replayedIn } from '../shared/evm/client-log.ts'
 import { wrongIn } from '../shared/evm/client-state.ts'
 import { clientOf } from '../shared/evm/execution.ts'
@@ -22,7 +22,7 @@ export const verifyElection: Step<'verifyElection'> = {
         ]),
   ],
   apply: async (context) => ({
-    notVoting: await untilTogether(context, membersOf(context), {
+    notVoting: await waitUntilConverged(context, membersOf(context), {
       ...expectedOf(context),
       bootstrapAgain: (host) => bootstrapAgain(context, host),
     }),
@@ -58,7 +58,7 @@ function telling(context: StepContext, seen: Verified): Verified {
  */
 async function withReplay(context: StepContext, seen: Verified): Promise<Facts['verifyElection']> {
   const leader = context.nodes.find(({ spec }) => spec.name === seen.leader)
-  if (context.onPaper || leader === undefined || clientOf(context, leader) === null) return seen
+  if (context.dryRun || leader === undefined || clientOf(context, leader) === null) return seen
   const replayed = replayedIn(await eventsSinceStart(context, leader))
   return replayed === null ? seen : { ...seen, replayed }
 }
@@ -68,9 +68,9 @@ export async function verified(
   context: StepContext,
   given: Readonly<Record<string, string>> = {},
 ): Promise<Verified | string> {
-  const seen = await lookAtMembers(context, membersOf(context))
+  const seen = await probeMembers(context, membersOf(context))
   const counted = seen.filter(({ host }) => given[host.spec.name] === undefined)
-  const cluster = await togetherIn(context, counted, expectedOf(context))
+  const cluster = await convergedIn(context, counted, expectedOf(context))
   if (typeof cluster === 'string') return cluster
   return {
     ...cluster,

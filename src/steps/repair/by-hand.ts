@@ -1,13 +1,13 @@
 import { blocked } from '../../base/errors.ts'
 import type { Host } from '../shared/step.ts'
 import { clientPlace } from './client-aside.ts'
-import type { Illness } from './facts.ts'
+import type { Diagnosis } from './facts.ts'
 
 /**
  * Throws with the commands to type when the runbook lacks the client's unit or directory, because evha can then neither
  * start the client nor replace its data.
  */
-export function refuseUnhealable({ spec }: Host, { says, client }: Illness): void {
+export function refuseUnhealable({ spec }: Host, { says, client }: Diagnosis): void {
   const { name, unit, execution } = spec
   const own = execution?.unit ?? 'CLIENT.service'
   const dir = execution?.dataDir ?? 'DATADIR'

@@ -3,7 +3,7 @@ import type { ExecutionClient } from '../../evnode/execution.ts'
 import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
 import { dataBytesOf } from '../shared/cluster/data-bytes.ts'
 import { findCluster, pointless } from '../shared/cluster/found.ts'
-import { isIn, lookAtMembers, probeMember } from '../shared/cluster/members.ts'
+import { isIn, probeMember, probeMembers } from '../shared/cluster/members.ts'
 import { executionFact } from '../shared/evm/execution.ts'
 import { votersIn } from '../shared/health/cluster-findings.ts'
 import { readClaim, refuseClaimed } from '../shared/host/fence/claim.ts'
@@ -12,8 +12,8 @@ import { raftMembers } from '../shared/host/members.ts'
 import { passphraseFileOf } from '../shared/host/service-user.ts'
 import { configOn, readNodeFiles, readUnitOf } from '../shared/host/systemd/started-node.ts'
 import { readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
-import { must, until } from '../shared/run-command.ts'
-import { done, type Host, looksOnly, type Step } from '../shared/step.ts'
+import { runOk, until } from '../shared/run-command.ts'
+import { done, type Host, readsOnly, type Step } from '../shared/step.ts'
 import { examine } from './examine.ts'
 import type { RepairFacts } from './facts.ts'
 import { askedOf, memberOf, othersOf, type RepairContext, withoutMember } from './sides.ts'
@@ -26,7 +26,7 @@ export const check: Step<'check', RepairFacts> = {
   plan: (context) => [
     `see that the others run and go on; find out what keeps ${askedOf(context).node} out; nothing is changed`,
   ],
-  ...looksOnly,
+  ...readsOnly,
   verify: async (context) => {
     const member = memberOf(context)
     const { name } = member.spec
@@ -68,12 +68,12 @@ async function ownUnit(context: RepairContext): Promise<OwnUnit> {
       'bring the host up, or a new one at its address that takes the same login; then type the command again',
     )
   if (member === context.source)
-    refuseClaimed(member, context.run, await must(context, member, readClaim(member.spec)))
-  const state = readUnit(await must(context, member, showUnit(unit)))
+    refuseClaimed(member, context.run, await runOk(context, member, readClaim(member.spec)))
+  const state = readUnit(await runOk(context, member, showUnit(unit)))
   if (state.load === 'masked')
     throw blocked(`${name}: ${unit} is masked`, `systemctl unmask ${unit}; then type the command again`)
   if (state.load !== 'loaded') return asOthersHave(context)
-  const read = await readUnitOf((command) => must(context, member, command), { ...state, name: unit })
+  const read = await readUnitOf((command) => runOk(context, member, command), { ...state, name: unit })
   const command = nodeCommand(read.unit)
   const { execution } = executionFact(command)
   return {
@@ -115,11 +115,11 @@ async function refuseOtherMembers(context: RepairContext, good: Host | undefined
 /** While a second member is away, evha repairs none, unless the operator names that one. */
 async function othersMustBeIn(context: RepairContext): Promise<void> {
   const others = othersOf(context)
-  let seen = await lookAtMembers(context, others)
+  let seen = await probeMembers(context, others)
   // A node that seems to be out may be no member at all, and then no waiting brings it in.
   await refuseOtherMembers(context, seen.find(isIn)?.host)
   const areIn = await until(context, { timeoutMs: othersInMs, everyMs: 500 }, async () => {
-    seen = await lookAtMembers(context, others)
+    seen = await probeMembers(context, others)
     return seen.every(isIn) ? true : null
   })
   if (areIn !== null && others.length >= context.quorum) return

@@ -1,7 +1,7 @@
 import { duration } from '../../base/time-words.ts'
 
 /** The execution client of a member that is out, compared with a good member's. */
-export interface ClientLook {
+export interface ClientInspection {
   /** Why it does not answer, in words; '' when it does. */
   readonly silent: string
   /** Its newest block; null while it does not answer. */
@@ -16,7 +16,7 @@ export interface ClientLook {
  */
 export type ClientNeed = 'start' | 'lead' | 'fromStart' | 'copy'
 
-export interface ClientIllness {
+export interface ClientDiagnosis {
   /** A clause: `its execution client has no block`. */
   readonly says: string
   readonly need: Exclude<ClientNeed, 'copy'>
@@ -31,7 +31,7 @@ const replayMaxMs = 60_000
 const takenBackMax = 2
 
 /** What is wrong with a client whose node starts at block `to`; null when its node can fix the rest. */
-export function ofClient(look: ClientLook, to: number, msPerBlock: number): ClientIllness | null {
+export function ofClient(look: ClientInspection, to: number, msPerBlock: number): ClientDiagnosis | null {
   const { silent, height, differsAt } = look
   if (silent !== '' || height === null) return { says: `its execution client ${silent}`, need: 'start' }
   if (differsAt !== null && height - differsAt >= takenBackMax)

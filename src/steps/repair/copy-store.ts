@@ -1,8 +1,8 @@
 import { copyRunning, endCopies, goodFollower } from '../shared/copy/copy-running.ts'
 import { moveRaftDirAside } from '../shared/host/files/stamp.ts'
 import { serviceUser } from '../shared/host/service-user.ts'
-import { layFiles } from '../shared/member/install-files.ts'
-import { must } from '../shared/run-command.ts'
+import { installFiles } from '../shared/member/install-files.ts'
+import { runOk } from '../shared/run-command.ts'
 import { done, notYet, type Step } from '../shared/step.ts'
 import type { RepairFacts } from './facts.ts'
 import { mustHold } from './hold.ts'
@@ -22,19 +22,19 @@ export const copyStore: Step<'copyStore', RepairFacts> = {
   apply: async (context) => {
     const member = memberOf(context)
     // The Raft log belongs to the old store. Without this directory an interrupted repair is recognised.
-    await must(context, member, moveRaftDirAside(member.spec, `${member.spec.paths.evha}/old/raft`))
-    await must(context, member, setAside(member.spec, context.run, serviceUser(context, member.spec)))
+    await runOk(context, member, moveRaftDirAside(member.spec, `${member.spec.paths.evha}/old/raft`))
+    await runOk(context, member, setAside(member.spec, context.run, serviceUser(context, member.spec)))
     const good = await goodFollower(context, othersOf(context))
-    await layFiles(context, good, member)
+    await installFiles(context, good, member)
     const bytes = await copyRunning(context, good, [member])
-    await must(context, member, unmark(member.spec, 'store', context.run))
+    await runOk(context, member, unmark(member.spec, 'store', context.run))
     return { from: good.spec.name, bytes }
   },
   verify: async (context, measured) => {
     const member = memberOf(context)
-    const printed = await must(context, member, readMark(member.spec, context.run))
+    const printed = await runOk(context, member, readMark(member.spec, context.run))
     const { lacks, keptAt } = markIn(printed, 'store', context.run)
-    if (lacks !== '' && !context.onPaper) return notYet(`${member.spec.name}: ${lacks}`)
+    if (lacks !== '' && !context.dryRun) return notYet(`${member.spec.name}: ${lacks}`)
     return done({ from: measured?.from ?? '', bytes: measured?.bytes ?? 0, keptAt })
   },
   keepsJournal: 'first',

@@ -1,11 +1,11 @@
 import { duration } from '../../base/time-words.ts'
 import { memberNeverIn, storeIsBroken, storeIsOther, tooFarBack } from '../../evnode/log/errors.ts'
 import type { UnitState } from '../shared/host/systemd/systemd.ts'
-import { type ClientIllness, type ClientLook, ofClient } from './client-diagnosis.ts'
-import type { Illness } from './facts.ts'
+import { type ClientDiagnosis, type ClientInspection, ofClient } from './client-diagnosis.ts'
+import type { Diagnosis } from './facts.ts'
 
 /** A member that is out, by its host and the other members. */
-export interface MemberLook {
+export interface RepairInspection {
   readonly unit: UnitState
   /** Missing files of its configuration, by name. */
   readonly lacks: readonly string[]
@@ -24,7 +24,7 @@ export interface MemberLook {
   /** A height at which its block differs from the others'; null when none was found. */
   readonly differsAt: number | null
   /** null on a chain without execution clients. */
-  readonly client: ClientLook | null
+  readonly client: ClientInspection | null
   /** It votes and has every block. */
   readonly isIn: boolean
 }
@@ -40,7 +40,7 @@ export interface Reach {
 }
 
 /** The worst problem of a member; null when it has none. */
-export function diagnose(look: MemberLook, others: Reach): Illness | null {
+export function diagnose(look: RepairInspection, others: Reach): Diagnosis | null {
   const node = ofStore(look, others) ?? ofRaft(look) ?? ofUnit(look)
   if (look.client === null) return node
   const to = node?.cure === 'store' ? others.head : (look.height ?? others.head)
@@ -60,16 +60,16 @@ export function diagnose(look: MemberLook, others: Reach): Illness | null {
   }
 }
 
-const brokenOff: ClientIllness = {
+const brokenOff: ClientDiagnosis = {
   says: 'its execution client was not brought to the head',
   need: 'lead',
 }
 
 const areIn = ({ length }: readonly string[]) => (length === 1 ? 'is' : 'are')
 
-function ofStore(look: MemberLook, { head, blocks, blockTimeMs }: Reach): Illness | null {
+function ofStore(look: RepairInspection, { head, blocks, blockTimeMs }: Reach): Diagnosis | null {
   const { lacks, hasStore, words, height, differsAt } = look
-  const store = (says: string): Illness => ({ says, cure: 'store' })
+  const store = (says: string): Diagnosis => ({ says, cure: 'store' })
   if (look.unit.load !== '' && look.unit.load !== 'loaded')
     return store('its host is a new machine without a node')
   if (look.isHalf) return store('the copy of its store was broken off')
@@ -94,8 +94,8 @@ function ofStore(look: MemberLook, { head, blocks, blockTimeMs }: Reach): Illnes
   return null
 }
 
-function ofRaft({ hasRaft, foreign, words }: MemberLook): Illness | null {
-  const raft = (says: string): Illness => ({ says, cure: 'raft' })
+function ofRaft({ hasRaft, foreign, words }: RepairInspection): Diagnosis | null {
+  const raft = (says: string): Diagnosis => ({ says, cure: 'raft' })
   if (!hasRaft) return raft('its Raft directory is gone')
   if (foreign.length > 0) return raft(`its Raft directory names other members: ${foreign.join(', ')}`)
   if (memberNeverIn(words)) return raft('it ends at every start, because its Raft directory names no members')
@@ -108,8 +108,8 @@ const stands: Readonly<Record<string, string>> = {
   activating: 'is started again and again',
 }
 
-function ofUnit({ unit, words, isIn }: MemberLook): Illness | null {
-  const start = (says: string): Illness => ({ says, cure: 'start' })
+function ofUnit({ unit, words, isIn }: RepairInspection): Diagnosis | null {
+  const start = (says: string): Diagnosis => ({ says, cure: 'start' })
   const said = words === '' ? '' : `; it said: ${words}`
   if (unit.active !== 'active') return start(`its unit ${stands[unit.active] ?? `is ${unit.active}`}${said}`)
   if (!isIn) return start(`its unit runs, and it does not come in${said}`)

@@ -3,14 +3,14 @@ import { explainError } from '../../evnode/log/errors.ts'
 import { boundDigest } from '../shared/approval-digest.ts'
 import { findCluster } from '../shared/cluster/found.ts'
 import { leadsInWords } from '../shared/cluster/who-leads.ts'
-import { lookAtGround } from '../shared/host/inspect.ts'
+import { inspectResources } from '../shared/host/inspect.ts'
 import { raftMembers } from '../shared/host/members.ts'
 import { stuck } from '../shared/run-command.ts'
-import { done, fact, looksOnly, type Step } from '../shared/step.ts'
+import { done, fact, readsOnly, type Step } from '../shared/step.ts'
 import { clientKeptAt, clientPlace } from './client-aside.ts'
 import { type ClientNeed, replayText } from './client-diagnosis.ts'
 import { examine, replayMsIn } from './examine.ts'
-import type { Cure, Illness, RepairFacts } from './facts.ts'
+import type { Cure, Diagnosis, RepairFacts } from './facts.ts'
 import { copySource } from './led-client.ts'
 import { askedOf, memberOf, othersOf, type RepairContext, withoutMember } from './sides.ts'
 
@@ -32,21 +32,21 @@ const leads: Readonly<Record<ClientNeed, string>> = {
   copy: 'set its data aside, and copy that of a client at rest; a full node without a key or a vote leads it on from there',
 }
 
-export const weighRepair: Step<'weighRepair', RepairFacts> = {
+export const collectRepairEvidence: Step<'weighRepair', RepairFacts> = {
   name: 'weighRepair',
   plan: (context) => [`look at ${askedOf(context).node} once more, and show what is wrong and what heals it`],
-  ...looksOnly,
+  ...readsOnly,
   verify: async (context) => {
     const member = memberOf(context)
     const { spec } = member
     const { leader, head } = await findCluster(withoutMember(context))
     const found = { ...fact(context, 'check'), leader, head }
-    const illness = await examine(context, found)
+    const diagnosis = await examine(context, found)
     // Without an illness the member came in by itself while the gate waited.
     const next = await withCopy(
       context,
       found,
-      notTried(context, illness ?? { says: 'it votes now', cure: 'start' }),
+      notTried(context, diagnosis ?? { says: 'it votes now', cure: 'start' }),
     )
     const { says, cure, client, copyOn } = next
     const room = cure === 'store' || cure === 'client' ? await roomFor(context, cure) : []
@@ -74,35 +74,35 @@ export const weighRepair: Step<'weighRepair', RepairFacts> = {
 }
 
 /** A cure is not repeated in the same run. A node without any error gets a stronger one; any other needs a human. */
-function notTried(context: RepairContext, illness: Illness): Illness {
+function notTried(context: RepairContext, diagnosis: Diagnosis): Diagnosis {
   const { tried = [], why = '' } = context.facts.seeBack ?? {}
-  if (!tried.includes(illness.cure)) return illness
+  if (!tried.includes(diagnosis.cure)) return diagnosis
   const { name, unit } = memberOf(context).spec
   if (
-    illness.cure === 'start' &&
-    illness.client === undefined &&
-    !illness.says.includes('it said: ') &&
+    diagnosis.cure === 'start' &&
+    diagnosis.client === undefined &&
+    !diagnosis.says.includes('it said: ') &&
     !tried.includes('raft')
   )
-    return { ...illness, cure: 'raft' }
-  const said = why || illness.says
+    return { ...diagnosis, cure: 'raft' }
+  const said = why || diagnosis.says
   const cure =
     explainError(said)?.cure ??
     `read why: \`journalctl -u ${unit} > FILE\` on ${name}, then \`evha explain-log FILE\`; cure that`
   throw stuck(`${name} was repaired and does not come in: ${said}`, `${cure}; then \`evha resume\``)
 }
 
-type Next = Illness & { readonly copyOn?: string }
+type Next = Diagnosis & { readonly copyOn?: string }
 
 /** If the runbook asks for copies of clients and one has data at rest, that way is shorter. */
 async function withCopy(
   context: RepairContext,
   found: RepairFacts['check'],
-  illness: Illness,
+  diagnosis: Diagnosis,
 ): Promise<Next> {
-  if (illness.cure !== 'client') return illness
+  if (diagnosis.cure !== 'client') return diagnosis
   const from = await copySource(context, found)
-  return from === null ? illness : { ...illness, client: 'copy', copyOn: from.spec.name }
+  return from === null ? diagnosis : { ...diagnosis, client: 'copy', copyOn: from.spec.name }
 }
 
 function clientRows(
@@ -129,8 +129,8 @@ function setAsideIn(context: RepairContext, { client }: Next): string {
 async function roomFor(context: RepairContext, cure: Cure): Promise<readonly (readonly [string, string])[]> {
   const member = memberOf(context)
   const dataBytes = fact(context, 'check').dataBytes * (cure === 'client' ? 2 : 1)
-  const { ground } = await lookAtGround(context, member)
-  const free = ground.free[member.spec.home] ?? 0
+  const { resources } = await inspectResources(context, member)
+  const free = resources.free[member.spec.home] ?? 0
   if (free < dataBytes)
     throw blocked(
       `${member.spec.name} has no room for the copy: ${mib(free)} MiB are free, it needs ${mib(dataBytes)}`,

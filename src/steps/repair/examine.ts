@@ -3,7 +3,7 @@ import { blocksInLog } from '../shared/health/cluster-findings.ts'
 import { configOn } from '../shared/host/systemd/started-node.ts'
 import { refuseUnhealable } from './by-hand.ts'
 import { diagnose } from './diagnose.ts'
-import type { Illness, RepairFacts } from './facts.ts'
+import type { Diagnosis, RepairFacts } from './facts.ts'
 import { inspectDamage } from './inspect.ts'
 import { memberOf, othersOf, type RepairContext } from './sides.ts'
 
@@ -12,7 +12,10 @@ export const replayMsIn = ({ seen }: Pick<RepairContext, 'seen'>): number =>
   replayPace({ facts: {}, seen }).slowMsPerBlock
 
 /** The problem of the member; null when it has none. Reads only. */
-export async function examine(context: RepairContext, found: RepairFacts['check']): Promise<Illness | null> {
+export async function examine(
+  context: RepairContext,
+  found: RepairFacts['check'],
+): Promise<Diagnosis | null> {
   const [good] = othersOf(context)
   if (good === undefined) throw new Error('a cluster has other members')
   const [config, look] = await Promise.all([
@@ -20,12 +23,12 @@ export async function examine(context: RepairContext, found: RepairFacts['check'
     inspectDamage(context, memberOf(context), found),
   ])
   const { head, blockTimeMs } = found
-  const illness = diagnose(look, {
+  const diagnosis = diagnose(look, {
     head,
     blocks: Math.floor(blocksInLog(config.raft)),
     blockTimeMs,
     replayMsPerBlock: replayMsIn(context),
   })
-  if (illness !== null) refuseUnhealable(memberOf(context), illness)
-  return illness
+  if (diagnosis !== null) refuseUnhealable(memberOf(context), diagnosis)
+  return diagnosis
 }

@@ -1,6 +1,6 @@
 import type { FoundCluster } from '../shared/cluster/found.ts'
 import type { CopyFacts } from '../shared/copy/store-list.ts'
-import type { Weighed } from '../shared/facts.ts'
+import type { GateEvidence } from '../shared/facts.ts'
 import type { ClientNeed } from './client-diagnosis.ts'
 
 /** The options of `evha repair`, as plain JSON in the journal's header. */
@@ -14,7 +14,7 @@ export interface AskedRepair {
 export type Cure = 'start' | 'raft' | 'store' | 'client'
 
 /** What is wrong with a member, and the smallest cure. */
-export interface Illness {
+export interface Diagnosis {
   /** A clause: `its Raft directory is gone`. */
   readonly says: string
   readonly cure: Cure
@@ -29,7 +29,7 @@ export interface RepairFacts extends CopyFacts {
   /** The cluster by the good members; user and passphrase file are from the member's own unit. */
   check: FoundCluster & CopyFacts['check']
   /** `copyOn`: the node whose host has the data for its execution client. */
-  weighRepair: Weighed & Illness & { readonly copyOn?: string }
+  weighRepair: GateEvidence & Diagnosis & { readonly copyOn?: string }
   /** `lacks`: the smallest cure for its missing files. */
   holdMember: { readonly isHeld: boolean; readonly lacks: Cure }
   copyStore: {

@@ -1,5 +1,5 @@
 import { copyRunning, goodFollower } from '../shared/copy/copy-running.ts'
-import { must } from '../shared/run-command.ts'
+import { runOk } from '../shared/run-command.ts'
 import { done, fact, notYet, type Step } from '../shared/step.ts'
 import { clientKeptAt, clientPlace } from './client-aside.ts'
 import type { RepairFacts } from './facts.ts'
@@ -27,20 +27,20 @@ export const healClient: Step<'healClient', RepairFacts> = {
     const member = memberOf(context)
     const found = fact(context, 'check')
     const { client = 'lead', copyOn } = fact(context, 'weighRepair')
-    await must(context, member, markOld(member.spec, context.run))
+    await runOk(context, member, markOld(member.spec, context.run))
     const others = othersOf(context)
     const good =
       others.find(({ spec }) => spec.name === copyOn) ?? (await goodFollower(context, othersOf(context)))
     const head = await leadClient(context, found, { need: client, good })
     const bytes = await copyRunning(context, good, [member])
-    await must(context, member, unmark(member.spec, 'client', context.run))
+    await runOk(context, member, unmark(member.spec, 'client', context.run))
     return { head, bytes }
   },
   verify: async (context, measured) => {
     const member = memberOf(context)
-    const printed = await must(context, member, readMark(member.spec, context.run))
+    const printed = await runOk(context, member, readMark(member.spec, context.run))
     const { lacks } = markIn(printed, 'client', context.run)
-    if (lacks !== '' && !context.onPaper) return notYet(`${member.spec.name}: ${lacks}`)
+    if (lacks !== '' && !context.dryRun) return notYet(`${member.spec.name}: ${lacks}`)
     return done({ head: measured?.head ?? 0, bytes: measured?.bytes ?? 0, keptAt: keptAt(context) })
   },
   keepsJournal: 'first',

@@ -6,17 +6,17 @@ import { givePermit, mergeDropIn } from '../shared/host/fence/permits.ts'
 import { stampFile } from '../shared/host/files/stamp.ts'
 import { isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
 import { permitDropInPath } from '../shared/host/systemd/unit-files.ts'
-import { layMember } from '../shared/member/install-member.ts'
-import { must } from '../shared/run-command.ts'
+import { installMember } from '../shared/member/install-member.ts'
+import { runOk } from '../shared/run-command.ts'
 import { type CommonContext, done, fact, type Host, notYet, type Step } from '../shared/step.ts'
 import type { RepairFacts } from './facts.ts'
-import { lacksIn, lookForFiles } from './inspect.ts'
+import { findFiles, lacksIn } from './inspect.ts'
 import { endFullNodeOf } from './led-client.ts'
 import { memberOf, type RepairContext, withoutMember } from './sides.ts'
 
 /**
  * A member with half of its files replaced must not start, after a reboot either. The hold names its run, and no other
- * run changes or releases the member. evha looks at its missing files again under the hold, when no other process
+ * run changes or releases the member. evha inspects its missing files again under the hold, when no other process
  * changes them.
  */
 export const holdMember: Step<'holdMember', RepairFacts> = {
@@ -27,21 +27,21 @@ export const holdMember: Step<'holdMember', RepairFacts> = {
   apply: async (context) => {
     const member = memberOf(context)
     if (await isHeldOrHasTo(context)) {
-      await layWhereBare(context)
-      await must(context, member, hold(member.spec, context.run))
+      await installWhereBare(context)
+      await runOk(context, member, hold(member.spec, context.run))
       await endFullNodeOf(context)
       // The hold blocks the member's unit, but the trial start runs under another name and needs the permit.
-      await must(context, member, givePermit(member.spec, 'raft', 'durable'))
+      await runOk(context, member, givePermit(member.spec, 'raft', 'durable'))
     }
     return undefined
   },
   verify: async (context) => {
     const member = memberOf(context)
     const { name, unit } = member.spec
-    const lacks = lacksIn(await must(context, member, lookForFiles(member.spec)))
+    const lacks = lacksIn(await runOk(context, member, findFiles(member.spec)))
     if (!(await isHeldOrHasTo(context))) return done({ isHeld: false, lacks })
     await mustHold(context)
-    const state = readUnit(await must(context, member, showUnit(unit)))
+    const state = readUnit(await runOk(context, member, showUnit(unit)))
     if (!state.dropIns.includes(permitDropInPath(member.spec)) || state.needsReload)
       return notYet(`${name}: systemd has not read what keeps ${unit} from being started`)
     return isUp(state) ? notYet(`${name}: ${unit} is ${state.active}`) : done({ isHeld: true, lacks })
@@ -49,13 +49,13 @@ export const holdMember: Step<'holdMember', RepairFacts> = {
   keepsJournal: 'first',
 }
 
-/** Lays a node like the others' on a machine without one; it cannot start before the hold. */
-async function layWhereBare(context: RepairContext): Promise<void> {
+/** Installs a node like the others' on a machine without one; it cannot start before the hold. */
+async function installWhereBare(context: RepairContext): Promise<void> {
   const member = memberOf(context)
-  const { load } = readUnit(await must(context, member, showUnit(member.spec.unit)))
+  const { load } = readUnit(await runOk(context, member, showUnit(member.spec.unit)))
   if (load === 'loaded') return
-  await layMember(context, withoutMember(context).source, member)
-  await must(context, member, mergeDropIn(member))
+  await installMember(context, withoutMember(context).source, member)
+  await runOk(context, member, mergeDropIn(member))
 }
 
 /** A member that only needs a start needs no hold, unless an earlier repair left one. */
@@ -74,14 +74,14 @@ done < "$1"`,
       permitDropInPath(spec),
     ),
   )
-  return must(context, { spec, remote }, read)
+  return runOk(context, { spec, remote }, read)
 }
 
 /** Throws EvhaError 'locked' unless this run holds the member. */
 export async function mustHold(context: RepairContext): Promise<void> {
   const member = memberOf(context)
   const holder = await holderOf(context, member)
-  if (!context.onPaper && holder !== context.run) throw heldByOther(member, holder)
+  if (!context.dryRun && holder !== context.run) throw heldByOther(member, holder)
 }
 
 const heldByOther = ({ spec: { name } }: Host, holder: string) =>

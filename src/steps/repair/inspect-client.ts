@@ -4,7 +4,7 @@ import { clusterOf } from '../shared/cluster/found.ts'
 import { askClient, silence } from '../shared/evm/client-state.ts'
 import { clientOn, executionOn } from '../shared/evm/execution.ts'
 import type { Host } from '../shared/step.ts'
-import type { ClientLook } from './client-diagnosis.ts'
+import type { ClientInspection } from './client-diagnosis.ts'
 import type { RepairFacts } from './facts.ts'
 import { othersOf, type RepairContext } from './sides.ts'
 
@@ -12,11 +12,11 @@ import { othersOf, type RepairContext } from './sides.ts'
 const timeoutMs = 3_000
 
 /** Compares the client of a member with a good member's; null on a chain without clients. Reads only. */
-export async function lookAtClient(
+export async function inspectClient(
   context: RepairContext,
   host: Host,
   found: RepairFacts['check'],
-): Promise<ClientLook | null> {
+): Promise<ClientInspection | null> {
   const rpc = clientIn(context, host, found)
   if (found.execution === undefined) return null
   const { latest } = await askClient(context, rpc, 0)

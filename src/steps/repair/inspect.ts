@@ -7,18 +7,18 @@ import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { firstOther } from '../shared/chain/first-other.ts'
 import { hashAt, heightOf } from '../shared/chain/head.ts'
 import { clusterOf } from '../shared/cluster/found.ts'
-import { untilWhole } from '../shared/cluster/healthy.ts'
+import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { lockDir } from '../shared/host/files/tree.ts'
 import { raftMembers } from '../shared/host/members.ts'
 import { highestInRaftLogOf } from '../shared/host/raft-heights.ts'
 import { eventsOfUnit } from '../shared/host/systemd/log.ts'
 import { readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
 import { configPath, genesisPath, nodeKeyPath, signerPath } from '../shared/host/systemd/unit-files.ts'
-import { must } from '../shared/run-command.ts'
+import { runOk } from '../shared/run-command.ts'
 import type { Host } from '../shared/step.ts'
-import type { MemberLook } from './diagnose.ts'
+import type { RepairInspection } from './diagnose.ts'
 import type { Cure, RepairFacts } from './facts.ts'
-import { lookAtClient } from './inspect-client.ts'
+import { inspectClient } from './inspect-client.ts'
 import { clientMarkPath, markPath } from './own-store.ts'
 import { othersOf, type RepairContext } from './sides.ts'
 
@@ -26,7 +26,7 @@ import { othersOf, type RepairContext } from './sides.ts'
 const comesInMs = 35_000
 
 /** Prints the names of missing files without which a member cannot start. */
-export const lookForFiles = (spec: NodeSpec) =>
+export const findFiles = (spec: NodeSpec) =>
   reads(
     'look for its configuration, store and Raft directory',
     sh(
@@ -50,14 +50,14 @@ export function lacksIn(printed: string): Cure {
   return absent.every((one) => one === 'raft') ? 'raft' : 'store'
 }
 
-/** Looks at the member that is out; reads only. `found` is the cluster of the others. */
+/** Inspects the member that is out; reads only. `found` is the cluster of the others. */
 export async function inspectDamage(
   context: RepairContext,
   host: Host,
   found: RepairFacts['check'],
-): Promise<MemberLook> {
-  const unit = readUnit(await must(context, host, showUnit(host.spec.unit)))
-  const absent = (await must(context, host, lookForFiles(host.spec))).split('\n').filter(Boolean)
+): Promise<RepairInspection> {
+  const unit = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
+  const absent = (await runOk(context, host, findFiles(host.spec))).split('\n').filter(Boolean)
   const events = sinceWorking(await eventsOfUnit(context, host))
   const words = lastFatalError(events)
   const isIn = unit.active === 'active' && words === '' && (await comesIn(context, host, found))
@@ -73,7 +73,7 @@ export async function inspectDamage(
     words,
     height: running ?? (await lastHeight(context, host, events)),
     differsAt: running === null ? null : await differsAt(context, host, Math.min(running, found.head)),
-    client: await lookAtClient(context, host, found),
+    client: await inspectClient(context, host, found),
     isIn,
   }
 }
@@ -110,7 +110,9 @@ async function lastHeight(
 async function comesIn(context: RepairContext, host: Host, found: RepairFacts['check']): Promise<boolean> {
   const nodes = [...othersOf(context), host]
   try {
-    await untilWhole(context, clusterOf({ nodes, quorum: context.quorum }, found), { timeoutMs: comesInMs })
+    await waitUntilHealthy(context, clusterOf({ nodes, quorum: context.quorum }, found), {
+      timeoutMs: comesInMs,
+    })
     return true
   } catch (thrown) {
     // The other looks find the reason.

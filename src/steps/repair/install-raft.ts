@@ -1,7 +1,7 @@
 import { readStamp } from '../shared/host/files/stamp.ts'
 import { bootstrapAgain, stampOf } from '../shared/member/trial/smoke.ts'
 import type { TrialContext } from '../shared/member/trial/trial.ts'
-import { must } from '../shared/run-command.ts'
+import { runOk } from '../shared/run-command.ts'
 import { done, notYet, type Step } from '../shared/step.ts'
 import type { RepairFacts } from './facts.ts'
 import { mustHold } from './hold.ts'
@@ -17,7 +17,7 @@ const onTrial = ({ facts, ...context }: RepairContext): TrialContext => ({
  * Makes a new Raft directory that names all members, out of reach of the others (node.md: Late joiner). It has no
  * entries, so the node wins no election before the leader has updated it.
  */
-export const layRaft: Step<'layRaft', RepairFacts> = {
+export const installRaft: Step<'layRaft', RepairFacts> = {
   name: 'layRaft',
   plan: (context) => [
     `${memberOf(context).spec.name}: set its Raft directory aside, start the node's unit on an empty home in a private network until a new one names all members, then stop it`,
@@ -26,14 +26,14 @@ export const layRaft: Step<'layRaft', RepairFacts> = {
   apply: async (context) => {
     const member = memberOf(context)
     const trial = onTrial(context)
-    if ((await must(context, member, readStamp(member.spec))) !== stampOf(trial))
+    if ((await runOk(context, member, readStamp(member.spec))) !== stampOf(trial))
       await bootstrapAgain(trial, member)
     return undefined
   },
   verify: async (context) => {
     const member = memberOf(context)
     const stamp = stampOf(onTrial(context))
-    return (await must(context, member, readStamp(member.spec))) === stamp
+    return (await runOk(context, member, readStamp(member.spec))) === stamp
       ? done({ stamp })
       : notYet(`${member.spec.name}: its new Raft directory does not name the members yet`)
   },

@@ -1,12 +1,12 @@
 import { clusterOf } from '../shared/cluster/found.ts'
 import { clientCopy } from '../shared/evm/client-copy/copy.ts'
 import { copiedClientOf } from '../shared/evm/client-copy/place.ts'
-import { lookAtRest, whyNotCopied } from '../shared/evm/client-copy/rest.ts'
+import { inspectRest, whyNotCopied } from '../shared/evm/client-copy/rest.ts'
 import { endFullNode } from '../shared/evm/warm-up/commands.ts'
 import { warmUp } from '../shared/evm/warm-up/warm-up.ts'
 import type { Facts } from '../shared/facts.ts'
 import { startAgain } from '../shared/host/systemd/systemd.ts'
-import { must, stuck, until } from '../shared/run-command.ts'
+import { runOk, stuck, until } from '../shared/run-command.ts'
 import { fact, type Host, type StepContext } from '../shared/step.ts'
 import { clientPlace, setClientAside } from './client-aside.ts'
 import type { ClientNeed } from './client-diagnosis.ts'
@@ -36,7 +36,7 @@ export async function copySource(context: RepairContext, found: RepairFacts['che
   for (const host of others) {
     const dir = host.spec.execution?.copyFrom
     if (dir === undefined) continue
-    const rest = await lookAtRest(scene(context, found, host), host, dir)
+    const rest = await inspectRest(scene(context, found, host), host, dir)
     if (whyNotCopied(dir, rest) === '') return host
   }
   return null
@@ -53,7 +53,7 @@ export async function leadClient(
   const led = scene(context, found, good)
   const place = clientPlace(spec)
   if (need !== 'lead' && place !== null) {
-    await must(context, member, setClientAside(spec, place, context.run))
+    await runOk(context, member, setClientAside(spec, place, context.run))
     await clientAnswers(context, found)
     if (need === 'copy') await clientCopy.begin(led)
   }
@@ -76,7 +76,7 @@ export async function endLeading(context: RepairContext, found: RepairFacts['che
 export async function endFullNodeOf(context: RepairContext): Promise<void> {
   if (fact(context, 'check').execution === undefined) return
   const member = memberOf(context)
-  await must(context, member, endFullNode(member.spec, 'stop'))
+  await runOk(context, member, endFullNode(member.spec, 'stop'))
 }
 
 /** Starts the client through its unit in the runbook and waits until it answers. */
@@ -84,14 +84,14 @@ export async function startClient(context: RepairContext, found: RepairFacts['ch
   const member = memberOf(context)
   const { unit } = member.spec.execution ?? {}
   if (unit === undefined) return
-  await must(context, member, startAgain(unit))
+  await runOk(context, member, startAgain(unit))
   await clientAnswers(context, found)
 }
 
 async function clientAnswers(context: RepairContext, found: RepairFacts['check']): Promise<void> {
   const member = memberOf(context)
   const { name, execution } = member.spec
-  const waits = { timeoutMs: upTimeoutMs, everyMs: 500, onPaper: true }
+  const waits = { timeoutMs: upTimeoutMs, everyMs: 500, dryRun: true }
   const answers = await until(context, waits, async () =>
     (await clientIn(context, member, found)?.head())?.kind === 'ok' ? true : null,
   )

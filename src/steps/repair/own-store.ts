@@ -41,11 +41,11 @@ export const markOld = (spec: NodeSpec, run: string): Command =>
   )
 
 /** The parts that a repair replaces. */
-export type Through = 'store' | 'client'
-const throughLine = (what: Through, run: string) => `through ${what} ${run}`
+export type ReplacedPart = 'store' | 'client'
+const throughLine = (what: ReplacedPart, run: string) => `through ${what} ${run}`
 
 /** The copy is complete, so the node may open the store. */
-export const unmark = (spec: NodeSpec, what: Through, run: string): Command =>
+export const unmark = (spec: NodeSpec, what: ReplacedPart, run: string): Command =>
   changes(
     'note that the copy is whole',
     script(
@@ -87,7 +87,7 @@ export interface StoreMark {
 }
 
 /** Whether the run has finished this part. */
-export function markIn(printed: string, what: Through, run: string): StoreMark {
+export function markIn(printed: string, what: ReplacedPart, run: string): StoreMark {
   const lines = printed.split('\n')
   const keptAt = lines.find((line) => line.startsWith('kept '))?.slice(5) ?? ''
   if (lines.includes('half')) return { lacks: 'the copy of the store is not whole', keptAt }

@@ -1,7 +1,7 @@
 import { fileExists } from '../shared/host/files/swap.ts'
 import { permitDropInPath } from '../shared/host/systemd/unit-files.ts'
 import { endTrials } from '../shared/member/trial/trial.ts'
-import { must } from '../shared/run-command.ts'
+import { runOk } from '../shared/run-command.ts'
 import { done, fact, type Step } from '../shared/step.ts'
 import { clientHoldPath, clientPlace } from './client-aside.ts'
 import { endCopy } from './copy-store.ts'
@@ -22,8 +22,8 @@ export const letGo: Step<'letGo', RepairFacts> = {
       if (cure === 'client' && (await holderOf(context, member)) === context.run)
         await endLeading(context, fact(context, 'check'))
       await endCopy(context)
-      await must(context, member, endTrials(member.spec))
-      await must(context, member, forgetThrough(member.spec))
+      await runOk(context, member, endTrials(member.spec))
+      await runOk(context, member, forgetThrough(member.spec))
     }
     return undefined
   },
@@ -35,7 +35,7 @@ const wasTouched = ({ facts }: RepairContext) => facts.holdMember !== undefined 
 async function leftOn(context: RepairContext): Promise<string[]> {
   const member = memberOf(context)
   const { spec } = member
-  const { keptAt } = markIn(await must(context, member, readMark(spec, context.run)), 'store', context.run)
+  const { keptAt } = markIn(await runOk(context, member, readMark(spec, context.run)), 'store', context.run)
   const client = clientPlace(spec)
   const isClientHeld = client !== null && (await fileExists(context, member, clientHoldPath(spec, client)))
   const clientAt = context.facts.healClient?.keptAt ?? ''

@@ -1,7 +1,7 @@
 import { heightOf } from '../shared/chain/head.ts'
 import { allowRaft } from '../shared/host/fence/permits.ts'
 import { killForGood, readUnit, showUnit, startAgain } from '../shared/host/systemd/systemd.ts'
-import { must } from '../shared/run-command.ts'
+import { runOk } from '../shared/run-command.ts'
 import { done, fact, notYet, type Step } from '../shared/step.ts'
 import type { RepairFacts } from './facts.ts'
 import { holderOf, mustHold, release } from './hold.ts'
@@ -12,7 +12,7 @@ export const startMember: Step<'startMember', RepairFacts> = {
   name: 'startMember',
   plan: (context) => [`${memberOf(context).spec.name}: enable its unit and start it`],
   precheck: async (context) => {
-    // Without replaced files there is no hold of this run, but another run may have laid its own.
+    // Without replaced files there is no hold of this run, but another run may have installed its own.
     if ((await holderOf(context, memberOf(context))) !== '') await mustHold(context)
   },
   apply: async (context) => {
@@ -20,19 +20,19 @@ export const startMember: Step<'startMember', RepairFacts> = {
     const { unit } = member.spec
     if (fact(context, 'weighRepair').client === 'start') await startClient(context, fact(context, 'check'))
     await endFullNodeOf(context)
-    await must(context, member, release(member.spec))
-    await must(context, member, allowRaft(member.spec))
-    const { active } = readUnit(await must(context, member, showUnit(unit)))
+    await runOk(context, member, release(member.spec))
+    await runOk(context, member, allowRaft(member.spec))
+    const { active } = readUnit(await runOk(context, member, showUnit(unit)))
     // A hanging process reacts to nothing but SIGKILL.
     if (active === 'active' && (await heightOf(context, member)) === null)
-      await must(context, member, killForGood(unit))
-    await must(context, member, startAgain(unit))
+      await runOk(context, member, killForGood(unit))
+    await runOk(context, member, startAgain(unit))
     return undefined
   },
   verify: async (context) => {
     const member = memberOf(context)
     const { active, unitFileState, invocation } = readUnit(
-      await must(context, member, showUnit(member.spec.unit)),
+      await runOk(context, member, showUnit(member.spec.unit)),
     )
     if (unitFileState === 'disabled') return notYet(`${member.spec.name}: ${member.spec.unit} is disabled`)
     // systemd restarts a node that ends at once; the next step reads its log.

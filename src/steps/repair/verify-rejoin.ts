@@ -1,10 +1,10 @@
 import { clusterOf } from '../shared/cluster/found.ts'
-import { untilWhole } from '../shared/cluster/healthy.ts'
+import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { isIn, probeMember, readLastFatalError } from '../shared/cluster/members.ts'
 import { backTimeoutMs, failedStartsMax } from '../shared/cluster/start.ts'
 import { readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
-import { must, until } from '../shared/run-command.ts'
-import { done, fact, looksOnly, type Step } from '../shared/step.ts'
+import { runOk, until } from '../shared/run-command.ts'
+import { done, fact, readsOnly, type Step } from '../shared/step.ts'
 import type { RepairFacts } from './facts.ts'
 import { differsAt } from './inspect.ts'
 import { memberOf, othersOf, type RepairContext } from './sides.ts'
@@ -12,7 +12,7 @@ import { memberOf, othersOf, type RepairContext } from './sides.ts'
 export const seeBack: Step<'seeBack', RepairFacts> = {
   name: 'seeBack',
   plan: (context) => [`wait until ${memberOf(context).spec.name} votes and has every block`],
-  ...looksOnly,
+  ...readsOnly,
   verify: async (context) => {
     const member = memberOf(context)
     const tried = [...(context.facts.seeBack?.tried ?? []), fact(context, 'weighRepair').cure]
@@ -23,7 +23,7 @@ export const seeBack: Step<'seeBack', RepairFacts> = {
     }
     const nodes = [...othersOf(context), member]
     const cluster = clusterOf({ nodes, quorum: context.quorum }, fact(context, 'check'))
-    const { voting, head } = await untilWhole(context, cluster, { timeoutMs: backTimeoutMs })
+    const { voting, head } = await waitUntilHealthy(context, cluster, { timeoutMs: backTimeoutMs })
     return done({ isBack: true, why: '', tried, voting, head })
   },
 }
@@ -32,7 +32,7 @@ export const seeBack: Step<'seeBack', RepairFacts> = {
 async function whyNotUp(context: RepairContext): Promise<string> {
   const member = memberOf(context)
   const begun = new Set<string>()
-  const why = await until(context, { timeoutMs: backTimeoutMs, everyMs: 250, onPaper: '' }, async () => {
+  const why = await until(context, { timeoutMs: backTimeoutMs, everyMs: 250, dryRun: '' }, async () => {
     const seen = await probeMember(context, member)
     if (seen.unit === null) return null
     const { active, invocation } = seen.unit
@@ -42,7 +42,7 @@ async function whyNotUp(context: RepairContext): Promise<string> {
     }
     if (active !== 'active') begun.add(invocation)
     if (active !== 'failed' && begun.size < failedStartsMax) return null
-    const unit = readUnit(await must(context, member, showUnit(member.spec.unit)))
+    const unit = readUnit(await runOk(context, member, showUnit(member.spec.unit)))
     return (await readLastFatalError(context, member, unit)) || `it ended ${begun.size} times`
   })
   return why ?? 'its RPC does not answer'

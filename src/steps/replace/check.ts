@@ -12,8 +12,8 @@ import { configOn, readNodeFiles } from '../shared/host/systemd/started-node.ts'
 import { isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
 import { bareHostFindings, p2pPortOf } from '../shared/preflight/bare-host.ts'
 import { linkFindings } from '../shared/preflight/links.ts'
-import { must, onEach } from '../shared/run-command.ts'
-import { done, type Host, looksOnly, type Step } from '../shared/step.ts'
+import { onEach, runOk } from '../shared/run-command.ts'
+import { done, type Host, readsOnly, type Step } from '../shared/step.ts'
 import { changeTo, refuseLeaversUp } from './change.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { newClientFindings } from './new-clients.ts'
@@ -24,7 +24,7 @@ export const check: Step<'check', ReplaceFacts> = {
   plan: ({ nodes }) => [
     `compare the members of the cluster with the ${nodes.length} nodes of the runbook, and look at the hosts of those that are new; nothing is changed`,
   ],
-  ...looksOnly,
+  ...readsOnly,
   verify: async (context) => {
     const { source, nodes } = context
     const before = await membersNow(context)
@@ -51,7 +51,7 @@ export const check: Step<'check', ReplaceFacts> = {
     const [links, ...findings] = await Promise.all([
       linkFindings(context, ({ spec }) => p2pPortOf(spec)),
       newClientFindings(context, coming, found),
-      ...coming.map((host) => lookAtNew(context, host, found)),
+      ...coming.map((host) => inspectNew(context, host, found)),
     ])
     refuseBlocked([...links, ...findings.flat()], true)
     return done(found)
@@ -62,7 +62,7 @@ export const check: Step<'check', ReplaceFacts> = {
 async function membersNow(context: ReplaceContext): Promise<readonly string[]> {
   const { source } = context
   const { name, unit } = source.spec
-  const state = readUnit(await must(context, source, showUnit(unit)))
+  const state = readUnit(await runOk(context, source, showUnit(unit)))
   if (!isUp(state))
     throw blocked(
       `${name} does not run, and the runbook has it as \`source\``,
@@ -72,7 +72,7 @@ async function membersNow(context: ReplaceContext): Promise<readonly string[]> {
   return membersIn(raft)
 }
 
-async function lookAtNew(
+async function inspectNew(
   context: ReplaceContext,
   host: Host,
   { passphraseFile, user }: Pick<ReplaceFacts['check'], 'passphraseFile' | 'user'>,

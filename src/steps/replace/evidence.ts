@@ -1,10 +1,10 @@
 import { boundDigest } from '../shared/approval-digest.ts'
 import { clusterOf } from '../shared/cluster/found.ts'
-import { untilWhole } from '../shared/cluster/healthy.ts'
+import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { leadsInWords } from '../shared/cluster/who-leads.ts'
 import { raftMembers } from '../shared/host/members.ts'
 import { stuck } from '../shared/run-command.ts'
-import { done, fact, looksOnly, type Step } from '../shared/step.ts'
+import { done, fact, readsOnly, type Step } from '../shared/step.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { hostsThat } from './switch/sides.ts'
 
@@ -13,10 +13,10 @@ const wholeTimeoutMs = 60_000
 /** After this many returns, the switch would only go back again. */
 const timesMax = 3
 
-export const weighReplace: Step<'weighReplace', ReplaceFacts> = {
+export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
   name: 'weighReplace',
   plan: () => ['see once more that every member that stays votes, and show who comes and who leaves'],
-  ...looksOnly,
+  ...readsOnly,
   verify: async (context) => {
     const { comes, leaves, stays } = fact(context, 'check')
     const { times = 0 } = context.facts.settle ?? {}
@@ -29,7 +29,7 @@ export const weighReplace: Step<'weighReplace', ReplaceFacts> = {
       { nodes: hostsThat(context, 'stays'), quorum: context.quorum },
       fact(context, 'check'),
     )
-    const { leader, head } = await untilWhole(context, cluster, { timeoutMs: wholeTimeoutMs })
+    const { leader, head } = await waitUntilHealthy(context, cluster, { timeoutMs: wholeTimeoutMs })
     return done({
       digest: boundDigest({
         runbook: context.runbook.digest,

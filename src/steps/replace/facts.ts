@@ -1,6 +1,6 @@
 import type { FoundCluster } from '../shared/cluster/found.ts'
 import type { CopyFacts } from '../shared/copy/store-list.ts'
-import type { Weighed } from '../shared/facts.ts'
+import type { GateEvidence } from '../shared/facts.ts'
 
 /** The members before and after, by their names in the runbook. */
 export interface Change {
@@ -17,7 +17,7 @@ export interface ReplaceFacts extends CopyFacts {
   layNew: { readonly laid: readonly string[] }
   copyStore: { readonly bytes: number }
   stageMembers: { readonly stamp: string }
-  weighReplace: Weighed
+  weighReplace: GateEvidence
   /** The epoch in which the dead-man switches were armed. */
   arm: { readonly epoch: number }
   stopMembers: {

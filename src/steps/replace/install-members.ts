@@ -3,13 +3,13 @@ import { digests, readDigests } from '../shared/host/files/files.ts'
 import { noteAbsent } from '../shared/host/files/made.ts'
 import { serviceUser } from '../shared/host/service-user.ts'
 import { configPath, genesisPath, signerPath, unitPath } from '../shared/host/systemd/unit-files.ts'
-import { layMember } from '../shared/member/install-member.ts'
-import { must, onEach } from '../shared/run-command.ts'
+import { installMember } from '../shared/member/install-member.ts'
+import { onEach, runOk } from '../shared/run-command.ts'
 import { done, notYet, type Step } from '../shared/step.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { hostsThat } from './switch/sides.ts'
 
-export const layNew: Step<'layNew', ReplaceFacts> = {
+export const installMembers: Step<'layNew', ReplaceFacts> = {
   name: 'layNew',
   plan: ({ source }) => [
     `claim ${source.spec.name} for this run`,
@@ -18,8 +18,8 @@ export const layNew: Step<'layNew', ReplaceFacts> = {
   apply: async (context) => {
     await claimSource(context, context.source)
     await onEach(hostsThat(context, 'comes'), async (host) => {
-      await must(context, host, noteAbsent(host.spec, serviceUser(context, host.spec)))
-      await layMember(context, context.source, host)
+      await runOk(context, host, noteAbsent(host.spec, serviceUser(context, host.spec)))
+      await installMember(context, context.source, host)
     })
     return undefined
   },
@@ -28,7 +28,7 @@ export const layNew: Step<'layNew', ReplaceFacts> = {
     for (const host of coming) {
       const { spec } = host
       const paths = [unitPath(spec), signerPath(spec), genesisPath(spec), configPath(spec)]
-      const there = readDigests(await must(context, host, digests(paths)))
+      const there = readDigests(await runOk(context, host, digests(paths)))
       const absent = paths.find((path) => !there.has(path))
       if (absent !== undefined) return notYet(`${spec.name}: ${absent} is not there yet`)
     }

@@ -1,6 +1,6 @@
 import { blocksBetween, longestGapMs } from '../shared/chain/blocks.ts'
 import { clusterOf } from '../shared/cluster/found.ts'
-import { untilWhole, wholeWithin } from '../shared/cluster/healthy.ts'
+import { healthyWithin, waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { copyRunning, goodFollower } from '../shared/copy/copy-running.ts'
 import { endDeadMan } from '../shared/dead-man/commands.ts'
 import { removeFullNode } from '../shared/evm/warm-up/end.ts'
@@ -9,7 +9,7 @@ import { readStamp } from '../shared/host/files/stamp.ts'
 import { isUp, readUnit, showUnit, startAgain } from '../shared/host/systemd/systemd.ts'
 import { bootstrapAgain, stampOf } from '../shared/member/trial/smoke.ts'
 import type { TrialContext } from '../shared/member/trial/trial.ts'
-import { must, onEach, stuck } from '../shared/run-command.ts'
+import { onEach, runOk, stuck } from '../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, waitFor } from '../shared/step.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { warmUpScene } from './new-clients.ts'
@@ -44,7 +44,7 @@ export const joinRest: Step<'joinRest', ReplaceFacts> = {
     if (left.length > 0)
       return notYet(`${left.join(', ')}: the Raft directory with the new list is not in place yet`)
     const timeoutMs = waitFor(measured, wholeTimeoutMs)
-    const whole = await wholeWithin(context, clusterWith(context), { timeoutMs })
+    const whole = await healthyWithin(context, clusterWith(context), { timeoutMs })
     if (typeof whole === 'string') return notYet(whole)
     const { leader, voting, head } = whole
     const blocks = await blocksBetween(context, context.source, height, Math.min(head, height + 2))
@@ -59,7 +59,7 @@ const clusterWith = (context: ReplaceContext) => clusterOf(context, fact(context
 async function isIn(context: ReplaceContext, host: Host): Promise<boolean> {
   const { spec } = host
   if (hostsThat(context, 'stays').includes(host)) return (await sidesOf(context))[spec.name] === 'over'
-  return isUp(readUnit(await must(context, host, showUnit(spec.unit))))
+  return isUp(readUnit(await runOk(context, host, showUnit(spec.unit))))
 }
 
 /**
@@ -78,15 +78,15 @@ async function endWarmUp(context: ReplaceContext, late: readonly Host[]): Promis
 async function join(context: ReplaceContext, host: Host): Promise<void> {
   const { spec } = host
   if (hostsThat(context, 'stays').includes(host)) {
-    await must(context, host, endDeadMan(spec))
-    await must(context, host, takeNext(spec))
+    await runOk(context, host, endDeadMan(spec))
+    await runOk(context, host, takeNext(spec))
     return
   }
   // Nothing of it is staged: it is tried as the member that it will be.
   const scene: TrialContext = { ...context, facts: { check: fact(context, 'check'), startRest: {} } }
-  if ((await must(context, host, readStamp(spec))) !== stampOf(scene)) await bootstrapAgain(scene, host)
-  await must(context, host, allowRaft(spec))
-  await must(context, host, startAgain(spec.unit))
+  if ((await runOk(context, host, readStamp(spec))) !== stampOf(scene)) await bootstrapAgain(scene, host)
+  await runOk(context, host, allowRaft(spec))
+  await runOk(context, host, startAgain(spec.unit))
 }
 
 /** Those that waited with the old list have everything but the new one. All others have to be in: each is away for a moment. */
@@ -94,7 +94,7 @@ async function takeLastList(context: ReplaceContext): Promise<void> {
   const sides = await sidesOf(context)
   for (const host of hostsThat(context, 'stays')) {
     if (sides[host.spec.name] !== 'waits') continue
-    await untilWhole(context, clusterWith(context), { timeoutMs: wholeTimeoutMs })
-    await must(context, host, takeNext(host.spec))
+    await waitUntilHealthy(context, clusterWith(context), { timeoutMs: wholeTimeoutMs })
+    await runOk(context, host, takeNext(host.spec))
   }
 }

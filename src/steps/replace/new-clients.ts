@@ -5,7 +5,7 @@ import { type Finding, toldOf } from '../shared/finding.ts'
 import { clientCopyFindings } from '../shared/preflight/clients/client-copy-findings.ts'
 import { clientFindings } from '../shared/preflight/clients/client-findings.ts'
 import { copiedOver } from '../shared/preflight/clients/execution-findings.ts'
-import { lookAtExecution } from '../shared/preflight/clients/inspect-execution.ts'
+import { inspectExecution } from '../shared/preflight/clients/inspect-execution.ts'
 import { fact, type Host, type StepContext } from '../shared/step.ts'
 import { hostsThat, type ReplaceContext } from './switch/sides.ts'
 
@@ -19,12 +19,12 @@ export async function newClientFindings(
   const { source } = context
   const chain = { sourceClient: clientOn(source, execution), head }
   const look = (host: Host) =>
-    lookAtExecution(context, host, clientOn(host, execution), chain, host.spec.user ?? user)
-  const [here, ...looks] = await Promise.all([source, ...coming].map(look))
+    inspectExecution(context, host, clientOn(host, execution), chain, host.spec.user ?? user)
+  const [here, ...inspections] = await Promise.all([source, ...coming].map(look))
   const scene = { ...context, peers: coming }
   const found = [
-    ...looks.flatMap((one) => clientFindings(copiedOver(scene, one), here ?? null, head)),
-    ...(await clientCopyFindings(scene, (_, lookThere) => lookThere())),
+    ...inspections.flatMap((one) => clientFindings(copiedOver(scene, one), here ?? null, head)),
+    ...(await clientCopyFindings(scene, (_, inspectRemotely) => inspectRemotely())),
   ]
   const idle = new Set(coming.map(({ spec }) => spec.name))
   return found.map((one) => toldOf(one, idle))

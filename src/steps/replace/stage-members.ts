@@ -5,7 +5,7 @@ import { raftUnit } from '../../evnode/unit/raft.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { makeDirs } from '../shared/host/files/files.ts'
-import { layInOrder } from '../shared/host/files/install-file.ts'
+import { installInOrder } from '../shared/host/files/install-file.ts'
 import { readStamp } from '../shared/host/files/stamp.ts'
 import { raftMembers } from '../shared/host/members.ts'
 import { serviceUser } from '../shared/host/service-user.ts'
@@ -13,21 +13,21 @@ import { readNodeFiles } from '../shared/host/systemd/started-node.ts'
 import { staged } from '../shared/host/systemd/unit-files.ts'
 import { bootstrapAgain, stampOf } from '../shared/member/trial/smoke.ts'
 import type { TrialContext } from '../shared/member/trial/trial.ts'
-import { must, onEach } from '../shared/run-command.ts'
+import { onEach, runOk } from '../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../shared/step.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { nextPlace, sparePlace, switchFiles } from './next.ts'
 import { hostsThat, type ReplaceContext, waitingIn } from './switch/sides.ts'
 
 /** A Raft directory for the switch, and the members that it names. */
-interface Wanted {
+interface WantedRaftDir {
   readonly place: NodeSpec
   readonly runbook: LoadedRunbook
   /** The node's own name in it. */
   readonly nodeId: string
 }
 
-function wantedOn(context: ReplaceContext, host: Host): readonly Wanted[] {
+function wantedOn(context: ReplaceContext, host: Host): readonly WantedRaftDir[] {
   const { runbook, source } = context
   const { name } = host.spec
   const next = { place: nextPlace(host.spec), runbook, nodeId: name }
@@ -53,7 +53,7 @@ function oldNodes(context: ReplaceContext): NodeSpec[] {
  * Tries each member that stays like the live sequencer of a migration: beside the running one, with its own home and in
  * a private network.
  */
-const beside = (context: ReplaceContext, { remote }: Host, { place, runbook }: Wanted) => {
+const beside = (context: ReplaceContext, { remote }: Host, { place, runbook }: WantedRaftDir) => {
   const source = { spec: place, remote }
   const scene: TrialContext = { ...context, runbook, source, facts: { check: fact(context, 'check') } }
   return { source, scene }
@@ -68,8 +68,8 @@ export const stageMembers: Step<'stageMembers', ReplaceFacts> = {
     await onEach(hostsThat(context, 'stays'), async (host) => {
       for (const wanted of wantedOn(context, host)) {
         const { source, scene } = beside(context, host, wanted)
-        await layNext(context, host, wanted)
-        if ((await must(context, host, readStamp(source.spec))) !== stampOf(scene))
+        await installNext(context, host, wanted)
+        if ((await runOk(context, host, readStamp(source.spec))) !== stampOf(scene))
           await bootstrapAgain(scene, source)
       }
     })
@@ -81,7 +81,7 @@ export const stageMembers: Step<'stageMembers', ReplaceFacts> = {
       for (const wanted of wantedOn(context, host)) {
         const { source, scene } = beside(context, host, wanted)
         stamp = stampOf(scene)
-        if ((await must(context, host, readStamp(source.spec))) !== stamp)
+        if ((await runOk(context, host, readStamp(source.spec))) !== stamp)
           return notYet(`${host.spec.name}: its next Raft directory does not name the members yet`)
       }
     return done({ stamp })
@@ -90,13 +90,13 @@ export const stageMembers: Step<'stageMembers', ReplaceFacts> = {
 }
 
 /**
- * Lays the live configuration with the new list, and once more for the trial, which has its own directory and perhaps
+ * Installs the live configuration with the new list, and once more for the trial, which has its own directory and perhaps
  * its own list.
  */
-async function layNext(
+async function installNext(
   context: ReplaceContext,
   host: Host,
-  { place, runbook, nodeId }: Wanted,
+  { place, runbook, nodeId }: WantedRaftDir,
 ): Promise<void> {
   const { spec } = host
   const owner = serviceUser(context, spec)
@@ -110,8 +110,8 @@ async function layNext(
     ...raftDirAt(place),
     ...named(nodeId),
   }
-  await must(context, host, makeDirs('0755', '', [spec.paths.evha, place.paths.evha]))
-  await layInOrder(context, host, [
+  await runOk(context, host, makeDirs('0755', '', [spec.paths.evha, place.paths.evha]))
+  await installInOrder(context, host, [
     {
       path: staged(place).config,
       text: new Secret(mergeConfig(configText, trial).text),

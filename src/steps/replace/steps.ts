@@ -1,9 +1,9 @@
 import type { StepsOf } from '../shared/step.ts'
 import { check } from './check.ts'
 import { copyStore } from './copy-store.ts'
-import { weighReplace } from './evidence.ts'
+import { collectReplaceEvidence } from './evidence.ts'
 import type { ReplaceFacts } from './facts.ts'
-import { layNew } from './install-members.ts'
+import { installMembers } from './install-members.ts'
 import { joinRest } from './join-rest.ts'
 import { stageMembers } from './stage-members.ts'
 import { arm } from './switch/arm.ts'
@@ -17,10 +17,10 @@ import { seeNew } from './verify-cluster.ts'
 
 export const replaceSteps: StepsOf<ReplaceFacts> = {
   check,
-  layNew,
+  layNew: installMembers,
   copyStore,
   stageMembers,
-  weighReplace,
+  weighReplace: collectReplaceEvidence,
   arm,
   stopMembers,
   startWaiting,

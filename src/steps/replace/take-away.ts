@@ -8,7 +8,7 @@ import { reloadUnits } from '../shared/host/systemd/systemd.ts'
 import { whoDrives } from '../shared/host/who.ts'
 import { bareAgain } from '../shared/member/restore-host.ts'
 import { endTrials } from '../shared/member/trial/trial.ts'
-import { ask, must, onEach } from '../shared/run-command.ts'
+import { onEach, runCommand, runOk } from '../shared/run-command.ts'
 import { done, notYet, type Step } from '../shared/step.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { warmUpScene } from './new-clients.ts'
@@ -23,12 +23,13 @@ export const takeAway: Step<'takeAway', ReplaceFacts> = {
   apply: async (context) => {
     const { source, run } = context
     // The hosts were cleaned up before, and another run works there now.
-    if ((await ask(context, source, claim(source.spec, run, whoDrives()))).exitCode !== 0) return undefined
+    if ((await runCommand(context, source, claim(source.spec, run, whoDrives()))).exitCode !== 0)
+      return undefined
     await onEach(hostsThat(context, 'stays'), async (host) => {
-      await must(context, host, endTrials(nextPlace(host.spec)))
-      await must(context, host, removeDeadMan(host.spec))
-      await must(context, host, remove('remove what was laid ready', [nextDir(host.spec)]))
-      await must(context, host, reloadUnits())
+      await runOk(context, host, endTrials(nextPlace(host.spec)))
+      await runOk(context, host, removeDeadMan(host.spec))
+      await runOk(context, host, remove('remove what was laid ready', [nextDir(host.spec)]))
+      await runOk(context, host, reloadUnits())
     })
     const warming = warmUpScene(context)
     if (warming !== null) {
@@ -36,7 +37,7 @@ export const takeAway: Step<'takeAway', ReplaceFacts> = {
       await clientCopy.undo(warming)
     }
     await bareAgain(context, hostsThat(context, 'comes'))
-    await must(context, source, remove('end the claim of this run', [claimPath(source.spec)]))
+    await runOk(context, source, remove('end the claim of this run', [claimPath(source.spec)]))
     return undefined
   },
   verify: async (context) => {

@@ -7,7 +7,7 @@ import { ownDir } from '../shared/host/files/made.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
 import { reloadUnits } from '../shared/host/systemd/systemd.ts'
 import { permitDropInPath } from '../shared/host/systemd/unit-files.ts'
-import { must, onEach } from '../shared/run-command.ts'
+import { onEach, runOk } from '../shared/run-command.ts'
 import { done, fact, notYet, type Step } from '../shared/step.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { nextDir, switchFiles } from './next.ts'
@@ -20,22 +20,26 @@ export const tidy: Step<'tidy', ReplaceFacts> = {
   ],
   apply: async (context) => {
     await onEach(hostsThat(context, 'stays'), async (host) => {
-      await must(context, host, removeDeadMan(host.spec))
-      await must(
+      await runOk(context, host, removeDeadMan(host.spec))
+      await runOk(
         context,
         host,
         remove('remove what only the switch needed', [nextDir(host.spec), switchFiles(host.spec).before]),
       )
-      await must(context, host, reloadUnits())
+      await runOk(context, host, reloadUnits())
     })
     await onEach(hostsThat(context, 'comes'), async (host) => {
       const { spec } = host
-      await must(context, host, mergeDropIn(host))
-      await must(context, host, remove('remove what only a way back needed', [ownDir(spec), beforeDir(spec)]))
-      await must(context, host, reloadUnits())
+      await runOk(context, host, mergeDropIn(host))
+      await runOk(
+        context,
+        host,
+        remove('remove what only a way back needed', [ownDir(spec), beforeDir(spec)]),
+      )
+      await runOk(context, host, reloadUnits())
     })
     const { source } = context
-    await must(context, source, remove('end the claim of this run', [claimPath(source.spec)]))
+    await runOk(context, source, remove('end the claim of this run', [claimPath(source.spec)]))
     return undefined
   },
   verify: async (context) => {

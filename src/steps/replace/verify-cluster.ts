@@ -2,7 +2,7 @@ import { heightOf } from '../shared/chain/head.ts'
 import { onReachable } from '../shared/cluster/reach.ts'
 import { endDeadMan } from '../shared/dead-man/commands.ts'
 import { isUp, readUnit, showUnit, startAgain } from '../shared/host/systemd/systemd.ts'
-import { must, onEach, until } from '../shared/run-command.ts'
+import { onEach, runOk, until } from '../shared/run-command.ts'
 import { done, fact, notYet, type Step, waitFor } from '../shared/step.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { sourceGoesOver } from './switch/decision.ts'
@@ -19,9 +19,9 @@ export const seeNew: Step<'seeNew', ReplaceFacts> = {
     await sourceGoesOver(context)
     await onReachable(context, overMembers(context), async (host) => {
       const { spec } = host
-      await must(context, host, endDeadMan(spec))
-      if (!isUp(readUnit(await must(context, host, showUnit(spec.unit)))))
-        await must(context, host, startAgain(spec.unit))
+      await runOk(context, host, endDeadMan(spec))
+      if (!isUp(readUnit(await runOk(context, host, showUnit(spec.unit)))))
+        await runOk(context, host, startAgain(spec.unit))
     })
     await startSpare(context)
     return {}
@@ -54,6 +54,6 @@ async function startSpare(context: ReplaceContext): Promise<void> {
   if (Object.values(heights).some((one) => (one ?? 0) > height)) return
   const spare = named(context, full).filter((host) => !over.includes(host))
   await onReachable(context, spare, async (host) => {
-    await must(context, host, takeNext(host.spec))
+    await runOk(context, host, takeNext(host.spec))
   })
 }

@@ -1,7 +1,7 @@
-import { untilWhole } from '../shared/cluster/healthy.ts'
+import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { turnOf } from '../shared/cluster/turn.ts'
 import { clusterIn } from '../shared/in-turn.ts'
-import { done, looksOnly, type Step } from '../shared/step.ts'
+import { done, readsOnly, type Step } from '../shared/step.ts'
 import type { RestartFacts } from './facts.ts'
 
 /** For a member that catches up, with the leader's P2P wait (node.md: P2P wait). */
@@ -11,9 +11,9 @@ const wholeTimeoutMs = 150_000
 export const chooseNode: Step<'chooseNode', RestartFacts> = {
   name: 'chooseNode',
   plan: () => ['wait until every node votes and has every block; then the next follower, the leader last'],
-  ...looksOnly,
+  ...readsOnly,
   verify: async (context) => {
-    const { leader } = await untilWhole(context, clusterIn(context), { timeoutMs: wholeTimeoutMs })
+    const { leader } = await waitUntilHealthy(context, clusterIn(context), { timeoutMs: wholeTimeoutMs })
     const over = (context.facts.seeBack?.nodes ?? []).map(({ node }) => node)
     const left = context.nodes.filter(({ spec }) => !over.includes(spec.name))
     const next = left.find(({ spec }) => spec.name !== leader) ?? left[0]

@@ -1,5 +1,5 @@
 import { EvhaError } from '../../base/errors.ts'
-import { must } from '../shared/run-command.ts'
+import { runOk } from '../shared/run-command.ts'
 import { done, type Host, type Step, type StepContext } from '../shared/step.ts'
 import type { RestartFacts } from './facts.ts'
 import { newFiles, removeUnused } from './new-files.ts'
@@ -25,11 +25,11 @@ export const clearUp: Step<'clearUp', RestartFacts> = {
 async function clear(context: StepContext<RestartFacts>, host: Host): Promise<readonly string[]> {
   const { name } = host.spec
   try {
-    const kept = await must(context, host, removeUnused(host.spec))
+    const kept = await runOk(context, host, removeUnused(host.spec))
     return kept.split('\n').flatMap((path) => (path === '' ? [] : [`${name}: ${path}, as it was before`]))
   } catch (thrown) {
     if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
-    const laid = newFiles(host.spec).map(({ next }) => next)
-    return [`${name} did not answer: ${laid.join(' and ')} may still be there; nothing reads them`]
+    const installed = newFiles(host.spec).map(({ next }) => next)
+    return [`${name} did not answer: ${installed.join(' and ')} may still be there; nothing reads them`]
   }
 }

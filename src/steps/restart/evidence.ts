@@ -1,21 +1,21 @@
 import { boundDigest } from '../shared/approval-digest.ts'
-import { untilWhole } from '../shared/cluster/healthy.ts'
+import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { leadsInWords } from '../shared/cluster/who-leads.ts'
 import { raftMembers } from '../shared/host/members.ts'
 import { clusterIn } from '../shared/in-turn.ts'
-import { done, fact, looksOnly, type Step, type StepContext } from '../shared/step.ts'
+import { done, fact, readsOnly, type Step, type StepContext } from '../shared/step.ts'
 import type { RestartFacts } from './facts.ts'
 import { askedOf } from './install-files.ts'
 
 /** How long the gate waits for a cluster that was whole a moment ago. */
 const wholeTimeoutMs = 60_000
 
-export const weighRestart: Step<'weighRestart', RestartFacts> = {
+export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
   name: 'weighRestart',
   plan: () => ['check once more that every node votes, and show the order of the restarts'],
-  ...looksOnly,
+  ...readsOnly,
   verify: async (context) => {
-    const { leader, head, voting } = await untilWhole(context, clusterIn(context), {
+    const { leader, head, voting } = await waitUntilHealthy(context, clusterIn(context), {
       timeoutMs: wholeTimeoutMs,
     })
     const names = context.nodes.map(({ spec }) => spec.name)

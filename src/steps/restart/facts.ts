@@ -1,6 +1,6 @@
 import type { FoundCluster } from '../shared/cluster/found.ts'
 import type { Turn } from '../shared/cluster/turn.ts'
-import type { Weighed } from '../shared/facts.ts'
+import type { GateEvidence } from '../shared/facts.ts'
 
 /** The options of `evha restart`, as plain JSON in the journal's header. */
 export interface AskedRestart {
@@ -33,7 +33,7 @@ export interface RestartFacts {
     /** Changed lines of each node's evnode.yaml; absent when nothing changes. */
     readonly diff: Readonly<Record<string, readonly string[]>>
   }
-  weighRestart: Weighed
+  weighRestart: GateEvidence
   chooseNode: Turn
   restartNode: { readonly node: string; readonly askedAtMs: number | null }
   seeBack: { readonly nodes: readonly RestartedNode[] }

@@ -5,23 +5,23 @@ import { flagOverrides, nodeCommand } from '../../evnode/unit/unit.ts'
 import { binaryProblem } from '../../evnode/version.ts'
 import { pointless } from '../shared/cluster/found.ts'
 import { refuseFlags } from '../shared/cluster/refuse-flags.ts'
-import { type Binary, lookAtBinary, readBinary } from '../shared/host/binary.ts'
-import { layInOrder } from '../shared/host/files/install-file.ts'
+import { type Binary, inspectBinary, readBinary } from '../shared/host/binary.ts'
+import { installInOrder } from '../shared/host/files/install-file.ts'
 import { readNodeFiles } from '../shared/host/systemd/started-node.ts'
-import { must, onEach } from '../shared/run-command.ts'
+import { onEach, runOk } from '../shared/run-command.ts'
 import type { CommonContext, Host, Step, StepContext } from '../shared/step.ts'
 import { done } from '../shared/step.ts'
 import type { AskedRestart, RestartFacts } from './facts.ts'
-import { layImage } from './install-image.ts'
+import { installImage } from './install-image.ts'
 import { forgetOld, newBinary, newConfig } from './new-files.ts'
 
 export const askedOf = ({ asked }: Pick<StepContext, 'asked'>) => (asked ?? {}) as AskedRestart
 
 /**
- * Lays a new binary or image and a changed evnode.yaml beside the old ones, and tries the program on each host. The
+ * Installs a new binary or image and a changed evnode.yaml beside the old ones, and tries the program on each host. The
  * nodes run on.
  */
-export const layNew: Step<'layNew', RestartFacts> = {
+export const installFiles: Step<'layNew', RestartFacts> = {
   name: 'layNew',
   plan: (context) => {
     const { binary, image, config } = askedOf(context)
@@ -45,14 +45,14 @@ export const layNew: Step<'layNew', RestartFacts> = {
   apply: async (context) => {
     const { binary, image, config } = askedOf(context)
     if (binary === undefined && image === undefined && config === undefined) return { isNew: false, diff: {} }
-    const content = binary === undefined ? null : await context.hands.readHere(binary.path)
+    const content = binary === undefined ? null : await context.ops.readHere(binary.path)
     if (content !== null && hash('sha256', content) !== binary?.sha256)
       throw pointless(`${binary?.path} has changed since you typed the command`, again('the right file'))
     const diff = await onEach(context.nodes, async (host) => {
-      await must(context, host, forgetOld(host.spec))
-      if (content !== null) await layBinary(context, host, content)
-      if (image !== undefined) refuseUnfit(context, host, await layImage(context, host, image), 'image')
-      return config === undefined ? [] : layConfig(context, host, config)
+      await runOk(context, host, forgetOld(host.spec))
+      if (content !== null) await installBinary(context, host, content)
+      if (image !== undefined) refuseUnfit(context, host, await installImage(context, host, image), 'image')
+      return config === undefined ? [] : installConfig(context, host, config)
     })
     return { isNew: true, diff }
   },
@@ -68,20 +68,20 @@ export const layNew: Step<'layNew', RestartFacts> = {
 const again = (right: string) =>
   `no node was restarted; \`evha abort\` ends this restart, then type it again with ${right}`
 
-async function layBinary(context: CommonContext, host: Host, content: Buffer): Promise<void> {
+async function installBinary(context: CommonContext, host: Host, content: Buffer): Promise<void> {
   const { next } = newBinary(host.spec)
-  await layInOrder(context, host, [{ path: next, text: content, mode: 0o755, owner: '' }])
-  if (context.onPaper) return
-  refuseUnfit(context, host, readBinary(await must(context, host, lookAtBinary(next))), 'binary')
+  await installInOrder(context, host, [{ path: next, text: content, mode: 0o755, owner: '' }])
+  if (context.dryRun) return
+  refuseUnfit(context, host, readBinary(await runOk(context, host, inspectBinary(next))), 'binary')
 }
 
 function refuseUnfit(
-  { onPaper }: CommonContext,
+  { dryRun }: CommonContext,
   host: Host,
   { version, knownFlags }: Binary,
   what: 'binary' | 'image',
 ): void {
-  if (onPaper) return
+  if (dryRun) return
   const problem = binaryProblem(version, knownFlags)
   if (knownFlags === null || problem?.blocks === true)
     throw pointless(
@@ -90,8 +90,8 @@ function refuseUnfit(
     )
 }
 
-/** Lays the changed configuration and returns the changed lines. */
-async function layConfig(
+/** Installs the changed configuration and returns the changed lines. */
+async function installConfig(
   context: CommonContext,
   host: Host,
   config: Readonly<Record<string, string>>,
@@ -102,7 +102,7 @@ async function layConfig(
   refuseTiming(host, readConfig(text, flagOverrides(nodeCommand(files.unit))).raft)
   if (diff.length > 0) {
     const secret = new Secret(text)
-    await layInOrder(context, host, [
+    await installInOrder(context, host, [
       { path: newConfig(host.spec).next, text: secret, mode: 0o600, owner: '' },
     ])
   }

@@ -3,17 +3,17 @@ import { blocked } from '../../base/errors.ts'
 import { containerDir } from '../shared/container/compose-file.ts'
 import { containerFiles, memberContainer } from '../shared/container/launcher.ts'
 import { type Binary, readBinary } from '../shared/host/binary.ts'
-import { layInOrder } from '../shared/host/files/install-file.ts'
+import { installInOrder } from '../shared/host/files/install-file.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
-import { must } from '../shared/run-command.ts'
+import { runOk } from '../shared/run-command.ts'
 import type { CommonContext, Host } from '../shared/step.ts'
 import { newCompose } from './new-files.ts'
 
 /** For an image of some GB over a slow link. */
 const pullTimeoutMs = 1_800_000
 
-/** Lays a compose file with another image beside the member's, once the host has the image and its program runs. */
-export async function layImage(context: CommonContext, host: Host, image: string): Promise<Binary> {
+/** Installs a compose file with another image beside the member's, once the host has the image and its program runs. */
+export async function installImage(context: CommonContext, host: Host, image: string): Promise<Binary> {
   const { spec } = host
   const { compose } = containerFiles(containerDir(spec))
   if (!(await fileExists(context, host, compose)))
@@ -21,9 +21,9 @@ export async function layImage(context: CommonContext, host: Host, image: string
       `${spec.name}: its node does not run in a container under a unit of evha`,
       'give it a new build with --binary',
     )
-  const answer = await must(context, host, tryImage(host, image))
-  const text = withImage(await must(context, host, reads(`read ${compose}`, ['cat', '--', compose])), image)
-  await layInOrder(context, host, [{ path: newCompose(spec).next, text, mode: 0o644, owner: '' }])
+  const answer = await runOk(context, host, tryImage(host, image))
+  const text = withImage(await runOk(context, host, reads(`read ${compose}`, ['cat', '--', compose])), image)
+  await installInOrder(context, host, [{ path: newCompose(spec).next, text, mode: 0o644, owner: '' }])
   return readBinary(answer)
 }
 

@@ -1,7 +1,7 @@
-import { wholeWithin } from '../shared/cluster/healthy.ts'
+import { healthyWithin } from '../shared/cluster/healthy.ts'
 import { backTimeoutMs } from '../shared/cluster/start.ts'
 import { clusterIn, nodeAtTurn } from '../shared/in-turn.ts'
-import { must } from '../shared/run-command.ts'
+import { runOk } from '../shared/run-command.ts'
 import { done, notYet, type Step, waitFor } from '../shared/step.ts'
 import type { RestartFacts } from './facts.ts'
 import { restartWithOld } from './new-files.ts'
@@ -12,12 +12,12 @@ export const putOldBack: Step<'putOldBack', RestartFacts> = {
   apply: async (context) => {
     const host = nodeAtTurn(context)
     context.tell(`${host.spec.name} gets its old files back`)
-    await must(context, host, restartWithOld(host.spec))
+    await runOk(context, host, restartWithOld(host.spec))
     return {}
   },
   verify: async (context, measured) => {
     const timeoutMs = waitFor(measured, backTimeoutMs)
-    const whole = await wholeWithin(context, clusterIn(context), { timeoutMs })
+    const whole = await healthyWithin(context, clusterIn(context), { timeoutMs })
     return typeof whole === 'string' ? notYet(whole) : done({ node: nodeAtTurn(context).spec.name })
   },
   keepsJournal: 'first',

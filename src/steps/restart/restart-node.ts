@@ -1,7 +1,7 @@
-import { lookAtMembers } from '../shared/cluster/members.ts'
+import { probeMembers } from '../shared/cluster/members.ts'
 import { readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
 import { nodeAtTurn } from '../shared/in-turn.ts'
-import { must, stuck } from '../shared/run-command.ts'
+import { runOk, stuck } from '../shared/run-command.ts'
 import { done, fact, notYet, type Step } from '../shared/step.ts'
 import type { RestartFacts } from './facts.ts'
 import { restartWithNew } from './new-files.ts'
@@ -13,7 +13,7 @@ export const restartNode: Step<'restartNode', RestartFacts> = {
   precheck: async (context) => {
     const host = nodeAtTurn(context)
     const others = context.nodes.filter((one) => one !== host)
-    const away = (await lookAtMembers(context, others)).find(({ height }) => height === null)
+    const away = (await probeMembers(context, others)).find(({ height }) => height === null)
     if (away === undefined) return
     throw stuck(
       `${away.host.spec.name} is away, so evha does not restart ${host.spec.name}`,
@@ -24,13 +24,13 @@ export const restartNode: Step<'restartNode', RestartFacts> = {
     const host = nodeAtTurn(context)
     const askedAtMs = context.now()
     context.tell(`restarting ${host.spec.name}`)
-    await must(context, host, restartWithNew(host.spec))
+    await runOk(context, host, restartWithNew(host.spec))
     return { askedAtMs }
   },
   verify: async (context, measured) => {
     const host = nodeAtTurn(context)
-    const { invocation } = readUnit(await must(context, host, showUnit(host.spec.unit)))
-    if (!context.onPaper && invocation === fact(context, 'chooseNode').invocation)
+    const { invocation } = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
+    if (!context.dryRun && invocation === fact(context, 'chooseNode').invocation)
       return notYet(`${host.spec.name}: ${host.spec.unit} still runs as before`)
     return done({ node: host.spec.name, askedAtMs: measured?.askedAtMs ?? null })
   },

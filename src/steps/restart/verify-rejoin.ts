@@ -1,22 +1,22 @@
 import { Healer } from '../shared/cluster/heal.ts'
-import { untilWhole } from '../shared/cluster/healthy.ts'
+import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { type MemberStatus, readLastFatalError } from '../shared/cluster/members.ts'
 import { backTimeoutMs, failedStartsMax } from '../shared/cluster/start.ts'
 import { gapSince } from '../shared/cluster/turn.ts'
 import { clusterIn, nodeAtTurn } from '../shared/in-turn.ts'
 import { stuck } from '../shared/run-command.ts'
-import { done, fact, looksOnly, type Step, type StepContext } from '../shared/step.ts'
+import { done, fact, readsOnly, type Step, type StepContext } from '../shared/step.ts'
 import type { RestartFacts } from './facts.ts'
 
 export const seeBack: Step<'seeBack', RestartFacts> = {
   name: 'seeBack',
   plan: (context) => [`wait until ${nodeAtTurn(context).spec.name} votes and has every block again`],
-  ...looksOnly,
+  ...readsOnly,
   verify: async (context) => {
     const host = nodeAtTurn(context)
     const turn = fact(context, 'chooseNode')
     const cluster = clusterIn(context)
-    const { head } = await untilWhole(context, cluster, {
+    const { head } = await waitUntilHealthy(context, cluster, {
       timeoutMs: backTimeoutMs,
       beside: fact(context, 'layNew').isNew ? refusing(context) : healing(context),
     })

@@ -1,6 +1,6 @@
 import type { Decision } from '../../base/names.ts'
 import type { ExecutionClient } from '../../evnode/execution.ts'
-import type { Opening, Part, Replay, Standstill } from './window-figures.ts'
+import type { Downtime, Opening, PredictedPart, Replay } from './window-figures.ts'
 
 /** A block as the run records it. */
 export interface Head {
@@ -9,7 +9,7 @@ export interface Head {
   readonly hash: string
 }
 
-/** The state of a node's execution client at one look. */
+/** The state of a node's execution client at one inspection. */
 export interface ClientStand {
   /** Number of its newest block; null when it did not answer. */
   readonly height: number | null
@@ -62,7 +62,7 @@ export interface CopiedClients {
 }
 
 /** When the members' units were tried, and which units. */
-export interface Tried {
+export interface UnitTrial {
   /** ISO. */
   readonly at: string
   /** sha256 of each tried unit, by node name. */
@@ -133,18 +133,18 @@ export interface Facts {
     /** From the start to a Raft directory that names the members, per node, with the commands before the node. */
     readonly startMs: Readonly<Record<string, number>>
     /** Absent in older journals. */
-    readonly tried?: Tried
+    readonly tried?: UnitTrial
   }
-  weighCutover: Weighed & {
+  weighCutover: GateEvidence & {
     readonly predictedMs: number
     readonly predictedP95Ms: number
-    readonly parts: readonly Part[]
+    readonly parts: readonly PredictedPart[]
     readonly pass: LastPass
     /** Absent where the store has few tables. */
     readonly opening?: Opening
     readonly warmedUp?: WarmedUp
     /** Absent in older journals. */
-    readonly tried?: Tried
+    readonly tried?: UnitTrial
     /** The height of DA; null when it did not answer, absent in older journals. */
     readonly daHeight?: number | null
   }
@@ -181,9 +181,9 @@ export interface Facts {
     /** What the nodes to be started have to replay to their clients; absent in older journals too. */
     readonly replay?: Replay
   }
-  warmPeers: { readonly warm: readonly string[]; readonly started: Readonly<Record<string, Started>> }
+  warmPeers: { readonly warm: readonly string[]; readonly started: Readonly<Record<string, NodeStart>> }
   /** `roundAtMs`: when the round over all hosts behind it began, epoch ms; null in older journals. */
-  weighCommit: Weighed & { readonly roundAtMs: number | null }
+  weighCommit: GateEvidence & { readonly roundAtMs: number | null }
   decide: { readonly decision: Decision }
   readDecision: { readonly decision: Decision }
   startQuorum: {
@@ -197,7 +197,7 @@ export interface Facts {
   startRest: { readonly started: readonly string[] }
   verifyElection: Verified & {
     /**
-     * The blocks that the first leader replayed to its client while the chain stood still; absent when there were none.
+     * The blocks that the first leader replayed to its client while the chain was down; absent when there were none.
      */
     readonly replayed?: Replayed
   }
@@ -205,7 +205,7 @@ export interface Facts {
     /** At the end the watch has read DA up to its head. */
     readonly daChecked: boolean
   }
-  weighFinish: Weighed
+  weighFinish: GateEvidence
   finish: { readonly leftBehind: readonly string[] }
   stopWriters: { readonly unreached: readonly string[] }
   killCopies: Record<string, never>
@@ -217,9 +217,9 @@ export interface Facts {
   checkConfigs: Record<string, never>
   unfence: Record<string, never>
   startSource: { readonly heightBefore: number | null }
-  seeBlock: { readonly height: number; readonly standstill?: Standstill } & ClientsBack
+  seeBlock: { readonly height: number; readonly standstill?: Downtime } & ClientsBack
   tidy: { readonly leftBehind: readonly string[] }
-  weighRollback: Weighed & {
+  weighRollback: GateEvidence & {
     /** When it was weighed, epoch ms; identifies this rollback of the run. Absent in older journals. */
     readonly atMs?: number
     /** DA as it was read while the cluster ran; absent when it did not answer, and in older journals. */
@@ -244,7 +244,7 @@ export interface Facts {
      */
     readonly without?: readonly string[]
   }
-  weighUnseen: Weighed & {
+  weighUnseen: GateEvidence & {
     /** The stores from which the rollback would continue; null when it cannot continue at all. */
     readonly ranked: Facts['rankStores'] | null
   }
@@ -252,7 +252,7 @@ export interface Facts {
   restoreBest: { readonly from: string; readonly height: number }
   moveRaftDirs: { readonly moved: readonly string[] }
   startSingle: { readonly heightBefore: number }
-  seeSingleBlock: { readonly height: number; readonly standstill?: Standstill } & ClientsBack
+  seeSingleBlock: { readonly height: number; readonly standstill?: Downtime } & ClientsBack
 }
 
 /** The state of the execution clients after a way back; both absent on a chain without clients. */
@@ -263,17 +263,17 @@ export interface ClientsBack {
 }
 
 /** What a gate shows, and the digest of the fields to which an approval is bound. */
-export interface Weighed {
+export interface GateEvidence {
   readonly digest: string
   readonly evidence: readonly (readonly [label: string, value: string])[]
 }
 
 /** A start of the node, by its host's clock; `startedHereMs` is when the workstation learned of it, by its own. */
-export interface Started {
+export interface NodeStart {
   readonly invocation: string
   readonly startedHereMs?: number
   readonly startedAtMs: number
-  /** When its Raft part was up, by its log, or by the look that saw it. */
+  /** When its Raft part was up, by its log, or by the inspection that saw it. */
   readonly raftStartedAtMs: number
 }
 

@@ -26,15 +26,15 @@ export interface Fix {
 }
 
 /** A finding before it is known whether the node of its host produces or votes. */
-export interface Found extends Finding {
+export interface RawFinding extends Finding {
   /** The cure for a node that does neither; it may stop, move or remove something. */
   readonly idleCure?: string
 }
 
-type Make = (host: string, what: string, why: string, cure: string, evidence: string) => Finding
+type FindingMaker = (host: string, what: string, why: string, cure: string, evidence: string) => Finding
 
 const make =
-  (level: Finding['level']): Make =>
+  (level: Finding['level']): FindingMaker =>
   (host, what, why, cure, evidence) => ({ level, host, what, evidence, why, cure })
 
 export const blocks = make('blocks')
@@ -45,14 +45,14 @@ export const notes = make('notes')
  * The finding with a second cure that stops, moves or removes something; shown only when the node neither produces nor
  * votes.
  */
-export const whereIdle = (idleCure: string, finding: Finding): Found => ({ ...finding, idleCure })
+export const whereIdle = (idleCure: string, finding: Finding): RawFinding => ({ ...finding, idleCure })
 
 /** The finding as it is shown. `idle`: hosts whose node neither produces nor votes. */
-export function toldOf({ idleCure, ...finding }: Found, idle: ReadonlySet<string>): Finding {
+export function toldOf({ idleCure, ...finding }: RawFinding, idle: ReadonlySet<string>): Finding {
   return idleCure !== undefined && idle.has(finding.host) ? { ...finding, cure: idleCure } : finding
 }
 
-/** Returns null when the look fails, and adds a finding of that host. An interruption by the operator is passed on. */
+/** Returns null when the inspection fails, and adds a finding of that host. An interruption by the operator is passed on. */
 export async function tried<T>(
   findings: Finding[],
   { spec }: Host,

@@ -5,7 +5,7 @@ import type { RelayEnd, RelayOptions, RelayResult } from '../../remote/relay.ts'
 import type { Remote } from '../../remote/remote.ts'
 
 /** Work that needs more than one command on one host; the runner provides it. */
-export interface Hands {
+export interface RemoteOps {
   /** Reads a whole file of this workstation. Throws EvhaError 'usage' when it cannot be read. */
   readHere(path: string): Promise<Buffer>
   relay(

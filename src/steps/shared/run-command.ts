@@ -4,7 +4,7 @@ import type { Finished } from '../../remote/remote.ts'
 import type { CommonContext, Host } from './step.ts'
 
 /** Runs a command and throws when its end was not seen; the caller judges the exit code. */
-export async function ask(context: CommonContext, host: Host, command: Command): Promise<Finished> {
+export async function runCommand(context: CommonContext, host: Host, command: Command): Promise<Finished> {
   const outcome = await host.remote.run(command, context.signal)
   if (outcome.kind === 'finished') return outcome
   throw new EvhaError({
@@ -25,8 +25,8 @@ export async function ask(context: CommonContext, host: Host, command: Command):
 const hasRun = ({ run }: Pick<CommonContext, 'run'>) => run !== ''
 
 /** Runs a command that must exit 0; returns its output without the last newline. */
-export async function must(context: CommonContext, host: Host, command: Command): Promise<string> {
-  const finished = await ask(context, host, command)
+export async function runOk(context: CommonContext, host: Host, command: Command): Promise<string> {
+  const finished = await runCommand(context, host, command)
   if (finished.exitCode === 0) return finished.stdout.replace(/\n$/, '')
   const said = whyIn(finished.stderr.trim() || finished.stdout)
   throw new EvhaError({
@@ -52,8 +52,8 @@ export function mend(said: string, { spec }: Host): string {
 }
 
 /** True when the command exits 0. */
-export async function holds(context: CommonContext, host: Host, command: Command): Promise<boolean> {
-  return (await ask(context, host, command)).exitCode === 0
+export async function succeeds(context: CommonContext, host: Host, command: Command): Promise<boolean> {
+  return (await runCommand(context, host, command)).exitCode === 0
 }
 
 /**
@@ -92,7 +92,7 @@ export interface Waits<T> {
   readonly timeoutMs: number
   readonly everyMs: number
   /** The answer in a dry run, where nothing was started that could give one. */
-  readonly onPaper?: T
+  readonly dryRun?: T
 }
 
 /** Calls `look` every `everyMs` until it answers; null when the time is up. */
@@ -101,7 +101,7 @@ export async function until<T>(
   waits: Waits<T>,
   look: () => Promise<T | null>,
 ): Promise<T | null> {
-  if (context.onPaper && waits.onPaper !== undefined) return waits.onPaper
+  if (context.dryRun && waits.dryRun !== undefined) return waits.dryRun
   const deadlineMs = context.now() + waits.timeoutMs
   for (;;) {
     context.signal.throwIfAborted()

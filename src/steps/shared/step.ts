@@ -5,7 +5,7 @@ import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import type { Facts } from './facts.ts'
 import type { ListedAhead, Stores } from './host/listing/listed-stores.ts'
-import type { Hands } from './remote-ops.ts'
+import type { RemoteOps } from './remote-ops.ts'
 import type { SeenWindows } from './window-figures.ts'
 
 /** A node of the runbook and the connection to its host. */
@@ -15,7 +15,7 @@ export interface Host {
 }
 
 /** The result of a whole round of the watch. A height signed twice is not a result: it ends the step. */
-export interface Watched {
+export interface WatchResult {
   /** DA was read up to its head. */
   readonly daRead: boolean
 }
@@ -43,7 +43,7 @@ export interface CommonContext {
   /** '' outside of a run. */
   readonly run: string
   /** True in a dry run: commands that only read run; commands that change something are printed and count as done. */
-  readonly onPaper: boolean
+  readonly dryRun: boolean
   readonly signal: AbortSignal
   rpc(host: Host): NodeRpc
   /** One line for the operator. */
@@ -77,13 +77,13 @@ export interface StepContext<F = Facts> extends NodesContext {
   readonly windowDeadlineMs: number | null
   /** The epoch of this process's lease; it rises with each process that continues the run. */
   readonly epoch: number
-  readonly hands: Hands
+  readonly ops: RemoteOps
   /** DA through this host. */
   da(host: Host, options: DaOptions): DaClient
   /** Returns when a majority of the hosts has the whole journal; throws when none accepts it. */
   journalKept(): Promise<void>
   /** Returns when the run's watch has looked at all nodes and at DA once more. */
-  watched(): Promise<Watched>
+  watched(): Promise<WatchResult>
   /** Belongs to this process alone and starts empty. */
   readonly fresh: Fresh
   /**
@@ -100,7 +100,7 @@ export type Verdict<T> =
   | { readonly done: true; readonly output: T }
   | { readonly done: false; readonly why: string }
 
-interface Parts<K extends string, Fact, F> {
+interface StepParts<K extends string, Fact, F> {
   readonly name: K
   /** What the step will do, in words. */
   plan(context: StepContext<F>): readonly string[]
@@ -131,7 +131,7 @@ interface Irreversible {
 }
 
 /** A step answers four questions; an irreversible one also says why it is. A way back is made of steps of its own. */
-export type Step<K extends keyof F & string, F = Facts> = Parts<K, F[K], F> & (Reversible | Irreversible)
+export type Step<K extends keyof F & string, F = Facts> = StepParts<K, F[K], F> & (Reversible | Irreversible)
 
 /** A step for each fact of a procedure; a missing one does not compile. */
 export type StepsOf<F> = { readonly [K in keyof F & string]: Step<K, F> }
@@ -142,7 +142,7 @@ export type Steps = Readonly<Record<string, AnyStep>>
 export type AnyStep = Step<string, Record<string, unknown>>
 
 /** For steps that change nothing. */
-export const looksOnly = {
+export const readsOnly = {
   apply: () => Promise.resolve(undefined),
 }
 

@@ -15,7 +15,7 @@ export interface SeenWindows {
 export type Source = 'rehearsal' | 'measured here' | 'earlier run' | 'default'
 
 /** One part of the window, with the prediction and its source. */
-export interface Part {
+export interface PredictedPart {
   readonly name: WindowPart
   readonly p50Ms: number
   readonly p95Ms: number
@@ -43,7 +43,7 @@ export interface Replay {
 }
 
 /** A time without blocks, given by the two blocks around it. */
-export interface Standstill {
+export interface Downtime {
   readonly lastHeight: number
   /** Epoch ms, by the blocks' own times. */
   readonly lastBlockTimeMs: number

@@ -15,25 +15,25 @@ export function resultSentence(full: Pick<FullReport, 'report' | 'source'>): str
   return `${sentence} Blocks were signed twice, at ${forks.join(', ')}: this must be investigated.`
 }
 
-type Came = (full: Pick<FullReport, 'report' | 'source'>) => string
+type OutcomeSentence = (full: Pick<FullReport, 'report' | 'source'>) => string
 
 /** The results of a migration; other procedures use their usual sentences. */
-const results: Readonly<Record<string, Came>> = {
+const results: Readonly<Record<string, OutcomeSentence>> = {
   migrated: ({ report }) =>
-    `went from one sequencer to a cluster of ${counted(report.nodesTotal, 'node')}${voting(report)}; it ${stoodStill(report)}`,
-  returned: (full) => `was not migrated yet; it ${stoodStill(full.report)}, and ${alone(full)}`,
+    `went from one sequencer to a cluster of ${counted(report.nodesTotal, 'node')}${voting(report)}; it ${reportedDowntime(report)}`,
+  returned: (full) => `was not migrated yet; it ${reportedDowntime(full.report)}, and ${alone(full)}`,
   aborted: (full) =>
     full.report.standstills.length === 0
       ? 'was not migrated: the run was aborted before the chain was stopped'
-      : `was not migrated; it ${stoodStill(full.report)}, and ${alone(full)}`,
-  rolledBack: (full) => `was rolled back and ${stoodStill(full.report)}: ${alone(full)}`,
+      : `was not migrated; it ${reportedDowntime(full.report)}, and ${alone(full)}`,
+  rolledBack: (full) => `was rolled back and ${reportedDowntime(full.report)}: ${alone(full)}`,
 }
 
 const voting = ({ nodesVoting, nodesTotal }: Report): string =>
   nodesVoting === null || nodesVoting === nodesTotal ? '' : `, of which ${nodesVoting} vote`
 
-/** The last standstill, because the result depends on it. */
-function stoodStill({ standstills }: Report): string {
+/** The last downtime, because the result depends on it. */
+function reportedDowntime({ standstills }: Report): string {
   const last = standstills.at(-1)?.durationMs ?? null
   if (last === null) return 'stood still, for how long was not measured'
   if (standstills.length === 1) return `stood still for ${duration(last)}`

@@ -10,7 +10,7 @@ import { hookRow } from './hook-row.ts'
 import { Html, html, nothing } from './html.ts'
 import { resultSentence, runRows } from './html-head.ts'
 import { reportStyle } from './html-style.ts'
-import { isOfCluster, resultRows, standInNote, standstillRows } from './result-rows.ts'
+import { downtimeRows, isOfCluster, resultRows, standInNote } from './result-rows.ts'
 import { stepTimeline } from './step-timeline.ts'
 
 /** The first line of every page from evha; only a file that begins with it is overwritten. */
@@ -31,7 +31,7 @@ export function reportPage(full: FullReport): string {
 </head>
 <body>
 ${head(full)}
-${report.standstills.length === 0 ? nothing : html`<h2>When the chain stood still</h2>${rows(standstillRows(report))}`}
+${report.standstills.length === 0 ? nothing : html`<h2>When the chain stood still</h2>${rows(downtimeRows(report))}`}
 <h2>Block height by time</h2>
 ${heightChart(full)}
 <h2>Steps</h2>

@@ -13,14 +13,14 @@ export class Html {
   }
 }
 
-type Part = string | number | Html | readonly Html[]
+type HtmlContent = string | number | Html | readonly Html[]
 
 /** HTML from a template; inserted values are escaped as text, unless they are Html. */
-export function html(pieces: TemplateStringsArray, ...parts: readonly Part[]): Html {
+export function html(pieces: TemplateStringsArray, ...parts: readonly HtmlContent[]): Html {
   return new Html(pieces.map((piece, i) => piece + (i < parts.length ? textOf(parts[i]) : '')).join(''))
 }
 
-function textOf(part: Part | undefined): string {
+function textOf(part: HtmlContent | undefined): string {
   if (part instanceof Html) return part.text
   if (Array.isArray(part)) return part.map((one: Html) => one.text).join('')
   return escaped(String(part ?? ''))

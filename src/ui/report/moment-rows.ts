@@ -4,7 +4,7 @@ import { duration } from '../figures.ts'
 import { printable } from '../printable.ts'
 
 /** How long the chain has stood still, and the rest of the budget. */
-export function standstillRows({ stoppedSinceMs, deadlineMs }: OpenWindow, nowMs: number): Row[] {
+export function downtimeRows({ stoppedSinceMs, deadlineMs }: OpenWindow, nowMs: number): Row[] {
   const rows: Row[] = []
   if (stoppedSinceMs !== null)
     rows.push(['stands still', `for ${duration(Math.max(0, nowMs - stoppedSinceMs))}`])

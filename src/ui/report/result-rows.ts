@@ -117,8 +117,8 @@ const enders = {
   rollback: 'then the sequencer produced that a rollback left',
 } as const
 
-/** Every standstill of the chain, whatever the result of its attempt. */
-export const standstillRows = ({ standstills }: Report): Row[] =>
+/** Every downtime of the chain, whatever the result of its attempt. */
+export const downtimeRows = ({ standstills }: Report): Row[] =>
   standstills.map(({ attempt, endedBy, lastHeight, lastBlockAt, durationMs }) => {
     const since = lastBlockAt === null ? '' : ` from ${time(lastBlockAt)}`
     const how = durationMs === null ? 'not measured' : `${duration(durationMs)}${since}`

@@ -8,7 +8,7 @@ import { unfinishedSentence } from '../unfinished.ts'
 import { withoutSecrets } from '../without-secrets.ts'
 import { groupCommands } from './command-groups.ts'
 import { hookRow } from './hook-row.ts'
-import { isOfCluster, resultRows, standInNote, standstillRows } from './result-rows.ts'
+import { downtimeRows, isOfCluster, resultRows, standInNote } from './result-rows.ts'
 
 /** The most important facts of a run, as Markdown on one screen. */
 export function reportSummary(full: FullReport): string {
@@ -19,7 +19,7 @@ export function reportSummary(full: FullReport): string {
     table(['what', 'seen'], resultRows(report)),
     ...(report.standstills.length === 0
       ? []
-      : ['## When the chain stood still', table(['when', 'how long'], standstillRows(report))]),
+      : ['## When the chain stood still', table(['when', 'how long'], downtimeRows(report))]),
     '## Left behind on the hosts',
     leftBehind(report),
     ...(isDone(report) ? [] : ['## Next', code(report.next ?? '')]),
@@ -36,7 +36,7 @@ export function reportText(full: FullReport): string {
     table(['what', 'seen'], [...resultRows(report), ...transferred(report)]),
     ...(report.standstills.length === 0
       ? []
-      : ['## When the chain stood still', table(['when', 'how long'], standstillRows(report))]),
+      : ['## When the chain stood still', table(['when', 'how long'], downtimeRows(report))]),
     '## Block heights',
     heights(full),
     '## Approvals',

@@ -4,11 +4,11 @@ import type { OpenWindow } from '../../run/drive/observer.ts'
 import { type Row, twoColumns, widthOf } from '../columns.ts'
 import { Narrator } from '../narrator.ts'
 import { printable } from '../printable.ts'
-import { heightRows, standstillRows } from '../report/moment-rows.ts'
+import { downtimeRows, heightRows } from '../report/moment-rows.ts'
 import { type Palette, plain } from '../style.ts'
 import { LiveRegion, type Terminal } from './live-region.ts'
 
-/** How often the region is redrawn, so that tenths of a second are visible while the chain stands still. */
+/** How often the region is redrawn, so that tenths of a second are visible while the chain is down. */
 const drawEveryMs = 200
 
 /** The data of the region. */
@@ -90,16 +90,16 @@ export class TerminalNarrator extends Narrator {
   }
 }
 
-/** The region's lines: the step's progress, the standstill, budget and heights. */
+/** The region's lines: the step's progress, the downtime, budget and heights. */
 function momentLines(moment: Moment, nowMs: number, width: number, palette: Palette): string[] {
   const { state, enteredMs, window, passing, heights } = moment
-  // The standstill begins at about this time; the exact moment is known only after the stop.
+  // The downtime begins at about this time; the exact moment is known only after the stop.
   const since = state.spends?.includes('stop') === true ? enteredMs : null
   const rows: Row[] = [
     ...(passing === '' ? [] : [['now', printable(passing)] satisfies Row]),
     ...(window === null
       ? []
-      : standstillRows({ ...window, stoppedSinceMs: window.stoppedSinceMs ?? since }, nowMs)),
+      : downtimeRows({ ...window, stoppedSinceMs: window.stoppedSinceMs ?? since }, nowMs)),
     ...heightRows(heights),
   ]
   const paint = state.tags.has('chain-stopped') ? palette.warn : palette.dim

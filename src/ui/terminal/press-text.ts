@@ -4,7 +4,7 @@ import type { StateView } from '../../machine/decider.ts'
 export type Press = 'soon' | 'now' | 'leave'
 
 /**
- * Explains what a Ctrl-C means for the run and, when the chain stands still or is about to, for the chain. `signal` is
+ * Explains what a Ctrl-C means for the run and, when the chain is down or is about to, for the chain. `signal` is
  * the operator's name for it. Without a state nothing was begun.
  */
 export function pressLines(press: Press, signal: string, state: StateView | null): string[] {

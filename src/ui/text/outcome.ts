@@ -46,7 +46,7 @@ export const isPointless = (failure: Failure | null) =>
   failure?.kind === 'blocked' && !failure.retryable && failure.changedAnything === 'no'
 
 /**
- * What the hosts do by themselves after a run that ended while the chain stood still; null after any other. The run's
+ * What the hosts do by themselves after a run that ended while the chain was down; null after any other. The run's
  * own files cannot show what has happened since.
  */
 export function leftInWindow({ procedure, state }: Pick<Status, 'procedure' | 'state'>): string | null {
@@ -56,7 +56,7 @@ export function leftInWindow({ procedure, state }: Pick<Status, 'procedure' | 's
   return `The run was interrupted while the chain stood still. Without evha ${workstation}. \`evha explain\` asks the hosts who produces now.`
 }
 
-/** Who produced at the run's last look. */
+/** Who produced at the run's last inspection. */
 export const seenText = ({ at, says }: Producing): string => `${time(at)}: ${says}`
 
 /** The same for the end of a run. Who was seen before a window does not produce in it. */
@@ -65,7 +65,7 @@ export const seenAtEnd = (report: Pick<Report, 'procedure' | 'state' | 'producin
     ? seenSentences(report.producing)
     : ['The chain stood still when the run was interrupted. `evha explain` asks the hosts who produces now.']
 
-/** The same as a sentence; empty before the first look. */
+/** The same as a sentence; empty before the first inspection. */
 export const seenSentences = (producing: Producing | null): string[] =>
   producing === null ? [] : [`Seen ${seenText(producing)}.`]
 

@@ -1,7 +1,7 @@
 import type { PlannedCommand } from '../../run/plan/command-recorder.ts'
 import type { PlannedState } from '../../run/plan/dry-run.ts'
 import type { Plan } from '../../run/plan/plan.ts'
-import type { PaperRun } from '../../run/plan/plan-procedure.ts'
+import type { DryRun } from '../../run/plan/plan-procedure.ts'
 import { wrap } from '../columns.ts'
 import { counted } from '../figures.ts'
 import { printable } from '../printable.ts'
@@ -58,8 +58,8 @@ export function commandsText({ states }: Pick<Plan, 'states'>, palette: Palette 
 }
 
 /** The plan of a procedure on a running cluster, in words only. */
-export function paperRunText(
-  { chain, procedure, states }: PaperRun,
+export function dryRunText(
+  { chain, procedure, states }: DryRun,
   width: number,
   palette: Palette = plain,
 ): string {

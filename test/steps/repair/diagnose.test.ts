@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
-import { diagnose, type MemberLook } from '../../../src/steps/repair/diagnose.ts'
-import type { Illness } from '../../../src/steps/repair/facts.ts'
+import { diagnose, type RepairInspection } from '../../../src/steps/repair/diagnose.ts'
+import type { Diagnosis } from '../../../src/steps/repair/facts.ts'
 import { lacksIn } from '../../../src/steps/repair/inspect.ts'
 import { markIn } from '../../../src/steps/repair/own-store.ts'
 import { readUnit } from '../../../src/steps/shared/host/systemd/systemd.ts'
 
 const unit = (active: string, file = 'enabled') => readUnit(`ActiveState=${active}\nUnitFileState=${file}`)
 
-const healthy: MemberLook = {
+const healthy: RepairInspection = {
   unit: unit('active'),
   lacks: [],
   hasStore: true,
@@ -28,7 +28,7 @@ test('a member that votes and has every block needs nothing', () => {
   expect(diagnose(healthy, others)).toBeNull()
 })
 
-const ills: readonly (readonly [Partial<MemberLook>, 'start' | 'raft' | 'store', RegExp])[] = [
+const ills: readonly (readonly [Partial<RepairInspection>, 'start' | 'raft' | 'store', RegExp])[] = [
   [{ unit: unit('inactive'), isIn: false }, 'start', /its unit is stopped$/],
   [{ ...out, words: 'leader lock lost' }, 'start', /has failed; it said: leader lock lost/],
   [{ unit: unit('active', 'disabled') }, 'start', /a reboot would not start it/],
@@ -62,7 +62,7 @@ test.each(ills)('%o needs %s', (look, cure, says) => {
 })
 
 const good = { silent: '', height: 9_990, differsAt: null }
-const clients: readonly (readonly [Partial<MemberLook>, Partial<Illness> | null, RegExp])[] = [
+const clients: readonly (readonly [Partial<RepairInspection>, Partial<Diagnosis> | null, RegExp])[] = [
   [{ client: good }, null, /^$/],
   // Its node is as far behind, so both catch up together.
   [{ ...out, height: 9_000, client: { ...good, height: 9_000 } }, { cure: 'start', replays: 0 }, /failed$/],

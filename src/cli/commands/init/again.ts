@@ -3,23 +3,23 @@ import { join, resolve } from 'node:path'
 import { EvhaError, failureOf } from '../../../base/errors.ts'
 import { quoteAll } from '../../../remote/render.ts'
 import type { InitResult } from '../../../run/init/init.ts'
-import type { InitWishes } from '../../../run/init/init-draft.ts'
+import type { InitOptions } from '../../../run/init/init-draft.ts'
 import { InContainer } from '../../../run/init/init-source.ts'
 import type { TerminalSettings } from '../../../ui/terminal/approver.ts'
 import { askPlainly } from '../../../ui/terminal/line.ts'
 import { talk } from '../../output.ts'
 
 /**
- * Looks at the hosts without losing the operator's answers after a failure. If a host accepts none of ssh's keys, a
+ * Inspects the hosts without losing the operator's answers after a failure. If a host accepts none of ssh's keys, a
  * terminal asks for another one. If the sequencer runs in a container, evha offers to put it under a unit. Any other
  * failure ends with a command that has all the answers.
  */
-export async function lookedAround(
-  wishes: InitWishes,
+export async function inspectedHosts(
+  wishes: InitOptions,
   out: string,
   terminal: TerminalSettings,
-  look: (wishes: InitWishes) => Promise<InitResult>,
-  attach: (wishes: InitWishes) => Promise<boolean>,
+  look: (wishes: InitOptions) => Promise<InitResult>,
+  attach: (wishes: InitOptions) => Promise<boolean>,
 ): Promise<InitResult> {
   let asked = wishes
   for (;;) {
@@ -54,7 +54,7 @@ export const given = (flag: string, value: string | number | undefined) =>
   value === undefined ? [] : [flag, String(value)]
 
 /** The operator's options and answers as one command. */
-export function commandOf(wishes: InitWishes, out: string): string {
+export function commandOf(wishes: InitOptions, out: string): string {
   const { source, peers, unit, db, raftPort, identityFile, knownHostsFile } = wishes
   return quoteAll([
     'evha',

@@ -4,7 +4,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander'
 import { EvhaError, usage } from '../../../base/errors.ts'
 import { quote } from '../../../remote/render.ts'
 import { initRunbook } from '../../../run/init/init.ts'
-import type { InitWishes } from '../../../run/init/init-draft.ts'
+import type { InitOptions } from '../../../run/init/init-draft.ts'
 import type { ChooseUnit } from '../../../run/init/init-source.ts'
 import { widthOf } from '../../../ui/columns.ts'
 import { paletteOf, wantsColour } from '../../../ui/style.ts'
@@ -16,9 +16,9 @@ import { explain } from '../../help.ts'
 import { jsonOf } from '../../json/schema.ts'
 import { talk } from '../../output.ts'
 import type { Act, Result } from '../../result.ts'
-import type { Shared } from '../../shared-options.ts'
+import type { SharedOptions } from '../../shared-options.ts'
 import { attachAsked, usualName } from '../attach.ts'
-import { lookedAround } from './again.ts'
+import { inspectedHosts } from './again.ts'
 import { writeExample } from './example.ts'
 import { newFile, writeNew } from './file.ts'
 import { type Asking, initNew } from './new-chain.ts'
@@ -108,7 +108,7 @@ interface Terminal extends TerminalSettings {
   readonly example: string
 }
 
-function terminalOf(shared: Shared, example: string): Terminal {
+function terminalOf(shared: SharedOptions, example: string): Terminal {
   const { stdin, stderr, env } = process
   return { ...shared, stdin, stderr, env, closing: new AbortController().signal, example }
 }
@@ -119,14 +119,14 @@ const askingOn = (terminal: Terminal): Asking => ({
   out: () => askOut(terminal),
 })
 
-async function init(options: Options, shared: Shared): Promise<Result> {
+async function init(options: Options, shared: SharedOptions): Promise<Result> {
   const { stdout, env } = process
   const terminal = terminalOf(shared, 'evha init --source SSH --peer SSH --peer SSH --out FILE')
   if (options.out !== undefined) newFile(options.out)
-  const wishes = await wishesOf(options, terminal)
+  const wishes = await optionsOf(options, terminal)
   const file = options.out ?? (await askOut(terminal))
   const path = newFile(file)
-  const result = await lookedAround(
+  const result = await inspectedHosts(
     wishes,
     file,
     terminal,
@@ -156,7 +156,7 @@ async function init(options: Options, shared: Shared): Promise<Result> {
 }
 
 /** The wishes from the command line, and on a terminal from questions. */
-async function wishesOf(options: Options, terminal: Terminal): Promise<InitWishes> {
+async function optionsOf(options: Options, terminal: Terminal): Promise<InitOptions> {
   const source = options.source ?? (await asked(terminal, '--source', 'the sequencer, [user@]host[:port]'))
   const peers = options.peer ?? (await askPeers(terminal))
   return {

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { quote, quoteAll } from '../../../remote/render.ts'
-import { type NewChainWishes, newChainRunbook } from '../../../run/init/init-new.ts'
+import { type NewChainRequest, newChainRunbook } from '../../../run/init/init-new.ts'
 import { jsonOf } from '../../json/schema.ts'
 import type { Result } from '../../result.ts'
 import { given, withCommand } from './again.ts'
@@ -28,7 +28,7 @@ export interface Asking {
 export async function initNew(options: NewChainOptions, asking: Asking): Promise<Result> {
   if (options.out !== undefined) newFile(options.out)
   const { identity, knownHosts } = options
-  const wishes: NewChainWishes = {
+  const wishes: NewChainRequest = {
     chain: options.chain ?? (await asking.asked('--chain', 'the id of the new chain')),
     hosts: options.peer ?? (await asking.hosts()),
     binary:
@@ -54,7 +54,7 @@ export async function initNew(options: NewChainOptions, asking: Asking): Promise
   }
 }
 
-function commandOf({ chain, da, hosts, binary, db, keys }: NewChainWishes, out: string): string {
+function commandOf({ chain, da, hosts, binary, db, keys }: NewChainRequest, out: string): string {
   return quoteAll([
     'evha',
     'init',

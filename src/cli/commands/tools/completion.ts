@@ -2,14 +2,14 @@ import { Argument, type Command } from 'commander'
 import { treeOf } from '../../command-tree.ts'
 import { bashCompletion } from '../../completion/bash.ts'
 import { fishCompletion } from '../../completion/fish.ts'
-import { type Place, placesOf } from '../../completion/places.ts'
+import { type CompletionContext, placesOf } from '../../completion/places.ts'
 import { zshCompletion } from '../../completion/zsh.ts'
 import { explain } from '../../help.ts'
 import { jsonOf } from '../../json/schema.ts'
 import type { Act } from '../../result.ts'
 
 const shells = { bash: bashCompletion, zsh: zshCompletion, fish: fishCompletion } as const satisfies Readonly<
-  Record<string, (places: readonly Place[]) => string>
+  Record<string, (places: readonly CompletionContext[]) => string>
 >
 type Shell = keyof typeof shells
 

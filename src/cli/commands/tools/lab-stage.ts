@@ -9,7 +9,7 @@ import { labUp } from '../../../lab/up.ts'
 import type { Stage } from '../../../run/rehearse/rehearse.ts'
 import { type LoadedRunbook, loadRunbook } from '../../../runbook/load.ts'
 
-export interface LabWishes {
+export interface LabRehearsalOptions {
   readonly stateDir: string
   readonly fast: boolean
   /** The nodes drive execution clients, whatever `like` says. */
@@ -19,7 +19,7 @@ export interface LabWishes {
 }
 
 /** The embedded lab as a stage. It is a separate lab, so that a running one is not disturbed. */
-export function labStage({ stateDir, fast, evm, like }: LabWishes): Stage {
+export function labStage({ stateDir, fast, evm, like }: LabRehearsalOptions): Stage {
   const own = { stateDir: join(stateDir, 'rehearsal') }
   const nodes = (like?.nodes.length ?? 5) as 3 | 5 | 7
   return {

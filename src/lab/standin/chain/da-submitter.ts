@@ -9,7 +9,7 @@ import { encodeDataBlob, type SignedBlock } from './signed-block.ts'
 const headersKey = 'last-submitted-header-height'
 const dataKey = 'last-submitted-data-height'
 const perSubmission = 200
-const lookEveryMs = 250
+const pollEveryMs = 250
 
 /**
  * Writes headers and non-empty data to DA in batches, from the last submission in the store. A node whose store lacks a
@@ -34,7 +34,7 @@ export class DaSubmitter {
     if (environment.privateNetwork) return
     const delayMs = settings.daDelayMs / environment.speed
     while (!signal.aborted) {
-      await sleep(Math.min(lookEveryMs, delayMs), undefined, { signal }).catch(() => {})
+      await sleep(Math.min(pollEveryMs, delayMs), undefined, { signal }).catch(() => {})
       if (signal.aborted || performance.now() - this.#waitingSinceMs < delayMs) continue
       this.#waitingSinceMs = performance.now()
       try {

@@ -21,7 +21,7 @@ export async function readyToProduce(node: Node, raftHeight: number, stop: Abort
   await doing(`${what}: failed to sync execution layer`, executor.syncTo(target, stop))
 }
 
-/** The same for a future follower, which lays no block before. Throws NodeFailure. */
+/** The same for a future follower, which installs no block before. Throws NodeFailure. */
 export async function readyToFollow({ store, executor }: Node, stop: AbortSignal): Promise<void> {
   const what = `${started} syncer: failed to initialize syncer state`
   if (store.head.height === 0)

@@ -90,14 +90,14 @@ export class Syncer {
 
   /** False when the block was refused. */
   #apply(block: SignedBlock, source: Source): Promise<boolean> {
-    const laid = this.#turn
+    const installed = this.#turn
       .then(() => this.#lay(block, source))
       .catch((thrown: unknown) => {
         this.#fail(critical(`failed to execute transactions: ${textOf(thrown)}`))
         return false
       })
-    this.#turn = laid
-    return laid
+    this.#turn = installed
+    return installed
   }
 
   async #lay(block: SignedBlock, source: Source): Promise<boolean> {

@@ -23,7 +23,7 @@ export interface ClientBlock {
   readonly timestamp: number
 }
 
-export interface BlockWish {
+export interface BlockRequest {
   readonly height: number
   /** Whole seconds. */
   readonly timestamp: number
@@ -78,7 +78,7 @@ export class EngineClient {
   }
 
   /** The state after the block, hex. */
-  async execute({ height, timestamp, transactions, stateRoot }: BlockWish): Promise<string> {
+  async execute({ height, timestamp, transactions, stateRoot }: BlockRequest): Promise<string> {
     const done = await this.#executed(height, timestamp)
     if (done !== undefined) return done.stateRoot
     const parent = await this.#info(height - 1)

@@ -7,7 +7,7 @@ export interface Change {
 }
 
 /** The place of a value in a file. */
-export interface Place {
+export interface ValueLocation {
   readonly at: number
   readonly bytes: number
 }
@@ -39,10 +39,10 @@ export function batchBytes(head: Buffer): number {
 /** The keys of a whole batch and the places of their values in it; undefined when it is incomplete. */
 export function placesIn(
   batch: Buffer,
-): readonly (readonly [key: string, place: Place | undefined])[] | undefined {
+): readonly (readonly [key: string, place: ValueLocation | undefined])[] | undefined {
   const body = batch.subarray(headBytes)
   if (crc32(body) !== batch.readUInt32LE(4)) return undefined
-  const places: (readonly [string, Place | undefined])[] = []
+  const places: (readonly [string, ValueLocation | undefined])[] = []
   for (let at = 0; at < body.length; ) {
     const keyBytes = body.readUInt16LE(at)
     const valueBytes = body.readUInt32LE(at + 2)

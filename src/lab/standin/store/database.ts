@@ -3,7 +3,7 @@ import { closeSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } f
 import { join } from 'node:path'
 import { writeAtomically } from '../../../base/atomic-write.ts'
 import { objectOr } from '../../../evnode/json.ts'
-import type { Change, Place } from './batch.ts'
+import type { Change, ValueLocation } from './batch.ts'
 import { Memtable } from './memtable.ts'
 import { createSparse, shrinkToHead } from './sparse-file.ts'
 import { type StoreLock, takeStoreLock } from './store-lock.ts'
@@ -13,7 +13,7 @@ import { openTable, readAt, type Table, writeTable } from './table.ts'
 const valueLogBytes = 2_147_483_646
 
 /** The place of a key's newest value. */
-type Found = Place & { readonly fd: number }
+type Found = ValueLocation & { readonly fd: number }
 
 /**
  * A key-value database whose directory looks and behaves like the real node's: preallocated sparse logs while it runs,
@@ -86,7 +86,7 @@ export class Database {
     this.#lock.abandon()
   }
 
-  #point(key: string, place: Place | undefined, fd: number): void {
+  #point(key: string, place: ValueLocation | undefined, fd: number): void {
     if (place === undefined) this.#index.delete(key)
     else this.#index.set(key, { ...place, fd })
   }

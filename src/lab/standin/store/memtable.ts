@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, openSync, rmSync, writeSync } from 'node:fs'
-import { batchBytes, type Change, encodeBatch, type Place, placesIn } from './batch.ts'
+import { batchBytes, type Change, encodeBatch, placesIn, type ValueLocation } from './batch.ts'
 import { createSparse, fileHeadBytes } from './sparse-file.ts'
 import { readAt } from './table.ts'
 
@@ -12,7 +12,7 @@ export class Memtable {
   readonly path: string
   readonly fd: number
   /** The place of each key's newest value; undefined for a removed key. */
-  readonly places = new Map<string, Place | undefined>()
+  readonly places = new Map<string, ValueLocation | undefined>()
   #end: number = fileHeadBytes
 
   private constructor(path: string, fd: number) {

@@ -1,6 +1,6 @@
 import { fstatSync, openSync, readSync, writeSync } from 'node:fs'
 import { writeAtomically } from '../../../base/atomic-write.ts'
-import type { Place } from './batch.ts'
+import type { ValueLocation } from './batch.ts'
 
 const magic = Buffer.from('EVHASST1')
 const footBytes = magic.length + 12
@@ -8,7 +8,7 @@ const footBytes = magic.length + 12
 /** An immutable table: the values, then an index of the keys, then the offset of that index. */
 export interface Table {
   readonly fd: number
-  readonly places: ReadonlyMap<string, Place>
+  readonly places: ReadonlyMap<string, ValueLocation>
 }
 
 type Values = Iterable<readonly [key: string, value: Buffer]>
@@ -52,7 +52,7 @@ export function openTable(path: string): Table {
   if (size < footBytes || !foot.subarray(12).equals(magic)) throw new Error(`${path} is damaged`)
   const start = Number(foot.readBigUInt64LE(0))
   const index = readAt(fd, start, size - footBytes - start)
-  const places = new Map<string, Place>()
+  const places = new Map<string, ValueLocation>()
   let at = 0
   for (let count = foot.readUInt32LE(8); count > 0; count -= 1) {
     const nameBytes = index.readUInt16LE(at)

@@ -9,7 +9,7 @@ const timeoutMs = 3_000
  * take them back. Reads only and never fails. Empty on a chain without such clients.
  */
 export async function clientsLeft(context: StepContext): Promise<readonly string[]> {
-  if (context.onPaper || clientOf(context, context.source) === null) return []
+  if (context.dryRun || clientOf(context, context.source) === null) return []
   return Promise.all(
     context.peers.map(async (peer) => `${peer.spec.name}: its execution client ${await left(context, peer)}`),
   )

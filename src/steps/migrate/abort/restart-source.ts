@@ -1,4 +1,4 @@
-import { standstillOfReturn } from '../../shared/chain/downtime.ts'
+import { downtimeOfReturn } from '../../shared/chain/downtime.ts'
 import { heightOf } from '../../shared/chain/head.ts'
 import { lazyMs, lazyWords } from '../../shared/chain/lazy.ts'
 import { onReachable } from '../../shared/cluster/reach.ts'
@@ -19,12 +19,12 @@ import {
   type UnitState,
 } from '../../shared/host/systemd/systemd.ts'
 import { signerPath, sourceFilesSeen } from '../../shared/host/systemd/unit-files.ts'
-import { must, stuck, until } from '../../shared/run-command.ts'
+import { runOk, stuck, until } from '../../shared/run-command.ts'
 import { done, fact, notYet, type Step, type StepContext } from '../../shared/step.ts'
 
 const newBlockTimeoutMs = 60_000
 /**
- * How long to wait for a stop in progress. The chain stands still meanwhile, and a kill loses nothing in a store that
+ * How long to wait for a stop in progress. The chain is down meanwhile, and a kill loses nothing in a store that
  * continues alone.
  */
 const stopMaxMs = 3_000
@@ -36,7 +36,7 @@ export const checkConfigs: Step<'checkConfigs'> = {
   verify: async (context) => {
     const { source } = context
     const seen = sourceFilesSeen(context)
-    const now = readDigests(await must(context, source, digests(seen.map(({ path }) => path))))
+    const now = readDigests(await runOk(context, source, digests(seen.map(({ path }) => path))))
     const changed = seen.filter(({ path, sha256 }) => now.get(path) !== sha256).map(({ path }) => path)
     if (changed.length === 0) return done({})
     throw stuck(
@@ -52,13 +52,13 @@ export const unfence: Step<'unfence'> = {
   apply: async (context) => {
     const { source } = context
     // The key comes first, because with the permit systemd may start the unit at any moment.
-    await must(context, source, putKeyBack(source.spec))
-    await must(context, source, givePermit(source.spec, 'single', 'durable'))
+    await runOk(context, source, putKeyBack(source.spec))
+    await runOk(context, source, givePermit(source.spec, 'single', 'durable'))
     return {}
   },
   verify: async (context) => {
     const { source } = context
-    const permits = await must(context, source, listPermits(source.spec))
+    const permits = await runOk(context, source, listPermits(source.spec))
     if (!permits.includes('single durable')) return notYet(`${source.spec.name}: the permit is not back yet`)
     return (await fileExists(context, source, signerPath(source.spec)))
       ? done({})
@@ -69,7 +69,7 @@ export const unfence: Step<'unfence'> = {
 /** The source's unit after a stop in progress; a stop that takes too long is ended by SIGKILL. */
 async function stopped(context: StepContext): Promise<UnitState> {
   const { source } = context
-  const look = async () => readUnit(await must(context, source, showUnit(source.spec.unit)))
+  const look = async () => readUnit(await runOk(context, source, showUnit(source.spec.unit)))
   const settled = async () => {
     const unit = await look()
     return unit.active === 'deactivating' ? null : unit
@@ -77,7 +77,7 @@ async function stopped(context: StepContext): Promise<UnitState> {
   const waits = { timeoutMs: stopMaxMs, everyMs: 200 }
   const unit = await until(context, waits, settled)
   if (unit !== null) return unit
-  await must(context, source, killUnit(source.spec.unit))
+  await runOk(context, source, killUnit(source.spec.unit))
   return (await until(context, waits, settled)) ?? look()
 }
 
@@ -87,7 +87,7 @@ export const startSource: Step<'startSource'> = {
   /** The last check before one writer starts: no Raft process may be left that could be part of a quorum. */
   precheck: async (context) => {
     await onReachable(context, context.peers, async (peer) => {
-      const unit = readUnit(await must(context, peer, showUnit(peer.spec.unit)))
+      const unit = readUnit(await runOk(context, peer, showUnit(peer.spec.unit)))
       if (isUp(unit))
         throw stuck(
           `${peer.spec.name}: ${peer.spec.unit} runs; evha does not start ${context.source.spec.name} beside it`,
@@ -98,13 +98,13 @@ export const startSource: Step<'startSource'> = {
     const { source } = context
     const heightBefore = context.facts.stopSource?.height ?? (await heightOf(context, source))
     const unit = await stopped(context)
-    if (unit.active === 'failed') await must(context, source, resetFailed(source.spec.unit))
-    if (unit.active !== 'active') await must(context, source, startUnit(source.spec.unit))
+    if (unit.active === 'failed') await runOk(context, source, resetFailed(source.spec.unit))
+    if (unit.active !== 'active') await runOk(context, source, startUnit(source.spec.unit))
     return { heightBefore }
   },
   verify: async (context, measured) => {
     const { source } = context
-    const unit = readUnit(await must(context, source, showUnit(source.spec.unit)))
+    const unit = readUnit(await runOk(context, source, showUnit(source.spec.unit)))
     if (!isUp(unit)) return notYet(`${source.spec.name}: ${source.spec.unit} is ${unit.active}`)
     return done({ heightBefore: measured?.heightBefore ?? context.facts.stopSource?.height ?? null })
   },
@@ -118,7 +118,7 @@ export const seeBlock: Step<'seeBlock'> = {
   ],
   /** Not earlier: if evha dies on the way back, the dead-man restores the old sequencer. */
   apply: async (context) => {
-    await must(context, context.source, endDeadMan(context.source.spec))
+    await runOk(context, context.source, endDeadMan(context.source.spec))
     return {}
   },
   verify: async (context) => {
@@ -134,7 +134,7 @@ export const seeBlock: Step<'seeBlock'> = {
       return now !== null && before !== null && now > before ? now : null
     })
     if (height === null) return notYet(`${source.spec.name}: no new block within ${timeoutMs / 1000} s`)
-    const standstill = context.onPaper ? null : await standstillOfReturn(context, height)
+    const standstill = context.dryRun ? null : await downtimeOfReturn(context, height)
     return done({
       height,
       ...(standstill === null ? {} : { standstill }),

@@ -2,7 +2,7 @@ import { onReachable } from '../../shared/cluster/reach.ts'
 import { stopForGood } from '../../shared/cluster/stop.ts'
 import { endDeadMan, keyOf } from '../../shared/dead-man/commands.ts'
 import { changeDecision, parseDecision, readDecisionFile } from '../../shared/host/fence/decision.ts'
-import { contradiction, must } from '../../shared/run-command.ts'
+import { contradiction, runOk } from '../../shared/run-command.ts'
 import { done, notYet, type Step } from '../../shared/step.ts'
 import { guardDir } from '../cutover/guard.ts'
 import { revokeOn } from './stop-cluster.ts'
@@ -27,12 +27,12 @@ export const disarm: Step<'disarm'> = {
         await revokeOn(context, peer)
         await stopForGood(context, peer)
       }
-      await must(context, peer, endDeadMan(peer.spec))
+      await runOk(context, peer, endDeadMan(peer.spec))
     })
     if (unreached.length > 0) context.tell(membersLeft(unreached))
     // A start of the fenced unit may still be in progress; it must be refused before the store is free.
     await context.fresh.fence?.refusal.catch(() => undefined)
-    await context.hands.killDetached(context.source.remote, guardDir(context))
+    await context.ops.killDetached(context.source.remote, guardDir(context))
     return { unreached }
   },
   verify: (_context, measured) =>
@@ -46,7 +46,7 @@ export const returnDecision: Step<'returnDecision'> = {
   plan: ({ source }) => [`change the decision file on ${source.spec.name} from open to returned`],
   apply: async (context) => {
     const { source } = context
-    const stands = parseDecision(await must(context, source, readDecisionFile(source.spec)))
+    const stands = parseDecision(await runOk(context, source, readDecisionFile(source.spec)))
     const key = keyOf(context)
     const ours = stands?.run === key.run && stands.attempt === key.attempt
     if (ours && stands.decision === 'open')
@@ -56,7 +56,7 @@ export const returnDecision: Step<'returnDecision'> = {
   },
   verify: async (context) => {
     const { source } = context
-    const stands = parseDecision(await must(context, source, readDecisionFile(source.spec)))
+    const stands = parseDecision(await runOk(context, source, readDecisionFile(source.spec)))
     const key = keyOf(context)
     if (stands === null || stands.decision === 'returned') return done({ decision: 'returned' })
     if (stands.run !== key.run)

@@ -8,7 +8,7 @@ import { lockDir } from '../../shared/host/files/tree.ts'
 import { disableUnit, isUp, readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
 import { storeIsFree } from '../../shared/host/transfer/store.ts'
 import { whoDrives } from '../../shared/host/who.ts'
-import { ask, must, until } from '../../shared/run-command.ts'
+import { runCommand, runOk, until } from '../../shared/run-command.ts'
 import { done, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
 
 /** A copy ends with its link; this waits until its process has released the store. */
@@ -22,10 +22,10 @@ async function claimedForUs(context: StepContext): Promise<void> {
   const { source, run, facts } = context
   if (facts.preparePeers !== undefined) return
   const { name } = source.spec
-  const stands = parseDecision(await must(context, source, readDecisionFile(source.spec)))
+  const stands = parseDecision(await runOk(context, source, readDecisionFile(source.spec)))
   if (stands?.decision === 'committed' && stands.run !== run)
     throw takenBy(name, stands.run, 'has migrated this chain to a cluster')
-  const claimed = await ask(context, source, claim(source.spec, run, whoDrives()))
+  const claimed = await runCommand(context, source, claim(source.spec, run, whoDrives()))
   if (claimed.exitCode !== 0) throw takenBy(name, claimed.stdout.trim(), 'has claimed it')
 }
 
@@ -45,9 +45,9 @@ export const killCopies: Step<'killCopies'> = {
   precheck: claimedForUs,
   apply: async (context) => {
     await onReachable(context, context.peers, async (peer) => {
-      if (isUp(readUnit(await must(context, peer, showUnit(peer.spec.unit))))) return
+      if (isUp(readUnit(await runOk(context, peer, showUnit(peer.spec.unit))))) return
       const free = await until(context, { timeoutMs: copyEndsTimeoutMs, everyMs: 500 }, async () =>
-        (await ask(context, peer, storeIsFree(peer.spec))).exitCode === 1 ? null : true,
+        (await runCommand(context, peer, storeIsFree(peer.spec))).exitCode === 1 ? null : true,
       )
       if (free === null)
         context.tell(`${peer.spec.name}: something still holds the lock of ${lockDir(peer.spec)}`)
@@ -62,9 +62,9 @@ export const killCopies: Step<'killCopies'> = {
 
 /** Prevents every later start of this peer's member; a running one continues. */
 export async function revokeOn(context: StepContext, peer: Host): Promise<void> {
-  await must(context, peer, takePermit(peer.spec, 'raft'))
-  const unit = readUnit(await must(context, peer, showUnit(peer.spec.unit)))
-  if (unit.unitFileState === 'enabled') await must(context, peer, disableUnit(peer.spec.unit))
+  await runOk(context, peer, takePermit(peer.spec, 'raft'))
+  const unit = readUnit(await runOk(context, peer, showUnit(peer.spec.unit)))
+  if (unit.unitFileState === 'enabled') await runOk(context, peer, disableUnit(peer.spec.unit))
 }
 
 export const revokePermits: Step<'revokePermits'> = {
@@ -74,7 +74,7 @@ export const revokePermits: Step<'revokePermits'> = {
   verify: async (context) => {
     const left: string[] = []
     const reached = await onReachable(context, context.peers, async (peer) => {
-      if ((await must(context, peer, listPermits(peer.spec))).includes('raft')) left.push(peer.spec.name)
+      if ((await runOk(context, peer, listPermits(peer.spec))).includes('raft')) left.push(peer.spec.name)
     })
     return left.length === 0 ? done(reached) : notYet(`${left.join(', ')}: the Raft permit still stands`)
   },
@@ -87,7 +87,7 @@ export const stopRaft: Step<'stopRaft'> = {
   verify: async (context) => {
     const up: string[] = []
     const reached = await onReachable(context, context.peers, async (peer) => {
-      if (isUp(readUnit(await must(context, peer, showUnit(peer.spec.unit))))) up.push(peer.spec.name)
+      if (isUp(readUnit(await runOk(context, peer, showUnit(peer.spec.unit))))) up.push(peer.spec.name)
     })
     return up.length === 0 ? done(reached) : notYet(`${up.join(', ')}: the Raft process still runs`)
   },

@@ -5,7 +5,7 @@ import { remove } from '../../shared/host/files/files.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
 import { whoDrives } from '../../shared/host/who.ts'
 import { removeTrials } from '../../shared/member/trial/smoke.ts'
-import { ask, must } from '../../shared/run-command.ts'
+import { runCommand, runOk } from '../../shared/run-command.ts'
 import { done, type Host, notYet, type Step } from '../../shared/step.ts'
 import { endSeeding } from '../copy-data.ts'
 import { removeCopies } from '../copy-signer.ts'
@@ -21,13 +21,18 @@ export const tidy: Step<'tidy'> = {
   apply: async (context) => {
     // The hosts were cleaned up before, and another run works there now.
     const { source, run } = context
-    if ((await ask(context, source, claim(source.spec, run, whoDrives()))).exitCode !== 0) return undefined
+    if ((await runCommand(context, source, claim(source.spec, run, whoDrives()))).exitCode !== 0)
+      return undefined
     await endSeeding(context)
     await removeCopies(context)
     await removeTrials(context)
     await bringBack(context)
     const removeAll = (host: Host) =>
-      must(context, host, remove('remove the directory of evha', [host.spec.paths.evha, host.spec.paths.run]))
+      runOk(
+        context,
+        host,
+        remove('remove the directory of evha', [host.spec.paths.evha, host.spec.paths.run]),
+      )
     await onReachable(context, context.peers, async (peer) => {
       await removeAll(peer)
     })
@@ -38,7 +43,7 @@ export const tidy: Step<'tidy'> = {
   verify: async (context) => {
     // The directory is removed last, so while it exists, other files may be left.
     const untidy: string[] = []
-    const [holder = ''] = (await must(context, context.source, readClaim(context.source.spec))).split(' ')
+    const [holder = ''] = (await runOk(context, context.source, readClaim(context.source.spec))).split(' ')
     if (holder !== '' && holder !== context.run) return done({ leftBehind: [] })
     await onReachable(context, context.nodes, async (host) => {
       if (await fileExists(context, host, host.spec.paths.evha)) untidy.push(host.spec.name)

@@ -1,5 +1,5 @@
 import { daHead } from '../../shared/chain/da.ts'
-import { armDeadMan, keyOf, putDeadManOff, readArmed } from '../../shared/dead-man/commands.ts'
+import { armDeadMan, extendDeadline, keyOf, readArmed } from '../../shared/dead-man/commands.ts'
 import {
   changeDecision,
   parseDecision,
@@ -7,7 +7,7 @@ import {
   readyDecision,
 } from '../../shared/host/fence/decision.ts'
 import { bootId } from '../../shared/host/systemd/systemd.ts'
-import { ask, contradiction, must, onEach, stuck } from '../../shared/run-command.ts'
+import { contradiction, onEach, runCommand, runOk, stuck } from '../../shared/run-command.ts'
 import { done, notYet, type Step, type StepContext } from '../../shared/step.ts'
 import { watchScript } from './dead-man.ts'
 
@@ -23,7 +23,7 @@ export const arm: Step<'arm'> = {
     // If this attempt has gone back already, it stays so: the process that did it may still be at work.
     const before = ['absent', 'other:returned']
     const key = keyOf(context)
-    await must(context, source, readyDecision(source.spec, 'returned', key))
+    await runOk(context, source, readyDecision(source.spec, 'returned', key))
     const written = await source.remote.run(changeDecision(source.spec, before, 'open', key), context.signal)
     if (written.kind === 'finished' && written.exitCode !== 0) {
       const stands = parseDecision(written.stdout)
@@ -36,21 +36,21 @@ export const arm: Step<'arm'> = {
     const { deadManSeconds } = context.runbook.window
     await onEach(context.nodes, async (host) => {
       const watch = watchScript(context, host, key)
-      await must(context, host, armDeadMan(host.spec, key, deadManSeconds, watch))
+      await runOk(context, host, armDeadMan(host.spec, key, deadManSeconds, watch))
       // The first beat shows that the host hears it, before the chain stops; the next ones come from the run's heartbeat.
-      await must(context, host, putDeadManOff(host.spec, key, deadManSeconds))
+      await runOk(context, host, extendDeadline(host.spec, key, deadManSeconds))
     })
     return undefined
   },
   verify: async (context) => {
     const { source } = context
-    const stands = parseDecision(await must(context, source, readDecisionFile(source.spec)))
+    const stands = parseDecision(await runOk(context, source, readDecisionFile(source.spec)))
     const key = keyOf(context)
     if (stands?.decision !== 'open' || stands.run !== key.run || stands.attempt !== key.attempt)
       return notYet(`${source.spec.name}: the decision file is not open for this attempt`)
     const unarmed = await notArmed(context)
     if (unarmed.length > 0) return notYet(`${unarmed.join(', ')}: the dead-man switch is not armed`)
-    const bootIds = await onEach(context.nodes, (host) => must(context, host, bootId()))
+    const bootIds = await onEach(context.nodes, (host) => runOk(context, host, bootId()))
     // The height from the gate will do: a rollback then reads from further back, and a silent DA costs the window nothing.
     const daHeight = context.facts.weighCutover?.daHeight ?? (await daHead(context))
     return done({ epoch: key.epoch, bootIds, daHeight })
@@ -61,7 +61,7 @@ export const arm: Step<'arm'> = {
 async function notArmed(context: StepContext): Promise<string[]> {
   const armed = await onEach(
     context.nodes,
-    async (host) => (await ask(context, host, readArmed(host.spec, keyOf(context)))).exitCode === 0,
+    async (host) => (await runCommand(context, host, readArmed(host.spec, keyOf(context)))).exitCode === 0,
   )
   return Object.keys(armed).filter((name) => armed[name] !== true)
 }

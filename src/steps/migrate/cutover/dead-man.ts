@@ -25,7 +25,7 @@ export function watchScript(context: StepContext, host: Host, key: DecisionKey):
   return watching(context, host, key, 'dead-man-source.sh', {
     decide_returned: changeDecision(spec, ['open'], 'returned', key),
     check_unchanged: areUnchanged(context),
-    end_guard: context.hands.endOfDetached(guardDir(context)),
+    end_guard: context.ops.endOfDetached(guardDir(context)),
     restore_key: putKeyBack(spec),
     permit_single: givePermit(spec, 'single', 'durable'),
     start_sequencer: startAgain(spec.unit),

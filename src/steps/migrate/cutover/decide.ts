@@ -1,7 +1,7 @@
 import { disarmDeadMan, keyOf } from '../../shared/dead-man/commands.ts'
 import { commitDecision, sourceChanged } from '../../shared/host/fence/commit-decision.ts'
 import { parseDecision, readDecisionFile } from '../../shared/host/fence/decision.ts'
-import { ask, must, onEach, stuck } from '../../shared/run-command.ts'
+import { onEach, runCommand, runOk, stuck } from '../../shared/run-command.ts'
 import { done, fact, notYet, type Step, type StepContext } from '../../shared/step.ts'
 import { isRecent, measureAll, refuseSpentBudget, roundMaxMs } from './round.ts'
 import { hostsNamed } from './start-quorum.ts'
@@ -18,14 +18,14 @@ export const decide: Step<'decide'> = {
     const { source } = context
     // These run at once, so that the chain waits for one round trip, not three.
     const [roundAtMs] = await Promise.all([
-      context.onPaper ? null : measuredLately(context),
+      context.dryRun ? null : measuredLately(context),
       context.journalKept(),
       disarmWarm(context),
     ])
     // A slow host made the round too old.
     if (roundAtMs !== null && context.now() - roundAtMs > roundMaxMs) await measureAll(context)
     const bootId = fact(context, 'arm').bootIds[source.spec.name] ?? ''
-    const asked = await ask(context, source, commitDecision(source.spec, bootId, keyOf(context)))
+    const asked = await runCommand(context, source, commitDecision(source.spec, bootId, keyOf(context)))
     if (asked.exitCode === sourceChanged) throw stuck(`${source.spec.name}: ${asked.stdout.trim()}`)
     // The file right after the change, still under its lock. If it was not changed, `verify` reads whose decision
     // stands.
@@ -49,7 +49,7 @@ export const readDecision: Step<'readDecision'> = {
 }
 
 async function readIt(context: StepContext): ReturnType<Step<'decide'>['verify']> {
-  const stands = parseDecision(await must(context, context.source, readDecisionFile(context.source.spec)))
+  const stands = parseDecision(await runOk(context, context.source, readDecisionFile(context.source.spec)))
   const key = keyOf(context)
   if (stands === null || stands.run !== key.run || stands.attempt !== key.attempt)
     return notYet(`${context.source.spec.name}: the decision file is not about this attempt`)
@@ -65,9 +65,9 @@ async function readIt(context: StepContext): ReturnType<Step<'decide'>['verify']
 async function disarmWarm(context: StepContext): Promise<void> {
   const warm = hostsNamed(context, fact(context, 'warmPeers').warm)
   const said = await onEach(warm, (peer) =>
-    must(context, peer, disarmDeadMan(peer.spec, keyOf(context), 'member')),
+    runOk(context, peer, disarmDeadMan(peer.spec, keyOf(context), 'member')),
   )
-  if (context.onPaper) return
+  if (context.dryRun) return
   const acted = Object.keys(said).filter((name) => said[name] !== 'armed')
   if (acted.length > 0) throw stuck(`${acted.join(', ')}: its dead-man switch has stopped the waiting node`)
 }

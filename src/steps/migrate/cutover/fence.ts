@@ -3,10 +3,10 @@ import { keyOf, whileArmed } from '../../shared/dead-man/commands.ts'
 import { setKeyAside } from '../../shared/host/fence/key-aside.ts'
 import { takePermit } from '../../shared/host/fence/permits.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
-import { lookAt } from '../../shared/host/inspect.ts'
+import { inspectHostState } from '../../shared/host/inspect.ts'
 import { readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
 import { permitDropInPath, signerPath } from '../../shared/host/systemd/unit-files.ts'
-import { must, stuck, until } from '../../shared/run-command.ts'
+import { runOk, stuck, until } from '../../shared/run-command.ts'
 import { done, notYet, type Step } from '../../shared/step.ts'
 import { notFencedIn } from './try-the-fence.ts'
 
@@ -18,7 +18,7 @@ export const fence: Step<'fence'> = {
   ],
   precheck: async (context) => {
     const { source } = context
-    const unit = readUnit(await must(context, source, showUnit(source.spec.unit)))
+    const unit = readUnit(await runOk(context, source, showUnit(source.spec.unit)))
     if (!unit.dropIns.includes(permitDropInPath(source.spec)))
       throw stuck(
         `${source.spec.name}: the drop-in that asks for the permit is gone from ${source.spec.unit}`,
@@ -27,18 +27,21 @@ export const fence: Step<'fence'> = {
   apply: async (context) => {
     const { source } = context
     const { spec } = source
-    await must(context, source, whileArmed(spec, keyOf(context), takePermit(spec, 'single')))
-    await must(context, source, whileArmed(spec, keyOf(context), setKeyAside(spec)))
+    await runOk(context, source, whileArmed(spec, keyOf(context), takePermit(spec, 'single')))
+    await runOk(context, source, whileArmed(spec, keyOf(context), setKeyAside(spec)))
     return undefined
   },
   verify: async (context) => {
     const { source } = context
     const key = signerPath(source.spec)
-    const [looked, isInPlace] = await Promise.all([lookAt(context, source), fileExists(context, source, key)])
-    const open = notFencedIn(source, looked)
+    const [inspected, isInPlace] = await Promise.all([
+      inspectHostState(context, source),
+      fileExists(context, source, key),
+    ])
+    const open = notFencedIn(source, inspected)
     if (open !== null) return notYet(open)
     if (isInPlace) return notYet(`${source.spec.name}: the key is still at ${key}`)
-    const { unit } = looked
+    const { unit } = inspected
     if (unit.active !== 'active') return notYet(`${source.spec.name}: ${source.spec.unit} is ${unit.active}`)
     const noted = await until(context, { timeoutMs: 5_000, everyMs: 50 }, () => headOf(context, source))
     if (noted === null) return notYet(`${source.spec.name}: its RPC does not report its head`)

@@ -30,6 +30,6 @@ export function joining(context: StepContext): readonly Command[] {
     allowRaft(spec),
     // The guard ends last: a program that then opens the store outside the unit finds the member's config, not the
     // sequencer's.
-    context.hands.endOfDetached(guardDir(context)),
+    context.ops.endOfDetached(guardDir(context)),
   ]
 }

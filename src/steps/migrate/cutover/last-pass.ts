@@ -1,5 +1,5 @@
 import { PassProgress } from '../../shared/copy/pass-progress.ts'
-import { marksOf } from '../../shared/copy/store-list.ts'
+import { digestCacheOf } from '../../shared/copy/store-list.ts'
 import { wanted } from '../../shared/copy/store-pass.ts'
 import { type Changed, copyFiles, dropTooMany, streamsOf } from '../../shared/copy/store-stream.ts'
 import type { ListedAhead, Stores } from '../../shared/host/listing/listed-stores.ts'
@@ -20,7 +20,7 @@ export interface LastCopy {
 /** The command that writes removes a few files too, which saves the window a round trip. */
 const removesInCopy = ({ change }: Changed) => change.toCopy.length > 0 && standInCommand(change.toRemove)
 
-/** The pass while the chain stands still. */
+/** The pass while the chain is down. */
 export async function lastPass(context: StepContext, ahead: ListedAhead | null): Promise<LastCopy> {
   const copying = copyChanges(context, ahead?.stores ?? null)
   // A failed copy throws below, after the digests that began beside it have ended.
@@ -46,7 +46,7 @@ async function copyChanges(context: StepContext, ahead: Stores | null): Promise<
   const sizes = streams.map(({ bytes }) => bytes)
   const progress = new PassProgress(context, 'last copy', sizes)
   const told = (to: Changed) => ({
-    marks: marksOf(context, to.peer, options),
+    marks: digestCacheOf(context, to.peer, options),
     since: stores.before[to.peer.spec.name]?.id ?? '',
     remove: removesInCopy(to) ? to.change.toRemove : [],
   })
@@ -60,7 +60,7 @@ async function copyChanges(context: StepContext, ahead: Stores | null): Promise<
       ),
     ),
   )
-  const said = context.onPaper ? [] : moved.flatMap((one) => Object.entries(one.said))
+  const said = context.dryRun ? [] : moved.flatMap((one) => Object.entries(one.said))
   return {
     bytes: moved.reduce((sum, { bytes }) => sum + bytes, 0),
     files: groups.reduce((sum, { paths, to }) => sum + paths.length * to.length, 0),

@@ -1,5 +1,5 @@
 import { digestsOf } from '../../shared/copy/store-digests.ts'
-import { listStores, marksOf, type StoreOptions } from '../../shared/copy/store-list.ts'
+import { digestCacheOf, listStores, type StoreOptions } from '../../shared/copy/store-list.ts'
 import { storeTree } from '../../shared/host/files/tree.ts'
 import { listChanges } from '../../shared/host/listing/list-changes.ts'
 import type { ListedAhead, Stores } from '../../shared/host/listing/listed-stores.ts'
@@ -11,7 +11,7 @@ import {
   unread,
   unreadIn,
 } from '../../shared/host/listing/manifest.ts'
-import { must } from '../../shared/run-command.ts'
+import { runOk } from '../../shared/run-command.ts'
 import { fact, type StepContext } from '../../shared/step.ts'
 import { openIn, storesOf, withChanges } from './stores.ts'
 
@@ -40,8 +40,8 @@ export async function listAhead(context: StepContext, before: Stores): Promise<L
 async function allChanges(context: StepContext, { before }: Stores): Promise<Changes> {
   const { source } = context
   const since = before[source.spec.name]?.id ?? ''
-  const list = listChanges(storeTree(source.spec), marksOf(context, source, stillOf(context)), since)
-  return readChanges(await must(context, source, list))
+  const list = listChanges(storeTree(source.spec), digestCacheOf(context, source, stillOf(context)), since)
+  return readChanges(await runOk(context, source, list))
 }
 
 /** If only little has no digest, evha copies it without waiting, and compares all digests with those of the copies afterwards. */

@@ -5,7 +5,7 @@ import type { ClientStands } from '../../shared/facts.ts'
 import { onEach } from '../../shared/run-command.ts'
 import { fact, type StepContext } from '../../shared/step.ts'
 
-/** The chain stands still meanwhile: a client that takes longer counts as silent. */
+/** The chain is down meanwhile: a client that takes longer counts as silent. */
 const timeoutMs = 1_500
 /** The source's client is asked for N and this many blocks below it at once: most clients lack a few at most. */
 const nearBlocks = 8
@@ -17,7 +17,7 @@ const nearBlocks = 8
  */
 export async function proveClients(context: StepContext): Promise<ClientStands | null> {
   const { source } = context
-  if (context.onPaper || clientOf(context, source) === null) return null
+  if (context.dryRun || clientOf(context, source) === null) return null
   const { height } = fact(context, 'stopSource')
   const near = Array.from({ length: Math.min(nearBlocks, height) }, (_, i) => height - 1 - i)
   const [said, hashes] = await Promise.all([

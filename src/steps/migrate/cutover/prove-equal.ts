@@ -7,7 +7,7 @@ import { storeTree } from '../../shared/host/files/tree.ts'
 import type { Stores } from '../../shared/host/listing/listed-stores.ts'
 import { difference, type Listed } from '../../shared/host/listing/manifest.ts'
 import { digHoles } from '../../shared/host/transfer/store.ts'
-import { must, onEach, stuck } from '../../shared/run-command.ts'
+import { onEach, runOk, stuck } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
 import { stillOf } from './listed-ahead.ts'
 import { peersNeeded, proveClients } from './prove-clients.ts'
@@ -93,7 +93,7 @@ async function compareStores(context: StepContext): Promise<Omit<Facts['proveEqu
   const { source, peers } = context
   const stores = asThePassLeftThem(context) ?? storesOf(source, await equalise(context))
   const here = openIn(stores, source.spec.name)
-  if (here.size + (stores.before[source.spec.name]?.manifest.size ?? 0) === 0 && !context.onPaper)
+  if (here.size + (stores.before[source.spec.name]?.manifest.size ?? 0) === 0 && !context.dryRun)
     throw stuck(`${source.spec.name}: its store is empty, so evha cannot compare it`)
   const different: Record<string, string> = {}
   for (const { spec } of peers) {
@@ -140,6 +140,6 @@ async function equalise(context: StepContext): Promise<Record<string, Listed>> {
   })
   if (!onlyHoles) return asis
   const timeoutMs = passTimeoutMs(context, options)
-  await onEach(context.nodes, (host) => must(context, host, digHoles(storeTree(host.spec), timeoutMs)))
+  await onEach(context.nodes, (host) => runOk(context, host, digHoles(storeTree(host.spec), timeoutMs)))
   return all()
 }

@@ -14,7 +14,7 @@ export async function seeHeight(context: StepContext, resting: readonly Host[]):
   if (copy === undefined)
     throw stuck('no idle peer has the same content, so evha cannot read the height of a copy')
   const stored = await offlineHeight(context, copy)
-  if (context.onPaper || stored === height) return
+  if (context.dryRun || stored === height) return
   const { name } = context.source.spec
   throw stuck(
     `${name}: its last block was ${height}, but the same store on ${copy.spec.name} ends at block ${stored}`,

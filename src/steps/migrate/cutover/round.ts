@@ -1,6 +1,6 @@
 import { EvhaError } from '../../../base/errors.ts'
-import type { Started } from '../../shared/facts.ts'
-import { type HostLook, lookAtGround } from '../../shared/host/inspect.ts'
+import type { NodeStart } from '../../shared/facts.ts'
+import { type HostInspection, inspectResources } from '../../shared/host/inspect.ts'
 import { onEach, stuck } from '../../shared/run-command.ts'
 import { fact, type Host, type StepContext } from '../../shared/step.ts'
 import { refuseWithoutQuorum } from '../gates/startable.ts'
@@ -60,25 +60,25 @@ export function refuseSpentBudget({ windowDeadlineMs }: StepContext, nowMs: numb
  */
 export interface Warm {
   readonly warm: readonly string[]
-  readonly started: Readonly<Record<string, Started>>
+  readonly started: Readonly<Record<string, NodeStart>>
   readonly isComing?: (name: string) => boolean
 }
 
-/** Looks at every host at once and throws the first condition that no longer holds. */
+/** Inspects every host at once and throws the first condition that no longer holds. */
 export async function measureOnce(context: StepContext, warm: Warm): Promise<void> {
   const { source } = context
-  const [looks, guard] = await Promise.all([
+  const [inspections, guard] = await Promise.all([
     onEach(context.nodes, async (host) => {
-      const look = await lookAtGround(context, host)
+      const look = await inspectResources(context, host)
       refuseOther(context, host, look, warm)
       return look
     }),
-    context.hands.statusOfDetached(source.remote, guardDir(context)),
+    context.ops.statusOfDetached(source.remote, guardDir(context)),
   ])
-  refuseWithoutQuorum(context, looks, warm.warm)
+  refuseWithoutQuorum(context, inspections, warm.warm)
   if (guard.kind !== 'running') throw stuck(`${source.spec.name}: the guard of the store is gone`)
   const noted = fact(context, 'arm').bootIds
-  const rebooted = Object.keys(noted).filter((name) => looks[name]?.bootId !== noted[name])
+  const rebooted = Object.keys(noted).filter((name) => inspections[name]?.bootId !== noted[name])
   if (rebooted.length > 0) throw stuck(`${rebooted.join(', ')}: rebooted inside the window`)
 }
 
@@ -88,7 +88,7 @@ export async function measureOnce(context: StepContext, warm: Warm): Promise<voi
 function refuseOther(
   context: StepContext,
   host: Host,
-  look: HostLook,
+  look: HostInspection,
   { warm, started, isComing }: Warm,
 ): void {
   const { name, unit: unitName } = host.spec

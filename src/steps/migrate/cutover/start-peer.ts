@@ -1,17 +1,17 @@
 import { type Starting, start } from '../../shared/cluster/start.ts'
 import { clientOf } from '../../shared/evm/execution.ts'
 import { warmUpUnit } from '../../shared/evm/warm-up/place.ts'
-import type { Started } from '../../shared/facts.ts'
+import type { NodeStart } from '../../shared/facts.ts'
 import type { MemberStart } from '../../shared/host/systemd/start-member.ts'
 import type { Host, StepContext } from '../../shared/step.ts'
 
 /**
- * The first look comes after a part of the time that the trial start took. Only a part, because there all hosts start at once
+ * The first inspection comes after a part of the time that the trial start took. Only a part, because there all hosts start at once
  * and here a few do: on two cores a third of that time was seen.
  */
-const firstLookShare = 0.25
+const firstPollShare = 0.25
 /** The real node is up after 0.25 s at the earliest. A longer wait, after a trial on a busy host, would make the chain wait too. */
-const firstLookMaxMs = 200
+const firstPollMaxMs = 200
 
 type PeerStart = Pick<MemberStart, 'permit' | 'stamp'>
 
@@ -20,9 +20,9 @@ export const startingOf = (context: StepContext, peer: Host, options: PeerStart 
   ...options,
   ...(clientOf(context, peer) === null ? {} : { beside: warmUpUnit(peer.spec) }),
   openingMs: context.facts.weighCutover?.opening?.ms ?? 0,
-  firstLookMs: Math.min(firstLookMaxMs, (context.facts.smoke?.startMs[peer.spec.name] ?? 0) * firstLookShare),
+  firstPollMs: Math.min(firstPollMaxMs, (context.facts.smoke?.startMs[peer.spec.name] ?? 0) * firstPollShare),
 })
 
 /** Starts a member and waits until its Raft part has started from the directory that was kept. */
-export const startPeer = (context: StepContext, peer: Host, options: PeerStart = {}): Promise<Started> =>
+export const startPeer = (context: StepContext, peer: Host, options: PeerStart = {}): Promise<NodeStart> =>
   start(context, peer, startingOf(context, peer, options))

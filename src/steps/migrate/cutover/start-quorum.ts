@@ -5,7 +5,7 @@ import type { Facts } from '../../shared/facts.ts'
 import { givePermit } from '../../shared/host/fence/permits.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
 import { isUp, readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
-import { must, onEach, stuck, until } from '../../shared/run-command.ts'
+import { onEach, runOk, stuck, until } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext, waitFor } from '../../shared/step.ts'
 import { startPeer } from './start-peer.ts'
 
@@ -27,7 +27,7 @@ export const startQuorum: Step<'startQuorum'> = {
     // The last start does not wait for this, because the warm nodes run with their present permits; a durable one
     // counts at their next start. Their units are not enabled yet, so they could not start by themselves before that.
     await onEach(hostsNamed(context, fact(context, 'warmPeers').warm), async (peer) => {
-      await must(context, peer, givePermit(peer.spec, 'raft', 'durable'))
+      await runOk(context, peer, givePermit(peer.spec, 'raft', 'durable'))
       await startAgain(context, peer)
     })
     return last
@@ -95,14 +95,14 @@ async function joinsByItself(context: StepContext): Promise<boolean> {
   const { source } = context
   return (
     (await fileExists(context, source, deadManFiles(source.spec).armed)) ||
-    isUp(readUnit(await must(context, source, showUnit(source.spec.unit))))
+    isUp(readUnit(await runOk(context, source, showUnit(source.spec.unit))))
   )
 }
 
 /** Restarts a warm node that went down while evha was gone. */
 async function startAgain(context: StepContext, peer: Host): Promise<void> {
-  if (context.onPaper) return
-  if (!isUp(readUnit(await must(context, peer, showUnit(peer.spec.unit))))) await startPeer(context, peer)
+  if (context.dryRun) return
+  if (!isUp(readUnit(await runOk(context, peer, showUnit(peer.spec.unit))))) await startPeer(context, peer)
 }
 
 export function hostsNamed(context: StepContext, names: readonly string[]): Host[] {

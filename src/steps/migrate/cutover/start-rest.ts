@@ -4,7 +4,7 @@ import { allowRaft } from '../../shared/host/fence/permits.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
 import { readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
 import { staged } from '../../shared/host/systemd/unit-files.ts'
-import { must, onEach } from '../../shared/run-command.ts'
+import { onEach, runOk } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
 import { joining } from './join-source.ts'
 import { startPeer } from './start-peer.ts'
@@ -22,7 +22,7 @@ export const startRest: Step<'startRest'> = {
     const both = await Promise.allSettled([
       onEach(rest, async (peer) => {
         // Enabling makes systemd read all units again, which takes half a second, so it waits until the chain runs.
-        await must(context, peer, allowRaft(peer.spec))
+        await runOk(context, peer, allowRaft(peer.spec))
         await orLater(context, peer)
       }),
       // When peers are lost, the quorum needs the source, so it joins whatever became of them.
@@ -40,7 +40,7 @@ export const startRest: Step<'startRest'> = {
     const members = [...hostsNamed(context, equal), context.source]
     const started: string[] = []
     for (const host of members) {
-      const unit = readUnit(await must(context, host, showUnit(host.spec.unit)))
+      const unit = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
       if (unit.unitFileState !== 'enabled')
         return notYet(`${host.spec.name}: ${host.spec.unit} is not enabled yet; a reboot would not start it`)
       const isUp = unit.active === 'active' || unit.active === 'activating'
@@ -64,8 +64,8 @@ export const startRest: Step<'startRest'> = {
 async function joinSource(context: StepContext): Promise<void> {
   const { source } = context
   // The dead-man may be doing the same; the run continues its work.
-  await must(context, source, endDeadMan(source.spec))
-  for (const command of joining(context)) await must(context, source, command)
+  await runOk(context, source, endDeadMan(source.spec))
+  for (const command of joining(context)) await runOk(context, source, command)
   await orLater(context, source)
 }
 

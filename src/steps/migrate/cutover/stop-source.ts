@@ -7,7 +7,7 @@ import type { Head } from '../../shared/facts.ts'
 import { parts } from '../../shared/host/inspect.ts'
 import { eventsIn } from '../../shared/host/systemd/log.ts'
 import {
-  lookAtStopped,
+  inspectStopped,
   msOf,
   parseStopRecord,
   stopAndRecordArgv,
@@ -15,14 +15,14 @@ import {
 } from '../../shared/host/systemd/stop-record.ts'
 import { askToStop, readUnit, type UnitState } from '../../shared/host/systemd/systemd.ts'
 import { guardArgv } from '../../shared/host/transfer/store.ts'
-import { must, until } from '../../shared/run-command.ts'
+import { runOk, until } from '../../shared/run-command.ts'
 import { done, fact, notYet, type Step, type StepContext } from '../../shared/step.ts'
 import { guardDir } from './guard.ts'
 import { lastBlock, type Witnesses } from './last-block.ts'
 import { listAhead, listAll } from './listed-ahead.ts'
 import { tryTheFence } from './try-the-fence.ts'
 
-/** One host gets up to this many at the same time while the chain stands still. */
+/** One host gets up to this many at the same time while the chain is down. */
 const commandsAtOnce = 5
 
 /** The node needs at most 13 s to stop, 28 s at the worst (node.md: Stop). */
@@ -37,7 +37,7 @@ const freshWaitMaxMs = 3_000
  */
 async function freshHead(context: StepContext): Promise<Head | null> {
   const { source } = context
-  if (context.onPaper) return null
+  if (context.dryRun) return null
   const first = await heightOf(context, source)
   if (first === null) return null
   const waitMs = Math.min(freshWaitMaxMs, 2 * fact(context, 'check').blockTimeMs)
@@ -54,8 +54,8 @@ async function freshHead(context: StepContext): Promise<Head | null> {
  * in any case before the decision.
  */
 async function questionForStore(context: StepContext): Promise<readonly string[]> {
-  const { source, attempt, onPaper } = context
-  if (onPaper) return []
+  const { source, attempt, dryRun } = context
+  if (dryRun) return []
   if (attempt === 1) {
     // Few lines, because the stop must follow right after a block.
     const events = await eventsIn(context, source, fact(context, 'fence').invocation, stopLinesMax)
@@ -76,16 +76,16 @@ export const stopSource: Step<'stopSource'> = {
   ],
   apply: async (context) => {
     const { source, run, attempt } = context
-    const hosts = context.onPaper ? [] : context.nodes
+    const hosts = context.dryRun ? [] : context.nodes
     const [before] = await Promise.all([
       // The chain still runs now: after its stop evha lists only what has changed since.
-      context.onPaper ? null : listAll(context, 'hot').catch(() => null),
+      context.dryRun ? null : listAll(context, 'hot').catch(() => null),
       ...hosts.map(({ remote }) => remote.ready(commandsAtOnce)),
     ])
     const asksToStop = whileArmed(source.spec, keyOf(context), askToStop(source.spec.unit))
-    const asks = context.hands.shellText(asksToStop.argv)
+    const asks = context.ops.shellText(asksToStop.argv)
     const [noted, question] = await Promise.all([freshHead(context), questionForStore(context)])
-    await context.hands.startDetached(source.remote, {
+    await context.ops.startDetached(source.remote, {
       first: {
         argv: stopAndRecordArgv(source.spec, run, attempt, asks, question),
         says: `stop ${source.spec.unit}`,
@@ -95,9 +95,9 @@ export const stopSource: Step<'stopSource'> = {
       argv: guardArgv(source.spec),
       says: `hold the store of ${source.spec.name}`,
     })
-    // The guard has locked the store, so evha lists it and tries the fence while it looks at how the node ended.
+    // The guard has locked the store, so evha lists it and tries the fence while it inspects how the node ended.
     if (before !== null) context.fresh.listed = { attempt, ahead: listAhead(context, before) }
-    if (!context.onPaper) {
+    if (!context.dryRun) {
       context.fresh.fence = { attempt, refusal: tryTheFence(context) }
       context.fresh.fence.refusal.catch(() => undefined)
     }
@@ -107,15 +107,15 @@ export const stopSource: Step<'stopSource'> = {
     const { source, run, attempt } = context
     const { invocation, noted: fenced } = fact(context, 'fence')
     const askedMs = context.now()
-    const [{ looked, answeredMs }, guard] = await Promise.all([
-      must(context, source, lookAtStopped(source.spec, run, attempt, invocation)).then((text) => ({
+    const [{ looked: inspected, answeredMs }, guard] = await Promise.all([
+      runOk(context, source, inspectStopped(source.spec, run, attempt, invocation)).then((text) => ({
         looked: text,
         answeredMs: context.now(),
       })),
-      context.hands.statusOfDetached(source.remote, guardDir(context)),
+      context.ops.statusOfDetached(source.remote, guardDir(context)),
     ])
     const { name, unit } = source.spec
-    const [hostTime = '', shown = '', recorded = '', log = ''] = parts(looked, 4)
+    const [hostTime = '', shown = '', recorded = '', log = ''] = parts(inspected, 4)
     const record = parseStopRecord(recorded)
     if (record === null) return notYet(`${name}: ${unit} was not stopped yet`)
     const unclean = notClean(readUnit(shown))

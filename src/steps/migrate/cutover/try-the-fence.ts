@@ -1,8 +1,8 @@
 import { EvhaError } from '../../../base/errors.ts'
 import { readFenceTried, tryFence } from '../../shared/host/fence/try-fence.ts'
-import type { HostLook } from '../../shared/host/inspect.ts'
+import type { HostInspection } from '../../shared/host/inspect.ts'
 import { permitDropInPath } from '../../shared/host/systemd/unit-files.ts'
-import { must, stuck } from '../../shared/run-command.ts'
+import { runOk, stuck } from '../../shared/run-command.ts'
 import { fact, type Host, type StepContext } from '../../shared/step.ts'
 
 /**
@@ -12,8 +12,8 @@ import { fact, type Host, type StepContext } from '../../shared/step.ts'
 export async function tryTheFence(context: StepContext): Promise<string> {
   const { source } = context
   const { invocation } = fact(context, 'fence')
-  const said = await must(context, source, tryFence(source.spec))
-  if (context.onPaper) return ''
+  const said = await runOk(context, source, tryFence(source.spec))
+  if (context.dryRun) return ''
   const { look, start } = readFenceTried(said)
   const open = notFencedIn(source, look)
   if (open !== null) throw stuck(open)
@@ -30,8 +30,8 @@ export async function tryTheFence(context: StepContext): Promise<string> {
   })
 }
 
-/** Why the unit of this host could still be started as a single sequencer, from a look at it; null when it cannot. */
-export function notFencedIn({ spec }: Host, { permits, unit }: HostLook): string | null {
+/** Why the unit of this host could still be started as a single sequencer, from an inspection of it; null when it cannot. */
+export function notFencedIn({ spec }: Host, { permits, unit }: HostInspection): string | null {
   if (permits.includes('single')) return `${spec.name}: the permit for single mode is still there`
   if (!unit.dropIns.includes(permitDropInPath(spec)))
     return `${spec.name}: systemd has not loaded the drop-in that asks for the permit`

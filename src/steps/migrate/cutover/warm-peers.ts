@@ -1,9 +1,9 @@
 import { begin, seenUp } from '../../shared/cluster/start.ts'
 import { disarmDeadMan, keyOf } from '../../shared/dead-man/commands.ts'
-import type { Started } from '../../shared/facts.ts'
+import type { NodeStart } from '../../shared/facts.ts'
 import { storeTree } from '../../shared/host/files/tree.ts'
 import { syncStore } from '../../shared/host/transfer/store.ts'
-import { must, onEach } from '../../shared/run-command.ts'
+import { onEach, runOk } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
 import { seeHeight } from './read-height.ts'
 import { measureOnce } from './round.ts'
@@ -29,21 +29,21 @@ export const warmPeers: Step<'warmPeers'> = {
     'disarm the dead-man switches of the other peers for good: no node runs there before the decision, and none may be stopped after it',
   ],
   apply: async (context) => {
-    const { attempt, onPaper, fresh } = context
+    const { attempt, dryRun, fresh } = context
     const { stamp } = fact(context, 'smoke')
     delete fresh.warm
-    const up: Record<string, Started> = {}
+    const up: Record<string, NodeStart> = {}
     const how = (peer: Host) => startingOf(context, peer, { permit: 'volatile', stamp })
     const begun = await onEach(warmSet(context), (peer) => begin(context, peer, how(peer)))
-    const rounds = onPaper ? null : roundsMeanwhile(context, up)
+    const rounds = dryRun ? null : roundsMeanwhile(context, up)
     const seeUp = onEach(warmSet(context), async (peer) => {
       up[peer.spec.name] = await seenUp(context, peer, begun[peer.spec.name], how(peer))
     })
     // What the last pass wrote must be on the disk by the decision. The nodes were started first, because that takes longest.
-    const bringToDisk = onEach(context.peers, (peer) => must(context, peer, syncStore(storeTree(peer.spec))))
+    const bringToDisk = onEach(context.peers, (peer) => runOk(context, peer, syncStore(storeTree(peer.spec))))
     // Nothing runs on the others before the decision, and one of them starts right after it.
     const letBe = onEach(resting(context), (peer) =>
-      must(context, peer, disarmDeadMan(peer.spec, keyOf(context), 'nothing')),
+      runOk(context, peer, disarmDeadMan(peer.spec, keyOf(context), 'nothing')),
     )
     await Promise.all([seeUp, bringToDisk, letBe, seeHeight(context, resting(context))]).finally(() =>
       rounds?.end(),
@@ -74,7 +74,7 @@ interface Rounds {
  * Repeats the round over all hosts while the warm nodes start: the decision rests on it. A node that is not `up` yet is left
  * out, because its start waits for it anyway. If something is wrong, the gate measures again and says what.
  */
-function roundsMeanwhile(context: StepContext, up: Readonly<Record<string, Started>>): Rounds {
+function roundsMeanwhile(context: StepContext, up: Readonly<Record<string, NodeStart>>): Rounds {
   const set = warmSet(context)
   const warm = {
     warm: set.map(({ spec }) => spec.name),

@@ -1,6 +1,6 @@
-import { clientStartedMs, lookForClients } from '../../shared/evm/client-start.ts'
+import { clientStartedMs, findClients } from '../../shared/evm/client-start.ts'
 import { clientOf, executionOf } from '../../shared/evm/execution.ts'
-import { must, onEach } from '../../shared/run-command.ts'
+import { onEach, runOk } from '../../shared/run-command.ts'
 import type { Host, StepContext } from '../../shared/step.ts'
 
 /** For one question to a client on its own host. */
@@ -11,7 +11,7 @@ const timeoutMs = 3_000
  * (node.md: ev-reth). The warm-up leaves such a client only if it was just restarted, or if the chain is lazy.
  */
 export async function coldClients(context: StepContext): Promise<readonly string[]> {
-  if (context.onPaper) return []
+  if (context.dryRun) return []
   const cold = await onEach(context.peers, (peer) => isCold(context, peer))
   return context.peers.map(({ spec }) => spec.name).filter((name) => cold[name])
 }
@@ -19,7 +19,7 @@ export async function coldClients(context: StepContext): Promise<readonly string
 async function isCold(context: StepContext, peer: Host): Promise<boolean> {
   const client = clientOf(context, peer)
   if (client === null) return false
-  const startedMs = clientStartedMs(await must(context, peer, lookForClients()), client)
+  const startedMs = clientStartedMs(await runOk(context, peer, findClients()), client)
   if (startedMs === null) return false
   const newest = await executionOf(context, peer, timeoutMs)?.latest()
   return newest?.kind === 'ok' && newest.value.timeMs !== undefined && newest.value.timeMs < startedMs

@@ -7,12 +7,12 @@ import { leadsInWords } from '../../shared/cluster/who-leads.ts'
 import { standsInWords, wrongIn } from '../../shared/evm/client-state.ts'
 import { distances, distancesInWords, replayLeft } from '../../shared/evm/warm-up/distances.ts'
 import { hasClients, keepWarm } from '../../shared/evm/warm-up/warm-up.ts'
-import type { ClientStands, Weighed } from '../../shared/facts.ts'
-import { lookAtGround } from '../../shared/host/inspect.ts'
+import type { ClientStands, GateEvidence } from '../../shared/facts.ts'
+import { inspectResources } from '../../shared/host/inspect.ts'
 import { keepTried } from '../../shared/member/trial/try-again.ts'
 import { onEach, stuck, until } from '../../shared/run-command.ts'
-import { done, fact, looksOnly, type Step, type StepContext } from '../../shared/step.ts'
-import type { Part } from '../../shared/window-figures.ts'
+import { done, fact, readsOnly, type Step, type StepContext } from '../../shared/step.ts'
+import type { PredictedPart } from '../../shared/window-figures.ts'
 import { isRecent, measureAll } from '../cutover/round.ts'
 import { notedBefore } from '../cutover/stop-source.ts'
 import { coldClients, coldInWords } from './cold-clients.ts'
@@ -33,18 +33,18 @@ import { refuseUnstartable } from './startable.ts'
 /** A sequencer that was just restarted answers within some seconds. */
 const headMs = 10_000
 
-export const weighCutover: Step<'weighCutover'> = {
+export const collectCutoverEvidence: Step<'weighCutover'> = {
   name: 'weighCutover',
   plan: () => [
     'check the disk space of every host, and the ports of every peer',
     "see that every member's unit is the one that was tried, and lately; else try it once more",
     'read the head, predict the window part by part, compare it with the budget',
   ],
-  ...looksOnly,
+  ...readsOnly,
   apply: async (context) => {
     const warmedUp = hasClients(context) ? { warmedUp: await keepWarm(context) } : {}
     // A dry run has no trial and no pass that could be old.
-    if (context.onPaper) return { pass: lastPassOf(context), ...warmedUp }
+    if (context.dryRun) return { pass: lastPassOf(context), ...warmedUp }
     return { ...warmedUp, tried: await keepTried(context), ...(await keepCopiesFresh(context)) }
   },
   verify: async (context, measured) => {
@@ -113,16 +113,20 @@ export const weighCutover: Step<'weighCutover'> = {
   },
 }
 
-/** The duration of one look at all hosts, ms, of which the decision consists. Throws when a peer could not start. */
+/** The duration of one inspection of all hosts, ms, of which the decision consists. Throws when a peer could not start. */
 async function roundOf(context: StepContext): Promise<number> {
   const startedMs = context.now()
-  const seen = await onEach(context.nodes, (host) => lookAtGround(context, host))
+  const seen = await onEach(context.nodes, (host) => inspectResources(context, host))
   const tookMs = context.now() - startedMs
   refuseUnstartable(context, seen)
   return tookMs
 }
 
-function overBudget(parts: readonly Part[], budgetMs: number, delays: Weighed['evidence']): EvhaError {
+function overBudget(
+  parts: readonly PredictedPart[],
+  budgetMs: number,
+  delays: GateEvidence['evidence'],
+): EvhaError {
   const slowest = parts.reduce((one, other) => (other.p95Ms > one.p95Ms ? other : one))
   const why = delays.map(([, words]) => `; ${words}`).join('')
   return blocked(
@@ -131,10 +135,10 @@ function overBudget(parts: readonly Part[], budgetMs: number, delays: Weighed['e
   )
 }
 
-export const weighCommit: Step<'weighCommit'> = {
+export const collectCommitEvidence: Step<'weighCommit'> = {
   name: 'weighCommit',
   plan: () => ['measure fence, guard, boot ids, warm nodes, room and ports'],
-  ...looksOnly,
+  ...readsOnly,
   verify: async (context) => {
     const roundAtMs = roundWhenWarm(context) ?? (await measureAll(context))
     const stop = fact(context, 'stopSource')
@@ -157,7 +161,7 @@ export const weighCommit: Step<'weighCommit'> = {
         ['same content', `${equal.length} of ${context.peers.length} peers (${manifestSha256.slice(0, 12)})`],
         ...(clients === undefined
           ? []
-          : [['clients', standsInWords(clients, stop.height)] satisfies Weighed['evidence'][number]]),
+          : [['clients', standsInWords(clients, stop.height)] satisfies GateEvidence['evidence'][number]]),
         ...(replay === undefined ? [] : [['left to replay', replayInWords(replay)] as const]),
         ['fence', `systemd refuses to start the old unit: ${refusal}`],
         ['warm', `${warm.join(', ')}: ${warm.length} of the ${context.quorum} that a quorum needs`],
@@ -173,10 +177,10 @@ function roundWhenWarm({ fresh, attempt, now }: StepContext): number | null {
   return isRecent(fresh.warm.roundAtMs, now()) ? fresh.warm.roundAtMs : null
 }
 
-export const weighFinish: Step<'weighFinish'> = {
+export const collectFinishEvidence: Step<'weighFinish'> = {
   name: 'weighFinish',
   plan: () => ['show what the soak saw'],
-  ...looksOnly,
+  ...readsOnly,
   verify: (context) => {
     const soak = fact(context, 'soak')
     return Promise.resolve(
@@ -205,7 +209,7 @@ export const weighFinish: Step<'weighFinish'> = {
 }
 
 /** The state of the execution clients, and each one that does not follow the cluster. */
-function clientRows(clients: ClientStands | undefined): Weighed['evidence'] {
+function clientRows(clients: ClientStands | undefined): GateEvidence['evidence'] {
   if (clients === undefined) return []
   const wrong = wrongIn(clients)
   const all = Object.keys(clients).length

@@ -32,6 +32,8 @@ export async function keepCopiesFresh(
 /** The newest pass over the peers: the one of an earlier weighing, or the last one of the seeding. */
 export function lastPassOf({ facts }: StepContext): LastPass {
   const seeded = fact({ facts }, 'seedData')
-  const weighed = facts.weighCutover?.pass
-  return weighed !== undefined && Date.parse(weighed.at) > Date.parse(seeded.at) ? weighed : seeded
+  const gateEvidence = facts.weighCutover?.pass
+  return gateEvidence !== undefined && Date.parse(gateEvidence.at) > Date.parse(seeded.at)
+    ? gateEvidence
+    : seeded
 }

@@ -2,7 +2,7 @@ import type { ExecutionPool } from '../../../evnode/rpc/execution-rpc.ts'
 import type { Answer } from '../../../evnode/rpc/rpc.ts'
 import { silence } from '../../shared/evm/client-state.ts'
 import { executionOf } from '../../shared/evm/execution.ts'
-import type { Weighed } from '../../shared/facts.ts'
+import type { GateEvidence } from '../../shared/facts.ts'
 import type { StepContext } from '../../shared/step.ts'
 
 const timeoutMs = 3_000
@@ -12,7 +12,7 @@ const timeoutMs = 3_000
  * blocks, not pools (node.md: Transaction pool). The row is shown but not bound, because the pool changes. A chain
  * without such clients gets no row.
  */
-export async function poolRows(context: StepContext): Promise<Weighed['evidence']> {
+export async function poolRows(context: StepContext): Promise<GateEvidence['evidence']> {
   const { source } = context
   const rpc = executionOf(context, source, timeoutMs)
   return rpc === null ? [] : [['pool', poolInWords(source.spec.name, await rpc.pool())]]

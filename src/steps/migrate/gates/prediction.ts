@@ -4,7 +4,7 @@ import { firstClientBlock, replayBeginsMs } from '../../../evnode/execution.ts'
 import { lazyMs } from '../../shared/chain/lazy.ts'
 import type { LastPass } from '../../shared/facts.ts'
 import { fact, type StepContext } from '../../shared/step.ts'
-import type { Opening, Part, Replay } from '../../shared/window-figures.ts'
+import type { Opening, PredictedPart, Replay } from '../../shared/window-figures.ts'
 
 /** The parts of the gap in their order, and their names for the operator. */
 export const windowParts = {
@@ -53,7 +53,7 @@ function usual(
 export function predictWindow(
   context: Pick<StepContext, 'facts' | 'seen'>,
   { roundMs, pass, replay, opening }: JustMeasured,
-): readonly Part[] {
+): readonly PredictedPart[] {
   const smoke = fact(context, 'smoke')
   const defaults = usual(fact(context, 'check').blockTimeMs)
   const startMs = Math.max(...Object.values(smoke.startMs))
@@ -67,7 +67,7 @@ export function predictWindow(
     // The round itself, the change of the decision file, the permits and the start take about one round each.
     decision: 4 * roundMs,
   }
-  return windowPartNames.flatMap((name): Part | readonly Part[] => {
+  return windowPartNames.flatMap((name): PredictedPart | readonly PredictedPart[] => {
     if (name === 'replay') return replay === undefined ? [] : replayPart(replay)
     const fresh = measured[name]
     // A lazy chain waits for transactions between two blocks, so its earlier gaps predict nothing.
@@ -99,13 +99,13 @@ export const movingMs = ({ lastPassMs, manifestMs }: JustMeasured['pass']) =>
 /** The sequencer closes its store, a copy is opened and closed for its height, and the last member opens its own. */
 const openingsIn: Readonly<Partial<Record<WindowPart, number>>> = { stop: 0.5, warm: 1, produce: 0.5 }
 
-function withOpening(part: Part, opening: Opening | undefined): Part {
+function withOpening(part: PredictedPart, opening: Opening | undefined): PredictedPart {
   const ms = (opening?.ms ?? 0) * (openingsIn[part.name] ?? 0)
   return { ...part, p50Ms: part.p50Ms + Math.round(ms), p95Ms: part.p95Ms + Math.round(ms * 1.5) }
 }
 
 /** The parts if the leader's execution client may still have its first block to do. */
-export const withColdClient = (parts: readonly Part[]): readonly Part[] =>
+export const withColdClient = (parts: readonly PredictedPart[]): readonly PredictedPart[] =>
   parts.map((part) =>
     part.name === 'produce'
       ? { ...part, p50Ms: part.p50Ms + firstClientBlock.usualMs, p95Ms: part.p95Ms + firstClientBlock.slowMs }
@@ -116,9 +116,12 @@ export const openingInWords = ({ tables, ms, source }: Opening) =>
   `the node opens and closes ${tables} tables in ${seconds(ms)} (${source}), and the window has that twice`
 
 /**
- * The parts with the replay that is really left instead of the predicted one: the chain stands still, so it is known.
+ * The parts with the replay that is really left instead of the predicted one: the chain is down, so it is known.
  */
-export const withReplayLeft = (parts: readonly Part[], replay: Replay | undefined): readonly Part[] =>
+export const withReplayLeft = (
+  parts: readonly PredictedPart[],
+  replay: Replay | undefined,
+): readonly PredictedPart[] =>
   replay === undefined
     ? parts
     : parts.map((part) => (part.name === 'replay' ? { ...part, p50Ms: replayMs(replay) } : part))
@@ -133,12 +136,12 @@ export const replayInWords = (replay: Replay) =>
     ? 'nothing'
     : `${replay.blocks} blocks at most, about ${seconds(replayMs(replay))} (${replay.source})`
 
-/** The chain runs on between the look and the stop, and its last block may not have reached every client. */
+/** The chain runs on between the inspection and the stop, and its last block may not have reached every client. */
 const replayMoreMax = 2
 /** The slow pace is at least this many times the usual one. */
 const slowerMin = 1.2
 
-function replayPart(replay: Replay): Part {
+function replayPart(replay: Replay): PredictedPart {
   const { blocks, msPerBlock, slowMsPerBlock = msPerBlock, source } = replay
   const slowMs = Math.max(slowMsPerBlock, slowerMin * msPerBlock)
   return {
@@ -158,10 +161,10 @@ function spread(samples: readonly number[]): { p50Ms: number; p95Ms: number } {
   return { p50Ms, p95Ms: Math.round(Math.max(p50Ms * 1.5, ...samples)) + 100 }
 }
 
-export const sumP50 = (parts: readonly Part[]) => parts.reduce((sum, part) => sum + part.p50Ms, 0)
+export const sumP50 = (parts: readonly PredictedPart[]) => parts.reduce((sum, part) => sum + part.p50Ms, 0)
 
 /** The parts are late independently of each other, so their delays add up by squares. */
-export function sumP95(parts: readonly Part[]): number {
+export function sumP95(parts: readonly PredictedPart[]): number {
   const late = parts.reduce((sum, { p50Ms, p95Ms }) => sum + (p95Ms - p50Ms) ** 2, 0)
   return Math.round(sumP50(parts) + Math.sqrt(late))
 }

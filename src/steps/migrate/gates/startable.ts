@@ -1,17 +1,17 @@
 import type { Finding } from '../../shared/finding.ts'
-import type { GroundLook } from '../../shared/host/inspect.ts'
+import type { ResourceInspection } from '../../shared/host/inspect.ts'
 import { portFindings, roomFindings } from '../../shared/preflight/resource-findings.ts'
 import { stuck } from '../../shared/run-command.ts'
 import type { StepContext } from '../../shared/step.ts'
 
-/** The looks at the hosts, by name. */
-type Seen = Readonly<Record<string, Pick<GroundLook, 'ground'>>>
+/** The inspections of the hosts, by name. */
+type ResourcesByHost = Readonly<Record<string, Pick<ResourceInspection, 'resources'>>>
 
 /**
  * Before the chain stops, every host must have room and every peer its free ports; check may have seen that days ago.
  * Throws the first obstacle.
  */
-export function refuseUnstartable(context: StepContext, seen: Seen): void {
+export function refuseUnstartable(context: StepContext, seen: ResourcesByHost): void {
   const [first] = [...noRoomOnSource(context, seen), ...Object.values(inTheWay(context, seen, [])).flat()]
   if (first !== undefined) throw unstartable(first)
 }
@@ -21,7 +21,11 @@ export function refuseUnstartable(context: StepContext, seen: Seen): void {
  * one other peer must be able to start. Otherwise there would be no quorum, and the chain would stand still past the
  * point of no return.
  */
-export function refuseWithoutQuorum(context: StepContext, seen: Seen, warm: readonly string[]): void {
+export function refuseWithoutQuorum(
+  context: StepContext,
+  seen: ResourcesByHost,
+  warm: readonly string[],
+): void {
   const [full] = noRoomOnSource(context, seen)
   if (full !== undefined) throw unstartable(full)
   const found = inTheWay(context, seen, warm)
@@ -33,28 +37,28 @@ export function refuseWithoutQuorum(context: StepContext, seen: Seen, warm: read
 }
 
 /** After the decision the source gets a member's unit, config and permit beside the old ones. */
-const noRoomOnSource = ({ source: { spec } }: StepContext, seen: Seen) =>
-  roomFindings(spec, groundOf(spec.name, seen))
+const noRoomOnSource = ({ source: { spec } }: StepContext, seen: ResourcesByHost) =>
+  roomFindings(spec, resourcesOf(spec.name, seen))
 
 /** Obstacles to the start of each peer; the warm ones hold their ports themselves. */
 function inTheWay(
   { peers }: StepContext,
-  seen: Seen,
+  seen: ResourcesByHost,
   warm: readonly string[],
 ): Record<string, readonly Finding[]> {
   return Object.fromEntries(
     peers.map(({ spec }) => {
-      const ground = groundOf(spec.name, seen)
-      const ports = warm.includes(spec.name) ? [] : portFindings(spec, ground, false)
-      return [spec.name, [...roomFindings(spec, ground), ...ports]]
+      const resources = resourcesOf(spec.name, seen)
+      const ports = warm.includes(spec.name) ? [] : portFindings(spec, resources, false)
+      return [spec.name, [...roomFindings(spec, resources), ...ports]]
     }),
   )
 }
 
-function groundOf(name: string, seen: Seen) {
-  const ground = seen[name]?.ground
-  if (ground === undefined) throw new Error(`nobody looked at ${name}`)
-  return ground
+function resourcesOf(name: string, seen: ResourcesByHost) {
+  const resources = seen[name]?.resources
+  if (resources === undefined) throw new Error(`nobody looked at ${name}`)
+  return resources
 }
 
 const unstartable = ({ host, what, cure }: Finding) =>

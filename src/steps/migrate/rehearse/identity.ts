@@ -14,7 +14,7 @@ export interface Identity {
 }
 
 /** Prints the public half of the key and the digest of the genesis as `key value` lines; nothing secret. */
-export const lookAtIdentity = (spec: NodeSpec) =>
+export const inspectIdentity = (spec: NodeSpec) =>
   reads(
     'read key and genesis, the public part',
     script(

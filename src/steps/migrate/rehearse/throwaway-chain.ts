@@ -7,11 +7,11 @@ import { warmUpUnit, warmUpUnitPath } from '../../shared/evm/warm-up/place.ts'
 import { asServiceUser } from '../../shared/host/service-user.ts'
 import { permitDropInPath, unitPath } from '../../shared/host/systemd/unit-files.ts'
 
-/** Marks a home that a rehearsal laid, and names its chain; only a marked home is ever removed. */
+/** Marks a home that a rehearsal installed, and names its chain; only a marked home is ever removed. */
 const markName = '.evha-rehearsal'
 
-/** The paths that a rehearsal lays, which must not exist before. */
-const laid = (spec: NodeSpec) => [
+/** The paths that a rehearsal installs, which must not exist before. */
+const installed = (spec: NodeSpec) => [
   spec.home,
   unitPath(spec),
   warmUpUnitPath(spec),
@@ -25,12 +25,12 @@ export const occupied = (spec: NodeSpec): Command =>
     'see whether anything is there already',
     script(
       'for path in "$@"; do if [ -e "$path" ] || [ -L "$path" ]; then echo "$path"; fi; done',
-      ...laid(spec),
+      ...installed(spec),
     ),
   )
 
 /** Writes a throwaway passphrase unless there is one. */
-export const layPassphrase = (spec: NodeSpec, user: string, passphrase: string): Command =>
+export const installPassphrase = (spec: NodeSpec, user: string, passphrase: string): Command =>
   changes(
     'write a throwaway passphrase',
     script(
@@ -76,7 +76,7 @@ if [ -n "$user" ]; then chown -R "$user" "$home"; fi
   )
 
 /** Writes files of this total size that no node opens and no file system can compress. */
-export const layBallast = (spec: NodeSpec, bytes: number, user: string): Command =>
+export const installBallast = (spec: NodeSpec, bytes: number, user: string): Command =>
   changes(
     'write files of the real size',
     script(
@@ -97,10 +97,10 @@ if [ -n "$user" ]; then chown -R "$user" "\${dir%/*}"; fi`,
   )
 
 /**
- * Removes everything that the rehearsal laid on this host. Refuses, exit 3, a home with another chain's genesis,
+ * Removes everything that the rehearsal installed on this host. Refuses, exit 3, a home with another chain's genesis,
  * because no rehearsal made it.
  */
-export const removeLaid = (spec: NodeSpec, chain: string): Command =>
+export const removeInstalled = (spec: NodeSpec, chain: string): Command =>
   changes(
     'remove the throwaway chain',
     sh(
@@ -112,13 +112,13 @@ export const removeLaid = (spec: NodeSpec, chain: string): Command =>
         pass: spec.passphraseFile ?? '',
         full: warmUpUnit(spec),
       },
-      ...laid(spec),
+      ...installed(spec),
       permitDropInPath(spec).replace(/\/[^/]*$/, ''),
       spec.paths.run,
     ),
     { timeoutMs: 120_000 },
   )
 
-/** Prints the chain for which a rehearsal laid a home; nothing for any other home. */
-export const laidFor = (spec: NodeSpec): Command =>
+/** Prints the chain for which a rehearsal installed a home; nothing for any other home. */
+export const installedFor = (spec: NodeSpec): Command =>
   reads('see whose home it is', script('if [ -e "$1" ]; then cat "$1"; fi', `${spec.home}/${markName}`))

@@ -8,10 +8,10 @@ import { lockDir, storeTree, type Tree } from '../../shared/host/files/tree.ts'
 import { difference } from '../../shared/host/listing/manifest.ts'
 import { serviceUser } from '../../shared/host/service-user.ts'
 import { storeIsLocked } from '../../shared/host/transfer/store.ts'
-import { must } from '../../shared/run-command.ts'
+import { runOk } from '../../shared/run-command.ts'
 import { fact, type Host, type StepContext } from '../../shared/step.ts'
 
-// The best store is laid beside the source's own, with only the files that differ. Until the commit is taken back, the
+// The best store is installed beside the source's own, with only the files that differ. Until the commit is taken back, the
 // source may have to become a member again, with its own store and Raft log.
 
 const place = (spec: NodeSpec) => `${spec.home}/evha-best-store`
@@ -29,7 +29,7 @@ const placeTree = (spec: NodeSpec): Tree => ({
 })
 
 /** Copies the files in which the store of `best` differs from the source's to the place beside it. */
-export async function layBestBeside(context: StepContext, best: Host, says: string): Promise<void> {
+export async function stageBestStore(context: StepContext, best: Host, says: string): Promise<void> {
   const { source } = context
   const { spec } = source
   const scene = { ...context, source: best, peers: [source], nodes: [best, source] }
@@ -37,14 +37,14 @@ export async function layBestBeside(context: StepContext, best: Host, says: stri
   const listed = await wholly(scene, still, await listStores(scene, scene.nodes, still))
   const there = listed[best.spec.name]?.manifest ?? new Map()
   const { toRemove } = difference(there, listed[spec.name]?.manifest ?? new Map())
-  await must(context, source, makePlace(spec, toRemove))
+  await runOk(context, source, makePlace(spec, toRemove))
   const tree = {
     on: (host: Host) => (host === source ? placeTree(spec) : storeTree(host.spec)),
     owner: (host: Host) => serviceUser(context, host.spec),
     bytes: fact(context, 'check').dataBytes,
   }
   await copyPass(scene, { source: 'still', tree, listed })
-  await must(context, source, noteWhole(spec, says))
+  await runOk(context, source, markComplete(spec, says))
 }
 
 const makePlace = (spec: NodeSpec, toRemove: readonly string[]): Command =>
@@ -54,7 +54,7 @@ const makePlace = (spec: NodeSpec, toRemove: readonly string[]): Command =>
     { stdin: toRemove.map((path) => `${path}\n`).join('') },
   )
 
-const noteWhole = (spec: NodeSpec, says: string): Command =>
+const markComplete = (spec: NodeSpec, says: string): Command =>
   changes(
     'note that the best store is there',
     script(
@@ -64,7 +64,7 @@ const noteWhole = (spec: NodeSpec, says: string): Command =>
     ),
   )
 
-/** The note of `layBestBeside`; empty when the copy is incomplete. */
+/** The note of `stageBestStore`; empty when the copy is incomplete. */
 export const readWhole = (spec: NodeSpec): Command =>
   reads('see whose store is there', script('if [ -e "$1" ]; then cat "$1"; fi', whole(spec)))
 

@@ -5,7 +5,7 @@ import { listPermits } from '../../shared/host/fence/permits.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
 import { isUp, readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
 import { signerPath } from '../../shared/host/systemd/unit-files.ts'
-import { must, stuck } from '../../shared/run-command.ts'
+import { runOk, stuck } from '../../shared/run-command.ts'
 import { done, type Host, notYet, type Step, type StepContext, type Verdict } from '../../shared/step.ts'
 import { holdDown } from './hold-down.ts'
 import { mustAnswer } from './unseen.ts'
@@ -23,7 +23,7 @@ export const stopAll: Step<'stopAll'> = {
   verify: async (context) => {
     const up: string[] = []
     const reached = await onReachable(context, context.nodes, async (host) => {
-      if (isUp(readUnit(await must(context, host, showUnit(host.spec.unit))))) up.push(host.spec.name)
+      if (isUp(readUnit(await runOk(context, host, showUnit(host.spec.unit))))) up.push(host.spec.name)
     })
     return up.length === 0 ? done(reached) : notYet(`${up.join(', ')}: the node still runs`)
   },
@@ -48,22 +48,25 @@ export const forbidRaft: Step<'forbidRaft'> = {
     return undefined
   },
   verify: async (context) => {
-    const looked = await lookForbidden(context, 'keepers may stand')
-    if (!looked.done) return looked
+    const inspected = await inspectForbidden(context, 'keepers may stand')
+    if (!inspected.done) return inspected
     const { source } = context
     if (await fileExists(context, source, signerPath(source.spec)))
       return notYet(`${source.spec.name}: its key is not set aside yet`)
-    const permits = await must(context, source, listPermits(source.spec))
+    const permits = await runOk(context, source, listPermits(source.spec))
     return permits.includes('single')
       ? notYet(`${source.spec.name}: the permit for single mode is still there`)
-      : looked
+      : inspected
   },
   irreversible: noWayBack,
   keepsJournal: 'first',
 }
 
 /** Counts the forbidden members; the source must be among them. */
-async function lookForbidden(context: StepContext, keepers: Keepers): Promise<Verdict<Facts['forbidRaft']>> {
+async function inspectForbidden(
+  context: StepContext,
+  keepers: Keepers,
+): Promise<Verdict<Facts['forbidRaft']>> {
   const forbidden: string[] = []
   await onReachable(context, context.nodes, async (host) => {
     if (await isForbidden(context, host, keepers)) forbidden.push(host.spec.name)
@@ -87,8 +90,8 @@ const membersToForbid = ({ nodes, quorum }: Pick<StepContext, 'nodes' | 'quorum'
   nodes.length - quorum + 1
 
 async function isForbidden(context: StepContext, host: Host, keepers: Keepers): Promise<boolean> {
-  const permits = await must(context, host, listPermits(host.spec))
-  const unit = readUnit(await must(context, host, showUnit(host.spec.unit)))
+  const permits = await runOk(context, host, listPermits(host.spec))
+  const unit = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
   if (permits.includes('raft')) return false
   // The source's keeper follows the decision.
   if (keepers === 'no keeper' && host !== context.source)
@@ -99,12 +102,12 @@ async function isForbidden(context: StepContext, host: Host, keepers: Keepers): 
 
 /** Before stores are read: no member runs, and only its keeper could start one. */
 export async function mustBeHeld(context: StepContext): Promise<void> {
-  const verdict = await lookForbidden(context, 'keepers may stand')
+  const verdict = await inspectForbidden(context, 'keepers may stand')
   if (!verdict.done) throw stuck(verdict.why)
 }
 
 /** Before a single sequencer starts: neither a reboot nor a keeper can bring the cluster back. */
 export async function mustBeForbidden(context: StepContext): Promise<void> {
-  const verdict = await lookForbidden(context, 'no keeper')
+  const verdict = await inspectForbidden(context, 'no keeper')
   if (!verdict.done) throw stuck(verdict.why)
 }

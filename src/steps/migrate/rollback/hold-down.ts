@@ -13,10 +13,10 @@ import {
   readUnit,
   showUnit,
 } from '../../shared/host/systemd/systemd.ts'
-import { must, stuck, until } from '../../shared/run-command.ts'
+import { runOk, stuck, until } from '../../shared/run-command.ts'
 import type { Host, StepContext } from '../../shared/step.ts'
 import { membersOf } from '../members.ts'
-import { armKeeper, lookAtKeeper } from './keeper.ts'
+import { armKeeper, inspectKeeper } from './keeper.ts'
 import { type InTurn, leaderFirst } from './leader-first.ts'
 import { orSilent } from './unseen.ts'
 
@@ -39,15 +39,15 @@ export async function holdDown(
     const { spec } = host
     const careful = (command: Command) =>
       kept.includes(host) ? whileArmed(spec, keyOf(context), command) : command
-    await must(context, host, careful(takePermit(spec, 'raft')))
+    await runOk(context, host, careful(takePermit(spec, 'raft')))
     await stop(context, host, careful, inTurn)
     if (host === context.source) {
       // It gets this permit back at the very end; one that a broken-off rollback gave would start it too early.
-      await must(context, host, careful(takePermit(spec, 'single')))
-      await must(context, host, careful(setKeyAside(spec)))
+      await runOk(context, host, careful(takePermit(spec, 'single')))
+      await runOk(context, host, careful(setKeyAside(spec)))
     }
-    const unit = readUnit(await must(context, host, showUnit(spec.unit)))
-    if (unit.unitFileState === 'enabled') await must(context, host, careful(disableUnit(spec.unit)))
+    const unit = readUnit(await runOk(context, host, showUnit(spec.unit)))
+    if (unit.unitFileState === 'enabled') await runOk(context, host, careful(disableUnit(spec.unit)))
   }
   return stores === 'ranked'
     ? onReachable(context, context.nodes, (host) => holdOne(host, (signal) => signal()))
@@ -59,9 +59,9 @@ async function armKeepers(context: StepContext, enough: number): Promise<readonl
   if (!mayKeep(context)) return []
   const taken = await isTakenBack(context)
   const wanted = taken ? [context.source] : membersOf(context)
-  const states = new Map<Host, Awaited<ReturnType<typeof lookAtKeeper>>>()
+  const states = new Map<Host, Awaited<ReturnType<typeof inspectKeeper>>>()
   const { unreached } = await onReachable(context, wanted, async (host) => {
-    states.set(host, await lookAtKeeper(context, host))
+    states.set(host, await inspectKeeper(context, host))
   })
   const wentOn = [...states].flatMap(([{ spec }, state]) => (state === 'wentOn' ? [spec.name] : []))
   // One that does not answer may have done the same. So few that they are no quorum have signed nothing.
@@ -81,7 +81,7 @@ const mayKeep = ({ facts }: StepContext) => facts.stopWriters === undefined && f
 /** Whether this rollback has taken the commit back: from then on the chain is that of node-1 alone. */
 export async function isTakenBack(context: StepContext): Promise<boolean> {
   const { source, facts } = context
-  const said = await orSilent(() => must(context, source, readDecisionFile(source.spec)))
+  const said = await orSilent(() => runOk(context, source, readDecisionFile(source.spec)))
   // It is not taken back before the best store is there.
   if (said === null) return facts.restoreBest !== undefined
   return parseDecision(said)?.decision === 'returned'
@@ -95,11 +95,11 @@ async function stop(
 ): Promise<void> {
   const { name, unit } = host.spec
   const isDown = async () =>
-    isUp(readUnit(await must(context, host, showUnit(unit)))) ? null : (true as const)
+    isUp(readUnit(await runOk(context, host, showUnit(unit)))) ? null : (true as const)
   if (await isDown()) return
-  await inTurn(() => must(context, host, careful(askToStop(unit))))
+  await inTurn(() => runOk(context, host, careful(askToStop(unit))))
   if (await until(context, { timeoutMs: stopTimeoutMs, everyMs: 200 }, isDown)) return
-  await must(context, host, careful(killUnit(unit)))
+  await runOk(context, host, careful(killUnit(unit)))
   if (await until(context, { timeoutMs: killTimeoutMs, everyMs: 200 }, isDown)) return
   throw stuck(`${name}: ${unit} does not stop`)
 }

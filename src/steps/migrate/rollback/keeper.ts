@@ -1,13 +1,13 @@
 import { changes, reads, script } from '../../../base/command.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { armDeadMan, keyOf, putDeadManOff } from '../../shared/dead-man/commands.ts'
+import { armDeadMan, extendDeadline, keyOf } from '../../shared/dead-man/commands.ts'
 import { deadManFiles, deadManUnit } from '../../shared/dead-man/place.ts'
 import { watching } from '../../shared/dead-man/script.ts'
 import { type DecisionKey, readDecisionFile, textOf } from '../../shared/host/fence/decision.ts'
 import { allowRaft } from '../../shared/host/fence/permits.ts'
 import { startMember } from '../../shared/host/systemd/start-member.ts'
 import { startAgain } from '../../shared/host/systemd/systemd.ts'
-import { must } from '../../shared/run-command.ts'
+import { runOk } from '../../shared/run-command.ts'
 import { fact, type Host, type StepContext } from '../../shared/step.ts'
 import { joining } from '../cutover/join-source.ts'
 import { goingAlone } from './return-to-single.ts'
@@ -22,8 +22,8 @@ const rollbackOf = ({ facts }: StepContext) => `rollback ${facts.weighRollback?.
 export async function armKeeper(context: StepContext, host: Host): Promise<void> {
   const { deadManSeconds } = context.runbook.window
   const key = keyOf(context)
-  await must(context, host, armDeadMan(host.spec, key, deadManSeconds, keeperScript(context, host, key)))
-  await must(context, host, putDeadManOff(host.spec, key, deadManSeconds))
+  await runOk(context, host, armDeadMan(host.spec, key, deadManSeconds, keeperScript(context, host, key)))
+  await runOk(context, host, extendDeadline(host.spec, key, deadManSeconds))
 }
 
 export function keeperScript(context: StepContext, host: Host, key: DecisionKey): string {
@@ -52,7 +52,7 @@ const noteWentOn = (context: StepContext, spec: NodeSpec) =>
 /** The state of a keeper: `wentOn` when it has made the host a member again. */
 export type KeeperState = 'armed' | 'wentOn' | 'none'
 
-export async function lookAtKeeper(context: StepContext, host: Host): Promise<KeeperState> {
+export async function inspectKeeper(context: StepContext, host: Host): Promise<KeeperState> {
   const { armed, wentOn, watch } = deadManFiles(host.spec)
   const look = reads(
     'look at the keeper',
@@ -71,6 +71,6 @@ else echo none; fi`,
       deadManUnit(host.spec),
     ),
   )
-  const said = await must(context, host, look)
+  const said = await runOk(context, host, look)
   return said === 'armed' || said === 'wentOn' ? said : 'none'
 }

@@ -24,7 +24,7 @@ interface Signed {
 }
 
 /** The answers of one stopped node; null for anything unreadable. */
-interface Told {
+interface NodeAnswers {
   readonly host: Host
   readonly store: number | null
   /** Why the store does not report its height. */
@@ -74,7 +74,7 @@ export async function rankSigned(context: StepContext, daPatienceMs?: number): P
 
 function rankedBy(
   context: StepContext,
-  answers: readonly Told[],
+  answers: readonly NodeAnswers[],
   signed: readonly Signed[],
   unseen: readonly Unseen[],
 ): Ranked {
@@ -108,7 +108,7 @@ const storeUnread = ({ spec: { name } }: Host, why: string): Unseen => ({
 /**
  * A leader's block is in the Raft logs of a majority before it is in any store, so a quorum of these logs must be read.
  */
-function raftLogsUnread({ quorum }: StepContext, answers: readonly Told[]): Unseen[] {
+function raftLogsUnread({ quorum }: StepContext, answers: readonly NodeAnswers[]): Unseen[] {
   if (answers.filter(({ raftLog }) => raftLog !== null).length >= quorum) return []
   const unread = answers.filter(({ raftLog }) => raftLog === null).map(({ host }) => host.spec.name)
   // Silent hosts have their own entry.
@@ -121,7 +121,7 @@ function raftLogsUnread({ quorum }: StepContext, answers: readonly Told[]): Unse
   ]
 }
 
-async function tellOf(context: StepContext, host: Host, isMember: boolean): Promise<Told> {
+async function tellOf(context: StepContext, host: Host, isMember: boolean): Promise<NodeAnswers> {
   // A peer without proved content was never started. Its store may be incomplete, and contains nothing that was signed
   // there.
   const [store, logged, raftLog] = await Promise.all([

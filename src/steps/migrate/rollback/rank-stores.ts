@@ -40,5 +40,5 @@ export const rankStores: Step<'rankStores'> = {
 export async function freeStores(context: StepContext, stores?: 'ranked'): Promise<void> {
   await holdDown(context, stores)
   await mustBeHeld(context)
-  await onEach([context.source], ({ remote }) => context.hands.killDetached(remote, guardDir(context)))
+  await onEach([context.source], ({ remote }) => context.ops.killDetached(remote, guardDir(context)))
 }

@@ -1,12 +1,12 @@
 import { whyStoreIsMute } from '../../shared/chain/offline-height.ts'
 import { keyAsidePath } from '../../shared/host/fence/key-aside.ts'
 import { digests, readDigests } from '../../shared/host/files/files.ts'
-import { lookAtGround } from '../../shared/host/inspect.ts'
+import { inspectResources } from '../../shared/host/inspect.ts'
 import { highestInRaftLogOf } from '../../shared/host/raft-heights.ts'
 import { isUp } from '../../shared/host/systemd/systemd.ts'
 import { configPath, kept, signerPath, unitPath } from '../../shared/host/systemd/unit-files.ts'
 import { roomFindings } from '../../shared/preflight/resource-findings.ts'
-import { must } from '../../shared/run-command.ts'
+import { runOk } from '../../shared/run-command.ts'
 import { fact, type Host, type StepContext } from '../../shared/step.ts'
 import { membersOf } from '../members.ts'
 import { type DaRead, readDa } from './read-da.ts'
@@ -31,14 +31,14 @@ interface HostReady {
 }
 
 /** A log that is written during the reading may look incomplete once. */
-const raftLogLooks = 3
+const raftLogReads = 3
 
 /** Asks every host and DA everything that the rollback will need; changes nothing. */
-export async function lookAhead(context: StepContext): Promise<Ready> {
+export async function inspectAhead(context: StepContext): Promise<Ready> {
   const { source, nodes, quorum } = context
   const members = membersOf(context)
   const [hosts, da, files] = await Promise.all([
-    Promise.all(nodes.map((host) => orSilent(() => lookAtHost(context, host, members.includes(host))))),
+    Promise.all(nodes.map((host) => orSilent(() => inspectHost(context, host, members.includes(host))))),
     readDa(context, context.facts.weighRollback?.da ?? null),
     orSilent(() => oldFiles(context)),
   ])
@@ -75,15 +75,15 @@ const raftLogsUnread = (hosts: readonly Host[]): Unseen => ({
   cure: `make these directories readable: ${hosts.map(({ spec }) => `${spec.raftDir} on ${spec.name}`).join(', ')}`,
 })
 
-async function lookAtHost(context: StepContext, host: Host, isMember: boolean): Promise<HostReady> {
+async function inspectHost(context: StepContext, host: Host, isMember: boolean): Promise<HostReady> {
   const { spec } = host
-  const [{ ground, unit }, mute, raftLogRead] = await Promise.all([
-    lookAtGround(context, host),
+  const [{ resources, unit }, mute, raftLogRead] = await Promise.all([
+    inspectResources(context, host),
     isMember ? whyStoreIsMute(context, host) : null,
     canReadRaftLog(context, host),
   ])
   // On the other hosts files are only moved, so a full disk does not matter.
-  const room = roomFindings(spec, host === context.source ? ground : { ...ground, free: {} })
+  const room = roomFindings(spec, host === context.source ? resources : { ...resources, free: {} })
   return {
     up: isUp(unit),
     raftLogRead,
@@ -101,7 +101,7 @@ async function lookAtHost(context: StepContext, host: Host, isMember: boolean): 
 }
 
 async function canReadRaftLog(context: StepContext, host: Host): Promise<boolean> {
-  for (let look = 0; look < raftLogLooks; look++)
+  for (let look = 0; look < raftLogReads; look++)
     if ((await highestInRaftLogOf(context, host)) !== null) return true
   return false
 }
@@ -118,7 +118,7 @@ async function oldFiles(context: StepContext): Promise<Pick<Ready, 'inTheWay' | 
     ['key', keyAsidePath(spec), signerPath(spec), null],
   ] as const
   const paths = wanted.flatMap(([, aside, live]) => [aside, live])
-  const seen = readDigests(await must(context, source, digests(paths)))
+  const seen = readDigests(await runOk(context, source, digests(paths)))
   const inTheWay: Unseen[] = []
   const unseen: Unseen[] = []
   for (const [what, aside, live, sha256] of wanted) {

@@ -2,9 +2,9 @@ import { offlineHeight } from '../../shared/chain/offline-height.ts'
 import { onReachable } from '../../shared/cluster/reach.ts'
 import { moveRaftDirAside } from '../../shared/host/files/stamp.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
-import { must, stuck } from '../../shared/run-command.ts'
+import { runOk, stuck } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
-import { dropBest, layBestBeside, readWhole } from './best-store.ts'
+import { dropBest, readWhole, stageBestStore } from './best-store.ts'
 import { isTakenBack } from './hold-down.ts'
 import { freeStores } from './rank-stores.ts'
 import { endPeers, takeBack } from './take-back.ts'
@@ -19,10 +19,10 @@ export const restoreBest: Step<'restoreBest'> = {
   apply: async (context) => {
     await freeStores(context, 'ranked')
     const best = bestHost(context)
-    await must(context, context.source, dropBest(context.source.spec))
+    await runOk(context, context.source, dropBest(context.source.spec))
     if (best === context.source) return undefined
     await refuseGrown(context)
-    await layBestBeside(context, best, saysOf(context))
+    await stageBestStore(context, best, saysOf(context))
     return undefined
   },
   verify: async (context) => {
@@ -30,7 +30,7 @@ export const restoreBest: Step<'restoreBest'> = {
     const { target, best } = fact(context, 'rankStores')
     const { name } = source.spec
     if (best !== name) {
-      const says = await must(context, source, readWhole(source.spec))
+      const says = await runOk(context, source, readWhole(source.spec))
       return says === saysOf(context)
         ? done({ from: best, height: target })
         : notYet(`${name}: the store of ${best} is not there yet`)
@@ -51,7 +51,7 @@ function saysOf(context: StepContext): string {
 
 /** A node that was started outside its unit since the ranking may have signed blocks that the copy would remove. */
 async function refuseGrown(context: StepContext): Promise<void> {
-  if (context.onPaper) return
+  if (context.dryRun) return
   const { name } = context.source.spec
   const { target } = fact(context, 'rankStores')
   const height = await offlineHeight(context, context.source)
@@ -83,7 +83,7 @@ export const moveRaftDirs: Step<'moveRaftDirs'> = {
     await endPeers(context)
     // A member that does not answer is forbidden to run, or too few of them are left for a quorum.
     await onReachable(context, context.nodes, async (host) => {
-      await must(context, host, moveRaftDirAside(host.spec, `${host.spec.paths.evha}/old/raft`))
+      await runOk(context, host, moveRaftDirAside(host.spec, `${host.spec.paths.evha}/old/raft`))
     })
     return undefined
   },

@@ -1,20 +1,20 @@
 import { EvhaError } from '../../../base/errors.ts'
 import { boundDigest, planFields } from '../../shared/approval-digest.ts'
 import { heightOf } from '../../shared/chain/head.ts'
-import type { Weighed } from '../../shared/facts.ts'
-import { done, looksOnly, type Step, type StepContext } from '../../shared/step.ts'
-import { lookAhead, type Ready } from './ready.ts'
+import type { GateEvidence } from '../../shared/facts.ts'
+import { done, readsOnly, type Step, type StepContext } from '../../shared/step.ts'
+import { inspectAhead, type Ready } from './ready.ts'
 import { orSilent, type Unseen } from './unseen.ts'
 
-export const weighRollback: Step<'weighRollback'> = {
+export const collectRollbackEvidence: Step<'weighRollback'> = {
   name: 'weighRollback',
   plan: () => [
     'check everything that the rollback will need on every host and on DA, while the cluster still runs',
     'show the heads of all nodes that answer',
   ],
-  ...looksOnly,
+  ...readsOnly,
   verify: async (context) => {
-    const ready = await lookAhead(context)
+    const ready = await inspectAhead(context)
     refuseUnready(context, ready)
     const { da, inTheWay, unseen } = ready
     const heads = await Promise.all(
@@ -41,7 +41,7 @@ export const weighRollback: Step<'weighRollback'> = {
   },
 }
 
-const daRow = ({ da }: Ready): Weighed['evidence'] =>
+const daRow = ({ da }: Ready): GateEvidence['evidence'] =>
   da === null
     ? []
     : [['DA', `read from its height ${da.from} to ${da.upTo}; the highest block there is ${da.highest}`]]

@@ -6,7 +6,7 @@ import { putKeyBack } from '../../shared/host/fence/key-aside.ts'
 import { allowRaft, listPermits } from '../../shared/host/fence/permits.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
 import { signerPath, staged } from '../../shared/host/systemd/unit-files.ts'
-import { must, stuck, until } from '../../shared/run-command.ts'
+import { runOk, stuck, until } from '../../shared/run-command.ts'
 import { done, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
 import { startPeer } from '../cutover/start-peer.ts'
 import { membersOf } from '../members.ts'
@@ -33,10 +33,10 @@ export const startAgain: Step<'startAgain'> = {
       if (!(await startMemberAgain(context, host))) return
       started.push(host.spec.name)
       // With its permit and an enabled unit, systemd restarts it after any failure.
-      await must(context, host, endDeadMan(host.spec))
+      await runOk(context, host, endDeadMan(host.spec))
     })
     await onReachable(context, [context.source], async ({ spec }) => {
-      await must(context, context.source, dropBest(spec))
+      await runOk(context, context.source, dropBest(spec))
     })
     return { started: started.sort() }
   },
@@ -61,8 +61,8 @@ export const startAgain: Step<'startAgain'> = {
 async function startMemberAgain(context: StepContext, host: Host): Promise<boolean> {
   const { spec } = host
   if (!(await wasMember(context, host))) return false
-  if (host === context.source) await must(context, host, putKeyBack(spec))
-  await must(context, host, allowRaft(spec))
+  if (host === context.source) await runOk(context, host, putKeyBack(spec))
+  await runOk(context, host, allowRaft(spec))
   try {
     await startPeer(context, host)
   } catch (thrown) {
@@ -78,7 +78,7 @@ async function notGivenBack(context: StepContext): Promise<string[]> {
   const left: string[] = []
   await onReachable(context, membersOf(context), async (host) => {
     if (!(await wasMember(context, host))) return
-    const permits = await must(context, host, listPermits(host.spec))
+    const permits = await runOk(context, host, listPermits(host.spec))
     const hasKey = host !== context.source || (await fileExists(context, host, signerPath(host.spec)))
     if (!permits.includes('raft') || !hasKey) left.push(host.spec.name)
   })

@@ -1,5 +1,5 @@
 import { EvhaError } from '../../../base/errors.ts'
-import { standstillAfter } from '../../shared/chain/downtime.ts'
+import { downtimeAfter } from '../../shared/chain/downtime.ts'
 import { heightOf } from '../../shared/chain/head.ts'
 import { lazyMs, lazyWords } from '../../shared/chain/lazy.ts'
 import { onReachable } from '../../shared/cluster/reach.ts'
@@ -12,10 +12,10 @@ import { changeDecision } from '../../shared/host/fence/decision.ts'
 import { beforeDir, bringOwnFiles } from '../../shared/host/files/before.ts'
 import { remove } from '../../shared/host/files/files.ts'
 import { isUp, readUnit, reloadUnits, showUnit, startAgain } from '../../shared/host/systemd/systemd.ts'
-import { must, until } from '../../shared/run-command.ts'
+import { runOk, until } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
 import { mustBeForbidden } from './forbid-raft.ts'
-import { armKeeper, lookAtKeeper } from './keeper.ts'
+import { armKeeper, inspectKeeper } from './keeper.ts'
 import { goingAlone } from './return-to-single.ts'
 
 const newBlockTimeoutMs = 60_000
@@ -29,18 +29,18 @@ export const startSingle: Step<'startSingle'> = {
   apply: async (context) => {
     const { source } = context
     const { spec } = source
-    if (!isUp(readUnit(await must(context, source, showUnit(spec.unit))))) {
+    if (!isUp(readUnit(await runOk(context, source, showUnit(spec.unit))))) {
       // The commit is taken back already, unless an earlier evha version began this rollback.
-      await must(context, source, changeDecision(spec, ['committed'], 'returned', keyOf(context)))
-      if ((await lookAtKeeper(context, source)) !== 'armed') await armKeeper(context, source)
-      for (const command of goingAlone(context)) await must(context, source, command)
-      await must(context, source, startAgain(spec.unit))
+      await runOk(context, source, changeDecision(spec, ['committed'], 'returned', keyOf(context)))
+      if ((await inspectKeeper(context, source)) !== 'armed') await armKeeper(context, source)
+      for (const command of goingAlone(context)) await runOk(context, source, command)
+      await runOk(context, source, startAgain(spec.unit))
     }
     return { heightBefore: fact(context, 'restoreBest').height }
   },
   verify: async (context) => {
     const { source } = context
-    const unit = readUnit(await must(context, source, showUnit(source.spec.unit)))
+    const unit = readUnit(await runOk(context, source, showUnit(source.spec.unit)))
     if (!isUp(unit)) return notYet(`${source.spec.name}: ${source.spec.unit} is ${unit.active}`)
     return done({ heightBefore: fact(context, 'restoreBest').height })
   },
@@ -51,8 +51,8 @@ export const startSingle: Step<'startSingle'> = {
 /** A peer that does not answer keeps evha's files, behind the fence; the chain continues without it. */
 async function ownFilesAgain(context: StepContext, peer: Host): Promise<void> {
   try {
-    await must(context, peer, bringOwnFiles(peer.spec))
-    await must(context, peer, reloadUnits())
+    await runOk(context, peer, bringOwnFiles(peer.spec))
+    await runOk(context, peer, reloadUnits())
   } catch (thrown) {
     if (!(thrown instanceof EvhaError)) throw thrown
     context.tell(`${thrown.message}; its own old files are in ${beforeDir(peer.spec)}`)
@@ -65,13 +65,17 @@ export const seeSingleBlock: Step<'seeSingleBlock'> = {
   apply: async (context) => {
     // With its permit and an enabled unit, systemd restarts it after any failure.
     await onReachable(context, context.nodes, async (host) => {
-      await must(context, host, removeDeadMan(host.spec))
+      await runOk(context, host, removeDeadMan(host.spec))
     })
-    await must(context, context.source, reloadUnits())
+    await runOk(context, context.source, reloadUnits())
     if (hasClients(context))
       await onReachable(context, context.peers, (peer) => removeFullNode(context, peer))
     await Promise.all(context.peers.map((peer) => ownFilesAgain(context, peer)))
-    await must(context, context.source, remove('end the claim of this run', [claimPath(context.source.spec)]))
+    await runOk(
+      context,
+      context.source,
+      remove('end the claim of this run', [claimPath(context.source.spec)]),
+    )
     return {}
   },
   verify: async (context) => {
@@ -84,7 +88,7 @@ export const seeSingleBlock: Step<'seeSingleBlock'> = {
     })
     if (height === null)
       return notYet(`${context.source.spec.name}: no new block within ${timeoutMs / 1000} s`)
-    const standstill = context.onPaper ? null : await standstillAfter(context, context.source, before)
+    const standstill = context.dryRun ? null : await downtimeAfter(context, context.source, before)
     return done({
       height,
       ...(standstill === null ? {} : { standstill }),

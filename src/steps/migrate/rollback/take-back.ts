@@ -13,12 +13,12 @@ import {
 import { changeDecision } from '../../shared/host/fence/decision.ts'
 import { permitDirs, takePermit } from '../../shared/host/fence/permits.ts'
 import { disableUnit, readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
-import { must, stuck } from '../../shared/run-command.ts'
+import { runOk, stuck } from '../../shared/run-command.ts'
 import type { Host, StepContext } from '../../shared/step.ts'
 import { membersOf } from '../members.ts'
 import { mustBeForbidden } from './forbid-raft.ts'
 import { holdDown } from './hold-down.ts'
-import { armKeeper, lookAtKeeper } from './keeper.ts'
+import { armKeeper, inspectKeeper } from './keeper.ts'
 
 /**
  * From this point the chain belongs to the source alone. It is a change on one host, so there is no state in between.
@@ -30,12 +30,12 @@ export async function takeBack(context: StepContext): Promise<void> {
   const { source } = context
   const { spec } = source
   await holdDown(context, 'ranked')
-  if ((await lookAtKeeper(context, source)) !== 'armed') await armKeeper(context, source)
+  if ((await inspectKeeper(context, source)) !== 'armed') await armKeeper(context, source)
   await endKeepers(context)
   await mustBeForbidden(context)
   const key = keyOf(context)
   const change = onlyOutside(spec, changeDecision(spec, ['committed'], 'returned', key))
-  await must(context, source, whileArmed(spec, key, change))
+  await runOk(context, source, whileArmed(spec, key, change))
 }
 
 /**
@@ -69,7 +69,7 @@ async function endKeepers(context: StepContext): Promise<void> {
   for (const peer of peers.toSorted((a, b) => Number(members.includes(a)) - Number(members.includes(b)))) {
     if (left === 0) return
     try {
-      await must(context, peer, disarmDeadMan(peer.spec, keyOf(context), 'nothing'))
+      await runOk(context, peer, disarmDeadMan(peer.spec, keyOf(context), 'nothing'))
       left -= 1
     } catch (thrown) {
       if (!(thrown instanceof EvhaError) || thrown.kind !== 'unreachable') throw thrown
@@ -82,10 +82,10 @@ async function endKeepers(context: StepContext): Promise<void> {
 export async function endPeers(context: StepContext): Promise<void> {
   await onReachable(context, context.peers, async (peer: Host) => {
     const { spec } = peer
-    await must(context, peer, removeDeadMan(spec))
-    await must(context, peer, takePermit(spec, 'raft'))
+    await runOk(context, peer, removeDeadMan(spec))
+    await runOk(context, peer, takePermit(spec, 'raft'))
     await stopForGood(context, peer)
-    const unit = readUnit(await must(context, peer, showUnit(spec.unit)))
-    if (unit.unitFileState === 'enabled') await must(context, peer, disableUnit(spec.unit))
+    const unit = readUnit(await runOk(context, peer, showUnit(spec.unit)))
+    if (unit.unitFileState === 'enabled') await runOk(context, peer, disableUnit(spec.unit))
   })
 }

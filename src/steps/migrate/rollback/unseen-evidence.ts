@@ -1,17 +1,17 @@
 import { boundDigest, planFields } from '../../shared/approval-digest.ts'
-import type { Weighed } from '../../shared/facts.ts'
-import { done, looksOnly, type Step, type StepContext } from '../../shared/step.ts'
+import type { GateEvidence } from '../../shared/facts.ts'
+import { done, readsOnly, type Step, type StepContext } from '../../shared/step.ts'
 import { forbidRaft } from './forbid-raft.ts'
 import { type Ranked, rankSigned } from './last-signed.ts'
 import { orSilent } from './unseen.ts'
 
 /** Shows why the rollback cannot see everything, and the risk of each way to continue. */
-export const weighUnseen: Step<'weighUnseen'> = {
+export const collectUnseenEvidence: Step<'weighUnseen'> = {
   name: 'weighUnseen',
   plan: () => ['read all available evidence once more, and show the risk of each choice'],
-  ...looksOnly,
+  ...readsOnly,
   verify: async (context) => {
-    const seen = await lookOnceMore(context)
+    const seen = await inspectAgain(context)
     const without = seen.unseen.map(({ what }) => what)
     const ranked = seen.ranked === null ? null : { ...seen.ranked, without }
     return done({
@@ -27,7 +27,7 @@ export const weighUnseen: Step<'weighUnseen'> = {
 }
 
 /** Stores are ranked only when no member can run, because a running member's store would grow. */
-async function lookOnceMore(context: StepContext): Promise<Ranked> {
+async function inspectAgain(context: StepContext): Promise<Ranked> {
   const forbidden = await orSilent(() => forbidRaft.verify(context))
   // The earlier ranking has already waited for DA.
   if (forbidden?.done === true) return rankSigned(context, 0)
@@ -36,7 +36,7 @@ async function lookOnceMore(context: StepContext): Promise<Ranked> {
   return { ranked: null, above: null, unseen: [{ what, cure: `bring ${name} back` }] }
 }
 
-function rowsOf({ unseen, ranked }: Ranked): Weighed['evidence'] {
+function rowsOf({ unseen, ranked }: Ranked): GateEvidence['evidence'] {
   const rows =
     unseen.length === 0
       ? [['not seen', 'nothing: all evidence is available again'] as const]
@@ -45,7 +45,7 @@ function rowsOf({ unseen, ranked }: Ranked): Weighed['evidence'] {
   return [...rows, ['best store', `on ${ranked.best}, ends at block ${ranked.target}`]]
 }
 
-function waysOn({ source, facts }: StepContext, { unseen, ranked, above }: Ranked): Weighed['evidence'] {
+function waysOn({ source, facts }: StepContext, { unseen, ranked, above }: Ranked): GateEvidence['evidence'] {
   const { name } = source.spec
   const cures = [...new Set(unseen.map(({ cure }) => cure))].join('; ')
   const wait = cures === '' ? '`evha resume` continues by itself' : `${cures}; then \`evha resume\``

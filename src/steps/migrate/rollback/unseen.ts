@@ -1,7 +1,7 @@
 import { EvhaError } from '../../../base/errors.ts'
 import { disarmDeadMan, keyOf } from '../../shared/dead-man/commands.ts'
 import { bootId } from '../../shared/host/systemd/systemd.ts'
-import { must, until } from '../../shared/run-command.ts'
+import { runOk, until } from '../../shared/run-command.ts'
 import type { Host, StepContext } from '../../shared/step.ts'
 
 /** A source that may know of a block above the stores and cannot be read. */
@@ -22,7 +22,7 @@ const comesBackTimeoutMs = 60_000
 export async function askOperator(context: StepContext, unseen: readonly Unseen[]): Promise<never> {
   await Promise.all(
     context.nodes.map((host) =>
-      orSilent(() => must(context, host, disarmDeadMan(host.spec, keyOf(context), 'nothing'))),
+      orSilent(() => runOk(context, host, disarmDeadMan(host.spec, keyOf(context), 'nothing'))),
     ),
   )
   throw new EvhaError({
@@ -68,7 +68,7 @@ export async function mustAnswer(context: StepContext, hosts: readonly Host[]): 
 }
 
 async function answering(context: StepContext, host: Host): Promise<boolean> {
-  return (await orSilent(() => must(context, host, bootId()))) !== null
+  return (await orSilent(() => runOk(context, host, bootId()))) !== null
 }
 
 /** A host's answer; null when the host cannot be reached. */

@@ -20,7 +20,7 @@ const behindMax = 2_000
 const blocksARound = 200
 const daHeightsARound = 400
 /**
- * A silent node is asked again in the third round after, because hosts have other work while the chain stands still.
+ * A silent node is asked again in the third round after, because hosts have other work while the chain is down.
  */
 const silentRounds = 3
 
@@ -28,7 +28,7 @@ const silentRounds = 3
  * Reads heads and headers of all nodes that answer, and of DA, round after round, and remembers the signed headers.
  * After no answer it asks DA again in the next round, and a node in the third.
  */
-export class ChainLook {
+export class ChainInspection {
   readonly signatures = new SignatureWatch()
   readonly #next = new Map<string, number>()
   /** How many rounds to leave out a silent node. */

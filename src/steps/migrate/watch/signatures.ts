@@ -17,7 +17,7 @@ const heightsMax = 20_000
 /** How many heights to report and keep with their signatures. */
 const toldMax = 10
 
-interface Seen {
+interface HeaderSighting {
   readonly header: SignedHeader
   readonly where: Set<string>
 }
@@ -26,10 +26,10 @@ interface Seen {
  * Which signed headers were seen at which height, and where. The same header may appear many times, above all on DA.
  */
 export class SignatureWatch {
-  readonly #heights = new Map<number, Map<string, Seen>>()
+  readonly #heights = new Map<number, Map<string, HeaderSighting>>()
 
   note(header: SignedHeader, where: string): void {
-    const seen = this.#heights.get(header.height) ?? new Map<string, Seen>()
+    const seen = this.#heights.get(header.height) ?? new Map<string, HeaderSighting>()
     const same = seen.get(header.hash)
     if (same === undefined) seen.set(header.hash, { header, where: new Set([where]) })
     else same.where.add(where)

@@ -5,10 +5,10 @@ import { endDeadMan } from '../../shared/dead-man/commands.ts'
 import { setKeyAside } from '../../shared/host/fence/key-aside.ts'
 import { permitDirs } from '../../shared/host/fence/permits.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
-import { lookAt } from '../../shared/host/inspect.ts'
+import { inspectHostState } from '../../shared/host/inspect.ts'
 import { isUp } from '../../shared/host/systemd/systemd.ts'
 import { signerPath } from '../../shared/host/systemd/unit-files.ts'
-import { must, stuck } from '../../shared/run-command.ts'
+import { runOk, stuck } from '../../shared/run-command.ts'
 import { done, notYet, type Step, type StepContext } from '../../shared/step.ts'
 
 /**
@@ -24,20 +24,20 @@ export const stopWriters: Step<'stopWriters'> = {
   ],
   apply: async (context) => {
     await onReachable(context, context.nodes, async (host) => {
-      await must(context, host, stopWriter(host.spec))
+      await runOk(context, host, stopWriter(host.spec))
     })
     const { unreached } = await onReachable(context, context.nodes, async (host) => {
-      await must(context, host, endDeadMan(host.spec))
+      await runOk(context, host, endDeadMan(host.spec))
       // The source could still start outside its unit; the others sign nothing without a quorum.
-      if (host === context.source) await must(context, host, setKeyAside(host.spec))
-      await must(context, host, stopWriter(host.spec))
+      if (host === context.source) await runOk(context, host, setKeyAside(host.spec))
+      await runOk(context, host, stopWriter(host.spec))
     })
     return { unreached }
   },
   verify: async (context) => {
     const left: string[] = []
     const reached = await onReachable(context, context.nodes, async (host) => {
-      const { permits, unit } = await lookAt(context, host)
+      const { permits, unit } = await inspectHostState(context, host)
       if (permits !== '') left.push(`${host.spec.name}: a permit is still there`)
       if (host === context.source && (await fileExists(context, host, signerPath(host.spec))))
         left.push(`${host.spec.name}: its key is not set aside yet`)

@@ -1,5 +1,5 @@
-import { armDeadMan, keyOf, putDeadManOff, readArmed } from '../../shared/dead-man/commands.ts'
-import { holds, must, onEach } from '../../shared/run-command.ts'
+import { armDeadMan, extendDeadline, keyOf, readArmed } from '../../shared/dead-man/commands.ts'
+import { onEach, runOk, succeeds } from '../../shared/run-command.ts'
 import { done, fact, notYet, type Step } from '../../shared/step.ts'
 import { refuseLeaversUp } from '../change.ts'
 import type { ReplaceFacts } from '../facts.ts'
@@ -16,18 +16,18 @@ export const arm: Step<'arm', ReplaceFacts> = {
   apply: async (context) => {
     const { deadManSeconds } = context.runbook.window
     const key = keyOf(context)
-    await must(context, context.source, openDecision(context.source, key))
+    await runOk(context, context.source, openDecision(context.source, key))
     await onEach(hostsThat(context, 'stays'), async (host) => {
       const watch = replaceWatchScript(context, host, key)
-      await must(context, host, armDeadMan(host.spec, key, deadManSeconds, watch))
-      await must(context, host, putDeadManOff(host.spec, key, deadManSeconds))
+      await runOk(context, host, armDeadMan(host.spec, key, deadManSeconds, watch))
+      await runOk(context, host, extendDeadline(host.spec, key, deadManSeconds))
     })
     return undefined
   },
   verify: async (context) => {
     const key = keyOf(context)
     for (const host of hostsThat(context, 'stays')) {
-      if (!(await holds(context, host, readArmed(host.spec, key))))
+      if (!(await succeeds(context, host, readArmed(host.spec, key))))
         return notYet(`${host.spec.name}: its dead-man is not armed`)
     }
     return done({ epoch: key.epoch })

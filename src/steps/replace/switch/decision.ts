@@ -3,7 +3,7 @@ import { deadManWasFirst, keyOf, whileArmed } from '../../shared/dead-man/comman
 import { watching } from '../../shared/dead-man/script.ts'
 import { changeDecision, type DecisionKey, lostCompare } from '../../shared/host/fence/decision.ts'
 import { startAgain } from '../../shared/host/systemd/systemd.ts'
-import { ask, must, stuck } from '../../shared/run-command.ts'
+import { runCommand, runOk, stuck } from '../../shared/run-command.ts'
 import type { Host } from '../../shared/step.ts'
 import { nextPlace } from '../next.ts'
 import type { ReplaceContext } from './sides.ts'
@@ -26,7 +26,7 @@ const decideFor = ({ spec }: Host, to: 'committed' | 'returned', key: DecisionKe
 export async function decideForNew(context: ReplaceContext): Promise<void> {
   const { source } = context
   const key = keyOf(context)
-  const decided = await ask(
+  const decided = await runCommand(
     context,
     source,
     whileArmed(source.spec, key, decideFor(source, 'committed', key)),
@@ -39,7 +39,7 @@ export async function decideForNew(context: ReplaceContext): Promise<void> {
 export async function isDecidedForNew(context: ReplaceContext): Promise<boolean> {
   const { source } = context
   const key = keyOf(context)
-  const { exitCode, stdout, stderr } = await ask(context, source, decideFor(source, 'returned', key))
+  const { exitCode, stdout, stderr } = await runCommand(context, source, decideFor(source, 'returned', key))
   if (exitCode !== 0 && exitCode !== lostCompare)
     throw stuck(`${source.spec.name}: the decision cannot be read: ${stderr.trim()}`)
   return stdout.startsWith(`committed ${key.run} ${key.attempt} `)
@@ -50,12 +50,12 @@ export async function isDecidedForNew(context: ReplaceContext): Promise<boolean>
  * stays armed until the command has finished. If the dead-man has acted or was ended, nothing else works there.
  */
 export async function besideDeadMan(context: ReplaceContext, host: Host, command: Command): Promise<string> {
-  const { exitCode, stdout, stderr } = await ask(
+  const { exitCode, stdout, stderr } = await runCommand(
     context,
     host,
     whileArmed(host.spec, keyOf(context), command),
   )
-  if (exitCode === deadManWasFirst) return must(context, host, command)
+  if (exitCode === deadManWasFirst) return runOk(context, host, command)
   if (exitCode !== 0)
     throw stuck(`${host.spec.name}: ${command.says}: ${stderr.trim().split('\n').at(-1) ?? ''}`)
   return stdout

@@ -1,6 +1,6 @@
 import { keyOf } from '../../shared/dead-man/commands.ts'
 import { parseDecision, readDecisionFile } from '../../shared/host/fence/decision.ts'
-import { must } from '../../shared/run-command.ts'
+import { runOk } from '../../shared/run-command.ts'
 import { done, fact, notYet, type Step } from '../../shared/step.ts'
 import type { ReplaceFacts } from '../facts.ts'
 import { nextPlace } from '../next.ts'
@@ -27,7 +27,7 @@ export const goOver: Step<'goOver', ReplaceFacts> = {
   verify: async (context) => {
     const { source } = context
     const { run, attempt } = keyOf(context)
-    const stands = parseDecision(await must(context, source, readDecisionFile(nextPlace(source.spec))))
+    const stands = parseDecision(await runOk(context, source, readDecisionFile(nextPlace(source.spec))))
     if (stands?.decision !== 'committed' || stands.run !== run || stands.attempt !== attempt)
       return notYet(`${source.spec.name}: it is not decided for the new list`)
     return done({ over: [source.spec.name, ...fact(context, 'startWaiting').waits] })

@@ -1,8 +1,8 @@
 import { clusterOf } from '../../shared/cluster/found.ts'
-import { untilWhole, wholeWithin } from '../../shared/cluster/healthy.ts'
+import { healthyWithin, waitUntilHealthy } from '../../shared/cluster/healthy.ts'
 import { endDeadMan } from '../../shared/dead-man/commands.ts'
 import { startAgain } from '../../shared/host/systemd/systemd.ts'
-import { must, onEach } from '../../shared/run-command.ts'
+import { onEach, runOk } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, waitFor } from '../../shared/step.ts'
 import type { ReplaceFacts } from '../facts.ts'
 import { besideDeadMan, isDecidedForNew } from './decision.ts'
@@ -32,11 +32,11 @@ export const settle: Step<'settle', ReplaceFacts> = {
         await besideDeadMan(context, host, startAgain(host.spec.unit))
       },
     )
-    await onEach(staying, (host) => must(context, host, endDeadMan(host.spec)))
+    await onEach(staying, (host) => runOk(context, host, endDeadMan(host.spec)))
     for (const host of waiting) {
-      await untilWhole(context, oldOnes(context), { timeoutMs: wholeTimeoutMs })
-      await must(context, host, putBack(host.spec))
-      await must(context, host, startAgain(host.spec.unit))
+      await waitUntilHealthy(context, oldOnes(context), { timeoutMs: wholeTimeoutMs })
+      await runOk(context, host, putBack(host.spec))
+      await runOk(context, host, startAgain(host.spec.unit))
     }
     return {}
   },
@@ -47,7 +47,7 @@ export const settle: Step<'settle', ReplaceFacts> = {
       return done({ isOver: true, over: [...new Set([context.source.spec.name, ...waiting])], times })
     if (waiting.length > 0) return notYet(`${waiting.join(', ')}: the old Raft directory is not back yet`)
     const timeoutMs = waitFor(measured, wholeTimeoutMs)
-    const whole = await wholeWithin(context, oldOnes(context), { timeoutMs })
+    const whole = await healthyWithin(context, oldOnes(context), { timeoutMs })
     if (typeof whole === 'string') return notYet(whole)
     return done({ isOver: false, over: [], times: times + 1 })
   },

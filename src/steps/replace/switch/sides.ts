@@ -1,6 +1,6 @@
 import { quorumOf } from '../../../base/quorum.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { must, onEach } from '../../shared/run-command.ts'
+import { onEach, runOk } from '../../shared/run-command.ts'
 import { fact, type Host, type StepContext } from '../../shared/step.ts'
 import type { Change, ReplaceFacts } from '../facts.ts'
 import { nextPlace, readSide, type Side, sparePlace } from '../next.ts'
@@ -39,7 +39,7 @@ export function waitingIn(context: ReplaceContext): Waiting {
 
 /** The state of each member that stays; every host has to answer. */
 export async function sidesOf(context: ReplaceContext): Promise<Readonly<Record<string, Side>>> {
-  const sides = await onEach(hostsThat(context, 'stays'), (host) => must(context, host, readSide(host.spec)))
+  const sides = await onEach(hostsThat(context, 'stays'), (host) => runOk(context, host, readSide(host.spec)))
   return sides as Record<string, Side>
 }
 

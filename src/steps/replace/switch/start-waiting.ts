@@ -1,6 +1,6 @@
 import { seenUp } from '../../shared/cluster/start.ts'
 import { disarmDeadMan, keyOf, whileArmed } from '../../shared/dead-man/commands.ts'
-import { must, onEach, stuck } from '../../shared/run-command.ts'
+import { onEach, runOk, stuck } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../../shared/step.ts'
 import type { ReplaceFacts } from '../facts.ts'
 import { hostsThat, named, type ReplaceContext, sidesOf, waitingIn } from './sides.ts'
@@ -29,7 +29,7 @@ export const startWaiting: Step<'startWaiting', ReplaceFacts> = {
     await onEach(waiting, async (host) => {
       const { spec } = host
       const start = whileArmed(spec, keyOf(context), takeNew(spec, placeOf(spec), true))
-      const startedAtMs = Number(await must(context, host, start))
+      const startedAtMs = Number(await runOk(context, host, start))
       await seenUp(context, host, { startedAtMs, startedHereMs: context.now() }, {})
     })
     return { waits: waiting.map(({ spec }) => spec.name) }
@@ -50,9 +50,9 @@ export const startWaiting: Step<'startWaiting', ReplaceFacts> = {
  */
 export async function stayDown(context: ReplaceContext, members: readonly Host[]): Promise<void> {
   const said = await onEach(members, (host) =>
-    must(context, host, disarmDeadMan(host.spec, keyOf(context), 'nothing')),
+    runOk(context, host, disarmDeadMan(host.spec, keyOf(context), 'nothing')),
   )
-  if (context.onPaper) return
+  if (context.dryRun) return
   const acted = Object.keys(said).filter((name) => said[name] !== 'armed')
   if (acted.length > 0) throw stuck(`${acted.join(', ')}: its dead-man switch has started it again as it was`)
 }

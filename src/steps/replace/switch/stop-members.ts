@@ -3,7 +3,7 @@ import { offlineHeight } from '../../shared/chain/offline-height.ts'
 import { deadManWasFirst, keyOf, whileArmed } from '../../shared/dead-man/commands.ts'
 import { highestInRaftLogOf } from '../../shared/host/raft-heights.ts'
 import { askToStop, isUp, readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
-import { ask, must, onEach, stuck, until } from '../../shared/run-command.ts'
+import { onEach, runCommand, runOk, stuck, until } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../../shared/step.ts'
 import type { ReplaceFacts } from '../facts.ts'
 import { hostsThat, type ReplaceContext, waitingIn } from './sides.ts'
@@ -30,7 +30,7 @@ export const stopMembers: Step<'stopMembers', ReplaceFacts> = {
     const key = keyOf(context)
     await freshBlock(context, staying)
     await onEach(staying, ({ spec, remote }) =>
-      must(context, { spec, remote }, whileArmed(spec, key, askToStop(spec.unit))),
+      runOk(context, { spec, remote }, whileArmed(spec, key, askToStop(spec.unit))),
     )
     const down = await until(context, { timeoutMs: stopTimeoutMs, everyMs: 50 }, async () =>
       (await stillUp(context, staying)).length === 0 ? true : null,
@@ -52,7 +52,7 @@ export const stopMembers: Step<'stopMembers', ReplaceFacts> = {
       )
     await onEach(staying, async (host) => {
       const { spec } = host
-      const { exitCode, stderr } = await ask(context, host, whileArmed(spec, key, setAside(spec)))
+      const { exitCode, stderr } = await runCommand(context, host, whileArmed(spec, key, setAside(spec)))
       if (exitCode === deadManWasFirst || exitCode === runsAgain)
         throw stuck(`${spec.name} was started again as it was, before it could go over`)
       if (exitCode !== 0)
@@ -75,7 +75,7 @@ export const stopMembers: Step<'stopMembers', ReplaceFacts> = {
 
 async function stillUp(context: ReplaceContext, hosts: readonly Host[]): Promise<readonly string[]> {
   const up = await onEach(hosts, async (host) =>
-    isUp(readUnit(await must(context, host, showUnit(host.spec.unit)))),
+    isUp(readUnit(await runOk(context, host, showUnit(host.spec.unit)))),
   )
   return Object.keys(up).filter((name) => up[name] === true)
 }

@@ -8,7 +8,7 @@ import { nextPlace, switchFiles } from '../next.ts'
 export const runsAgain = 66
 
 /**
- * Moves the Raft directory of a stopped member aside and lays a file in its place. No node can then start, after a
+ * Moves the Raft directory of a stopped member aside and installs a file in its place. No node can then start, after a
  * reboot either, because its old Raft log would win over the new members, and it would sign their blocks again.
  */
 export const setAside = (spec: NodeSpec): Command => {

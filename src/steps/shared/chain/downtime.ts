@@ -1,35 +1,35 @@
 import { fact, type Host, type StepContext } from '../step.ts'
-import type { Standstill } from '../window-figures.ts'
+import type { Downtime } from '../window-figures.ts'
 import { blocksBetween, type ReadBlock } from './blocks.ts'
 
 /** When the last block before the stop is unknown, how many blocks to search after a known one. */
 const blocksMax = 50
-/** A shorter pause, in block times, is no standstill. */
+/** A shorter pause, in block times, is no downtime. */
 const usualBlocks = 3
 
-const between = (last: ReadBlock, first: ReadBlock): Standstill => ({
+const between = (last: ReadBlock, first: ReadBlock): Downtime => ({
   lastHeight: last.header.height,
   lastBlockTimeMs: last.timeMs,
   firstBlockTimeMs: first.timeMs,
 })
 
 /** The time between a block and the next one; null when the node does not return both. */
-export async function standstillAfter(
+export async function downtimeAfter(
   context: StepContext,
   host: Host,
   height: number,
-): Promise<Standstill | null> {
+): Promise<Downtime | null> {
   const [last, first] = (await blocksBetween(context, host, height, height + 1)) ?? []
   return last === undefined || first === undefined ? null : between(last, first)
 }
 
 /**
- * How long the chain stood still for the way to the window and back, read from the restarted sequencer; null when it
+ * How long the chain was down for the way to the window and back, read from the restarted sequencer; null when it
  * never stopped.
  */
-export async function standstillOfReturn(context: StepContext, head: number): Promise<Standstill | null> {
+export async function downtimeOfReturn(context: StepContext, head: number): Promise<Downtime | null> {
   const { source, facts } = context
-  if (facts.stopSource !== undefined) return standstillAfter(context, source, facts.stopSource.height)
+  if (facts.stopSource !== undefined) return downtimeAfter(context, source, facts.stopSource.height)
   // The stop itself failed, so the last block is unknown: it is the one before the longest pause.
   const from = facts.fence?.noted.height
   if (from === undefined) return null
@@ -44,4 +44,4 @@ export async function standstillOfReturn(context: StepContext, head: number): Pr
   return longest === undefined || lengthOf(longest) <= usualMs ? null : longest
 }
 
-const lengthOf = ({ lastBlockTimeMs, firstBlockTimeMs }: Standstill) => firstBlockTimeMs - lastBlockTimeMs
+const lengthOf = ({ lastBlockTimeMs, firstBlockTimeMs }: Downtime) => firstBlockTimeMs - lastBlockTimeMs

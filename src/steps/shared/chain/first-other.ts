@@ -1,5 +1,5 @@
 /** Whether two chains have the same block at a height; null when one of them no longer has it or does not answer. */
-export type Same = (height: number) => Promise<boolean | null>
+export type HasSameBlock = (height: number) => Promise<boolean | null>
 
 /** The highest blocks are all compared, then every eighth: a fork has at least a dozen heights. */
 const comparedAll = 64
@@ -16,7 +16,7 @@ const atOnce = 8
  * the fork. A store may have continued the common chain above a fork (node.md: Fork on a follower), so one common block
  * proves nothing and more are compared.
  */
-export async function firstOther(same: Same, head: number): Promise<number | null> {
+export async function firstOther(same: HasSameBlock, head: number): Promise<number | null> {
   const heights = comparedBelow(head)
   for (let from = 0; from < heights.length; from += atOnce) {
     const some = heights.slice(from, from + atOnce)
@@ -29,7 +29,7 @@ export async function firstOther(same: Same, head: number): Promise<number | nul
 }
 
 /** The first different height below `other`, by bisection; a missing block counts as common. */
-export async function partingBelow(same: Same, other: number): Promise<number> {
+export async function partingBelow(same: HasSameBlock, other: number): Promise<number> {
   let [low, high] = [0, other]
   while (high - low > 1) {
     const middle = low + Math.floor((high - low) / 2)

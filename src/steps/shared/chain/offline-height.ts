@@ -2,7 +2,7 @@ import { type Command, changes } from '../../../base/command.ts'
 import { type OfflineHeight, offlineHeightArgv, readOfflineHeight } from '../../../evnode/store/store.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { asServiceUser, type MemberFacts, serviceUser } from '../host/service-user.ts'
-import { ask, stuck } from '../run-command.ts'
+import { runCommand, stuck } from '../run-command.ts'
 import type { Host, StepContext } from '../step.ts'
 
 /** Asks a stopped store for its height, as its service user. */
@@ -11,11 +11,11 @@ export const heightQuestion = (context: StepContext<MemberFacts>, spec: NodeSpec
 
 /**
  * The height of a stopped store, from the node's own program (node.md: Offline height). It needs the store's lock and
- * changes nothing. NaN on paper.
+ * changes nothing. NaN in a dry run.
  */
 export async function offlineHeight(context: StepContext<MemberFacts>, host: Host): Promise<number> {
   const read = await askStore(context, host)
-  if (context.onPaper) return Number.NaN
+  if (context.dryRun) return Number.NaN
   if (read.kind === 'height') return read.height
   throw stuck(`${host.spec.name}: the stopped store does not tell its height: ${whyNot(read)}`)
 }
@@ -42,7 +42,7 @@ export async function askStore(
   const asked = changes(`ask the store of ${spec.name} for its height`, heightQuestion(context, spec), {
     timeoutMs,
   })
-  const answer = await ask(context, host, asked)
+  const answer = await runCommand(context, host, asked)
   return readOfflineHeight(`${answer.stdout}\n${answer.stderr}`)
 }
 

@@ -1,7 +1,7 @@
 import { EvhaError } from '../../../base/errors.ts'
 import { whoLeads } from '../cluster/who-leads.ts'
 import { isUp, readUnit, showUnit, type UnitState } from '../host/systemd/systemd.ts'
-import { must, until } from '../run-command.ts'
+import { runOk, until } from '../run-command.ts'
 import type { Host, StepContext } from '../step.ts'
 import { heightOf } from './head.ts'
 
@@ -22,10 +22,10 @@ export interface Producing {
 /** How long to wait for a new block. A lazy chain may make none for minutes. */
 const newBlockMs = 3_000
 /** For one host, with the login. */
-const lookMs = 4_000
+const pollMs = 4_000
 
-/** One look at one node. `alone`: it answers and runs no Raft. */
-interface Look {
+/** One inspection of one node. `alone`: it answers and runs no Raft. */
+interface ProducerInspection {
   readonly host: Host
   readonly unit: UnitState | null
   readonly role: 'leads' | 'member' | 'alone' | 'silent' | 'down' | 'unreached'
@@ -34,9 +34,9 @@ interface Look {
 
 /** Asks every host and waits for a new block. Reads only. */
 export async function whoProduces(context: StepContext): Promise<Producing> {
-  const looks = await Promise.all(context.nodes.map((host) => look(context, host)))
-  const members = looks.filter(({ role }) => role === 'leads' || role === 'member')
-  const single = looks.find(({ host, role }) => host === context.source && role === 'alone')
+  const inspections = await Promise.all(context.nodes.map((host) => inspect(context, host)))
+  const members = inspections.filter(({ role }) => role === 'leads' || role === 'member')
+  const single = inspections.find(({ host, role }) => host === context.source && role === 'alone')
   const makers = members.length > 0 ? members : single === undefined ? [] : [single]
   const before = newest(makers)
   const risen = makers.length === 0 ? null : await newBlock(context, makers, before)
@@ -57,19 +57,21 @@ export async function whoProduces(context: StepContext): Promise<Producing> {
           : `${name} produces as the single sequencer, block ${risen}`,
     }
   }
-  return { at, height: null, node: null, ...nobody(looks) }
+  return { at, height: null, node: null, ...nobody(inspections) }
 }
 
 /** A silent host must not hold up the answer about the others. */
-const look = (context: StepContext, host: Host): Promise<Look> =>
+const inspect = (context: StepContext, host: Host): Promise<ProducerInspection> =>
   Promise.race([
     asked(context, host),
-    context.sleep(lookMs).then((): Look => ({ host, unit: null, role: 'unreached', height: null })),
+    context
+      .sleep(pollMs)
+      .then((): ProducerInspection => ({ host, unit: null, role: 'unreached', height: null })),
   ])
 
-async function asked(context: StepContext, host: Host): Promise<Look> {
+async function asked(context: StepContext, host: Host): Promise<ProducerInspection> {
   try {
-    const unit = readUnit(await must(context, host, showUnit(host.spec.unit)))
+    const unit = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
     if (!isUp(unit)) return { host, unit, role: 'down', height: null }
     const [height, raft] = await Promise.all([heightOf(context, host), context.rpc(host).raftNode()])
     if (raft.kind === 'ok') return { host, unit, role: raft.value.isLeader ? 'leads' : 'member', height }
@@ -80,10 +82,14 @@ async function asked(context: StepContext, host: Host): Promise<Look> {
   }
 }
 
-const newest = (looks: readonly Pick<Look, 'height'>[]): number =>
-  Math.max(0, ...looks.map(({ height }) => height ?? 0))
+const newest = (inspections: readonly Pick<ProducerInspection, 'height'>[]): number =>
+  Math.max(0, ...inspections.map(({ height }) => height ?? 0))
 
-const newBlock = (context: StepContext, makers: readonly Look[], before: number): Promise<number | null> =>
+const newBlock = (
+  context: StepContext,
+  makers: readonly ProducerInspection[],
+  before: number,
+): Promise<number | null> =>
   until(context, { timeoutMs: newBlockMs, everyMs: 200 }, async () => {
     const heights = await Promise.all(makers.map(({ host }) => heightOf(context, host)))
     const now = newest(heights.map((height) => ({ height })))
@@ -91,7 +97,10 @@ const newBlock = (context: StepContext, makers: readonly Look[], before: number)
   })
 
 /** The leader by its blocks; null when that is unclear now. */
-async function leaderOf(context: StepContext, members: readonly Look[]): Promise<string | null> {
+async function leaderOf(
+  context: StepContext,
+  members: readonly ProducerInspection[],
+): Promise<string | null> {
   const seen = members.map((one) => ({ ...one, isLeader: one.role === 'leads' }))
   try {
     return (await whoLeads(context, seen)) || null
@@ -103,7 +112,7 @@ async function leaderOf(context: StepContext, members: readonly Look[]): Promise
 
 function cluster(
   { nodes }: StepContext,
-  members: readonly Look[],
+  members: readonly ProducerInspection[],
   risen: number | null,
   leader: string | null,
 ): Pick<Producing, 'by' | 'node' | 'says'> {
@@ -119,9 +128,9 @@ function cluster(
   }
 }
 
-function nobody(looks: readonly Look[]): Pick<Producing, 'by' | 'says'> {
-  const named = (role: Look['role']) =>
-    looks
+function nobody(inspections: readonly ProducerInspection[]): Pick<Producing, 'by' | 'says'> {
+  const named = (role: ProducerInspection['role']) =>
+    inspections
       .filter((one) => one.role === role)
       .map(({ host }) => host.spec.name)
       .join(', ')

@@ -66,9 +66,9 @@ function besideItsNode(stand: ClientStand, head: number | null): ClientStand {
   }
 }
 
-/** The clients at a later look: one whose height has not changed since the first look has not advanced. */
+/** The clients at a later look: one whose height has not changed since the first inspection has not advanced. */
 export function sinceThen(now: ClientStands, before: ClientStands): ClientStands {
-  // If the chain made no block, no client could advance; the first look already showed that each is at its node's head.
+  // If the chain made no block, no client could advance; the first inspection already showed that each is at its node's head.
   if (highest(now) <= highest(before)) return now
   return Object.fromEntries(
     Object.entries(now).map(([name, stand]) => {

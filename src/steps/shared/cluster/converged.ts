@@ -7,7 +7,7 @@ import { contradiction, stuck, until } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
 import { clientsOfCluster } from './clients.ts'
 import { Healer, type ToHeal } from './heal.ts'
-import { explainStatus, highestHead, isIn, lookAtMembers, type MemberStatus } from './members.ts'
+import { explainStatus, highestHead, isIn, type MemberStatus, probeMembers } from './members.ts'
 import { whoLeads } from './who-leads.ts'
 
 /**
@@ -33,7 +33,7 @@ export interface Expected {
 }
 
 /** A cluster whose members are all in, serve the same chain and make new blocks. */
-export interface Together {
+export interface ConvergedCluster {
   /** '' while the nodes agree on no leader but blocks come. */
   readonly leader: string
   readonly voting: readonly string[]
@@ -50,7 +50,7 @@ export interface Together {
  * Waits until all members are in and heals those that do not come in by themselves. Returns why each missing member is
  * not in, by name; empty when all are in, or in a dry run.
  */
-export async function untilTogether(
+export async function waitUntilConverged(
   context: CommonContext,
   members: readonly Host[],
   expected: Expected & ToHeal,
@@ -58,10 +58,10 @@ export async function untilTogether(
   const healer = new Healer(context, expected)
   const areIn = await until(
     context,
-    { timeoutMs: settleTimeoutMs + expected.lazyMs, everyMs: 250, onPaper: true },
+    { timeoutMs: settleTimeoutMs + expected.lazyMs, everyMs: 250, dryRun: true },
     async () => {
-      const seen = await lookAtMembers(context, members)
-      if (typeof (await togetherIn(context, seen, expected)) === 'object') return true
+      const seen = await probeMembers(context, members)
+      if (typeof (await convergedIn(context, seen, expected)) === 'object') return true
       await healer.round(seen)
       return null
     },
@@ -70,20 +70,20 @@ export async function untilTogether(
 }
 
 /** The cluster of these members, or a sentence on what is still missing. Throws on a contradiction. */
-export async function lookAtCluster(
+export async function inspectCluster(
   context: CommonContext,
   members: readonly Host[],
   expected: Expected,
-): Promise<Together | string> {
-  return togetherIn(context, await lookAtMembers(context, members), expected)
+): Promise<ConvergedCluster | string> {
+  return convergedIn(context, await probeMembers(context, members), expected)
 }
 
 /** The same for members that were just looked at. */
-export async function togetherIn(
+export async function convergedIn(
   context: CommonContext,
   seen: readonly MemberStatus[],
   expected: Expected,
-): Promise<Together | string> {
+): Promise<ConvergedCluster | string> {
   const { quorum, last, lazyMs, client } = expected
   if (seen.length < quorum) return `only ${seen.length} members are in; a quorum needs ${quorum}`
   // A member without a head counts as one at block 0 below.
@@ -105,7 +105,7 @@ export async function togetherIn(
     voting: members.map((host) => host.spec.name),
     head,
     ...chain,
-    ...(client === null || context.onPaper
+    ...(client === null || context.dryRun
       ? {}
       : { clients: await clientsOfCluster(context, at, { client, leader, block: last + 1 }) }),
   }

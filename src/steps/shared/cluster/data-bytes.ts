@@ -1,10 +1,10 @@
 import { reads, script } from '../../../base/command.ts'
 import { homeFiles } from '../../../evnode/home.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { must } from '../run-command.ts'
+import { runOk } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
 
-export const lookAtSize = ({ home }: Pick<NodeSpec, 'home'>) =>
+export const inspectSize = ({ home }: Pick<NodeSpec, 'home'>) =>
   reads(
     'see how large its data is',
     script('du -s --block-size=1 -- "$1" | cut -f 1', homeFiles(home).data),
@@ -14,4 +14,4 @@ export const lookAtSize = ({ home }: Pick<NodeSpec, 'home'>) =>
 
 /** The disk space of a node's data, without holes. */
 export const dataBytesOf = async (context: CommonContext, host: Host): Promise<number> =>
-  Number(await must(context, host, lookAtSize(host.spec))) || 0
+  Number(await runOk(context, host, inspectSize(host.spec))) || 0

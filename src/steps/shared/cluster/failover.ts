@@ -1,9 +1,9 @@
 import { blocksBetween, longestGapMs } from '../chain/blocks.ts'
 import { killUnit } from '../host/systemd/systemd.ts'
-import { must, stuck, until } from '../run-command.ts'
+import { runOk, stuck, until } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
-import { type Expected, lookAtCluster } from './converged.ts'
-import { highestHead, lookAtMembers } from './members.ts'
+import { type Expected, inspectCluster } from './converged.ts'
+import { highestHead, probeMembers } from './members.ts'
 import { whoLeads } from './who-leads.ts'
 
 /** What the death of a leader cost. */
@@ -26,21 +26,21 @@ export async function failOver(
   expected: Expected,
 ): Promise<Failover> {
   const before = await until(context, { timeoutMs: healTimeoutMs, everyMs: 250 }, async () => {
-    const look = await lookAtCluster(context, members, expected)
+    const look = await inspectCluster(context, members, expected)
     return typeof look === 'string' || look.leader === '' ? null : look
   })
   const leader = members.find(({ spec }) => spec.name === before?.leader)
   if (before === null || leader === undefined) throw stuck('the cluster did not settle before the failover')
   const killedAtMs = context.now()
-  await must(context, leader, killUnit(leader.spec.unit))
-  const lookAtOthers = async () => {
-    const others = (await lookAtMembers(context, members)).filter(({ host }) => host !== leader)
+  await runOk(context, leader, killUnit(leader.spec.unit))
+  const inspectOthers = async () => {
+    const others = (await probeMembers(context, members)).filter(({ host }) => host !== leader)
     return { others, height: highestHead(others) }
   }
   // The head that the killed leader left; the others may still receive a block or two of it.
-  const { height: left } = await lookAtOthers()
+  const { height: left } = await inspectOthers()
   const after = await until(context, { timeoutMs: healTimeoutMs, everyMs: 100 }, async () => {
-    const { others, height } = await lookAtOthers()
+    const { others, height } = await inspectOthers()
     if (height <= Math.max(left, before.head) + 2) return null
     const name = await whoLeads(context, others)
     const next = others.find(({ host }) => host.spec.name === name)?.host
@@ -51,7 +51,7 @@ export async function failOver(
   const blocks = await blocksBetween(context, after.next, before.head, after.height)
   if (blocks === null) throw stuck(`${after.next.spec.name} does not give the blocks around the failover`)
   const healed = await until(context, { timeoutMs: healTimeoutMs, everyMs: 250 }, async () => {
-    const look = await lookAtCluster(context, members, expected)
+    const look = await inspectCluster(context, members, expected)
     return typeof look === 'string' ? null : look
   })
   if (healed === null) throw stuck(`not every node voted again within ${healTimeoutMs / 1_000} s`)

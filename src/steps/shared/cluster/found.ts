@@ -6,14 +6,14 @@ import { withoutLogin } from '../../../evnode/rpc/json-rpc.ts'
 import { nodeCommand } from '../../../evnode/unit/unit.ts'
 import { executionFact } from '../evm/execution.ts'
 import type { SeenChain } from '../facts.ts'
-import { type Binary, lookAtBinary, readBinary } from '../host/binary.ts'
+import { type Binary, inspectBinary, readBinary } from '../host/binary.ts'
 import { readClaim, refuseClaimed } from '../host/fence/claim.ts'
 import { readFile } from '../host/files/files.ts'
 import { type NodeFiles, readNodeFiles } from '../host/systemd/started-node.ts'
 import { genesisPath } from '../host/systemd/unit-files.ts'
-import { must } from '../run-command.ts'
+import { runOk } from '../run-command.ts'
 import type { CommonContext, Host, NodesContext } from '../step.ts'
-import { type RunningCluster, untilWhole } from './healthy.ts'
+import { type RunningCluster, waitUntilHealthy } from './healthy.ts'
 
 /** A running cluster as its nodes report it, however it was made. Plain JSON, because it goes into the journal. */
 export interface FoundCluster extends SeenChain {
@@ -30,14 +30,14 @@ export interface FoundCluster extends SeenChain {
 const wholeTimeoutMs = 20_000
 
 /**
- * Looks at a running cluster and changes nothing. Throws EvhaError 'blocked' when there is no cluster or a member is
+ * Inspects a running cluster and changes nothing. Throws EvhaError 'blocked' when there is no cluster or a member is
  * missing.
  */
 export async function findCluster(context: NodesContext): Promise<FoundCluster> {
   const { nodes, source, runbook, run } = context
-  refuseClaimed(source, run, await must(context, source, readClaim(source.spec)))
-  const looks = await Promise.all(nodes.map((host) => lookAtNode(context, host)))
-  const own = looks[nodes.indexOf(source)]
+  refuseClaimed(source, run, await runOk(context, source, readClaim(source.spec)))
+  const inspections = await Promise.all(nodes.map((host) => inspectNode(context, host)))
+  const own = inspections[nodes.indexOf(source)]
   if (own === undefined) throw new Error('the source is one of the nodes')
   const chain = { ...settingsOf(own.files), ...(await chainOf(context, source)) }
   if (chain.chainId !== runbook.chain)
@@ -45,9 +45,9 @@ export async function findCluster(context: NodesContext): Promise<FoundCluster> 
       `the live chain is ${chain.chainId}, the runbook says ${runbook.chain}`,
       'give the runbook of the chain that you mean',
     )
-  const clients = clientsIn(looks)
+  const clients = clientsIn(inspections)
   const cluster = clusterOf(context, { ...chain, ...clients })
-  const { leader, head } = await untilWhole(context, cluster, { timeoutMs: wholeTimeoutMs }).catch(
+  const { leader, head } = await waitUntilHealthy(context, cluster, { timeoutMs: wholeTimeoutMs }).catch(
     (thrown: unknown) => {
       if (!(thrown instanceof EvhaError) || thrown.kind !== 'failed') throw thrown
       throw blocked(
@@ -61,7 +61,7 @@ export async function findCluster(context: NodesContext): Promise<FoundCluster> 
     ...clients,
     leader,
     head,
-    binaries: Object.fromEntries(looks.map(({ host, binary }) => [host.spec.name, binary.sha256])),
+    binaries: Object.fromEntries(inspections.map(({ host, binary }) => [host.spec.name, binary.sha256])),
     standIn: own.binary.version.includes('stand-in'),
   }
 }
@@ -81,17 +81,17 @@ export function clusterOf(
   return { members, quorum, chain: found }
 }
 
-interface NodeLook {
+interface NodeInspection {
   readonly host: Host
   readonly files: NodeFiles
   readonly binary: Binary
 }
 
-async function lookAtNode(context: CommonContext, host: Host): Promise<NodeLook> {
+async function inspectNode(context: CommonContext, host: Host): Promise<NodeInspection> {
   const { name, unit, binary } = host.spec
   const [files, about] = await Promise.all([
     readNodeFiles(context, host),
-    must(context, host, lookAtBinary(binary)),
+    runOk(context, host, inspectBinary(binary)),
   ])
   if (!effectiveConfig(files).raft.enable)
     throw blocked(
@@ -117,8 +117,8 @@ function settingsOf(files: NodeFiles) {
   }
 }
 
-function clientsIn(looks: readonly NodeLook[]): Pick<FoundCluster, 'clients'> {
-  const clients = looks.flatMap(({ host, files }) => {
+function clientsIn(inspections: readonly NodeInspection[]): Pick<FoundCluster, 'clients'> {
+  const clients = inspections.flatMap(({ host, files }) => {
     const { execution } = executionFact(nodeCommand(files.unit))
     return execution === undefined ? [] : [[host.spec.name, execution] as const]
   })
@@ -131,7 +131,7 @@ async function chainOf(context: NodesContext, source: Host) {
   const [state, namespace, genesis] = await Promise.all([
     rpc.state(),
     rpc.namespace(),
-    must(context, source, readFile(genesisPath(source.spec))),
+    runOk(context, source, readFile(genesisPath(source.spec))),
   ])
   if (state.kind !== 'ok' || namespace.kind !== 'ok')
     throw blocked(

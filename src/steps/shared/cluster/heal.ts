@@ -1,6 +1,6 @@
 import { memberNeverIn } from '../../../evnode/log/errors.ts'
 import { killForGood, startAgain } from '../host/systemd/systemd.ts'
-import { must } from '../run-command.ts'
+import { runOk } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
 import { explainStatus, type MemberStatus, readLastFatalError } from './members.ts'
 
@@ -18,7 +18,7 @@ const silentMs = 35_000
  */
 const stallMs = 40_000
 
-interface Watched {
+interface MemberProgress {
   height: number
   /** When its head last rose, or when it was first seen or restarted. */
   roseMs: number
@@ -50,7 +50,7 @@ export interface ToHeal {
 export class Healer {
   readonly #context: CommonContext
   readonly #cluster: ToHeal
-  readonly #members = new Map<string, Watched>()
+  readonly #members = new Map<string, MemberProgress>()
 
   constructor(context: CommonContext, cluster: ToHeal) {
     this.#context = context
@@ -91,7 +91,7 @@ export class Healer {
     return members.some(({ isLeader }) => isLeader) || this.#passed(roseMs) < downMs + this.#cluster.lazyMs
   }
 
-  #of({ host }: MemberStatus): Watched {
+  #of({ host }: MemberStatus): MemberProgress {
     const { name } = host.spec
     const known = this.#members.get(name)
     if (known !== undefined) return known
@@ -155,9 +155,9 @@ export class Healer {
     context.tell(
       `${host.spec.name}: ${one.why || 'it leads and makes no block'}; ${isNeverIn ? 'evha makes a new Raft directory and starts it' : 'it is restarted'} (${one.cures} of ${curesMax})`,
     )
-    await must(context, host, killForGood(host.spec.unit))
+    await runOk(context, host, killForGood(host.spec.unit))
     if (isNeverIn) await this.#cluster.bootstrapAgain(host)
-    await must(context, host, startAgain(host.spec.unit))
+    await runOk(context, host, startAgain(host.spec.unit))
     one.roseMs = context.now()
     one.downSinceMs = null
   }

@@ -3,8 +3,8 @@ import { wrongIn } from '../evm/client-state.ts'
 import type { Head, SeenChain } from '../facts.ts'
 import { stuck, until } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
-import { type Expected, type Together, togetherIn } from './converged.ts'
-import { lookAtMembers, type MemberStatus } from './members.ts'
+import { type ConvergedCluster, convergedIn, type Expected } from './converged.ts'
+import { type MemberStatus, probeMembers } from './members.ts'
 
 /** A cluster that runs already, and what its chain is like. */
 export interface RunningCluster {
@@ -13,41 +13,41 @@ export interface RunningCluster {
   readonly chain: Pick<SeenChain, 'blockTimeMs' | 'lazyIntervalMs' | 'execution'>
 }
 
-export interface WholeWaits {
+export interface HealthWaits {
   readonly timeoutMs: number
-  /** Hears of each look after which the cluster was not whole. */
+  /** Hears of each inspection after which the cluster was not whole. */
   readonly beside?: (seen: readonly MemberStatus[]) => Promise<void>
 }
 
 /**
- * Waits until every member is up, has every block there was at the first look, goes on with the others, and has an execution
+ * Waits until every member is up, has every block there was at the first inspection, goes on with the others, and has an execution
  * client that stands there, too: then each of them could lead. Throws what is missing when the time is out.
  */
-export async function untilWhole(
+export async function waitUntilHealthy(
   context: CommonContext,
   cluster: RunningCluster,
-  waits: WholeWaits,
-): Promise<Together> {
-  const whole = await wholeWithin(context, cluster, waits)
+  waits: HealthWaits,
+): Promise<ConvergedCluster> {
+  const whole = await healthyWithin(context, cluster, waits)
   if (typeof whole === 'string') throw stuck(whole)
   return whole
 }
 
 /** The same, and gives what is missing when the time is out. */
-export async function wholeWithin(
+export async function healthyWithin(
   context: CommonContext,
   cluster: RunningCluster,
-  { timeoutMs, beside }: WholeWaits,
-): Promise<Together | string> {
+  { timeoutMs, beside }: HealthWaits,
+): Promise<ConvergedCluster | string> {
   let noted: Head | null = null
   let why = 'no node reports its head'
   const { lazyIntervalMs = 0 } = cluster.chain
   const waits = { timeoutMs: timeoutMs + lazyIntervalMs, everyMs: 250 }
   const whole = await until(context, waits, async () => {
-    const seen = await lookAtMembers(context, cluster.members)
+    const seen = await probeMembers(context, cluster.members)
     noted ??= await highest(context, seen)
     if (noted !== null) {
-      const look = await togetherIn(context, seen, expectedAfter(noted, cluster))
+      const look = await convergedIn(context, seen, expectedAfter(noted, cluster))
       const wrong = typeof look === 'string' ? look : clientsWrong(look)
       if (typeof look === 'object' && wrong === '') return look
       why = wrong
@@ -78,7 +78,7 @@ function expectedAfter(noted: Head, { quorum, chain }: RunningCluster): Expected
 }
 
 /** A node leads whatever its client lacks, and makes no block until that has caught up (node.md: Replay). */
-const clientsWrong = ({ clients = {} }: Together): string =>
+const clientsWrong = ({ clients = {} }: ConvergedCluster): string =>
   wrongIn(clients)
     .map(([name, said]) => `${name}: ${said}`)
     .join('; ')

@@ -3,7 +3,7 @@ import { lastFatalError } from '../../../evnode/log/logs.ts'
 import { heightOf } from '../chain/head.ts'
 import { eventsIn } from '../host/systemd/log.ts'
 import { readUnit, showUnit, type UnitState } from '../host/systemd/systemd.ts'
-import { must } from '../run-command.ts'
+import { runOk } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
 
 /** A follower applies a block some moments after its leader; one that is this far behind is falling back. */
@@ -37,7 +37,7 @@ export interface MemberStatus {
 export async function probeMember(context: CommonContext, host: Host): Promise<MemberStatus> {
   const silent = { host, height: null, isLeader: false }
   try {
-    const unit = readUnit(await must(context, host, showUnit(host.spec.unit)))
+    const unit = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
     if (unit.active !== 'active') return { ...silent, unit, reason: 'unitNotRunning' }
     const [height, role] = await Promise.all([heightOf(context, host), context.rpc(host).raftNode()])
     if (role.kind !== 'ok') return { ...silent, unit, height, reason: role.kind }
@@ -49,7 +49,7 @@ export async function probeMember(context: CommonContext, host: Host): Promise<M
 }
 
 /** Probes all members at once. */
-export const lookAtMembers = (context: CommonContext, members: readonly Host[]): Promise<MemberStatus[]> =>
+export const probeMembers = (context: CommonContext, members: readonly Host[]): Promise<MemberStatus[]> =>
   Promise.all(members.map((host) => probeMember(context, host)))
 
 /** Its unit runs, and it answers as a member. */

@@ -1,11 +1,11 @@
 import { fatalErrors, raftStartedText } from '../../../evnode/log/logs.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import type { Started } from '../facts.ts'
+import type { NodeStart } from '../facts.ts'
 import { clientIsDriven } from '../host/files/beside.ts'
-import { readUnitLook, showUnitAndLog, type WaitsFor } from '../host/inspect.ts'
+import { readUnitInspection, showUnitAndLog, type WaitsFor } from '../host/inspect.ts'
 import { listenerText } from '../host/sockets.ts'
 import { type MemberStart, otherStamp, startMember } from '../host/systemd/start-member.ts'
-import { ask, must, stuck, until } from '../run-command.ts'
+import { runCommand, runOk, stuck, until } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
 
 const startTimeoutMs = 20_000
@@ -23,29 +23,29 @@ export const failedStartsMax = 4
 const untilRaftStarts = ({ address, raftPort }: NodeSpec): WaitsFor => ({
   text: raftStartedText,
   listener: listenerText(address, raftPort),
-  looksMax: 30,
+  pollsMax: 30,
 })
 
 /** How to start a member. */
 export interface Starting extends MemberStart {
-  /** The first look comes this long after the start, because looking costs the host time too. */
-  readonly firstLookMs?: number
+  /** The first inspection comes this long after the start, because looking costs the host time too. */
+  readonly firstPollMs?: number
   /** What its store took to open before; the limit of the start grows with it. */
   readonly openingMs?: number
 }
 
 /** Starts a member and waits until its Raft part has started from the kept directory. */
-export async function start(context: CommonContext, host: Host, how: Starting = {}): Promise<Started> {
+export async function start(context: CommonContext, host: Host, how: Starting = {}): Promise<NodeStart> {
   return seenUp(context, host, await begin(context, host, how), how)
 }
 
 /** When a member was started, by its host's clock and by the workstation's. */
-export type Begun = Pick<Started, 'startedAtMs' | 'startedHereMs'>
+export type StartTime = Pick<NodeStart, 'startedAtMs' | 'startedHereMs'>
 
 /** Starts a member without waiting for Raft. */
-export async function begin(context: CommonContext, host: Host, how: MemberStart): Promise<Begun> {
+export async function begin(context: CommonContext, host: Host, how: MemberStart): Promise<StartTime> {
   const { name, unit } = host.spec
-  const asked = await ask(context, host, startMember(host.spec, how))
+  const asked = await runCommand(context, host, startMember(host.spec, how))
   if (asked.exitCode === otherStamp)
     throw stuck(`${name}: its Raft directory is not the one that was bootstrapped for this run`)
   if (asked.exitCode === clientIsDriven)
@@ -63,18 +63,18 @@ export async function begin(context: CommonContext, host: Host, how: MemberStart
 export async function seenUp(
   context: CommonContext,
   host: Host,
-  begun: Begun | undefined,
-  { firstLookMs = 0, openingMs = 0 }: Starting,
-): Promise<Started> {
+  begun: StartTime | undefined,
+  { firstPollMs = 0, openingMs = 0 }: Starting,
+): Promise<NodeStart> {
   const { name, unit: unitName } = host.spec
   const { startedAtMs = 0, startedHereMs } = begun ?? {}
-  const onPaper = { invocation: '', startedAtMs, raftStartedAtMs: startedAtMs }
-  if (!context.onPaper) await context.sleep(firstLookMs)
+  const dryRun = { invocation: '', startedAtMs, raftStartedAtMs: startedAtMs }
+  if (!context.dryRun) await context.sleep(firstPollMs)
   const timeoutMs = startTimeoutMs + slowOpening * openingMs
   let wasDown = false
-  const seen = await until(context, { timeoutMs, everyMs: 30, onPaper }, async () => {
+  const seen = await until(context, { timeoutMs, everyMs: 30, dryRun }, async () => {
     const look = showUnitAndLog(unitName, untilRaftStarts(host.spec))
-    const { unit, listens, events } = readUnitLook(await must(context, host, look))
+    const { unit, listens, events } = readUnitInspection(await runOk(context, host, look))
     const [fatal] = fatalErrors(events)
     if (fatal !== undefined) throw stuck(`${name}: the node exited: ${fatal}`)
     if (unit.active !== 'active') {

@@ -4,7 +4,7 @@ import { killsClientLast } from './contained.ts'
 import { containerFiles, doorOf, launcherVerbs, memberContainer } from './launcher.ts'
 
 /** A container for a unit, and the places of its files. */
-export interface Holding {
+export interface AttachedContainer {
   /** With its `.service`. */
   readonly unit: string
   /** The launcher, in its own directory. */
@@ -44,7 +44,7 @@ WantedBy=multi-user.target
 }
 
 /** Fails when a file exists at any of the places that evha needs. */
-export const seeFree = ({ unit, binary, place }: Pick<Holding, 'unit' | 'binary' | 'place'>) =>
+export const seeFree = ({ unit, binary, place }: Pick<AttachedContainer, 'unit' | 'binary' | 'place'>) =>
   reads(
     'see that nothing is in the way',
     script(
@@ -65,8 +65,8 @@ export const makeMember = (binary: string) =>
  * Puts the running container under its unit. The data moves to a place that Docker can only find through the unit, and
  * the unit attaches to the container. The node runs all the time, because its mount follows the data. Safe to repeat.
  */
-export function hold(holding: Holding, secrets: readonly { from: string; to: string }[]) {
-  const { unit, binary, data, place, container } = holding
+export function hold(attached: AttachedContainer, secrets: readonly { from: string; to: string }[]) {
+  const { unit, binary, data, place, container } = attached
   return changes(
     `put the container ${container} under ${unit}`,
     sh(
@@ -86,8 +86,8 @@ export const pidOf = (container: string) =>
  * Gives the container back to Docker: the unit releases it without a stop, the data returns to its place, the restart
  * policy is restored, and evha's files are removed. Safe to repeat, also after an interrupted `hold`.
  */
-export function letGo(holding: Holding, secrets: string) {
-  const { unit, binary, data, place, container, restart } = holding
+export function letGo(attached: AttachedContainer, secrets: string) {
+  const { unit, binary, data, place, container, restart } = attached
   const dir = dirOf(binary)
   return changes(
     `let ${unit} go of the container ${container}`,

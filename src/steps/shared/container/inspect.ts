@@ -28,7 +28,7 @@ const template = `{${Object.entries(asked)
  * Prints Docker on a host and every running container as lines: `docker VERSION`, `engine JSON`, `container JSON`,
  * `process PID PROGRAM` and `words PID BASE64`, the command line of its first process. Command lines may hold secrets.
  */
-export const lookForContainers = () =>
+export const findContainers = () =>
   reads('look for containers', sh('list-containers.sh', { template }), {
     sensitive: true,
     timeoutMs: 60_000,
@@ -39,7 +39,7 @@ export const lookForContainers = () =>
  * Prints where one rename could move the data of a container, and whether the host has what a unit needs to hold it.
  * `places` are in order of preference. The output has `key value` lines; the configuration may hold a token.
  */
-export const lookAtData = (data: string, home: string, places: readonly string[]) =>
+export const inspectData = (data: string, home: string, places: readonly string[]) =>
   reads(
     'look at the data of the container',
     sh(

@@ -1,8 +1,8 @@
-import { lookAtMembers } from '../cluster/members.ts'
+import { probeMembers } from '../cluster/members.ts'
 import { storeTree } from '../host/files/tree.ts'
 import { dropSnapshot, snapshotTree } from '../host/listing/snapshot.ts'
 import { serviceUser } from '../host/service-user.ts'
-import { must, onEach, stuck } from '../run-command.ts'
+import { onEach, runOk, stuck } from '../run-command.ts'
 import { fact, type Host } from '../step.ts'
 import { closeWays, directWays } from './direct-ways.ts'
 import { snapshotPass } from './snapshot-pass.ts'
@@ -17,7 +17,7 @@ const shortPassMs = 60_000
 
 /** The member to copy from; a follower if there is one, because the leader has the most to do. */
 export async function goodFollower(context: CopyContext, members: readonly Host[]): Promise<Host> {
-  const seen = await lookAtMembers(context, members)
+  const seen = await probeMembers(context, members)
   const good = seen.find(({ isLeader, height }) => !isLeader && height !== null) ?? seen[0]
   if (good === undefined) throw stuck('no other node answers')
   return good.host
@@ -67,7 +67,7 @@ export async function endCopies(
   to: readonly Host[],
 ): Promise<void> {
   await onEach(good, async (host) => {
-    await must(context, host, dropSnapshot(host.spec))
+    await runOk(context, host, dropSnapshot(host.spec))
     await closeWays(between(context, host, to))
   })
 }

@@ -1,17 +1,17 @@
 import { EvhaError } from '../../../base/errors.ts'
 import {
+  authorizeKey,
+  installHostKeys,
   keyDir,
   knock,
   knockAnswer,
-  layHostKeys,
-  letIn,
   makeKey,
   noWay,
   removeKey,
-  shutOut,
+  revokeKey,
   type Way,
 } from '../host/transfer/run-key.ts'
-import { ask, must, onEach, whyIn } from '../run-command.ts'
+import { onEach, runCommand, runOk, whyIn } from '../run-command.ts'
 import type { Host } from '../step.ts'
 import type { CopyContext } from './store-list.ts'
 
@@ -54,13 +54,13 @@ export function directWays(context: CopyContext, secondsMax: number): DirectWays
 /** Removes the run's key and its lines from all hosts, also those that a crash left. */
 export async function closeWays(context: CopyContext): Promise<void> {
   if (context.runbook.copy.via === 'relay') return
-  await onEach(context.peers, (peer) => must(context, peer, shutOut(peer.spec, context.run)))
-  await must(context, context.source, removeKey(context.source.spec))
+  await onEach(context.peers, (peer) => runOk(context, peer, revokeKey(peer.spec, context.run)))
+  await runOk(context, context.source, removeKey(context.source.spec))
 }
 
 async function openWays(context: CopyContext, secondsMax: number): Promise<Map<Host, Way>> {
-  const { source, peers, run, onPaper } = context
-  const made = await ask(context, source, makeKey(source.spec, run))
+  const { source, peers, run, dryRun } = context
+  const made = await runCommand(context, source, makeKey(source.spec, run))
   if (made.exitCode !== 0) {
     const why = made.exitCode === noWay.noClient ? 'it has no ssh client' : whyIn(made.stderr)
     context.tell(
@@ -68,19 +68,23 @@ async function openWays(context: CopyContext, secondsMax: number): Promise<Map<H
     )
     return new Map()
   }
-  const [publicKey = '', seenAs = ''] = onPaper
+  const [publicKey = '', seenAs = ''] = dryRun
     ? [`<the public key made in ${keyDir(source.spec)}>`]
     : made.stdout.split('\n')
   const from = [...new Set([source.spec.address, ...seenAs.split(' ').filter(Boolean)])]
   const found = await onEach(peers, async (peer): Promise<{ way: Way; hostKey: string } | null> => {
     const { port, hostKey } = await peer.remote.sshd()
-    const { shellText } = context.hands
-    const laid = await ask(context, peer, letIn(peer.spec, { run, publicKey, from, secondsMax, shellText }))
-    if (laid.exitCode !== 0) {
-      relayed(context, peer, whyIn(laid.stderr))
+    const { shellText } = context.ops
+    const installed = await runCommand(
+      context,
+      peer,
+      authorizeKey(peer.spec, { run, publicKey, from, secondsMax, shellText }),
+    )
+    if (installed.exitCode !== 0) {
+      relayed(context, peer, whyIn(installed.stderr))
       return null
     }
-    const [user = 'root', ownPort = ''] = onPaper ? [] : laid.stdout.trim().split(' ')
+    const [user = 'root', ownPort = ''] = dryRun ? [] : installed.stdout.trim().split(' ')
     const { name, address } = peer.spec
     return { way: { name, address, user, port: Number(ownPort) || port }, hostKey }
   })
@@ -88,23 +92,23 @@ async function openWays(context: CopyContext, secondsMax: number): Promise<Map<H
     const one = found[peer.spec.name]
     return one === null || one === undefined ? [] : [{ peer, ...one }]
   })
-  await must(
+  await runOk(
     context,
     source,
-    layHostKeys(
+    installHostKeys(
       source.spec,
       ways.map(({ way, hostKey }) => `${way.name} ${hostKey}`),
     ),
   )
   const tried = await Promise.all(
     ways.map(async ({ peer, way }) => {
-      const why = onPaper ? null : await whyNot(context, way)
+      const why = dryRun ? null : await whyNot(context, way)
       if (why !== null) relayed(context, peer, why)
       return why === null ? [[peer, way] as const] : []
     }),
   )
   const open = new Map(tried.flat())
-  if (open.size > 0 && !onPaper)
+  if (open.size > 0 && !dryRun)
     context.tell(
       `${source.spec.name} sends straight to ${[...open.keys()].map(({ spec }) => spec.name).join(', ')}`,
     )
@@ -114,7 +118,7 @@ async function openWays(context: CopyContext, secondsMax: number): Promise<Map<H
 /** null if the source gets in at the peer with the key, else why not. */
 async function whyNot(context: CopyContext, way: Way): Promise<string | null> {
   try {
-    const answer = await ask(context, context.source, knock(context.source.spec, way))
+    const answer = await runCommand(context, context.source, knock(context.source.spec, way))
     if (answer.stdout.includes(knockAnswer)) return null
     return whyIn(answer.stderr) || 'its sshd runs another command for the key'
   } catch (thrown) {

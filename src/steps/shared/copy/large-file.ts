@@ -1,6 +1,6 @@
 import type { Manifest, ManifestEntry } from '../host/listing/manifest.ts'
 import {
-  lookAtLargeFile,
+  inspectLargeFile,
   packRanges,
   putPartInPlace,
   rangesWithin,
@@ -8,7 +8,7 @@ import {
   unpackRanges,
 } from '../host/transfer/large-files.ts'
 import { isMostlyHole, partBytes, partOf } from '../host/transfer/read-parts.ts'
-import { must, onEach } from '../run-command.ts'
+import { onEach, runOk } from '../run-command.ts'
 import { readBehind } from './read-behind.ts'
 import { unlessRemoved, wasRemoved } from './removed-file.ts'
 import { readPartsOn } from './store-digests.ts'
@@ -54,7 +54,7 @@ async function copyRanges(
   const { source } = context
   const part = partOf(path, entry)
   const first = begunOf(path, entry, stream.to, there)
-  const look = await must(context, source, lookAtLargeFile(treeOn(options, source), path))
+  const look = await runOk(context, source, inspectLargeFile(treeOn(options, source), path))
   const { mode, ranges } = readLargeFile(look, entry.size)
   const gently = isBesideChain(context, source, options)
   const lost: Lost[] = []
@@ -93,7 +93,7 @@ async function copyRanges(
     to.map(({ peer }) => peer),
     (peer) => {
       const owner = ownerOn(context, options, peer)
-      return must(context, peer, putPartInPlace(treeOn(options, peer), path, entry, { owner, mode }))
+      return runOk(context, peer, putPartInPlace(treeOn(options, peer), path, entry, { owner, mode }))
     },
   )
   return { bytes, lost }

@@ -1,5 +1,5 @@
 import { syncStore } from '../host/transfer/store.ts'
-import { must, onEach } from '../run-command.ts'
+import { onEach, runOk } from '../run-command.ts'
 import type { Host } from '../step.ts'
 import { type CopyContext, timeoutFor, treeOn } from './store-list.ts'
 import type { CopyOptions, Stream } from './store-stream.ts'
@@ -20,7 +20,7 @@ export function readBehind(
     read(context.source),
     onEach(peers, async (peer) => {
       await read(peer)
-      await must(context, peer, syncStore(treeOn(options, peer), timeoutFor(context, bytes, options.source)))
+      await runOk(context, peer, syncStore(treeOn(options, peer), timeoutFor(context, bytes, options.source)))
     }),
   ]).then(() => ended?.())
   // A failure before that await must not end the process.

@@ -1,5 +1,5 @@
 import { reads } from '../../../base/command.ts'
-import { ask } from '../run-command.ts'
+import { runCommand } from '../run-command.ts'
 import { type CopyContext, type StoreOptions, treeOn } from './store-list.ts'
 
 /**
@@ -14,7 +14,7 @@ export async function wasRemoved(
   if (options.source === 'still' || context.signal.aborted) return false
   const { source } = context
   const look = reads(`look for ${path}`, ['test', '-s', `${treeOn(options, source).root}/${path}`])
-  return (await ask(context, source, look)).exitCode === 1
+  return (await runCommand(context, source, look)).exitCode === 1
 }
 
 /** The result of work on a large file; null if it failed because the database removed that file. */
@@ -27,7 +27,7 @@ export async function unlessRemoved<T>(
   try {
     return await work
   } catch (thrown) {
-    // The operator needs the error of the work, not that of the look.
+    // The operator needs the error of the work, not that of the inspection.
     if (await wasRemoved(context, options, path).catch(() => false)) return null
     throw thrown
   }

@@ -1,5 +1,5 @@
 import { emptiedIn, takeSnapshot } from '../host/listing/snapshot.ts'
-import { must, stuck } from '../run-command.ts'
+import { runOk, stuck } from '../run-command.ts'
 import type { Host } from '../step.ts'
 import type { CopyContext } from './store-list.ts'
 import { copyPass, type Pass, type PassOptions } from './store-pass.ts'
@@ -18,10 +18,10 @@ export async function snapshotPass(
 ): Promise<Pass> {
   let before: Pass | null = null
   for (let taken = 1; taken <= takesMax; taken++) {
-    await must(context, from, takeSnapshot(from.spec))
+    await runOk(context, from, takeSnapshot(from.spec))
     const pass = await copyPass(context, { ...options, source: 'resting', invocation: 'snapshot' })
-    const all: Pass = before === null ? pass : together(before, pass)
-    if ((await must(context, from, emptiedIn(from.spec))) === '') return all
+    const all: Pass = before === null ? pass : converged(before, pass)
+    if ((await runOk(context, from, emptiedIn(from.spec))) === '') return all
     before = all
   }
   throw stuck(
@@ -30,7 +30,7 @@ export async function snapshotPass(
   )
 }
 
-const together = (one: Pass, other: Pass): Pass => ({
+const converged = (one: Pass, other: Pass): Pass => ({
   bytes: one.bytes + other.bytes,
   files: one.files + other.files,
   tables: other.tables,

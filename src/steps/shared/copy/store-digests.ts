@@ -8,15 +8,15 @@ import {
   unread,
   unreadIn,
 } from '../host/listing/manifest.ts'
-import { isMostlyHole, type Parts, partBytes, partOf, readParts } from '../host/transfer/read-parts.ts'
-import { must, onEach } from '../run-command.ts'
+import { type FileParts, isMostlyHole, partBytes, partOf, readParts } from '../host/transfer/read-parts.ts'
+import { onEach, runOk } from '../run-command.ts'
 import type { Host } from '../step.ts'
 import { PassProgress } from './pass-progress.ts'
 import { unlessRemoved } from './removed-file.ts'
 import {
   type CopyContext,
+  digestCacheOf,
   isBesideChain,
-  marksOf,
   type StoreOptions,
   timeoutFor,
   treeOn,
@@ -53,7 +53,7 @@ export async function compared(
   const { source, peers, nodes } = context
   const here = listed[source.spec.name]
   const manifests = Object.fromEntries(nodes.map(({ spec }) => [spec.name, manifestIn(listed, spec.name)]))
-  if (here === undefined || context.onPaper) return manifests
+  if (here === undefined || context.dryRun) return manifests
   const sameSize = (path: string, { size }: ManifestEntry) => here.manifest.get(path)?.size === size
   const toRead = new Map<Host, string[]>()
   const wanted = new Set<string>()
@@ -104,13 +104,13 @@ export async function digestsOf(
   if (paths.length === 0) return manifest
   const gently = isBesideChain(context, host, options)
   const reading = {
-    marks: marksOf(context, host, options),
+    marks: digestCacheOf(context, host, options),
     // A file that a peer lacks is only copied again, but a source that rests must have all of its own.
     running: host === context.source ? options.source === 'hot' : options.source !== 'still',
     gently,
   }
-  if (context.onPaper) {
-    await must(context, host, readFiles(treeOn(options, host), paths, reading))
+  if (context.dryRun) {
+    await runOk(context, host, readFiles(treeOn(options, host), paths, reading))
     return manifest
   }
   const kibPerSecond = gently ? context.runbook.copy.bandwidthKiBps : undefined
@@ -136,7 +136,7 @@ export async function digestsOf(
         await noteRead(parts.to - parts.from)
       }
     const timeoutMs = timeoutFor(context, bytes, options.source)
-    const said = await must(context, host, readFiles(treeOn(options, host), slice, reading, timeoutMs))
+    const said = await runOk(context, host, readFiles(treeOn(options, host), slice, reading, timeoutMs))
     for (const path of slice) all.delete(path)
     for (const [path, entry] of readManifest(said)) all.set(path, entry)
     await noteRead(Math.max(0, bytes - (done - before)))
@@ -145,7 +145,7 @@ export async function digestsOf(
 }
 
 /** A large file in pieces of at most `bytesMax`, each made of whole parts. */
-function partsOf(path: string, entry: ManifestEntry, bytesMax: number): Parts[] {
+function partsOf(path: string, entry: ManifestEntry, bytesMax: number): FileParts[] {
   const step = Math.max(1, Math.floor(bytesMax / partBytes)) * partBytes
   return Array.from({ length: Math.ceil(entry.size / step) }, (_, k) => ({
     file: path,
@@ -160,16 +160,16 @@ export async function readPartsOn(
   context: CopyContext,
   host: Host,
   options: StoreOptions,
-  parts: Parts,
+  parts: FileParts,
   which: 'all' | 'missing',
 ): Promise<void> {
   const reading = {
-    marks: marksOf(context, host, options),
+    marks: digestCacheOf(context, host, options),
     gently: isBesideChain(context, host, options),
     which,
   }
   const timeoutMs = timeoutFor(context, parts.to - parts.from, options.source)
-  await must(context, host, readParts(treeOn(options, host), parts, reading, timeoutMs))
+  await runOk(context, host, readParts(treeOn(options, host), parts, reading, timeoutMs))
 }
 
 /** The paths in their order, in slices of at most `bytesMax` unless one file has more. */

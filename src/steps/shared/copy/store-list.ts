@@ -2,9 +2,9 @@ import type { NotStarted } from '../../../remote/relay.ts'
 import type { Outcome } from '../../../remote/remote.ts'
 import { storeTree, type Tree } from '../host/files/tree.ts'
 import { listFiles } from '../host/listing/list-files.ts'
-import { type Listed, type Marks, readListed } from '../host/listing/manifest.ts'
+import { type DigestCache, type Listed, readListed } from '../host/listing/manifest.ts'
 import type { MemberFacts } from '../host/service-user.ts'
-import { ask, must, onEach, stuck, whyIn } from '../run-command.ts'
+import { onEach, runCommand, runOk, stuck, whyIn } from '../run-command.ts'
 import { fact, type Host, type StepContext } from '../step.ts'
 
 /** The facts that a copy from `source` to `peers` needs, in every procedure. */
@@ -60,7 +60,7 @@ export function timeoutFor(context: CopyContext, bytes: number, source: StoreOpt
 export const passTimeoutMs = (context: CopyContext, options: Pick<StoreOptions, 'source' | 'tree'>): number =>
   timeoutFor(context, options.tree?.bytes ?? fact(context, 'check').dataBytes, options.source)
 
-export function marksOf(context: CopyContext, host: Host, options: StoreOptions): Marks {
+export function digestCacheOf(context: CopyContext, host: Host, options: StoreOptions): DigestCache {
   const { invocation = '' } = options
   return {
     file: `${host.spec.paths.evha}/runs/${context.run}/${treeOn(options, host).marks}`,
@@ -88,11 +88,11 @@ export function listStores(
 
 async function listStore(context: CopyContext, host: Host, options: StoreOptions): Promise<Listed> {
   const tree = treeOn(options, host)
-  const listing = { marks: marksOf(context, host, options), running: isRunning(context, host, options) }
+  const listing = { marks: digestCacheOf(context, host, options), running: isRunning(context, host, options) }
   // Keeping the list changes the host, so a plan prints that command and asks for the list without it.
-  if (context.onPaper) await must(context, host, listFiles(tree, listing, slackMs))
-  const looks = listFiles(tree, { ...listing, looksOnly: context.onPaper }, slackMs)
-  const listed = await ask(context, host, looks)
+  if (context.dryRun) await runOk(context, host, listFiles(tree, listing, slackMs))
+  const inspections = listFiles(tree, { ...listing, looksOnly: context.dryRun }, slackMs)
+  const listed = await runCommand(context, host, inspections)
   if (listed.exitCode === 0 && !listed.truncated) return readListed(listed.stdout)
   throw stuck(
     `${host.spec.name}: listing ${tree.what} ended with ${listed.truncated ? 'more files than evha can list' : ended(listed)}`,

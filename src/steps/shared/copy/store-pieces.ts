@@ -9,7 +9,7 @@ import { type CopyOptions, copyFiles, type Lost, type Stream } from './store-str
 /** This much is copied before it is read. Both hosts still have it in memory then, so no disk reads it twice. */
 const pieceBytes = 1024 ** 3
 
-export interface Known {
+export interface StoreListings {
   /** What source and peers have, by node name. */
   readonly manifests: Readonly<Record<string, Manifest>>
   /** True for a file that is finished. */
@@ -31,7 +31,7 @@ export async function copyPieces(
   context: CopyContext,
   options: CopyOptions,
   stream: Stream,
-  known: Known,
+  known: StoreListings,
 ): Promise<PiecesMoved> {
   const here = known.manifests[context.source.spec.name] ?? new Map()
   const lost: Lost[] = []
@@ -44,7 +44,7 @@ export async function copyPieces(
     const own = { ...options, onBytes: (now: number) => options.onBytes(before + now) }
     const [path = ''] = paths
     const entry = here.get(path)
-    const isLarge = entry !== undefined && !context.onPaper && isLargeFile(path, here, known.isSettled)
+    const isLarge = entry !== undefined && !context.dryRun && isLargeFile(path, here, known.isSettled)
     const [moved] = await Promise.all([
       isLarge
         ? copyLargeFile(context, own, piece, { path, entry, there: known.manifests })
@@ -56,7 +56,7 @@ export async function copyPieces(
     lost.push(...moved.lost)
     to = to.filter(({ peer }) => !moved.lost.some((one) => one.peer === peer))
     // The window reads the source's files that are not finished yet, so a plan names them, too.
-    const settled = context.onPaper ? paths : paths.filter(known.isSettled)
+    const settled = context.dryRun ? paths : paths.filter(known.isSettled)
     reading = readBehind(context, options, { ...piece, to }, (host) =>
       digestsOf(context, host, options, { manifest: here, paths: host === context.source ? settled : paths }),
     )
@@ -67,18 +67,26 @@ export async function copyPieces(
 }
 
 /** How much of a stream's large files all its peers already have, bytes: that is not sent again. */
-export const begunIn = ({ paths, to }: Stream, here: Manifest, { manifests, isSettled }: Known): number =>
+export const begunIn = (
+  { paths, to }: Stream,
+  here: Manifest,
+  { manifests, isSettled }: StoreListings,
+): number =>
   paths.reduce((sum, path) => {
     const entry = here.get(path)
     if (entry === undefined || !isLargeFile(path, here, isSettled)) return sum
     return sum + Math.min(begunOf(path, entry, to, manifests), entry.dataBytes)
   }, 0)
 
-const isLargeFile = (path: string, here: Manifest, isSettled: Known['isSettled']) =>
+const isLargeFile = (path: string, here: Manifest, isSettled: StoreListings['isSettled']) =>
   (here.get(path)?.dataBytes ?? 0) >= largeFileBytes && isSettled(path)
 
 /** Each large file is a piece of its own; the others share pieces. */
-function piecesOf(paths: readonly string[], here: Manifest, isSettled: Known['isSettled']): string[][] {
+function piecesOf(
+  paths: readonly string[],
+  here: Manifest,
+  isSettled: StoreListings['isSettled'],
+): string[][] {
   const isLarge = (path: string) => isLargeFile(path, here, isSettled)
   const small = paths.filter((path) => !isLarge(path))
   return [...slicesOf(small, here, pieceBytes), ...paths.filter(isLarge).map((path) => [path])]

@@ -12,7 +12,7 @@ import {
   type Unpacking,
   unpackStore,
 } from '../host/transfer/store.ts'
-import { mend, must, onEach, stuck } from '../run-command.ts'
+import { mend, onEach, runOk, stuck } from '../run-command.ts'
 import type { Host } from '../step.ts'
 import { type CopyContext, ended, type StoreOptions, timeoutFor, treeOn } from './store-list.ts'
 
@@ -78,7 +78,7 @@ export async function dropTooMany(
 ): Promise<void> {
   const change = new Map(of.map((one) => [one.peer, one.change]))
   await onEach([...change.keys()], (peer) =>
-    must(context, peer, dropFromStore(treeOn(options, peer), change.get(peer)?.toRemove ?? [])),
+    runOk(context, peer, dropFromStore(treeOn(options, peer), change.get(peer)?.toRemove ?? [])),
   )
 }
 
@@ -134,7 +134,7 @@ async function relayed(
 ): Promise<Moved> {
   const { to } = stream
   const limit = bytesPerSecondMax(context, options)
-  const done = await context.hands.relay(
+  const done = await context.ops.relay(
     { remote: context.source.remote, command: pack },
     unpacks.map((command, k) => ({ remote: peerAt(stream, k).remote, command })),
     context.signal,
@@ -162,7 +162,7 @@ async function straight(
   const { ways, to } = stream
   const sent = sentReader(options.onBytes)
   const nameAt = (k: number) => peerAt(stream, k).spec.name
-  const done = await context.hands.hostToHost(
+  const done = await context.ops.hostToHost(
     {
       remote,
       command: sendOn(spec, pack, { ways, bytesPerSecondMax: bytesPerSecondMax(context, options) ?? 0 }),
@@ -174,7 +174,7 @@ async function straight(
     context.signal,
     { onSaid: sent.add, arrived: (k) => sent.arrivals.get(nameAt(k))?.exitCode === 0 },
   )
-  if (context.onPaper) return { bytes: 0, said: {}, lost: [] }
+  if (context.dryRun) return { bytes: 0, said: {}, lost: [] }
   const lost = to.flatMap(({ peer }, k) => {
     const arrival = sent.arrivals.get(nameAt(k))
     const outcome = done.to[k]

@@ -7,7 +7,7 @@ import { deadManFiles, deadManUnit, deadManUnitPath, deadManUnitText } from './p
 
 /**
  * Arms the dead-man; its first deadline counts from now. It replaces one of an earlier attempt, with its unit if
- * another evha version laid that. Fails when the unit does not run within 3 s, because systemd may be restarting it.
+ * another evha version installed that. Fails when the unit does not run within 3 s, because systemd may be restarting it.
  */
 export function armDeadMan(spec: NodeSpec, key: DecisionKey, seconds: number, watch: string): Command {
   const { dir, lock, armed, disarmed, wentOn, deadline, watch: path } = deadManFiles(spec)
@@ -52,7 +52,7 @@ export const beatAnswers = { putOff: 'ok', gone: 'gone' } as const
  * dead-man is armed under this key, so a late heartbeat or another run's has no effect. After a reboot the deadline
  * counts as expired.
  */
-export function putDeadManOff(spec: NodeSpec, key: DecisionKey, seconds: number): Command {
+export function extendDeadline(spec: NodeSpec, key: DecisionKey, seconds: number): Command {
   const { armed, deadline } = deadManFiles(spec)
   return changes(
     'put the dead-man off',

@@ -15,7 +15,7 @@ export const deadManFiles = (spec: NodeSpec) => ({
   disarmed: `${spec.paths.evha}/dead-man/disarmed`,
   /** Names the rollback whose heartbeat stopped, after this host has returned to the cluster by itself. */
   wentOn: `${spec.paths.evha}/dead-man/went-on`,
-  /** Held while a command arms or disarms the dead-man, and by the dead-man from its last look until it has acted. */
+  /** Held while a command arms or disarms the dead-man, and by the dead-man from its last inspection until it has acted. */
   lock: `${spec.paths.evha}/dead-man/lock`,
   /** The host's uptime at which it acts, in hundredths of a second. A reboot removes it, which counts as expired. */
   deadline: `${spec.paths.run}/dead-man.deadline`,
@@ -24,7 +24,7 @@ export const deadManFiles = (spec: NodeSpec) => ({
 /**
  * The unit is enabled, so that it starts after a reboot; without one of its two files a start does nothing. It needs no
  * network, and only the rights to end processes and to write files as their owners. A disarming command may wait for
- * its end while the chain stands still, so the stop timeout is seconds, not the usual 90. JoinsNamespaceOf= refers to
+ * its end while the chain is down, so the stop timeout is seconds, not the usual 90. JoinsNamespaceOf= refers to
  * the node's unit without any other effect: systemd forgets a unit that is neither enabled nor running, and with it the
  * invocation that would reveal a start past the fence.
  */

@@ -9,7 +9,7 @@ import { deadManFiles } from './place.ts'
  * `#   name`, and the file's code. Several commands under one name run in order, up to the first failure.
  */
 export function watching(
-  { hands }: Pick<StepContext, 'hands'>,
+  { ops }: Pick<StepContext, 'ops'>,
   { spec }: Host,
   key: DecisionKey,
   file: string,
@@ -19,11 +19,11 @@ export function watching(
   const functions = [...shellFile(file).matchAll(/^# {3}(\w+)/gm)].map(([, name = '']) => {
     const given = commands[name]
     if (given === undefined) throw new Error(`${file} got no ${name}`)
-    const lines = [given].flat().map(({ argv }) => hands.shellText(argv))
+    const lines = [given].flat().map(({ argv }) => ops.shellText(argv))
     return `${name}() {\n${lines.join(' || return\n')}\n}`
   })
   return `# Written by evha: the dead-man of ${spec.name} in the run and attempt ${textOf(key)}.
-set -- ${hands.shellText([dir, armed, lock, deadline, textOf(key)])}
+set -- ${ops.shellText([dir, armed, lock, deadline, textOf(key)])}
 ${functions.join('\n')}
 ${shellProgram(file).text}
 `

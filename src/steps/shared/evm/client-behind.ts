@@ -34,7 +34,7 @@ export function replayPace({ facts, seen }: Pick<StepContext, 'facts' | 'seen'>)
 }
 
 /**
- * The chain stands still at `last`: how many blocks the client that is farthest behind has to replay, of those to be
+ * The chain is down at `last`: how many blocks the client that is farthest behind has to replay, of those to be
  * started.
  */
 export function replayAt(

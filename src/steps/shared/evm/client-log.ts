@@ -3,7 +3,7 @@ import type { LogEvent } from '../../../evnode/log/logs.ts'
 import type { Replayed } from '../facts.ts'
 import { eventsIn } from '../host/systemd/log.ts'
 import { readUnit, showUnit } from '../host/systemd/systemd.ts'
-import { must } from '../run-command.ts'
+import { runOk } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
 
 /** What a node's process has logged since its start; empty when the log cannot be read. */
@@ -13,7 +13,7 @@ export async function eventsSinceStart(
   linesMax?: number,
 ): Promise<readonly LogEvent[]> {
   try {
-    const { invocation } = readUnit(await must(context, host, showUnit(host.spec.unit)))
+    const { invocation } = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
     return await eventsIn(context, host, invocation, linesMax)
   } catch (thrown) {
     if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown

@@ -2,7 +2,7 @@ import { reads, script } from '../../../base/command.ts'
 import type { ExecutionClient } from '../../../evnode/execution.ts'
 import { urlTarget } from '../../../evnode/rpc/json-rpc.ts'
 import { type Finding, notes } from '../finding.ts'
-import { must } from '../run-command.ts'
+import { runOk } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
 import { clientOn } from './execution.ts'
 
@@ -16,7 +16,7 @@ const backFlag = '--engine.always-process-payload-attributes-on-canonical-head'
  * Prints `client`, `started=SECONDS`, then `FLAG=VALUE`, for each process with an Engine API. Prints only the requested
  * flags, because a command line may hold a key.
  */
-export const lookForClients = () =>
+export const findClients = () =>
   reads(
     'see how the execution clients were started',
     script(
@@ -72,7 +72,7 @@ export function clientStart(printed: string, client: Engine): ClientStart | null
 
 /** The same asked of a host. */
 export const clientStartOn = async (context: CommonContext, host: Host, client: ExecutionClient) =>
-  clientStart(await must(context, host, lookForClients()), clientOn(host, client))
+  clientStart(await runOk(context, host, findClients()), clientOn(host, client))
 
 /** What a crash of a client costs (node.md: ev-reth), then one note for all that lack a setting. `starts` has them by node name. */
 export function startFindings(starts: Readonly<Record<string, ClientStart | null>>): Finding[] {

@@ -7,7 +7,7 @@ import { clientStartOn, startFindings } from '../evm/client-start.ts'
 import { blocks, type Finding } from '../finding.ts'
 import { onEach } from '../run-command.ts'
 import type { StepContext } from '../step.ts'
-import type { MemberLook } from './inspect.ts'
+import type { MemberInspection } from './inspect.ts'
 
 /**
  * The execution clients of a cluster. A node may lead although its client lacks blocks, and makes no block until the
@@ -15,12 +15,14 @@ import type { MemberLook } from './inspect.ts'
  */
 export async function clientFindings(
   context: StepContext,
-  looks: readonly MemberLook[],
+  inspections: readonly MemberInspection[],
   seen: readonly MemberStatus[],
   leader: string | null,
 ): Promise<Finding[]> {
   const clients = Object.fromEntries(
-    looks.flatMap(({ host, execution }) => (execution === undefined ? [] : [[host.spec.name, execution]])),
+    inspections.flatMap(({ host, execution }) =>
+      execution === undefined ? [] : [[host.spec.name, execution]],
+    ),
   )
   const [client] = Object.values(clients)
   if (client === undefined) return []

@@ -9,7 +9,7 @@ import {
   timingFor,
 } from '../../../evnode/config/timing.ts'
 import { blocks, type Finding, warns } from '../finding.ts'
-import type { MemberLook } from './inspect.ts'
+import type { MemberInspection } from './inspect.ts'
 
 /** Each block has two barriers and itself in the Raft log (node.md: Raft log). */
 const entriesPerBlock = 3
@@ -21,7 +21,7 @@ export const everyNode = 'every node'
 
 /** Settings that should be the same on all members or fit the network between them. */
 export function clusterFindings(
-  members: readonly MemberLook[],
+  members: readonly MemberInspection[],
   links: readonly MeasuredLink[] | null,
   tookMs: number,
 ): Finding[] {
@@ -36,8 +36,8 @@ export function clusterFindings(
 
 /** One finding when all members have the same. */
 function onceForAll(
-  members: readonly MemberLook[],
-  findingsOf: (member: MemberLook) => readonly Finding[],
+  members: readonly MemberInspection[],
+  findingsOf: (member: MemberInspection) => readonly Finding[],
 ): Finding[] {
   const all = members.map(findingsOf)
   const same = new Set(all.map((findings) => JSON.stringify(findings.map((one) => ({ ...one, host: '' })))))
@@ -52,7 +52,7 @@ export const membersIn = ({ peers, nodeId, address }: RaftConfig): readonly stri
 
 export const votersIn = (raft: RaftConfig) => membersIn(raft).join(', ')
 
-function otherPeers(members: readonly MemberLook[]): Finding[] {
+function otherPeers(members: readonly MemberInspection[]): Finding[] {
   const [first, ...others] = members
   if (first === undefined) return []
   const voters = votersIn(first.config.raft)
@@ -69,7 +69,7 @@ function otherPeers(members: readonly MemberLook[]): Finding[] {
     )
 }
 
-function otherBinaries(members: readonly MemberLook[]): Finding[] {
+function otherBinaries(members: readonly MemberInspection[]): Finding[] {
   const [first, ...others] = members
   if (first === undefined) return []
   const { sha256 } = first.binary
@@ -87,7 +87,7 @@ function otherBinaries(members: readonly MemberLook[]): Finding[] {
 }
 
 /** The error is the duration of the looks. */
-function otherClocks(members: readonly MemberLook[], tookMs: number): Finding[] {
+function otherClocks(members: readonly MemberInspection[], tookMs: number): Finding[] {
   const [first, ...others] = members
   if (first === undefined) return []
   return others.flatMap(({ host, upkeep }) => {
@@ -105,7 +105,7 @@ function otherClocks(members: readonly MemberLook[], tookMs: number): Finding[] 
   })
 }
 
-function shortTimeouts({ host, config }: MemberLook, links: readonly MeasuredLink[] | null): Finding[] {
+function shortTimeouts({ host, config }: MemberInspection, links: readonly MeasuredLink[] | null): Finding[] {
   if (links === null || links.length === 0) return []
   const rttMs = Math.max(...links.map((link) => link.rttMs))
   const { heartbeatMs, electionMs, leaseMs } = config.raft
@@ -134,9 +134,9 @@ export const blocksInLog = ({ trailingLogs }: Pick<RaftConfig, 'trailingLogs'>) 
   trailingLogs / entriesPerBlock
 
 /** How long a member may be away and still get every block from the others' Raft logs. */
-export const logReachMs = ({ config }: MemberLook) => blocksInLog(config.raft) * config.blockTimeMs
+export const logReachMs = ({ config }: MemberInspection) => blocksInLog(config.raft) * config.blockTimeMs
 
-function shortLog(member: MemberLook): Finding[] {
+function shortLog(member: MemberInspection): Finding[] {
   const { host, config } = member
   const { trailingLogs } = config.raft
   const reachMs = logReachMs(member)

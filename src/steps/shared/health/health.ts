@@ -1,14 +1,14 @@
 import { EvhaError } from '../../../base/errors.ts'
 import { quorumOf } from '../../../base/quorum.ts'
 import { type Producing, whoProduces } from '../chain/producing.ts'
-import { highestHead, isIn, lookAtMembers } from '../cluster/members.ts'
-import { type Finding, type Found, toldOf, warns } from '../finding.ts'
+import { highestHead, isIn, probeMembers } from '../cluster/members.ts'
+import { type Finding, type RawFinding, toldOf, warns } from '../finding.ts'
 import { dialled, largestOf, roundTrips } from '../preflight/round-trips.ts'
 import type { StepContext } from '../step.ts'
 import { clientFindings } from './clients.ts'
 import { clusterFindings, logReachMs } from './cluster-findings.ts'
 import { forkFindings } from './forks.ts'
-import { lookOrWhy, type MemberLook } from './inspect.ts'
+import { inspectOrWhy, type MemberInspection } from './inspect.ts'
 import { memberFindings } from './member-findings.ts'
 import { notListed } from './not-listed.ts'
 import { goesOn, memberStandings, standsStill } from './standing.ts'
@@ -32,35 +32,35 @@ export interface MemberHealth {
   readonly height: number | null
 }
 
-/** Looks at every member of a running cluster and between them. Reads only. */
+/** Inspects every member of a running cluster and between them. Reads only. */
 export async function healthOf(whole: StepContext): Promise<Health> {
   const startedMs = whole.now()
-  const [all, allLooks, links, producing] = await Promise.all([
-    lookAtMembers(whole, whole.nodes),
-    Promise.all(whole.nodes.map((host) => lookOrWhy(whole, host))),
+  const [all, allInspections, links, producing] = await Promise.all([
+    probeMembers(whole, whole.nodes),
+    Promise.all(whole.nodes.map((host) => inspectOrWhy(whole, host))),
     roundTrips(whole, whole.nodes.map(dialled)),
     whoProduces(whole),
   ])
   const others = notListed(all, (name) => {
-    const look = allLooks[whole.nodes.findIndex(({ spec }) => spec.name === name)]
+    const look = allInspections[whole.nodes.findIndex(({ spec }) => spec.name === name)]
     return look instanceof EvhaError ? undefined : look?.config.raft
   })
   // Only members can be out, or fall behind.
   const isMember = (_: unknown, i: number) => !others.names.has(whole.nodes[i]?.spec.name ?? '')
   const nodes = whole.nodes.filter(isMember)
-  const [seen, looks] = [all.filter(isMember), allLooks.filter(isMember)]
+  const [seen, inspections] = [all.filter(isMember), allInspections.filter(isMember)]
   const context = { ...whole, nodes, quorum: quorumOf(nodes.length) }
-  const members = looks.filter((look): look is MemberLook => !(look instanceof EvhaError))
+  const members = inspections.filter((look): look is MemberInspection => !(look instanceof EvhaError))
   const blockTimeMs = members[0]?.config.blockTimeMs ?? 1_000
   const head = highestHead(seen)
   const pace = { head, blockTimeMs, nowMs: context.now() }
-  const findings: readonly Found[] = [
+  const findings: readonly RawFinding[] = [
     ...((await goesOn(context, head, members[0])) ? [] : [standsStill(context, producing, seen)]),
     ...memberStandings(context, seen, blockTimeMs),
     ...others.findings,
     ...(await forkFindings(context, seen)),
     ...(await clientFindings(context, members, seen, producing.node)),
-    ...looks.flatMap((look, i) =>
+    ...inspections.flatMap((look, i) =>
       // A member that does not answer has a finding already.
       look instanceof EvhaError && look.kind !== 'unreachable'
         ? [unread(nodes[i]?.spec.name ?? '', look)]

@@ -4,50 +4,53 @@ import { effectiveConfig } from '../../../evnode/config/effective.ts'
 import { nodeCommand, passphraseFileIn } from '../../../evnode/unit/unit.ts'
 import { executionFact } from '../evm/execution.ts'
 import type { SeenChain } from '../facts.ts'
-import { type Binary, lookAtBinary, readBinary } from '../host/binary.ts'
-import { type Ground, readGround, surveyGround } from '../host/resources.ts'
+import { type Binary, inspectBinary, readBinary } from '../host/binary.ts'
+import { type HostResources, readResources, surveyResources } from '../host/resources.ts'
 import { passphraseFileOf } from '../host/service-user.ts'
 import { readNodeFiles } from '../host/systemd/started-node.ts'
-import { must } from '../run-command.ts'
+import { runOk } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
-import { lookAtUpkeep, readUpkeep, type Upkeep } from './upkeep.ts'
+import { inspectUpkeep, readUpkeep, type Upkeep } from './upkeep.ts'
 
 /** A member of a running cluster: its settings and the state of its host. */
-export interface MemberLook {
+export interface MemberInspection {
   readonly host: Host
   readonly config: NodeConfig
   readonly user: string
   readonly binary: Binary
-  readonly ground: Ground
+  readonly resources: HostResources
   readonly upkeep: Upkeep
   readonly execution: SeenChain['execution']
 }
 
 /** Reads only. Throws EvhaError when the host or its files cannot be read. */
-async function surveyMember(context: CommonContext, host: Host): Promise<MemberLook> {
+async function surveyMember(context: CommonContext, host: Host): Promise<MemberInspection> {
   const files = await readNodeFiles(context, host)
   const config = effectiveConfig(files)
   const user = host.spec.user ?? files.unitState.user
   const passphraseFile = passphraseFileOf(host.spec, passphraseFileIn(nodeCommand(files.unit)))
   const spec = { ...host.spec, passphraseFile }
-  const [binary, ground, upkeep] = await Promise.all([
-    must(context, host, lookAtBinary(nodeCommand(files.unit).binary)),
-    must(context, host, surveyGround(spec, user)),
-    must(context, host, lookAtUpkeep(spec)),
+  const [binary, resources, upkeep] = await Promise.all([
+    runOk(context, host, inspectBinary(nodeCommand(files.unit).binary)),
+    runOk(context, host, surveyResources(spec, user)),
+    runOk(context, host, inspectUpkeep(spec)),
   ])
   return {
     host: { ...host, spec },
     config,
     user,
     binary: readBinary(binary),
-    ground: readGround(ground),
+    resources: readResources(resources),
     upkeep: readUpkeep(upkeep),
     execution: executionFact(nodeCommand(files.unit)).execution,
   }
 }
 
 /** The same, or the error. */
-export async function lookOrWhy(context: CommonContext, host: Host): Promise<MemberLook | EvhaError> {
+export async function inspectOrWhy(
+  context: CommonContext,
+  host: Host,
+): Promise<MemberInspection | EvhaError> {
   try {
     return await surveyMember(context, host)
   } catch (thrown) {

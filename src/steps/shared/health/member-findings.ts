@@ -1,7 +1,7 @@
-import { type Finding, type Found, notes, warns } from '../finding.ts'
+import { type Finding, notes, type RawFinding, warns } from '../finding.ts'
 import { enableUnit } from '../host/systemd/systemd.ts'
 import { keyFindings, roomFindings, unkeptClock } from '../preflight/resource-findings.ts'
-import type { MemberLook } from './inspect.ts'
+import type { MemberInspection } from './inspect.ts'
 import type { Upkeep } from './upkeep.ts'
 
 const dayMs = 86_400_000
@@ -18,19 +18,19 @@ export interface Pace {
 }
 
 /** What may harm one member later, regardless of the others. */
-export function memberFindings(look: MemberLook, pace: Pace): Found[] {
-  const { host, ground, user } = look
+export function memberFindings(look: MemberInspection, pace: Pace): RawFinding[] {
+  const { host, resources, user } = look
   return [
     ...restartFindings(look),
     ...diskFindings(host.spec.name, look.upkeep, pace),
-    ...roomFindings(host.spec, ground),
-    ...keyFindings(host.spec, ground, user, true),
-    ...unkeptClock(host.spec, ground),
+    ...roomFindings(host.spec, resources),
+    ...keyFindings(host.spec, resources, user, true),
+    ...unkeptClock(host.spec, resources),
     ...openRpc(look),
   ]
 }
 
-function restartFindings({ host, upkeep }: MemberLook): Finding[] {
+function restartFindings({ host, upkeep }: MemberInspection): Finding[] {
   const { name, unit } = host.spec
   const { restart, unitFileState, restarts, limitInterval, limitBurst } = upkeep
   const seen = (properties: string) => `systemctl show ${unit}: ${properties}`
@@ -98,9 +98,9 @@ function diskFindings(name: string, { dataBytes, freeBytes }: Upkeep, pace: Pace
   ]
 }
 
-function openRpc({ host, config, ground }: MemberLook): Finding[] {
+function openRpc({ host, config, resources }: MemberInspection): Finding[] {
   const { port } = config.rpc
-  if (!ground.listening.includes(`*:${port}`)) return []
+  if (!resources.listening.includes(`*:${port}`)) return []
   return [
     notes(
       host.spec.name,

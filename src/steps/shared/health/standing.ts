@@ -5,7 +5,7 @@ import { blocks, type Finding, warns } from '../finding.ts'
 import { until } from '../run-command.ts'
 import type { StepContext } from '../step.ts'
 import { everyNode } from './cluster-findings.ts'
-import type { MemberLook } from './inspect.ts'
+import type { MemberInspection } from './inspect.ts'
 
 /** The next block comes within two block times plus this. */
 const newBlockMs = 3_000
@@ -14,7 +14,7 @@ const newBlockMs = 3_000
 export async function goesOn(
   context: StepContext,
   head: number,
-  member: MemberLook | undefined,
+  member: MemberInspection | undefined,
 ): Promise<boolean> {
   const { lazyMode = false, blockTimeMs = 1_000 } = member?.config ?? {}
   if (lazyMode) return true

@@ -23,7 +23,7 @@ export interface Upkeep {
   readonly clockMs: number
 }
 
-export const lookAtUpkeep = (spec: NodeSpec) =>
+export const inspectUpkeep = (spec: NodeSpec) =>
   reads(
     `look at restarts, disk and clock of ${spec.unit}`,
     script(

@@ -10,7 +10,7 @@ export interface Binary {
   readonly knownFlags: readonly string[] | null
 }
 
-export const lookAtBinary = (path: string) =>
+export const inspectBinary = (path: string) =>
   reads(`look at ${path}`, script('. about-binary.sh\nabout_binary "$1"', path), { timeoutMs: 60_000 })
 
 export function readBinary(text: string): Binary {

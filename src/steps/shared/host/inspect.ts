@@ -1,14 +1,14 @@
 import { reads, sh } from '../../../base/command.ts'
 import { type LogEvent, readLog } from '../../../evnode/log/logs.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { must } from '../run-command.ts'
+import { runOk } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
 import { permitDirs } from './fence/permits.ts'
-import { type Ground, groundDirs, readGround } from './resources.ts'
+import { type HostResources, readResources, resourceDirs } from './resources.ts'
 import { readUnit, type UnitState, unitProperties } from './systemd/systemd.ts'
 
 /** What one round trip shows of a host's unit. */
-export interface HostLook {
+export interface HostInspection {
   /** One line `MODE LASTING` for each permit that stands. */
   readonly permits: string
   readonly unit: UnitState
@@ -16,27 +16,27 @@ export interface HostLook {
 }
 
 /** The same with what may change while a run waits: room, rights and ports. */
-export interface GroundLook extends HostLook {
-  readonly ground: Ground
+export interface ResourceInspection extends HostInspection {
+  readonly resources: HostResources
 }
 
-/** Looks at permits, unit and boot id of a host, one right after the other. */
-export async function lookAt(context: CommonContext, host: Host): Promise<HostLook> {
+/** Inspects permits, unit and boot id of a host, one right after the other. */
+export async function inspectHostState(context: CommonContext, host: Host): Promise<HostInspection> {
   const asked = reads(`look at ${host.spec.unit}, its permits and the boot id`, inspectHost(host.spec))
-  return readLook(parts(await must(context, host, asked)))
+  return readInspection(parts(await runOk(context, host, asked)))
 }
 
 /** The same with the room and the ports of the host. */
-export async function lookAtGround(context: CommonContext, host: Host): Promise<GroundLook> {
+export async function inspectResources(context: CommonContext, host: Host): Promise<ResourceInspection> {
   const { spec } = host
   const says = `look at ${spec.unit}, its permits, the boot id, room and ports`
-  const text = await must(context, host, reads(says, inspectHost(spec, groundDirs(spec))))
-  const [permits = '', unit = '', bootId = '', ground = ''] = parts(text, 4)
-  return { ...readLook([permits, unit, bootId]), ground: readGround(ground) }
+  const text = await runOk(context, host, reads(says, inspectHost(spec, resourceDirs(spec))))
+  const [permits = '', unit = '', bootId = '', resources = ''] = parts(text, 4)
+  return { ...readInspection([permits, unit, bootId]), resources: readResources(resources) }
 }
 
 /** A look from its three parts. */
-export function readLook([permits = '', unit = '', bootId = '']: readonly string[]): HostLook {
+export function readInspection([permits = '', unit = '', bootId = '']: readonly string[]): HostInspection {
   return { permits: permits.trim(), unit: readUnit(unit), bootId: bootId.trim() }
 }
 
@@ -51,28 +51,28 @@ export interface WaitsFor {
   readonly text: string
   /** The same without a log: a listening socket, as `listenerText` writes it. */
   readonly listener?: string
-  readonly looksMax: number
+  readonly pollsMax: number
 }
 
-const atOnce: WaitsFor = { text: '', looksMax: 1 }
+const atOnce: WaitsFor = { text: '', pollsMax: 1 }
 
 /**
  * When the log has no such line, a socket that listens at this many looks counts: an error that ends a start at once
  * has ended it by then.
  */
-const listeningLooks = 3
+const listeningPolls = 3
 
 /** A unit, whether it listens, and the last log lines of its running invocation. */
-export interface UnitLook {
+export interface UnitInspection {
   readonly unit: UnitState
   /** The socket listened at enough looks. */
   readonly listens: boolean
   readonly events: readonly LogEvent[]
 }
 
-export const readUnitLook = (text: string): UnitLook => {
+export const readUnitInspection = (text: string): UnitInspection => {
   const [shown = '', listens = '', log = ''] = parts(text)
-  return { unit: readUnit(shown), listens: Number(listens) >= listeningLooks, events: readLog(log) }
+  return { unit: readUnit(shown), listens: Number(listens) >= listeningPolls, events: readLog(log) }
 }
 
 /**
@@ -82,7 +82,7 @@ export const readUnitLook = (text: string): UnitLook => {
  */
 export function showUnitAndLog(
   unit: string,
-  { text, listener = '', looksMax }: WaitsFor = atOnce,
+  { text, listener = '', pollsMax }: WaitsFor = atOnce,
   linesMax = 1_000,
 ) {
   return reads(
@@ -90,10 +90,10 @@ export function showUnitAndLog(
     sh('await-unit-log.sh', {
       unit,
       lines: linesMax,
-      looks: looksMax,
+      looks: pollsMax,
       text,
       listener,
-      enough: listeningLooks,
+      enough: listeningPolls,
       properties: unitProperties,
     }),
   )

@@ -1,7 +1,7 @@
 import { reads, script } from '../../../base/command.ts'
 import type { Range } from '../../../evnode/store/bolt.ts'
 import { highestInRaftLog, raftLogName } from '../../../evnode/store/raft-heights.ts'
-import { must } from '../run-command.ts'
+import { runOk } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
 
 /** The most to read of a file at once, because only entries are needed, not blocks. */
@@ -31,7 +31,7 @@ done`,
 export async function highestInRaftLogOf(context: CommonContext, host: Host): Promise<number | null> {
   const path = `${host.spec.raftDir}/${raftLogName}`
   const asked = async (ranges: readonly Range[]) =>
-    (await must(context, host, readRanges(path, ranges))).split('\n')
+    (await runOk(context, host, readRanges(path, ranges))).split('\n')
   const [size = ''] = await asked([])
   if (size === '') return null
   return highestInRaftLog(async (ranges) => {

@@ -4,7 +4,7 @@ import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { signerPath } from './systemd/unit-files.ts'
 
 /** What a host offers to a node: room, rights, ports, clock. */
-export interface Ground {
+export interface HostResources {
   /** Of home, Raft directory, evha and units: the nearest existing directories that cannot be written. */
   readonly readOnly: readonly string[]
   /** Free bytes by directory. */
@@ -23,26 +23,26 @@ export interface Ground {
   readonly ntp: string
 }
 
-/** One read-only look that prints `key value` lines. `user` is the service user, '' for root. */
-export function surveyGround(spec: NodeSpec, user: string) {
+/** One read-only inspection that prints `key value` lines. `user` is the service user, '' for root. */
+export function surveyResources(spec: NodeSpec, user: string) {
   return reads(
     'look at room, rights and ports',
     sh(
       'inspect-resources.sh',
       { user, pass: spec.passphraseFile ?? '', signer: signerPath(spec) },
-      ...groundDirs(spec),
+      ...resourceDirs(spec),
     ),
   )
 }
 
 /** The directories evha or the node writes to, each once. */
-export const groundDirs = (spec: NodeSpec): readonly string[] => {
+export const resourceDirs = (spec: NodeSpec): readonly string[] => {
   // The key is set aside there by a rename.
   const keyDir = spec.signerFile === undefined ? [] : [dirname(spec.signerFile)]
   return [...new Set([spec.home, spec.raftDir, spec.paths.evha, spec.paths.units, ...keyDir])]
 }
 
-export function readGround(text: string): Ground {
+export function readResources(text: string): HostResources {
   const lines = text.split('\n').map((line) => line.split(' '))
   const all = (key: string) => lines.filter(([name]) => name === key).map(([, ...rest]) => rest)
   const one = (key: string) => all(key)[0]?.join(' ') ?? ''

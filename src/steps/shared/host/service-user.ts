@@ -2,7 +2,7 @@ import type { Command } from '../../../base/command.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { fact, type StepContext } from '../step.ts'
 
-/** What laying a member needs from the first look at the hosts, in every procedure. */
+/** What laying a member needs from the first inspection of the hosts, in every procedure. */
 export interface MemberFacts {
   check: { readonly user: string; readonly passphraseFile: string; readonly binarySha256: string }
 }

@@ -5,11 +5,11 @@ import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { digests, readDigests } from '../host/files/files.ts'
 import type { MemberFacts } from '../host/service-user.ts'
 import { sendFile } from '../host/transfer/send-file.ts'
-import { must, onEach } from '../run-command.ts'
+import { onEach, runOk } from '../run-command.ts'
 import type { Host, StepContext } from '../step.ts'
 
 /** A file of the unit's environment that the source has and a peer lacks. */
-interface Lacking {
+interface MissingFile {
   readonly peer: Host
   readonly path: string
   readonly sha256: string
@@ -19,11 +19,11 @@ interface Lacking {
 export async function environmentLacking(
   context: StepContext<MemberFacts>,
   unit: Unit,
-): Promise<readonly Lacking[]> {
+): Promise<readonly MissingFile[]> {
   const paths = environmentFiles(unit).map(({ path }) => path)
   if (paths.length === 0) return []
   const found = await onEach(context.nodes, async (host) =>
-    readDigests(await must(context, host, digests(paths))),
+    readDigests(await runOk(context, host, digests(paths))),
   )
   const here = found[context.source.spec.name] ?? new Map<string, string>()
   return context.peers.flatMap((peer) =>
@@ -38,7 +38,7 @@ export async function copyEnvironment(context: StepContext<MemberFacts>, unit: U
   const { source } = context
   const lacking = await environmentLacking(context, unit)
   for (const path of new Set(lacking.map((one) => one.path))) {
-    const [mode = '', owner = ''] = (await must(context, source, modeAndOwner(path))).split(' ')
+    const [mode = '', owner = ''] = (await runOk(context, source, modeAndOwner(path))).split(' ')
     const peers = lacking.filter((one) => one.path === path)
     await sendFile(
       context,

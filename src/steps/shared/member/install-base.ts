@@ -5,22 +5,22 @@ import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { type Mode, permitDirs } from '../host/fence/permits.ts'
 import { keepBefore } from '../host/files/before.ts'
 import { makeDirs } from '../host/files/files.ts'
-import { type LaidFile, layInOrder } from '../host/files/install-file.ts'
+import { type InstalledFile, installInOrder } from '../host/files/install-file.ts'
 import { type MemberFacts, serviceUser } from '../host/service-user.ts'
 import { permitDropInPath } from '../host/systemd/unit-files.ts'
-import { must } from '../run-command.ts'
+import { runOk } from '../run-command.ts'
 import type { Host, StepContext } from '../step.ts'
 
-/** Lays the fence of a member and makes its user and directories. */
-export async function layGround(context: StepContext<MemberFacts>, peer: Host): Promise<void> {
+/** Installs the fence of a member and makes its user and directories. */
+export async function installBase(context: StepContext<MemberFacts>, peer: Host): Promise<void> {
   const { spec } = peer
   const files = homeFiles(spec.home)
   const user = serviceUser(context, spec)
-  await must(context, peer, keepBefore(spec))
-  await layInOrder(context, peer, [dropInFor(spec, 'raft')])
-  if (user !== '') await must(context, peer, ensureUser(user, spec.home))
-  await must(context, peer, makeDirs('0750', user, [spec.home, files.configDir, files.data]))
-  await must(context, peer, makeDirs('0755', '', [spec.paths.evha, permitDirs(spec).durable]))
+  await runOk(context, peer, keepBefore(spec))
+  await installInOrder(context, peer, [dropInFor(spec, 'raft')])
+  if (user !== '') await runOk(context, peer, ensureUser(user, spec.home))
+  await runOk(context, peer, makeDirs('0750', user, [spec.home, files.configDir, files.data]))
+  await runOk(context, peer, makeDirs('0755', '', [spec.paths.evha, permitDirs(spec).durable]))
 }
 
 function ensureUser(user: string, home: string) {
@@ -34,7 +34,7 @@ function ensureUser(user: string, home: string) {
   )
 }
 
-export function dropInFor(spec: NodeSpec, mode: Mode): LaidFile {
+export function dropInFor(spec: NodeSpec, mode: Mode): InstalledFile {
   const { durable: durableDir, volatile: volatileDir } = permitDirs(spec)
   const text = permitDropIn({ mode, durableDir, volatileDir })
   return { path: permitDropInPath(spec), text, mode: 0o644, owner: '' }

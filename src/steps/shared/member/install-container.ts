@@ -4,9 +4,9 @@ import { nodeCommand, parseUnit, type Unit } from '../../../evnode/unit/unit.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { composeFile, containerDir, type ImageProgram } from '../container/compose-file.ts'
 import { containerFiles, launcherText, launcherVerbs, memberContainer } from '../container/launcher.ts'
-import { layInOrder } from '../host/files/install-file.ts'
+import { installInOrder } from '../host/files/install-file.ts'
 import { type MemberFacts, passphraseFileOf } from '../host/service-user.ts'
-import { ask, must, stuck } from '../run-command.ts'
+import { runCommand, runOk, stuck } from '../run-command.ts'
 import { fact, type Host, type StepContext } from '../step.ts'
 
 /** An image has some GB at most; the slowest link that is worth a migration carries it in this time. */
@@ -17,11 +17,15 @@ interface Image extends ImageProgram {
   readonly id: string
 }
 
-/** Lays what the member's container needs on a peer: the source's image, the launcher and a compose file. */
-export async function layContainer(context: StepContext<MemberFacts>, peer: Host, unit: Unit): Promise<void> {
+/** Installs what the member's container needs on a peer: the source's image, the launcher and a compose file. */
+export async function installContainer(
+  context: StepContext<MemberFacts>,
+  peer: Host,
+  unit: Unit,
+): Promise<void> {
   const { spec } = peer
   const image = await imageOf(context, context.source)
-  const known = await ask(
+  const known = await runCommand(
     context,
     peer,
     reads('look for the image', ['docker', 'image', 'inspect', '--format', '{{.Id}}', image.image]),
@@ -32,7 +36,7 @@ export async function layContainer(context: StepContext<MemberFacts>, peer: Host
     spec.execution?.jwtSecretFile ?? executionClientOf(nodeCommand(unit))?.jwtSecretFile ?? '',
   ]
   const text = composeFile(image, spec, files.filter(Boolean))
-  await layInOrder(context, peer, [
+  await installInOrder(context, peer, [
     { path: spec.binary, text: launcherText, mode: 0o755, owner: '' },
     { path: containerFiles(containerDir(spec)).compose, text, mode: 0o644, owner: '' },
   ])
@@ -40,14 +44,16 @@ export async function layContainer(context: StepContext<MemberFacts>, peer: Host
 
 async function imageOf(context: StepContext<MemberFacts>, { spec, remote }: Host): Promise<Image> {
   const about = reads('see which image the node runs', [spec.binary, launcherVerbs.about])
-  const [id = '', image = '', program = ''] = (await must(context, { spec, remote }, about)).trim().split(' ')
+  const [id = '', image = '', program = ''] = (await runOk(context, { spec, remote }, about))
+    .trim()
+    .split(' ')
   return { id, image, program }
 }
 
 async function copyImage(context: StepContext<MemberFacts>, peer: Host, { image, id }: Image): Promise<void> {
   context.tell(`${peer.spec.name}: receiving the image ${image}`)
   const { source } = context
-  const relayed = await context.hands.relay(
+  const relayed = await context.ops.relay(
     {
       remote: source.remote,
       command: reads('read the image', ['docker', 'save', image], { timeoutMs: copyTimeoutMs }),
@@ -81,7 +87,7 @@ export async function makeContainer(
 ): Promise<void> {
   const { binary } = host.spec
   const words = nodeCommand(parseUnit(unitText)).given
-  await must(
+  await runOk(
     context,
     host,
     changes(

@@ -8,15 +8,15 @@ import { peerIdOfPublicKey } from '../../../evnode/peer-id.ts'
 import { hostPort } from '../../../runbook/address.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { digests, makeDirs, readDigests } from '../host/files/files.ts'
-import { layInOrder } from '../host/files/install-file.ts'
+import { installInOrder } from '../host/files/install-file.ts'
 import { raftMembers } from '../host/members.ts'
 import { type MemberFacts, serviceUser } from '../host/service-user.ts'
 import { readNodeFiles } from '../host/systemd/started-node.ts'
 import { configPath, genesisPath, nodeKeyPath, signerPath } from '../host/systemd/unit-files.ts'
 import { sendFile } from '../host/transfer/send-file.ts'
-import { must, stuck } from '../run-command.ts'
+import { runOk, stuck } from '../run-command.ts'
 import type { Host, StepContext } from '../step.ts'
-import { layNodeKey, readNodeKeyPublic } from './install-identity.ts'
+import { installNodeKey, readNodeKeyPublic } from './install-identity.ts'
 import { memberUnit } from './member-unit.ts'
 
 type Context = StepContext<MemberFacts>
@@ -25,33 +25,33 @@ type Context = StepContext<MemberFacts>
 const ofNothing = 'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855'
 
 /**
- * Lays the files that the member lacks beside its store: the chain's key and genesis from a good node, the others made
+ * Installs the files that the member lacks beside its store: the chain's key and genesis from a good node, the others made
  * for it.
  */
-export async function layFiles(context: Context, good: Host, member: Host): Promise<void> {
+export async function installFiles(context: Context, good: Host, member: Host): Promise<void> {
   const { spec } = member
   const owner = serviceUser(context, spec)
   const there = readDigests(
-    await must(
+    await runOk(
       context,
       member,
       digests([genesisPath(spec), signerPath(spec), nodeKeyPath(spec), configPath(spec)]),
     ),
   )
   const isGone = (path: string) => (there.get(path) ?? ofNothing) === ofNothing
-  await must(context, member, makeDirs('0750', owner, [spec.home, homeFiles(spec.home).configDir]))
+  await runOk(context, member, makeDirs('0750', owner, [spec.home, homeFiles(spec.home).configDir]))
   for (const [name, pathOn] of [
     [fileNames.genesis, genesisPath],
     [fileNames.signer, signerPath],
   ] as const)
     if (isGone(pathOn(spec))) await sendFrom(context, good, member, name, pathOn)
   if (isGone(nodeKeyPath(spec))) {
-    await layNodeKey(context, member)
+    await installNodeKey(context, member)
     context.tell(`${spec.name} has a new node key: the others find it by the connections that it makes`)
   }
   if (isGone(configPath(spec))) {
     const text = new Secret(await configFrom(context, good, member))
-    await layInOrder(context, member, [{ path: configPath(spec), text, mode: 0o600, owner }])
+    await installInOrder(context, member, [{ path: configPath(spec), text, mode: 0o600, owner }])
   }
 }
 
@@ -64,7 +64,7 @@ async function sendFrom(
   pathOn: (spec: NodeSpec) => string,
 ): Promise<void> {
   const path = pathOn(good.spec)
-  const sha256 = readDigests(await must(context, good, digests([path]))).get(path)
+  const sha256 = readDigests(await runOk(context, good, digests([path]))).get(path)
   if (sha256 === undefined) throw stuck(`${good.spec.name}: ${path} is not there`)
   await sendFile(context, good, [member], {
     name,

@@ -3,20 +3,20 @@ import { homeFiles, initArgv } from '../../../evnode/home.ts'
 import { digests, readDigests } from '../host/files/files.ts'
 import { asServiceUser, type MemberFacts, passphraseFileOf, serviceUser } from '../host/service-user.ts'
 import { nodeKeyPath } from '../host/systemd/unit-files.ts'
-import { must, stuck } from '../run-command.ts'
+import { runOk, stuck } from '../run-command.ts'
 import { type CommonContext, fact, type Host, type StepContext } from '../step.ts'
 
 /** A node binary has some 100 MB; the slowest link that is worth a migration carries it in this time. */
 const copyTimeoutMs = 600_000
 
 /** Copies the source's binary to a peer that lacks it (copy.binary), checks its digest and renames it into place. */
-export async function layBinary(context: StepContext<MemberFacts>, peer: Host): Promise<void> {
+export async function installBinary(context: StepContext<MemberFacts>, peer: Host): Promise<void> {
   const wanted = fact(context, 'check').binarySha256
   const { binary } = peer.spec
-  const found = readDigests(await must(context, peer, digests([binary]))).get(binary)
+  const found = readDigests(await runOk(context, peer, digests([binary]))).get(binary)
   if (found === wanted) return
   if (found !== undefined) throw stuck(`${peer.spec.name}: ${binary} is another binary than on the source`)
-  const relayed = await context.hands.relay(
+  const relayed = await context.ops.relay(
     {
       remote: context.source.remote,
       command: reads(
@@ -56,7 +56,7 @@ rename_synced "$1.evha-new" "$1"`,
  * Makes the peer's own node key with the node itself in a scratch home, because a copied key would give two nodes one
  * peer id.
  */
-export async function layNodeKey(context: StepContext<MemberFacts>, peer: Host): Promise<void> {
+export async function installNodeKey(context: StepContext<MemberFacts>, peer: Host): Promise<void> {
   const { spec } = peer
   const user = serviceUser(context, spec)
   const scratch = `${spec.paths.evha}/init`
@@ -70,7 +70,7 @@ export async function layNodeKey(context: StepContext<MemberFacts>, peer: Host):
       ...(passphraseFile === '' ? {} : { passphraseFile }),
     }),
   )
-  await must(
+  await runOk(
     context,
     peer,
     changes(
@@ -86,7 +86,7 @@ export async function layNodeKey(context: StepContext<MemberFacts>, peer: Host):
 
 /** The public half of the node key, base64; '' if absent. The private half never leaves its host. */
 export async function readNodeKeyPublic(context: CommonContext, host: Host): Promise<string> {
-  return must(
+  return runOk(
     context,
     host,
     reads(

@@ -4,7 +4,7 @@ import { ownDir, removeMade } from '../host/files/made.ts'
 import { fileExists } from '../host/files/swap.ts'
 import { type MemberFacts, serviceUser } from '../host/service-user.ts'
 import { reloadUnits } from '../host/systemd/systemd.ts'
-import { must, onEach } from '../run-command.ts'
+import { onEach, runOk } from '../run-command.ts'
 import type { Host, StepContext } from '../step.ts'
 import { removeEnvironment } from './copy-environment.ts'
 import { removeContainer } from './install-container.ts'
@@ -15,17 +15,17 @@ export async function bareAgain(context: StepContext<MemberFacts>, hosts: readon
   await onEach(hosts, async (host) => {
     const { spec } = host
     if (!(await fileExists(context, host, ownDir(spec)))) return
-    await must(context, host, endTrials(spec))
-    await must(context, host, removeEnvironment(spec))
-    await must(context, host, removeContainer(spec))
+    await runOk(context, host, endTrials(spec))
+    await runOk(context, host, removeEnvironment(spec))
+    await runOk(context, host, removeContainer(spec))
     await restoreHost(context, host)
-    await must(context, host, remove('remove the directory of evha', [spec.paths.evha, spec.paths.run]))
+    await runOk(context, host, remove('remove the directory of evha', [spec.paths.evha, spec.paths.run]))
   })
 }
 
 /** Brings back what was there before and removes what was not. */
 export async function restoreHost(context: StepContext<MemberFacts>, host: Host): Promise<void> {
-  await must(context, host, bringBefore(host.spec))
-  await must(context, host, removeMade(host.spec, serviceUser(context, host.spec)))
-  await must(context, host, reloadUnits())
+  await runOk(context, host, bringBefore(host.spec))
+  await runOk(context, host, removeMade(host.spec, serviceUser(context, host.spec)))
+  await runOk(context, host, reloadUnits())
 }

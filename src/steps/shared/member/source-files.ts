@@ -3,7 +3,7 @@ import { readGenesis } from '../../../evnode/genesis.ts'
 import { readFile } from '../host/files/files.ts'
 import { type NodeFiles, readNodeFiles } from '../host/systemd/started-node.ts'
 import { genesisPath } from '../host/systemd/unit-files.ts'
-import { must } from '../run-command.ts'
+import { runOk } from '../run-command.ts'
 import type { Host, StepContext } from '../step.ts'
 
 /** The live files of the source. They are read when needed and never kept, because the config may hold a token. */
@@ -14,7 +14,7 @@ export interface SourceFiles extends NodeFiles {
 export async function readSourceFiles(context: StepContext, source: Host): Promise<SourceFiles> {
   const [node, genesisText] = await Promise.all([
     readNodeFiles(context, source),
-    must(context, source, readFile(genesisPath(source.spec))),
+    runOk(context, source, readFile(genesisPath(source.spec))),
   ])
   return { ...node, genesisText }
 }

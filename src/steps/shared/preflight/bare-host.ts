@@ -1,13 +1,13 @@
 import { defaultP2pPort } from '../../../evnode/config/config.ts'
 import { homeFiles } from '../../../evnode/home.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { blocks, type Finding, type Found, toldOf, whereIdle } from '../finding.ts'
+import { blocks, type Finding, type RawFinding, toldOf, whereIdle } from '../finding.ts'
 import { permitDirs } from '../host/fence/permits.ts'
 import { fileExists } from '../host/files/swap.ts'
 import { isUp } from '../host/systemd/systemd.ts'
 import type { CommonContext, Host } from '../step.ts'
-import { lookAtHost, type SeenHost } from './inspect-host.ts'
-import { groundFindings } from './resource-findings.ts'
+import { inspectHost, type SeenHost } from './inspect-host.ts'
+import { resourceFindings } from './resource-findings.ts'
 
 /** A host that is to get a node, as evha saw it. */
 export interface BareHost extends SeenHost {
@@ -23,23 +23,23 @@ export async function bareHostFindings(
   host: Host,
   user: string,
 ): Promise<readonly Finding[]> {
-  const seen = await lookAtBare(context, host, user)
+  const seen = await inspectBare(context, host, user)
   const idle = new Set(isUp(seen.unit) ? [] : [host.spec.name])
-  return [...takenFindings(seen), ...groundFindingsOf(seen, host.spec.user ?? user)].map((one) =>
+  return [...takenFindings(seen), ...resourceFindingsOf(seen, host.spec.user ?? user)].map((one) =>
     toldOf(one, idle),
   )
 }
 
-export async function lookAtBare(context: CommonContext, host: Host, user = ''): Promise<BareHost> {
+export async function inspectBare(context: CommonContext, host: Host, user = ''): Promise<BareHost> {
   const [seen, isKept] = await Promise.all([
-    lookAtHost(context, host, host.spec.user ?? user),
+    inspectHost(context, host, host.spec.user ?? user),
     fileExists(context, host, permitDirs(host.spec).durable),
   ])
   return { ...seen, isKept }
 }
 
 /** What the host already has: a running node, a chain in the home, or a node that evha keeps. */
-export function takenFindings({ host: { spec }, survey, unit, isKept }: BareHost): Found[] {
+export function takenFindings({ host: { spec }, survey, unit, isKept }: BareHost): RawFinding[] {
   const { name, home } = spec
   if (isUp(unit))
     return [
@@ -59,7 +59,7 @@ export function takenFindings({ host: { spec }, survey, unit, isKept }: BareHost
     ...(survey.nodeKeyPublic === '' ? [] : [files.nodeKey]),
     ...(survey.anyDataThere ? [files.data] : []),
   ]
-  const found: Found[] = []
+  const found: RawFinding[] = []
   if (there.length > 0)
     found.push(
       whereIdle(
@@ -90,5 +90,8 @@ export function takenFindings({ host: { spec }, survey, unit, isKept }: BareHost
 }
 
 /** Room, rights, ports and clock. A node that runs there takes its ports itself; that node is a finding of its own. */
-export const groundFindingsOf = ({ host: { spec }, ground, unit }: BareHost, user: string): Found[] =>
-  isUp(unit) ? [] : groundFindings({ ...spec, p2pPort: p2pPortOf(spec) }, ground, user, false)
+export const resourceFindingsOf = (
+  { host: { spec }, resources, unit }: BareHost,
+  user: string,
+): RawFinding[] =>
+  isUp(unit) ? [] : resourceFindings({ ...spec, p2pPort: p2pPortOf(spec) }, resources, user, false)

@@ -2,7 +2,7 @@ import { sizeInWords } from '../../../base/byte-words.ts'
 import { homeFiles } from '../../../evnode/home.ts'
 import type { LoadedRunbook } from '../../../runbook/load.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { blocks, type Found, notes, whereIdle } from '../finding.ts'
+import { blocks, notes, type RawFinding, whereIdle } from '../finding.ts'
 import type { Survey } from './survey.ts'
 
 /** Room for the blocks of the meantime, and for the database to merge its tables. */
@@ -11,7 +11,7 @@ const growthBytes = (dataBytes: number) => Math.max(dataBytes / 10, 64 * 1024 **
 const isLeftBehind = (data: string, { leftBehind }: Survey) => leftBehind.includes(data)
 
 /** Data in the place of the copy. */
-export function dataThere({ name, home }: NodeSpec, survey: Survey): Found[] {
+export function dataThere({ name, home }: NodeSpec, survey: Survey): RawFinding[] {
   if (!survey.anyDataThere) return []
   const { data } = homeFiles(home)
   if (isLeftBehind(data, survey))
@@ -48,7 +48,7 @@ export function dataRoom(
   source: Survey,
   runbook: LoadedRunbook,
   isEvm: boolean,
-): Found[] {
+): RawFinding[] {
   const growth = growthBytes(source.dataBytes)
   const taken = isLeftBehind(homeFiles(home).data, survey) ? Math.min(survey.dataBytes, source.dataBytes) : 0
   const needed = source.dataBytes * (isEvm ? 2 : 1) + growth - taken

@@ -3,11 +3,11 @@ import type { Unit } from '../../../evnode/unit/unit.ts'
 import { holdsContainer, isContained } from '../container/contained.ts'
 import { blocks, type Finding } from '../finding.ts'
 import { labelledLines } from '../host/labelled-lines.ts'
-import { must } from '../run-command.ts'
+import { runOk } from '../run-command.ts'
 import type { Host, StepContext } from '../step.ts'
 
 /** Prints what a host has of the needs of a member in a container, as `key value` lines. */
-const lookForDocker = () =>
+const findDocker = () =>
   reads(
     'look for Docker and Compose',
     script(
@@ -36,7 +36,7 @@ const problems: Readonly<Record<string, readonly [what: string, cure: string]>> 
 }
 
 /** When the sequencer runs in a container, each host must be able to run one the same way. */
-export async function lookAtDocker(context: StepContext, host: Host, live: Unit): Promise<Finding[]> {
+export async function inspectDocker(context: StepContext, host: Host, live: Unit): Promise<Finding[]> {
   const { name, runs } = host.spec
   if (runs === 'compose' && !holdsContainer(live))
     return [
@@ -49,7 +49,7 @@ export async function lookAtDocker(context: StepContext, host: Host, live: Unit)
       ),
     ]
   if (!isContained(host.spec, live)) return []
-  const value = labelledLines(await must(context, host, lookForDocker()))
+  const value = labelledLines(await runOk(context, host, findDocker()))
   const found = (what: string, cure: string) =>
     blocks(name, what, 'the sequencer runs in a container, so the members do too', cure, 'docker info')
   const problem = problems[value('docker')]

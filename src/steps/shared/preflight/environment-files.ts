@@ -3,11 +3,11 @@ import { type EnvironmentFile, environmentFiles } from '../../../evnode/unit/env
 import type { Unit } from '../../../evnode/unit/unit.ts'
 import { blocks, type Finding, warns } from '../finding.ts'
 import { digests, readDigests } from '../host/files/files.ts'
-import { must, onEach } from '../run-command.ts'
+import { onEach, runOk } from '../run-command.ts'
 import type { Host, StepContext } from '../step.ts'
 
 /** What the live unit's environment files mean for the cluster. */
-export interface EnvironmentLook {
+export interface EnvironmentInspection {
   /** The variable names that the source's files set. */
   readonly names: readonly string[]
   readonly findings: readonly Finding[]
@@ -17,7 +17,7 @@ export interface EnvironmentLook {
  * Members get the unit of the source with its EnvironmentFile= lines, so evha brings each file to the hosts that lack
  * it. The files may hold secrets, so only names and digests are read here.
  */
-export async function lookAtEnvironment(context: StepContext, unit: Unit): Promise<EnvironmentLook> {
+export async function inspectEnvironment(context: StepContext, unit: Unit): Promise<EnvironmentInspection> {
   const files = environmentFiles(unit)
   const { source, nodes, peers } = context
   const isUnclear = ({ path }: EnvironmentFile) => /[*?[%]/.test(path)
@@ -35,8 +35,8 @@ export async function lookAtEnvironment(context: StepContext, unit: Unit): Promi
   const plain = files.filter((file) => !isUnclear(file))
   if (plain.length === 0) return { names: [], findings: unclear }
   const paths = plain.map(({ path }) => path)
-  const names = await must(context, source, environmentNames(paths))
-  const found = await onEach(nodes, async (host) => readDigests(await must(context, host, digests(paths))))
+  const names = await runOk(context, source, environmentNames(paths))
+  const found = await onEach(nodes, async (host) => readDigests(await runOk(context, host, digests(paths))))
   const here = found[source.spec.name] ?? new Map<string, string>()
   const gone = plain.filter(({ path, optional }) => !optional && !here.has(path))
   const findings = [

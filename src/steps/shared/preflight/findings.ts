@@ -2,7 +2,7 @@ import { skewMaxMs } from '../../../evnode/config/timing.ts'
 import { homeFiles } from '../../../evnode/home.ts'
 import type { LoadedRunbook } from '../../../runbook/load.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { blocks, type Found, warns, whereIdle } from '../finding.ts'
+import { blocks, type RawFinding, warns, whereIdle } from '../finding.ts'
 import { beforeDir } from '../host/files/before.ts'
 import { disableUnit, isUp, type UnitState } from '../host/systemd/systemd.ts'
 import { configPath, unitPath } from '../host/systemd/unit-files.ts'
@@ -13,8 +13,8 @@ const sums = (here: string, source: string) =>
   `sha256 ${here.slice(0, 12)}… there, ${source === '' ? 'none' : `${source.slice(0, 12)}…`} on the source`
 
 /** What can be wrong on any host, whatever its role. */
-export function hostFindings(spec: NodeSpec, survey: Survey, skewMs: number): Found[] {
-  const found: Found[] = []
+export function hostFindings(spec: NodeSpec, survey: Survey, skewMs: number): RawFinding[] {
+  const found: RawFinding[] = []
   for (const tool of survey.missingTools)
     found.push(
       blocks(
@@ -79,8 +79,8 @@ export function peerFindings(
   source: Survey,
   runbook: LoadedRunbook,
   isEvm = false,
-): Found[] {
-  const found: Found[] = []
+): RawFinding[] {
+  const found: RawFinding[] = []
   if (isUp(unit))
     found.push(
       whereIdle(
@@ -160,7 +160,7 @@ export function binaryFindings(
   { binarySha256 }: Survey,
   source: Survey,
   runbook: LoadedRunbook,
-): Found[] {
+): RawFinding[] {
   if (binarySha256 === '')
     return runbook.copy.binary
       ? []
@@ -186,9 +186,9 @@ export function binaryFindings(
 }
 
 /** Two hosts with one node key would have one peer id and could not talk to each other. */
-export function sharedNodeKeys(keys: Readonly<Record<string, string>>): Found[] {
+export function sharedNodeKeys(keys: Readonly<Record<string, string>>): RawFinding[] {
   const seen = new Map<string, string>()
-  const found: Found[] = []
+  const found: RawFinding[] = []
   for (const [name, key] of Object.entries(keys)) {
     const other = key === '' ? undefined : seen.get(key)
     if (other !== undefined)

@@ -1,6 +1,6 @@
-import { type Ground, readGround, surveyGround } from '../host/resources.ts'
+import { type HostResources, readResources, surveyResources } from '../host/resources.ts'
 import { readUnit, showUnit, type UnitState } from '../host/systemd/systemd.ts'
-import { must } from '../run-command.ts'
+import { runOk } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
 import { readSurvey, type Survey, surveyHost } from './survey.ts'
 
@@ -9,18 +9,18 @@ export interface SeenHost {
   readonly host: Host
   readonly survey: Survey
   readonly unit: UnitState
-  readonly ground: Ground
+  readonly resources: HostResources
 }
 
-/** Looks at files, unit, room and rights of a host at once. `user` is the service user, '' for root. */
-export async function lookAtHost(context: CommonContext, host: Host, user: string): Promise<SeenHost> {
+/** Inspects files, unit, room and rights of a host at once. `user` is the service user, '' for root. */
+export async function inspectHost(context: CommonContext, host: Host, user: string): Promise<SeenHost> {
   const { spec } = host
-  const [survey, unit, ground] = await Promise.all([
-    must(context, host, surveyHost(spec)),
-    must(context, host, showUnit(spec.unit)),
-    must(context, host, surveyGround(spec, user)),
+  const [survey, unit, resources] = await Promise.all([
+    runOk(context, host, surveyHost(spec)),
+    runOk(context, host, showUnit(spec.unit)),
+    runOk(context, host, surveyResources(spec, user)),
   ])
-  return { host, survey: readSurvey(survey), unit: readUnit(unit), ground: readGround(ground) }
+  return { host, survey: readSurvey(survey), unit: readUnit(unit), resources: readResources(resources) }
 }
 
 /**

@@ -1,47 +1,47 @@
 import type { Unit } from '../../../evnode/unit/unit.ts'
-import { type Finding, type Found, tried } from '../finding.ts'
+import { type Finding, type RawFinding, tried } from '../finding.ts'
 import { isUp } from '../host/systemd/systemd.ts'
-import { must } from '../run-command.ts'
+import { runOk } from '../run-command.ts'
 import type { StepContext } from '../step.ts'
 import { clientInUnit } from './clients/execution-findings.ts'
-import { lookAtDocker } from './docker-findings.ts'
+import { inspectDocker } from './docker-findings.ts'
 import { hostFindings, peerFindings, sharedNodeKeys } from './findings.ts'
-import { lookAtHost, type SeenHost, skewOf } from './inspect-host.ts'
-import { lookAtNeeds } from './need-findings.ts'
-import { groundFindings, sameHost } from './resource-findings.ts'
+import { inspectHost, type SeenHost, skewOf } from './inspect-host.ts'
+import { inspectNeeds } from './need-findings.ts'
+import { resourceFindings, sameHost } from './resource-findings.ts'
 import { nodeProcesses, starterFindings } from './starters/starter-findings.ts'
-import { lookForStarters, readStarters, type Starters } from './starters/starters.ts'
+import { findStarters, readStarters, type Starters } from './starters/starters.ts'
 
 /** A host with everything on it that could start a node. */
-export interface Seen extends SeenHost {
+export interface InspectedHost extends SeenHost {
   readonly starters: Starters
 }
 
 /** The hosts that could be read, and how long that took. */
 export interface SeenHosts {
-  readonly seen: readonly Seen[]
+  readonly seen: readonly InspectedHost[]
   readonly tookMs: number
 }
 
-/** Looks at all hosts at once; a host that cannot be read becomes a finding. */
-export async function lookAtHosts(context: StepContext, findings: Finding[]): Promise<SeenHosts> {
+/** Inspects all hosts at once; a host that cannot be read becomes a finding. */
+export async function inspectHosts(context: StepContext, findings: Finding[]): Promise<SeenHosts> {
   const beganMs = context.now()
-  const looks = await Promise.all(
+  const inspections = await Promise.all(
     context.nodes.map((host) =>
-      tried(findings, host, async (): Promise<Seen> => {
+      tried(findings, host, async (): Promise<InspectedHost> => {
         const [seen, starters] = await Promise.all([
-          lookAtHost(context, host, host.spec.user ?? ''),
-          must(context, host, lookForStarters(host.spec)),
+          inspectHost(context, host, host.spec.user ?? ''),
+          runOk(context, host, findStarters(host.spec)),
         ])
         return { ...seen, starters: readStarters(starters) }
       }),
     ),
   )
-  return { seen: looks.filter((one) => one !== null), tookMs: context.now() - beganMs }
+  return { seen: inspections.filter((one) => one !== null), tookMs: context.now() - beganMs }
 }
 
 /** Hosts on which a process runs the node outside its unit; what it does there is unknown. */
-export const besideUnits = (seen: readonly Seen[]): ReadonlySet<string> =>
+export const besideUnits = (seen: readonly InspectedHost[]): ReadonlySet<string> =>
   new Set(
     seen
       .filter(({ host, unit, starters }) => !isUp(unit) && nodeProcesses(host.spec, starters).length > 0)
@@ -57,7 +57,7 @@ export function seenFindings(
   { seen, tookMs }: SeenHosts,
   live: Unit | null,
   apart: ReadonlySet<string>,
-): Found[] {
+): RawFinding[] {
   const here = seen.find(({ host }) => host === source)
   const homes = runbook.nodes.map(({ home }) => home)
   const isEvm = live !== null && clientInUnit(live) !== null
@@ -66,10 +66,10 @@ export function seenFindings(
     ...seen
       .filter(({ host }) => !apart.has(host.spec.name))
       .flatMap((one) => {
-        const { survey, unit, ground, starters } = one
+        const { survey, unit, resources, starters } = one
         const { spec } = one.host
         return [
-          ...groundFindings(spec, ground, spec.user ?? '', one === here),
+          ...resourceFindings(spec, resources, spec.user ?? '', one === here),
           ...starterFindings(spec, starters, unit, homes),
           ...hostFindings(spec, survey, skewOf(one, here, tookMs)),
           ...(one === here || here === undefined
@@ -92,13 +92,13 @@ export function seenFindings(
 export async function unitFindings(
   context: StepContext,
   findings: Finding[],
-  seen: readonly Seen[],
+  seen: readonly InspectedHost[],
   live: Unit,
 ): Promise<Finding[]> {
   const found = await Promise.all(
     seen.flatMap(({ host }) => [
-      tried(findings, host, () => lookAtNeeds(context, host, live, host.spec.user ?? '')),
-      tried(findings, host, () => lookAtDocker(context, host, live)),
+      tried(findings, host, () => inspectNeeds(context, host, live, host.spec.user ?? '')),
+      tried(findings, host, () => inspectDocker(context, host, live)),
     ]),
   )
   return found.flatMap((one) => one ?? [])

@@ -5,8 +5,8 @@ import { blocks, tried } from '../finding.ts'
 import type { SourceFiles } from '../member/source-files.ts'
 import type { StepContext } from '../step.ts'
 import { executionFindings } from './clients/execution-findings.ts'
-import { lookAtEnvironment } from './environment-files.ts'
-import type { Seen } from './inspect-hosts.ts'
+import { inspectEnvironment } from './environment-files.ts'
+import type { InspectedHost } from './inspect-hosts.ts'
 import { chainFindings, readChain } from './live-chain.ts'
 import { commandFindings } from './need-findings.ts'
 import { sourceFindings } from './source-findings.ts'
@@ -17,11 +17,11 @@ export async function liveFindings(
   context: StepContext,
   files: SourceFiles,
   config: NodeConfig | null,
-  here: Seen | null,
+  here: InspectedHost | null,
 ) {
   const { source, runbook } = context
   const { spec } = source
-  const environment = await lookAtEnvironment(context, files.unit)
+  const environment = await inspectEnvironment(context, files.unit)
   const findings = [
     ...environment.findings,
     ...unitProblems(files.unit, environment.names).map((one) =>

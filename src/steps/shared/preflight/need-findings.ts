@@ -6,11 +6,11 @@ import { parseUnit, type Unit, unitList } from '../../../evnode/unit/unit.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { endsContainer } from '../container/contained.ts'
 import { blocks, type Finding, warns } from '../finding.ts'
-import { must } from '../run-command.ts'
+import { runOk } from '../run-command.ts'
 import type { Host, StepContext } from '../step.ts'
 
 /** Prints the index of each missing thing. */
-export const lookForNeeds = (needed: readonly UnitNeed[]) =>
+export const findNeeds = (needed: readonly UnitNeed[]) =>
   reads(
     'look for everything that the unit names',
     sh('find-missing-needs.sh', {}, ...needed.flatMap(({ kind, name }) => [kind, name])),
@@ -81,10 +81,10 @@ function cureOf(
 }
 
 /**
- * Checks that a host has everything that its future unit names; on the source, the live unit. What evha lays itself
+ * Checks that a host has everything that its future unit names; on the source, the live unit. What evha installs itself
  * counts as present.
  */
-export async function lookAtNeeds(
+export async function inspectNeeds(
   context: StepContext,
   host: Host,
   live: Unit,
@@ -95,10 +95,10 @@ export async function lookAtNeeds(
   const { home, binary } = spec
   const unit = spec.name === source.name ? live : parseUnit(raftUnit(live, { home, binary }).text)
   const { configDir, data } = homeFiles(home)
-  const laid = [home, configDir, data, spec.raftDir, user]
-  const needed = unitNeeds(unit).filter(({ name }) => spec.name === source.name || !laid.includes(name))
+  const installed = [home, configDir, data, spec.raftDir, user]
+  const needed = unitNeeds(unit).filter(({ name }) => spec.name === source.name || !installed.includes(name))
   if (needed.length === 0) return []
-  const missing = readMissing(needed, await must(context, host, lookForNeeds(needed)))
+  const missing = readMissing(needed, await runOk(context, host, findNeeds(needed)))
   return needFindings(spec, missing, source, user)
 }
 

@@ -2,7 +2,7 @@ import { alreadyTaken } from '../../../base/already-taken.ts'
 import { EvhaError } from '../../../base/errors.ts'
 import { readClaim, refuseClaimed } from '../host/fence/claim.ts'
 import { parseDecision, readDecisionFile } from '../host/fence/decision.ts'
-import { must } from '../run-command.ts'
+import { runOk } from '../run-command.ts'
 import { fact, type NodesContext, type StepContext } from '../step.ts'
 
 /**
@@ -11,8 +11,8 @@ import { fact, type NodesContext, type StepContext } from '../step.ts'
 export async function refuseOtherRun(context: NodesContext): Promise<string> {
   const { source, run } = context
   const [claimed, decided] = await Promise.all([
-    must(context, source, readClaim(source.spec)),
-    must(context, source, readDecisionFile(source.spec)),
+    runOk(context, source, readClaim(source.spec)),
+    runOk(context, source, readDecisionFile(source.spec)),
   ])
   const decision = parseDecision(decided)
   refuseClaimed(source, run, claimed, decision?.decision === 'committed' ? 'evha rollback' : 'evha abort')
@@ -25,7 +25,7 @@ export async function refuseOtherRun(context: NodesContext): Promise<string> {
  * Throws when the decision file has changed since check: another run has used these hosts meanwhile, so the facts are
  * old and the stores may be left over from its members.
  */
-export async function refuseOldLook(context: StepContext): Promise<void> {
+export async function refuseStaleInspection(context: StepContext): Promise<void> {
   const { source, run } = context
   const stands = await refuseOtherRun(context)
   const { decision: seen } = fact(context, 'check')

@@ -1,25 +1,30 @@
 import { hostPort } from '../../../runbook/address.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { blocks, type Finding, type Found, warns, whereIdle } from '../finding.ts'
-import type { Ground } from '../host/resources.ts'
+import { blocks, type Finding, type RawFinding, warns, whereIdle } from '../finding.ts'
+import type { HostResources } from '../host/resources.ts'
 
 /** Room for the journal of the run, staged files, old Raft directories, and a Raft directory with its snapshots. */
 const roomBytes = 64 * 1024 * 1024
 
 /** What is wrong with room, ports, clock and key files of one host. `user` is the service user, '' for root. */
-export function groundFindings(spec: NodeSpec, ground: Ground, user: string, isSource: boolean): Found[] {
+export function resourceFindings(
+  spec: NodeSpec,
+  resources: HostResources,
+  user: string,
+  isSource: boolean,
+): RawFinding[] {
   return [
-    ...roomFindings(spec, ground),
-    ...keyFindings(spec, ground, user, isSource),
-    ...portFindings(spec, ground, isSource),
-    ...unkeptClock(spec, ground),
+    ...roomFindings(spec, resources),
+    ...keyFindings(spec, resources, user, isSource),
+    ...portFindings(spec, resources, isSource),
+    ...unkeptClock(spec, resources),
   ]
 }
 
 /** Directories that cannot be written, or have no room. */
-export function roomFindings(spec: NodeSpec, ground: Ground): Found[] {
+export function roomFindings(spec: NodeSpec, resources: HostResources): RawFinding[] {
   return [
-    ...ground.readOnly.map((dir) =>
+    ...resources.readOnly.map((dir) =>
       blocks(
         spec.name,
         `${dir} cannot be written`,
@@ -28,8 +33,8 @@ export function roomFindings(spec: NodeSpec, ground: Ground): Found[] {
         `test -w ${dir} fails`,
       ),
     ),
-    ...Object.entries(ground.free)
-      .filter(([dir, bytes]) => bytes < roomBytes && !ground.readOnly.includes(dir))
+    ...Object.entries(resources.free)
+      .filter(([dir, bytes]) => bytes < roomBytes && !resources.readOnly.includes(dir))
       .map(([dir, bytes]) =>
         blocks(
           spec.name,
@@ -43,7 +48,7 @@ export function roomFindings(spec: NodeSpec, ground: Ground): Found[] {
 }
 
 /** A clock that nothing keeps in sync. */
-export function unkeptClock({ name }: NodeSpec, { ntp }: Ground): Found[] {
+export function unkeptClock({ name }: NodeSpec, { ntp }: HostResources): RawFinding[] {
   if (ntp === 'yes') return []
   return [
     warns(
@@ -59,16 +64,21 @@ export function unkeptClock({ name }: NodeSpec, { ntp }: Ground): Found[] {
 }
 
 /** Key and passphrase files that the service user cannot read, or others can. */
-export function keyFindings(spec: NodeSpec, ground: Ground, user: string, isSource: boolean): Found[] {
+export function keyFindings(
+  spec: NodeSpec,
+  resources: HostResources,
+  user: string,
+  isSource: boolean,
+): RawFinding[] {
   return [
-    ...openKeys(spec, ground, user),
-    ...passphraseWithoutUser(spec, ground, user),
-    ...ground.unreadable.map((file) => closedKey(spec, ground, user, file, isSource)),
+    ...openKeys(spec, resources, user),
+    ...passphraseWithoutUser(spec, resources, user),
+    ...resources.unreadable.map((file) => closedKey(spec, resources, user, file, isSource)),
   ]
 }
 
-function openKeys(spec: NodeSpec, ground: Ground, user: string): Found[] {
-  return Object.entries(ground.modes)
+function openKeys(spec: NodeSpec, resources: HostResources, user: string): RawFinding[] {
+  return Object.entries(resources.modes)
     .filter(([, mode]) => /[1-7]$|[1-7].$/.test(mode.slice(-2)))
     .map(([file, mode]) => ({
       ...warns(
@@ -76,18 +86,18 @@ function openKeys(spec: NodeSpec, ground: Ground, user: string): Found[] {
         `${file} has mode ${mode}`,
         'other users of the host can read or change the file, and sign for the chain',
         `chmod 600 ${file}`,
-        `stat -c %a ${file}: ${mode}, its owner is ${ground.owners[file]}`,
+        `stat -c %a ${file}: ${mode}, its owner is ${resources.owners[file]}`,
       ),
       // Only the owner keeps access after this; a node that is not the owner may read the file through its group.
-      ...(ground.owners[file] === (user === '' ? 'root' : user)
+      ...(resources.owners[file] === (user === '' ? 'root' : user)
         ? { fix: { commands: [['chmod', '600', file] as const], undo: `chmod ${mode} ${file}` } }
         : {}),
     }))
 }
 
-function passphraseWithoutUser(spec: NodeSpec, ground: Ground, user: string): Found[] {
+function passphraseWithoutUser(spec: NodeSpec, resources: HostResources, user: string): RawFinding[] {
   const file = spec.passphraseFile ?? ''
-  if (file === '' || ground.userThere || ground.modes[file] === undefined) return []
+  if (file === '' || resources.userThere || resources.modes[file] === undefined) return []
   const useradd = [
     'useradd',
     '--system',
@@ -109,14 +119,20 @@ function passphraseWithoutUser(spec: NodeSpec, ground: Ground, user: string): Fo
       ),
       fix: {
         commands: [useradd, ['chown', user, file]],
-        undo: `chown ${ground.owners[file]} ${file} && userdel ${user}`,
+        undo: `chown ${resources.owners[file]} ${file} && userdel ${user}`,
       },
     },
   ]
 }
 
-function closedKey(spec: NodeSpec, ground: Ground, user: string, file: string, isSource: boolean): Finding {
-  const [mode, owner] = [ground.modes[file], ground.owners[file]]
+function closedKey(
+  spec: NodeSpec,
+  resources: HostResources,
+  user: string,
+  file: string,
+  isSource: boolean,
+): Finding {
+  const [mode, owner] = [resources.modes[file], resources.owners[file]]
   return {
     ...blocks(
       spec.name,
@@ -141,8 +157,8 @@ function closedKey(spec: NodeSpec, ground: Ground, user: string, file: string, i
 }
 
 /** The source's P2P and RPC ports belong to the live node; a running peer is another finding. */
-export function portFindings(spec: NodeSpec, ground: Ground, isSource: boolean): Found[] {
-  return takenPorts(spec.name, ground, [
+export function portFindings(spec: NodeSpec, resources: HostResources, isSource: boolean): RawFinding[] {
+  return takenPorts(spec.name, resources, [
     ['Raft', spec.address, spec.raftPort],
     ...(isSource || spec.p2pPort === undefined ? [] : [['P2P', spec.address, spec.p2pPort] as const]),
     ...(isSource ? [] : [['RPC', spec.rpc.host, spec.rpc.port] as const]),
@@ -152,12 +168,12 @@ export function portFindings(spec: NodeSpec, ground: Ground, isSource: boolean):
 /** The wanted ports of a host on which something already listens. */
 export function takenPorts(
   name: string,
-  ground: Pick<Ground, 'listening'>,
+  resources: Pick<HostResources, 'listening'>,
   wanted: readonly (readonly [what: string, host: string, port: number])[],
-): Found[] {
+): RawFinding[] {
   return wanted
     .filter(([, host, port]) =>
-      ground.listening.some((socket) => socket === `*:${port}` || socket === hostPort(host, port)),
+      resources.listening.some((socket) => socket === `*:${port}` || socket === hostPort(host, port)),
     )
     .map(([what, host, port]) =>
       whereIdle(
@@ -175,12 +191,12 @@ export function takenPorts(
 
 /** Two names for one host are not two hosts: it would hold two votes and get its files twice. */
 export function sameHost(
-  hosts: readonly { readonly host: { readonly spec: NodeSpec }; readonly ground: Ground }[],
-): Found[] {
+  hosts: readonly { readonly host: { readonly spec: NodeSpec }; readonly resources: HostResources }[],
+): RawFinding[] {
   const seen = new Map<string, NodeSpec>()
-  return hosts.flatMap(({ host: { spec }, ground: { bootId } }) => {
+  return hosts.flatMap(({ host: { spec }, resources: { bootId } }) => {
     if (bootId === '') return []
-    const found: Found[] = []
+    const found: RawFinding[] = []
     for (const [what, path] of [
       ['home', spec.home],
       ['unit', `${spec.paths.units}/${spec.unit}`],

@@ -6,7 +6,7 @@ import { leftBehindWords } from '../host/files/left-behind.ts'
 import { lockDir } from '../host/files/tree.ts'
 import { configPath, genesisPath, nodeKeyPath, signerPath, unitPath } from '../host/systemd/unit-files.ts'
 
-/** The result of one look at a host. Empty text: the thing does not exist. */
+/** The result of one inspection of a host. Empty text: the thing does not exist. */
 export interface Survey {
   readonly missingTools: readonly string[]
   readonly gnuTar: boolean
@@ -42,7 +42,7 @@ export interface Survey {
 const tools =
   'tar cmp find grep ls xargs sort stat sha256sum flock setsid fallocate mktemp sync systemctl journalctl systemd-id128'
 
-/** One read-only look: prints `key value` lines. */
+/** One read-only inspection: prints `key value` lines. */
 export function surveyHost(spec: NodeSpec) {
   const [dropin, old] = leftBehindWords(spec)
   return reads(

@@ -1,12 +1,12 @@
 import type { LoadedRunbook } from '../../../runbook/load.ts'
-import { blocks, type Found } from '../finding.ts'
+import { blocks, type RawFinding } from '../finding.ts'
 
 /** A leader that hears from nobody for the length of its lease gives up the lead, so its lease must last longer than the way to them. */
 export function timingFindings(
   { raft: { timing } }: Pick<LoadedRunbook, 'raft'>,
   source: string,
   rttMaxMs: number | null,
-): Found[] {
+): RawFinding[] {
   if (timing === 'auto' || rttMaxMs === null || timing.leaseMs > rttMaxMs) return []
   return [
     blocks(

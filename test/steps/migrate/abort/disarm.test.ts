@@ -38,7 +38,7 @@ function onTheWayBack(
     now: () => 0,
     sleep: () => Promise.resolve(),
     tell: (text: string) => told.push(text),
-    hands: { killDetached: () => Promise.resolve() },
+    ops: { killDetached: () => Promise.resolve() },
   } as unknown as StepContext
   return { context, did, told, up }
 }

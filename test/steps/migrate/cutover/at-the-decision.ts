@@ -77,7 +77,7 @@ export function atTheDecision(
       return Promise.resolve()
     },
     now: () => nowMs,
-    hands: { statusOfDetached: () => Promise.resolve({ kind: guard }) },
+    ops: { statusOfDetached: () => Promise.resolve({ kind: guard }) },
   } as unknown as StepContext
   return {
     context,

@@ -20,7 +20,7 @@ function afterTheProof(said: string, equal: readonly string[]) {
     proveEqual: { equal },
     check: { user: '' },
   }
-  const context = { nodes, source: nodes[0], peers: nodes.slice(1), facts, onPaper: false, signal: undefined }
+  const context = { nodes, source: nodes[0], peers: nodes.slice(1), facts, dryRun: false, signal: undefined }
   return { asked, see: () => seeHeight(context as unknown as StepContext, nodes.slice(3)) }
 }
 

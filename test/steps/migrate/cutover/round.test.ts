@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { decide } from '../../../../src/steps/migrate/cutover/decide.ts'
 import { measureAll, measureOnce, roundMaxMs } from '../../../../src/steps/migrate/cutover/round.ts'
-import type { Started } from '../../../../src/steps/shared/facts.ts'
+import type { NodeStart } from '../../../../src/steps/shared/facts.ts'
 import { atTheDecision, type Shown, started, warm } from './at-the-decision.ts'
 
 test('each host is asked once', async () => {
@@ -80,7 +80,11 @@ test('while the warm nodes start, the round leaves only them to the step that st
 
 test('a warm node that is already up is checked with the others', async () => {
   const { 'node-2': one } = started
-  const half = { warm, started: { 'node-2': one as Started }, isComing: (name: string) => name === 'node-3' }
+  const half = {
+    warm,
+    started: { 'node-2': one as NodeStart },
+    isComing: (name: string) => name === 'node-3',
+  }
   const gone = { 'node-2': { active: 'failed' }, 'node-3': { active: 'activating' } }
   await expect(
     measureOnce(atTheDecision({ 'node-3': { active: 'activating' } }).context, half),

@@ -8,7 +8,7 @@ const peer: Host = { spec: nodeIn('/d'), remote: recording('node-2') }
 
 function firstLookAfter(trialMs: number): number | undefined {
   const facts = { check: {}, smoke: { startMs: { [peer.spec.name]: trialMs } } }
-  return startingOf({ facts } as unknown as StepContext, peer).firstLookMs
+  return startingOf({ facts } as unknown as StepContext, peer).firstPollMs
 }
 
 test('evha looks at a starting member after a part of the time of its trial', () => {

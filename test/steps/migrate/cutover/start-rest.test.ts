@@ -40,7 +40,7 @@ function context(lost: readonly string[]): { context: StepContext; asked: string
       signal: new AbortController().signal,
       now: () => 0,
       tell: () => undefined,
-      hands: { endOfDetached: killCommand },
+      ops: { endOfDetached: killCommand },
     } as unknown as StepContext,
   }
 }

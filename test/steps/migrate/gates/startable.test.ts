@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { refuseUnstartable, refuseWithoutQuorum } from '../../../../src/steps/migrate/gates/startable.ts'
-import { readGround } from '../../../../src/steps/shared/host/resources.ts'
+import { readResources } from '../../../../src/steps/shared/host/resources.ts'
 import type { StepContext } from '../../../../src/steps/shared/step.ts'
 import { nodeIn } from '../../shared/host/locally.ts'
 
@@ -18,7 +18,7 @@ function hostsWith(...said: string[]) {
   const specs = said.map((_, k) => ({ ...nodeIn('/d'), name: `node-${k + 1}`, address: '127.0.0.11' }))
   const [source, ...peers] = specs.map((spec) => ({ spec }))
   const context = { source, peers } as unknown as StepContext
-  const looks = specs.map(({ name }, k) => [name, { ground: readGround(said[k] ?? '') }] as const)
+  const looks = specs.map(({ name }, k) => [name, { resources: readResources(said[k] ?? '') }] as const)
   return { context, seen: Object.fromEntries(looks) }
 }
 

@@ -3,8 +3,8 @@ import { expect, test } from 'vitest'
 import type { NodeRpc } from '../../../../src/evnode/rpc/rpc.ts'
 import {
   type Expected,
-  lookAtCluster,
-  untilTogether,
+  inspectCluster,
+  waitUntilConverged,
 } from '../../../../src/steps/shared/cluster/converged.ts'
 import type { CommonContext, Host } from '../../../../src/steps/shared/step.ts'
 import { recording } from '../../../remote/recording.ts'
@@ -37,7 +37,7 @@ function clusterOf(...members: readonly Member[]) {
   })
   const context: CommonContext = {
     run: '',
-    onPaper: false,
+    dryRun: false,
     signal: new AbortController().signal,
     now: () => nowMs,
     sleep: async (ms) => {
@@ -67,7 +67,7 @@ function clusterOf(...members: readonly Member[]) {
 
 const look = (...members: readonly Member[]) => {
   const { context, hosts } = clusterOf(...members)
-  return lookAtCluster(context, hosts, expected)
+  return inspectCluster(context, hosts, expected)
 }
 
 test('all members serve the earlier chain, and it continues', async () => {
@@ -100,13 +100,13 @@ test('a member with another chain is a contradiction, even as the leader', async
 test('a missing member is awaited, and named in the end', async () => {
   const bootstrapAgain = () => Promise.resolve()
   const whole = clusterOf({ height: 103 }, { height: 103, leads: true }, { height: 102 })
-  expect(await untilTogether(whole.context, whole.hosts, { ...expected, bootstrapAgain })).toEqual({})
+  expect(await waitUntilConverged(whole.context, whole.hosts, { ...expected, bootstrapAgain })).toEqual({})
   const { context, hosts } = clusterOf(
     { height: 103 },
     { height: 103, leads: true },
     { height: 0, active: 'failed' },
   )
-  expect(await untilTogether(context, hosts, { ...expected, bootstrapAgain })).toMatchObject({
+  expect(await waitUntilConverged(context, hosts, { ...expected, bootstrapAgain })).toMatchObject({
     'node-3': expect.stringMatching(/^ev-node.service is failed; restarted 2 times/),
   })
 })

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import type { Command } from '../../../../src/base/command.ts'
 import type { NodeRpc } from '../../../../src/evnode/rpc/rpc.ts'
 import { Healer } from '../../../../src/steps/shared/cluster/heal.ts'
-import { lookAtMembers } from '../../../../src/steps/shared/cluster/members.ts'
+import { probeMembers } from '../../../../src/steps/shared/cluster/members.ts'
 import type { CommonContext, Host } from '../../../../src/steps/shared/step.ts'
 import { recording } from '../../../remote/recording.ts'
 import { unreachable } from '../../../unreachable.ts'
@@ -65,7 +65,7 @@ class Cluster {
   context(): CommonContext {
     return {
       run: 'run',
-      onPaper: false,
+      dryRun: false,
       signal: new AbortController().signal,
       now: () => this.nowMs,
       sleep: () => Promise.resolve(),
@@ -93,7 +93,7 @@ class Cluster {
       this.nowMs += 1_000
       for (const [name, member] of this.members)
         if (rise(name) && member.active === 'active' && member.above !== null) member.above += 1
-      await healer.round(await lookAtMembers(context, hosts))
+      await healer.round(await probeMembers(context, hosts))
     }
   }
 }

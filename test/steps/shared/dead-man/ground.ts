@@ -25,7 +25,7 @@ import {
   unitPath,
 } from '../../../../src/steps/shared/host/systemd/unit-files.ts'
 import { guardArgv, storeIsFree } from '../../../../src/steps/shared/host/transfer/store.ts'
-import type { Hands } from '../../../../src/steps/shared/remote-ops.ts'
+import type { RemoteOps } from '../../../../src/steps/shared/remote-ops.ts'
 import type { Host, StepContext } from '../../../../src/steps/shared/step.ts'
 import { locally, nodeIn, scratch } from '../host/locally.ts'
 
@@ -106,7 +106,7 @@ export class Ground {
   }
 
   context(source: boolean): StepContext {
-    const hands = { endOfDetached: killCommand, shellText: quoteAll } as Partial<Hands>
+    const ops = { endOfDetached: killCommand, shellText: quoteAll } as Partial<RemoteOps>
     const check = {
       sourceConfigSha256: digestOf(this.#config),
       sourceUnitFile: this.#unit,
@@ -115,7 +115,7 @@ export class Ground {
     }
     return {
       ...key,
-      hands,
+      ops,
       facts: { check, smoke: { stamp } },
       source: source ? this.host : null,
     } as unknown as StepContext

@@ -7,7 +7,7 @@ import {
   armDeadMan,
   disarmDeadMan,
   endDeadMan,
-  putDeadManOff,
+  extendDeadline,
   readArmed,
 } from '../../../../src/steps/shared/dead-man/commands.ts'
 import { deadManFiles } from '../../../../src/steps/shared/dead-man/place.ts'
@@ -38,7 +38,7 @@ test.each(shells)(
 test.each(shells)('%s: while it is put off, it does nothing', async (shell) => {
   const ground = new Ground()
   ground.arm('source', 1)
-  expect(ground.run(putDeadManOff(ground.spec, key, 600)).stdout).toBe('ok\n')
+  expect(ground.run(extendDeadline(ground.spec, key, 600)).stdout).toBe('ok\n')
   expect((await ground.watch(shell, '', 2_500)).code).toBeNull()
   expect(ground.key).toBe('aside')
   expect(ground.file('decision')).toBe(`open ${key.run} 1 1\n`)
@@ -53,9 +53,9 @@ test('only its own key delays it, and nothing does after it has acted', async ()
     { ...key, epoch: 2 },
     { ...key, run: 'demo-x' },
   ])
-    expect(ground.run(putDeadManOff(ground.spec, other, 60)).stdout).toBe('gone\n')
+    expect(ground.run(extendDeadline(ground.spec, other, 60)).stdout).toBe('gone\n')
   expect((await ground.watch()).code).toBe(0)
-  expect(ground.run(putDeadManOff(ground.spec, key, 60)).stdout).toBe('gone\n')
+  expect(ground.run(extendDeadline(ground.spec, key, 60)).stdout).toBe('gone\n')
 })
 
 test('it leaves a decision of another attempt alone', async () => {

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import {
   clientStart,
   clientStartedMs,
-  lookForClients,
+  findClients,
   startFindings,
 } from '../../../../src/steps/shared/evm/client-start.ts'
 import { locally } from '../host/locally.ts'
@@ -27,7 +27,7 @@ test('reports for each client whether a crash loses its newest blocks, and reads
   client('--authrpc.port', '61001', back, ...memory('0'), '--p2p-secret-key-hex', 'c0ffee')
   client('--authrpc.port=61002', ...memory('2'))
   client('--authrpc.port', '61003')
-  const { stdout, stderr } = locally(lookForClients())
+  const { stdout, stderr } = locally(findClients())
   expect(stderr).toBe('')
   expect(stdout).not.toContain('c0ffee')
   expect([61001, 61002, 61003, 61004].map((port) => clientStart(stdout, at(port)))).toEqual([
@@ -41,7 +41,7 @@ test('reports for each client whether a crash loses its newest blocks, and reads
 test("a client's start is that of its process", () => {
   const beforeMs = Date.now()
   client('--authrpc.port', '61005')
-  const { stdout } = locally(lookForClients())
+  const { stdout } = locally(findClients())
   // A start is counted in hundredths of a second.
   expect(clientStartedMs(stdout, at(61005))).toBeGreaterThan(beforeMs - 100)
   expect(clientStartedMs(stdout, at(61005))).toBeLessThan(Date.now() + 10_000)

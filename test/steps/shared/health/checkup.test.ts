@@ -3,7 +3,7 @@ import { readConfig } from '../../../../src/evnode/config/config.ts'
 import type { MeasuredLink } from '../../../../src/evnode/config/timing.ts'
 import type { Finding } from '../../../../src/steps/shared/finding.ts'
 import { clusterFindings, everyNode } from '../../../../src/steps/shared/health/cluster-findings.ts'
-import type { MemberLook } from '../../../../src/steps/shared/health/inspect.ts'
+import type { MemberInspection } from '../../../../src/steps/shared/health/inspect.ts'
 import { memberFindings } from '../../../../src/steps/shared/health/member-findings.ts'
 import { readUpkeep } from '../../../../src/steps/shared/health/upkeep.ts'
 
@@ -21,16 +21,16 @@ function member(
     listening = ['127.0.0.1:7331'],
     sha256 = 'a',
   }: Partial<Record<'raft' | 'shown' | 'sha256', string>> & { listening?: readonly string[] } = {},
-): MemberLook {
+): MemberInspection {
   const i = names.indexOf(name)
   return {
-    host: { spec: { name, unit: 'ev-node.service', home: '/home' } } as MemberLook['host'],
+    host: { spec: { name, unit: 'ev-node.service', home: '/home' } } as MemberInspection['host'],
     config: readConfig(
       `raft:\n  node_id: ${name}\n  raft_addr: 10.0.0.${i + 1}:5001\n  peers: "${voters.filter((one) => !one.startsWith(name)).join(',')}"\n  trailing_logs: 18000\n${raft}`,
     ),
     user: '',
     binary: { sha256, version: '1', knownFlags: null },
-    ground: {
+    resources: {
       readOnly: [],
       free: {},
       userThere: true,
@@ -48,7 +48,7 @@ function member(
   }
 }
 
-const all = (one: MemberLook): readonly MemberLook[] =>
+const all = (one: MemberInspection): readonly MemberInspection[] =>
   names.map((name) => (one.host.spec.name === name ? one : member(name)))
 const between = (rttMs: (from: string, to: string) => number): readonly MeasuredLink[] =>
   names.flatMap((from) =>

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
-import { parts, readUnitLook, showUnitAndLog } from '../../../../src/steps/shared/host/inspect.ts'
+import { parts, readUnitInspection, showUnitAndLog } from '../../../../src/steps/shared/host/inspect.ts'
 import { listenerText } from '../../../../src/steps/shared/host/sockets.ts'
 import { locally, scratch } from './locally.ts'
 
@@ -14,7 +14,7 @@ const goneMeanwhile = 2 ** 30
 /** A look at a unit whose log gets the awaited line at the third look; `active` is its state in systemd. */
 function lookedAt(
   active: string,
-  looksMax: number,
+  pollsMax: number,
   { pid = process.pid, later = 'abc', listener = '', says = begun } = {},
 ) {
   const dir = scratch()
@@ -28,10 +28,10 @@ function lookedAt(
     'journalctl',
     `echo "$*" >> ${dir}/looks\necho first line\n[ "$(wc -l < ${dir}/looks)" -lt 3 ] || echo '${says}'`,
   )
-  const command = showUnitAndLog('a.service', { text: begun, listener, looksMax })
+  const command = showUnitAndLog('a.service', { text: begun, listener, pollsMax })
   const ended = locally({ ...command, argv: ['env', `PATH=${dir}:${process.env['PATH']}`, ...command.argv] })
   expect(ended.code, ended.stderr).toBe(0)
-  const { unit, listens } = readUnitLook(ended.stdout)
+  const { unit, listens } = readUnitInspection(ended.stdout)
   const log = parts(ended.stdout)[2]
   const looks = readFileSync(`${dir}/looks`, 'utf8').trim().split('\n')
   return { unit, listens, log, looks }

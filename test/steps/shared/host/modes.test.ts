@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { chmodSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import type { Command } from '../../../../src/base/command.ts'
-import { layCopy } from '../../../../src/journal/copies/commands.ts'
+import { installCopy } from '../../../../src/journal/copies/commands.ts'
 import { leaseDir, takeLease } from '../../../../src/journal/lease/commands.ts'
 import type { NodeSpec } from '../../../../src/runbook/node-spec.ts'
 import { claim } from '../../../../src/steps/shared/host/fence/claim.ts'
@@ -22,7 +22,7 @@ const key = { run, attempt: 1, epoch: 1 }
 function layAll(spec: NodeSpec, dir: string): Command[] {
   return [
     takeLease(leaseDir(spec.paths), holder, null, 15),
-    layCopy(`${spec.paths.evha}/runs/${run}`, ['{}'], 'version: 1\n'),
+    installCopy(`${spec.paths.evha}/runs/${run}`, ['{}'], 'version: 1\n'),
     claim(spec, run, 'ann@laptop'),
     makeDirs('0750', '', [`${dir}/srv/chain/home`]),
     givePermit(spec, 'raft', 'durable'),

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import type { Command } from '../../../../src/base/command.ts'
 import { parseUnit } from '../../../../src/evnode/unit/unit.ts'
-import { lookAtEnvironment } from '../../../../src/steps/shared/preflight/environment-files.ts'
+import { inspectEnvironment } from '../../../../src/steps/shared/preflight/environment-files.ts'
 import type { Host, StepContext } from '../../../../src/steps/shared/step.ts'
 import { recording } from '../../../remote/recording.ts'
 import { locally, nodeIn, scratch } from '../host/locally.ts'
@@ -40,7 +40,7 @@ test('names are read, values stay on the host; a file that the source lacks bloc
     'EnvironmentFile=/env/gone',
     'EnvironmentFile=-/env/nowhere',
   )
-  const { names, findings } = await lookAtEnvironment(context, unit)
+  const { names, findings } = await inspectEnvironment(context, unit)
   expect(names).toEqual(['A', 'B', 'DB_PATH', 'C'])
   expect(findings.map(({ level, host, what }) => `${host} ${level}: ${what}`)).toEqual([
     'node-1 blocks: /env/gone is not there',
@@ -50,8 +50,8 @@ test('names are read, values stay on the host; a file that the source lacks bloc
 
 test('a pattern blocks; a unit without environment files asks no host', async () => {
   const context = contextIn(scratch())
-  const pattern = await lookAtEnvironment(context, unitWith('EnvironmentFile=/env/*.conf'))
+  const pattern = await inspectEnvironment(context, unitWith('EnvironmentFile=/env/*.conf'))
   expect(pattern.findings).toMatchObject([{ level: 'blocks', host: 'node-1' }])
   const none = { names: [], findings: [] }
-  expect(await lookAtEnvironment({} as StepContext, unitWith('ExecStart=/x'))).toEqual(none)
+  expect(await inspectEnvironment({} as StepContext, unitWith('ExecStart=/x'))).toEqual(none)
 })

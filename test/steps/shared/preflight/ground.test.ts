@@ -4,15 +4,15 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import type { NodeSpec } from '../../../../src/runbook/node-spec.ts'
 import {
-  type Ground,
-  groundDirs,
-  readGround,
-  surveyGround,
+  type HostResources,
+  readResources,
+  resourceDirs,
+  surveyResources,
 } from '../../../../src/steps/shared/host/resources.ts'
-import { groundFindings, sameHost } from '../../../../src/steps/shared/preflight/resource-findings.ts'
+import { resourceFindings, sameHost } from '../../../../src/steps/shared/preflight/resource-findings.ts'
 import { locally, nodeIn, scratch } from '../host/locally.ts'
 
-const healthy: Ground = {
+const healthy: HostResources = {
   readOnly: [],
   free: { '/var/lib/ev-node': 1e10 },
   userThere: true,
@@ -38,19 +38,19 @@ test('looks at a host with a real shell', async () => {
   await new Promise((resolve) => server.once('listening', resolve))
   const address = server.address()
   const port = typeof address === 'object' ? address?.port : undefined
-  const looked = locally(surveyGround(spec, ''))
+  const looked = locally(surveyResources(spec, ''))
   server.close()
   expect(looked.stderr).toBe('')
-  const ground = readGround(looked.stdout)
-  expect(Object.keys(ground.free)).toEqual([...groundDirs(spec)])
-  expect(Math.min(...Object.values(ground.free))).toBeGreaterThan(0)
-  expect(ground.modes).toEqual({
+  const resources = readResources(looked.stdout)
+  expect(Object.keys(resources.free)).toEqual([...resourceDirs(spec)])
+  expect(Math.min(...Object.values(resources.free))).toBeGreaterThan(0)
+  expect(resources.modes).toEqual({
     [join(dir, 'pass')]: '644',
     [join(dir, 'home', 'config', 'signer.json')]: '600',
   })
-  expect(ground).toMatchObject({ readOnly: [], userThere: true, unreadable: [] })
-  expect(ground.listening).toContain(`127.0.0.1:${port}`)
-  expect(ground.bootId).toMatch(/^[0-9a-f]{32}$/)
+  expect(resources).toMatchObject({ readOnly: [], userThere: true, unreadable: [] })
+  expect(resources.listening).toContain(`127.0.0.1:${port}`)
+  expect(resources.bootId).toMatch(/^[0-9a-f]{32}$/)
 })
 
 test('a timedatectl that waits for a missing bus delays nobody, and gives no finding', () => {
@@ -61,14 +61,14 @@ test('a timedatectl that waits for a missing bus delays nobody, and gives no fin
     process.env['PATH'] = path
   })
   process.env['PATH'] = `${bin}:${path}`
-  const looked = locally(surveyGround(nodeIn(scratch()), ''))
+  const looked = locally(surveyResources(nodeIn(scratch()), ''))
   expect(looked.code).toBe(0)
-  expect(readGround(looked.stdout)).toMatchObject({ ntp: '', userThere: true })
+  expect(readResources(looked.stdout)).toMatchObject({ ntp: '', userThere: true })
 })
 
 test('a missing user has its own finding', () => {
-  const looked = locally(surveyGround(nodeIn(scratch()), 'nobody-of-this-name'))
-  expect(readGround(looked.stdout).userThere).toBe(false)
+  const looked = locally(surveyResources(nodeIn(scratch()), 'nobody-of-this-name'))
+  expect(readResources(looked.stdout).userThere).toBe(false)
 })
 
 test("reads sockets in the kernel's form", () => {
@@ -79,7 +79,7 @@ test("reads sockets in the kernel's form", () => {
     'listen 0000000000000000FFFF00000100007F:0050',
     'listen B80D0120000000000000000001000000:1389',
   ].join('\n')
-  expect(readGround(text).listening).toEqual([
+  expect(readResources(text).listening).toEqual([
     '127.0.0.1:7331',
     '*:22',
     '*:7676',
@@ -89,10 +89,10 @@ test("reads sockets in the kernel's form", () => {
 })
 
 test('a healthy host has no finding', () => {
-  expect(groundFindings(nodeIn('/d'), healthy, 'ev-node', false)).toEqual([])
+  expect(resourceFindings(nodeIn('/d'), healthy, 'ev-node', false)).toEqual([])
 })
 
-test.each<[string, Partial<Ground>, RegExp]>([
+test.each<[string, Partial<HostResources>, RegExp]>([
   ['a read-only file system', { readOnly: ['/var'] }, /^blocks: \/var cannot be written/],
   ['a full disk', { free: { '/d/evha': 1_000 } }, /^blocks: only 1000 bytes are free at \/d\/evha/],
   [
@@ -111,26 +111,26 @@ test.each<[string, Partial<Ground>, RegExp]>([
   ['no time server', { ntp: 'no' }, /^warns: NTP does not keep its clock/],
   ['nobody who tells of one', { ntp: '' }, /^warns: it is unknown whether NTP keeps its clock/],
 ])('%s is found, with a cure', (_name, change, what) => {
-  const found = groundFindings(nodeIn('/d'), { ...healthy, ...change }, 'ev-node', false)
+  const found = resourceFindings(nodeIn('/d'), { ...healthy, ...change }, 'ev-node', false)
   expect(whats(found)).toEqual([expect.stringMatching(what)])
   expect(found[0]?.cure).not.toBe('')
 })
 
 test('a passphrase cannot belong to a user that does not exist', () => {
   const spec = { ...nodeIn('/d'), passphraseFile: '/p' }
-  const ground = { ...healthy, userThere: false, modes: { '/p': '600' } }
-  expect(whats(groundFindings(spec, ground, 'ev-node', false))).toEqual([
+  const resources = { ...healthy, userThere: false, modes: { '/p': '600' } }
+  expect(whats(resourceFindings(spec, resources, 'ev-node', false))).toEqual([
     'blocks: the user ev-node does not exist, so it cannot own /p',
   ])
 })
 
 test("the live node's own RPC port does not count as busy", () => {
-  const ground = { ...healthy, listening: ['127.0.0.1:7331'] }
-  expect(groundFindings(nodeIn('/d'), ground, '', true)).toEqual([])
+  const resources = { ...healthy, listening: ['127.0.0.1:7331'] }
+  expect(resourceFindings(nodeIn('/d'), resources, '', true)).toEqual([])
 })
 
 test('one host with two names is found by its boot id, unless each node has its own files', () => {
-  const seen = (spec: NodeSpec, ground = healthy) => ({ host: { spec }, ground })
+  const seen = (spec: NodeSpec, resources = healthy) => ({ host: { spec }, resources })
   const [one, two] = [nodeIn('/d'), { ...nodeIn('/d'), name: 'node-2' }]
   expect(whats(sameHost([seen(one), seen(two)]))).toEqual([
     expect.stringMatching(/^blocks: it is the same host as node-1, with the same home/),
@@ -144,7 +144,7 @@ test('evha only cures what can be undone and what disturbs no present reader of 
   const spec = { ...nodeIn(scratch()), passphraseFile: '/etc/ev-node/passphrase' }
   const open = { ...healthy, modes: { '/etc/ev-node/passphrase': '640' } }
   const owned = (owner: string) => ({ ...open, owners: { '/etc/ev-node/passphrase': owner } })
-  expect(groundFindings(spec, owned('ev-node'), 'ev-node', true)).toMatchObject([
+  expect(resourceFindings(spec, owned('ev-node'), 'ev-node', true)).toMatchObject([
     {
       level: 'warns',
       fix: {
@@ -154,13 +154,13 @@ test('evha only cures what can be undone and what disturbs no present reader of 
     },
   ])
   // The node reads it through its group, and chmod 600 would prevent that.
-  expect(groundFindings(spec, owned('root'), 'ev-node', true)[0]?.fix).toBeUndefined()
+  expect(resourceFindings(spec, owned('root'), 'ev-node', true)[0]?.fix).toBeUndefined()
 
   const closed = { ...healthy, unreadable: ['/etc/ev-node/passphrase'] }
-  expect(groundFindings(spec, closed, 'ev-node', false)[0]?.fix?.undo).toBe(
+  expect(resourceFindings(spec, closed, 'ev-node', false)[0]?.fix?.undo).toBe(
     'chown root /etc/ev-node/passphrase && chmod 600 /etc/ev-node/passphrase',
   )
-  expect(groundFindings(spec, closed, 'ev-node', true)[0]?.fix).toBeUndefined()
+  expect(resourceFindings(spec, closed, 'ev-node', true)[0]?.fix).toBeUndefined()
 })
 
 test('a place without an answer from df counts as one without room', () => {
@@ -171,6 +171,6 @@ test('a place without an answer from df counts as one without room', () => {
     process.env['PATH'] = path
   })
   process.env['PATH'] = `${bin}:${path}`
-  const { free } = readGround(locally(surveyGround(nodeIn(scratch()), '')).stdout)
+  const { free } = readResources(locally(surveyResources(nodeIn(scratch()), '')).stdout)
   expect(Object.values(free)).toEqual([8e9, 0, 0, 0])
 })

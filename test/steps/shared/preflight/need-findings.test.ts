@@ -3,7 +3,7 @@ import { unitNeeds } from '../../../../src/evnode/unit/needs.ts'
 import { parseUnit } from '../../../../src/evnode/unit/unit.ts'
 import {
   commandFindings,
-  lookForNeeds,
+  findNeeds,
   needFindings,
   readMissing,
 } from '../../../../src/steps/shared/preflight/need-findings.ts'
@@ -32,7 +32,7 @@ ExecStartPre=/bin/sh -c :
 ExecStartPost=${dir}/no-program
 `),
   )
-  const looked = locally(lookForNeeds(needed))
+  const looked = locally(findNeeds(needed))
   expect(looked.code, looked.stderr).toBe(0)
   expect(readMissing(needed, looked.stdout).map(({ name }) => name)).toEqual([
     'no-such-group',

@@ -5,7 +5,7 @@ import { copyPass } from '../../copy/store-pass.ts'
 import type { CopiedClients } from '../../facts.ts'
 import { clientIsDriven } from '../../host/files/beside.ts'
 import { unpackStore } from '../../host/transfer/store.ts'
-import { ask, must, onEach, stuck, until, whyIn } from '../../run-command.ts'
+import { onEach, runCommand, runOk, stuck, until, whyIn } from '../../run-command.ts'
 import type { Host, StepContext } from '../../step.ts'
 import { tooFarBehind } from '../client-behind.ts'
 import { clientHeadOf } from '../client-head.ts'
@@ -20,13 +20,13 @@ import {
   settle,
 } from './commands.ts'
 import { type CopyPeer, copyPeers, growingTree, madePath, restingTree, workIn } from './place.ts'
-import { lookAtRest, type Rest, whyNotCopied } from './rest.ts'
+import { type DirectoryState, inspectRest, whyNotCopied } from './rest.ts'
 
 /** The first pass moves everything and the second finds nothing left; the others make up for a broken connection. */
 const passesMax = 4
 /** A client opens a large database in well below that. */
 const upTimeoutMs = 10 * 60_000
-const lookEveryMs = 500
+const pollEveryMs = 500
 /** For one question to a client on its own host. */
 const timeoutMs = 3_000
 
@@ -64,7 +64,7 @@ export const clientCopy = {
   /** Removes copies that are not in place. A client that works on its copy keeps it. */
   undo: async (context: StepContext): Promise<void> => {
     await onEachOf(copyPeers(context), async ({ peer, client }) => {
-      const said = await must(context, peer, endCopy(peer.spec, client))
+      const said = await runOk(context, peer, endCopy(peer.spec, client))
       const before = /^before (.+)$/m.exec(said)?.[1]
       if (before === undefined) return
       const { name } = peer.spec
@@ -95,7 +95,7 @@ function onEachOf<T>(
 async function stateOf(context: StepContext, peer: Host): Promise<CopyState> {
   const one = copyPeers(context).find((it) => it.peer === peer)
   if (one === undefined) return 'made'
-  const said = await must(context, peer, readCopyState(one.client, madePath(context, peer.spec, one.client)))
+  const said = await runOk(context, peer, readCopyState(one.client, madePath(context, peer.spec, one.client)))
   return said === 'swapping' || said === 'swapped' || said === 'made' ? said : 'none'
 }
 
@@ -121,7 +121,7 @@ async function copyTo(context: StepContext, peers: readonly CopyPeer[]): Promise
   const clients = new Map(peers.map(({ peer, client }) => [peer, client]))
   const owners = await onEach(hostsOf(peers), async (peer) => {
     const client = clients.get(peer)
-    return client === undefined ? '' : must(context, peer, makeRoom(client))
+    return client === undefined ? '' : runOk(context, peer, makeRoom(client))
   })
   const options: StoreOptions = {
     source: 'resting',
@@ -136,7 +136,7 @@ async function copyTo(context: StepContext, peers: readonly CopyPeer[]): Promise
     },
   }
   // A plan does not read terabytes to count the files.
-  if (context.onPaper) return printed(context, peers, options)
+  if (context.dryRun) return printed(context, peers, options)
   const bytes = await passes(
     { ...context, nodes: [context.source, ...hostsOf(peers)], peers: hostsOf(peers) },
     options,
@@ -153,7 +153,7 @@ async function printed(
 ): Promise<number> {
   const timeoutMs = passTimeoutMs(context, options)
   await onEachOf(peers, ({ peer, client }) =>
-    must(context, peer, unpackStore(growingTree(client), { owner: '', timeoutMs })),
+    runOk(context, peer, unpackStore(growingTree(client), { owner: '', timeoutMs })),
   )
   return 0
 }
@@ -178,8 +178,8 @@ async function passes(context: StepContext, options: StoreOptions): Promise<numb
   throw torn(context, `after ${passesMax} passes the copies of ${fromOf(context)} still differ from it`)
 }
 
-async function restNow(context: StepContext): Promise<Rest> {
-  const rest = await lookAtRest(context, context.source, fromOf(context))
+async function restNow(context: StepContext): Promise<DirectoryState> {
+  const rest = await inspectRest(context, context.source, fromOf(context))
   const why = whyNotCopied(fromOf(context), rest)
   if (why !== '') throw torn(context, why)
   return rest
@@ -193,7 +193,7 @@ const torn = ({ source }: StepContext, why: string) =>
 
 async function swap(context: StepContext, { peer, client }: CopyPeer): Promise<void> {
   const { name } = peer.spec
-  const asked = await ask(context, peer, putInPlace(peer.spec, client))
+  const asked = await runCommand(context, peer, putInPlace(peer.spec, client))
   if (asked.exitCode === 0) return
   const said = whyIn(asked.stderr)
   if (asked.exitCode === clientIsDriven)
@@ -213,7 +213,7 @@ async function swap(context: StepContext, { peer, client }: CopyPeer): Promise<v
 async function standsOnIt(context: StepContext, one: CopyPeer): Promise<number> {
   const { peer, client } = one
   const { name } = peer.spec
-  const waits = { timeoutMs: upTimeoutMs, everyMs: lookEveryMs, onPaper: 0 }
+  const waits = { timeoutMs: upTimeoutMs, everyMs: pollEveryMs, dryRun: 0 }
   const head = await until(context, waits, () => clientHeadOf(context, peer))
   const where = `its old data is in ${workIn(client).before} on ${name}`
   if (head === null)
@@ -221,7 +221,7 @@ async function standsOnIt(context: StepContext, one: CopyPeer): Promise<number> 
       `${name}: its execution client does not answer on its copied data`,
       `read its log on ${name}: journalctl -u ${client.unit}; ${where}; then \`evha resume\``,
     )
-  if (!context.onPaper) {
+  if (!context.dryRun) {
     const [own, other] = await Promise.all([
       hashOf(context, peer, head),
       hashOf(context, context.source, head),
@@ -238,7 +238,7 @@ async function standsOnIt(context: StepContext, one: CopyPeer): Promise<number> 
 }
 
 const settled = (context: StepContext, { peer, client }: CopyPeer) =>
-  must(context, peer, settle(client, madePath(context, peer.spec, client)))
+  runOk(context, peer, settle(client, madePath(context, peer.spec, client)))
 
 async function hashOf(context: StepContext, host: Host, number: number): Promise<string | null> {
   const client = clientOf(context, host)

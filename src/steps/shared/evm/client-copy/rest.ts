@@ -1,10 +1,10 @@
 import { reads, script } from '../../../../base/command.ts'
 import { labelledLines } from '../../host/labelled-lines.ts'
-import { must } from '../../run-command.ts'
+import { runOk } from '../../run-command.ts'
 import type { CommonContext, Host } from '../../step.ts'
 
-/** One look at a directory that is to be copied. */
-export interface Rest {
+/** One inspection of a directory that is to be copied. */
+export interface DirectoryState {
   readonly isThere: boolean
   /** Of all its files, without holes. */
   readonly bytes: number
@@ -19,7 +19,7 @@ export interface Rest {
 }
 
 /** Prints `key value` lines; nothing when the directory is missing. */
-export const lookAtRestCommand = (dir: string) =>
+export const inspectRestCommand = (dir: string) =>
   reads(
     `see whether ${dir} stands still`,
     script(
@@ -36,8 +36,8 @@ echo "open $(open_in .)"`,
     { timeoutMs: 120_000 },
   )
 
-export async function lookAtRest(context: CommonContext, host: Host, dir: string): Promise<Rest> {
-  const value = labelledLines(await must(context, host, lookAtRestCommand(dir)))
+export async function inspectRest(context: CommonContext, host: Host, dir: string): Promise<DirectoryState> {
+  const value = labelledLines(await runOk(context, host, inspectRestCommand(dir)))
   return {
     isThere: value('seen') !== '',
     bytes: Number(value('bytes')) || 0,
@@ -48,7 +48,7 @@ export async function lookAtRest(context: CommonContext, host: Host, dir: string
 }
 
 /** Why it cannot be copied, as one sentence without its host; '' when it can. */
-export function whyNotCopied(dir: string, { isThere, bytes, openIn, link }: Rest): string {
+export function whyNotCopied(dir: string, { isThere, bytes, openIn, link }: DirectoryState): string {
   if (!isThere) return `there is no directory ${dir}, from which evha is to copy the execution clients`
   if (bytes === 0) return `${dir}, from which evha is to copy the execution clients, holds no data`
   if (openIn !== '')

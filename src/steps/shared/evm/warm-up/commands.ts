@@ -51,7 +51,7 @@ systemctl show "$1" '${stateOption}'`,
 const halfMark = (spec: NodeSpec) => `${warmUpHome(spec.home)}/half-copied`
 
 /** Prints `there`, `half` or `none` for the full node's store. */
-export const lookAtStore = (spec: NodeSpec): Command =>
+export const inspectStore = (spec: NodeSpec): Command =>
   reads(
     'see whether the full node has a store',
     script(
@@ -65,7 +65,7 @@ export const lookAtStore = (spec: NodeSpec): Command =>
  * Replaces the full node's store by a copy of the seed, with shared disk blocks where possible. An interrupted copy is
  * continued by the next pass.
  */
-export const layFromSeed = (spec: NodeSpec): Command =>
+export const installFromSeed = (spec: NodeSpec): Command =>
   changes(
     'lay a copy of the seed as the store of the full node',
     script(
@@ -84,7 +84,7 @@ else mkdir -p "$home/$dir"; fi`,
     { timeoutMs: 6 * 3_600_000 },
   )
 
-export const markStoreWhole = (spec: NodeSpec): Command =>
+export const markStoreComplete = (spec: NodeSpec): Command =>
   changes('note that the store of the full node is whole', script('rm -f -- "$1"', halfMark(spec)))
 
 /** Enough lines for the end of a node and Go's output after it. */
@@ -92,9 +92,9 @@ const linesMax = 300
 
 /**
  * Shows the full node's state, how often it has ended, and its last log lines over all starts; read by
- * `readFullNodeLook`.
+ * `readFullNodeInspection`.
  */
-export const lookAtFullNode = (spec: NodeSpec): Command =>
+export const inspectFullNode = (spec: NodeSpec): Command =>
   reads(
     `see how ${warmUpUnit(spec)} gets on`,
     script(
@@ -105,19 +105,19 @@ journalctl --no-pager --quiet -o short-unix -n ${linesMax} -u "$1"`,
     ),
   )
 
-export interface FullNodeLook {
+export interface FullNodeInspection {
   readonly isUp: boolean
   /** How often systemd has restarted it. */
   readonly ends: number
   /** Its last error; '' when the journal has none. */
-  readonly lastWords: string
+  readonly lastFatalError: string
 }
 
-export function readFullNodeLook(text: string): FullNodeLook {
+export function readFullNodeInspection(text: string): FullNodeInspection {
   const [shown = '', log = ''] = parts(text, 2)
   return {
     isUp: !/^ActiveState=(inactive|failed)$/m.test(shown),
     ends: Number(/^NRestarts=(\d+)$/m.exec(shown)?.[1] ?? 0),
-    lastWords: lastFatalError(readLog(log)),
+    lastFatalError: lastFatalError(readLog(log)),
   }
 }

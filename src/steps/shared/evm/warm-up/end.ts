@@ -1,6 +1,6 @@
 import { remove } from '../../host/files/files.ts'
 import { isUp, readUnit, reloadUnits } from '../../host/systemd/systemd.ts'
-import { must, onEach, stuck } from '../../run-command.ts'
+import { onEach, runOk, stuck } from '../../run-command.ts'
 import type { Host, StepContext } from '../../step.ts'
 import { endFullNode } from './commands.ts'
 import { fullNodeOf, warmUpUnit, warmUpUnitPath } from './place.ts'
@@ -18,14 +18,14 @@ export async function removeFullNode(context: StepContext, peer: Host): Promise<
   const { spec } = fullNodeOf(peer)
   await endOn(context, peer, 'stop')
   const gone = [warmUpUnitPath(peer.spec), spec.home, spec.paths.evha]
-  await must(context, peer, remove('remove the full node, its unit and its home', gone))
-  await must(context, peer, reloadUnits())
+  await runOk(context, peer, remove('remove the full node, its unit and its home', gone))
+  await runOk(context, peer, reloadUnits())
 }
 
 /** Ends the full node of a peer and proves it gone; without its permit it cannot start again. */
 async function endOn(context: StepContext, peer: Host, how: 'kill' | 'stop'): Promise<void> {
-  const shown = readUnit(await must(context, peer, endFullNode(peer.spec, how)))
-  if (context.onPaper) return
+  const shown = readUnit(await runOk(context, peer, endFullNode(peer.spec, how)))
+  if (context.dryRun) return
   if (isUp(shown) || shown.mainPid !== 0)
     throw stuck(
       `${peer.spec.name}: ${warmUpUnit(peer.spec)} does not stop, so no member is started beside it`,

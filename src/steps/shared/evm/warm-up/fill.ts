@@ -6,10 +6,10 @@ import { passTimeoutMs } from '../../copy/store-list.ts'
 import { storeTree, type Tree } from '../../host/files/tree.ts'
 import { dropSnapshot, snapshotTree } from '../../host/listing/snapshot.ts'
 import { serviceUser } from '../../host/service-user.ts'
-import { must, onEach } from '../../run-command.ts'
+import { onEach, runOk } from '../../run-command.ts'
 import { fact, type Host, type StepContext } from '../../step.ts'
 import { clientHeadOf } from '../client-head.ts'
-import { layFromSeed, lookAtStore, markStoreWhole } from './commands.ts'
+import { inspectStore, installFromSeed, markStoreComplete } from './commands.ts'
 import { stopFullNode } from './end.ts'
 import { fullNodeOf } from './place.ts'
 
@@ -18,10 +18,10 @@ import { fullNodeOf } from './place.ts'
  * with block 0, and ev-reth does not go back that far (node.md: ev-reth).
  */
 export async function withoutStore(context: StepContext): Promise<readonly Host[]> {
-  if (context.onPaper) return []
+  if (context.dryRun) return []
   const lacks = await onEach(context.peers, async (peer) => {
     const [said, head] = await Promise.all([
-      must(context, peer, lookAtStore(peer.spec)),
+      runOk(context, peer, inspectStore(peer.spec)),
       clientHeadOf(context, peer),
     ])
     return said === 'half' || (said === 'none' && (head ?? 0) > 0)
@@ -41,7 +41,7 @@ export async function fillStores(context: StepContext, peers: readonly Host[]): 
     `${peers.map(({ spec }) => spec.name).join(', ')}: the execution client has blocks already, so its full node begins with a copy of the data of ${source.spec.name}`,
   )
   await onEach(peers, (peer) => stopFullNode(context, peer))
-  await laySeeds(context, peers)
+  await installSeeds(context, peers)
   const scene = { ...context, peers, nodes: [source, ...peers] }
   const tree = {
     on: (host: Host) => (host === source ? snapshotTree(host.spec) : fullNodeTree(host)),
@@ -55,38 +55,38 @@ export async function fillStores(context: StepContext, peers: readonly Host[]): 
     await dropHalfFilled(context)
     await closeWays(scene)
   }
-  await onEach(peers, (peer) => must(context, peer, markStoreWhole(peer.spec)))
+  await onEach(peers, (peer) => runOk(context, peer, markStoreComplete(peer.spec)))
 }
 
-const lookEveryMs = 1_000
+const pollEveryMs = 1_000
 
 /** Copies the seeds on their own hosts, which takes an hour where there are hundreds of gigabytes, and tells how far that is. */
-export async function laySeeds(context: StepContext, peers: readonly Host[]): Promise<void> {
+export async function installSeeds(context: StepContext, peers: readonly Host[]): Promise<void> {
   const { dataBytes } = fact(context, 'check')
   const progress = new PassProgress(
     context,
     'copying the data once more on each peer, for its full node',
     peers.map(() => dataBytes),
   )
-  let isLaid = context.onPaper
-  const laid = onEach(peers, (peer) => must(context, peer, layFromSeed(peer.spec))).finally(() => {
-    isLaid = true
+  let isInstalled = context.dryRun
+  const installed = onEach(peers, (peer) => runOk(context, peer, installFromSeed(peer.spec))).finally(() => {
+    isInstalled = true
   })
   const watched = (async () => {
-    while (!isLaid) {
-      await context.sleep(lookEveryMs)
-      if (isLaid) return
+    while (!isInstalled) {
+      await context.sleep(pollEveryMs)
+      if (isInstalled) return
       const bytes = await onEach(peers, (peer) => dataBytesOf(context, fullNodeOf(peer)))
       for (const [k, { spec }] of peers.entries()) progress.moved(k, bytes[spec.name] ?? 0)
     }
     // The copy matters, not how far it is.
   })().catch(() => undefined)
-  await Promise.all([laid, watched])
+  await Promise.all([installed, watched])
 }
 
 /** Removes what an interrupted fill left on the source; safe when there is nothing. */
 export const dropHalfFilled = (context: StepContext) =>
-  must(context, context.source, dropSnapshot(context.source.spec))
+  runOk(context, context.source, dropSnapshot(context.source.spec))
 
 /** With its own file of digests, because the window needs the seed's. */
 const fullNodeTree = (peer: Host): Tree => ({

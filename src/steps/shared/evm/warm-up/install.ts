@@ -7,13 +7,13 @@ import { peerIdOfPublicKey } from '../../../../evnode/peer-id.ts'
 import { fullNodeUnit } from '../../../../evnode/unit/full-node.ts'
 import { hostPort } from '../../../../runbook/address.ts'
 import { digests, makeDirs, readDigests } from '../../host/files/files.ts'
-import { type LaidFile, layInOrder } from '../../host/files/install-file.ts'
+import { type InstalledFile, installInOrder } from '../../host/files/install-file.ts'
 import { serviceUser } from '../../host/service-user.ts'
 import { reloadUnits } from '../../host/systemd/systemd.ts'
 import { configPath, genesisPath, nodeKeyPath, unitPath } from '../../host/systemd/unit-files.ts'
-import { layNodeKey, readNodeKeyPublic } from '../../member/install-identity.ts'
+import { installNodeKey, readNodeKeyPublic } from '../../member/install-identity.ts'
 import { readSourceFiles, sha256 } from '../../member/source-files.ts'
-import { must, onEach, stuck } from '../../run-command.ts'
+import { onEach, runOk, stuck } from '../../run-command.ts'
 import type { Host, StepContext } from '../../step.ts'
 import { away, fullNodeOf, warmUpPermit } from './place.ts'
 
@@ -22,7 +22,7 @@ export interface FullNode {
   readonly peer: Host
   /** The full node as a node of its own. */
   readonly node: Host
-  readonly files: readonly LaidFile[]
+  readonly files: readonly InstalledFile[]
 }
 
 /**
@@ -35,7 +35,7 @@ export async function planFullNodes(context: StepContext): Promise<readonly Full
     readNodeKeyPublic(context, source),
   ])
   const config = effectiveConfig(live)
-  if (key === '' && !context.onPaper)
+  if (key === '' && !context.dryRun)
     throw stuck(`${source.spec.name}: ${nodeKeyPath(source.spec)} has no public key`)
   const p2pPort = config.p2pPort ?? defaultP2pPort
   const sequencer = multiaddress({
@@ -77,10 +77,10 @@ const listenAddress = (address: string, port: number) =>
   `/${isIP(address) === 0 ? 'dns' : `ip${isIP(address)}`}/${address}/tcp/${port}`
 
 /**
- * Lays the missing or different files of each full node. Its key is its own, because a copied key would give two nodes
+ * Installs the missing or different files of each full node. Its key is its own, because a copied key would give two nodes
  * one peer id.
  */
-export async function layFullNodes(context: StepContext, nodes: readonly FullNode[]): Promise<void> {
+export async function installFullNodes(context: StepContext, nodes: readonly FullNode[]): Promise<void> {
   const of = (host: Host) => nodes.find(({ node }) => node === host)
   await onEach(
     nodes.map(({ node }) => node),
@@ -88,15 +88,15 @@ export async function layFullNodes(context: StepContext, nodes: readonly FullNod
       const { spec } = node
       const files = homeFiles(spec.home)
       const user = serviceUser(context, spec)
-      await must(context, node, makeDirs('0750', user, [spec.home, files.configDir, files.data]))
-      await must(context, node, makeDirs('0755', '', [spec.paths.evha]))
-      await layNodeKey(context, node)
+      await runOk(context, node, makeDirs('0750', user, [spec.home, files.configDir, files.data]))
+      await runOk(context, node, makeDirs('0755', '', [spec.paths.evha]))
+      await installNodeKey(context, node)
       const wanted = of(node)?.files ?? []
-      const found = readDigests(await must(context, node, digests(wanted.map(({ path }) => path))))
+      const found = readDigests(await runOk(context, node, digests(wanted.map(({ path }) => path))))
       const changed = wanted.filter(({ path, text }) => found.get(path) !== sha256(text))
       if (changed.length === 0) return
-      await layInOrder(context, node, changed)
-      await must(context, node, reloadUnits())
+      await installInOrder(context, node, changed)
+      await runOk(context, node, reloadUnits())
     },
   )
 }

@@ -1,13 +1,13 @@
 import { explainError, tooFarBack } from '../../../../evnode/log/errors.ts'
 import { clientIsDriven } from '../../host/files/beside.ts'
-import { ask, must, onEach, stuck } from '../../run-command.ts'
+import { onEach, runCommand, runOk, stuck } from '../../run-command.ts'
 import type { Host, StepContext } from '../../step.ts'
-import { lookAtFullNode, readFullNodeLook, startFullNode } from './commands.ts'
+import { inspectFullNode, readFullNodeInspection, startFullNode } from './commands.ts'
 import { warmUpUnit } from './place.ts'
 import type { Following } from './progress.ts'
 
-/** evha looks at a full node that has made no progress for this long. */
-const lookAfterMs = 3_000
+/** evha inspects a full node that has made no progress for this long. */
+const pollAfterMs = 3_000
 /** After this many ends without progress, a node ends at every start. */
 const endsMax = 2
 /**
@@ -18,7 +18,7 @@ const stalledMaxMs = 10 * 60_000
 
 export async function startFullNodeOn(context: StepContext, peer: Host): Promise<void> {
   const { name, unit } = peer.spec
-  const asked = await ask(context, peer, startFullNode(peer.spec))
+  const asked = await runCommand(context, peer, startFullNode(peer.spec))
   if (asked.exitCode === 0) return
   const said = asked.stderr.trim().split('\n').at(-1) ?? ''
   throw asked.exitCode === clientIsDriven
@@ -26,42 +26,48 @@ export async function startFullNodeOn(context: StepContext, peer: Host): Promise
     : stuck(`${name}: start ${warmUpUnit(peer.spec)}: exit ${asked.exitCode}: ${said}`)
 }
 
-interface Seen {
+interface FullNodeStates {
   readonly following: ReadonlyMap<string, Following>
   /** The peers whose store is a new copy already. */
   readonly filled: ReadonlySet<Host>
 }
 
 /**
- * Looks at the full nodes without progress. It restarts one that is down, and gives back the permit that a reboot
+ * Inspects the full nodes without progress. It restarts one that is down, and gives back the permit that a reboot
  * removed. Returns the peers whose client cannot go back to the full node's store, because these need a newer one.
  * Throws when a node ends at each start for another reason.
  */
 export async function staleOnes(
   context: StepContext,
   far: readonly Host[],
-  seen: Seen,
+  seen: FullNodeStates,
 ): Promise<readonly Host[]> {
   const stale = await onEach(far, (peer) => isStale(context, peer, seen))
   return far.filter(({ spec }) => stale[spec.name])
 }
 
-async function isStale(context: StepContext, peer: Host, { following, filled }: Seen): Promise<boolean> {
+async function isStale(
+  context: StepContext,
+  peer: Host,
+  { following, filled }: FullNodeStates,
+): Promise<boolean> {
   const { name } = peer.spec
   const one = following.get(name)
   const stalledMs = one?.stalledMs(context.now()) ?? 0
-  if (one === undefined || stalledMs < lookAfterMs) return false
-  const { isUp, ends, lastWords } = readFullNodeLook(await must(context, peer, lookAtFullNode(peer.spec)))
+  if (one === undefined || stalledMs < pollAfterMs) return false
+  const { isUp, ends, lastFatalError } = readFullNodeInspection(
+    await runOk(context, peer, inspectFullNode(peer.spec)),
+  )
   if (!isUp) {
     await startFullNodeOn(context, peer)
     return false
   }
   const see = `journalctl -u ${warmUpUnit(peer.spec)}`
   if (one.endedSince(ends) >= endsMax) {
-    if (tooFarBack.test(lastWords) && !filled.has(peer)) return true
+    if (tooFarBack.test(lastFatalError) && !filled.has(peer)) return true
     throw stuck(
-      `${name}: the full node that leads its execution client ends at each start: ${lastWords || 'its journal does not say why'}`,
-      `${explainError(lastWords)?.cure ?? `fix what it says on ${name}: ${see}`}; then \`evha resume\``,
+      `${name}: the full node that leads its execution client ends at each start: ${lastFatalError || 'its journal does not say why'}`,
+      `${explainError(lastFatalError)?.cure ?? `fix what it says on ${name}: ${see}`}; then \`evha resume\``,
     )
   }
   if (stalledMs < stalledMaxMs) return false

@@ -7,13 +7,13 @@ import { clientOf } from '../execution.ts'
 import { distances } from './distances.ts'
 import { removeFullNode } from './end.ts'
 import { dropHalfFilled, fillStores, withoutStore } from './fill.ts'
-import { layFullNodes, planFullNodes } from './install.ts'
+import { installFullNodes, planFullNodes } from './install.ts'
 import { type Pace, paceInLog } from './pace.ts'
 import { fullNodeOf } from './place.ts'
 import { behind, Following, followingText } from './progress.ts'
 import { staleOnes, startFullNodeOn } from './stall-detection.ts'
 
-const lookEveryMs = 1_000
+const pollEveryMs = 1_000
 const verifyTimeoutMs = 60_000
 /** The chain moves on during a look, and a block needs time to arrive. */
 const nearMs = 1_000
@@ -36,9 +36,9 @@ export const warmUp = {
     `on ${peers.map(({ spec }) => spec.name).join(', ')}: start a plain full node (no key, no Raft, a home and a unit of its own) that follows ${source.spec.name} and drives the execution client there, until all clients stand at the head`,
   ],
 
-  /** Lays what is missing and starts the full nodes that need no seed, while the data is still being copied. */
+  /** Installs what is missing and starts the full nodes that need no seed, while the data is still being copied. */
   begin: async (context: StepContext): Promise<void> => {
-    await layFullNodes(context, await planFullNodes(context))
+    await installFullNodes(context, await planFullNodes(context))
     const waiting = await withoutStore(context)
     await onEach(
       context.peers.filter((peer) => !waiting.includes(peer)),
@@ -51,7 +51,7 @@ export const warmUp = {
    * they make progress.
    */
   follow: async (context: StepContext): Promise<WarmedUp> => {
-    if (context.onPaper) return { msPerBlock: null, heads: {} }
+    if (context.dryRun) return { msPerBlock: null, heads: {} }
     const { blockTimeMs } = fact(context, 'check')
     await startFilled(context, await withoutStore(context))
     const following = followingAll(context)
@@ -67,7 +67,7 @@ export const warmUp = {
         filled.add(peer)
         following.set(peer.spec.name, new Following(context.now()))
       }
-      await context.sleep(lookEveryMs)
+      await context.sleep(pollEveryMs)
     }
     const paces = await pacesOf(context, following)
     // A replay always takes some time.
@@ -85,10 +85,10 @@ export const warmUp = {
    */
   verify: async (context: StepContext, measured?: WarmedUp): Promise<Verdict<WarmedUp>> => {
     if (measured === undefined) return notYet('the execution clients were not seen at the head yet')
-    if (context.onPaper) return done(measured)
+    if (context.dryRun) return done(measured)
     const following = followingAll(context)
     let far: Host | undefined
-    const near = await until(context, { timeoutMs: verifyTimeoutMs, everyMs: lookEveryMs }, async () => {
+    const near = await until(context, { timeoutMs: verifyTimeoutMs, everyMs: pollEveryMs }, async () => {
       ;[far] = await farOnes(context, following)
       return far === undefined ? true : null
     })
@@ -112,7 +112,7 @@ export const warmUp = {
 /** While a gate waits: restarts full nodes that went down, and waits for their clients. */
 export async function keepWarm(context: StepContext): Promise<WarmedUp> {
   const before = context.facts.weighCutover?.warmedUp ?? fact(context, 'seedData').warmedUp
-  const isWarm = async () => context.onPaper || (await farOnes(context, followingAll(context))).length === 0
+  const isWarm = async () => context.dryRun || (await farOnes(context, followingAll(context))).length === 0
   if (before !== undefined && (await isWarm())) return before
   context.tell('waiting until the execution clients stand at the head again; the chain runs')
   await warmUp.begin(context)

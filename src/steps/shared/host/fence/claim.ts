@@ -1,7 +1,7 @@
 import { type Command, changes, reads, script } from '../../../../base/command.ts'
 import { EvhaError } from '../../../../base/errors.ts'
 import type { NodeSpec } from '../../../../runbook/node-spec.ts'
-import { ask } from '../../run-command.ts'
+import { runCommand } from '../../run-command.ts'
 import type { CommonContext, Host } from '../../step.ts'
 import { whoDrives } from '../who.ts'
 
@@ -34,7 +34,7 @@ echo "$run $rest"
 
 /** Claims the source for this run; throws EvhaError 'locked' when another one has it. */
 export async function claimSource(context: CommonContext, source: Host): Promise<void> {
-  const { exitCode, stdout } = await ask(context, source, claim(source.spec, context.run, whoDrives()))
+  const { exitCode, stdout } = await runCommand(context, source, claim(source.spec, context.run, whoDrives()))
   if (exitCode === 0) return
   throw new EvhaError({
     kind: 'locked',

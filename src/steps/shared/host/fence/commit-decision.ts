@@ -9,7 +9,7 @@ import { permitDirs } from './permits.ts'
 export const sourceChanged = 67
 
 /**
- * The compare-and-set from open to committed, right after a last look at the source: it is still fenced, its key is set
+ * The compare-and-set from open to committed, right after a last inspection of the source: it is still fenced, its key is set
  * aside, it has not rebooted since `bootId`, and the guard holds its store. Both are one command, so no round trip lies
  * between them. Prints the decision as it stands, or what changed.
  */

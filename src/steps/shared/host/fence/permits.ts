@@ -4,7 +4,7 @@ import type { Host } from '../../step.ts'
 import { permitDropInPath, unitPath } from '../systemd/unit-files.ts'
 
 /** A `durable` permit survives a reboot; a `volatile` one does not. */
-export type Lasting = 'durable' | 'volatile'
+export type Durability = 'durable' | 'volatile'
 export type Mode = 'single' | 'raft'
 
 export const permitDirs = (spec: Pick<NodeSpec, 'paths'>) => ({
@@ -13,7 +13,7 @@ export const permitDirs = (spec: Pick<NodeSpec, 'paths'>) => ({
 })
 
 /** Gives the permit and syncs the disk: from now on the unit may be started in this mode. */
-export function givePermit(spec: NodeSpec, mode: Mode, lasting: Lasting): Command {
+export function givePermit(spec: NodeSpec, mode: Mode, lasting: Durability): Command {
   return changes(
     `give the ${lasting} permit for ${mode} mode`,
     script(`mkdir -p "$1"\n: > "$1/$2"\nsync "$1/$2" "$1"`, permitDirs(spec)[lasting], mode),

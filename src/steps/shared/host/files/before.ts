@@ -10,7 +10,7 @@ export const beforeDir = (spec: NodeSpec) => `${spec.paths.evha}/before`
 const givenBack = (spec: NodeSpec) => `${beforeDir(spec)}/given-back`
 
 /**
- * Keeps the peer's own files that evha's will replace, with owner, mode and time. The permit's drop-in is laid right
+ * Keeps the peer's own files that evha's will replace, with owner, mode and time. The permit's drop-in is installed right
  * after this and removed last on the way back: while it stands, the files in those places are evha's and are not kept.
  * After a rollback it stands too; then the operator's changes since are kept.
  */
@@ -30,7 +30,7 @@ export const keepBefore = (spec: NodeSpec): Command =>
 
 /**
  * Makes the peer as it was: its own unit and config, or none, and no copied data. Does nothing without the drop-in, so
- * that a repeated abort never touches what the operator has laid since.
+ * that a repeated abort never touches what the operator has installed since.
  */
 export const bringBefore = (spec: NodeSpec): Command =>
   changes(

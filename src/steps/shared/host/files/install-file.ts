@@ -1,11 +1,11 @@
 import { hash } from 'node:crypto'
 import type { FileToSend } from '../../../../remote/remote.ts'
-import { must, stuck } from '../../run-command.ts'
+import { runOk, stuck } from '../../run-command.ts'
 import type { CommonContext, Host } from '../../step.ts'
 import { digests, makeDirs, readDigests } from './files.ts'
 
-/** A file that evha lays. */
-export interface LaidFile {
+/** A file that evha installs. */
+export interface InstalledFile {
   readonly path: string
   readonly text: string
   readonly mode: number
@@ -13,24 +13,24 @@ export interface LaidFile {
 }
 
 /** The first of these files that is missing or different; null when all are right. */
-export async function notAsLaid(
+export async function notAsInstalled(
   context: CommonContext,
   host: Host,
-  files: readonly LaidFile[],
+  files: readonly InstalledFile[],
 ): Promise<string | null> {
-  const found = readDigests(await must(context, host, digests(files.map((file) => file.path))))
+  const found = readDigests(await runOk(context, host, digests(files.map((file) => file.path))))
   return files.find((file) => found.get(file.path) !== hash('sha256', file.text))?.path ?? null
 }
 
-/** Lays files one after the other, directories first. */
-export async function layInOrder(
+/** Installs files one after the other, directories first. */
+export async function installInOrder(
   context: CommonContext,
   host: Host,
-  files: readonly (Omit<LaidFile, 'text'> & { readonly text: FileToSend['content'] })[],
+  files: readonly (Omit<InstalledFile, 'text'> & { readonly text: FileToSend['content'] })[],
 ): Promise<void> {
   const { spec, remote } = host
   const dirs = [...new Set(files.map((file) => file.path.replace(/\/[^/]*$/, '')))]
-  await must(context, host, makeDirs('0755', '', dirs))
+  await runOk(context, host, makeDirs('0755', '', dirs))
   for (const file of files) {
     const sent = await remote.send(
       { content: file.text, mode: file.mode, ...(file.owner === '' ? {} : { owner: file.owner }) },

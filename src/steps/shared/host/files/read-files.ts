@@ -1,11 +1,11 @@
 import { type Command, changes, reads, script } from '../../../../base/command.ts'
-import { listingBytesMax, type Marks } from '../listing/manifest.ts'
+import { type DigestCache, listingBytesMax } from '../listing/manifest.ts'
 import type { Tree } from './tree.ts'
 
 /** How contents are read. */
 export interface Reading {
   /** Where the digests are noted; without it they are only printed. */
-  readonly marks?: Marks
+  readonly marks?: DigestCache
   /** The node of the source runs, so a file may have vanished there, and never have come to a peer. */
   readonly running?: boolean
   /** The chain runs on this host: its node comes first on processor and disk. */

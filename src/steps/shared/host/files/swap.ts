@@ -1,5 +1,5 @@
 import { type Command, changes, reads, script, sh } from '../../../../base/command.ts'
-import { holds } from '../../run-command.ts'
+import { succeeds } from '../../run-command.ts'
 import type { CommonContext, Host } from '../../step.ts'
 
 /**
@@ -23,5 +23,5 @@ export function putAway(path: string, to: string): Command {
 }
 
 export function fileExists(context: CommonContext, host: Host, path: string): Promise<boolean> {
-  return holds(context, host, reads(`look for ${path}`, ['test', '-e', path]))
+  return succeeds(context, host, reads(`look for ${path}`, ['test', '-e', path]))
 }

@@ -14,7 +14,7 @@ names() (
   ls -fN -- /dev/null "$@" && echo /
 )
 
-# Sets `path` for a name that `names` printed; its other lines set `walked` and `isWhole`.
+# Sets `path` for a name that `names` printed; its other lines set `walked` and `isHealthy`.
 path_awk='
   index($0, "/") { dir = substr($0, 1, length($0) - 1); walked[dir]; isWhole = $0 == "/"; next }
   { path = dir $0 }'

@@ -1,11 +1,11 @@
 import { type Command, changes, reads, script } from '../../../../base/command.ts'
 import type { Tree } from '../files/tree.ts'
-import { listingBytesMax, type Marks } from './manifest.ts'
+import { type DigestCache, listingBytesMax } from './manifest.ts'
 
 /** How to list a tree. */
 export interface Listing {
   /** Where known digests are noted; without them every file is `unread`. */
-  readonly marks?: Marks
+  readonly marks?: DigestCache
   /** Changes nothing on the host, so the list is not kept there. */
   readonly looksOnly?: boolean
   /** Files may vanish meanwhile: the node runs. */
@@ -24,12 +24,12 @@ export function listFiles(tree: Tree, listing: Listing, timeoutMs = 120_000): Co
     : reads(`list ${tree.what}`, argv, options)
 }
 
-const listWords = (tree: Tree, { marks, looksOnly, running }: Listing): string[] => [
+const listWords = (tree: Tree, { marks, looksOnly: readsOnly, running }: Listing): string[] => [
   tree.root,
   tree.dir,
   tree.leftOut.join(' '),
   marks?.file ?? '',
   marks?.scope ?? '',
   running === true ? 'running' : 'still',
-  marks === undefined || looksOnly === true ? '' : 'keep',
+  marks === undefined || readsOnly === true ? '' : 'keep',
 ]

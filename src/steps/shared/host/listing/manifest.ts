@@ -26,7 +26,7 @@ export const unreadIn = (manifest: Manifest): string[] =>
 export interface Listed {
   /** '' if the host keeps none. */
   readonly id: string
-  /** The host's time if its node ran, seconds since 1970; 0 at a standstill, where every file is finished. */
+  /** The host's time if its node ran, seconds since 1970; 0 at a downtime, where every file is finished. */
   readonly seconds: number
   readonly manifest: Manifest
 }
@@ -37,7 +37,7 @@ export interface Listed {
  * the disk. For all others it is the time of any change, and only within one scope: a node writes through memory maps, and a second write
  * to a page does not change the time.
  */
-export interface Marks {
+export interface DigestCache {
   /** Absolute. */
   readonly file: string
   /** Mostly the invocation id of the source's unit: it ends with the process that could write. */

@@ -1,5 +1,5 @@
 import { type LogEvent, readLog } from '../../../../evnode/log/logs.ts'
-import { must } from '../../run-command.ts'
+import { runOk } from '../../run-command.ts'
 import type { CommonContext, Host } from '../../step.ts'
 import { lastLogOf, logOf } from './systemd.ts'
 
@@ -11,7 +11,7 @@ export async function eventsIn(
   linesMax?: number,
 ): Promise<readonly LogEvent[]> {
   if (invocation === '') return []
-  return readLog(await must(context, host, logOf(invocation, linesMax)))
+  return readLog(await runOk(context, host, logOf(invocation, linesMax)))
 }
 
 /** Enough lines to contain a node's last heights, at up to three Raft lines a block. */
@@ -19,4 +19,4 @@ const unitLines = 2_000
 
 /** The last events of a unit, over all its invocations. */
 export const eventsOfUnit = async (context: CommonContext, host: Host): Promise<readonly LogEvent[]> =>
-  readLog(await must(context, host, lastLogOf(host.spec.unit, unitLines)))
+  readLog(await runOk(context, host, lastLogOf(host.spec.unit, unitLines)))

@@ -1,5 +1,5 @@
 import { reads, sh } from '../../../../base/command.ts'
-import { must } from '../../run-command.ts'
+import { runOk } from '../../run-command.ts'
 import type { CommonContext, Host } from '../../step.ts'
 import { parts } from '../inspect.ts'
 
@@ -37,11 +37,11 @@ export async function whyNotStarted(
   said: string,
 ): Promise<StartFailure> {
   const asked = reads(`look why ${unit} did not start`, sh('inspect-failed-start.sh', { unit }))
-  return readStartFailure(unit, said, `${await must(context, host, asked)}\n`)
+  return readStartFailure(unit, said, `${await runOk(context, host, asked)}\n`)
 }
 
-export function readStartFailure(unit: string, said: string, looked: string): StartFailure {
-  const [shown = '', needed = '', log = ''] = parts(looked)
+export function readStartFailure(unit: string, said: string, inspected: string): StartFailure {
+  const [shown = '', needed = '', log = ''] = parts(inspected)
   const lines = log.split('\n').filter(Boolean)
   if (/^A dependency job/.test(said)) {
     const down = needed.trim().split('\n')

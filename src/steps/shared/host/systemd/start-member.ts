@@ -1,6 +1,6 @@
 import { type Command, changes, sh } from '../../../../base/command.ts'
 import type { NodeSpec } from '../../../../runbook/node-spec.ts'
-import { type Lasting, permitDirs } from '../fence/permits.ts'
+import { type Durability, permitDirs } from '../fence/permits.ts'
 import { stampFile } from '../files/stamp.ts'
 
 /** Exit code of `startMember` when the Raft directory has another stamp; nothing was done then. */
@@ -8,7 +8,7 @@ export const otherStamp = 65
 
 export interface MemberStart {
   /** The Raft permit to give first; absent when it has one. */
-  readonly permit?: Lasting
+  readonly permit?: Durability
   /** The stamp its Raft directory must have. */
   readonly stamp?: string
   /** A unit that must be down: a full node that drives the same execution client. */

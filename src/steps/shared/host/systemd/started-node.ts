@@ -3,14 +3,14 @@ import { effectiveConfig, type StartedNode } from '../../../../evnode/config/eff
 import { environmentFiles, variablesOf } from '../../../../evnode/unit/environment.ts'
 import { permitDropInName } from '../../../../evnode/unit/permit.ts'
 import { needsEnvironment, parseUnit, specifiersOf, type Unit } from '../../../../evnode/unit/unit.ts'
-import { must } from '../../run-command.ts'
+import { runOk } from '../../run-command.ts'
 import type { CommonContext, Host } from '../../step.ts'
 import { readFile, readSecretFile } from '../files/files.ts'
 import { readUnit, showUnit, type UnitState } from './systemd.ts'
 import { configPath } from './unit-files.ts'
 
 /** Runs a command that only reads, and returns its output. */
-export type Hear = (command: Command) => Promise<string>
+export type ReadCommand = (command: Command) => Promise<string>
 
 /** A unit of a host as systemd has loaded it. */
 export interface UnitPlace extends Pick<UnitState, 'fragmentPath' | 'dropIns' | 'user'> {
@@ -26,7 +26,7 @@ export interface ReadUnit {
  * The files of a unit, and the values on that host of the variables in its command line. Environment files may hold
  * secrets, so they are read only when a variable needs them, and never kept.
  */
-export async function readUnitOf(hear: Hear, place: UnitPlace): Promise<ReadUnit> {
+export async function readUnitOf(hear: ReadCommand, place: UnitPlace): Promise<ReadUnit> {
   const [text = '', ...dropIns] = await Promise.all(
     [place.fragmentPath, ...place.dropIns].map((path) => hear(readFile(path))),
   )
@@ -39,12 +39,12 @@ export async function readUnitOf(hear: Hear, place: UnitPlace): Promise<ReadUnit
   const unit = parseUnit(unitText, named, { specifiers })
   if (!needsEnvironment(unit)) return { unit, unitText }
   const files = environmentFiles(unit).map(({ path }) => path)
-  const { login, texts } = readSurroundings(await hear(lookAtSurroundings(place.user, files)))
+  const { login, texts } = readSurroundings(await hear(inspectSurroundings(place.user, files)))
   const variables = variablesOf(unit, login, texts)
   return { unit: parseUnit(unitText, named, { specifiers, variables }), unitText }
 }
 
-const lookAtSurroundings = (user: string, files: readonly string[]) =>
+const inspectSurroundings = (user: string, files: readonly string[]) =>
   reads(
     'read the environment of the unit',
     script(
@@ -83,7 +83,7 @@ export interface NodeFiles extends StartedNode, ReadUnit {
 
 export async function readNodeFiles(context: CommonContext, host: Host): Promise<NodeFiles> {
   const { spec } = host
-  const hear: Hear = (command) => must(context, host, command)
+  const hear: ReadCommand = (command) => runOk(context, host, command)
   const unitState = readUnit(await hear(showUnit(spec.unit)))
   const dropIns = unitState.dropIns.filter((path) => !path.endsWith(`/${permitDropInName}`))
   const [read, configText] = await Promise.all([

@@ -25,7 +25,7 @@ export function stopAndRecordArgv(
 export const stopLinesMax = 400
 
 /** Prints four parts: the host's time, the unit, the record of the stop, and the end of the log of `invocation`. */
-export function lookAtStopped(spec: NodeSpec, run: string, attempt: number, invocation: string): Command {
+export function inspectStopped(spec: NodeSpec, run: string, attempt: number, invocation: string): Command {
   return reads(
     `look at the stopped ${spec.unit}`,
     script(

@@ -3,7 +3,7 @@ import { permitDropInName } from '../../../../evnode/unit/permit.ts'
 import type { NodeSpec } from '../../../../runbook/node-spec.ts'
 import { fact, type StepContext } from '../../step.ts'
 
-/** Where evha lays the unit of a host, its drop-in, and what it keeps beside them. */
+/** Where evha installs the unit of a host, its drop-in, and what it keeps beside them. */
 export const unitPath = (spec: NodeSpec) => `${spec.paths.units}/${spec.unit}`
 export const permitDropInPath = (spec: NodeSpec) => `${spec.paths.units}/${spec.unit}.d/${permitDropInName}`
 export const configPath = (spec: NodeSpec) => homeFiles(spec.home).config

@@ -22,12 +22,12 @@ const rangesMax = 1_000
  * Prints the mode of a file, then a line `OFFSET BYTES` for each piece of data in it. GNU tar lists them at the head of its sparse
  * form; without that list the file has no holes.
  */
-export const lookAtLargeFile = (tree: Tree, path: string): Command =>
+export const inspectLargeFile = (tree: Tree, path: string): Command =>
   reads(`see where ${path} has data`, sh('find-data-ranges.sh', { root: tree.root, path }), {
     outputBytesMax: 1024 * 1024,
   })
 
-/** Reads what `lookAtLargeFile` printed. */
+/** Reads what `inspectLargeFile` printed. */
 export function readLargeFile(text: string, size: number): { mode: string; ranges: readonly Range[] } {
   const [mode = '600', ...lines] = text.split('\n').filter(Boolean)
   if (lines.length === 0) return { mode, ranges: [{ from: 0, to: size }] }

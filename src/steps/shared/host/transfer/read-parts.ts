@@ -1,6 +1,6 @@
 import { type Command, changes, sh } from '../../../../base/command.ts'
 import type { Tree } from '../files/tree.ts'
-import type { ManifestEntry, Marks } from '../listing/manifest.ts'
+import type { DigestCache, ManifestEntry } from '../listing/manifest.ts'
 
 // The digest of a large file is made from the digests of its parts. So all cores can read at once, and a copy of hundreds of gigabytes
 // is read while it grows, not once more when it is whole.
@@ -23,7 +23,7 @@ export const isMostlyHole = ({ size, dataBytes }: Pick<ManifestEntry, 'size' | '
   dataBytes * 2 < size
 
 /** Some parts of a large file. */
-export interface Parts {
+export interface FileParts {
   /** Where it lies, below the root of the tree. */
   readonly file: string
   /** What `partOf` calls this version. */
@@ -34,7 +34,7 @@ export interface Parts {
 }
 
 export interface ReadingParts {
-  readonly marks: Marks
+  readonly marks: DigestCache
   /** The chain runs on this host: its node comes first on processor and disk. */
   readonly gently: boolean
   /** `missing`: only those that are not noted yet. */
@@ -44,7 +44,7 @@ export interface ReadingParts {
 /** Reads the parts and notes their digests in `MARKS.parts`, where `readFiles` finds them. They hold within one scope, until the host reboots. */
 export const readParts = (
   tree: Tree,
-  { file, name, from, to }: Parts,
+  { file, name, from, to }: FileParts,
   { marks, gently, which }: ReadingParts,
   timeoutMs: number,
 ): Command =>

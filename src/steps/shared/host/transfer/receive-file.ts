@@ -13,7 +13,7 @@ export interface ReceivedFile {
   readonly owner: string
   /** Octal. */
   readonly mode: string
-  /** The path of a mark that evha wrote this file, laid first: a file without a mark is not evha's to remove. */
+  /** The path of a mark that evha wrote this file, installed first: a file without a mark is not evha's to remove. */
   readonly mark: string
 }
 

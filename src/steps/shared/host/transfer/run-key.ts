@@ -33,8 +33,8 @@ export function makeKey(spec: NodeSpec, run: string): Command {
   )
 }
 
-/** Lays the host keys by which evha knows the peers; ssh on the source accepts no others. */
-export function layHostKeys(spec: NodeSpec, lines: readonly string[]): Command {
+/** Installs the host keys by which evha knows the peers; ssh on the source accepts no others. */
+export function installHostKeys(spec: NodeSpec, lines: readonly string[]): Command {
   return changes(
     'lay the host keys of the peers beside the key',
     script('umask 077\ncat > "$1/known_hosts"', keyDir(spec)),
@@ -52,7 +52,7 @@ const markOf = (spec: NodeSpec, run: string) => `evha seed ${run} ${spec.name}`
 const patternOf = (spec: NodeSpec, run: string) => markOf(spec, run).replaceAll('.', '[.]')
 
 /** The parts of evha's line in a peer's authorized_keys. */
-export interface LetIn {
+export interface KeyGrant {
   readonly run: string
   /** `ssh-ed25519 AAAA…`. */
   readonly publicKey: string
@@ -85,7 +85,10 @@ const takeIn = [
  * PORT`; the port as its sshd sees it, or nothing. The file must exist already: a login without one takes its keys from
  * elsewhere.
  */
-export function letIn(spec: NodeSpec, { run, publicKey, from, secondsMax, shellText }: LetIn): Command {
+export function authorizeKey(
+  spec: NodeSpec,
+  { run, publicKey, from, secondsMax, shellText }: KeyGrant,
+): Command {
   // Through sh, whatever the login shell is; one line, as authorized_keys requires.
   const forced = shellText(['sh', '-c', takeIn, inletPath(spec)])
   const quoted = `exec ${forced}`.replaceAll('\\', '\\\\').replaceAll('"', '\\"')
@@ -103,7 +106,7 @@ export function letIn(spec: NodeSpec, { run, publicKey, from, secondsMax, shellT
 }
 
 /** Removes the line again and proves it gone; every other line stays as it is. Does nothing without that line. */
-export function shutOut(spec: NodeSpec, run: string): Command {
+export function revokeKey(spec: NodeSpec, run: string): Command {
   return changes(
     "take the run's key out of authorized_keys",
     sh('revoke-key.sh', { dir: keyDir(spec), pattern: patternOf(spec, run) }),

@@ -13,12 +13,12 @@ export interface SentFile extends Pick<ReceivedFile, 'name' | 'sha256'> {
 
 /** Sends it through a pipe to all of them at once. Throws when it did not arrive whole. */
 export async function sendFile(
-  { hands, signal }: Pick<StepContext, 'hands' | 'signal'>,
+  { ops, signal }: Pick<StepContext, 'ops' | 'signal'>,
   from: Host,
   hosts: readonly Host[],
   { name, sha256, path, to }: SentFile,
 ): Promise<void> {
-  const relayed = await hands.relay(
+  const relayed = await ops.relay(
     { remote: from.remote, command: reads(`read ${name}`, ['cat', '--', path], { sensitive: true }) },
     hosts.map(({ spec, remote }) => ({
       remote,

@@ -1,11 +1,11 @@
 import { type Command, changes, reads, script, sh } from '../../../../base/command.ts'
 import type { NodeSpec } from '../../../../runbook/node-spec.ts'
 import { lockDir, type Tree } from '../files/tree.ts'
-import { listingBytesMax, type Marks } from '../listing/manifest.ts'
+import { type DigestCache, listingBytesMax } from '../listing/manifest.ts'
 
 /**
  * Reads the named files of a tree as a tar stream without holes. While the chain runs a file may change during that, and tar exits
- * with 1: the next pass copies that file again. At a standstill nothing may change.
+ * with 1: the next pass copies that file again. At a downtime nothing may change.
  */
 export function packStore(tree: Tree, paths: readonly string[], still: boolean, timeoutMs: number): Command {
   return reads(
@@ -31,7 +31,7 @@ export interface Unpacking {
   readonly owner: string
   /** In the window: prints what has changed since a list, as `listChanges` does, then what was removed and written. */
   readonly told?: {
-    readonly marks: Marks
+    readonly marks: DigestCache
     readonly since: string
     /** Files to remove first, few enough for a command line. */
     readonly remove: readonly string[]

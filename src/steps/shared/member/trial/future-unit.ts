@@ -16,7 +16,7 @@ import {
   staged,
   unitPath,
 } from '../../host/systemd/unit-files.ts'
-import { must } from '../../run-command.ts'
+import { runOk } from '../../run-command.ts'
 import type { Host } from '../../step.ts'
 import { sha256 } from '../source-files.ts'
 import { scratchOf, type TrialContext } from './trial.ts'
@@ -58,15 +58,15 @@ export async function unitOnTrial(context: TrialContext, host: Host): Promise<On
  */
 async function futureUnit(context: TrialContext, host: Host): Promise<Unit> {
   const { spec } = host
-  if (isStaged(context, host)) return parseUnit(await must(context, host, readFile(staged(spec).unit)))
-  const state = readUnit(await must(context, host, showUnit(spec.unit)))
+  if (isStaged(context, host)) return parseUnit(await runOk(context, host, readFile(staged(spec).unit)))
+  const state = readUnit(await runOk(context, host, showUnit(spec.unit)))
   // The trial must use what systemd will start in the window.
-  if (state.needsReload) await must(context, host, reloadUnits())
+  if (state.needsReload) await runOk(context, host, reloadUnits())
   const paths = state.dropIns.filter(
     (path) => path.includes(`/${spec.unit}.d/`) && !path.endsWith(permitDropInName),
   )
   const [text = '', ...dropIns] = await Promise.all(
-    [unitPath(spec), ...paths].map((path) => must(context, host, readFile(path))),
+    [unitPath(spec), ...paths].map((path) => runOk(context, host, readFile(path))),
   )
   return parseUnit(
     text,
@@ -75,7 +75,7 @@ async function futureUnit(context: TrialContext, host: Host): Promise<Unit> {
 }
 
 /** The config as the cluster will read it; key, genesis and node key are links, not copies. */
-export function layScratch(context: TrialContext, spec: NodeSpec): Command {
+export function installScratch(context: TrialContext, spec: NodeSpec): Command {
   const there = homeFiles(scratchOf(spec))
   return changes(
     'write a scratch home',

@@ -2,9 +2,9 @@ import { createHash } from 'node:crypto'
 import { moveRaftDirAside, readStamp, writeStamp } from '../../host/files/stamp.ts'
 import { raftMembers } from '../../host/members.ts'
 import { endUnit } from '../../host/systemd/systemd.ts'
-import { must, onEach, stuck } from '../../run-command.ts'
+import { onEach, runOk, stuck } from '../../run-command.ts'
 import { done, type Host, notYet, type Step } from '../../step.ts'
-import { layScratch, unitOnTrial } from './future-unit.ts'
+import { installScratch, unitOnTrial } from './future-unit.ts'
 import {
   endTrials,
   seenBootstrapped,
@@ -31,7 +31,7 @@ export const smoke: Step<'smoke', TrialFacts> = {
   apply: async (context) => {
     const at = new Date(context.now()).toISOString()
     const tried = await onEach(context.nodes, async (host): Promise<Start> => {
-      if ((await must(context, host, readStamp(host.spec))) !== stampOf(context))
+      if ((await runOk(context, host, readStamp(host.spec))) !== stampOf(context))
         return bootstrap(context, host)
       // The gate tries it once more, because nobody knows which unit bootstrapped it.
       return { ms: context.facts.smoke?.startMs[host.spec.name] ?? 0, unit: '' }
@@ -42,7 +42,7 @@ export const smoke: Step<'smoke', TrialFacts> = {
   },
   verify: async (context, measured) => {
     const stamp = stampOf(context)
-    const stamps = await onEach(context.nodes, (host) => must(context, host, readStamp(host.spec)))
+    const stamps = await onEach(context.nodes, (host) => runOk(context, host, readStamp(host.spec)))
     const without = context.nodes.filter((host) => stamps[host.spec.name] !== stamp)
     if (without.length > 0)
       return notYet(
@@ -56,8 +56,8 @@ export const smoke: Step<'smoke', TrialFacts> = {
 /** Ends the trials and moves their Raft directories aside; safe to repeat. */
 export async function removeTrials(context: TrialContext): Promise<void> {
   await onEach(context.nodes, async (host) => {
-    await must(context, host, endTrials(host.spec))
-    await must(context, host, moveRaftDirAside(host.spec, `${host.spec.paths.evha}/old/raft`))
+    await runOk(context, host, endTrials(host.spec))
+    await runOk(context, host, moveRaftDirAside(host.spec, `${host.spec.paths.evha}/old/raft`))
   })
 }
 
@@ -78,7 +78,7 @@ export async function bootstrapAgain(context: TrialContext, host: Host): Promise
 export async function tryKept(context: TrialContext, host: Host): Promise<void> {
   await ended(context, host, async () => {
     const unit = await unitOnTrial(context, host)
-    await must(context, host, layScratch(context, host.spec))
+    await runOk(context, host, installScratch(context, host.spec))
     if (unit.frame !== null) await startTrial(context, host, 'frame', unit.frame)
     await startTrial(context, host, 'smoke', unit.alone)
     await seenRunning(context, host)
@@ -96,10 +96,10 @@ interface Start {
 async function bootstrap(context: TrialContext, host: Host): Promise<Start> {
   const { spec } = host
   const start = await ended(context, host, async () => {
-    await must(context, host, moveRaftDirAside(spec, `${spec.paths.evha}/old/raft`))
+    await runOk(context, host, moveRaftDirAside(spec, `${spec.paths.evha}/old/raft`))
     return tryFresh(context, host)
   })
-  await must(context, host, writeStamp(spec, stampOf(context)))
+  await runOk(context, host, writeStamp(spec, stampOf(context)))
   return start
 }
 
@@ -109,25 +109,25 @@ async function bootstrap(context: TrialContext, host: Host): Promise<Start> {
  */
 async function ended<T>(context: TrialContext, host: Host, trial: () => Promise<T>): Promise<T> {
   const end = endTrials(host.spec)
-  await must(context, host, end)
+  await runOk(context, host, end)
   const came = await trial().catch(async (thrown: unknown) => {
     await host.remote.run(end, context.signal)
     throw thrown
   })
-  await must(context, host, end)
+  await runOk(context, host, end)
   return came
 }
 
 async function tryFresh(context: TrialContext, host: Host): Promise<Start> {
   const unit = await unitOnTrial(context, host)
-  await must(context, host, layScratch(context, host.spec))
+  await runOk(context, host, installScratch(context, host.spec))
   const beganMs = context.now()
   if (unit.frame !== null) await startTrial(context, host, 'frame', unit.frame)
   const framedMs = context.now()
   await startTrial(context, host, 'smoke', unit.alone)
   refuseOthers(context, host, await seenBootstrapped(context, host))
   const upMs = context.now()
-  await must(context, host, endUnit(trialUnit(host.spec, 'smoke')))
+  await runOk(context, host, endUnit(trialUnit(host.spec, 'smoke')))
   await startTrial(context, host, 'smoke', unit.alone)
   await seenRunning(context, host)
   return { ms: upMs - (unit.hasCommandsBefore ? beganMs : framedMs), unit: unit.digest }

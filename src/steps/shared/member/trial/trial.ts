@@ -4,7 +4,7 @@ import { raftLogName } from '../../../../evnode/store/raft-heights.ts'
 import { membersInRaftLog } from '../../../../evnode/store/raft-members.ts'
 import type { NodeSpec } from '../../../../runbook/node-spec.ts'
 import type { Facts } from '../../facts.ts'
-import { layInOrder } from '../../host/files/install-file.ts'
+import { installInOrder } from '../../host/files/install-file.ts'
 import { parts } from '../../host/inspect.ts'
 import { raftMembers } from '../../host/members.ts'
 import type { MemberFacts } from '../../host/service-user.ts'
@@ -12,7 +12,7 @@ import { eventsIn } from '../../host/systemd/log.ts'
 import { type StartFailure, whyNotStarted } from '../../host/systemd/start-failure.ts'
 import { isUp, readUnit, stateOption, type UnitState } from '../../host/systemd/systemd.ts'
 import { unitPath } from '../../host/systemd/unit-files.ts'
-import { ask, must, stuck, until } from '../../run-command.ts'
+import { runCommand, runOk, stuck, until } from '../../run-command.ts'
 import type { Host, StepContext } from '../../step.ts'
 
 /** The facts that a trial needs, in every procedure. */
@@ -21,7 +21,7 @@ export interface TrialFacts extends MemberFacts, Pick<Facts, 'smoke'> {
 }
 export type TrialContext = StepContext<TrialFacts>
 
-/** A unit that is laid, started and removed while the chain runs. */
+/** A unit that is installed, started and removed while the chain runs. */
 export type TrialUnit = 'frame' | 'smoke'
 
 export const trialUnit = ({ name }: NodeSpec, which: TrialUnit) => `evha-${which}-${name}.service`
@@ -36,7 +36,7 @@ const upForMs = 3_000
 /** The log of a node that has bootstrapped and heard from nobody has 32 KiB. */
 const raftLogBytesMax = 256 * 1024
 
-/** Lays the unit and starts it; throws the reason that systemd gives. */
+/** Installs the unit and starts it; throws the reason that systemd gives. */
 export async function startTrial(
   context: TrialContext,
   host: Host,
@@ -45,7 +45,7 @@ export async function startTrial(
 ): Promise<void> {
   const { spec } = host
   const unit = trialUnit(spec, which)
-  await layInOrder(context, host, [{ path: pathOf(spec, which), text, mode: 0o644, owner: '' }])
+  await installInOrder(context, host, [{ path: pathOf(spec, which), text, mode: 0o644, owner: '' }])
   const start = changes(
     `try ${spec.unit} as ${unit}`,
     script(
@@ -56,7 +56,7 @@ if systemctl show "$1" --property=ConditionResult | grep -q no; then echo 'a con
     ),
     { timeoutMs: startTimeoutMs },
   )
-  const { exitCode, stderr } = await ask(context, host, start)
+  const { exitCode, stderr } = await runCommand(context, host, start)
   if (exitCode !== 0) throw notStartable(context, host, await whyNotStarted(context, host, unit, stderr))
 }
 
@@ -92,7 +92,7 @@ export async function seenRunning(context: TrialContext, host: Host): Promise<tr
   })
 }
 
-interface Look {
+interface TrialInspection {
   readonly state: UnitState
   /** The Raft log, as much as a new one has. */
   readonly log: Buffer
@@ -101,13 +101,13 @@ interface Look {
 async function seenUp<T>(
   context: TrialContext,
   host: Host,
-  onPaper: T,
-  seen: (look: Look) => Promise<T | null>,
+  dryRun: T,
+  seen: (look: TrialInspection) => Promise<T | null>,
 ): Promise<T> {
   const { spec } = host
   const unit = trialUnit(spec, 'smoke')
-  const found = await until(context, { timeoutMs: upTimeoutMs, everyMs: 250, onPaper }, async () => {
-    const [shown = '', log = ''] = parts(await must(context, host, lookAtNode(spec, unit)), 2)
+  const found = await until(context, { timeoutMs: upTimeoutMs, everyMs: 250, dryRun }, async () => {
+    const [shown = '', log = ''] = parts(await runOk(context, host, inspectNode(spec, unit)), 2)
     const state = readUnit(shown)
     if (!isUp(state)) throw await exited(context, host, unit, state)
     return seen({ state, log: Buffer.from(log, 'base64') })
@@ -116,7 +116,7 @@ async function seenUp<T>(
   throw stuck(`${spec.name}: the node did not come up in its private network within ${upTimeoutMs / 1000} s`)
 }
 
-const lookAtNode = (spec: NodeSpec, unit: string) =>
+const inspectNode = (spec: NodeSpec, unit: string) =>
   reads(
     'look at the node on trial',
     script(

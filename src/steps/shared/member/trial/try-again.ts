@@ -1,4 +1,4 @@
-import type { Tried } from '../../facts.ts'
+import type { UnitTrial } from '../../facts.ts'
 import { onEach } from '../../run-command.ts'
 import type { StepContext } from '../../step.ts'
 import { unitOnTrial } from './future-unit.ts'
@@ -11,7 +11,7 @@ const triedFreshMs = 10 * 60_000
  * Makes sure that every member's present unit was tried recently. Any other unit is tried again on its Raft directory.
  * Throws the reason of the first that does not start, while the chain runs.
  */
-export async function keepTried(context: StepContext): Promise<Tried> {
+export async function keepTried(context: StepContext): Promise<UnitTrial> {
   const last = context.facts.weighCutover?.tried ?? context.facts.smoke?.tried
   const nowMs = context.now()
   const isFresh = last !== undefined && nowMs - Date.parse(last.at) <= triedFreshMs

@@ -1,12 +1,12 @@
 import { reads, script } from '../../../../base/command.ts'
 import { type CopyPeer, copiedClientOf } from '../../evm/client-copy/place.ts'
-import { lookAtRest, type Rest, whyNotCopied } from '../../evm/client-copy/rest.ts'
-import { blocks, type Found, whereIdle } from '../../finding.ts'
+import { type DirectoryState, inspectRest, whyNotCopied } from '../../evm/client-copy/rest.ts'
+import { blocks, type RawFinding, whereIdle } from '../../finding.ts'
 import { labelledLines } from '../../host/labelled-lines.ts'
-import { must } from '../../run-command.ts'
+import { runOk } from '../../run-command.ts'
 import type { CommonContext, Host, StepContext } from '../../step.ts'
 
-/** The place where a client's data is to be replaced, from one look at its host. */
+/** The place where a client's data is to be replaced, from one inspection of its host. */
 export interface CopyPlace {
   /** systemd's load state of the unit: `loaded` when it exists. */
   readonly load: string
@@ -16,7 +16,7 @@ export interface CopyPlace {
 }
 
 /** Prints `key value` lines. */
-export const lookAtPlaceCommand = ({ peer, client }: CopyPeer) =>
+export const inspectPlaceCommand = ({ peer, client }: CopyPeer) =>
   reads(
     `look at where ${client.unit} of ${peer.spec.name} keeps its data`,
     script(
@@ -37,7 +37,7 @@ done`,
 export async function clientCopyFindings(
   context: CommonContext & Pick<StepContext, 'source' | 'peers'>,
   tryOn: <T>(host: Host, look: () => Promise<T>) => Promise<T | null>,
-): Promise<Found[]> {
+): Promise<RawFinding[]> {
   const { source } = context
   const dir = source.spec.execution?.copyFrom
   const peers = context.peers.flatMap((peer) => {
@@ -45,22 +45,22 @@ export async function clientCopyFindings(
     return client === null ? [] : [{ peer, client }]
   })
   if (dir === undefined || peers.length === 0) return []
-  const rest = await tryOn(source, () => lookAtRest(context, source, dir))
+  const rest = await tryOn(source, () => inspectRest(context, source, dir))
   const places = await Promise.all(
     peers.map(async (one) => {
-      const place = await tryOn(one.peer, () => lookAtPlace(context, one))
+      const place = await tryOn(one.peer, () => inspectPlace(context, one))
       return place === null ? [] : placeFindings(one, place, rest?.bytes ?? 0)
     }),
   )
   return [...(rest === null ? [] : restFindings(source, dir, rest)), ...places.flat()]
 }
 
-async function lookAtPlace(context: CommonContext, one: CopyPeer): Promise<CopyPlace> {
-  const value = labelledLines(await must(context, one.peer, lookAtPlaceCommand(one)))
+async function inspectPlace(context: CommonContext, one: CopyPeer): Promise<CopyPlace> {
+  const value = labelledLines(await runOk(context, one.peer, inspectPlaceCommand(one)))
   return { load: value('load'), freeBytes: Number(value('free')) || 0, apart: value('apart') }
 }
 
-export function restFindings({ spec }: Host, dir: string, rest: Rest): Found[] {
+export function restFindings({ spec }: Host, dir: string, rest: DirectoryState): RawFinding[] {
   const why = whyNotCopied(dir, rest)
   if (why === '') return []
   return [
@@ -77,10 +77,10 @@ export function restFindings({ spec }: Host, dir: string, rest: Rest): Found[] {
 /** The copy needs room beside the client's data, and the client needs room to continue. */
 const roomShare = 1.1
 
-export function placeFindings({ peer, client }: CopyPeer, place: CopyPlace, bytes: number): Found[] {
+export function placeFindings({ peer, client }: CopyPeer, place: CopyPlace, bytes: number): RawFinding[] {
   const { name } = peer.spec
   const { unit, dataDir } = client
-  const found: Found[] = []
+  const found: RawFinding[] = []
   if (place.load !== 'loaded')
     found.push(
       blocks(

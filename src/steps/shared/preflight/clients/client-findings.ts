@@ -1,11 +1,15 @@
 import { clientFlags, replayMsPerBlock } from '../../../../evnode/execution.ts'
 import { urlTarget, withoutLogin } from '../../../../evnode/rpc/json-rpc.ts'
 import { silence } from '../../evm/client-state.ts'
-import { blocks, type Found, warns, whereIdle } from '../../finding.ts'
-import type { ExecutionLook } from './inspect-execution.ts'
+import { blocks, type RawFinding, warns, whereIdle } from '../../finding.ts'
+import type { ExecutionInspection } from './inspect-execution.ts'
 
-/** What is wrong with one host's client. `here` is the look at the source's client; null when there was none. */
-export function clientFindings(look: ExecutionLook, here: ExecutionLook | null, head: number): Found[] {
+/** What is wrong with one host's client. `here` is the inspection of the source's client; null when there was none. */
+export function clientFindings(
+  look: ExecutionInspection,
+  here: ExecutionInspection | null,
+  head: number,
+): RawFinding[] {
   const { host, client } = look
   if (look.head.kind !== 'ok')
     // The source's silent client is a finding already.
@@ -37,11 +41,11 @@ export function clientFindings(look: ExecutionLook, here: ExecutionLook | null, 
 }
 
 /** Compares chain id and genesis with the source's client and with the flag that names the genesis. */
-function chainFindings(look: ExecutionLook, here: ExecutionLook | null): Found[] {
+function chainFindings(look: ExecutionInspection, here: ExecutionInspection | null): RawFinding[] {
   const { host, client, chainId, genesis } = look
   const evidence = `eth_chainId and block 0 of ${withoutLogin(client.ethUrl)}`
   const cure = "initialize it with the chain's genesis file, as the sequencer's client was"
-  const found: Found[] = []
+  const found: RawFinding[] = []
   if (genesis.kind === 'ok' && client.genesisHash !== '' && genesis.value.hash !== client.genesisHash)
     found.push(
       blocks(
@@ -76,7 +80,10 @@ function chainFindings(look: ExecutionLook, here: ExecutionLook | null): Found[]
   return found
 }
 
-function versionFindings({ host, client, version }: ExecutionLook, here: ExecutionLook | null): Found[] {
+function versionFindings(
+  { host, client, version }: ExecutionInspection,
+  here: ExecutionInspection | null,
+): RawFinding[] {
   if (version.kind !== 'ok' || here?.version.kind !== 'ok' || version.value === here.version.value) return []
   return [
     warns(
@@ -90,7 +97,7 @@ function versionFindings({ host, client, version }: ExecutionLook, here: Executi
 }
 
 /** Compares the state at the newest block that client and chain have in common. */
-function stateFindings({ host, client, shared }: ExecutionLook): Found[] {
+function stateFindings({ host, client, shared }: ExecutionInspection): RawFinding[] {
   if (shared === null || shared.stateRoot === shared.chainStateRoot) return []
   const { number, stateRoot, chainStateRoot } = shared
   return [
@@ -113,7 +120,10 @@ const isTls = (url: string) => urlTarget(url)?.tls === true
 const hostOf = (url: string) => urlTarget(url)?.host ?? url
 
 /** Compares the block itself, because different blocks may have the same state. */
-function blockFindings({ host, shared }: ExecutionLook, here: ExecutionLook | null): Found[] {
+function blockFindings(
+  { host, shared }: ExecutionInspection,
+  here: ExecutionInspection | null,
+): RawFinding[] {
   const { number, stateRoot, chainStateRoot, blocks: both } = shared ?? {}
   // Another genesis or another state is a finding already, and makes the blocks differ.
   if (both === undefined || both === null || here === null) return []
@@ -140,7 +150,7 @@ function blockFindings({ host, shared }: ExecutionLook, here: ExecutionLook | nu
 }
 
 /** A full node replays old blocks with its present flags. */
-function ownFeeFindings({ host, client, shared }: ExecutionLook): Found[] {
+function ownFeeFindings({ host, client, shared }: ExecutionInspection): RawFinding[] {
   const paid = shared?.blocks?.own.feeRecipient ?? ''
   if (paid === '' || paid === client.feeRecipient || shared?.number === 0) return []
   return [
@@ -155,7 +165,7 @@ function ownFeeFindings({ host, client, shared }: ExecutionLook): Found[] {
 }
 
 /** A node replays its client's missing blocks from the source's store; it cannot replay a pruned block. */
-function lostFindings({ host, lost }: ExecutionLook, here: ExecutionLook | null): Found[] {
+function lostFindings({ host, lost }: ExecutionInspection, here: ExecutionInspection | null): RawFinding[] {
   if (lost === null) return []
   const source = here?.host ?? 'the sequencer'
   return [
@@ -173,7 +183,7 @@ function lostFindings({ host, lost }: ExecutionLook, here: ExecutionLook | null)
 const roomBlocksBytes = 1024 ** 3
 const roomWarnsBytes = 10 * 1024 ** 3
 
-function diskFindings({ host, disk }: ExecutionLook): Found[] {
+function diskFindings({ host, disk }: ExecutionInspection): RawFinding[] {
   if (disk.kind === 'unnamed') return []
   if (disk.kind === 'missing')
     return [
@@ -198,8 +208,8 @@ function diskFindings({ host, disk }: ExecutionLook): Found[] {
 }
 
 /** One note for all hosts whose disk cannot be judged. */
-export function unnamedDisks(looks: readonly ExecutionLook[]): Found[] {
-  const names = looks.filter(({ disk }) => disk.kind === 'unnamed').map(({ host }) => host)
+export function unnamedDisks(inspections: readonly ExecutionInspection[]): RawFinding[] {
+  const names = inspections.filter(({ disk }) => disk.kind === 'unnamed').map(({ host }) => host)
   const [first] = names
   if (first === undefined) return []
   return [
@@ -214,10 +224,10 @@ export function unnamedDisks(looks: readonly ExecutionLook[]): Found[] {
   ]
 }
 
-/** Fewer blocks are replayed in a moment, and new ones have been made since the look. */
+/** Fewer blocks are replayed in a moment, and new ones have been made since the inspection. */
 const behindMax = 20
 
-function distance({ host, client }: ExecutionLook, at: number, head: number): Found[] {
+function distance({ host, client }: ExecutionInspection, at: number, head: number): RawFinding[] {
   if (head - at <= behindMax) return []
   const behind = head - at
   const seconds = Math.ceil((behind * replayMsPerBlock) / 1_000)
@@ -233,7 +243,7 @@ function distance({ host, client }: ExecutionLook, at: number, head: number): Fo
 }
 
 /** Whether the client would accept the node of this host. */
-function jwtFindings({ host, client, jwt }: ExecutionLook): Found[] {
+function jwtFindings({ host, client, jwt }: ExecutionInspection): RawFinding[] {
   const { jwtSecretFile: file, engineUrl } = client
   const url = withoutLogin(engineUrl)
   const found = (what: string, cure: string, evidence: string) => [
@@ -245,11 +255,11 @@ function jwtFindings({ host, client, jwt }: ExecutionLook): Found[] {
       evidence,
     ),
   ]
-  const lay = `copy the secret of the client on ${host} there (its --authrpc.jwtsecret), mode 0600, owned by the service user`
+  const install = `copy the secret of the client on ${host} there (its --authrpc.jwtsecret), mode 0600, owned by the service user`
   switch (jwt.kind) {
     case 'missing':
       // A missing file name is a finding of the flags.
-      return file === '' ? [] : found(`there is no JWT file ${file}`, lay, `test -f ${file} fails`)
+      return file === '' ? [] : found(`there is no JWT file ${file}`, install, `test -f ${file} fails`)
     case 'closed':
       return found(
         `the service user cannot read ${file}`,
@@ -259,7 +269,7 @@ function jwtFindings({ host, client, jwt }: ExecutionLook): Found[] {
     case 'noSecret':
       return found(
         `${file} has no secret of 32 bytes in hex`,
-        lay,
+        install,
         'the content of the file, which evha does not show',
       )
     case 'asked': {
@@ -269,7 +279,7 @@ function jwtFindings({ host, client, jwt }: ExecutionLook): Found[] {
       if (answer.kind === 'refused' && (answer.status === 401 || answer.status === 403))
         return found(
           `its execution client does not accept the secret in ${file}`,
-          lay,
+          install,
           `${evidence}: HTTP ${answer.status}`,
         )
       return found(

@@ -16,9 +16,9 @@ import { clientCopyFindings } from './client-copy-findings.ts'
 import { clientFindings, unnamedDisks } from './client-findings.ts'
 import { placeFindings } from './client-place-findings.ts'
 import { fullNodeFindings } from './full-node-findings.ts'
-import { type ExecutionLook, lookAtExecution } from './inspect-execution.ts'
+import { type ExecutionInspection, inspectExecution } from './inspect-execution.ts'
 
-/** Looks at one host; returns null and adds a finding when that fails. */
+/** Inspects one host; returns null and adds a finding when that fails. */
 export type TryOn = <T>(host: Host, look: () => Promise<T>) => Promise<T | null>
 
 /**
@@ -37,16 +37,16 @@ export async function executionFindings(
   if (command === null || client === null)
     return nodes.filter(({ spec }) => spec.execution !== undefined).map(notEvm(source))
   const chain = { sourceClient: clientOn(source, client), head }
-  const looks = await Promise.all(
+  const inspections = await Promise.all(
     nodes.map((host) =>
-      tryOn(host, () => lookAtExecution(context, host, clientOn(host, client), chain, host.spec.user ?? '')),
+      tryOn(host, () => inspectExecution(context, host, clientOn(host, client), chain, host.spec.user ?? '')),
     ),
   )
   const fullNodes = await Promise.all(
     context.peers.map((peer) => tryOn(peer, () => fullNodeFindings(context, peer, p2pPort))),
   )
   const starts = await onEach(nodes, (host) => tryOn(host, () => clientStartOn(context, host, client)))
-  const seen = looks.filter((look) => look !== null).map((look) => copiedOver(context, look))
+  const seen = inspections.filter((look) => look !== null).map((look) => copiedOver(context, look))
   const here = seen.find(({ host }) => host === source.spec.name)
   return [
     ...executionFlagProblems(command).map(({ problem, why, cure }) =>
@@ -63,7 +63,10 @@ export async function executionFindings(
 }
 
 /** A client that gets a copy of another one's data needs no block from before the copy. */
-export const copiedOver = ({ peers }: Pick<StepContext, 'peers'>, look: ExecutionLook): ExecutionLook =>
+export const copiedOver = (
+  { peers }: Pick<StepContext, 'peers'>,
+  look: ExecutionInspection,
+): ExecutionInspection =>
   peers.some(({ spec }) => spec.name === look.host && copiedClientOf(spec) !== null)
     ? { ...look, lost: null }
     : look
@@ -98,7 +101,7 @@ const notEvm =
 const ownBehindMax = 5
 
 /** When the sequencer's own client is silent or far from its node, the others cannot be compared with it. */
-export function ownClient(source: Host, { client, head: at }: ExecutionLook, head: number): Finding[] {
+export function ownClient(source: Host, { client, head: at }: ExecutionInspection, head: number): Finding[] {
   const { name, unit } = source.spec
   const url = withoutLogin(client.ethUrl)
   if (at.kind !== 'ok')

@@ -1,8 +1,8 @@
 import { reads, script } from '../../../../base/command.ts'
 import { away, fullNodeOf } from '../../evm/warm-up/place.ts'
 import type { Finding } from '../../finding.ts'
-import { readGround } from '../../host/resources.ts'
-import { must } from '../../run-command.ts'
+import { readResources } from '../../host/resources.ts'
+import { runOk } from '../../run-command.ts'
 import type { Host, StepContext } from '../../step.ts'
 import { takenPorts } from '../resource-findings.ts'
 
@@ -16,16 +16,16 @@ export async function fullNodeFindings(
   p2pPort: number,
 ): Promise<Finding[]> {
   const { spec } = fullNodeOf(peer)
-  const ground = await must(context, peer, lookAtFullNode(spec.unit))
-  if (/^up$/m.test(ground)) return []
+  const resources = await runOk(context, peer, inspectFullNode(spec.unit))
+  if (/^up$/m.test(resources)) return []
   const whose = "of the full node that leads this host's execution client to the head"
-  return takenPorts(spec.name, readGround(ground), [
+  return takenPorts(spec.name, readResources(resources), [
     [`RPC ${whose}`, spec.rpc.host, spec.rpc.port],
     [`P2P ${whose}`, spec.address, spec.p2pPort ?? away(p2pPort)],
   ])
 }
 
-const lookAtFullNode = (unit: string) =>
+const inspectFullNode = (unit: string) =>
   reads(
     `look at ${unit} and the ports that listen`,
     script(

@@ -6,14 +6,14 @@ import { urlTarget } from '../../../../evnode/rpc/json-rpc.ts'
 import type { Answer, Missing } from '../../../../evnode/rpc/rpc.ts'
 import { executionOn, openOn } from '../../evm/execution.ts'
 import { labelledLines } from '../../host/labelled-lines.ts'
-import { must } from '../../run-command.ts'
+import { runOk } from '../../run-command.ts'
 import type { Host, NodesContext } from '../../step.ts'
 
 /** For one question to a client on its own host. */
 const timeoutMs = 3_000
 
 /** The answers of one host's execution client; a missing answer is an answer of another kind. */
-export interface ExecutionLook {
+export interface ExecutionInspection {
   readonly host: string
   readonly client: ExecutionClient
   readonly chainId: Answer<string>
@@ -24,11 +24,11 @@ export interface ExecutionLook {
   readonly shared: SharedBlock | null
   /** The first block that its node would have to replay and that is missing in the source's store. */
   readonly lost: number | null
-  readonly disk: DiskLook
-  readonly jwt: JwtLook
+  readonly disk: DiskInspection
+  readonly jwt: JwtInspection
 }
 
-export type DiskLook =
+export type DiskInspection =
   /** The runbook does not name the client's data directory. */
   | { readonly kind: 'unnamed' }
   | { readonly kind: 'missing'; readonly dir: string }
@@ -44,7 +44,7 @@ export interface SharedBlock {
   readonly blocks: { readonly own: ExecutionBlock; readonly source: ExecutionBlock } | null
 }
 
-export type JwtLook =
+export type JwtInspection =
   /** The file does not exist, or no file is named. */
   | { readonly kind: 'missing' }
   /** The service user cannot read it. */
@@ -54,7 +54,7 @@ export type JwtLook =
   /** The answer of the Engine API to a token made from it. */
   | { readonly kind: 'asked'; readonly answer: Answer<readonly string[]> }
 
-/** What the looks at all hosts share. */
+/** What the inspections of all hosts share. */
 export interface Chain {
   /** The client of the source. */
   readonly sourceClient: ExecutionClient
@@ -63,21 +63,21 @@ export interface Chain {
 }
 
 /** Asks one host's client through its tunnel and changes nothing. `client` is that host's, `user` the service user. */
-export async function lookAtExecution(
+export async function inspectExecution(
   context: NodesContext,
   host: Host,
   client: ExecutionClient,
   chain: Chain,
   user: string,
-): Promise<ExecutionLook> {
+): Promise<ExecutionInspection> {
   const rpc = executionOn(context, host, client, timeoutMs)
   const [chainId, version, ownHead, genesis, disk, jwt] = await Promise.all([
     rpc?.chainId() ?? noUrl,
     rpc?.version() ?? noUrl,
     rpc?.head() ?? noUrl,
     rpc?.block(0) ?? noUrl,
-    lookAtDisk(context, host),
-    lookAtJwt(context, host, client, user),
+    inspectDisk(context, host),
+    inspectJwt(context, host, client, user),
   ])
   const both = ownHead.kind === 'ok' && rpc !== null ? Math.min(ownHead.value, chain.head - 1) : -1
   const known =
@@ -94,7 +94,7 @@ async function inCommon(
   rpc: ExecutionRpc,
   { sourceClient }: Chain,
   number: number,
-): Promise<Pick<ExecutionLook, 'shared' | 'lost'>> {
+): Promise<Pick<ExecutionInspection, 'shared' | 'lost'>> {
   const { source } = context
   const [own, next, there] = await Promise.all([
     rpc.block(number),
@@ -119,10 +119,10 @@ function inBoth(
   return own.kind === 'ok' && there?.kind === 'ok' ? { own: own.value, source: there.value } : null
 }
 
-async function lookAtDisk(context: NodesContext, host: Host): Promise<DiskLook> {
+async function inspectDisk(context: NodesContext, host: Host): Promise<DiskInspection> {
   const dir = host.spec.execution?.dataDir
   if (dir === undefined) return { kind: 'unnamed' }
-  const value = labelledLines(await must(context, host, readClientRoom(dir)))
+  const value = labelledLines(await runOk(context, host, readClientRoom(dir)))
   const freeBytes = Number(value('free'))
   return value('free') === '' ? { kind: 'missing', dir } : { kind: 'seen', dir, freeBytes }
 }
@@ -136,14 +136,14 @@ export const readClientRoom = (dir: string) =>
     script(`if [ -d "$1" ]; then echo "free $(df -P -B 1 "$1" | awk 'NR == 2 { print $4 }')"; fi`, dir),
   )
 
-async function lookAtJwt(
+async function inspectJwt(
   context: NodesContext,
   host: Host,
   { jwtSecretFile, engineUrl }: ExecutionClient,
   user: string,
-): Promise<JwtLook> {
+): Promise<JwtInspection> {
   if (jwtSecretFile === '') return { kind: 'missing' }
-  const value = labelledLines(await must(context, host, readJwt(jwtSecretFile, user)))
+  const value = labelledLines(await runOk(context, host, readJwt(jwtSecretFile, user)))
   if (value('state') !== '') return { kind: value('state') === 'closed' ? 'closed' : 'missing' }
   const secret = jwtSecretIn(value('secret'))
   if (secret === undefined) return { kind: 'noSecret' }

@@ -2,7 +2,7 @@ import { homeOfStart, isStartedAs, type NodeCommand } from '../../../../evnode/u
 import type { NodeSpec } from '../../../../runbook/node-spec.ts'
 import { unitVariable } from '../../container/compose-file.ts'
 import { warmUpHome } from '../../evm/warm-up/place.ts'
-import { blocks, type Finding, type Found, warns, whereIdle } from '../../finding.ts'
+import { blocks, type Finding, type RawFinding, warns, whereIdle } from '../../finding.ts'
 import type { UnitState } from '../../host/systemd/systemd.ts'
 import type { HostProcess, StarterLine, Starters } from './starters.ts'
 
@@ -29,7 +29,7 @@ export function starterFindings(
   starters: Starters,
   unit: Pick<UnitState, 'mainPid'>,
   homes: readonly string[] = [],
-): Found[] {
+): RawFinding[] {
   return [
     ...nodeProcesses(spec, starters)
       .filter((one) => !isOfUnit(one, spec.unit, unit.mainPid))
@@ -56,7 +56,7 @@ export function startedOtherwise(
   { processes }: Starters,
   { mainPid }: Pick<UnitState, 'mainPid'>,
   command: NodeCommand,
-): Found[] {
+): RawFinding[] {
   const running = processes.find(({ pid }) => pid === mainPid)?.argv
   if (running === undefined || isStartedAs(command, running)) return []
   return [
@@ -109,7 +109,7 @@ function besideUnit(spec: NodeSpec, one: HostProcess): Finding {
       )
 }
 
-function lineFindings(spec: NodeSpec, { file, line }: StarterLine, homes: readonly string[]): Found[] {
+function lineFindings(spec: NodeSpec, { file, line }: StarterLine, homes: readonly string[]): RawFinding[] {
   const home = line.includes(spec.binary) ? homeOfStart(line.split(/\s+/), '/') : null
   // Nodes of one runbook may share a host and a program if each has its own home; so may the full node beside a peer.
   if (home !== null && home !== spec.home && homes.includes(home)) return []

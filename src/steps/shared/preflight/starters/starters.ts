@@ -31,8 +31,8 @@ export interface Starters {
   readonly lines: readonly StarterLine[]
 }
 
-/** One read-only look: prints `key` and tab-separated words. */
-export function lookForStarters(spec: NodeSpec) {
+/** One read-only inspection: prints `key` and tab-separated words. */
+export function findStarters(spec: NodeSpec) {
   return reads(
     'look for other starters of the node',
     sh('find-starters.sh', { home: spec.home, binary: spec.binary, unit: spec.unit, file: unitPath(spec) }),

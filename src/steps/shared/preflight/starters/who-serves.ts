@@ -5,7 +5,7 @@ import { type Producing, whoProduces } from '../../chain/producing.ts'
 import { blocks, type Finding } from '../../finding.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
 import { isUp, readUnit, showUnit } from '../../host/systemd/systemd.ts'
-import { must } from '../../run-command.ts'
+import { runOk } from '../../run-command.ts'
 import type { Host, StepContext } from '../../step.ts'
 import { refuseOtherRun } from '../other-run.ts'
 
@@ -13,7 +13,7 @@ import { refuseOtherRun } from '../other-run.ts'
  * The role of a node by its unit and its configuration: it `signs` alone, `votes` in a cluster, `follows`, or `rests`.
  * `unclear`: it runs, but its configuration cannot be read.
  */
-export type Part = 'signs' | 'votes' | 'follows' | 'rests' | 'unclear'
+export type NodeRole = 'signs' | 'votes' | 'follows' | 'rests' | 'unclear'
 
 /** The roles of the hosts that the runbook calls the single sequencer and its future peers. */
 export interface Serving {
@@ -32,7 +32,7 @@ export interface Serving {
 export async function whoServes(context: StepContext): Promise<Serving> {
   const { nodes, source, runbook } = context
   const parts = await Promise.all(nodes.map(async (host) => ({ host, part: await partOf(context, host) })))
-  const named = (part: Part) => parts.filter((one) => one.part === part).map(({ host }) => host)
+  const named = (part: NodeRole) => parts.filter((one) => one.part === part).map(({ host }) => host)
   const resting = [...named('follows'), ...named('rests')]
   const idle = new Set(resting.filter((host) => host !== source).map(({ spec }) => spec.name))
   const nothing = { idle, apart: new Set<string>(), findings: [], isAll: false, isCluster: false }
@@ -57,9 +57,9 @@ export async function whoServes(context: StepContext): Promise<Serving> {
   }
 }
 
-async function partOf(context: StepContext, host: Host): Promise<Part> {
+async function partOf(context: StepContext, host: Host): Promise<NodeRole> {
   try {
-    if (!isUp(readUnit(await must(context, host, showUnit(host.spec.unit))))) return 'rests'
+    if (!isUp(readUnit(await runOk(context, host, showUnit(host.spec.unit))))) return 'rests'
     const { raft, aggregator } = effectiveConfig(await readNodeFiles(context, host))
     if (raft.enable) return 'votes'
     return aggregator ? 'signs' : 'follows'

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { growingTree, restingTree } from '../../../../../src/steps/shared/evm/client-copy/place.ts'
 import {
-  lookAtRestCommand,
-  type Rest,
+  type DirectoryState,
+  inspectRestCommand,
   whyNotCopied,
 } from '../../../../../src/steps/shared/evm/client-copy/rest.ts'
 import type { Tree } from '../../../../../src/steps/shared/host/files/tree.ts'
@@ -40,8 +40,8 @@ function copied(from: Tree, to: Tree, paths: readonly string[]): void {
   expect(written.code, written.stderr).toBe(0)
 }
 
-function lookedAt(dir: string): Rest {
-  const value = labelledLines(locally(lookAtRestCommand(dir)).stdout)
+function lookedAt(dir: string): DirectoryState {
+  const value = labelledLines(locally(inspectRestCommand(dir)).stdout)
   return {
     isThere: value('seen') !== '',
     bytes: Number(value('bytes')),

@@ -6,9 +6,9 @@ import type { Command } from '../../../../../src/base/command.ts'
 import { render } from '../../../../../src/remote/render.ts'
 import {
   endFullNode,
-  layFromSeed,
-  lookAtStore,
-  markStoreWhole,
+  inspectStore,
+  installFromSeed,
+  markStoreComplete,
   startFullNode,
 } from '../../../../../src/steps/shared/evm/warm-up/commands.ts'
 import {
@@ -99,8 +99,8 @@ test('a full node shares only binary and address with the member beside it', () 
 test('the store of a full node comes from the seed, and counts only when it is marked complete', () => {
   const { spec, run } = host()
   const own = warmUpHome(spec.home)
-  const stands = () => run(lookAtStore(spec)).stdout.trim()
-  const lay = () => expect(run(layFromSeed(spec)).status).toBe(0)
+  const stands = () => run(inspectStore(spec)).stdout.trim()
+  const lay = () => expect(run(installFromSeed(spec)).status).toBe(0)
   const [seed, store] = [lockDir(spec), lockDir({ ...spec, home: own })]
   mkdirSync(seed, { recursive: true })
   writeFileSync(join(seed, 'MANIFEST'), 'of the seed')
@@ -117,7 +117,7 @@ test('the store of a full node comes from the seed, and counts only when it is m
   writeFileSync(join(store, '000010.sst'), 'from the snapshot')
   lay()
   expect(readdirSync(store)).toEqual(['000010.sst', 'MANIFEST'])
-  expect(run(markStoreWhole(spec)).status).toBe(0)
+  expect(run(markStoreComplete(spec)).status).toBe(0)
   expect(stands()).toBe('there')
   expect(readFileSync(join(seed, 'MANIFEST'), 'utf8')).toBe('of the seed')
 })

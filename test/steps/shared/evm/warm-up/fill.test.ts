@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { laySeeds } from '../../../../../src/steps/shared/evm/warm-up/fill.ts'
+import { installSeeds } from '../../../../../src/steps/shared/evm/warm-up/fill.ts'
 import type { Host, StepContext } from '../../../../../src/steps/shared/step.ts'
 import { recording } from '../../../../remote/recording.ts'
 import { nodeIn } from '../../host/locally.ts'
@@ -30,7 +30,7 @@ test('while a peer copies a large seed for its full node, evha tells how much is
     },
     passing: (text: string) => void told.push(text),
   } as unknown as StepContext
-  await laySeeds(context, [peer])
+  await installSeeds(context, [peer])
   expect(told[600]).toMatch(
     /copying the data once more .*: 58\.\d GiB of 300\.0 GiB at 100\.0 MiB\/s, about 41 min/,
   )

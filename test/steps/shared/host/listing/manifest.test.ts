@@ -24,9 +24,9 @@ import { keepEarlierDigests } from '../../../../../src/steps/shared/host/listing
 import { listChanges } from '../../../../../src/steps/shared/host/listing/list-changes.ts'
 import type { Listing } from '../../../../../src/steps/shared/host/listing/list-files.ts'
 import {
+  type DigestCache,
   difference,
   type ManifestEntry,
-  type Marks,
   readChanges,
   unread,
   unreadIn,
@@ -45,7 +45,7 @@ function storeIn(dir: string): NodeSpec {
   return spec
 }
 
-const marksIn = (dir: string, scope = 'one', run = 'r'): Marks => ({
+const marksIn = (dir: string, scope = 'one', run = 'r'): DigestCache => ({
   file: `${dir}/evha/runs/${run}/marks`,
   scope,
 })
@@ -132,7 +132,7 @@ test('after a reboot of the host everything is read again, because a power cut m
 })
 
 /** The marks of a run that begins with those of the run before. */
-function marksAfter(dir: string, run: string): Marks {
+function marksAfter(dir: string, run: string): DigestCache {
   const marks = marksIn(dir, 'one', run)
   expect(locally(keepEarlierDigests(marks))).toMatchObject({ code: 0, stderr: '' })
   return marks

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { parts } from '../../../../../src/steps/shared/host/inspect.ts'
 import {
-  lookAtStopped,
+  inspectStopped,
   parseStopRecord,
   stopAndRecordArgv,
 } from '../../../../../src/steps/shared/host/systemd/stop-record.ts'
@@ -35,7 +35,7 @@ test('a stop is seen without any line in the journal', () => {
   const { spec, run } = host()
   run(stopAndRecordArgv(spec, 'abcd', 1, 'systemctl stop'))
   // As it arrives, without the last newline.
-  const looked = run(lookAtStopped(spec, 'abcd', 1, 'of-the-node').argv).replace(/\n$/, '')
+  const looked = run(inspectStopped(spec, 'abcd', 1, 'of-the-node').argv).replace(/\n$/, '')
   const [hostTime = '', shown = '', recorded = '', log] = parts(looked, 4)
   expect(Number(hostTime)).toBeGreaterThan(0)
   expect(readUnit(shown)).toMatchObject({ active: 'inactive', result: 'success' })
@@ -46,7 +46,7 @@ test('a stop is seen without any line in the journal', () => {
 test('the answer of the stopped store is kept with the times, and requested only once', () => {
   const { spec, run, asked } = host()
   const stop = () => run(stopAndRecordArgv(spec, 'abcd', 1, 'systemctl stop', ['question']))
-  const record = () => parseStopRecord(parts(run(lookAtStopped(spec, 'abcd', 1, '').argv), 4)[2] ?? '')
+  const record = () => parseStopRecord(parts(run(inspectStopped(spec, 'abcd', 1, '').argv), 4)[2] ?? '')
   stop()
   const first = record()
   expect(first).toMatchObject({ storeSaid: 'current height 42' })
@@ -60,7 +60,7 @@ test('the unit is not stopped if its dead-man has already acted', () => {
   const { spec } = host()
   const argv = stopAndRecordArgv(spec, 'abcd', 1, 'exit 68')
   expect(locally({ argv, says: '', mutates: true, timeoutMs: 1_000 }).code).toBe(68)
-  expect(parseStopRecord(locally(lookAtStopped(spec, 'abcd', 1, '')).stdout)).toBeNull()
+  expect(parseStopRecord(locally(inspectStopped(spec, 'abcd', 1, '')).stdout)).toBeNull()
 })
 
 test('a record with only two times is valid, because the previous evha wrote such ones', () => {

@@ -20,11 +20,11 @@ import type { Command } from '../../../../../src/base/command.ts'
 import { quoteAll } from '../../../../../src/remote/render.ts'
 import type { NodeSpec } from '../../../../../src/runbook/node-spec.ts'
 import {
+  authorizeKey,
   inletPath,
   knockAnswer,
-  letIn,
   noWay,
-  shutOut,
+  revokeKey,
 } from '../../../../../src/steps/shared/host/transfer/run-key.ts'
 
 const run = 'my.chain-20260101T000000-abcd'
@@ -54,7 +54,7 @@ function done({ argv }: Command, env: Record<string, string> = {}) {
 }
 
 const lay = (name?: string, ofRun = run) =>
-  letIn(spec(name), {
+  authorizeKey(spec(name), {
     run: ofRun,
     publicKey: 'ssh-ed25519 AAAArun',
     from: ['10.0.0.1', 'fd00::1'],
@@ -81,7 +81,7 @@ describe('the line in authorized_keys', () => {
     expect(done(lay()).code).toBe(0)
     expect(lines().filter((line) => line.includes('AAAArun'))).toHaveLength(1)
     expect(statSync(file)).toMatchObject({ mode: owner.mode, uid: owner.uid, gid: owner.gid })
-    expect(done(shutOut(spec(), run))).toMatchObject({ code: 0, err: '' })
+    expect(done(revokeKey(spec(), run))).toMatchObject({ code: 0, err: '' })
     expect(readFileSync(file)).toEqual(Buffer.from(before))
     expect(statSync(file)).toMatchObject({ mode: owner.mode, uid: owner.uid, gid: owner.gid })
     expect(readdirSync(join(home, '.ssh'))).toEqual(['authorized_keys'])
@@ -103,7 +103,7 @@ describe('the line in authorized_keys', () => {
     for (const name of ['node-2', 'node-3']) expect(done(lay(name)).code).toBe(0)
     expect(done(lay('node-2', 'myxchain-20260101T000000-abcd')).code).toBe(0)
     writeFileSync(file, 'ssh-rsa AAAAlater later\n', { flag: 'a' })
-    expect(done(shutOut(spec(), run)).code).toBe(0)
+    expect(done(revokeKey(spec(), run)).code).toBe(0)
     const left = lines().map((line) => line.split(' ').slice(-4).join(' '))
     expect(left).toEqual(
       [
@@ -124,7 +124,7 @@ describe('the line in authorized_keys', () => {
 
   test('a missing file is not created, and its absence is no error when the line is removed', () => {
     expect(done(lay())).toMatchObject({ code: noWay.noKeyFile, err: expect.stringContaining('there is no') })
-    expect(done(shutOut(spec(), run)).code).toBe(0)
+    expect(done(revokeKey(spec(), run)).code).toBe(0)
     expect(readdirSync(join(home, '.ssh'))).toEqual([])
   })
 
@@ -156,7 +156,7 @@ describe('the line in authorized_keys', () => {
       // While somebody else has the lock, their unfinished file must stay.
       const flock = `#!/bin/sh\ncat ${others} >> ${seen}\nPATH=\${PATH#*:} exec flock "$@"\n`
       writeFileSync(join(bin, 'flock'), flock, { mode: 0o755 })
-      expect(done(shutOut(spec(), run), { PATH: `${bin}:${process.env['PATH']}` })).toMatchObject({
+      expect(done(revokeKey(spec(), run), { PATH: `${bin}:${process.env['PATH']}` })).toMatchObject({
         code: 0,
         err: '',
       })
@@ -174,7 +174,7 @@ describe('the line in authorized_keys', () => {
     if (process.getuid?.() === 0) expect(code).toBe(0)
     else expect(lines()).toEqual([operators, ''])
     expect(statSync(file).mode & 0o777).toBe(0o400)
-    expect(done(shutOut(spec(), run)).code).toBe(0)
+    expect(done(revokeKey(spec(), run)).code).toBe(0)
     expect(readFileSync(file, 'utf8')).toBe(`${operators}\n`)
   })
 

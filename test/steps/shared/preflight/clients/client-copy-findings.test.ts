@@ -3,9 +3,12 @@ import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { render } from '../../../../../src/remote/render.ts'
-import { lookAtRestCommand, type Rest } from '../../../../../src/steps/shared/evm/client-copy/rest.ts'
 import {
-  lookAtPlaceCommand,
+  type DirectoryState,
+  inspectRestCommand,
+} from '../../../../../src/steps/shared/evm/client-copy/rest.ts'
+import {
+  inspectPlaceCommand,
   placeFindings,
   restFindings,
 } from '../../../../../src/steps/shared/preflight/clients/client-copy-findings.ts'
@@ -14,10 +17,10 @@ import { locally, nodeIn, scratch } from '../../host/locally.ts'
 
 const peer = { spec: { ...nodeIn('/d'), name: 'node-2' } } as Host
 const client = { dataDir: '/el', unit: 'el.service' }
-const atRest: Rest = { isThere: true, bytes: 1_000, seen: 'ab', openIn: '', link: '' }
+const atRest: DirectoryState = { isThere: true, bytes: 1_000, seen: 'ab', openIn: '', link: '' }
 const place = { load: 'loaded', freeBytes: 5_000, apart: '' }
 
-test.each<[string, Partial<Rest>, RegExp | null]>([
+test.each<[string, Partial<DirectoryState>, RegExp | null]>([
   ['nothing', {}, null],
   ['a directory that is not there', { isThere: false, seen: '' }, /^there is no directory \/snap,/],
   ['an empty one', { bytes: 0 }, /holds no data$/],
@@ -49,11 +52,11 @@ test("a link is found in the source and in the target of a copy; evha's own dire
   chmodSync(join(dir, 'systemctl'), 0o755)
   const one = { peer, client: { ...client, dataDir: join(dir, 'el') } }
   const look = () =>
-    spawnSync('dash', ['-c', `PATH=${dir}:$PATH\n${render(lookAtPlaceCommand(one))}`], { encoding: 'utf8' })
+    spawnSync('dash', ['-c', `PATH=${dir}:$PATH\n${render(inspectPlaceCommand(one))}`], { encoding: 'utf8' })
       .stdout
   expect(look()).toMatch(/^load loaded\nfree \d+\n$/)
   symlinkSync('/etc', join(dir, 'el', 'db'))
   expect(look()).toMatch(/apart db\n$/)
-  expect(locally(lookAtRestCommand(join(dir, 'el'))).stdout).toMatch(/^link \.\/(db|\.evha\/link)$/m)
-  expect(locally(lookAtRestCommand(join(dir, 'nowhere')))).toMatchObject({ code: 0, stdout: '' })
+  expect(locally(inspectRestCommand(join(dir, 'el'))).stdout).toMatch(/^link \.\/(db|\.evha\/link)$/m)
+  expect(locally(inspectRestCommand(join(dir, 'nowhere')))).toMatchObject({ code: 0, stdout: '' })
 })

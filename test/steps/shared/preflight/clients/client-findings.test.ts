@@ -11,7 +11,7 @@ import {
   placeFindings,
 } from '../../../../../src/steps/shared/preflight/clients/client-place-findings.ts'
 import {
-  type ExecutionLook,
+  type ExecutionInspection,
   readClientRoom,
   readJwt,
 } from '../../../../../src/steps/shared/preflight/clients/inspect-execution.ts'
@@ -28,7 +28,7 @@ const blockOf = (digit: string, feeRecipient = noFeeRecipient) => ({
 const block = (digit: string) => ({ kind: 'ok', value: { ...blockOf(digit), number: 0 } }) as const
 const ok = <T>(value: T) => ({ kind: 'ok', value }) as const
 
-const healthy: ExecutionLook = {
+const healthy: ExecutionInspection = {
   host: 'node-2',
   client: {
     ethUrl: 'http://localhost:8545',
@@ -57,15 +57,15 @@ const sameState = (own: ReturnType<typeof blockOf>) => ({
   chainStateRoot: hash('5'),
   blocks: { own, source: blockOf('7') },
 })
-const here: ExecutionLook = { ...healthy, host: 'node-1' }
-const found = (look: Partial<ExecutionLook>) => clientFindings({ ...healthy, ...look }, here, 42)
+const here: ExecutionInspection = { ...healthy, host: 'node-1' }
+const found = (look: Partial<ExecutionInspection>) => clientFindings({ ...healthy, ...look }, here, 42)
 
 test('a client at the head of the chain has no finding', () => {
   expect(found({})).toEqual([])
   expect(clientFindings(here, here, 42)).toEqual([])
 })
 
-test.each<[string, Partial<ExecutionLook>, string]>([
+test.each<[string, Partial<ExecutionInspection>, string]>([
   [
     'is down',
     { head: { kind: 'closed', why: 'Connection refused' } },
@@ -233,7 +233,7 @@ test('one JSON-RPC for two nodes is reported too', () => {
 
 test('reports a client on another host, an address that is not HTTP, and one with a key in it', () => {
   const own = { ethUrl: 'http://localhost:8545', engineUrl: 'http://localhost:8551' }
-  const placed = (client: Partial<ExecutionLook['client']>, execution = {}) =>
+  const placed = (client: Partial<ExecutionInspection['client']>, execution = {}) =>
     placeFindings([host('node-1', execution)], { ...healthy.client, ...client })
   expect(placed(own)).toEqual([])
   expect(placed({ engineUrl: 'http://node-1.lan:8551' })).toEqual([])

@@ -13,8 +13,8 @@ import {
   starterFindings,
 } from '../../../../../src/steps/shared/preflight/starters/starter-findings.ts'
 import {
+  findStarters,
   type HostProcess,
-  lookForStarters,
   readStarters,
 } from '../../../../../src/steps/shared/preflight/starters/starters.ts'
 import { locally, nodeIn, scratch } from '../../host/locally.ts'
@@ -49,7 +49,7 @@ test('finds the processes that run this node, by home or by program, and no othe
     running('/bin/sh', 'init', '--home', spec.home),
     running(spec.binary, 'version'),
   ]
-  const looked = locally(lookForStarters(spec))
+  const looked = locally(findStarters(spec))
   expect(looked.stderr).toBe('')
   expect(looked.code).toBe(0)
   expect(looked.stdout).not.toContain('hunter2')
@@ -71,7 +71,7 @@ test('finds what other units start, without comments', () => {
   unit('watch.service', `[Service]\n# ExecStart=systemctl stop ev-node\nExecStart=systemctl start ev-node\n`)
   unit('old.service', `[Service]\nExecStart=${spec.binary} start --home /old\n`)
   unit('other.service', '[Service]\nExecStart=/bin/true\n')
-  const { lines } = readStarters(locally(lookForStarters(spec)).stdout)
+  const { lines } = readStarters(locally(findStarters(spec)).stdout)
   expect(lines).toEqual([
     { file: join(spec.paths.units, 'old.service'), line: `ExecStart=${spec.binary} start --home /old` },
     { file: join(spec.paths.units, 'watch.service'), line: 'ExecStart=systemctl start ev-node' },
