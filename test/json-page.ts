@@ -78,7 +78,7 @@ same as without it ([exit-codes.md](exit-codes.md)). \`evha status --watch\` pri
 - Names that end in \`Ms\` are milliseconds, in \`Seconds\` seconds, in \`Bytes\` bytes. Those that end in \`At\` are ISO 8601 in UTC.
   Heights are numbers.
 
-This page is made from the schemas in \`src/cli/json\`, and the tests compare every printed object with them.
+This page is made from the schemas in \`src/cli/json\` and \`src/run/json\`, and the tests compare every printed object with them.
 
 ## Every command, instead of its object
 
