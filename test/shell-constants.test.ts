@@ -20,9 +20,7 @@ test('each constant that a shell file repeats has the value of its module', asyn
   expect(repeated.length).toBeGreaterThan(10)
   for (const { path, name, member, file, line } of repeated) {
     const place = `${path}: ${name} in ${file}`
-    const home = modules.find(
-      (one) => one.path.endsWith(`/${file}`) && one.text.includes(`const ${name} `),
-    )
+    const home = modules.find((one) => one.path.endsWith(`/${file}`) && one.text.includes(`const ${name} `))
     if (home === undefined) throw new Error(`${place} does not exist`)
     const unexported = new RegExp(`^const ${name} = (\\d+)$`, 'm').exec(home.text)?.[1]
     const constant = unexported ?? (await import(join(src, home.path)))[name]

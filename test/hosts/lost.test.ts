@@ -115,25 +115,18 @@ const inWindow: readonly (readonly StepName[])[] = [
 ]
 
 for (const steps of inWindow)
-  hostsTest(
-    `evha is killed in the window, after ${steps.join(', ')}`,
-    { tags: 'shard-2' },
-    () =>
-      withHosts(3, async (hosts) => {
-        let args = ['migrate', hosts.runbook]
-        for (const place of steps.map((step) => `step.${step}.after`)) {
-          await untilNextBlock(hosts, place, ...args)
-          args = ['resume']
-        }
-        await resumedToTheEnd(hosts)
-      }),
+  hostsTest(`evha is killed in the window, after ${steps.join(', ')}`, { tags: 'shard-2' }, () =>
+    withHosts(3, async (hosts) => {
+      let args = ['migrate', hosts.runbook]
+      for (const place of steps.map((step) => `step.${step}.after`)) {
+        await untilNextBlock(hosts, place, ...args)
+        args = ['resume']
+      }
+      await resumedToTheEnd(hosts)
+    }),
   )
 
-for (const place of [
-  'startQuorum.before',
-  'startQuorum.after',
-  'startRest.after',
-])
+for (const place of ['startQuorum.before', 'startQuorum.after', 'startRest.after'])
   hostsTest(`evha is killed around the commit, at ${place}`, { tags: 'shard-4' }, () =>
     withHosts(5, async (hosts) => {
       await untilNextBlock(hosts, `step.${place}`, 'migrate', hosts.runbook)

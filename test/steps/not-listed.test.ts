@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { readConfig } from '../../src/evnode/config/config.ts'
+import { notListed } from '../../src/steps/shared/checkup/not-listed.ts'
 import type { MemberStatus } from '../../src/steps/shared/cluster/members.ts'
-import { notListed } from '../../src/steps/shared/health/not-listed.ts'
 
 const at = (i: number) => `10.0.0.${i}`
 const idOf = (i: number) => `node-${i}@${at(i)}:5001`

@@ -1,5 +1,5 @@
+import { blocksInLog } from '../shared/checkup/cluster-findings.ts'
 import { replayPace } from '../shared/evm/client-behind.ts'
-import { blocksInLog } from '../shared/health/cluster-findings.ts'
 import { configOn } from '../shared/host/systemd/started-node.ts'
 import { refuseUnhealable } from './by-hand.ts'
 import { diagnose } from './diagnose.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import { forkFindings } from '../../../../src/steps/shared/checkup/forks.ts'
 import type { MemberStatus } from '../../../../src/steps/shared/cluster/members.ts'
-import { forkFindings } from '../../../../src/steps/shared/health/forks.ts'
 import type { CommonContext } from '../../../../src/steps/shared/step.ts'
 
 /** Members with these heights and the first forked block of each; Infinity for none. */
