@@ -44,10 +44,10 @@ hostsTest(
       const found = await missing(hosts)
       for (const host of ['node-2', 'node-3'])
         expect(found.filter((one) => one.startsWith(host)).sort()).toEqual([
-          `${host}: the directory /opt/seq is not there`,
-          `${host}: the group sequencer is not there`,
-          `${host}: the program /opt/seq/wait-for-da.sh is not there`,
-          `${host}: the unit celestia-light.service is not there`,
+          `${host}: the directory /opt/seq is missing`,
+          `${host}: the group sequencer is missing`,
+          `${host}: the program /opt/seq/wait-for-da.sh is missing`,
+          `${host}: the unit celestia-light.service is missing`,
         ])
 
       // Everything exists now, but the needed unit fails on one host, and a command before the node on the other.
@@ -83,10 +83,10 @@ async function missing(hosts: Hosts): Promise<string[]> {
   const told = await hosts.evha('check', hosts.runbook, '--json')
   const { findings } = JSON.parse(told.stdout) as CheckReport
   const named = findings.filter(
-    ({ level, what }) => level === 'blocks' && / and the unit of node-1 has /.test(what),
+    ({ level, what }) => level === 'blocks' && /, but the unit of node-1 has /.test(what),
   )
   expect(told.code, told.stdout).toBe(named.length === 0 ? 0 : 3)
-  return named.map(({ host, what }) => `${host}: ${what.replace(/, and the unit of .*/s, '')}`)
+  return named.map(({ host, what }) => `${host}: ${what.replace(/, but the unit of .*/s, '')}`)
 }
 
 /** The run stops before its window, and the chain keeps running. Returns the reason. */
