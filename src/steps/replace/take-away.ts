@@ -3,6 +3,7 @@ import { clientCopy } from '../shared/evm/client-copy/copy.ts'
 import { warmUp } from '../shared/evm/warm-up/warm-up.ts'
 import { claim, claimPath } from '../shared/host/fence/claim.ts'
 import { remove } from '../shared/host/files/files.ts'
+import { ownDir } from '../shared/host/files/made.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
 import { reloadUnits } from '../shared/host/systemd/systemd.ts'
 import { whoDrives } from '../shared/host/who.ts'
@@ -41,8 +42,9 @@ export const takeAway: Step<'takeAway', ReplaceFacts> = {
     return undefined
   },
   verify: async (context) => {
+    // The notes go last. Their parent does not count, because the next copy of the journal makes it again.
     for (const host of hostsThat(context, 'comes'))
-      if (await fileExists(context, host, host.spec.paths.evha))
+      if (await fileExists(context, host, ownDir(host.spec)))
         return notYet(`${host.spec.name}: the directory of evha is still there`)
     return done({})
   },
