@@ -1,5 +1,5 @@
 import { spawn, spawnSync } from 'node:child_process'
-import { copyFileSync, mkdtempSync, rmSync } from 'node:fs'
+import { copyFileSync, cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { outputOf } from '../output-of.ts'
 
@@ -54,5 +54,6 @@ function compiled(): { readonly main: string; readonly remove: () => void } {
     throw new Error(`the simulation does not compile: ${String(stdout)}`)
   }
   copyFileSync(join(root, 'package.json'), join(dir, 'package.json'))
+  cpSync(join(root, 'src'), join(dir, 'src'), { recursive: true, filter: (path) => !path.endsWith('.ts') })
   return { main: join(dir, 'test', 'sim', 'main.js'), remove }
 }
