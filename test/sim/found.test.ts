@@ -63,7 +63,7 @@ const wokenOnCluster = (nth: number, also: Pick<Scene, 'steps' | 'prepare' | 'go
   })
 
 const knowsNoDecision = (sim: Sim): void => {
-  sim.patch = (text) => text.replace('if [ -e "$2/decision" ]; then cat "$2/decision"; fi', '')
+  sim.patch = (text) => text.replace('if [ -e "$evha/decision" ]; then cat "$evha/decision"; fi', '')
 }
 const { preparePeers } = realSteps
 const preparesAnything: StepRegistry = {
