@@ -96,7 +96,7 @@ function knownAfterSeconds(stderr: string): number {
   return Number(/known after (\d+\.\d) s/.exec(folded(stderr))?.[1] ?? Number.NaN)
 }
 
-/** The operator presses Ctrl-C when evha begins to wait its five minutes for a host. */
+/** The operator ends evha when it begins to wait its five minutes for a host; one Ctrl-C would not end it in the window. */
 function adoptedWithout(lab: Lab, down: readonly string[]) {
   const args = [
     'adopt',
@@ -111,7 +111,7 @@ function adoptedWithout(lab: Lab, down: readonly string[]) {
       said += String(bytes)
       if (!folded(said).includes(waitsForHost)) return
       stderr.off('data', hear)
-      kill('SIGINT')
+      kill('SIGTERM')
     }
     stderr.on('data', hear)
   })
