@@ -68,18 +68,19 @@ test('pause and abort from another terminal work at an open gate and in the midd
     await pause(600)
     expect(second.said.at(-1)).not.toBe('another terminal asked to stop here')
     let seen = () => {}
-    const firstLine = new Promise<void>((resolve) => (seen = resolve))
+    // The forecast is renewed every few seconds, so the first line may be that of the state.
+    const forecast = new Promise<void>((resolve) => (seen = resolve))
     const watching = evha(['status', '--watch', '--state-dir', lab.stateDir], (_kill, stdout) =>
-      stdout.once('data', seen),
+      stdout.on('data', (text: Buffer) => (text.includes('predicted at') ? seen() : undefined)),
     )
-    await Promise.race([firstLine, watching])
+    await Promise.race([forecast, watching])
     const aborted = await lab.evha('abort', '--json')
     expect(aborted.code, aborted.stderr).toBe(5)
     expect(JSON.parse(aborted.stdout)).toMatchObject({ outcome: 'aborted', state: 'aborted' })
     expect(await resumed).toMatchObject({ exitCode: 5, outcome: 'aborted' })
     const watched = await watching
     expect(watched.code, watched.stderr).toBe(0)
-    expect(watched.stdout).toMatch(/^[\d:]{8} gate\.commit: window: .* predicted at /)
+    expect(watched.stdout).toMatch(/^[\d:]{8} gate\.commit: window: .* predicted at /m)
     expect(watched.stdout).toMatch(/\n[\d:]{8} abort\.\w+: /)
     expect(watched.stdout).toContain('the run was aborted.')
     expect((await lab.on('node-1', 'systemctl is-active ev-node.service')).stdout).toBe('active\n')
