@@ -4,7 +4,7 @@ import { readFileSync, rmSync } from 'node:fs'
 import { setWindow } from '../embedded/chain.ts'
 import { withLab } from '../embedded/lab.ts'
 import { someOf } from '../rotation.ts'
-import { isOnBareHosts, nodesFor } from '../sim/later.ts'
+import { isLater, isOnBareHosts, nodesFor } from '../sim/later.ts'
 import { builtWorkstation } from './built.ts'
 import { type Cell, cellsOf, type Goal, nameOf, ownPoints, type Way } from './cells.ts'
 import { type Chain, chainsOf, chainsOfSorts, chainsOfStates, shareOf } from './chains.ts'
@@ -89,8 +89,10 @@ export async function strikeMatrix(asked: Asked): Promise<Struck> {
   const built = await builtWorkstation()
   try {
     const seen = []
-    for (const way of ways) seen.push([way, await pointsOf(way, built)] as const)
-    const own = ownPoints(seen)
+    // These ways begin with a migration that is not struck, so its points must be known and left out.
+    const before = ways.includes('migrate') || ways.every(isLater) ? [] : ['migrate' as const]
+    for (const way of [...before, ...ways]) seen.push([way, await pointsOf(way, built)] as const)
+    const own = ownPoints(seen).slice(before.length)
     const literally = own.flatMap(([, points]) => points).length
     const distinct = own.map(([way, points]) => [way, distinctOf(points, turn)] as const)
     const cells = cellsOf(distinct)
