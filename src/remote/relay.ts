@@ -121,11 +121,13 @@ function pump(
   const startedMs = performance.now()
   const allEnded = Promise.all(to.map(({ ended }) => ended))
   let bytes = 0
+  let unread = 0
   source.stdout.on('data', (chunk: Buffer) => {
     bytes += chunk.length
     onBytes?.(bytes)
     const live = to.filter(({ over }) => !over)
-    if (live.length === 0) return stopSource()
+    if (live.length === 0) unread += chunk.length
+    if (unread > unreadBytesMax) return stopSource()
     const full = live.filter(({ running }) => running.stdin.writable && !running.stdin.write(chunk))
     const early =
       bytesPerSecondMax === undefined
@@ -136,9 +138,15 @@ function pump(
     const pause = early < shortestPauseMs ? [] : [Promise.race([sleep(early), allEnded])]
     void Promise.all([...full.map(room), ...pause]).then(() => source.stdout.resume())
   })
-  void allEnded.then(stopSource)
+  // tar and `docker load` end at the archive's end mark, which may be before the source has ended.
+  void allEnded.then((ends) => {
+    if (!ends.some((end) => end.kind === 'finished' && end.exitCode === 0)) stopSource()
+  })
   return () => bytes
 }
+
+/** More than any padding after the end mark of an archive. */
+const unreadBytesMax = 1024 * 1024
 
 /** Shorter pauses are skipped; the rate then differs a little from the limit. */
 const shortestPauseMs = 5

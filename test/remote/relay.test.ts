@@ -149,6 +149,22 @@ test('without any destination left the source is stopped', async () => {
   expect(result.to).toMatchObject([{ exitCode: 1 }, { exitCode: 1 }])
 })
 
+test('destinations that end at an end mark do not stop a source that has yet to end', async () => {
+  const mark = join(at(1).server.dir, 'ended')
+  const late = script('echo all; until [ -e "$1" ]; do sleep 0.05; done; sleep 0.5; echo padding', mark)
+  const result = await relay({ remote: at(0).remote, command: reads('read', late) }, [
+    { remote: at(1).remote, command: changes('unpack', script('read -r line; touch "$1"', mark)) },
+  ])
+  expect(result).toMatchObject({ from: { exitCode: 0 }, to: [{ exitCode: 0 }] })
+})
+
+test('a source is stopped when it sends much after the last destination has ended', async () => {
+  const result = await relay({ remote: at(0).remote, command: reads('endless', ['cat', '/dev/zero']) }, [
+    { remote: at(1).remote, command: changes('take nothing', ['true']) },
+  ])
+  expect(result.from).toMatchObject({ kind: 'unknown', why: 'aborted' })
+})
+
 test('an unreachable destination is reported, and the others get everything', async () => {
   const nobody = openSsh({ ...at(1).server.target, name: 'node-9', port: 1 })
   const result = await relay({ remote: at(0).remote, command: reads('say', ['echo', 'hi']) }, [

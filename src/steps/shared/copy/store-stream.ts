@@ -140,10 +140,13 @@ async function relayed(
     context.signal,
     { onBytes: options.onBytes, ...(limit === undefined ? {} : { bytesPerSecondMax: limit }) },
   )
-  refuseUnread(context, options, stream, done.from)
+  // The relay stops the source when every peer has failed; the cause is then on the peers.
+  if (done.to.some((outcome) => outcome.kind === 'unknown') || done.from.kind === 'finished')
+    refuseUnread(context, options, stream, done.from)
   done.to.forEach((outcome, k) => {
     refuseUnwritten(peerAt(stream, k), options, outcome)
   })
+  refuseUnread(context, options, stream, done.from)
   return { bytes: done.bytes * to.length, said: saidIn(stream, done.to), lost: [] }
 }
 
