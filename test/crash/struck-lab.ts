@@ -141,9 +141,8 @@ export class StruckLab {
     setClocksRight(this.#lab)
     this.#last = verb
     const isFirst = goal.startsWith('go on') && verb === 'migrate'
-    const isHeard = this.#waiting.length > 0 || this.#way.cells === null
     const type = () =>
-      isHeard && !isFirst ? this.#workstation(verb, standing) : this.#evha(verb, this.#at, standing)
+      this.#isHeard && !isFirst ? this.#workstation(verb, standing) : this.#evha(verb, this.#at, standing)
     const said = await type()
     // A switch with too many faults must be aborted, as evha says, and begins again.
     this.#isStuck = /the switch went back \d+ times/.test(said)
@@ -163,7 +162,7 @@ export class StruckLab {
     this.#broken.push(...wrongAfter(this.#lab, verb, this.#at, this.#standing))
     this.#idle = strikes.length > 0 ? 0 : this.#idle + 1
     if (this.#idle >= idleMax) this.#givesUp()
-    const elsewhere = goal === 'go on elsewhere' && this.#waiting.length > 0
+    const elsewhere = goal === 'go on elsewhere' && this.#isHeard
     if (elsewhere || strikes.at(-1)?.place === 'another workstation') this.#movesOn()
   }
 
@@ -176,6 +175,11 @@ export class StruckLab {
     const isForward = byAbort.length < this.#waiting.length
     this.#waiting = isForward ? byAbort : []
     this.#idle = 0
+  }
+
+  /** True while points are recorded or struck. */
+  get #isHeard(): boolean {
+    return this.#waiting.length > 0 || this.#way.cells === null
   }
 
   get #place(): string {
