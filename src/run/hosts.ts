@@ -22,6 +22,12 @@ export async function openHosts(
   )
 }
 
+/** The runbook for `openHosts` when proxies and full nodes are wanted too; they follow the nodes. */
+export const withOtherHosts = (runbook: LoadedRunbook): LoadedRunbook => ({
+  ...runbook,
+  nodes: [...runbook.nodes, ...runbook.traffic.hosts],
+})
+
 export async function closeHosts(hosts: readonly Host[]): Promise<void> {
   await Promise.all(hosts.map((host) => host.remote.close()))
 }

@@ -5,6 +5,7 @@ import { nearestKey } from './nearest-key.ts'
 import type { NodeSpec } from './node-spec.ts'
 import type { Problem } from './problem.ts'
 import type { WrittenCluster } from './schema.ts'
+import { trafficProblems } from './traffic.ts'
 
 /** Mistakes that no single key can show: wrong counts, equal names, shared places. */
 export function checkConsistency(written: WrittenCluster, nodes: readonly NodeSpec[]): Problem[] {
@@ -16,6 +17,7 @@ export function checkConsistency(written: WrittenCluster, nodes: readonly NodeSp
     ...raftDirectories(nodes),
     ...timingOrder(written),
     ...copiedClients(written, nodes),
+    ...trafficProblems(written, nodes),
   ]
 }
 

@@ -19,6 +19,7 @@ import {
 } from './schema.ts'
 import { example, parseSource } from './source-text.ts'
 import type { SshLogin } from './ssh-login.ts'
+import { type Traffic, trafficOf } from './traffic.ts'
 
 export interface RaftTiming {
   readonly heartbeatMs: number
@@ -44,6 +45,7 @@ export interface LoadedRunbook {
   readonly quorum: number
   readonly raft: { readonly port: number; readonly dir: string; readonly timing: 'auto' | RaftTiming }
   readonly p2p: { readonly port?: number; readonly fullNodes: readonly string[] }
+  readonly traffic: Traffic
   /** The settings of a new chain; null when a live sequencer has them. */
   readonly newChain: { readonly blockTimeMs: number; readonly feeRecipient?: string } | null
   /** DA by the runbook; absent fields are taken from the source's configuration. */
@@ -129,6 +131,7 @@ function resolve(written: WrittenRunbook, text: string, path: string): Resolved 
     nodes: nodesOf(written),
     raft,
     p2p,
+    traffic: trafficOf(written, (host) => resolveNode(written, host)),
     newChain: written.newChain === undefined ? null : { ...defaults.newChain, ...written.newChain },
     da: { ...written.da },
     copy: { ...defaults.copy, ...written.copy },

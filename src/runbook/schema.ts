@@ -113,6 +113,29 @@ const p2p = z.strictObject({
   fullNodes: z.array(fullNode).max(fullNodesMax).exactOptional(),
 })
 
+const proxy = z.strictObject({
+  name: nodeName,
+  /** Absent for a proxy on the host of the node with this name. */
+  ssh: sshLogin.exactOptional(),
+  paths: section(paths),
+})
+
+/** The host of a full node whose execution client takes users' transactions. */
+const fullNodeHost = z.strictObject({
+  name: nodeName,
+  ssh: sshLogin,
+  address: memberAddress,
+  execution: section(execution.pick({ ethUrl: true, engineUrl: true })),
+})
+
+const proxiesMax = 10
+const traffic = z.strictObject({
+  port: port.exactOptional(),
+  listen: z.union([port, hostAndPort], { error: 'must be a port, or host:port' }).exactOptional(),
+  proxies: z.array(proxy).max(proxiesMax).exactOptional(),
+  fullNodes: z.array(fullNodeHost).max(fullNodesMax).exactOptional(),
+})
+
 /** Settings that a new chain cannot take from a live sequencer. */
 const newChain = z.strictObject({
   blockTimeMs: amount(10, 3_600_000).exactOptional(),
@@ -164,6 +187,7 @@ export const runbookSchema = z.strictObject({
   newChain: section(newChain),
   raft: section(raft),
   p2p: section(p2p),
+  traffic: section(traffic),
   da: section(da),
   execution: section(execution),
   copy: section(copy),
@@ -186,6 +210,7 @@ export const clusterSchema = z.object(
     newChain: true,
     raft: true,
     p2p: true,
+    traffic: true,
     execution: true,
     paths: true,
   }).shape,
@@ -205,6 +230,13 @@ const knownKeys: Readonly<Record<string, readonly string[]>> = {
   raft: Object.keys(raft.shape),
   'raft.timing': Object.keys(timing.shape),
   p2p: Object.keys(p2p.shape),
+  traffic: Object.keys(traffic.shape),
+  'traffic.proxies': Object.keys(proxy.shape),
+  'traffic.proxies.ssh': sshKeys,
+  'traffic.proxies.paths': Object.keys(paths.shape),
+  'traffic.fullNodes': Object.keys(fullNodeHost.shape),
+  'traffic.fullNodes.ssh': sshKeys,
+  'traffic.fullNodes.execution': ['ethUrl', 'engineUrl'],
   newChain: Object.keys(newChain.shape),
   da: Object.keys(da.shape),
   copy: Object.keys(copy.shape),
@@ -221,6 +253,6 @@ export function keysAt(path: readonly PropertyKey[]): readonly string[] {
 
 /** The sections with such a key, to which a key without indentation may belong. */
 export function sectionsWith(key: string): readonly string[] {
-  const places = Object.keys(knownKeys).filter((place) => !/^(|nodes?\..*)$/.test(place))
+  const places = Object.keys(knownKeys).filter((place) => !/^(|(nodes?|traffic)\..*)$/.test(place))
   return places.filter((place) => knownKeys[place]?.includes(key))
 }

@@ -7,14 +7,14 @@ import { begin, type StateView, viewOf } from '../../machine/decider.ts'
 import { newGuard } from '../../remote/guarded.ts'
 import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
 import { whoDrives } from '../../steps/shared/host/who.ts'
-import type { Steps } from '../../steps/shared/step.ts'
+import type { Host, Steps } from '../../steps/shared/step.ts'
 import type { DriveOptions, RunEnd } from '../api.ts'
 import { behindGuard, type GuardedHost } from '../hold/behind-guard.ts'
 import { catchUp } from '../hold/catch-up.ts'
 import { abortElsewhere } from '../hold/from-elsewhere.ts'
 import { RunLease } from '../hold/run-lease.ts'
 import { refuseUnusableHooks } from '../hooks/hooks.ts'
-import { closeHosts } from '../hosts.ts'
+import { closeHosts, withOtherHosts } from '../hosts.ts'
 import { refuseOtherKind } from '../other-kind.ts'
 import type { Procedure } from '../procedure.ts'
 import { heldToRehearsal, rehearsedFor, rehearsedIn, rehearsedNote } from '../rehearse/rehearsed.ts'
@@ -214,16 +214,23 @@ async function withHosts(
   const tell = (text: string) => options.observer.progress(text)
   let run = begun
   let hosts: readonly GuardedHost[] = []
+  let others: readonly Host[] = []
   let runLease: RunLease | null = null
   try {
     const world = options.world ?? realWorld
-    const opened = await world.openHosts(run.runbook, (entry) => run.log.command(entry), options.passphraseOf)
-    hosts = opened.map((host) => behindGuard(host, guard))
+    const opened = await world.openHosts(
+      withOtherHosts(run.runbook),
+      (entry) => run.log.command(entry),
+      options.passphraseOf,
+    )
+    // Only the nodes keep the journal and the lease.
+    others = opened.slice(run.runbook.nodes.length)
+    hosts = opened.slice(0, run.runbook.nodes.length).map((host) => behindGuard(host, guard))
     options.observer.opened({ id: run.files.run, chain: run.runbook.chain, dir: run.files.dir, resumed })
     let known: ReadonlyMap<string, number> = new Map()
     if (resumed && touchesHosts(run)) ({ run, known } = await catchUp(run, hosts, tell, world.clock))
     runLease = new RunLease(run, hosts, guard, world, tell, known)
-    return await work({ run, hosts, runLease })
+    return await work({ run, hosts, others, runLease })
   } catch (error) {
     run.log.problem(failureOf(error).message)
     // The journal itself may have failed, and then it does not show the chain's state; so the hosts are asked.
@@ -233,7 +240,7 @@ async function withHosts(
     throw error
   } finally {
     await runLease?.end()
-    await closeHosts(hosts)
+    await closeHosts([...hosts, ...others])
     closeRun(run)
   }
 }

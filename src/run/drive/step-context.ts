@@ -14,6 +14,7 @@ const rpcTimeoutMs = 3_000
 interface ContextParts {
   readonly run: string
   readonly runbook: LoadedRunbook
+  /** The nodes, with or without the other hosts of the runbook. */
   readonly hosts: readonly Host[]
   readonly world?: World
   readonly machine: Pick<RunContext, 'attempt' | 'facts'>
@@ -66,13 +67,16 @@ export function stepContext({
   if (source === undefined) throw new Error('the source is not among the hosts')
   // The journal keeps outputs as JSON; each was written by the step of that name.
   const facts = machine.facts as Partial<Facts>
-  const peers = hosts.filter((host) => host !== source)
-  const keyed = withKeyAt({ nodes: hosts, source, peers }, facts.check?.signerFile)
+  const others = hosts.filter(({ spec }) => runbook.traffic.hosts.some(({ name }) => name === spec.name))
+  const nodes = hosts.filter((host) => !others.includes(host))
+  const peers = nodes.filter((host) => host !== source)
+  const keyed = withKeyAt({ nodes, source, peers }, facts.check?.signerFile)
   return {
     run,
     attempt: machine.attempt,
     runbook,
     ...keyed,
+    others,
     quorum: runbook.quorum,
     facts,
     asked,

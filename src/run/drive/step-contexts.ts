@@ -15,6 +15,8 @@ import { chosenAhead } from './turned-by.ts'
 export interface Driven {
   readonly run: OpenRun
   readonly hosts: readonly Host[]
+  /** The hosts of proxies and full nodes. */
+  readonly others: readonly Host[]
   readonly runLease: RunLease
 }
 
@@ -36,13 +38,13 @@ export class StepContexts {
 
   /** For one call of a step. `watched` returns when the run's watch has finished a round. */
   in(view: StateView, signal: AbortSignal, watched: () => Promise<WatchResult>): StepContext {
-    const { run, hosts, runLease } = this.#driven
+    const { run, hosts, others, runLease } = this.#driven
     const { confirms, world = realWorld } = this.#options
     if (view.gate !== null) this.#windows = null
     return stepContext({
       run: run.files.run,
       runbook: run.runbook,
-      hosts,
+      hosts: [...hosts, ...others],
       world,
       machine: view.context,
       asked: run.journal.header.asked,

@@ -24,7 +24,7 @@ export async function walkDry(
 ): Promise<{ readonly states: PlannedState[]; readonly facts: RunContext['facts'] }> {
   const { runbook } = live
   const recorder = new CommandRecorder()
-  const hosts = dryRun(live.nodes, recorder)
+  const hosts = dryRun([...live.nodes, ...live.others], recorder)
   const states: PlannedState[] = []
   let snapshot = begin(inputOf(runbook), machine)
   for (let at = viewOf(snapshot); !at.final; at = viewOf(snapshot)) {

@@ -57,6 +57,8 @@ export interface NodesContext extends CommonContext {
   readonly runbook: LoadedRunbook
   readonly nodes: readonly Host[]
   readonly source: Host
+  /** The hosts of `runbook.traffic`: proxies and full nodes that are no members. */
+  readonly others: readonly Host[]
   /** floor(n / 2) + 1. */
   readonly quorum: number
 }
