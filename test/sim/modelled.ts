@@ -9,6 +9,7 @@ import { emptiedIn, snapshotTree, takeSnapshot } from '../../src/steps/shared/ho
 import { surveyResources } from '../../src/steps/shared/host/resources.ts'
 import { findStarters } from '../../src/steps/shared/preflight/starters/starters.ts'
 import { surveyHost } from '../../src/steps/shared/preflight/survey.ts'
+import { listSockets } from '../../src/steps/shared/talkers/ports.ts'
 import { directScripts } from './direct.ts'
 import { parentOf } from './files.ts'
 import { HostGround } from './ground.ts'
@@ -54,6 +55,8 @@ export function modelledScripts(spec: NodeSpec): ReadonlyMap<string, Model> {
     [textOf(inspectSize(spec)), () => ok('65536\n')],
     // No simulated host has had an earlier migration.
     [textOf(keepEarlierDigests({ file: '' })), () => ok()],
+    // No simulated node has an application port.
+    [textOf(listSockets(spec)), () => ok()],
     [startScript, startJob],
     [statusScript, tellJob],
     [killScript, killJob],

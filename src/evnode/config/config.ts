@@ -28,6 +28,11 @@ export interface RaftConfig {
 export interface NodeConfig {
   readonly dbPath: string
   readonly rpc: { readonly host: string; readonly port: number }
+  /** `rpc.address` as written: `rpc` has loopback for a wildcard. */
+  readonly rpcListen: string
+  /** host:port as written; '' when it is off. */
+  readonly prometheusListen: string
+  readonly pprofListen: string
   /** A multiaddress. */
   readonly p2pListen: string
   /** undefined when the listen address names no TCP port. */
@@ -40,6 +45,8 @@ export interface NodeConfig {
   readonly forcedInclusionNamespace: string
   readonly daAuthToken: Secret | undefined
   readonly blockTimeMs: number
+  /** How often the node takes transactions from the application's pool into its queue. */
+  readonly scrapeIntervalMs: number
   readonly lazyMode: boolean
   readonly lazyIntervalMs: number
   readonly aggregator: boolean
@@ -69,9 +76,15 @@ export const readConfig = remembering((yaml: string, flags: FlagValues = {}): No
   const { text, flag, ms } = values
   const token = text('da.auth_token', '')
   const p2pListen = text('p2p.listen_address', `/ip4/0.0.0.0/tcp/${defaultP2pPort}`)
+  const rpcListen = text('rpc.address', '127.0.0.1:7331')
+  const instrument = (name: string, absent: string) =>
+    flag(`instrumentation.${name}`) ? text(`instrumentation.${name}_listen_addr`, absent) : ''
   return {
     dbPath: text('db_path', 'data'),
-    rpc: hostPort(text('rpc.address', '127.0.0.1:7331')),
+    rpc: hostPort(rpcListen),
+    rpcListen,
+    prometheusListen: instrument('prometheus', ':26660'),
+    pprofListen: instrument('pprof', ':6060'),
     p2pListen,
     p2pPort: multiaddressPort(p2pListen),
     p2pPeers: list(text('p2p.peers', '')),
@@ -81,6 +94,7 @@ export const readConfig = remembering((yaml: string, flags: FlagValues = {}): No
     forcedInclusionNamespace: text('da.forced_inclusion_namespace', ''),
     daAuthToken: token === '' ? undefined : new Secret(token),
     blockTimeMs: ms('node.block_time', 1000),
+    scrapeIntervalMs: ms('node.scrape_interval', 1000),
     lazyMode: flag('node.lazy_mode'),
     lazyIntervalMs: ms('node.lazy_block_interval', 60_000),
     aggregator: flag('node.aggregator'),

@@ -1,6 +1,8 @@
 import { dirname } from 'node:path'
 import { reads, sh } from '../../../base/command.ts'
+import { hostPort } from '../../../base/host-port.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
+import { socketOf } from './sockets.ts'
 import { signerPath } from './systemd/unit-files.ts'
 
 /** What a host offers to a node: room, rights, ports, clock. */
@@ -53,26 +55,10 @@ export function readResources(text: string): HostResources {
     unreadable: all('unreadable').map((words) => words.join(' ')),
     modes: Object.fromEntries(all('mode').map(([mode = '', ...file]) => [file.join(' '), mode])),
     owners: Object.fromEntries(all('owner').map(([owner = '', ...file]) => [file.join(' '), owner])),
-    listening: all('listen').flatMap(([hex = '']) => socketOf(hex) ?? []),
+    listening: all('listen')
+      .flatMap(([hex = '']) => socketOf(hex) ?? [])
+      .map(({ host, port }) => hostPort(host, port)),
     bootId: one('boot'),
     ntp: one('ntp'),
   }
-}
-
-/** `0100007F:1CA3` of /proc/net/tcp (proc(5): address in host byte order, port in hex) as `127.0.0.1:7331`. */
-function socketOf(hex: string): string | undefined {
-  const [, address = '', port = ''] = /^((?:[0-9A-F]{8}){1,4}):([0-9A-F]{4})$/.exec(hex) ?? []
-  if (address.length !== 8 && address.length !== 32) return undefined
-  const bytes = (address.match(/.{8}/g) ?? []).flatMap((word) => (word.match(/../g) ?? []).reverse())
-  const number = Number.parseInt(port, 16)
-  if (bytes.every((byte) => byte === '00')) return `*:${number}`
-  const isMapped =
-    bytes.length === 16 && bytes.slice(0, 12).join('') === '00000000000000000000ffff'.toUpperCase()
-  if (bytes.length === 4 || isMapped)
-    return `${bytes
-      .slice(-4)
-      .map((byte) => Number.parseInt(byte, 16))
-      .join('.')}:${number}`
-  const groups = bytes.join('').match(/.{4}/g) ?? []
-  return `${new URL(`http://[${groups.join(':')}]/`).hostname}:${number}`
 }
