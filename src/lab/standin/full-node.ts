@@ -4,11 +4,13 @@ import type { Node } from './chain/node.ts'
 import { Syncer } from './chain/syncer.ts'
 import { type NodeFailure, NodePanic } from './failure.ts'
 import { P2p } from './p2p/p2p.ts'
+import { startKvEndpoint } from './rpc/kv-endpoint.ts'
 import { openRpc } from './rpc/open-rpc.ts'
 
 /** A plain full node without key and Raft: it adds its peers' blocks and drives its executor. Runs until the signal. */
 export async function runFullNode(node: Node, stop: AbortSignal): Promise<void> {
   const { log, settings, store, genesis, environment } = node
+  const kv = await startKvEndpoint(node)
   log.info('Starting syncing node')
   const p2p = new P2p(node)
   let fail: (failure: NodeFailure) => void = () => {}
@@ -40,6 +42,7 @@ export async function runFullNode(node: Node, stop: AbortSignal): Promise<void> 
   } finally {
     await syncer.stop()
     rpc?.close()
+    kv?.close()
     p2p.close()
   }
 }

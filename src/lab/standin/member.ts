@@ -5,7 +5,6 @@ import { readyToFollow } from './chain/executor-start.ts'
 import type { Node } from './chain/node.ts'
 import { waitForPeers } from './chain/peer-wait.ts'
 import { Producer } from './chain/producer.ts'
-import { reap } from './chain/reaper.ts'
 import type { SignedBlock } from './chain/signed-block.ts'
 import { Syncer } from './chain/syncer.ts'
 import { doing, NodeFailure } from './failure.ts'
@@ -248,10 +247,7 @@ export class Member implements RaftEvents {
       commit: async (block) => this.#raft?.propose({ kind: 'block', block, submitted: this.#submitted() }),
       stored: (block) => this.#p2p.announce(block),
     })
-    const submitting = Promise.all([
-      this.#submitter.run(this.#work.signal),
-      reap(this.#node, this.#work.signal),
-    ])
+    const submitting = this.#submitter.run(this.#work.signal)
     try {
       await producer.run(this.#work.signal, this.#raftHeight)
     } catch {

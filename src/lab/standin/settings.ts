@@ -19,6 +19,8 @@ export interface Settings {
   readonly passphraseFile: string | undefined
   readonly signerDir: string
   readonly kvEndpoint: string
+  /** As it is written; `config.rpc` has loopback for a wildcard. */
+  readonly rpcAddress: string
   /** How often to ask the executor for new transactions. */
   readonly scrapeIntervalMs: number
   readonly logLevel: string
@@ -50,6 +52,7 @@ export function loadSettings(flags: Flags, { names, app }: StandinEnvironment): 
     signerDir: resolve(config.signerPath),
     scrapeIntervalMs: durationMs(value('node.scrape_interval', '1s')) || 1_000,
     kvEndpoint: flags.given.get('kv-endpoint') ?? '',
+    rpcAddress: value('rpc.address', ''),
     logLevel: value('log.level', 'info'),
     raftDir: config.raft.dir === '' ? join(homedir(), '.evnode', 'raft') : config.raft.dir,
     snapCount: Number(value('raft.snap_count', '3')),

@@ -1,7 +1,6 @@
 import { DaSubmitter } from './chain/da-submitter.ts'
 import type { Node } from './chain/node.ts'
 import { Producer } from './chain/producer.ts'
-import { reap } from './chain/reaper.ts'
 import { P2p } from './p2p/p2p.ts'
 import { startKvEndpoint } from './rpc/kv-endpoint.ts'
 import { openRpc } from './rpc/open-rpc.ts'
@@ -37,7 +36,7 @@ export async function runSingle(node: Node, stop: AbortSignal): Promise<void> {
     stored: (block) => p2p.announce(block),
   })
   try {
-    await Promise.all([producer.run(stop), submitter.run(stop), reap(node, stop)])
+    await Promise.all([producer.run(stop), submitter.run(stop)])
   } finally {
     rpc?.close()
     kv?.close()

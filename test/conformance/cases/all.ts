@@ -3,6 +3,7 @@ import { clusterCases } from './cluster.ts'
 import { daCases } from './da.ts'
 import { harmCases } from './harms.ts'
 import { homeCases } from './home.ts'
+import { queueCases } from './queue.ts'
 import { refusalCases } from './refusals.ts'
 import { replaceCases } from './replace.ts'
 import { rpcCases } from './rpc.ts'
@@ -14,6 +15,7 @@ export const groups: Readonly<Record<string, readonly Case[]>> = {
   'single sequencer': singleCases,
   RPC: rpcCases,
   store: storeCases,
+  queue: queueCases,
   DA: daCases,
   refusals: refusalCases,
   cluster: clusterCases,

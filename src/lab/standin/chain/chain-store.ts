@@ -2,6 +2,7 @@ import { blockHash } from '../../../evnode/block.ts'
 import { isObject } from '../../../evnode/json.ts'
 import type { Change } from '../store/batch.ts'
 import { Database } from '../store/database.ts'
+import { BatchQueue } from './batch-queue.ts'
 import { dataHashOfBlock, type Parent, type SignedBlock } from './signed-block.ts'
 
 /** The state after the newest block. */
@@ -59,6 +60,10 @@ export class ChainStore {
   /** Sets the state before the first block; a chain with blocks has its own. */
   found(appHash: string): void {
     if (this.#head.height === 0) this.#head = { ...this.#head, appHash }
+  }
+
+  loadQueue(): BatchQueue {
+    return new BatchQueue(this.#database, this.block(this.#head.height)?.transactions ?? [])
   }
 
   /** The unfinished block of an earlier process, if it is the next one. */

@@ -1,11 +1,15 @@
 import type { Executable, Executor } from '../execution/executor.ts'
 import { Database } from '../store/database.ts'
 
+/** The size of the real application's channel of transactions. */
+const waitingMax = 10_000
+
 /** The test application's key-value state, in a database of its own that is never closed (node.md: Database files). */
 export class KvState implements Executor {
   readonly executesFirst = false
   readonly #database: Database
   readonly #values = new Map<string, string>()
+  readonly #waiting: Buffer[] = []
   #root: string | undefined
 
   constructor(dir: string) {
@@ -40,8 +44,13 @@ export class KvState implements Executor {
     return Promise.resolve()
   }
 
+  /** Keeps a transaction in memory only. Without room it is dropped, and its sender does not learn that. */
+  inject(transaction: Buffer): void {
+    if (this.#waiting.length < waitingMax) this.#waiting.push(transaction)
+  }
+
   transactions(): Promise<readonly Buffer[]> {
-    return Promise.resolve([])
+    return Promise.resolve(this.#waiting.splice(0))
   }
 
   /** Executes a block's transactions (`key=value`, base64) and returns the root after them. */

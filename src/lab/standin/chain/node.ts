@@ -13,9 +13,9 @@ import { noKey, openSigner, readPassphrase, type SigningKey } from '../keys.ts'
 import type { Logger } from '../logger.ts'
 import { type Settings, validate } from '../settings.ts'
 import { Witness } from '../witness.ts'
+import type { BatchQueue } from './batch-queue.ts'
 import { ChainStore } from './chain-store.ts'
 import { KvState } from './kv-state.ts'
-import { Mempool } from './mempool.ts'
 
 /** The parts that both kinds of node share. */
 export interface Node {
@@ -29,7 +29,7 @@ export interface Node {
   readonly executor: Executor
   /** Only in the test application. */
   readonly kv: KvState | undefined
-  readonly mempool: Mempool
+  readonly queue: BatchQueue
   readonly witness: Witness
 }
 
@@ -65,7 +65,7 @@ export function openNode(
       store,
       executor,
       kv,
-      mempool: new Mempool(),
+      queue: store.loadQueue(),
       witness,
     }
   } catch (thrown) {

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { NodeFailure, textOf } from '../failure.ts'
 import { readyToProduce } from './executor-start.ts'
 import type { Node } from './node.ts'
+import { reap } from './reaper.ts'
 import { executableOf, type Parent, type SignedBlock, signBlock } from './signed-block.ts'
 
 /** The steps between a signed block and the store: none for a single sequencer, the cluster's consent for a leader. */
@@ -35,10 +36,13 @@ export class Producer {
    * without one.
    */
   async run(signal: AbortSignal, raftHeight = 0): Promise<void> {
+    await readyToProduce(this.#node, raftHeight, signal)
+    if (!signal.aborted) await Promise.all([this.#loop(signal), reap(this.#node, signal)])
+  }
+
+  async #loop(signal: AbortSignal): Promise<void> {
     const { log, store, settings } = this.#node
     const executor = log.of('executor')
-    await readyToProduce(this.#node, raftHeight, signal)
-    if (signal.aborted) return
     executor.info('executor started')
     log.of('pruner').info('pruning is disabled, not starting pruner')
     log.of('reaper').info('reaper started', { idle_interval: 1000 })
@@ -62,11 +66,11 @@ export class Producer {
   }
 
   async #produce(signal: AbortSignal): Promise<void> {
-    const { mempool, log, settings } = this.#node
+    const { queue, log, settings } = this.#node
     const executor = log.of('executor')
     const { lazyMode, lazyIntervalMs } = settings.config
     const isLazilyDue = performance.now() >= this.#lazyDueMs
-    if (lazyMode && mempool.size === 0 && !isLazilyDue) return
+    if (lazyMode && queue.isEmpty && !isLazilyDue) return
     if (isLazilyDue) this.#lazyDueMs = performance.now() + lazyIntervalMs
     if (this.#isPendingFull()) {
       executor.warn('pending limit reached, skipping block production')
@@ -82,7 +86,7 @@ export class Producer {
   }
 
   async #make(): Promise<void> {
-    const { store, executor: state, key, genesis, mempool, witness, log } = this.#node
+    const { store, executor: state, key, genesis, queue, witness, log } = this.#node
     const executor = log.of('executor')
     // An unfinished block is made again with the same content; another one at its height would be a second signature.
     const begun = store.pending
@@ -95,7 +99,7 @@ export class Producer {
       return
     }
     const parent = this.#parent()
-    const transactions = begun === undefined ? mempool.take() : begun.transactions
+    const transactions = begun === undefined ? queue.take() : begun.transactions
     if (begun === undefined)
       store.setPending({ height: parent.height + 1, timeNs: timeNs.toString(), transactions })
     else executor.info('using pending block', { height: begun.height })
@@ -109,6 +113,7 @@ export class Producer {
       return
     }
     store.append(block, before ?? (await state.execute(executableOf(block))))
+    queue.acknowledge()
     witness.kept(block.header)
     executor.info('produced block', { height: block.header.height, txs: transactions.length })
     this.#broadcast.stored(block)

@@ -1,28 +1,31 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { textOf } from '../failure.ts'
+import { doing, textOf } from '../failure.ts'
 import type { Node } from './node.ts'
 
-/** How many known transactions to remember; the oldest are forgotten. */
+/** How many transactions of an execution client to remember; the oldest are forgotten. */
 const seenMax = 20_000
 
-/** Moves waiting transactions from the execution client into the node's own queue while the node makes blocks. */
+/** Moves waiting transactions from the executor into the queue in the store, at once and then at each interval. */
 export async function reap(node: Node, stop: AbortSignal): Promise<void> {
-  const { executor, mempool, settings, environment, log } = node
+  const { executor, queue, kv, settings, environment, log } = node
+  // An execution client lists a transaction until a block has it; the test application hands it over once.
   const seen = new Set<string>()
-  while (!stop.aborted && executor.executesFirst) {
+  while (!stop.aborted) {
     try {
-      for (const transaction of await executor.transactions()) {
-        const text = transaction.toString('base64')
-        if (seen.has(text) || !mempool.add(transaction)) continue
-        seen.add(text)
-        for (const oldest of seen) {
-          if (seen.size <= seenMax) break
-          seen.delete(oldest)
-        }
+      const listed = await doing(
+        'failed to get txs from executor: failed to get tx pool content',
+        executor.transactions(),
+      )
+      if (stop.aborted) return
+      const fresh = listed.map((one) => one.toString('base64')).filter((one) => !seen.has(one))
+      queue.add(fresh)
+      if (kv === undefined) for (const one of fresh) seen.add(one)
+      for (const oldest of seen) {
+        if (seen.size <= seenMax) break
+        seen.delete(oldest)
       }
     } catch (thrown) {
-      const error = `failed to get txs from executor: failed to get tx pool content: ${textOf(thrown)}`
-      log.of('reaper').warn('reaper error, backing off', { error })
+      log.of('reaper').warn('reaper error, backing off', { error: textOf(thrown) })
     }
     await sleep(settings.scrapeIntervalMs / environment.speed, undefined, { signal: stop }).catch(() => {})
   }

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Node } from '../chain/node.ts'
 import type { SignedBlock } from '../chain/signed-block.ts'
 import { goErrorText, NodeFailure } from '../failure.ts'
-import { listening, loopbackFor } from '../rpc/http.ts'
+import { listening, ownAddressFor } from '../rpc/http.ts'
 import { Link } from './frames.ts'
 import { type PeerAddress, readMultiaddress } from './multiaddress.ts'
 
@@ -44,7 +44,7 @@ export class P2p {
     const listen = readMultiaddress(p2pListen)
     if (listen === undefined)
       throw new NodeFailure(`error while starting P2P client: failed to parse multiaddr "${p2pListen}"`)
-    this.#listen = { ...listen, host: loopbackFor(listen.host) }
+    this.#listen = { ...listen, host: ownAddressFor(listen.host) }
     this.listenAddresses = [`/ip4/${this.#listen.host}/tcp/${listen.port}/p2p/${node.peerId}`]
     this.#server = createServer((socket) => this.#incoming(socket))
   }

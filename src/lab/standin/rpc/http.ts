@@ -1,23 +1,27 @@
 import type { Server as HttpServer, IncomingMessage } from 'node:http'
 import type { Server } from 'node:net'
 
-/** Listens on loopback when the address means every interface, so that a stand-in is never reachable from outside. */
+/** Listens at one address when the address means every interface, so that a stand-in is never reachable from outside. */
 export function listening(
   server: Server | HttpServer,
   { host, port }: { readonly host: string; readonly port: number },
 ): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', reject)
-    server.listen(port, loopbackFor(host), () => {
+    server.listen(port, ownAddressFor(host), () => {
       server.off('error', reject)
       resolve()
     })
   })
 }
 
-/** 127.0.0.1 for the addresses that mean every interface. */
-export function loopbackFor(host: string): string {
-  return ['', '0.0.0.0', '::', '[::]'].includes(host) ? '127.0.0.1' : host
+/**
+ * The host's own address (EVHA_STANDIN_ADDRESS, else 127.0.0.1) for those that mean every interface. The hosts of a lab
+ * share one network and use the same ports, so a real wildcard would also take the port from all the others.
+ */
+export function ownAddressFor(host: string): string {
+  if (!['', '0.0.0.0', '::', '[::]'].includes(host)) return host
+  return process.env['EVHA_STANDIN_ADDRESS'] || '127.0.0.1'
 }
 
 /** A request's body as text. Rejects when it is too long. */

@@ -8,7 +8,7 @@ import { hostPortOf, listening, textBody } from './http.ts'
  * an address.
  */
 export async function startKvEndpoint(node: Node): Promise<{ close(): void } | undefined> {
-  const { settings, log, mempool, kv, environment } = node
+  const { settings, log, kv, environment } = node
   const address = hostPortOf(settings.kvEndpoint)
   if (kv === undefined || settings.kvEndpoint === '' || environment.privateNetwork) return undefined
   if (address === undefined)
@@ -19,10 +19,11 @@ export async function startKvEndpoint(node: Node): Promise<{ close(): void } | u
     const say = (status: number, text: string) => response.writeHead(status).end(text)
     if (url.pathname === '/tx' && request.method === 'POST') {
       textBody(request).then(
-        (text) =>
-          mempool.add(Buffer.from(text))
-            ? say(202, 'Transaction accepted')
-            : say(503, 'Transaction queue is full'),
+        (text) => {
+          if (text === '') return say(400, 'Empty transaction\n')
+          kv.inject(Buffer.from(text))
+          return say(202, 'Transaction accepted')
+        },
         () => response.destroy(),
       )
       return

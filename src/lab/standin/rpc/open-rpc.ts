@@ -1,6 +1,7 @@
 import type { Node } from '../chain/node.ts'
 import { goErrorText, NodeFailure } from '../failure.ts'
 import type { P2p } from '../p2p/p2p.ts'
+import { hostPortOf } from './http.ts'
 import { unreadyAfter } from './readiness.ts'
 import type { RpcSource } from './rpc-answers.ts'
 import { type RoleOf, type RpcServer, startRpc } from './rpc-server.ts'
@@ -23,7 +24,7 @@ export async function openRpc(
 ): Promise<RpcServer | undefined> {
   const { settings, environment, log } = node
   if (environment.privateNetwork) return undefined
-  const address = settings.config.rpc
+  const address = hostPortOf(settings.rpcAddress) ?? settings.config.rpc
   const addr = `${address.host}:${address.port}`
   const server = await startRpc({
     address,

@@ -63,7 +63,9 @@ async function answer(
  */
 function answerRole(role: RoleOf | undefined, request: IncomingMessage, response: ServerResponse): void {
   if (role === undefined) {
-    request.socket.destroy()
+    // A pipelined request gets its socket only when the answers before it are sent; Go also answers in order.
+    if (response.socket === null) response.once('socket', () => request.socket.destroySoon())
+    else request.socket.destroySoon()
     return
   }
   const { isLeader, nodeId } = role()

@@ -28,3 +28,15 @@ test('a transaction gets into a block and changes the state root, also after a r
     await second.until('produced')
     expect(await root()).toBe(after)
   }))
+
+test("two hosts listen on the wildcard with one port, and each is reached at its host's address", () =>
+  withScratch(async (scratch) => {
+    const first = await placeFor(await scratch.newHome('one'), 'one')
+    const { home, address } = await placeFor(await scratch.newHome('other'), 'other')
+    const places = [first, { ...first, home, address }]
+    for (const place of places)
+      scratch.start(place.home, singleFlags({ ...place, address: '0.0.0.0' }), {
+        EVHA_STANDIN_ADDRESS: place.address,
+      })
+    for (const place of places) expect(await reaches(place, 1)).toBeGreaterThan(0)
+  }))
