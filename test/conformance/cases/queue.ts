@@ -1,9 +1,11 @@
 import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { queuedTransactions } from '../../../src/steps/shared/chain/queue.ts'
 import { freePorts } from '../../lab/own-address.ts'
 import { type Place, singleFlags } from '../../lab/standin/place.ts'
 import type { RunningNode } from '../../lab/standin/running-node.ts'
 import { until } from '../../lab/standin/until.ts'
+import { localStore } from '../../steps/shared/chain/local-store.ts'
 import { aCase, type Case } from '../case.ts'
 import { at, type Ground } from '../ground.ts'
 
@@ -68,7 +70,9 @@ export const queueCases: readonly Case[] = [
     await stopWith(ground, place, '1h', (endpoint) => post(endpoint, 'inMemory', 2))
     const copy = await ground.place(await ground.peerOf(place.home, 'copy'), 'copy')
     return {
+      counted: await queuedTransactions(...localStore(place.home)),
       sealed: await sealedAtStart(ground, place),
+      countedAfterwards: await queuedTransactions(...localStore(place.home)),
       sealedByCopy: await sealedAtStart(ground, copy),
       sealedAtNextStart: await sealedAtStart(ground, place),
     }

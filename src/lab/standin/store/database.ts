@@ -3,6 +3,7 @@ import { closeSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } f
 import { join } from 'node:path'
 import { writeAtomically } from '../../../base/atomic-write.ts'
 import { objectOr } from '../../../evnode/json.ts'
+import { queuePrefix } from '../../../evnode/store/queue.ts'
 import type { Change, ValueLocation } from './batch.ts'
 import { Memtable } from './memtable.ts'
 import { createSparse, shrinkToHead } from './sparse-file.ts'
@@ -73,7 +74,8 @@ export class Database {
     this.#flush(this.#memtable)
     closeSync(this.#valueLog)
     shrinkToHead(this.#valueLogPath())
-    this.#writeManifest()
+    // evha reads the real database's tables, not these; so it gets the queue's values here.
+    this.#writeManifest({ queue: this.keys(queuePrefix).map((key) => this.get(key)?.toString('base64')) })
     for (const { fd } of this.#tables) closeSync(fd)
     this.#lock.release()
   }
@@ -151,9 +153,9 @@ export class Database {
   }
 
   /** The nonce changes its bytes at each opening, as in the real database. */
-  #writeManifest(): void {
+  #writeManifest(more: object = {}): void {
     const nonce = randomBytes(8).toString('hex')
-    this.#write('MANIFEST', JSON.stringify({ standIn: true, nonce, tables: this.#tableNames }))
+    this.#write('MANIFEST', JSON.stringify({ standIn: true, nonce, tables: this.#tableNames, ...more }))
   }
 
   #write(name: string, content: string | Buffer): void {
