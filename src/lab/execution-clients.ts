@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { executionRpc } from '../evnode/rpc/execution-rpc.ts'
 import { urlTarget } from '../evnode/rpc/json-rpc.ts'
-import { aloneFlags } from './execution/command-line.ts'
+import { peerFlags } from './execution/command-line.ts'
 import { labGenesis } from './genesis.ts'
 import type { Host } from './host.ts'
 import { hostFiles, type LabExecution, type LabHost, type LabInfo } from './layout.ts'
@@ -84,6 +84,12 @@ function clientOf({ execution, name }: LabHost): LabExecution {
   return execution
 }
 
+/** The clients take admin calls on their socket, as in ev-node's own compose file; one takes them over HTTP instead. */
+const adminFlags = ({ name, dir }: LabHost) =>
+  name === 'node-3'
+    ? '--ipcdisable --http.api eth,net,web3,txpool,admin'
+    : `--ipcpath ${join(hostFiles(dir).run, 'reth.ipc')} --http.api eth,net,web3,txpool`
+
 function unitText(host: LabHost): string {
   const { dir } = host
   const execution = clientOf(host)
@@ -97,7 +103,8 @@ After=network-online.target
 ExecStart=${join(hostFiles(dir).bin, 'ev-reth')} node --chain ${execution.genesisFile} --datadir ${execution.dataDir} \\
   --http --http.addr ${eth.hostname} --http.port ${eth.port} \\
   --authrpc.addr ${engine.hostname} --authrpc.port ${engine.port} --authrpc.jwtsecret ${execution.jwtSecretFile} \\
-  ${aloneFlags} \\
+  ${peerFlags(host.address, Number(engine.port) + 1)} ${adminFlags(host)} \\
+  --debug.startup-sync-state-idle \\
   --engine.persistence-threshold 0 --engine.memory-block-buffer-target 0
 Restart=on-failure
 RestartSec=1s

@@ -4,7 +4,7 @@ import { isObject } from '../../src/evnode/json.ts'
 import { accountOf, signedTransfer } from './transfer.ts'
 
 export interface TrafficOptions {
-  /** JSON-RPC of execution clients. Each transfer goes to all of them, because they do not exchange transfers. */
+  /** JSON-RPC of execution clients. Each transfer goes to all of them. */
   readonly urls: readonly string[]
   readonly chainId: number
   readonly everyMs: number
@@ -108,7 +108,7 @@ async function nonceOf([url = '']: readonly string[]): Promise<number> {
   return ask(url, 'eth_getTransactionCount', [accountOf(key), 'latest']).then(Number, () => 0)
 }
 
-async function ask(url: string, method: string, params: readonly unknown[]): Promise<unknown> {
+export async function ask(url: string, method: string, params: readonly unknown[]): Promise<unknown> {
   const response = await fetch(url, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { aloneFlags } from '../../src/lab/execution/command-line.ts'
+import { peerFlags } from '../../src/lab/execution/command-line.ts'
 import { labGenesis } from '../../src/lab/genesis.ts'
 import { did, ethUrlOf, type Hosts, until } from './hosts.ts'
 
@@ -26,7 +26,7 @@ After=network-online.target
 [Service]
 ExecStart=/usr/local/bin/ev-reth node --chain ${genesisFile} --datadir ${dataDir} \\
   --http --http.addr ${new URL(ethUrlOf(host)).hostname} --http.port 8545 \\
-  ${aloneFlags} \\
+  ${peerFlags(new URL(ethUrlOf(host)).hostname, 30303)} --ipcpath /run/reth.ipc \\
   --authrpc.addr 127.0.0.1 --authrpc.port 8551 --authrpc.jwtsecret ${jwtSecretFile}
 Restart=on-failure
 RestartSec=1s

@@ -1,5 +1,4 @@
 import { spawnSync } from 'node:child_process'
-import { randomBytes } from 'node:crypto'
 import {
   appendFileSync,
   existsSync,
@@ -11,6 +10,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { writeAtomically } from '../../base/atomic-write.ts'
+import { rethFiles } from '../../evnode/reth-network.ts'
 import { type Block, blockHash } from './block.ts'
 
 /** The newest forkchoice. All values are hashes. */
@@ -28,6 +28,8 @@ export class Chain {
   readonly genesis: Block
   readonly #blocks = new Map<string, Block>()
   readonly #numbered: string[] = []
+  /** The number of the block in which a transaction was last seen. */
+  readonly #included = new Map<string, number>()
   readonly #files: { blocks: string; choice: string }
   readonly #written: number
   readonly #keeps: number
@@ -41,9 +43,7 @@ export class Chain {
     const db = join(datadir, 'db')
     mkdirSync(db, { recursive: true, mode: 0o750 })
     hold(db)
-    // A client's identity in its network, which no two clients may share.
-    const identity = join(datadir, 'discovery-secret')
-    if (!existsSync(identity)) writeFileSync(identity, randomBytes(32).toString('hex'), { mode: 0o600 })
+    openSync(join(datadir, rethFiles.open), 'a', 0o600)
     this.genesis = genesis
     this.#keeps = keeps
     this.#files = { blocks: join(db, 'blocks.jsonl'), choice: join(db, 'forkchoice.json') }
@@ -82,6 +82,13 @@ export class Chain {
     return Number(number) > 0 && Number(number) <= Number(this.head.number) - this.#keeps
   }
 
+  /** Whether a block of its chain up to `last` has the transaction; a real client knows that by the sender's nonce. */
+  hasSpent(transaction: string, last: Block = this.head): boolean {
+    const number = this.#included.get(transaction) ?? Number.POSITIVE_INFINITY
+    if (number > Number(last.number)) return false
+    return this.block(this.#numbered[number] ?? '')?.transactions.includes(transaction) === true
+  }
+
   /** Adds a block, which joins the chain only through a forkchoice. */
   add(block: Block): void {
     const hash = blockHash(block)
@@ -108,6 +115,7 @@ export class Chain {
       const hash = blockHash(block)
       if (this.#numbered[Number(block.number)] === hash) break
       this.#numbered[Number(block.number)] = hash
+      for (const transaction of block.transactions) this.#included.set(transaction, Number(block.number))
     }
   }
 

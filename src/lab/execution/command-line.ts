@@ -1,3 +1,5 @@
+import { usualNetwork } from '../../evnode/reth-network.ts'
+
 /** An option with a value on a client's command line. */
 export const flag = (value: string) => ({ type: 'string' as const, default: value })
 
@@ -14,13 +16,20 @@ export const clientOptions = {
   // The stand-in always writes each block to the disk before it answers, whatever these options are.
   'engine.persistence-threshold': flag('0'),
   'engine.memory-block-buffer-target': flag('0'),
-  // The stand-in has neither P2P nor IPC.
-  addr: flag(''),
-  port: flag(''),
+  'http.api': flag('eth,net,web3'),
+  addr: flag('0.0.0.0'),
+  port: flag(String(usualNetwork.port)),
+  'trusted-peers': flag(''),
+  'trusted-only': { type: 'boolean', default: false },
+  'disable-tx-gossip': { type: 'boolean', default: false },
+  'debug.startup-sync-state-idle': { type: 'boolean', default: false },
+  ipcpath: flag(usualNetwork.ipcPath),
+  ipcdisable: { type: 'boolean' },
+  // The stand-in discovers nobody, whatever these options are.
   nat: flag(''),
   'disable-discovery': { type: 'boolean' },
-  ipcdisable: { type: 'boolean' },
 } as const
 
-/** Without these, real clients on one machine want the same port and socket, and look for peers in the internet. */
-export const aloneFlags = '--addr 127.0.0.1 --port 0 --nat none --disable-discovery --ipcdisable'
+/** Where a client waits for peers. Without the last two flags a real one looks for peers in the internet. */
+export const peerFlags = (address: string, port: number) =>
+  `--addr ${address} --port ${port} --nat none --disable-discovery`

@@ -55,8 +55,9 @@ function forkchoiceUpdated(
   // For a block below its head, reth answers VALID and keeps its head (its source); it only goes back to build a block
   // there.
   const stays = !isObject(attributes) && isBeforeHead(chain, head)
+  if (!stays && head !== chain.head) client.network.hears = true
   chain.choose(stays ? { ...choice, head: blockHash(chain.head) } : choice)
-  pool.included(head.transactions)
+  pool.dropSpent()
   const payloadId = isObject(attributes) ? build(client, payloads, head, attributes) : null
   return answered('VALID', choice.head, payloadId)
 }
@@ -93,7 +94,10 @@ function build(
     feeRecipient: String(suggestedFeeRecipient),
     prevRandao: String(prevRandao),
     gasLimit: gasLimit === undefined ? chain.genesis.gasLimit : quantity(Number(gasLimit)),
-    transactions: Array.isArray(transactions) ? transactions.map((one) => String(one).toLowerCase()) : [],
+    // ev-reth leaves out what it cannot execute.
+    transactions: (Array.isArray(transactions) ? transactions : [])
+      .map((one) => String(one).toLowerCase())
+      .filter((one) => !chain.hasSpent(one, parent)),
   })
   const id = hexOf(keccak256(Buffer.from(JSON.stringify(attributes) + blockHash(parent)))).slice(0, 18)
   payloads.set(id, block)

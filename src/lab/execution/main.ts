@@ -11,9 +11,10 @@ import { blockHash, genesisBlock } from './block.ts'
 import { Chain } from './chain.ts'
 import { clientOptions, flag } from './command-line.ts'
 import { engineMethods } from './engine-methods.ts'
-import { ethMethods } from './methods.ts'
+import { adminMethods, ethMethods } from './methods.ts'
+import { Network } from './network.ts'
 import { Pool } from './pool.ts'
-import { rpcServer } from './server.ts'
+import { rpcServer, serveSocket } from './server.ts'
 import { tokenProblem } from './token.ts'
 
 const [command = '', ...words] = process.argv.slice(2)
@@ -41,20 +42,34 @@ async function serve(args: readonly string[]): Promise<void> {
   if (secret === undefined) throw new Error(`no secret of 32 bytes in hex in ${values['authrpc.jwtsecret']}`)
   const genesis = genesisIn(values.chain)
   const config = isObject(genesis['config']) ? genesis['config'] : {}
+  const chain = new Chain(
+    values.datadir,
+    genesisBlock(genesis),
+    Number(values['prune.account-history.distance'] || Number.POSITIVE_INFINITY),
+  )
+  const pool = new Pool(chain)
+  const network = new Network(pool, {
+    datadir: values.datadir,
+    genesis: blockHash(chain.genesis),
+    trusted: values['trusted-peers'],
+    isTrustedOnly: values['trusted-only'],
+    gossips: !values['disable-tx-gossip'],
+  })
+  network.hears = values['debug.startup-sync-state-idle']
   const client = {
-    chain: new Chain(
-      values.datadir,
-      genesisBlock(genesis),
-      Number(values['prune.account-history.distance'] || Number.POSITIVE_INFINITY),
-    ),
-    pool: new Pool(),
+    chain,
+    pool,
+    network,
     chainId: Number(config['chainId'] ?? 1),
     version: values['client.version'],
     goesBackFar: values['engine.always-process-payload-attributes-on-canonical-head'],
   }
   const eth = ethMethods(client)
+  const all = { ...eth, ...adminMethods(client) }
+  await network.listen(values.addr, Number(values.port))
+  if (values.ipcdisable !== true) await serveSocket(all, values.ipcpath)
   const servers: Server[] = [
-    rpcServer(eth),
+    rpcServer(values['http.api'].split(',').includes('admin') ? all : eth),
     rpcServer({ ...eth, ...engineMethods(client) }, ({ headers }) =>
       tokenProblem(headers.authorization, secret.reveal()),
     ),

@@ -1,11 +1,13 @@
 import { type Block, blockHash, headerOf, quantity, transactionHash } from './block.ts'
 import type { Chain } from './chain.ts'
+import type { Network } from './network.ts'
 import type { Pool } from './pool.ts'
 
 /** The data behind a client's answers. */
 export interface Client {
   readonly chain: Chain
   readonly pool: Pool
+  readonly network: Network
   readonly chainId: number
   readonly version: string
   /** Started with the flag that lets ev-reth go back below its final block. */
@@ -38,9 +40,26 @@ export function ethMethods({ chain, pool, chainId, version }: Client): Methods {
       return told(block !== undefined && chain.isPruned(block) ? undefined : block, whole === true)
     },
     eth_sendRawTransaction: ([transaction]) => pool.add(String(transaction)),
+    eth_getBlockTransactionCountByNumber: ([tag]) => {
+      const block = named(chain, tag)
+      return block === undefined ? null : quantity(block.transactions.length)
+    },
+    eth_newPendingTransactionFilter: () => pool.newFilter(),
+    eth_getFilterChanges: ([filter]) => pool.changes(String(filter)),
     debug_setHead: ([number]) => setHead(chain, Number(number)),
     txpool_status: () => ({ pending: quantity(pool.size), queued: '0x0' }),
     txpoolExt_getTxs: () => pool.all(),
+  }
+}
+
+/** Over HTTP only with `admin` in --http.api. */
+export function adminMethods({ network }: Client): Methods {
+  return {
+    admin_nodeInfo: () => ({ enode: network.enode, ports: { listener: network.port } }),
+    admin_peers: () => network.peers(),
+    admin_addTrustedPeer: ([enode]) => network.trust(String(enode)),
+    admin_removeTrustedPeer: ([enode]) => network.distrust(String(enode)),
+    admin_removePeer: ([enode]) => network.remove(String(enode)),
   }
 }
 

@@ -1,4 +1,9 @@
+import { once } from 'node:events'
+import { openSync, rmSync } from 'node:fs'
 import { createServer, type IncomingMessage, type Server } from 'node:http'
+import { createServer as createSocketServer } from 'node:net'
+import { basename, dirname } from 'node:path'
+import { createInterface } from 'node:readline'
 import { isObject } from '../../evnode/json.ts'
 import { textBody } from '../standin/rpc/http.ts'
 import { type Methods, RpcError } from './methods.ts'
@@ -16,11 +21,8 @@ export function rpcServer(
         response.writeHead(401, { 'content-type': 'text/plain; charset=utf-8' }).end(`${why}\n`)
         return
       }
-      const asked: unknown = JSON.parse(text)
-      const answer = Array.isArray(asked)
-        ? await Promise.all(asked.map((one) => answerOf(methods, one)))
-        : await answerOf(methods, asked)
-      response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(answer))
+      const answer = await answerTo(methods, text)
+      response.writeHead(200, { 'content-type': 'application/json' }).end(answer)
     } catch {
       response.writeHead(400).end()
     }
@@ -28,6 +30,37 @@ export function rpcServer(
   // The client closes idle connections: if the server did, a request on a busy machine could be sent into a closed one.
   server.keepAliveTimeout = 0
   return server
+}
+
+/** JSON-RPC on a unix socket, a line for each request. */
+export async function serveSocket(methods: Methods, path: string): Promise<void> {
+  const server = createSocketServer({ allowHalfOpen: true }, (socket) => {
+    const answers: Promise<unknown>[] = []
+    const lines = createInterface({ input: socket }).on('error', () => socket.destroy())
+    lines.on('line', (line) =>
+      answers.push(
+        answerTo(methods, line).then(
+          (answer) => socket.write(`${answer}\n`),
+          () => socket.destroy(),
+        ),
+      ),
+    )
+    socket
+      .on('error', () => socket.destroy())
+      .on('end', () => void Promise.all(answers).then(() => socket.end()))
+  })
+  rmSync(path, { force: true })
+  // A socket's path has at most 107 bytes, and a lab's directory may be longer.
+  await once(server.listen(`/proc/self/fd/${openSync(dirname(path), 'r')}/${basename(path)}`), 'listening')
+}
+
+async function answerTo(methods: Methods, text: string): Promise<string> {
+  const asked: unknown = JSON.parse(text)
+  return JSON.stringify(
+    Array.isArray(asked)
+      ? await Promise.all(asked.map((one) => answerOf(methods, one)))
+      : await answerOf(methods, asked),
+  )
 }
 
 async function answerOf(methods: Methods, asked: unknown): Promise<unknown> {

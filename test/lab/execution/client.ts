@@ -40,6 +40,9 @@ export class ClientProcess {
       ...['node', '--chain', join(dir, 'genesis.json'), '--datadir', join(dir, 'data')],
       ...['--http.addr', address, '--http.port', String(eth)],
       ...['--authrpc.addr', address, '--authrpc.port', String(engine), '--authrpc.jwtsecret', this.jwtFile],
+      ...(more.includes('--addr') ? [] : ['--addr', address]),
+      ...(more.includes('--port') ? [] : ['--port', '0']),
+      ...(more.includes('--ipcpath') ? [] : ['--ipcdisable']),
       ...more,
     ]
   }
