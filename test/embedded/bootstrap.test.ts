@@ -8,6 +8,7 @@ import { bootstrap } from '../../src/run/procedures/bootstrap.ts'
 import type { AnyStep, StepContext, Steps } from '../../src/steps/shared/step.ts'
 import { silentObserver } from '../run/silent-observer.ts'
 import { confirm, evha, killedWhen, type Lab, pause, withLab, worldOf } from './lab.ts'
+import { expectMesh } from './mesh.ts'
 
 const reportIn = (stdout: string) => JSON.parse(stdout) as Report
 const unit = 'ev-node.service'
@@ -130,6 +131,7 @@ test('an EVM chain starts at the genesis of its clients, and is refused when one
       expect(ended.code, ended.stderr).toBe(0)
       expect(reportIn(ended.stdout)).toMatchObject({ ok: true, nodesVoting: 3, nodesTotal: 3, forks: [] })
       expect(lab.signedTwice()).toEqual([])
+      expectMesh((await lab.evha('check', lab.runbook, '--json')).stdout)
 
       for (const node of ['node-1', 'node-2', 'node-3']) {
         await lab.on(node, `systemctl stop ${unit}`)

@@ -11,7 +11,7 @@ const unit = 'evha-warm-up-ev-node.service'
 const isUp = async (lab: Lab, name: string) => (await lab.on(name, `systemctl is-active ${unit}`)).code === 0
 const peersOf = (lab: Lab) => lab.hosts.slice(1).map(({ name }) => name)
 
-/** Sends transactions to every client, because they do not exchange them. */
+/** Sends transactions to every client, because go-ethereum's do not become peers. */
 const trafficOn = (lab: Lab): TrafficOptions => ({
   urls: lab.hosts.flatMap(({ execution }) => execution?.ethUrl ?? []),
   chainId: lab.evm?.chainId ?? 0,

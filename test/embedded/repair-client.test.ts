@@ -9,6 +9,7 @@ import type { Report } from '../../src/run/api.ts'
 import { goesAstray } from './astray.ts'
 import { lastSigned, shownOf } from './chain.ts'
 import { confirm, evha, type Lab, labForAll, migrate, pause } from './lab.ts'
+import { expectMesh } from './mesh.ts'
 
 let lab: Lab
 let down: () => Promise<void>
@@ -61,6 +62,7 @@ async function repaired(node: string, type = () => repair(node)): Promise<Report
     expect(existsSync(join(lab.root, node, path)), path).toBe(false)
   const checked = await lab.evha('check', lab.runbook, '--json')
   expect(checked.code, checked.stdout).toBe(0)
+  expectMesh(checked.stdout)
   return report
 }
 

@@ -7,6 +7,7 @@ import type { Report } from '../../src/run/api.ts'
 import { withSomeNodes } from '../some-nodes.ts'
 import { copyAtRest, wantCopy } from './client-at-rest.ts'
 import { confirm, type Lab, withLab } from './lab.ts'
+import { expectMesh } from './mesh.ts'
 
 function onlyFollows(lab: Lab, name: string): void {
   const { dataDir = '' } = lab.hosts.find((host) => host.name === name)?.execution ?? {}
@@ -43,6 +44,7 @@ test('three become five on an EVM chain: without its client a new member is refu
       expect(lab.signedTwice()).toEqual([])
       const checked = await lab.evha('check', lab.runbook, '--json')
       expect(checked.code, checked.stdout).toBe(0)
+      expectMesh(checked.stdout)
     },
     '--evm',
   ))

@@ -17,7 +17,7 @@ export interface ExecutionBlock {
   readonly timeMs?: number
 }
 
-/** Questions to one execution client; none changes anything. */
+/** Questions to one execution client. */
 export interface ExecutionRpc {
   /** In decimal. */
   chainId(): Promise<Answer<string>>
@@ -27,8 +27,16 @@ export interface ExecutionRpc {
   block(number: number): Promise<Answer<ExecutionBlock> | Missing>
   /** Its newest block. */
   latest(): Promise<Answer<ExecutionBlock>>
-  /** The transactions in its own pool, which no other client has (node.md: Transaction pool). */
+  /** The transactions in its own pool. */
   pool(): Promise<Answer<ExecutionPool>>
+  /** How many transactions a block has. */
+  transactionsIn(number: number): Promise<Answer<number>>
+  /** Begins to note the transactions that become pending, for `cameToPool`. The client ends that after five idle minutes. */
+  watchPool(): Promise<Answer<string>>
+  /** Their hashes since the last question. */
+  cameToPool(filter: string): Promise<Answer<readonly string[]>>
+  /** Any method; the only one here that may change something. */
+  call(method: string, params: readonly unknown[]): Promise<Answer<unknown>>
 }
 
 export interface ExecutionPool {
@@ -64,6 +72,17 @@ export function executionRpc(open: Open, target: UrlTarget, limits: JsonRpcOptio
     },
     latest: () => call('eth_getBlockByNumber', ['latest', false], blockIn),
     pool: () => call('txpool_status', [], poolIn),
+    transactionsIn: (number) =>
+      call('eth_getBlockTransactionCountByNumber', [`0x${number.toString(16)}`], quantity),
+    watchPool: () =>
+      call('eth_newPendingTransactionFilter', [], (result) =>
+        typeof result === 'string' ? result : undefined,
+      ),
+    cameToPool: (filter) =>
+      call('eth_getFilterChanges', [filter], (result) =>
+        Array.isArray(result) ? result.flatMap((one) => hashIn(one) ?? []) : undefined,
+      ),
+    call: (method, params) => call(method, params, (result) => result),
   }
 }
 

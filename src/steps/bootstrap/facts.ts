@@ -1,3 +1,4 @@
+import type { MeshFact } from '../shared/evm/mesh/facts.ts'
 import type { ClientStands, Facts, GateEvidence, SeenChain } from '../shared/facts.ts'
 import type { MemberFacts } from '../shared/host/service-user.ts'
 
@@ -31,6 +32,7 @@ export interface BootstrapFacts {
     /** Every block up to here has the same hash on all nodes and links to the one before. */
     readonly head: number
     readonly clients?: ClientStands
+    readonly mesh?: MeshFact
   }
   tidy: { readonly leftBehind: readonly string[] }
   takeBack: Record<string, never>

@@ -2,6 +2,7 @@ import { drivesClient, type ExecutionClient, noFeeRecipient, usualClient } from 
 import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { clientOn } from '../shared/evm/execution.ts'
+import { meshObstacles } from '../shared/evm/mesh/findings.ts'
 import { blocks, type RawFinding, tried, whereIdle } from '../shared/finding.ts'
 import { clientFindings, unnamedDisks } from '../shared/preflight/clients/client-findings.ts'
 import { ownClient } from '../shared/preflight/clients/execution-findings.ts'
@@ -34,6 +35,7 @@ export async function inspectClients(
     ...(here === undefined ? [] : ownClient(source, here, 0)),
     ...seen.flatMap((look) => [...clientFindings(look, here ?? null, 0), ...notFresh(look)]),
     ...unnamedDisks(seen),
+    ...(await meshObstacles(context, usual)),
   )
   return { ...usual, genesisHash: here?.genesis.kind === 'ok' ? here.genesis.value.hash : '' }
 }

@@ -1,3 +1,4 @@
+import { drivesClient } from '../../evnode/execution.ts'
 import { hashAt } from '../shared/chain/head.ts'
 import {
   type ConvergedCluster,
@@ -6,6 +7,7 @@ import {
   waitUntilConverged,
 } from '../shared/cluster/converged.ts'
 import { probeMembers } from '../shared/cluster/members.ts'
+import { meshCluster, meshIn, meshPlan } from '../shared/evm/mesh/mesh.ts'
 import type { Head } from '../shared/facts.ts'
 import { bootstrapAgain } from '../shared/member/trial/smoke.ts'
 import { stuck, until } from '../shared/run-command.ts'
@@ -28,6 +30,7 @@ export const seeBlocks: Step<'seeBlocks', BootstrapFacts> = {
   plan: ({ nodes }) => [
     `on each of ${nodes.length} nodes: process up, RPC open, one leader, heights advance; one that stays away is restarted, at most twice`,
     `compare every block from the first one on: the same hash on all nodes, each linked to the one before; ${blocksMin} blocks at least`,
+    ...(nodes.some(({ spec }) => drivesClient(spec)) ? [meshPlan] : []),
   ],
   apply: async (context) => {
     const first = await firstBlock(context, firstBlockTimeoutMs)
@@ -38,11 +41,14 @@ export const seeBlocks: Step<'seeBlocks', BootstrapFacts> = {
     })
     const [one] = Object.entries(away)
     if (one !== undefined) throw stuck(`${one[0]}: ${one[1]}`)
-    return {}
+    // Not earlier, because a client ignores its peers' transactions until its first block.
+    return meshCluster(context, fact(context, 'check'))
   },
   verify: async (context, measured) => {
     const first = await firstBlock(context, 0)
     if (first === null) return notYet('no node has a block yet')
+    if (measured === undefined && fact(context, 'check').execution !== undefined)
+      return notYet('the execution clients may not be peers yet')
     let why = ''
     const timeoutMs = waitFor(measured, blocksTimeoutMs + blocksMin * fact(context, 'check').blockTimeMs)
     const seen = await until(context, { timeoutMs, everyMs: 250 }, async () => {
@@ -53,7 +59,7 @@ export const seeBlocks: Step<'seeBlocks', BootstrapFacts> = {
     })
     if (seen === null) return notYet(why)
     const { leader, voting, head, clients } = seen
-    return done({ leader, voting, head, ...(clients === undefined ? {} : { clients }) })
+    return done({ leader, voting, head, ...(clients === undefined ? {} : { clients }), ...meshIn(measured) })
   },
 }
 

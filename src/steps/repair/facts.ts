@@ -1,5 +1,6 @@
 import type { FoundCluster } from '../shared/cluster/found.ts'
 import type { CopyFacts } from '../shared/copy/store-list.ts'
+import type { MeshFact } from '../shared/evm/mesh/facts.ts'
 import type { GateEvidence } from '../shared/facts.ts'
 import type { ClientNeed } from './client-diagnosis.ts'
 
@@ -56,5 +57,5 @@ export interface RepairFacts extends CopyFacts {
     readonly voting: readonly string[]
     readonly head: number
   }
-  letGo: { readonly leftBehind: readonly string[] }
+  letGo: { readonly leftBehind: readonly string[]; readonly mesh?: MeshFact }
 }

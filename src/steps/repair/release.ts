@@ -1,3 +1,4 @@
+import { meshCluster, meshIn } from '../shared/evm/mesh/mesh.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
 import { permitDropInPath } from '../shared/host/systemd/unit-files.ts'
 import { endTrials } from '../shared/member/trial/trial.ts'
@@ -9,7 +10,7 @@ import type { RepairFacts } from './facts.ts'
 import { holderOf } from './hold.ts'
 import { endLeading } from './led-client.ts'
 import { forgetThrough, markIn, readMark } from './own-store.ts'
-import { memberOf, type RepairContext } from './sides.ts'
+import { memberOf, othersOf, type RepairContext } from './sides.ts'
 
 export const letGo: Step<'letGo', RepairFacts> = {
   name: 'letGo',
@@ -25,9 +26,12 @@ export const letGo: Step<'letGo', RepairFacts> = {
       await runOk(context, member, endTrials(member.spec))
       await runOk(context, member, forgetThrough(member.spec))
     }
-    return undefined
+    if (context.facts.seeBack?.isBack !== true) return {}
+    // A client that has lost its data has another identity, and no peers.
+    return meshCluster({ ...context, nodes: [...othersOf(context), member] }, fact(context, 'check'))
   },
-  verify: async (context) => done({ leftBehind: wasTouched(context) ? await leftOn(context) : [] }),
+  verify: async (context, measured) =>
+    done({ leftBehind: wasTouched(context) ? await leftOn(context) : [], ...meshIn(measured) }),
 }
 
 const wasTouched = ({ facts }: RepairContext) => facts.holdMember !== undefined || facts.seeBack !== undefined

@@ -1,5 +1,6 @@
 import type { FoundCluster } from '../shared/cluster/found.ts'
 import type { CopyFacts } from '../shared/copy/store-list.ts'
+import type { MeshFact } from '../shared/evm/mesh/facts.ts'
 import type { GateEvidence } from '../shared/facts.ts'
 
 /** The members before and after, by their names in the runbook. */
@@ -43,6 +44,7 @@ export interface ReplaceFacts extends CopyFacts {
     readonly head: number
     /** The longest time between two blocks, starting with the last one before the switch. */
     readonly gapMs: number
+    readonly mesh?: MeshFact
   }
   tidy: { readonly leftBehind: readonly string[] }
   takeAway: Record<string, never>

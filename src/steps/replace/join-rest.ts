@@ -3,6 +3,7 @@ import { clusterOf } from '../shared/cluster/found.ts'
 import { healthyWithin, waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { copyRunning, goodFollower } from '../shared/copy/copy-running.ts'
 import { endDeadMan } from '../shared/dead-man/commands.ts'
+import { meshCluster, meshIn } from '../shared/evm/mesh/mesh.ts'
 import { removeFullNode } from '../shared/evm/warm-up/end.ts'
 import { allowRaft } from '../shared/host/fence/permits.ts'
 import { readStamp } from '../shared/host/files/stamp.ts'
@@ -26,6 +27,10 @@ export const joinRest: Step<'joinRest', ReplaceFacts> = {
     'where the cluster gets smaller: give those that waited their new list, one after the other',
   ],
   apply: async (context) => {
+    const check = fact(context, 'check')
+    const leavers = check.leaves.map((one) => one.replace(/@.*/, ''))
+    // A new member may lead as soon as it starts. Its client connects while the store is copied.
+    await meshCluster(context, check, { leavers, waits: 'no' })
     const late: Host[] = []
     for (const host of lateMembers(context)) if (!(await isIn(context, host))) late.push(host)
     if (late.length > 0) {
@@ -34,7 +39,7 @@ export const joinRest: Step<'joinRest', ReplaceFacts> = {
       await onEach(late, (host) => join(context, host))
     }
     await takeLastList(context)
-    return {}
+    return meshCluster(context, check)
   },
   verify: async (context, measured) => {
     const { height } = fact(context, 'stopMembers')
@@ -49,7 +54,7 @@ export const joinRest: Step<'joinRest', ReplaceFacts> = {
     const { leader, voting, head } = whole
     const blocks = await blocksBetween(context, context.source, height, Math.min(head, height + 2))
     if (blocks === null) throw stuck(`${context.source.spec.name} does not give the blocks after ${height}`)
-    return done({ leader, voting, head, gapMs: longestGapMs(blocks) })
+    return done({ leader, voting, head, gapMs: longestGapMs(blocks), ...meshIn(measured) })
   },
   keepsJournal: 'first',
 }

@@ -1,5 +1,6 @@
 import type { FoundCluster } from '../shared/cluster/found.ts'
 import { clientOn } from '../shared/evm/execution.ts'
+import { meshObstacles } from '../shared/evm/mesh/findings.ts'
 import type { Facts } from '../shared/facts.ts'
 import { type Finding, toldOf } from '../shared/finding.ts'
 import { clientCopyFindings } from '../shared/preflight/clients/client-copy-findings.ts'
@@ -25,6 +26,7 @@ export async function newClientFindings(
   const found = [
     ...inspections.flatMap((one) => clientFindings(copiedOver(scene, one), here ?? null, head)),
     ...(await clientCopyFindings(scene, (_, inspectRemotely) => inspectRemotely())),
+    ...(await meshObstacles(context, execution)),
   ]
   const idle = new Set(coming.map(({ spec }) => spec.name))
   return found.map((one) => toldOf(one, idle))

@@ -1,5 +1,6 @@
 import { homeFiles } from '../../../evnode/home.ts'
 import { onReachable } from '../../shared/cluster/reach.ts'
+import { undoMesh } from '../../shared/evm/mesh/mesh.ts'
 import { claim, readClaim } from '../../shared/host/fence/claim.ts'
 import { remove } from '../../shared/host/files/files.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
@@ -27,6 +28,8 @@ export const tidy: Step<'tidy'> = {
     await removeCopies(context)
     await removeTrials(context)
     await bringBack(context)
+    const client = context.facts.check?.execution
+    if (client !== undefined) await undoMesh(context, client)
     const removeAll = (host: Host) =>
       runOk(
         context,

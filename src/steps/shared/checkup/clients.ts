@@ -4,6 +4,7 @@ import { clientsOfCluster } from '../cluster/clients.ts'
 import { clusterOf } from '../cluster/found.ts'
 import type { MemberStatus } from '../cluster/members.ts'
 import { clientStartOn, startFindings } from '../evm/client-start.ts'
+import { meshFindings } from '../evm/mesh/findings.ts'
 import { blocks, type Finding } from '../finding.ts'
 import { onEach } from '../run-command.ts'
 import type { StepContext } from '../step.ts'
@@ -53,5 +54,6 @@ export async function clientFindings(
     at.map(({ host }) => host),
     (host) => clientStartOn(context, host, client),
   )
-  return [...wrong, ...startFindings(starts)]
+  const mesh = await meshFindings({ ...context, nodes: at.map(({ host }) => host) }, client)
+  return [...wrong, ...mesh, ...startFindings(starts)]
 }

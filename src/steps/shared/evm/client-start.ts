@@ -1,5 +1,6 @@
-import { reads, script } from '../../../base/command.ts'
+import { reads, sh } from '../../../base/command.ts'
 import type { ExecutionClient } from '../../../evnode/execution.ts'
+import { networkFlags, networkSwitches } from '../../../evnode/reth-network.ts'
 import { urlTarget } from '../../../evnode/rpc/json-rpc.ts'
 import { type Finding, notes } from '../finding.ts'
 import { runOk } from '../run-command.ts'
@@ -12,25 +13,15 @@ const usualEnginePort = 8551
 const memoryFlags = ['--engine.persistence-threshold', '--engine.memory-block-buffer-target'] as const
 const backFlag = '--engine.always-process-payload-attributes-on-canonical-head'
 
-/**
- * Prints `client`, `started=SECONDS`, then `FLAG=VALUE`, for each process with an Engine API. Prints only the requested
- * flags, because a command line may hold a key.
- */
+const bare = (flags: readonly string[]) => flags.map((flag) => flag.slice(2)).join(' ')
+
 export const findClients = () =>
   reads(
     'see how the execution clients were started',
-    script(
-      `for cmdline in $(grep -lza -e '^--authrpc[.]' /proc/[0-9]*/cmdline 2>/dev/null); do
-  echo client
-  awk '$1 == "btime" { boot = $2 } sub(/.*[)] /, "") { printf "started=%.2f\\n", boot + $20 / 100 }' /proc/stat "\${cmdline%/*}/stat" 2>/dev/null || true
-  tr '\\0' '\\n' < "$cmdline" 2>/dev/null | awk -v flags=" $* " '
-    { at = index($0, "="); name = at ? substr($0, 1, at - 1) : $0 }
-    name ~ /^--/ && index(flags, " " substr(name, 3) " ") { if (!at && name !~ /canonical-head$/) { getline; $0 = name "=" $0 }; print }'
-done
-true`,
-      // Without dashes, because the search would otherwise find this shell.
-      ...['--authrpc.addr', '--authrpc.port', ...memoryFlags, backFlag].map((flag) => flag.slice(2)),
-    ),
+    sh('find-clients.sh', {
+      flags: bare(['--authrpc.addr', '--authrpc.port', ...memoryFlags, ...Object.values(networkFlags)]),
+      switches: bare([backFlag, ...Object.values(networkSwitches)]),
+    }),
   )
 
 /** The flags of a client that matter after a crash of it or its node (node.md: ev-reth). */
@@ -39,21 +30,54 @@ export interface ClientStart {
   readonly keepsHead: boolean
   /** It lets its node take it back and makes the next block from there. */
   readonly goesBack: boolean
+  /** After its start it takes the transactions that wait at its peers. */
+  readonly hearsAtOnce: boolean
 }
 
 type Engine = Pick<ExecutionClient, 'engineUrl'>
 
-function printedOf(printed: string, { engineUrl }: Engine): ReadonlyMap<string, string> | undefined {
+type Printed = ReadonlyMap<string, string>
+
+/** The values of a repeated flag are joined by commas. */
+function valuesIn(lines: string): Printed {
+  const values = new Map<string, string>()
+  for (const line of lines.split('\n')) {
+    const [name, value] = [line.replace(/=.*/, ''), line.replace(/^[^=]*=/, '')]
+    values.set(name, values.has(name) ? `${values.get(name)},${value}` : value)
+  }
+  return values
+}
+
+/** The processes that may have this Engine API. */
+function candidates(printed: string, { engineUrl }: Engine): Printed[] {
   const engine = urlTarget(engineUrl)
   const onPort = printed
     .split(/^client$/m)
     .slice(1)
-    .map(
-      (one) => new Map(one.split('\n').map((line) => [line.replace(/=.*/, ''), line.replace(/^[^=]*=/, '')])),
-    )
+    .map(valuesIn)
     .filter((value) => Number(value.get('--authrpc.port') ?? usualEnginePort) === engine?.port)
   // Clients that share a machine may differ by their address alone.
-  return onPort.find((value) => value.get('--authrpc.addr') === engine?.host) ?? onPort[0]
+  const exact = onPort.filter((value) => value.get('--authrpc.addr') === engine?.host)
+  if (exact.length > 0) return exact
+  const isLocal = (address = '') => address.startsWith('127.')
+  return onPort.filter((value) => !(isLocal(engine?.host) && isLocal(value.get('--authrpc.addr'))))
+}
+
+const printedOf = (printed: string, client: Engine): Printed | undefined => candidates(printed, client)[0]
+
+export interface ClientProcess {
+  readonly pid: number
+  readonly flags: Printed
+}
+
+/** They wait for the client, and have its command line in their own. */
+const starters = /^(docker|docker-init|podman|tini|dumb-init|sudo|runuser|su|sh|bash|dash)$/
+
+/** The client's own process; null when there is none, or several could be it. */
+export function clientProcess(printed: string, client: Engine): ClientProcess | null {
+  const [flags, other] = candidates(printed, client).filter((one) => !starters.test(one.get('program') ?? ''))
+  const pid = Number(flags?.get('pid'))
+  return flags === undefined || other !== undefined || !Number.isInteger(pid) ? null : { pid, flags }
 }
 
 /** When the client with this Engine API started at the latest; null when no such process was found. */
@@ -67,7 +91,11 @@ export function clientStartedMs(printed: string, client: Engine): number | null 
 export function clientStart(printed: string, client: Engine): ClientStart | null {
   const value = printedOf(printed, client)
   if (value === undefined) return null
-  return { keepsHead: memoryFlags.every((flag) => value.get(flag) === '0'), goesBack: value.has(backFlag) }
+  return {
+    keepsHead: memoryFlags.every((flag) => value.get(flag) === '0'),
+    goesBack: value.has(backFlag),
+    hearsAtOnce: value.has(networkSwitches.hearsAtOnce),
+  }
 }
 
 /** The same asked of a host. */
@@ -78,7 +106,7 @@ export const clientStartOn = async (context: CommonContext, host: Host, client: 
 export function startFindings(starts: Readonly<Record<string, ClientStart | null>>): Finding[] {
   const without = (key: keyof ClientStart) =>
     Object.entries(starts).flatMap(([name, start]) => (start?.[key] === false ? [name] : []))
-  const [short, stuck] = [without('keepsHead'), without('goesBack')]
+  const [short, stuck, deaf] = [without('keepsHead'), without('goesBack'), without('hearsAtOnce')]
   const kept = Object.keys(starts).filter((name) => starts[name]?.keepsHead)
   return [
     ...Object.keys(starts)
@@ -87,8 +115,8 @@ export function startFindings(starts: Readonly<Record<string, ClientStart | null
         notes(
           first,
           'if the execution client beside the leader is killed, the chain makes no block for about 15 s',
-          'the transactions that wait in that client are lost, and later ones of the same senders wait behind the gap',
-          'after a crash, have the senders send them again; before a restart or a drill, drain the client in hooks.nodeLeaves',
+          'the transactions that waited in it are still in the pools of its peers; those that it had not passed on are lost',
+          "let users send to the clients of full nodes, not to a member's",
           `with ev-reth, whose node asks it again after 10 s${kept.length === 0 ? '' : `. Back at its newest block: the client of ${kept.join(', ')}, which writes each block to the disk at once`}`,
         ),
       ),
@@ -112,6 +140,17 @@ export function startFindings(starts: Readonly<Record<string, ClientStart | null
           'that may be so after a crash or a way back; the node halts then, and at each start',
           `start ev-reth with ${backFlag}`,
           'the command line of the client lacks that flag',
+        ),
+      ),
+    ...deaf
+      .slice(0, 1)
+      .map((first) =>
+        notes(
+          first,
+          `an execution client that is restarted misses the transactions that wait at its peers (${deaf.join(', ')})`,
+          'beside the leader, they and later ones of the same senders wait until another node leads',
+          `start ev-reth with ${networkSwitches.hearsAtOnce}`,
+          'the command line of the client lacks that flag: it ignores its peers until its next block',
         ),
       ),
   ]

@@ -24,16 +24,24 @@ const at = (port: number) => ({ engineUrl: `http://127.0.0.1:${port}` })
 
 test('reports for each client whether a crash loses its newest blocks, and reads no secret', () => {
   const back = '--engine.always-process-payload-attributes-on-canonical-head'
-  client('--authrpc.port', '61001', back, ...memory('0'), '--p2p-secret-key-hex', 'c0ffee')
+  client(
+    '--authrpc.port',
+    '61001',
+    back,
+    '--debug.startup-sync-state-idle',
+    ...memory('0'),
+    '--p2p-secret-key-hex',
+    'c0ffee',
+  )
   client('--authrpc.port=61002', ...memory('2'))
-  client('--authrpc.port', '61003')
+  client('--authrpc.port', '61003', '--p2p-secret-key-hex=c0ffee')
   const { stdout, stderr } = locally(findClients())
   expect(stderr).toBe('')
   expect(stdout).not.toContain('c0ffee')
   expect([61001, 61002, 61003, 61004].map((port) => clientStart(stdout, at(port)))).toEqual([
-    { keepsHead: true, goesBack: true },
-    { keepsHead: false, goesBack: false },
-    { keepsHead: false, goesBack: false },
+    { keepsHead: true, goesBack: true, hearsAtOnce: true },
+    { keepsHead: false, goesBack: false, hearsAtOnce: false },
+    { keepsHead: false, goesBack: false, hearsAtOnce: false },
     null,
   ])
 })
@@ -48,27 +56,30 @@ test("a client's start is that of its process", () => {
   expect(clientStartedMs(stdout, at(61006))).toBeNull()
 })
 
-test('check says what a crash of a client costs, and names the hook that drains it', () => {
+test('check says what a crash of a client costs', () => {
   expect(startFindings({})).toEqual([])
-  expect(startFindings({ 'node-1': { keepsHead: true, goesBack: true }, 'node-2': null })).toMatchObject([
+  expect(
+    startFindings({ 'node-1': { keepsHead: true, goesBack: true, hearsAtOnce: true }, 'node-2': null }),
+  ).toMatchObject([
     {
       level: 'notes',
       what: expect.stringContaining('makes no block for about 15 s'),
-      why: expect.stringMatching(/transactions .* are lost, and later ones of the same senders wait/),
-      cure: expect.stringContaining('hooks.nodeLeaves'),
+      why: expect.stringMatching(/still in the pools of its peers/),
+      cure: expect.stringContaining('full nodes'),
       evidence: expect.stringMatching(/newest block: the client of node-1, which writes each block/),
     },
   ])
 })
 
 test('each client that lacks a setting gets one note, and an unseen client gets none', () => {
-  const good = { keepsHead: true, goesBack: true }
+  const good = { keepsHead: true, goesBack: true, hearsAtOnce: true }
   const found = startFindings({
     'node-1': { ...good, keepsHead: false },
-    'node-2': { keepsHead: false, goesBack: false },
+    'node-2': { keepsHead: false, goesBack: false, hearsAtOnce: false },
   })
   expect(found.slice(1).map(({ level, host, what }) => [level, host, what])).toEqual([
     ['notes', 'node-1', 'an execution client that is killed comes back some blocks short (node-1, node-2)'],
     ['notes', 'node-2', 'an execution client that is ahead of its node makes no next block (node-2)'],
+    ['notes', 'node-2', expect.stringMatching(/misses the transactions that wait at its peers \(node-2\)/)],
   ])
 })

@@ -9,6 +9,7 @@ import { copiedClientOf } from '../../evm/client-copy/place.ts'
 import { clientStartOn, startFindings } from '../../evm/client-start.ts'
 import { silence } from '../../evm/client-state.ts'
 import { clientOn } from '../../evm/execution.ts'
+import { meshObstacles } from '../../evm/mesh/findings.ts'
 import { blocks, type Finding, warns } from '../../finding.ts'
 import { onEach } from '../../run-command.ts'
 import type { Host, StepContext } from '../../step.ts'
@@ -58,6 +59,10 @@ export async function executionFindings(
     ...fullNodes.flatMap((found) => found ?? []),
     ...unnamedDisks(seen),
     ...startFindings(starts),
+    ...(await meshObstacles(
+      { ...context, nodes: [source, ...nodes.filter((host) => host !== source)] },
+      client,
+    )),
     ...(await clientCopyFindings(context, tryOn)),
   ]
 }

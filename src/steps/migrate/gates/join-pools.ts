@@ -1,0 +1,60 @@
+import { EvhaError } from '../../../base/errors.ts'
+import type { Gossip, PoolsFact } from '../../shared/evm/mesh/facts.ts'
+import { watchGossip } from '../../shared/evm/mesh/gossip.ts'
+import { flawsOf, makeMesh, notesOf } from '../../shared/evm/mesh/mesh.ts'
+import { namesOf } from '../../shared/evm/mesh/pairs.ts'
+import type { GateEvidence } from '../../shared/facts.ts'
+import type { StepContext } from '../../shared/step.ts'
+
+/**
+ * Makes the pools of the execution clients one, and proves it. It must follow the warm-up, because a client ignores its
+ * peers' transactions until its first block (node.md: Transaction pool). Empty on a chain without such clients.
+ * `before` is the result of the last time.
+ */
+export async function joinPools(
+  context: StepContext,
+  before?: PoolsFact,
+): Promise<{ readonly mesh?: PoolsFact }> {
+  const { source, runbook, facts, dryRun } = context
+  const client = facts.check?.execution
+  if (client === undefined || dryRun) return {}
+  // A gate that is refreshed does not wait again for what it has waited for.
+  const nodes = [source, ...context.nodes.filter((host) => host !== source)]
+  const waits = before?.isComplete === false ? 'short' : 'long'
+  const mesh = await makeMesh({ ...context, nodes }, client, { waits })
+  const isComplete = mesh.gaps.length === 0
+  const known = mesh.isNew || before?.gossip?.deaf.length !== 0 ? undefined : before.gossip
+  const gossip = isComplete ? (known ?? (await watchGossip(context, mesh.clients))) : undefined
+  const deaf = deafInWords(gossip)
+  const [loss, ...cures] = isComplete ? deaf : flawsOf(mesh)
+  if (loss !== undefined && runbook.traffic.isAsked)
+    throw new EvhaError({
+      kind: 'blocked',
+      message: `the pools of the execution clients are not one: ${loss}`,
+      changedAnything: 'yes',
+      retryable: true,
+      hint: `${cures.join('; ')}; then \`evha resume\``,
+    })
+  const peers = isComplete ? `the execution clients of ${namesOf(mesh.clients)} are peers` : ''
+  if (gossip !== undefined && gossip !== known) context.tell(`${peers}; ${gossip.words}`)
+  if (loss !== undefined && before === undefined) context.tell(loss)
+  const notes = [...deaf, ...notesOf(mesh)]
+  return { mesh: { isComplete, peers, ...(gossip === undefined ? {} : { gossip }), notes } }
+}
+
+function deafInWords(gossip: Gossip | undefined): string[] {
+  if (gossip === undefined || gossip.deaf.length === 0) return []
+  const { deaf } = gossip
+  return [
+    `users' transactions do not reach the client of ${deaf.join(', ')}, and are not included while ${deaf.join(' or ')} leads`,
+    'see that each client follows the chain, and that no --tx-propagation-policy or --tx-ingress-policy keeps transactions back',
+  ]
+}
+
+/** The rows are shown but not bound, because peers and pools change. */
+export function poolRows(mesh: PoolsFact | undefined): GateEvidence['evidence'] {
+  if (mesh === undefined) return []
+  return [mesh.peers, mesh.gossip?.words ?? '', ...mesh.notes]
+    .filter((text) => text !== '')
+    .map((text, i) => [i === 0 ? 'pools' : '', text] as const)
+}
