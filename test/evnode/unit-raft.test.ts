@@ -63,7 +63,7 @@ test('the command keeps pure flags and loses those that evha manages', () => {
     '--kv-endpoint',
     '10.0.0.2:9090',
     '--force-inclusion-server',
-    '10.0.0.1:9191',
+    '10.0.0.2:9191',
   ])
   expect(made.moved).toEqual({
     'da.address': 'http://10.0.0.9:7980',

@@ -1,4 +1,10 @@
+import { isIP } from 'node:net'
+import { hostPort } from '../../base/host-port.ts'
 import type { NodeConfig } from './config.ts'
+import { type ConfigChanges, configDocument, valueAt } from './text.ts'
+
+/** The P2P port of an execution client whose command line names none. */
+export const defaultClientP2pPort = 30303
 
 const portOf = (address: string): number | undefined => {
   const [, port] = /:(\d+)$/.exec(address) ?? []
@@ -19,3 +25,52 @@ export function namedPorts(config: NodeConfig): ReadonlyMap<number, string> {
 
 /** The same as a list: every other port of the process is the application's. */
 export const nodePorts = (config: NodeConfig): readonly number[] => [...namedPorts(config).keys()]
+
+/** The host of `host:port`, `[v6]:port` or `:port`, without brackets. */
+const hostOf = (address: string): string => address.replace(/:\d+$/, '').replace(/^\[|\]$/g, '')
+
+export const isWildcard = (address: string): boolean => ['', '0.0.0.0', '::'].includes(hostOf(address))
+
+/** The address under which every host knows itself. */
+export const isLocalhost = (host: string): boolean => ['127.0.0.1', '::1', 'localhost'].includes(host)
+
+/** The addresses of the node whose settings are copied, and of the node that gets them. */
+export interface Move {
+  readonly source: string
+  readonly own: string
+}
+
+/** A listener on another host: a wildcard and loopback stay, and an address of the first host becomes the other's own. */
+export function movedListener(address: string, { source, own }: Move): string {
+  const [host, port] = [hostOf(address), portOf(address)]
+  const isOfHost = isIP(host) !== 0 && !isWildcard(address) && !/^(127\.|::1$)/.test(host)
+  return port !== undefined && source !== own && (host === source || isOfHost) ? hostPort(own, port) : address
+}
+
+/** The flags that name a listener which evha does not manage, without dashes. */
+export const namesListener = (flag: string): boolean =>
+  flag === 'kv-endpoint' || flag === 'force-inclusion-server' || flag.endsWith('listen_addr')
+
+/** The same for the listeners in an evnode.yaml. Those that are off move too, because they may be switched on later. */
+export function movedListeners(configText: string, move: Move): ConfigChanges {
+  const document = configDocument(configText)
+  return Object.fromEntries(
+    ['instrumentation.prometheus_listen_addr', 'instrumentation.pprof_listen_addr'].flatMap((key) => {
+      const written = valueAt(document, key)
+      return typeof written === 'string' ? [[key, movedListener(written, move)]] : []
+    }),
+  )
+}
+
+/**
+ * A member's `rpc.address`. `reached` is where evha connects to it, so the result includes that address. A wildcard of
+ * the `model` stays on that node itself, and on each other one to which the runbook gives no address of its own.
+ */
+export function rpcAddressOf(
+  model: Pick<NodeConfig, 'rpcListen'>,
+  reached: { readonly host: string; readonly port: number },
+  isModel = false,
+): string {
+  const keeps = isWildcard(model.rpcListen) && (isModel || isLocalhost(reached.host))
+  return hostPort(keeps ? hostOf(model.rpcListen) : reached.host, reached.port)
+}

@@ -1,4 +1,5 @@
 import type { ConfigChanges, FlagValues } from '../config/config.ts'
+import { type Move, movedListener, namesListener } from '../config/listeners.ts'
 import { type ExecutionPlaces, executionFlags } from '../execution.ts'
 import { execQuote } from './exec-start.ts'
 import { type Unit, unitEntries, unitValue } from './file.ts'
@@ -12,8 +13,8 @@ export interface RaftUnitInput {
   readonly binary?: string
   /** Absolute; without it the sequencer's. */
   readonly passphraseFile?: string
-  /** Listeners that only flags can set (kv-endpoint, metrics) move from the sequencer's address to this node's. */
-  readonly address?: { readonly source: string; readonly own: string }
+  /** Listeners in flags (kv-endpoint, metrics) move from the sequencer's address to this node's. */
+  readonly address?: Move
   /** This node's own; without it the sequencer's. */
   readonly user?: string
   /** This node's own execution client, if its place differs from the sequencer's. */
@@ -162,11 +163,9 @@ function ownWords(flag: NodeFlag, { passphraseFile, address }: RaftUnitInput): r
   if (flag.key === 'signer.passphrase_file' && passphraseFile !== undefined) {
     return ['--evnode.signer.passphrase_file', execQuote(passphraseFile)]
   }
-  const listens = flag.name === 'kv-endpoint' || flag.name.endsWith('listen_addr')
-  if (listens && address !== undefined && flag.value.startsWith(`${address.source}:`)) {
-    return [`--${flag.name}`, execQuote(`${address.own}${flag.value.slice(address.source.length)}`)]
-  }
-  return undefined
+  if (address === undefined || !namesListener(flag.name)) return undefined
+  const moved = movedListener(flag.value, address)
+  return moved === flag.value ? undefined : [`--${flag.name}`, execQuote(moved)]
 }
 
 function stopSeconds(source: Unit): string {

@@ -1,10 +1,10 @@
 import { dirname } from 'node:path'
 import { defaultP2pPort, mergeConfig } from '../../evnode/config/config.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
+import { movedListeners, rpcAddressOf } from '../../evnode/config/listeners.ts'
 import { raftChanges } from '../../evnode/config/raft-changes.ts'
 import { raftUnit } from '../../evnode/unit/raft.ts'
 import type { Unit } from '../../evnode/unit/unit.ts'
-import { hostPort } from '../../runbook/address.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { isContained, withoutContainer } from '../shared/container/contained.ts'
 import { removeDeadMan } from '../shared/dead-man/commands.ts'
@@ -167,6 +167,7 @@ async function planFiles(context: StepContext, keys: Readonly<Record<string, str
   const diff: Record<string, readonly string[]> = {}
   for (const { spec } of context.nodes) {
     const isSource = spec.name === source.spec.name
+    const address = { source: source.spec.address, own: spec.address }
     const wanted = raftChanges({
       node: spec.name,
       members,
@@ -174,7 +175,7 @@ async function planFiles(context: StepContext, keys: Readonly<Record<string, str
       da: { address: config.daAddress, namespace: config.daNamespace },
       raftDir: spec.raftDir,
       signerPath: dirname(signerPath(spec)),
-      rpcAddress: hostPort(spec.rpc.host, spec.rpc.port),
+      rpcAddress: rpcAddressOf(config, spec.rpc, isSource),
       // The source keeps its P2P address, because full nodes outside the cluster list it.
       ...(isSource ? { p2pListen: config.p2pListen } : {}),
       otherPeers: [...config.p2pPeers, ...context.runbook.p2p.fullNodes],
@@ -184,11 +185,12 @@ async function planFiles(context: StepContext, keys: Readonly<Record<string, str
       binary: spec.binary,
       ...(spec.passphraseFile === undefined ? {} : { passphraseFile: spec.passphraseFile }),
       ...(spec.user === undefined ? {} : { user: spec.user }),
-      address: { source: source.spec.address, own: spec.address },
+      address,
       ...(spec.execution === undefined ? {} : { execution: spec.execution }),
       settings: wanted,
     })
-    const changed = Object.entries({ ...unit.moved, ...wanted }).filter(([key]) => !unit.stays.includes(key))
+    const all = { ...unit.moved, ...movedListeners(live.configText, address), ...wanted }
+    const changed = Object.entries(all).filter(([key]) => !unit.stays.includes(key))
     const merged = mergeConfig(live.configText, Object.fromEntries(changed))
     diff[spec.name] = merged.diff
     const text = isSource || isContained(spec, live.unit) ? unit.text : withoutContainer(unit.text)

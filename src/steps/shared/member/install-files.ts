@@ -2,10 +2,10 @@ import { dirname } from 'node:path'
 import { Secret } from '../../../base/secret.ts'
 import { defaultP2pPort, mergeConfig } from '../../../evnode/config/config.ts'
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
+import { movedListeners, rpcAddressOf } from '../../../evnode/config/listeners.ts'
 import { multiaddress, ownSettings, raftAddress } from '../../../evnode/config/raft-changes.ts'
 import { fileNames, homeFiles } from '../../../evnode/home.ts'
 import { peerIdOfPublicKey } from '../../../evnode/peer-id.ts'
-import { hostPort } from '../../../runbook/address.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { digests, makeDirs, readDigests } from '../host/files/files.ts'
 import { installInOrder } from '../host/files/install-file.ts'
@@ -83,7 +83,8 @@ async function sendFrom(
 async function configFrom(context: Context, good: Host, { spec }: Host): Promise<string> {
   const [files, key] = await Promise.all([readNodeFiles(context, good), readNodeKeyPublic(context, good)])
   const { moved } = memberUnit(good, files.unit, spec)
-  const { p2pPeers, p2pPort = defaultP2pPort } = effectiveConfig(files)
+  const config = effectiveConfig(files)
+  const { p2pPeers, p2pPort = defaultP2pPort } = config
   const ownPort = spec.p2pPort ?? p2pPort
   const itself = { ...spec, nodeId: spec.name, peerId: '', p2pPort: ownPort }
   const [listen = ''] = multiaddress(itself).split('/p2p/')
@@ -103,8 +104,9 @@ async function configFrom(context: Context, good: Host, { spec }: Host): Promise
     members: raftMembers(context.runbook),
     p2pListen: listen,
     p2pPeers: peers,
-    rpcAddress: hostPort(spec.rpc.host, spec.rpc.port),
+    rpcAddress: rpcAddressOf(config, spec.rpc),
     signerPath: dirname(signerPath(spec)),
   })
-  return mergeConfig(files.configText, { ...moved, ...own }).text
+  const listeners = movedListeners(files.configText, { source: good.spec.address, own: spec.address })
+  return mergeConfig(files.configText, { ...moved, ...listeners, ...own }).text
 }
