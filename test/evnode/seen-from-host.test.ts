@@ -121,3 +121,21 @@ test('a key that would disappear with its container is refused', () => {
   expect(() => homeIn(apart)).toThrow(/signer.json is a mount of its own/)
   expect(() => homeIn({ ...sequencer, argv: ['evm', 'start'] })).toThrow(/started without --home/)
 })
+
+test('a member listens where the container published its ports', () => {
+  const ports = [
+    { inside: 7331, address: '0.0.0.0', port: 7331 },
+    { inside: 9090, address: '192.0.2.11', port: 80 },
+    { inside: 26660, address: '127.0.0.1', port: 9100 },
+  ]
+  const open = { ...sequencer, ports, argv: [...sequencer.argv, '--kv-endpoint', ':9090'] }
+  const yaml = 'rpc: { address: "0.0.0.0:7331" }\ninstrumentation: { prometheus: true }'
+  const { rpc, words } = view(open, { yaml, busy: [7331] })
+  expect(rpc).toBe('127.0.0.1:7331')
+  expect(words).toContain('--evnode.rpc.address=0.0.0.0:7331')
+  expect(words).toContain('--evnode.instrumentation.prometheus_listen_addr=127.0.0.1:9100')
+  expect(words.join(' ')).toContain('--kv-endpoint 192.0.2.11:80')
+  expect(view({ ...open, user: '1000' }).words.join(' ')).toContain('--kv-endpoint :9090')
+  // Docker does not forward to loopback, so this RPC was never public.
+  expect(view(open, { busy: [7331] }).words).toContain('--evnode.rpc.address=127.0.0.1:17331')
+})

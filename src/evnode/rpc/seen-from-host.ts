@@ -2,6 +2,7 @@ import { isIP } from 'node:net'
 import { blocked } from '../../base/errors.ts'
 import { hostPort } from '../../base/host-port.ts'
 import type { NodeConfig } from '../config/config.ts'
+import { isWildcard, namesListener } from '../config/listeners.ts'
 import { type Container, type HeldHome, mountOf } from '../container.ts'
 import { homeFiles } from '../home.ts'
 
@@ -54,10 +55,12 @@ export function seenFromHost(view: HostView): SeenFromHost {
     secrets.push({ from: onHost, to })
     return to
   }
-  const value = (written: string, flag: string) =>
-    written.startsWith('/') && !/^\/(ip4|ip6|dns\w*)\//.test(written)
+  const value = (written: string, flag: string) => {
+    if (namesListener(flag.replace(/^--?/, ''))) return publishedAt(written, container) ?? written
+    return written.startsWith('/') && !/^\/(ip4|ip6|dns\w*)\//.test(written)
       ? path(written, flag)
       : onHost(written, flag, view)
+  }
   const rpc = rpcOf(view)
   const [verb = 'start', ...args] = container.argv.slice(1)
   const words = withoutFlag(args, /^--?(evnode|rollkit)\.rpc\.address$/).map((word, at, all) => {
@@ -81,7 +84,15 @@ export function seenFromHost(view: HostView): SeenFromHost {
       ...(daAddress !== config.daAddress && !gives('da\\.address')
         ? [`--evnode.da.address=${daAddress}`]
         : []),
-      `--evnode.rpc.address=${rpc.listen}`,
+      ...Object.entries({ prometheus: config.prometheusListen, pprof: config.pprofListen }).flatMap(
+        ([name, inside]) => {
+          const outside = publishedAt(inside, container)
+          return outside === undefined || gives(`instrumentation\\.${name}_listen_addr`)
+            ? []
+            : [`--evnode.instrumentation.${name}_listen_addr=${outside}`]
+        },
+      ),
+      `--evnode.rpc.address=${publishedAt(config.rpcListen, container) ?? rpc.listen}`,
     ],
     secrets,
     inside: rpc.inside,
@@ -89,11 +100,25 @@ export function seenFromHost(view: HostView): SeenFromHost {
 }
 
 /**
- * Its RPC can only be reached within its network, so the host gets a port that leads there: the same number or one
- * nearby.
+ * Where the host publishes a listener of the container. A member uses the host's network, so it must listen there
+ * itself. undefined when Docker does not forward to the listener, or the container's user could not bind that port.
  */
-function rpcOf({ config, busy }: HostView): { readonly listen: string; readonly inside: string } {
+function publishedAt(listener: string, { ports, user }: Container): string | undefined {
+  const published = ports.find(({ inside }) => listener.endsWith(`:${inside}`))
+  if (published === undefined || !isWildcard(listener)) return undefined
+  if (published.port < 1024 && !/^(|root|0)(:|$)/.test(user)) return undefined
+  return hostPort(published.address || '0.0.0.0', published.port)
+}
+
+/**
+ * An RPC that is not published can only be reached within its network, so the host gets a port that leads there: the
+ * same number or one nearby. At a published one Docker holds the port, and the launcher's forwarder ends at once.
+ */
+function rpcOf({ config, busy, container }: HostView): { readonly listen: string; readonly inside: string } {
   const { host, port } = config.rpc
+  const published = publishedAt(config.rpcListen, container)
+  if (published !== undefined)
+    return { listen: published.replace(/^(0\.0\.0\.0|\[::\]):/, '127.0.0.1:'), inside: hostPort(host, port) }
   const free = [port, ...Array.from({ length: 10 }, (_, k) => port + 10_000 + k)].find(
     (one) => !busy.includes(one),
   )
