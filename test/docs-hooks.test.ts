@@ -41,6 +41,7 @@ ${points.join('\n')}
   produces, use \`beforeCutover\`, not \`chainStopped\`.
 - **A resumed run does not repeat a hook that succeeded.** It calls a hook again that failed, or whose end evha did not see,
   with \`EVHA_HOOK_TIMES\` above 1. \`beforeCutover\` is called for each approval, \`ended\` for each process.
+- **evha waits for \`nodeBack\`** before the next node leaves. If evha is killed right after it, a resumed run calls it once more.
 
 ## Environment
 

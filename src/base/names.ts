@@ -85,6 +85,7 @@ export const hookNames = [
   'rolledBack',
   'needsHuman',
   'nodeLeaves',
+  'nodeBack',
   'ended',
 ] as const
 export type HookName = (typeof hookNames)[number]

@@ -1,8 +1,10 @@
 // One member of a cluster is out, and comes back. All tests share one lab, one fault after the other.
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Failure } from '../../src/base/errors.ts'
+import { mergeConfig } from '../../src/evnode/config/config.ts'
+import { listRuns } from '../../src/journal/runs.ts'
 import type { Report, RunEnd } from '../../src/run/api.ts'
 import { startRun } from '../../src/run/drive/drive.ts'
 import { repair } from '../../src/run/procedures/repair.ts'
@@ -18,6 +20,10 @@ let down: () => Promise<void>
 
 beforeAll(async () => {
   ;[lab, down] = await labForAll(3)
+  const config = join(lab.root, 'node-1', home, 'config/evnode.yaml')
+  const metrics = { 'instrumentation.prometheus_listen_addr': `${lab.hosts[0]?.address}:26660` }
+  writeFileSync(config, mergeConfig(readFileSync(config, 'utf8'), metrics).text)
+  appendFileSync(lab.runbook, `\nhooks: { nodeBack: [/bin/sh, -c, 'echo "$EVHA_NODE" >> back'] }\n`)
   const { code, stderr } = await migrate(lab, 'cutover', 'commit', 'finish')
   expect(code, stderr).toBe(0)
 }, 300_000)
@@ -39,6 +45,8 @@ async function repaired(node: string, ...options: string[]): Promise<Report> {
   const report = JSON.parse(ended.stdout) as Report
   expect(report).toMatchObject({ procedure: 'repair', outcome: 'repaired', ok: true, forks: [] })
   expect(report).toMatchObject({ chain: lab.chain, nodesVoting: 3, nodesTotal: 3 })
+  const dir = listRuns(lab.stateDir).find(({ run }) => run === report.run)?.dir ?? ''
+  expect(readFileSync(join(dir, 'back'), 'utf8')).toBe(`${node}\n`)
   return report
 }
 
@@ -121,6 +129,10 @@ test('an empty disk: key, genesis, configuration and store come from a running n
   for (const name of ['signer.json', 'genesis.json'])
     expect(fileOf('node-3', `config/${name}`)).toBe(fileOf('node-1', `config/${name}`))
   expect(fileOf('node-3', 'config/node_key.json')).not.toBe(fileOf('node-1', 'config/node_key.json'))
+  for (const { name, address } of lab.hosts)
+    expect(fileOf(name, 'config/evnode.yaml')).toMatch(
+      new RegExp(`prometheus_listen_addr: "?${address}:26660`),
+    )
   for (const { name } of lab.hosts)
     expect(existsSync(join(lab.root, name, home, 'evha-snapshot')), name).toBe(false)
 })

@@ -1,6 +1,6 @@
 // The life of a cluster: restarted node by node, with new settings and a new binary, and drilled. All tests share one
 // lab, one after the other.
-import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { labControl } from '../../src/lab/control.ts'
@@ -18,6 +18,11 @@ beforeAll(async () => {
   ;[lab, down] = await labForAll(3)
   const { code, stderr } = await migrate(lab, 'cutover', 'commit', 'finish')
   expect(code, stderr).toBe(0)
+  const hook = join(lab.stateDir, 'hook')
+  // A failing nodeBack is only told.
+  const text = `#!/bin/sh\necho "$EVHA_HOOK $EVHA_NODE" >> "$0.$EVHA_RUN"\n[ "$EVHA_HOOK" != nodeBack ]\n`
+  writeFileSync(hook, text, { mode: 0o755 })
+  appendFileSync(lab.runbook, `\nhooks: { nodeLeaves: ${hook}, nodeBack: ${hook} }\n`)
 }, 300_000)
 afterAll(() => down())
 
@@ -25,6 +30,12 @@ const nodes = ['node-1', 'node-2', 'node-3']
 const configOf = (node: string) =>
   readFileSync(join(lab.root, node, 'var/lib/ev-node/config/evnode.yaml'), 'utf8')
 const reportIn = (stdout: string) => JSON.parse(stdout) as Report
+const hooksOf = ({ run }: Report) =>
+  readFileSync(join(lab.stateDir, `hook.${run}`), 'utf8')
+    .trim()
+    .split('\n')
+const leftAndBack = (turns: readonly { node: string }[] = []) =>
+  turns.flatMap(({ node }) => [`nodeLeaves ${node}`, `nodeBack ${node}`])
 
 test('check reports the state of the cluster, and watches it: it names a node that goes away, and the command that brings it back', async () => {
   const ended = await lab.evha('check', lab.runbook, '--json')
@@ -33,6 +44,7 @@ test('check reports the state of the cluster, and watches it: it names a node th
   expect(whole).toMatchObject({ isCluster: true, ok: true })
   expect(whole.nodes?.map(({ node, isIn }) => `${node} ${isIn}`)).toEqual(nodes.map((node) => `${node} true`))
   expect(whole.nodes?.filter(({ leads }) => leads)).toHaveLength(1)
+  expect(whole.findings.map(({ what }) => what).join('\n')).toMatch(/included only while node-1 leads/)
 
   const away = whole.nodes?.find(({ leads }) => !leads)?.node ?? ''
   const systemctl = (verb: string) => labControl(lab.stateDir, 'systemctl', away, [verb, 'ev-node.service'])
@@ -85,6 +97,7 @@ test('killed while a node is down and resumed, a restart with a new setting reac
   expect(report.nodes?.map(({ node }) => node).sort()).toEqual(nodes)
   expect(report.nodes?.every(({ ok, gapMs }) => ok && gapMs > 0)).toBe(true)
   for (const node of nodes) expect(configOf(node)).toContain('471ms')
+  expect([...new Set(hooksOf(report))]).toEqual(leftAndBack(report.nodes))
   expect(lab.signedTwice()).toEqual([])
 })
 
@@ -112,6 +125,7 @@ esac
   })
   expect(ended.stderr).toContain('this build does not start')
   expect(binaries()).toEqual(before)
+  expect(hooksOf(reportIn(ended.stdout))).toEqual(leftAndBack(reportIn(ended.stdout).nodes))
 })
 
 test('nodes that are killed and a host that reboots: all vote again, nothing is signed twice', async () => {
@@ -136,6 +150,8 @@ test('nodes that are killed and a host that reboots: all vote again, nothing is 
     { by: 'kill', led: true, ok: true },
   ])
   expect([ok, drill?.gap?.samples, drill?.earlier]).toEqual([true, 2, null])
+  expect(hooksOf(reportIn(killed.stdout))).toEqual(leftAndBack(rounds))
+  expect(killed.stderr).toContain('the hook nodeBack ended with exit 1; the run continues')
   const rebooted = await lab.evha(
     ...['drill', lab.runbook, '--node', 'node-3', '--by', 'reboot', '--json', ...confirm(lab, 'drill')],
   )

@@ -63,10 +63,10 @@ const journaled = ({ run }: Bench) =>
     record.type === 'hook' ? [[record.hook, record.end?.exit ?? 'begun']] : [],
   )
 
-test('every point except two belongs to a state of the machine, and no point that can stop the run is after the cutover', () => {
+test('every point except three belongs to a state of the machine, and no point that can stop the run is after the cutover', () => {
   const byState = procedures.flatMap(({ machine }) => stateRows(machine).flatMap(({ hook }) => hook ?? []))
   expect([...new Set(byState)].sort()).toEqual(
-    hookNames.filter((name) => name !== 'beforeCutover' && name !== 'ended').sort(),
+    hookNames.filter((name) => !['beforeCutover', 'nodeBack', 'ended'].includes(name)).sort(),
   )
   const stopping = states(migrateMachine).filter((path) => {
     const { hook } = viewIn(path)

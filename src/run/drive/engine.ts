@@ -192,6 +192,9 @@ export class Engine {
       window.clear()
       asked.release()
     })
+    // Before the outcome is on the disk, so that a resumed run calls a hook that a crash cut off.
+    if (ended.kind !== 'failed' && this.#runLease.lost === null)
+      await this.#hooks.stepDone(name, ended.output, view)
     const { lost } = this.#runLease
     // Another process holds the run and writes its journal, so this one adds nothing.
     if (lost !== null) return { why: 'lost', failure: lost }

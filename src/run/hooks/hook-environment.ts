@@ -19,7 +19,7 @@ export const hookVariables = {
   EVHA_CHAIN_STOPPED: '`yes` while no sequencer produces, else `no`',
   EVHA_SOURCE: 'the node that was the single sequencer',
   EVHA_NODES: 'the names of all nodes, separated by spaces',
-  EVHA_NODE: 'the node whose turn it is, in a restart or a drill',
+  EVHA_NODE: 'the node whose turn it is, in a restart or a drill; in a repair, the node under repair',
   EVHA_BUDGET_SECONDS: 'how long the chain may stand still',
   EVHA_PREDICTED_MS: 'the gap as predicted at the cutover gate',
   EVHA_LAST_OLD_HEIGHT: 'the last block of the single sequencer, once it is stopped',
@@ -42,6 +42,8 @@ interface HookFacts {
   readonly stateDir: string
   readonly runbook: LoadedRunbook
   readonly view: StateView
+  /** What the command line asked of the procedure. */
+  readonly asked: unknown
   readonly end?: RunEnd
 }
 
@@ -65,7 +67,7 @@ export function hookEnvironment(told: HookFacts): Readonly<Partial<Record<Variab
     EVHA_CHAIN_STOPPED: view.tags.has('chain-stopped') ? 'yes' : 'no',
     EVHA_SOURCE: runbook.source.name,
     EVHA_NODES: runbook.nodes.map(({ name }) => name).join(' '),
-    EVHA_NODE: nodeAtTurn(view),
+    EVHA_NODE: nodeAtTurn(view) ?? (told.asked as { node?: string } | null | undefined)?.node,
     EVHA_BUDGET_SECONDS: runbook.window.budgetSeconds,
     EVHA_PREDICTED_MS: facts.weighCutover?.predictedMs,
     EVHA_LAST_OLD_HEIGHT: facts.stopSource?.height,

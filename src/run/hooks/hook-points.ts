@@ -46,9 +46,18 @@ export const hookPoints: Readonly<Record<HookName, HookPoint>> = {
     failing: 'stops',
     times: 'each',
   },
+  nodeBack: {
+    when: 'that node votes and has every block again, also with its old files, or a repair has brought a node in: put the node back into your load balancer now. EVHA_NODE names it',
+    failing: 'told',
+    times: 'each',
+  },
   ended: {
     when: 'evha ends, and the run is waiting, failed, interrupted or done',
     failing: 'told',
     times: 'each',
   },
 }
+
+/** The point of `nodeBack` is the end of a step, not a state: no table of a released evha has it. */
+export const bringsNodeBack = (step: string, output: unknown): boolean =>
+  ['seeBack', 'putOldBack', 'seeWhole'].includes(step) && (output as { isBack?: boolean }).isBack !== false

@@ -7,7 +7,7 @@ import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { DriveOptions, RunEnd } from '../api.ts'
 import type { OpenRun } from '../drive/open-run.ts'
 import { hookEnvironment } from './hook-environment.ts'
-import { hookPoints } from './hook-points.ts'
+import { bringsNodeBack, hookPoints } from './hook-points.ts'
 import { type HookEnd, runHook } from './hook-process.ts'
 
 /** Runs the operator's own programs at the named points of a run. */
@@ -27,6 +27,13 @@ export class Hooks {
     return hook === null ? Promise.resolve(null) : this.call(hook, view)
   }
 
+  /** Calls the hook of a step that is done. The run waits for it, so that the next node leaves only after it. */
+  async stepDone(step: string, output: unknown, view: StateView): Promise<void> {
+    if (!bringsNodeBack(step, output)) return
+    await this.call('nodeBack', view)
+    await this.settled()
+  }
+
   /** Calls a hook if the runbook has it and it is due. Waits only for hooks that can stop the run. */
   async call(hook: HookName, view: StateView, end?: RunEnd): Promise<Failure | null> {
     const command = this.#run.runbook.hooks.commands[hook]
@@ -34,7 +41,7 @@ export class Hooks {
     const before = this.#before(hook, view.context.attempt)
     if (before.done && hookPoints[hook].times === 'entry') return null
     const times = before.times + 1
-    if (times > 1) this.#tell(`the hook ${hook} runs again, call ${times}: ${before.why}`)
+    if (times > 1 && !before.done) this.#tell(`the hook ${hook} runs again, call ${times}: ${before.why}`)
     const call = () => this.#call(hook, command, times, view, end)
     if (hookPoints[hook].failing === 'stops') return failureOf(hook, command, await call())
     // The hook starts after the run's next work, so that no command in the window waits for it.
@@ -79,6 +86,7 @@ export class Hooks {
         stateDir: this.#options.stateDir,
         runbook,
         view,
+        asked: journal.records.find((record) => record.type === 'header')?.asked,
         ...(end === undefined ? {} : { end }),
       }),
     })
