@@ -1,4 +1,5 @@
 import { reads, script } from '../../base/command.ts'
+import { onlyEmptyNotes } from '../shared/chain/only-empty.ts'
 import { onReachable } from '../shared/cluster/reach.ts'
 import { containerDir } from '../shared/container/compose-file.ts'
 import { containerFiles } from '../shared/container/launcher.ts'
@@ -46,6 +47,7 @@ export const finish: Step<'finish'> = {
       remove('end the claim of this run', [claimPath(context.source.spec)]),
     )
     for (const left of await oldService(context)) context.tell(left)
+    for (const note of onlyEmptyNotes(context.facts.soak)) context.tell(note)
     return undefined
   },
   verify: async (context) => {

@@ -1,5 +1,6 @@
 import { heightOf } from '../shared/chain/head.ts'
 import { lazyMs, lazyWords } from '../shared/chain/lazy.ts'
+import { onlyEmpty } from '../shared/chain/only-empty.ts'
 import { sinceThen } from '../shared/cluster/clients.ts'
 import { stuck, until } from '../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../shared/step.ts'
@@ -33,10 +34,13 @@ export const soak: Step<'soak'> = {
     if (typeof cluster === 'string') return notYet(cluster)
     const { clients } = cluster
     const before = fact(context, 'verifyElection').clients
+    const reader = members(context).find(({ spec }) => spec.name === cluster.leader) ?? context.source
+    const empty = context.dryRun ? null : await onlyEmpty(context, reader, cluster)
     return done({
       ...cluster,
       ...(clients === undefined ? {} : { clients: sinceThen(clients, before ?? {}) }),
       daChecked: measured.daChecked,
+      ...(empty === null ? {} : { onlyEmpty: empty }),
     })
   },
 }
