@@ -1,4 +1,4 @@
-import { stringify } from 'yaml'
+import { isMap, parseDocument, type Scalar, stringify } from 'yaml'
 import { defaults } from './defaults.ts'
 import type { SshLogin } from './ssh-login.ts'
 
@@ -30,9 +30,15 @@ export interface RunbookDraft {
   readonly passphraseFile: string
   /** null when each node has its own. */
   readonly rpc: string | null
+  /** The wildcard on which the RPC listens; absent for one address. */
+  readonly rpcWildcard?: string
   readonly nodes: readonly DraftNode[]
   readonly raftPort: number
   readonly p2pPort: number
+  /** The sequencer's P2P peers as multiaddresses: `own` are written, `others` are comments. */
+  readonly peers: { readonly own: readonly string[]; readonly others: readonly string[] }
+  /** The application's port, null when none was found; on an EVM chain the addresses of its client's peers. */
+  readonly traffic: { readonly port: number | null } | { readonly clientPeers: readonly string[] }
   readonly da: { readonly address: string; readonly namespace: string }
   /** The reason for the Raft timing. */
   readonly timing: string
@@ -41,7 +47,11 @@ export interface RunbookDraft {
 
 /** A runbook with comments: "found" introduces evidence, and "assumed" a value that was not checked. */
 export function runbookText(draft: RunbookDraft): string {
-  const { notes } = draft
+  const { notes, rpcWildcard } = draft
+  const wildcard =
+    rpcWildcard === undefined
+      ? ''
+      : ` is ${note(rpcWildcard)}. Every member will listen there; evha connects here.`
   return `# Written by \`evha init\`. Lines that say "found" were seen on the hosts; read those that say "assumed".
 # \`evha init --example\` writes a runbook that explains every key. Nothing was changed on any host.
 
@@ -59,7 +69,7 @@ node:
 ${draft.user === '' ? '  # found: no User=, so the node runs as root' : `  # found: its User=\n  user: ${yaml(draft.user)}`}
   # found: ${note(notes.db)}; ${note(notes.data)}
   db: ${yaml(draft.db)}
-${draft.passphraseFile === '' ? '' : `  # found: --evnode.signer.passphrase_file. The one secret you lay on the new hosts yourself.\n  passphraseFile: ${yaml(draft.passphraseFile)}\n`}${draft.rpc === null ? '' : `  # found: rpc.address\n  rpc: ${yaml(draft.rpc)}\n`}
+${draft.passphraseFile === '' ? '' : `  # found: --evnode.signer.passphrase_file. The one secret you lay on the new hosts yourself.\n  passphraseFile: ${yaml(draft.passphraseFile)}\n`}${draft.rpc === null ? '' : `  # found: rpc.address${wildcard}\n  rpc: ${yaml(draft.rpc)}\n`}
 # assumed: the new nodes have the layout of node-1
 nodes:
 ${draft.nodes.map(nodeText).join('')}
@@ -75,7 +85,8 @@ raft:
 p2p:
   # found: the port of node-1; full nodes out there know it
   port: ${draft.p2pPort}
-
+${peersText(draft.peers)}
+${trafficText(draft.traffic)}
 # found: ${note(notes.blockTime)}; DA at ${note(draft.da.address)}, namespace ${note(draft.da.namespace || 'not written down')}
 # Taken from the live configuration at each run; write it here to have evha hold to it.
 # da:
@@ -95,6 +106,69 @@ window:
 # True only for hosts that carry nothing of value.
 staging: false
 `
+}
+
+function peersText({ own, others }: RunbookDraft['peers']): string {
+  return [
+    ...(own.length === 0
+      ? []
+      : [
+          '  # found: P2P peers of node-1 that are connected from private addresses; assumed: they keep running',
+          '  fullNodes:',
+          ...own.map((peer) => `    - ${yaml(peer)}`),
+        ]),
+    ...(others.length === 0
+      ? []
+      : [
+          '  # found: P2P peers of node-1 that may not be yours. Name only your own: one that hangs delays the first leader.',
+          ...(own.length === 0 ? ['  # fullNodes:'] : []),
+          ...others.map((peer) => `  #   - ${note(peer)}`),
+        ]),
+  ]
+    .map((line) => `${line}\n`)
+    .join('')
+}
+
+/** As comments, because only the operator knows the logins. */
+function trafficText(traffic: RunbookDraft['traffic']): string {
+  if ('port' in traffic) {
+    const port = traffic.port ?? 'PORT'
+    return `# ${traffic.port === null ? 'assumed: the application takes transactions at a port; evha saw none' : `found: the application listens on port ${port}`}
+# Without a proxy, transactions sent to node-1 are included only while node-1 leads. Name a host for HAProxy:
+# traffic:
+#   port: ${port}
+#   listen: ${port}
+#   proxies:
+#     - { name: proxy-1, ssh: root@HOST }
+`
+  }
+  const { clientPeers } = traffic
+  const hosts = (clientPeers.length === 0 ? ['ADDRESS'] : clientPeers).map(
+    (address, i) =>
+      `#     - { name: full-${i + 1}, ssh: "root@${address.includes(':') ? `[${address}]` : address}", address: "${address}" }\n`,
+  )
+  return `# found: ${clientPeers.length === 0 ? 'nobody' : 'these addresses'} connected to the P2P port of the execution client of node-1
+# Name the hosts of your full nodes, so that their transactions reach whichever member leads:
+# traffic:
+#   fullNodes:
+${hosts.join('')}`
+}
+
+/** An existing runbook with these `p2p.fullNodes`; its comments stay. */
+export function withFullNodes(text: string, fullNodes: readonly string[]): string {
+  const document = parseDocument(text)
+  const section = document.get('p2p', true)
+  if (!isMap(section)) {
+    // A heading whose keys are all commented out has those comments as its value.
+    const { commentBefore = null, comment = null } = (section ?? {}) as Pick<
+      Scalar,
+      'commentBefore' | 'comment'
+    >
+    const said = [commentBefore, comment].filter((one) => one !== null).join('\n')
+    document.set('p2p', Object.assign(document.createNode({}), said === '' ? {} : { commentBefore: said }))
+  }
+  document.setIn(['p2p', 'fullNodes'], document.createNode(fullNodes))
+  return document.toString({ lineWidth: 0 })
 }
 
 function nodeText(node: DraftNode): string {

@@ -129,7 +129,12 @@ test('--fix lists its changes, makes them only with consent, and says how to und
     ['node-1', null],
     ['node-4', null],
   ])
-  expect(report.findings).toEqual([])
+  expect(report.findings).toMatchObject([
+    {
+      level: 'warns',
+      what: expect.stringMatching(/^transactions sent to \S+ are included only while node-1 leads$/),
+    },
+  ])
   expect(mode()).toBe('600')
   expect((await lab.on('node-1', 'systemctl is-active ev-node.service')).stdout).toBe('active\n')
 })

@@ -201,7 +201,9 @@ test('the runbook that it writes has comments, passes the check, and migrates th
   expect(told).toMatchObject({ version: 1, file: out, chain: lab.chain, warnings: [] })
   expect(told.assumed.join('\n')).toMatch(/layout of the sequencer/)
   expect(told.found.find(([label]) => label === 'DA')?.[1]).toContain(lab.da.namespace)
+  expect(told.found.find(([label]) => label === 'connected now')?.[1]).toBe('nobody')
   const text = readFileSync(out, 'utf8')
+  expect(text).toContain('# traffic:\n')
   expect(text.match(/# found: /g)?.length).toBeGreaterThan(8)
   expect(text.match(/# assumed: /g)?.length).toBeGreaterThan(3)
   const [written, given] = [loadRunbook(out), loadRunbook(lab.runbook)]

@@ -115,6 +115,7 @@ test('a clock 30 s off blocks, one without NTP is reported; after the cure, noth
       what: 'NTP does not keep its clock',
       cure: expect.stringContaining('timedatectl set-ntp true'),
     },
+    { level: 'warns', host: 'node-1', what: expect.stringContaining('only while node-1 leads') },
   ])
   expect((await lab.evha('check', lab.runbook)).code).toBe(0)
 })

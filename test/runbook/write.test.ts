@@ -1,6 +1,7 @@
+import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { runbookFromText } from '../../src/runbook/load.ts'
-import { type RunbookDraft, runbookText } from '../../src/runbook/write.ts'
+import { type RunbookDraft, runbookText, withFullNodes } from '../../src/runbook/write.ts'
 
 const draft: RunbookDraft = {
   chain: '123',
@@ -23,6 +24,8 @@ const draft: RunbookDraft = {
   ],
   raftPort: 5001,
   p2pPort: 7676,
+  peers: { own: [], others: [] },
+  traffic: { port: null },
   da: { address: 'http://da:7980', namespace: 'a # b\nc: d' },
   timing: 'x',
   notes: { chain: 'c', node: 'n', db: 'd', data: 'b', blockTime: 't' },
@@ -49,4 +52,41 @@ test('a root user and a missing passphrase file leave no keys', () => {
   const loaded = runbookFromText(runbookText({ ...draft, user: '', passphraseFile: '', rpc: null }), 'x')
   expect(loaded.source.user).toBeUndefined()
   expect(loaded.source.passphraseFile).toBeUndefined()
+})
+
+const peer = (ip: string) => `/ip4/${ip}/tcp/7676/p2p/12D3KooWLqKXq6LMCqoZhkfvTNbqxHg3YB9QTKMtCLrE4oXbkbQa`
+
+test('own peers are written, and others are only comments', () => {
+  const peers = { own: [peer('10.0.0.9')], others: [peer('192.0.2.9'), 'x\nstaging: true'] }
+  const text = runbookText({ ...draft, peers })
+  expect(runbookFromText(text, 'x').p2p.fullNodes).toEqual(peers.own)
+  expect(text).toContain(`#   - ${peer('192.0.2.9')}`)
+})
+
+test('the traffic section works once its comment signs are gone', () => {
+  const completed = (traffic: RunbookDraft['traffic']) => {
+    const text = runbookText({ ...draft, traffic })
+    expect(runbookFromText(text, 'x').traffic.isAsked).toBe(false)
+    const bare = text.replace(/^# traffic:\n(# .*\n)+/m, (section) => section.replaceAll(/^# /gm, ''))
+    return runbookFromText(bare, 'x').traffic
+  }
+  expect(completed({ port: 9090 }).route).toMatchObject({ port: 9090, proxies: ['proxy-1'] })
+  const clientPeers = ['10.0.0.9', 'fd00::9']
+  expect(completed({ clientPeers }).hosts.map(({ address }) => address)).toEqual(clientPeers)
+})
+
+test.each([
+  ['of init', runbookText(draft)],
+  ['of the example', readFileSync(new URL('../../runbooks/single-to-ha.yaml', import.meta.url), 'utf8')],
+  ['without the section', runbookText(draft).replace(/^p2p:\n.*\n.*\n/m, '')],
+  ['with an empty list', runbookText(draft).replace(/^p2p:\n.*\n.*\n/m, 'p2p: { fullNodes: [] } # none\n')],
+])('full nodes are added to a runbook %s, and all else stays', (_, text) => {
+  const fullNodes = [peer('10.0.0.9')]
+  const [before, after] = [text, withFullNodes(text, fullNodes)].map((one) => runbookFromText(one, 'x'))
+  expect({ ...after, text, digest: '' }).toEqual({
+    ...before,
+    digest: '',
+    p2p: { ...before?.p2p, fullNodes },
+  })
+  expect(after?.text.match(/#.*/g)).toEqual(text.match(/#.*/g))
 })

@@ -80,7 +80,7 @@ async function cure(runbook: string, shared: SharedOptions): Promise<Result> {
     if (shared.yes) return true
     return (await askPlainly(settings, 'type yes to have them done')) === 'yes'
   }
-  const fixed = await fixHosts(runbook, consent, terminalPassphrase(settings))
+  const fixed = await fixHosts(runbook, shared.stateDir, consent, terminalPassphrase(settings))
   const result = told(fixed.report, shared)
   const json = jsonOf('fixed', { ...fixed.report, planned: fixed.planned, done: fixed.done })
   if (fixed.done !== null) {

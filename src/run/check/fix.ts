@@ -7,16 +7,10 @@ import type { Finding, Fix } from '../../steps/shared/finding.ts'
 import type { Host } from '../../steps/shared/step.ts'
 import type { CheckReport } from '../api.ts'
 import { afterCheck, checkRunbook } from './check.ts'
+import { type Change, runbookChanges } from './fix-runbook.ts'
 
 /** One change by `check --fix`, listed before it is made. */
-export interface PlannedFix {
-  readonly host: string
-  /** The finding that it cures. */
-  readonly what: string
-  /** The commands for the host, ready to be typed there. */
-  readonly commands: readonly string[]
-  readonly undo: string
-}
+export type PlannedFix = Omit<Change, 'apply'>
 
 /** The same change afterwards; `failed` is the host's error, null when it succeeded. */
 export interface DoneFix extends PlannedFix {
@@ -34,33 +28,33 @@ export interface Fixed {
 /** Checks the hosts, lists the safe cures, applies them after `consent`, and checks again. */
 export async function fixHosts(
   runbookPath: string,
+  stateDir: string,
   consent: (planned: readonly PlannedFix[]) => Promise<boolean>,
   ask?: PassphraseOf,
 ): Promise<Fixed> {
   const runbook = loadRunbook(runbookPath)
-  const first = await afterCheck(runbook, ask, async ({ report, reached }) => {
-    const curable = report.findings.flatMap((finding) =>
-      finding.fix === undefined ? [] : [{ finding, fix: finding.fix }],
-    )
-    const planned = curable.map(({ finding, fix }) => plannedOf(finding, fix))
+  const first = await afterCheck(runbook, ask, async ({ report, reached, seen }) => {
+    const all = [
+      ...report.findings.flatMap((finding) => changeFor(finding, reached)),
+      ...(seen === null ? [] : await runbookChanges(seen.context, stateDir)),
+    ]
+    const planned = all.map(({ apply: _, ...listed }) => listed)
     if (planned.length === 0 || !(await consent(planned))) return { report, planned, done: null }
     const done: DoneFix[] = []
-    for (const { finding, fix } of curable) {
-      const host = reached.find(({ spec }) => spec.name === finding.host)
-      if (host === undefined) throw new Error(`nobody is connected with ${finding.host}`)
-      done.push({ ...plannedOf(finding, fix), failed: await whyNotDone(host, fix) })
-    }
+    for (const { apply, ...listed } of all) done.push({ ...listed, failed: await apply() })
     return { report, planned, done }
   })
   return first.done === null ? first : { ...first, report: await checkRunbook(runbookPath, ask) }
 }
 
-const plannedOf = ({ host, what }: Finding, { commands, undo }: Fix): PlannedFix => ({
-  host,
-  what,
-  commands: commands.map((argv) => renderRedacted(changes('', argv))),
-  undo,
-})
+/** `reached` has the members, and the hosts of proxies and full nodes. */
+function changeFor({ host, what, fix }: Finding, reached: readonly Host[]): Change[] {
+  if (fix === undefined) return []
+  const on = reached.find(({ spec }) => spec.name === host)
+  const commands = fix.commands.map((argv) => renderRedacted(changes('', argv)))
+  const apply = async () => (on === undefined ? `evha is not logged in to ${host}` : whyNotDone(on, fix))
+  return [{ host, what, commands, undo: fix.undo, apply }]
+}
 
 /** Runs one fix up to its first failure; null when all of it succeeded. */
 async function whyNotDone({ remote }: Host, { commands }: Fix): Promise<string | null> {

@@ -5,6 +5,7 @@ import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import { hostPort } from '../../runbook/address.ts'
 import { defaults } from '../../runbook/defaults.ts'
 import type { RunbookDraft } from '../../runbook/write.ts'
+import { intakesAmong, placeOf, someOf, talkersInWords } from '../../steps/shared/talkers/talkers.ts'
 import type { FoundPeer, InitFindings } from './init-draft.ts'
 
 /** A fact for the new runbook: label, value, and its source. */
@@ -38,11 +39,38 @@ export function foundRows({ found, source, rttMaxMs }: InitFindings, draft: Runb
     ],
     ['ports', `P2P ${draft.p2pPort}, RPC ${config.rpc.port}`, yaml],
     ['execution client', found.ethUrl ?? 'none', flags],
+    ...talkerRows(found, draft),
     [
       'largest round trip',
       rttMaxMs === null ? 'not measured' : `${Number(rttMaxMs.toFixed(1))} ms`,
       `between ${draft.nodes.length} hosts, both ways`,
     ],
+  ]
+}
+
+/** Who talks to the sequencer now. */
+function talkerRows(
+  { ports, p2pPeers, clientPeers, ethUrl }: InitFindings['found'],
+  draft: RunbookDraft,
+): FoundRow[] {
+  const members = draft.nodes.map(({ address }) => address)
+  const sockets = 'the sockets of its process'
+  const seen = (all: readonly string[], none: string) =>
+    ports === null ? 'could not be read' : all.join('; ') || none
+  const places = intakesAmong(ports ?? []).map((one) => placeOf(one, members[0] ?? ''))
+  return [
+    ['application', seen(places, 'no port of its own'), sockets],
+    ['connected now', seen(talkersInWords(ports ?? [], members), 'nobody'), sockets],
+    ['P2P peers', someOf(p2pPeers) || 'none seen', 'GetPeerInfo of its RPC'],
+    ...(ethUrl === null
+      ? []
+      : [
+          [
+            "client's peers",
+            someOf(clientPeers) || 'none seen',
+            "connections to the client's P2P port",
+          ] as const,
+        ]),
   ]
 }
 

@@ -1,5 +1,6 @@
 import { usage } from '../../base/errors.ts'
 import { defaultP2pPort } from '../../evnode/config/config.ts'
+import { isLocalhost, isWildcard } from '../../evnode/config/listeners.ts'
 import { timingFor } from '../../evnode/config/timing.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
@@ -7,6 +8,7 @@ import { hostPort } from '../../runbook/address.ts'
 import { defaults } from '../../runbook/defaults.ts'
 import type { DraftNode, RunbookDraft } from '../../runbook/write.ts'
 import { type InitHostInspection, pathOn } from '../../steps/init/inspect.ts'
+import { intakesAmong, likeliestPort, sortPeers } from '../../steps/shared/talkers/talkers.ts'
 import type { NamedHost } from './init-hosts.ts'
 import type { FoundSource } from './init-source.ts'
 
@@ -41,7 +43,15 @@ export function draftOf(seen: InitFindings): RunbookDraft {
   const p2pPort = found.config.p2pPort ?? defaultP2pPort
   const address = sourceAddress(seen)
   // An RPC on the node's own address needs another address on another host.
-  const isOwnRpc = found.config.rpc.host === address.ip
+  const { rpc, rpcListen } = found.config
+  const isOwnRpc = !isLocalhost(rpc.host) || rpc.host === address.ip
+  const nodes = [
+    draftNode(source, found.host, address, seen, isOwnRpc ? rpc.host : null),
+    ...peers.map(({ at, host }) =>
+      draftNode(at, host, addressOf(at), seen, isOwnRpc ? addressOf(at).ip : null),
+    ),
+  ]
+  const members = nodes.map((node) => node.address)
   return {
     chain: found.chain,
     binary: found.command.binary,
@@ -50,13 +60,16 @@ export function draftOf(seen: InitFindings): RunbookDraft {
     user: found.unit.user,
     db,
     passphraseFile: found.passphraseFile,
-    rpc: isOwnRpc ? null : hostPort(found.config.rpc.host, found.config.rpc.port),
-    nodes: [
-      draftNode(source, found.host, address, seen, isOwnRpc),
-      ...peers.map((peer) => draftNode(peer.at, peer.host, addressOf(peer.at), seen, isOwnRpc)),
-    ],
+    rpc: isOwnRpc ? null : hostPort(rpc.host, rpc.port),
+    ...(isWildcard(rpcListen) ? { rpcWildcard: rpcListen } : {}),
+    nodes,
     raftPort: wishes.raftPort ?? defaults.raft.port,
     p2pPort,
+    peers: sortPeers(found.p2pPeers, found.ports ?? [], members),
+    traffic:
+      found.ethUrl === null
+        ? { port: likeliestPort(intakesAmong(found.ports ?? [])) }
+        : { clientPeers: found.clientPeers.filter((one) => !isLocalhost(one) && !members.includes(one)) },
     da: { address: withoutLogin(found.config.daAddress), namespace: found.config.daNamespace },
     timing: timingFor(seen.rttMaxMs).because,
     notes: {
@@ -83,7 +96,7 @@ function draftNode(
   host: InitHostInspection,
   address: { ip: string; from: string },
   { found }: InitFindings,
-  isOwnRpc: boolean,
+  rpcHost: string | null,
 ): DraftNode {
   const on = (path: string) => pathOn(path, found.host, host)
   const others = host.addresses.filter((one) => one !== address.ip)
@@ -92,7 +105,7 @@ function draftNode(
     ssh: at.written,
     address: address.ip,
     note: `${host.hostname}; address: ${address.from}${others.length === 0 ? '' : `; it also has ${others.slice(0, 6).join(', ')}`}`,
-    ...(isOwnRpc ? { rpc: hostPort(address.ip, found.config.rpc.port) } : {}),
+    ...(rpcHost === null ? {} : { rpc: hostPort(rpcHost, found.config.rpc.port) }),
     ...(on(found.command.binary) === found.command.binary ? {} : { binary: on(found.command.binary) }),
     ...(on(found.home) === found.home ? {} : { home: on(found.home) }),
     ...(found.passphraseFile === '' || on(found.passphraseFile) === found.passphraseFile

@@ -1,9 +1,11 @@
 import { blocked, EvhaError } from '../../base/errors.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import { effectiveConfig, signerFile } from '../../evnode/config/effective.ts'
+import { isLocalhost } from '../../evnode/config/listeners.ts'
 import { executionClientOf } from '../../evnode/execution.ts'
 import { readGenesis } from '../../evnode/genesis.ts'
 import { homeFiles } from '../../evnode/home.ts'
+import { urlTarget } from '../../evnode/rpc/json-rpc.ts'
 import { nodeRpc } from '../../evnode/rpc/rpc.ts'
 import { storeAmong } from '../../evnode/store/store.ts'
 import { type NodeCommand, nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
@@ -24,6 +26,13 @@ import { readFile, readSecretFile } from '../../steps/shared/host/files/files.ts
 import { readUnitOf } from '../../steps/shared/host/systemd/started-node.ts'
 import { isInContainer } from '../../steps/shared/preflight/starters/starter-findings.ts'
 import type { HostProcess } from '../../steps/shared/preflight/starters/starters.ts'
+import {
+  listClientSockets,
+  listSockets,
+  readClientPeers,
+  readSockets,
+} from '../../steps/shared/talkers/ports.ts'
+import { type NamedPort, unlessUnread, withPurposes } from '../../steps/shared/talkers/talkers.ts'
 import { heard, type NamedHost } from './init-hosts.ts'
 
 /** The sequencer runs in a container without a unit. */
@@ -46,6 +55,12 @@ export interface FoundSource {
   /** Height; null when the RPC did not answer. */
   readonly head: number | null
   readonly ethUrl: string | null
+  /** null when they could not be read. */
+  readonly ports: readonly NamedPort[] | null
+  /** Its P2P peers as multiaddresses. */
+  readonly p2pPeers: readonly string[]
+  /** The addresses that are connected to the P2P port of its execution client. */
+  readonly clientPeers: readonly string[]
 }
 
 /** Chooses one of several units; null when nobody can. */
@@ -75,7 +90,14 @@ export async function inspectSource(
   const config = effectiveConfig(started)
   const passphraseFile = passphraseFileIn(command)
   const node = readNode(await heard(at, inspectNode({ home, binary: command.binary, passphraseFile })))
-  const state = await nodeRpc(() => at.remote.tunnel(config.rpc), { timeoutMs: 3_000 }).state()
+  const rpc = nodeRpc(() => at.remote.tunnel(config.rpc), { timeoutMs: 3_000 })
+  const client = executionClientOf(command)
+  const [state, p2pPeers, sockets, clientPeers] = await Promise.all([
+    rpc.state(),
+    rpc.peerAddresses(),
+    unlessUnread(() => heard(at, listSockets({ unit: unit.name, binary: command.binary }))),
+    client === null ? [] : clientPeersOn(at, client.engineUrl, host),
+  ])
   return {
     host,
     unit,
@@ -88,8 +110,24 @@ export async function inspectSource(
     node,
     passphraseFile,
     head: state.kind === 'ok' ? state.value.lastBlockHeight : null,
-    ethUrl: executionClientOf(command)?.ethUrl ?? null,
+    ethUrl: client?.ethUrl ?? null,
+    ports: sockets === null ? null : withPurposes(readSockets(sockets), config),
+    p2pPeers: p2pPeers.kind === 'ok' ? p2pPeers.value : [],
+    clientPeers,
   }
+}
+
+/** None for a client on another host. */
+async function clientPeersOn(
+  at: NamedHost,
+  url: string,
+  here: InitHostInspection,
+): Promise<readonly string[]> {
+  const target = urlTarget(url)
+  if (target === undefined) return []
+  const { host, port } = target
+  if (!isLocalhost(host) && ![at.address?.ip, ...here.addresses].includes(host)) return []
+  return readClientPeers((await unlessUnread(() => heard(at, listClientSockets(port)))) ?? '')
 }
 
 async function oneUnit(at: NamedHost, wanted: string | undefined, choose: ChooseUnit): Promise<LoadedUnit> {

@@ -2,6 +2,7 @@ import { EvhaError } from '../../base/errors.ts'
 import { defaultP2pPort, type NodeConfig } from '../../evnode/config/config.ts'
 import { effectiveConfig, signerFile } from '../../evnode/config/effective.ts'
 import { settingsDigest } from '../../evnode/config/throwaway.ts'
+import { executionClientOf } from '../../evnode/execution.ts'
 import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
 import { executionFact } from '../shared/evm/execution.ts'
@@ -23,6 +24,8 @@ import { type Serving, whoServes } from '../shared/preflight/starters/who-serves
 import type { Survey } from '../shared/preflight/survey.ts'
 import { timingFindings } from '../shared/preflight/timing-findings.ts'
 import { done, type Host, readsOnly, type Step, type StepContext } from '../shared/step.ts'
+import { closedRpc } from '../shared/talkers/closed-rpc.ts'
+import { talkerFindings } from '../shared/talkers/route.ts'
 
 /** The findings, and the facts with which the migration continues when nothing blocks. */
 export interface CheckedHosts {
@@ -79,11 +82,12 @@ async function heldAgainstRunbook(given: StepContext, { apart }: Serving): Promi
   const hosts = await inspectHosts(context, findings)
   const { seen } = hosts
   const here = seen.find(({ host }) => host === source) ?? null
-  const [connections, rttMaxMs, chain, needs] = await Promise.all([
+  const [connections, rttMaxMs, chain, needs, talkers] = await Promise.all([
     connectionFindings(context, findings, config),
     largestRoundTrip(context),
     live === null ? null : tried(findings, source, () => liveFindings(context, live, config, here)),
     live === null || config === null ? [] : unitFindings(context, findings, seen, live.unit),
+    live === null || config === null ? [] : userFindings(context, live, config),
   ])
   findings.push(
     ...(chain?.findings ?? []),
@@ -91,6 +95,7 @@ async function heldAgainstRunbook(given: StepContext, { apart }: Serving): Promi
     ...timingFindings(context.runbook, source.spec.name, rttMaxMs),
     ...needs,
     ...seenFindings(context, hosts, live?.unit ?? null, apart),
+    ...talkers,
   )
   const isWhole = live !== null && config !== null && here !== null && chain?.facts
   return {
@@ -141,6 +146,13 @@ async function connectionFindings(
     nodes.includes(source) ? answeringPeer(context) : [],
   ])
   return found.flatMap((one) => one ?? [])
+}
+
+/** What those who talk to the sequencer will notice. */
+async function userFindings(context: StepContext, live: SourceFiles, config: NodeConfig): Promise<Finding[]> {
+  const hasClient = executionClientOf(nodeCommand(live.unit)) !== null
+  const talkers = await talkerFindings(context, { host: context.source, config, hasClient })
+  return [...talkers, ...closedRpc(context, config)]
 }
 
 async function liveFiles(context: StepContext, source: Host): Promise<SourceFiles> {

@@ -5,6 +5,7 @@ import { highestHead, isIn, probeMembers } from '../cluster/members.ts'
 import { type Finding, type RawFinding, toldOf, warns } from '../finding.ts'
 import { dialled, largestOf, roundTrips } from '../preflight/round-trips.ts'
 import type { StepContext } from '../step.ts'
+import { routeFindings } from '../talkers/route.ts'
 import { clientFindings } from './clients.ts'
 import { clusterFindings, logReachMs } from './cluster-findings.ts'
 import { forkFindings } from './forks.ts'
@@ -68,6 +69,10 @@ export async function healthOf(whole: StepContext): Promise<Health> {
     ),
     ...clusterFindings(members, links, context.now() - startedMs),
     ...members.flatMap((member) => memberFindings(member, pace)),
+    ...(await routeFindings(
+      context,
+      members.map(({ host, config, execution }) => ({ host, config, hasClient: execution !== undefined })),
+    )),
   ]
   return {
     producing,

@@ -1,4 +1,5 @@
 import { reads, sh } from '../../../base/command.ts'
+import { defaultClientP2pPort } from '../../../evnode/config/listeners.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { socketOf } from '../host/sockets.ts'
 import { runOk } from '../run-command.ts'
@@ -28,11 +29,22 @@ export async function applicationPorts(
   known: readonly number[],
 ): Promise<readonly OpenPort[]> {
   const all = readSockets(await runOk(context, host, listSockets(host.spec)))
-  return all.filter((one) => !known.includes(ownPort(one)))
+  return all.filter((one) => !known.some((port) => hasPort(one, port)))
 }
 
-/** The port as the node's own settings name it. */
-export const ownPort = ({ port, inside }: OpenPort): number => inside?.port ?? port
+/** Settings may name the port inside a container, or the published one. */
+export const hasPort = (one: OpenPort, port: number): boolean =>
+  one.port === port || one.inside?.port === port
+
+/** `port` is one at which the execution client answers on its host. */
+export const listClientSockets = (port: number) =>
+  reads('see who is connected to the execution client', sh('list-client-sockets.sh', { port }))
+
+/** The addresses that are connected to the client's P2P port. */
+export function readClientPeers(printed: string): readonly string[] {
+  const port = Number(/^p2p (\d+)$/m.exec(printed)?.[1] ?? defaultClientP2pPort)
+  return readSockets(printed).flatMap((one) => (one.port === port ? one.talkers : []))
+}
 
 export function readSockets(printed: string): readonly OpenPort[] {
   const lines = printed.split('\n').map((line) => line.split(' '))

@@ -8,7 +8,12 @@ import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 import { readConfig } from '../../../../src/evnode/config/config.ts'
 import { nodePorts } from '../../../../src/evnode/config/listeners.ts'
-import { listSockets, readSockets } from '../../../../src/steps/shared/talkers/ports.ts'
+import {
+  listClientSockets,
+  listSockets,
+  readClientPeers,
+  readSockets,
+} from '../../../../src/steps/shared/talkers/ports.ts'
 
 /** Runs the real script with programs that answer for systemd and Docker. */
 async function socketsWith(programs: Readonly<Record<string, string>>) {
@@ -59,6 +64,28 @@ test("a node in a container is found by Docker's process, not the unit's", async
   })
   expect(found).toHaveLength(2)
   expect(found.map(({ port }) => port)).toContain(first)
+})
+
+test("an execution client's peers are those at the port that its command line names", async () => {
+  const free = createServer().listen(0, '127.0.0.7')
+  await once(free, 'listening')
+  const p2p = (free.address() as AddressInfo).port
+  await once(free.close(), 'close')
+  const code = `const on = (port, then) => require('net').createServer().listen(port, '127.0.0.7', then)
+on(${p2p}, () => { const engine = on(0, () => console.log(engine.address().port)) })`
+  const client = spawn(process.execPath, ['-e', code, '--', '--port', String(p2p)])
+  onTestFinished(() => void client.kill())
+  const engine = Number(await once(client.stdout, 'data'))
+  for (const [port, localAddress] of [
+    [p2p, '127.0.0.21'],
+    [engine, '127.0.0.22'],
+  ] as const) {
+    const socket = connect({ host: '127.0.0.7', port, localAddress }).on('error', () => undefined)
+    onTestFinished(() => void socket.destroy())
+    await once(socket, 'connect')
+  }
+  const [program, ...args] = listClientSockets(engine).argv
+  expect(readClientPeers((await promisify(execFile)(program, args)).stdout)).toEqual(['127.0.0.21'])
 })
 
 test('a unit at rest has no ports, and a process that cannot be read is an error', async () => {
