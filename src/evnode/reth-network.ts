@@ -67,16 +67,18 @@ export const admin = {
 export const batchOf = (calls: readonly AdminCall[]): string =>
   JSON.stringify(calls.map(([method, ...params], id) => ({ jsonrpc: '2.0', id, method, params })))
 
+const textOf = (value: unknown) => (typeof value === 'string' ? value : '')
+
 /** Identity and P2P port in the answer to `admin.self`. Its address is of no use: it may be a container's, or loopback. */
 export function selfIn(result: unknown): { readonly id: string; readonly port: number } | undefined {
   if (!isObject(result) || !isObject(result['ports'])) return undefined
-  const [id] = idsIn(String(result['enode']))
+  const [id] = idsIn(textOf(result['enode']))
   const port = portIn(result['ports']['listener'])
   return id === undefined || port === undefined ? undefined : { id, port }
 }
 
 export function portIn(value: unknown): number | undefined {
-  const port = Number(value)
+  const port = typeof value === 'number' ? value : Number(textOf(value))
   return Number.isInteger(port) && port > 0 && port < 65_536 ? port : undefined
 }
 
@@ -86,8 +88,8 @@ export function peersIn(result: unknown): ReadonlyMap<string, string> | undefine
   return new Map(
     result.filter(isObject).flatMap(({ enode }) => {
       const address =
-        /@\[?([0-9a-f.:]{2,45}?)\]?:\d+(?:\?|$)/i.exec(String(enode))?.[1] ?? 'an unknown address'
-      return idsIn(String(enode)).map((id) => [id, address] as const)
+        /@\[?([0-9a-f.:]{2,45}?)\]?:\d+(?:\?|$)/i.exec(textOf(enode))?.[1] ?? 'an unknown address'
+      return idsIn(textOf(enode)).map((id) => [id, address] as const)
     }),
   )
 }

@@ -28,6 +28,8 @@ import { explainError, memberNeverIn, storeIsBroken, storeIsOther } from '../../
 import { readLogLine } from '../../src/evnode/log/line.ts'
 import { eventOf, readLog } from '../../src/evnode/log/logs.ts'
 import { peerIdOf } from '../../src/evnode/peer-id.ts'
+import { enodeOf, idOfSecret, idsIn, peersIn, portIn, selfIn } from '../../src/evnode/reth-network.ts'
+import { spliced, trustedNodesIn, withOwnNodes } from '../../src/evnode/reth-settings.ts'
 import { namespacesIn, netInfoIn, peerAddressesIn, stateIn } from '../../src/evnode/rpc/answers.ts'
 import { jwtSecretIn } from '../../src/evnode/rpc/engine-token.ts'
 import { askEngine, executionRpc } from '../../src/evnode/rpc/execution-rpc.ts'
@@ -198,6 +200,15 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
   ],
   ['urlTarget', (text) => [urlTarget(text), withoutLogin(text)], 'http://a:b@[::1]:8545/key'],
   ['jwtSecretIn', jwtSecretIn, 'ab'.repeat(32)],
+  ['idOfSecret', idOfSecret, 'ab'.repeat(32)],
+  [
+    'trustedNodesIn and withOwnNodes',
+    (text) => {
+      const change = withOwnNodes(text, new Map([['node-2', enodeOf('b'.repeat(128), '::1', 1)]]))
+      return [idsIn(text), trustedNodesIn(change === null ? text : spliced(text, change))]
+    },
+    `[peers]\ntrusted_nodes = [\n    "${enodeOf('a'.repeat(128), '192.0.2.1', 1)}", # evha: node-1\n]\n`,
+  ],
   [
     'versionProblem',
     (text) => versionProblem(text) ?? binaryProblem(text, [text]) ?? '',
@@ -232,6 +243,9 @@ describe('answers over the wire', () => {
     namespacesIn,
     netInfoIn,
     peerAddressesIn,
+    selfIn,
+    peersIn,
+    portIn,
   }
   test.each(Object.entries(readers))('%s has a value or none for any JSON', (_name, read) => {
     const state = fixture('rpc/raft-GetState.json')
