@@ -41,7 +41,7 @@ node:
   # it is there and, at the trial start, that it opens the key. Left out: the one the source's unit names.
   # passphraseFile: /etc/ev-node/passphrase
 
-  # Where the node answers RPC, as seen on its own host.
+  # Where evha asks the node's RPC, as seen on its own host. A sequencer's RPC on every address stays so on all members.
   # rpc: 127.0.0.1:7331
 
 # 3, 5 or 7 nodes. An even number survives no more failures than one node fewer.
@@ -98,6 +98,16 @@ p2p:
   # Full nodes of the chain that run on, as their log names them. With one of them the chain stands still a second less: the
   # first leader asks its peers for the last block before it makes one. And they have a peer while the source is down.
   # fullNodes: [/ip4/192.0.2.40/tcp/7676/p2p/12D3KooWLqKXq6LMCqoZhkfvTNbqxHg3YB9QTKMtCLrE4oXbkbQa]
+
+# How users' transactions reach the leader (docs/users.md). Left out: an application whose pool is in the node gets them only
+# while the source leads.
+# traffic:
+#   port: 9090      # where the application takes transactions, on every node
+#   listen: 9090    # where the proxies listen: a port, or host:port. Left out: the same port, on every address
+#   proxies:        # hosts with the package haproxy. Without `ssh`: the host of the node of that name
+#     - { name: edge-1, ssh: root@192.0.2.50 }
+#   fullNodes:      # for an EVM chain instead: hosts whose execution clients take users' transactions
+#     - { name: rpc-1, ssh: root@192.0.2.40, address: 192.0.2.40 }
 
 da:
   # What the source's configuration must say; when it says something else the check blocks.

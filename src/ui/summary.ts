@@ -1,7 +1,7 @@
 import type { Report } from '../run/api.ts'
 import { twoColumns, wrap } from './columns.ts'
 import { printable } from './printable.ts'
-import { downtimeRows, hasResult, resultRows, standInNote } from './report/result-rows.ts'
+import { downtimeRows, hasResult, resultRows, standInNote, userRows } from './report/result-rows.ts'
 import { type Palette, plain } from './style.ts'
 import { outcomeSentence, resultOf, seenAtEnd } from './text/outcome.ts'
 
@@ -19,7 +19,12 @@ export function summaryText(
   for (const one of seenAtEnd(report)) lines.push(...wrap(printable(one), width))
   // The only downtime of a migration without a failed attempt is its gap, which has a row already.
   const isPlain = report.outcome === 'migrated' && report.standstills.length < 2
-  const rows = [...(hasResult(report) ? resultRows(report) : []), ...(isPlain ? [] : downtimeRows(report))]
+  const rows = [
+    ...(hasResult(report)
+      ? resultRows(report)
+      : userRows(went === 'back' ? report : { ...report, notes: [] })),
+    ...(isPlain ? [] : downtimeRows(report)),
+  ]
   if (rows.length > 0) lines.push(...twoColumns(rows, width))
   // The chain's key stays on the hosts that have left.
   if (report.procedure === 'replace')

@@ -9,6 +9,9 @@ export { type ConfigChanges, type ConfigValue, mergeConfig } from './text.ts'
 /** The node's default P2P port (node.md: Ports). */
 export const defaultP2pPort = 7676
 
+/** How often a producer takes transactions from its application, by default (node.md: Queue). */
+export const defaultScrapeIntervalMs = 1_000
+
 export interface RaftConfig {
   readonly enable: boolean
   readonly nodeId: string
@@ -94,7 +97,7 @@ export const readConfig = remembering((yaml: string, flags: FlagValues = {}): No
     forcedInclusionNamespace: text('da.forced_inclusion_namespace', ''),
     daAuthToken: token === '' ? undefined : new Secret(token),
     blockTimeMs: ms('node.block_time', 1000),
-    scrapeIntervalMs: ms('node.scrape_interval', 1000),
+    scrapeIntervalMs: ms('node.scrape_interval', defaultScrapeIntervalMs),
     lazyMode: flag('node.lazy_mode'),
     lazyIntervalMs: ms('node.lazy_block_interval', 60_000),
     aggregator: flag('node.aggregator'),

@@ -11,6 +11,7 @@ import { blocks, type Finding } from '../../steps/shared/finding.ts'
 import { type UnitForProcess, unitForProcess } from '../../steps/shared/preflight/starters/no-unit.ts'
 import { whoServes } from '../../steps/shared/preflight/starters/who-serves.ts'
 import type { Host, StepContext } from '../../steps/shared/step.ts'
+import { trafficFindings } from '../../steps/shared/traffic/route-findings.ts'
 import type { CheckReport } from '../api.ts'
 import { unusableHooks } from '../hooks/hooks.ts'
 import { withRunbook } from '../with-runbook.ts'
@@ -64,6 +65,12 @@ async function preflightOf(whole: StepContext, hooks: readonly Finding[]): Promi
   const { runbook } = whole
   const { reached, findings: unreached } = await whoIsReached(whole.nodes)
   const context = { ...whole, nodes: reached, peers: reached.filter((host) => host !== whole.source) }
+  const others = await whoIsReached(whole.others)
+  const ofRoute = async (isDue: boolean) => [
+    ...others.findings,
+    ...(reached.length === 0 ? [] : await trafficFindings({ ...context, others: others.reached }, isDue)),
+  ]
+  const all = [...reached, ...others.reached]
   const isNew = runbook.newChain !== null
   const {
     findings: onHosts,
@@ -71,8 +78,16 @@ async function preflightOf(whole: StepContext, hooks: readonly Finding[]): Promi
     rows,
     isCluster,
   } = await (isNew ? bareHosts(context) : liveHosts(context))
-  if (isCluster) return running(runbook, await healthOf(whole), reached)
-  const findings = [...hooks, ...unreached, ...onHosts]
+  if (isCluster) {
+    const [health, route] = await Promise.all([healthOf(whole), ofRoute(true)])
+    return running(runbook, { ...health, findings: [...health.findings, ...route] }, all)
+  }
+  const findings = [
+    ...hooks,
+    ...unreached,
+    ...onHosts,
+    ...(rows === null ? others.findings : await ofRoute(false)),
+  ]
   const ok = rows !== null && !findings.some((finding) => finding.level === 'blocks')
   return {
     report: {
@@ -85,7 +100,7 @@ async function preflightOf(whole: StepContext, hooks: readonly Finding[]): Promi
       facts: rows ?? [],
     },
     seen: facts === null || unreached.length > 0 ? null : { context: whole, facts },
-    reached,
+    reached: all,
   }
 }
 

@@ -114,6 +114,18 @@ export const reportSchema = ({ procedure, outcome, gate }: Names) =>
     })
       .exactOptional()
       .describe('only of `repair`'),
+    users: object({
+      held: number('requests that waited at a proxy while no node took them'),
+      longestWaitMs: number('the longest of these waits'),
+      refused: number('requests that no node answered'),
+    })
+      .exactOptional()
+      .describe(
+        "what users' requests met, by the counters of the proxies; absent without `traffic.proxies`, and until it is measured",
+      ),
+    notes: list(z.string())
+      .exactOptional()
+      .describe("what the operator must know about users' transactions, as sentences"),
     bytesSeeded: number('bytes copied while the chain ran'),
     bytesFinal: number('bytes copied inside the window'),
     approvals: list(

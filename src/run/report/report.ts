@@ -13,6 +13,7 @@ import { rehearsedIn } from '../rehearse/rehearsed.ts'
 import { withRunbook } from '../with-runbook.ts'
 import { standstillsIn } from './downtimes.ts'
 import { drillFigures, earlierDrill } from './earlier-drill.ts'
+import { notesIn, usersIn } from './users.ts'
 import { lastSeen } from './who-produces.ts'
 
 /** The report of a run, from its journal alone, so that it outlives the hosts. Without `run` the newest one. */
@@ -45,6 +46,8 @@ export function reportOf(stateDir: string, run?: string): Report {
     ...(rounds === undefined
       ? {}
       : { drill: { ...drillFigures(rounds), earlier: earlierDrill(stateDir, stored) } }),
+    ...usersIn(records),
+    notes: notesIn(facts, view.outcome?.went === 'back').map((one) => withRunbook(one, runbook.path)),
     nodesTotal: runbook.nodes.length,
     forks,
     approvals: records.flatMap(approvalIn),

@@ -1,6 +1,7 @@
 import type { FoundCluster } from '../shared/cluster/found.ts'
 import type { Turn } from '../shared/cluster/turn.ts'
 import type { GateEvidence } from '../shared/facts.ts'
+import type { Notes, SeenUsers } from '../shared/traffic/facts.ts'
 
 /** How a node is made to fail. */
 export const strikes = ['stop', 'kill', 'reboot', 'cut'] as const
@@ -37,7 +38,7 @@ export interface DrillRound {
 /** The results of a drill's steps. Plain JSON without secrets, because it goes into the journal. */
 export interface DrillFacts {
   check: FoundCluster
-  weighDrill: GateEvidence
+  weighDrill: GateEvidence & Notes
   chooseNode: Turn & { readonly atMs: number }
   strikeNode: {
     readonly node: string
@@ -45,6 +46,6 @@ export interface DrillFacts {
     readonly led: boolean
     readonly struckAtMs: number
   }
-  seeWhole: { readonly rounds: readonly DrillRound[] }
+  seeWhole: { readonly rounds: readonly DrillRound[] } & SeenUsers
   rest: { readonly untilMs: number }
 }

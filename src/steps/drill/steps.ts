@@ -1,4 +1,5 @@
 import { blocked } from '../../base/errors.ts'
+import { duration } from '../../base/time-words.ts'
 import { boundDigest } from '../shared/approval-digest.ts'
 import { findCluster } from '../shared/cluster/found.ts'
 import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
@@ -9,6 +10,8 @@ import { raftMembers } from '../shared/host/members.ts'
 import { clusterIn, nodeAtTurn } from '../shared/in-turn.ts'
 import { runOk, stuck, until } from '../shared/run-command.ts'
 import { done, fact, notYet, readsOnly, type Step, type StepContext, type StepsOf } from '../shared/step.ts'
+import { unsealedMs } from '../shared/traffic/intake.ts'
+import { countAnew, seenUsers } from '../shared/traffic/users.ts'
 import type { AskedDrill, DrillFacts, Strike } from './facts.ts'
 import { cutSeconds, inspectReturn, strike, whyStaysAway } from './strike.ts'
 
@@ -53,7 +56,9 @@ const collectDrillEvidence: Step<'weighDrill', DrillFacts> = {
       timeoutMs: wholeTimeoutMs,
     })
     const { rounds, everyMs, by, node } = askedOf(context)
+    const cost = crashCost(context)
     return done({
+      notes: [cost],
       digest: boundDigest({
         runbook: context.runbook.digest,
         members: raftMembers(context.runbook),
@@ -67,22 +72,22 @@ const collectDrillEvidence: Step<'weighDrill', DrillFacts> = {
         ['rounds', `${rounds}, one every ${everyMs / 1_000} s at most`],
         ['fails', node ?? 'the leader of that moment'],
         ['how', ways[by]],
-        [
-          'users notice',
-          'if the leader fails: no block until another node leads, and transactions that only the old leader had are lost',
-        ],
-        ...(fact(context, 'check').clients === undefined
-          ? []
-          : [
-              [
-                'pools',
-                'what waits in the execution client of the old leader stays there, and later transactions of the same senders wait behind it; drain it in hooks.nodeLeaves',
-              ] as const,
-            ]),
+        ['users notice', `if the leader fails, no block comes until another node leads; ${cost}`],
         ['it ends', 'after the last round, or after a round in which a node does not come back'],
       ],
     })
   },
+}
+
+/** No proxy can save what only the memory of a failed leader had. */
+function crashCost(context: StepContext<DrillFacts>): string {
+  const check = fact(context, 'check')
+  if (check.clients !== undefined)
+    return 'a failed node loses no transaction: they wait in its execution client, and in every client that is peered with it'
+  const lost = `a leader that fails loses the transactions that it accepted in its last ${duration(unsealedMs(check))}, at most`
+  return context.runbook.traffic.route === null
+    ? `${lost}; without \`traffic\` in the runbook, later ones wait in that node until it leads again`
+    : `${lost}; later requests wait at the proxies for the next leader`
 }
 
 const chooseNode: Step<'chooseNode', DrillFacts> = {
@@ -112,6 +117,7 @@ const strikeNode: Step<'strikeNode', DrillFacts> = {
   apply: async (context) => {
     const host = nodeAtTurn(context)
     const { by } = askedOf(context)
+    await countAnew(context)
     const struckAtMs = context.now()
     context.tell(`${host.spec.name}: ${ways[by]}`)
     // A host that goes down or is cut off cannot answer.
@@ -142,7 +148,7 @@ const verifyHealthy: Step<'seeWhole', DrillFacts> = {
     const allVotingMs = context.now() - struckAtMs
     const gapMs = await gapSince(context, nodeAtTurn(context), fact(context, 'chooseNode'), head)
     const round = { node, by, led, gapMs, allVotingMs, ok: true }
-    return done({ rounds: [...(context.facts.seeWhole?.rounds ?? []), round] })
+    return done({ rounds: [...(context.facts.seeWhole?.rounds ?? []), round], ...(await seenUsers(context)) })
   },
 }
 

@@ -174,6 +174,7 @@ function factsOf(files: SourceFiles, config: NodeConfig, here: Survey) {
   return {
     daAddress: withoutLogin(config.daAddress),
     blockTimeMs: config.blockTimeMs,
+    scrapeIntervalMs: config.scrapeIntervalMs,
     ...(config.lazyMode ? { lazyIntervalMs: config.lazyIntervalMs } : {}),
     settingsSha256: settingsDigest(config),
     binarySha256: here.binarySha256,

@@ -7,6 +7,7 @@ import type { Facts, Verified } from '../shared/facts.ts'
 import { bootstrapAgain } from '../shared/member/trial/smoke.ts'
 import { until } from '../shared/run-command.ts'
 import { done, fact, notYet, type Step, type StepContext } from '../shared/step.ts'
+import { seenUsers } from '../shared/traffic/users.ts'
 import { expectedOf, membersOf } from './members.ts'
 
 export const verifyElection: Step<'verifyElection'> = {
@@ -35,11 +36,11 @@ export const verifyElection: Step<'verifyElection'> = {
       why = look
       return null
     })
-    if (seen !== null) return done(await withReplay(context, telling(context, seen)))
+    if (seen !== null) return done(await withFigures(context, telling(context, seen)))
     // The cluster continues without the members that could not be brought in; the gate and the report name them.
     const without = await verified(context, measured?.notVoting ?? {})
     return typeof without === 'object'
-      ? done(await withReplay(context, telling(context, without)))
+      ? done(await withFigures(context, telling(context, without)))
       : notYet(why)
   },
 }
@@ -52,6 +53,11 @@ function telling(context: StepContext, seen: Verified): Verified {
   for (const [name, why] of wrongIn(seen.clients ?? {})) context.tell(`${name}: ${why}`)
   return seen
 }
+
+const withFigures = async (context: StepContext, seen: Verified): Promise<Facts['verifyElection']> => ({
+  ...(await withReplay(context, seen)),
+  ...(await seenUsers(context)),
+})
 
 /**
  * Adds what the leader replayed to its client: the chain waited for that, and it improves the next window's prediction.

@@ -2,6 +2,8 @@ import { blocked } from '../../base/errors.ts'
 import { quorumOf } from '../../base/quorum.ts'
 import { raftMembers } from '../shared/host/members.ts'
 import { isOpen } from '../shared/preflight/links.ts'
+import { tellProxies } from '../shared/traffic/proxies.ts'
+import { askProxy } from '../shared/traffic/proxy-socket.ts'
 import type { Change } from './facts.ts'
 import type { ReplaceContext } from './switch/sides.ts'
 
@@ -64,8 +66,15 @@ export async function refuseLeaversUp(context: ReplaceContext, { leaves }: Chang
   }
   if (up.length === 0) return
   const isOne = up.length === 1
+  // A leader that is stopped by hand loses what it has not sealed. After a restart of the cluster another node leads.
+  const served = (await tellProxies(context, askProxy, () => undefined)).flatMap(({ open }) => open)
+  const leader = up.find(({ name }) => served.includes(name))
+  const first =
+    leader === undefined
+      ? ''
+      : `${leader.name} leads and has users' transactions: \`evha restart\` with the old runbook hands the lead over without a loss. When this message no longer says so, `
   throw blocked(
     `${up.map(({ name }) => name).join(' and ')} ${isOne ? 'leaves and still runs: it' : 'leave and still run: they'} may sign a block that the others do not hear of`,
-    `on ${up.map(({ host }) => host).join(' and on ')}: systemctl disable --now ${source.spec.unit}; the chain goes on with the others. Then type the command again`,
+    `${first}on ${up.map(({ host }) => host).join(' and on ')}: systemctl disable --now ${source.spec.unit}; the chain goes on with the others. Then type the command again`,
   )
 }

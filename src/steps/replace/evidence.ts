@@ -4,7 +4,8 @@ import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { leadsInWords } from '../shared/cluster/who-leads.ts'
 import { raftMembers } from '../shared/host/members.ts'
 import { stuck } from '../shared/run-command.ts'
-import { done, fact, readsOnly, type Step } from '../shared/step.ts'
+import { done, fact, type Step } from '../shared/step.ts'
+import { keepRoute, routeRows } from '../shared/traffic/keep-route.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { hostsThat } from './switch/sides.ts'
 
@@ -16,7 +17,7 @@ const timesMax = 3
 export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
   name: 'weighReplace',
   plan: () => ['see once more that every member that stays votes, and show who comes and who leaves'],
-  ...readsOnly,
+  apply: (context) => keepRoute(context).then(() => undefined),
   verify: async (context) => {
     const { comes, leaves, stays } = fact(context, 'check')
     const { times = 0 } = context.facts.settle ?? {}
@@ -41,6 +42,7 @@ export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
         ['come', comes.length === 0 ? 'none' : comes.join(', ')],
         ['leave', leaves.length === 0 ? 'none' : leaves.join(', ')],
         ['the chain', 'stops for some seconds, while the members that stay are started with the new list'],
+        ...routeRows(context),
         ['if it fails', 'the members start again as they were, also without this workstation'],
         ...(comes.length === 0
           ? []

@@ -3,7 +3,8 @@ import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { leadsInWords } from '../shared/cluster/who-leads.ts'
 import { raftMembers } from '../shared/host/members.ts'
 import { clusterIn } from '../shared/in-turn.ts'
-import { done, fact, readsOnly, type Step, type StepContext } from '../shared/step.ts'
+import { done, fact, type Step, type StepContext } from '../shared/step.ts'
+import { keepRoute, routeRows } from '../shared/traffic/keep-route.ts'
 import type { RestartFacts } from './facts.ts'
 import { askedOf } from './install-files.ts'
 
@@ -13,7 +14,7 @@ const wholeTimeoutMs = 60_000
 export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
   name: 'weighRestart',
   plan: () => ['check once more that every node votes, and show the order of the restarts'],
-  ...readsOnly,
+  apply: (context) => keepRoute(context).then(() => undefined),
   verify: async (context) => {
     const { leader, head, voting } = await waitUntilHealthy(context, clusterIn(context), {
       timeoutMs: wholeTimeoutMs,
@@ -32,6 +33,7 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
         ...whatIsNew(context),
         ['meanwhile', 'one node at a time is down; the next follows when all vote again'],
         ['the chain', 'pauses for one failover, when its leader restarts'],
+        ...routeRows(context),
       ],
     })
   },

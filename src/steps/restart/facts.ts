@@ -1,6 +1,7 @@
 import type { FoundCluster } from '../shared/cluster/found.ts'
 import type { Turn } from '../shared/cluster/turn.ts'
 import type { GateEvidence } from '../shared/facts.ts'
+import type { SeenUsers } from '../shared/traffic/facts.ts'
 
 /** The options of `evha restart`, as plain JSON in the journal's header. */
 export interface AskedRestart {
@@ -36,7 +37,7 @@ export interface RestartFacts {
   weighRestart: GateEvidence
   chooseNode: Turn
   restartNode: { readonly node: string; readonly askedAtMs: number | null }
-  seeBack: { readonly nodes: readonly RestartedNode[] }
+  seeBack: { readonly nodes: readonly RestartedNode[] } & SeenUsers
   putOldBack: { readonly node: string }
   clearUp: { readonly leftBehind: readonly string[] }
 }

@@ -2,7 +2,8 @@ import { healthyWithin } from '../shared/cluster/healthy.ts'
 import { backTimeoutMs } from '../shared/cluster/start.ts'
 import { clusterIn, nodeAtTurn } from '../shared/in-turn.ts'
 import { runOk } from '../shared/run-command.ts'
-import { done, notYet, type Step, waitFor } from '../shared/step.ts'
+import { done, fact, notYet, type Step, waitFor } from '../shared/step.ts'
+import { withoutIntake } from '../shared/traffic/intake.ts'
 import type { RestartFacts } from './facts.ts'
 import { restartWithOld } from './new-files.ts'
 
@@ -12,7 +13,8 @@ export const putOldBack: Step<'putOldBack', RestartFacts> = {
   apply: async (context) => {
     const host = nodeAtTurn(context)
     context.tell(`${host.spec.name} gets its old files back`)
-    await runOk(context, host, restartWithOld(host.spec))
+    const stopping = { who: [host], pace: fact(context, 'check'), until: 'empty', insists: true } as const
+    await withoutIntake(context, stopping, () => runOk(context, host, restartWithOld(host.spec)))
     return {}
   },
   verify: async (context, measured) => {

@@ -3,12 +3,16 @@ import { readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
 import { nodeAtTurn } from '../shared/in-turn.ts'
 import { runOk, stuck } from '../shared/run-command.ts'
 import { done, fact, notYet, type Step } from '../shared/step.ts'
+import { holdInWords, withoutIntake } from '../shared/traffic/intake.ts'
 import type { RestartFacts } from './facts.ts'
 import { restartWithNew } from './new-files.ts'
 
 export const restartNode: Step<'restartNode', RestartFacts> = {
   name: 'restartNode',
-  plan: (context) => [`restart ${nodeAtTurn(context).spec.name}, with the new files`],
+  plan: (context) => [
+    ...holdInWords(context.runbook),
+    `restart ${nodeAtTurn(context).spec.name}, with the new files`,
+  ],
   // The run may have waited since it chose the node, and no other node may be away now.
   precheck: async (context) => {
     const host = nodeAtTurn(context)
@@ -22,10 +26,12 @@ export const restartNode: Step<'restartNode', RestartFacts> = {
   },
   apply: async (context) => {
     const host = nodeAtTurn(context)
-    const askedAtMs = context.now()
-    context.tell(`restarting ${host.spec.name}`)
-    await runOk(context, host, restartWithNew(host.spec))
-    return { askedAtMs }
+    return withoutIntake(context, { who: [host], pace: fact(context, 'check'), until: 'empty' }, async () => {
+      const askedAtMs = context.now()
+      context.tell(`restarting ${host.spec.name}`)
+      await runOk(context, host, restartWithNew(host.spec))
+      return { askedAtMs }
+    })
   },
   verify: async (context, measured) => {
     const host = nodeAtTurn(context)

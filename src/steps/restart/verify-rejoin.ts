@@ -6,6 +6,7 @@ import { gapSince } from '../shared/cluster/turn.ts'
 import { clusterIn, nodeAtTurn } from '../shared/in-turn.ts'
 import { stuck } from '../shared/run-command.ts'
 import { done, fact, readsOnly, type Step, type StepContext } from '../shared/step.ts'
+import { seenUsers } from '../shared/traffic/users.ts'
 import type { RestartFacts } from './facts.ts'
 
 export const seeBack: Step<'seeBack', RestartFacts> = {
@@ -28,7 +29,7 @@ export const seeBack: Step<'seeBack', RestartFacts> = {
       allVotingMs: askedAtMs === null ? null : context.now() - askedAtMs,
       ok: true,
     }
-    return done({ nodes: [...(context.facts.seeBack?.nodes ?? []), back] })
+    return done({ nodes: [...(context.facts.seeBack?.nodes ?? []), back], ...(await seenUsers(context)) })
   },
 }
 

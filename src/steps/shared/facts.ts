@@ -1,5 +1,6 @@
 import type { Decision } from '../../base/names.ts'
 import type { ExecutionClient } from '../../evnode/execution.ts'
+import type { Notes, SeenUsers } from './traffic/facts.ts'
 import type { Downtime, Opening, PredictedPart, Replay } from './window-figures.ts'
 
 /** A block as the run records it. */
@@ -79,6 +80,8 @@ export interface SeenChain {
   readonly daAddress: string
   readonly daNamespace: string
   readonly blockTimeMs: number
+  /** How often a producer takes transactions from its application; absent in older journals and for a new chain. */
+  readonly scrapeIntervalMs?: number
   /** How often it makes a block without transactions; absent on a chain that is not lazy, and in older journals. */
   readonly lazyIntervalMs?: number
   readonly standIn: boolean
@@ -135,19 +138,20 @@ export interface Facts {
     /** Absent in older journals. */
     readonly tried?: UnitTrial
   }
-  weighCutover: GateEvidence & {
-    readonly predictedMs: number
-    readonly predictedP95Ms: number
-    readonly parts: readonly PredictedPart[]
-    readonly pass: LastPass
-    /** Absent where the store has few tables. */
-    readonly opening?: Opening
-    readonly warmedUp?: WarmedUp
-    /** Absent in older journals. */
-    readonly tried?: UnitTrial
-    /** The height of DA; null when it did not answer, absent in older journals. */
-    readonly daHeight?: number | null
-  }
+  weighCutover: GateEvidence &
+    Notes & {
+      readonly predictedMs: number
+      readonly predictedP95Ms: number
+      readonly parts: readonly PredictedPart[]
+      readonly pass: LastPass
+      /** Absent where the store has few tables. */
+      readonly opening?: Opening
+      readonly warmedUp?: WarmedUp
+      /** Absent in older journals. */
+      readonly tried?: UnitTrial
+      /** The height of DA; null when it did not answer, absent in older journals. */
+      readonly daHeight?: number | null
+    }
   arm: {
     readonly epoch: number
     readonly bootIds: Readonly<Record<string, string>>
@@ -181,9 +185,14 @@ export interface Facts {
     /** What the nodes to be started have to replay to their clients; absent in older journals too. */
     readonly replay?: Replay
   }
-  warmPeers: { readonly warm: readonly string[]; readonly started: Readonly<Record<string, NodeStart>> }
+  warmPeers: {
+    readonly warm: readonly string[]
+    readonly started: Readonly<Record<string, NodeStart>>
+    /** The transactions in the queue of the source's store, or why that is unknown; absent in older journals. */
+    readonly queued?: number | { readonly unknown: string }
+  }
   /** `roundAtMs`: when the round over all hosts behind it began, epoch ms; null in older journals. */
-  weighCommit: GateEvidence & { readonly roundAtMs: number | null }
+  weighCommit: GateEvidence & Notes & { readonly roundAtMs: number | null }
   decide: { readonly decision: Decision }
   readDecision: { readonly decision: Decision }
   startQuorum: {
@@ -195,17 +204,20 @@ export interface Facts {
     readonly startedHereMs?: number
   }
   startRest: { readonly started: readonly string[] }
-  verifyElection: Verified & {
-    /**
-     * The blocks that the first leader replayed to its client while the chain was down; absent when there were none.
-     */
-    readonly replayed?: Replayed
-  }
+  verifyElection: Verified &
+    SeenUsers & {
+      /**
+       * The blocks that the first leader replayed to its client while the chain was down; absent when there were none.
+       */
+      readonly replayed?: Replayed
+    }
   soak: Verified & {
     /** At the end the watch has read DA up to its head. */
     readonly daChecked: boolean
+    /** Absent when the blocks showed nothing amiss, and in older journals. */
+    readonly onlyEmpty?: OnlyEmpty
   }
-  weighFinish: GateEvidence
+  weighFinish: GateEvidence & Notes
   finish: { readonly leftBehind: readonly string[] }
   stopWriters: { readonly unreached: readonly string[] }
   killCopies: Record<string, never>
@@ -217,7 +229,7 @@ export interface Facts {
   checkConfigs: Record<string, never>
   unfence: Record<string, never>
   startSource: { readonly heightBefore: number | null }
-  seeBlock: { readonly height: number; readonly standstill?: Downtime } & ClientsBack
+  seeBlock: { readonly height: number; readonly standstill?: Downtime } & ClientsBack & SeenUsers
   tidy: { readonly leftBehind: readonly string[] }
   weighRollback: GateEvidence & {
     /** When it was weighed, epoch ms; identifies this rollback of the run. Absent in older journals. */
@@ -252,7 +264,7 @@ export interface Facts {
   restoreBest: { readonly from: string; readonly height: number }
   moveRaftDirs: { readonly moved: readonly string[] }
   startSingle: { readonly heightBefore: number }
-  seeSingleBlock: { readonly height: number; readonly standstill?: Downtime } & ClientsBack
+  seeSingleBlock: { readonly height: number; readonly standstill?: Downtime } & ClientsBack & SeenUsers
 }
 
 /** The state of the execution clients after a way back; both absent on a chain without clients. */
@@ -260,6 +272,15 @@ export interface ClientsBack {
   readonly clients?: ClientStands
   /** The single sequencer's client was ahead of its store, and the node took it back by itself. */
   readonly takenBack?: { readonly from: number; readonly to: number }
+}
+
+/** The chain had transactions up to the cutover, and the cluster's blocks have none. */
+export interface OnlyEmpty {
+  /** So many of the single sequencer's last `blocksBefore` blocks had transactions. */
+  readonly fullBefore: number
+  readonly blocksBefore: number
+  /** The cluster's newest blocks that were read; all are empty. */
+  readonly blocksAfter: number
 }
 
 /** What a gate shows, and the digest of the fields to which an approval is bound. */

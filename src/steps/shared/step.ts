@@ -32,6 +32,8 @@ export interface Fresh {
    * did not refuse.
    */
   fence?: { readonly attempt: number; readonly refusal: Promise<string> }
+  /** The count of the source's queue, begun when its guard held the store. Never rejects. */
+  queued?: { readonly attempt: number; readonly count: Promise<NonNullable<Facts['warmPeers']['queued']>> }
   /** When the round over all hosts beside the warm start began, epoch ms. */
   warm?: { readonly attempt: number; readonly roundAtMs: number }
   /** The stores after the window's pass. */

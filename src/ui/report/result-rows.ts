@@ -8,7 +8,18 @@ const unknown = 'not measured'
 /**
  * The figures of a run as label and value, the same in summary and report. After a rollback they are the rollback's.
  */
-export function resultRows(report: Report): Row[] {
+export const resultRows = (report: Report): Row[] => [...chainRows(report), ...userRows(report)]
+
+/** What users met, also in an attempt that went back. */
+export function userRows({ users, notes = [] }: Report): Row[] {
+  const met =
+    users === undefined
+      ? []
+      : `${users.held} requests held, the longest for ${duration(users.longestWaitMs)}; ${users.refused} refused`
+  return [met, notes].flat().map((says, i) => [i === 0 ? 'users' : '', says])
+}
+
+function chainRows(report: Report): Row[] {
   if (report.nodes !== undefined) return nodeRows(report, report.nodes)
   if (report.rounds !== undefined) return roundRows(report, report.rounds)
   if (report.repair !== undefined) return repairRows(report, report.repair)

@@ -21,6 +21,9 @@ import {
 import { signerPath, sourceFilesSeen } from '../../shared/host/systemd/unit-files.ts'
 import { runOk, stuck, until } from '../../shared/run-command.ts'
 import { done, fact, notYet, type Step, type StepContext } from '../../shared/step.ts'
+import { release } from '../../shared/traffic/intake.ts'
+import { single } from '../../shared/traffic/proxy-config.ts'
+import { seenUsers } from '../../shared/traffic/users.ts'
 
 const newBlockTimeoutMs = 60_000
 /**
@@ -100,6 +103,7 @@ export const startSource: Step<'startSource'> = {
     const unit = await stopped(context)
     if (unit.active === 'failed') await runOk(context, source, resetFailed(source.spec.unit))
     if (unit.active !== 'active') await runOk(context, source, startUnit(source.spec.unit))
+    await release(context, single)
     return { heightBefore }
   },
   verify: async (context, measured) => {
@@ -138,6 +142,7 @@ export const seeBlock: Step<'seeBlock'> = {
     return done({
       height,
       ...(standstill === null ? {} : { standstill }),
+      ...(context.facts.fence === undefined ? {} : await seenUsers(context)),
       ...(await clientsBack(context, [source], height)),
     })
   },

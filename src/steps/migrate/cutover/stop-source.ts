@@ -2,6 +2,7 @@ import { readLog } from '../../../evnode/log/logs.ts'
 import { lastProduced } from '../../shared/chain/blocks.ts'
 import { headOf, heightOf } from '../../shared/chain/head.ts'
 import { heightQuestion } from '../../shared/chain/offline-height.ts'
+import { queuedTransactions, surveyStore } from '../../shared/chain/queue.ts'
 import { keyOf, whileArmed } from '../../shared/dead-man/commands.ts'
 import type { Head } from '../../shared/facts.ts'
 import { parts } from '../../shared/host/inspect.ts'
@@ -17,6 +18,8 @@ import { askToStop, readUnit, type UnitState } from '../../shared/host/systemd/s
 import { guardArgv } from '../../shared/host/transfer/store.ts'
 import { runOk, until } from '../../shared/run-command.ts'
 import { done, fact, notYet, type Step, type StepContext } from '../../shared/step.ts'
+import { holdAndSeal, holdInWords } from '../../shared/traffic/intake.ts'
+import { single } from '../../shared/traffic/proxy-config.ts'
 import { guardDir } from './guard.ts'
 import { lastBlock, type Witnesses } from './last-block.ts'
 import { listAhead, listAll } from './listed-ahead.ts'
@@ -49,6 +52,21 @@ async function freshHead(context: StepContext): Promise<Head | null> {
 }
 
 /**
+ * The same with a route: that block has the last transaction which the source accepted. The first attempt saves users a
+ * block time, and sees in the store whether that was enough.
+ */
+async function headBeforeStop(context: StepContext): Promise<Head | null> {
+  const { runbook, attempt, source, dryRun } = context
+  if (runbook.traffic.route === null) return freshHead(context)
+  await holdAndSeal(context, {
+    who: single,
+    pace: fact(context, 'check'),
+    until: attempt === 1 ? 'next' : 'empty',
+  })
+  return dryRun ? null : headOf(context, source)
+}
+
+/**
  * The question for the height of the stopped store. It is asked only if the log will not name N, because opening the database
  * costs the window a tenth of a second: the log names no block, or an earlier attempt was given up. A copy of the store is asked
  * in any case before the decision.
@@ -70,21 +88,23 @@ const logComesMs = 1_000
 export const stopSource: Step<'stopSource'> = {
   name: 'stopSource',
   keepsJournal: 'first',
-  plan: ({ source }) => [
+  plan: ({ source, runbook }) => [
+    ...holdInWords(runbook),
     `stop ${source.spec.unit} on ${source.spec.name} right after a block, check that it stopped cleanly, and read the last block from its log or its store`,
     `hold the store's lock on ${source.spec.name} until the decision`,
   ],
   apply: async (context) => {
     const { source, run, attempt } = context
     const hosts = context.dryRun ? [] : context.nodes
-    const [before] = await Promise.all([
+    const [before, survey] = await Promise.all([
       // The chain still runs now: after its stop evha lists only what has changed since.
       context.dryRun ? null : listAll(context, 'hot').catch(() => null),
+      surveyStore(context, source),
       ...hosts.map(({ remote }) => remote.ready(commandsAtOnce)),
     ])
     const asksToStop = whileArmed(source.spec, keyOf(context), askToStop(source.spec.unit))
     const asks = context.ops.shellText(asksToStop.argv)
-    const [noted, question] = await Promise.all([freshHead(context), questionForStore(context)])
+    const [noted, question] = await Promise.all([headBeforeStop(context), questionForStore(context)])
     await context.ops.startDetached(source.remote, {
       first: {
         argv: stopAndRecordArgv(source.spec, run, attempt, asks, question),
@@ -98,6 +118,7 @@ export const stopSource: Step<'stopSource'> = {
     // The guard has locked the store, so evha lists it and tries the fence while it inspects how the node ended.
     if (before !== null) context.fresh.listed = { attempt, ahead: listAhead(context, before) }
     if (!context.dryRun) {
+      context.fresh.queued = { attempt, count: queuedTransactions(context, source, survey) }
       context.fresh.fence = { attempt, refusal: tryTheFence(context) }
       context.fresh.fence.refusal.catch(() => undefined)
     }

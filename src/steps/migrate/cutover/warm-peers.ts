@@ -1,9 +1,11 @@
+import { type Queued, queuedTransactions } from '../../shared/chain/queue.ts'
 import { begin, seenUp } from '../../shared/cluster/start.ts'
 import { disarmDeadMan, keyOf } from '../../shared/dead-man/commands.ts'
+import { hasClients } from '../../shared/evm/warm-up/warm-up.ts'
 import type { NodeStart } from '../../shared/facts.ts'
 import { storeTree } from '../../shared/host/files/tree.ts'
 import { syncStore } from '../../shared/host/transfer/store.ts'
-import { onEach, runOk } from '../../shared/run-command.ts'
+import { onEach, runOk, stuck } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
 import { seeHeight } from './read-height.ts'
 import { measureOnce } from './round.ts'
@@ -32,6 +34,8 @@ export const warmPeers: Step<'warmPeers'> = {
     const { attempt, dryRun, fresh } = context
     const { stamp } = fact(context, 'smoke')
     delete fresh.warm
+    const queued =
+      fresh.queued?.attempt === attempt ? fresh.queued.count : queuedTransactions(context, context.source)
     const up: Record<string, NodeStart> = {}
     const how = (peer: Host) => startingOf(context, peer, { permit: 'volatile', stamp })
     const begun = await onEach(warmSet(context), (peer) => begin(context, peer, how(peer)))
@@ -50,14 +54,35 @@ export const warmPeers: Step<'warmPeers'> = {
     )
     const roundAtMs = rounds?.lastAtMs() ?? null
     if (roundAtMs !== null) fresh.warm = { attempt, roundAtMs }
-    return { started: up }
+    return { started: up, queued: refusingQueue(context, await queued) }
   },
   verify: async (context, measured) => {
     const warm = warmSet(context)
     if (measured?.started === undefined) return notYet('evha did not see the start of the waiting nodes')
     // The round over all hosts comes next, and once more before the decision: it sees whether they stay up.
-    return Promise.resolve(done({ warm: warm.map((peer) => peer.spec.name), started: measured.started }))
+    const { started, queued } = measured
+    return Promise.resolve(
+      done({
+        warm: warm.map((peer) => peer.spec.name),
+        started,
+        ...(queued === undefined ? {} : { queued }),
+      }),
+    )
   },
+}
+
+/**
+ * With a route a second attempt can seal the queue, because it waits for an empty block. What is left after that came past
+ * the proxies, so the gate only counts it.
+ */
+function refusingQueue(context: StepContext, queued: Queued): Queued {
+  const { runbook, attempt, source } = context
+  if (runbook.traffic.route === null || attempt > 1 || hasClients(context)) return queued
+  if (typeof queued !== 'number' || queued === 0) return queued
+  throw stuck(
+    `${source.spec.name}: ${queued} transactions were still in its queue at the stop, and each member would run them again`,
+    '`evha resume` makes the next attempt, which waits for an empty block before the stop',
+  )
 }
 
 /** Pause between two rounds: the last one is recent when the warm nodes are up, and most starts share their host with only one. */

@@ -3,6 +3,7 @@ import { boundDigest, planFields } from '../../shared/approval-digest.ts'
 import { daHead } from '../../shared/chain/da.ts'
 import { headOf } from '../../shared/chain/head.ts'
 import { lazyMs, lazyWords } from '../../shared/chain/lazy.ts'
+import { onlyEmptyNotes } from '../../shared/chain/only-empty.ts'
 import { leadsInWords } from '../../shared/cluster/who-leads.ts'
 import { standsInWords, wrongIn } from '../../shared/evm/client-state.ts'
 import { distances, distancesInWords, replayLeft } from '../../shared/evm/warm-up/distances.ts'
@@ -12,6 +13,9 @@ import { inspectResources } from '../../shared/host/inspect.ts'
 import { keepTried } from '../../shared/member/trial/try-again.ts'
 import { onEach, stuck, until } from '../../shared/run-command.ts'
 import { done, fact, readsOnly, type Step, type StepContext } from '../../shared/step.ts'
+import { routeNotes } from '../../shared/talkers/route.ts'
+import { sealingMs } from '../../shared/traffic/intake.ts'
+import { keepRoute, routeNote, routeRows, tryHold } from '../../shared/traffic/keep-route.ts'
 import type { PredictedPart } from '../../shared/window-figures.ts'
 import { isRecent, measureAll } from '../cutover/round.ts'
 import { notedBefore } from '../cutover/stop-source.ts'
@@ -28,6 +32,7 @@ import {
   windowParts,
   withColdClient,
 } from './prediction.ts'
+import { queueInWords } from './queue.ts'
 import { refuseUnstartable } from './startable.ts'
 
 /** A sequencer that was just restarted answers within some seconds. */
@@ -35,13 +40,19 @@ const headMs = 10_000
 
 export const collectCutoverEvidence: Step<'weighCutover'> = {
   name: 'weighCutover',
-  plan: () => [
+  plan: ({ runbook }) => [
+    ...(runbook.traffic.route === null
+      ? []
+      : ['install the proxies, and try that each finds the sequencer and holds a request']),
     'check the disk space of every host, and the ports of every peer',
     "see that every member's unit is the one that was tried, and lately; else try it once more",
     'read the head, predict the window part by part, compare it with the budget',
   ],
   ...readsOnly,
   apply: async (context) => {
+    await keepRoute(context)
+    // Users notice the trial, so it is made once.
+    if (context.facts.weighCutover === undefined) await tryHold(context)
     const warmedUp = hasClients(context) ? { warmedUp: await keepWarm(context) } : {}
     // A dry run has no trial and no pass that could be old.
     if (context.dryRun) return { pass: lastPassOf(context), ...warmedUp }
@@ -70,12 +81,16 @@ export const collectCutoverEvidence: Step<'weighCutover'> = {
     ]
     const p95 = sumP95(parts)
     const budgetMs = runbook.window.budgetSeconds * 1_000
-    if (p95 > budgetMs) throw overBudget(parts, budgetMs, delays)
+    const sealMs = runbook.traffic.route === null ? 0 : sealingMs(fact(context, 'check'))
+    if (p95 + sealMs > budgetMs) throw overBudget(parts, budgetMs, delays, sealMs)
+    const notes = await routeNotes(context)
     const { warmedUp, tried } = measured ?? {}
     return done({
       pass,
       ...opened,
       daHeight,
+      notes,
+      routeStays: routeNote(context),
       ...(warmedUp === undefined ? {} : { warmedUp }),
       ...(tried === undefined ? {} : { tried }),
       digest: boundDigest({ ...planFields(context), predictionBoundMs: budgetMs }),
@@ -98,11 +113,9 @@ export const collectCutoverEvidence: Step<'weighCutover'> = {
         ...(lazyMs(context) === 0
           ? []
           : [['lazy chain', `${lazyWords(context)}. That wait is not in the prediction`] as const]),
+        ...routeRows(context),
+        ...notes.map((one) => ['no route', one] as const),
         ...(await poolRows(context)),
-        [
-          'old batches',
-          'a later leader may replay transactions that wait in the old sequencer; if that matters, pause the intake',
-        ],
         [
           'until commit',
           'after any failure the single sequencer comes back by itself, also if this workstation is lost',
@@ -126,11 +139,12 @@ function overBudget(
   parts: readonly PredictedPart[],
   budgetMs: number,
   delays: GateEvidence['evidence'],
+  sealMs: number,
 ): EvhaError {
   const slowest = parts.reduce((one, other) => (other.p95Ms > one.p95Ms ? other : one))
   const why = delays.map(([, words]) => `; ${words}`).join('')
   return blocked(
-    `the chain would stand still for up to ${seconds(sumP95(parts))} (p95), longer than the budget of ${seconds(budgetMs)}; the slowest part is "${windowParts[slowest.name]}" with ${seconds(slowest.p95Ms)}${why}`,
+    `the chain would stand still for up to ${seconds(sumP95(parts))} (p95)${sealMs === 0 ? '' : `, after ${seconds(sealMs)} in which it seals its last transactions`}, longer than the budget of ${seconds(budgetMs)}; the slowest part is "${windowParts[slowest.name]}" with ${seconds(slowest.p95Ms)}${why}`,
     'make the slow part faster, then `evha resume`, which copies the latest changes and predicts the window again; or type `evha abort`, raise window.budgetSeconds in the runbook, and begin again',
   )
 }
@@ -143,10 +157,14 @@ export const collectCommitEvidence: Step<'weighCommit'> = {
     const roundAtMs = roundWhenWarm(context) ?? (await measureAll(context))
     const stop = fact(context, 'stopSource')
     const noted = notedBefore(context)
-    const { warm } = fact(context, 'warmPeers')
+    const { warm, queued } = fact(context, 'warmPeers')
     const { equal, manifestSha256, refusal, clients, replay } = fact(context, 'proveEqual')
     return done({
       roundAtMs,
+      notes:
+        typeof queued === 'number' && queued > 0
+          ? [`at the cutover, ${queueInWords(queued, hasClients(context))}`]
+          : [],
       digest: boundDigest({
         ...planFields(context),
         run: context.run,
@@ -163,6 +181,7 @@ export const collectCommitEvidence: Step<'weighCommit'> = {
           ? []
           : [['clients', standsInWords(clients, stop.height)] satisfies GateEvidence['evidence'][number]]),
         ...(replay === undefined ? [] : [['left to replay', replayInWords(replay)] as const]),
+        ...(queued === undefined ? [] : [['queue', queueInWords(queued, hasClients(context))] as const]),
         ['fence', `systemd refuses to start the old unit: ${refusal}`],
         ['warm', `${warm.join(', ')}: ${warm.length} of the ${context.quorum} that a quorum needs`],
         ['stands still', seconds(context.now() - stop.stopAtMs)],
@@ -185,6 +204,7 @@ export const collectFinishEvidence: Step<'weighFinish'> = {
     const soak = fact(context, 'soak')
     return Promise.resolve(
       done({
+        notes: onlyEmptyNotes(soak),
         digest: boundDigest({
           ...planFields(context),
           run: context.run,
@@ -200,6 +220,7 @@ export const collectFinishEvidence: Step<'weighFinish'> = {
               : 'broken',
           ],
           ...clientRows(soak.clients),
+          ...onlyEmptyNotes(soak).map((note) => ['empty blocks', note] as const),
           ['signed twice', `none on the nodes${soak.daChecked ? ' and on DA' : '; DA did not answer'}`],
           ['finish', 'makes the drop-ins part of the units, and removes the staged files'],
         ],

@@ -7,6 +7,7 @@ import { isUp, readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
 import { signerPath } from '../../shared/host/systemd/unit-files.ts'
 import { runOk, stuck } from '../../shared/run-command.ts'
 import { done, type Host, notYet, type Step, type StepContext, type Verdict } from '../../shared/step.ts'
+import { holdInWords } from '../../shared/traffic/intake.ts'
 import { holdDown } from './hold-down.ts'
 import { mustAnswer } from './unseen.ts'
 
@@ -17,6 +18,7 @@ export const stopAll: Step<'stopAll'> = {
   name: 'stopAll',
   plan: ({ nodes, runbook }) => [
     `arm a dead-man switch on each host: after ${runbook.window.deadManSeconds} s without a heartbeat of this workstation it starts its member again`,
+    ...holdInWords(runbook),
     `stop ${nodes.length} nodes and check that they are gone`,
   ],
   apply: holdDown,

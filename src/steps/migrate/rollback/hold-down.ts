@@ -1,5 +1,6 @@
 import type { Command } from '../../../base/command.ts'
 import { EvhaError } from '../../../base/errors.ts'
+import { heightOf } from '../../shared/chain/head.ts'
 import { onReachable } from '../../shared/cluster/reach.ts'
 import { keyOf, whileArmed } from '../../shared/dead-man/commands.ts'
 import { parseDecision, readDecisionFile } from '../../shared/host/fence/decision.ts'
@@ -14,7 +15,8 @@ import {
   showUnit,
 } from '../../shared/host/systemd/systemd.ts'
 import { runOk, stuck, until } from '../../shared/run-command.ts'
-import type { Host, StepContext } from '../../shared/step.ts'
+import { fact, type Host, type StepContext } from '../../shared/step.ts'
+import { holdAndSeal } from '../../shared/traffic/intake.ts'
 import { membersOf } from '../members.ts'
 import { armKeeper, inspectKeeper } from './keeper.ts'
 import { type InTurn, leaderFirst } from './leader-first.ts'
@@ -35,6 +37,7 @@ export async function holdDown(
   stores?: 'ranked',
 ): Promise<{ readonly unreached: readonly string[] }> {
   const kept = await armKeepers(context, stores === 'ranked' ? 1 : context.quorum)
+  await sealFirst(context)
   const holdOne = async (host: Host, inTurn: InTurn) => {
     const { spec } = host
     const careful = (command: Command) =>
@@ -52,6 +55,15 @@ export async function holdDown(
   return stores === 'ranked'
     ? onReachable(context, context.nodes, (host) => holdOne(host, (signal) => signal()))
     : leaderFirst(context, context.nodes, holdOne)
+}
+
+/** Only while a member runs: `holdDown` is repeated while the chain is down, and must cost nothing then. */
+async function sealFirst(context: StepContext): Promise<void> {
+  if (context.runbook.traffic.route === null) return
+  const heads = await Promise.all(context.nodes.map((host) => orSilent(() => heightOf(context, host))))
+  const running = context.nodes.filter((_, k) => heads[k] !== null)
+  if (running.length === 0) return
+  await holdAndSeal(context, { who: running, pace: fact(context, 'check'), until: 'empty', insists: true })
 }
 
 /** Hosts whose keeper is armed now. Throws when so many may have gone on by themselves. */

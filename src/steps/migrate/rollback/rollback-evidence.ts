@@ -3,6 +3,7 @@ import { boundDigest, planFields } from '../../shared/approval-digest.ts'
 import { heightOf } from '../../shared/chain/head.ts'
 import type { GateEvidence } from '../../shared/facts.ts'
 import { done, readsOnly, type Step, type StepContext } from '../../shared/step.ts'
+import { routeRows } from '../../shared/traffic/keep-route.ts'
 import { inspectAhead, type Ready } from './ready.ts'
 import { orSilent, type Unseen } from './unseen.ts'
 
@@ -31,6 +32,7 @@ export const collectRollbackEvidence: Step<'weighRollback'> = {
         ['heads', heads.join(', ')],
         ...[...inTheWay, ...unseen].map(({ what }) => ['not seen', what] as const),
         ...daRow(ready),
+        ...routeRows(context),
         [
           'goes on',
           `${context.source.spec.name} alone, from the store with the highest height that may have been signed`,

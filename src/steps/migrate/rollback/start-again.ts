@@ -8,6 +8,7 @@ import { fileExists } from '../../shared/host/files/swap.ts'
 import { signerPath, staged } from '../../shared/host/systemd/unit-files.ts'
 import { runOk, stuck, until } from '../../shared/run-command.ts'
 import { done, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
+import { release } from '../../shared/traffic/intake.ts'
 import { startPeer } from '../cutover/start-peer.ts'
 import { membersOf } from '../members.ts'
 import { dropBest } from './best-store.ts'
@@ -38,6 +39,7 @@ export const startAgain: Step<'startAgain'> = {
     await onReachable(context, [context.source], async ({ spec }) => {
       await runOk(context, context.source, dropBest(spec))
     })
+    await release(context, context.nodes)
     return { started: started.sort() }
   },
   /** A node's RPC opens only when there is a leader. */

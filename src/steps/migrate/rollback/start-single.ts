@@ -14,6 +14,9 @@ import { remove } from '../../shared/host/files/files.ts'
 import { isUp, readUnit, reloadUnits, showUnit, startAgain } from '../../shared/host/systemd/systemd.ts'
 import { runOk, until } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
+import { release } from '../../shared/traffic/intake.ts'
+import { single } from '../../shared/traffic/proxy-config.ts'
+import { seenUsers } from '../../shared/traffic/users.ts'
 import { mustBeForbidden } from './forbid-raft.ts'
 import { armKeeper, inspectKeeper } from './keeper.ts'
 import { goingAlone } from './return-to-single.ts'
@@ -36,6 +39,8 @@ export const startSingle: Step<'startSingle'> = {
       for (const command of goingAlone(context)) await runOk(context, source, command)
       await runOk(context, source, startAgain(spec.unit))
     }
+    // The hold of the cutover may not have ended yet.
+    await release(context, single)
     return { heightBefore: fact(context, 'restoreBest').height }
   },
   verify: async (context) => {
@@ -92,6 +97,7 @@ export const seeSingleBlock: Step<'seeSingleBlock'> = {
     return done({
       height,
       ...(standstill === null ? {} : { standstill }),
+      ...(await seenUsers(context)),
       ...(await clientsBack(context, context.nodes, height)),
     })
   },

@@ -5,6 +5,7 @@ import { highestInRaftLogOf } from '../../shared/host/raft-heights.ts'
 import { askToStop, isUp, readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
 import { onEach, runCommand, runOk, stuck, until } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../../shared/step.ts'
+import { holdInWords, withoutIntake } from '../../shared/traffic/intake.ts'
 import type { ReplaceFacts } from '../facts.ts'
 import { hostsThat, type ReplaceContext, waitingIn } from './sides.ts'
 import { runsAgain, setAside } from './swap.ts'
@@ -21,21 +22,17 @@ const freshWaitMaxMs = 3_000
  */
 export const stopMembers: Step<'stopMembers', ReplaceFacts> = {
   name: 'stopMembers',
-  plan: () => [
+  plan: ({ runbook }) => [
+    ...holdInWords(runbook),
     'right after a block stop all members that stay, see that they have stopped, and read the last block of each store and each Raft log',
     'set their Raft directories aside: none of them can start until the cluster goes on with one list or the other',
   ],
   apply: async (context) => {
     const staying = hostsThat(context, 'stays')
     const key = keyOf(context)
-    await freshBlock(context, staying)
-    await onEach(staying, ({ spec, remote }) =>
-      runOk(context, { spec, remote }, whileArmed(spec, key, askToStop(spec.unit))),
+    await withoutIntake(context, { who: staying, pace: fact(context, 'check'), until: 'empty' }, () =>
+      stopAll(context, staying),
     )
-    const down = await until(context, { timeoutMs: stopTimeoutMs, everyMs: 50 }, async () =>
-      (await stillUp(context, staying)).length === 0 ? true : null,
-    )
-    if (down === null) throw stuck(`${(await stillUp(context, staying)).join(', ')}: the node does not stop`)
     const [stores, logs] = await Promise.all([
       onEach(staying, (host) => offlineHeight(context, host)),
       onEach(staying, (host) => highestInRaftLogOf(context, host)),
@@ -71,6 +68,18 @@ export const stopMembers: Step<'stopMembers', ReplaceFacts> = {
       : done({ height, full })
   },
   keepsJournal: 'first',
+}
+
+async function stopAll(context: ReplaceContext, staying: readonly Host[]): Promise<void> {
+  const key = keyOf(context)
+  await freshBlock(context, staying)
+  await onEach(staying, ({ spec, remote }) =>
+    runOk(context, { spec, remote }, whileArmed(spec, key, askToStop(spec.unit))),
+  )
+  const down = await until(context, { timeoutMs: stopTimeoutMs, everyMs: 50 }, async () =>
+    (await stillUp(context, staying)).length === 0 ? true : null,
+  )
+  if (down === null) throw stuck(`${(await stillUp(context, staying)).join(', ')}: the node does not stop`)
 }
 
 async function stillUp(context: ReplaceContext, hosts: readonly Host[]): Promise<readonly string[]> {

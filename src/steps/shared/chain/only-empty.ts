@@ -1,15 +1,6 @@
-import type { Verified } from '../facts.ts'
+import type { Facts, OnlyEmpty, Verified } from '../facts.ts'
 import type { CommonContext, Host } from '../step.ts'
 import { type ReadBlock, readBlock } from './blocks.ts'
-
-/** The chain had transactions up to the cutover, and the cluster's blocks have none. */
-export interface OnlyEmpty {
-  /** So many of the single sequencer's last `blocksBefore` blocks had transactions. */
-  readonly fullBefore: number
-  readonly blocksBefore: number
-  /** The cluster's newest blocks that were read; all are empty. */
-  readonly blocksAfter: number
-}
 
 /** On each side of the cutover. */
 const blocksMax = 100
@@ -70,9 +61,7 @@ async function newestFirst(
 }
 
 /** The sentence for the finish gate, the finish step and the last lines; none when the soak saw nothing amiss. */
-export function onlyEmptyNotes(
-  soak: (Verified & { readonly onlyEmpty?: OnlyEmpty }) | undefined,
-): readonly string[] {
+export function onlyEmptyNotes(soak: Facts['soak'] | undefined): readonly string[] {
   if (soak?.onlyEmpty === undefined) return []
   const { fullBefore, blocksBefore, blocksAfter } = soak.onlyEmpty
   const newest = blocksAfter === 1 ? 'block was' : `${blocksAfter} blocks were`

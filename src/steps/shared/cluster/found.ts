@@ -108,10 +108,11 @@ async function inspectNode(context: CommonContext, host: Host): Promise<NodeInsp
 }
 
 function settingsOf(files: NodeFiles) {
-  const { daAddress, blockTimeMs, lazyMode, lazyIntervalMs } = effectiveConfig(files)
+  const { daAddress, blockTimeMs, scrapeIntervalMs, lazyMode, lazyIntervalMs } = effectiveConfig(files)
   return {
     daAddress: withoutLogin(daAddress),
     blockTimeMs,
+    scrapeIntervalMs,
     ...(lazyMode ? { lazyIntervalMs } : {}),
     ...executionFact(nodeCommand(files.unit)),
   }

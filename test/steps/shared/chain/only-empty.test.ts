@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { onlyEmpty, onlyEmptyNotes } from '../../../../src/steps/shared/chain/only-empty.ts'
-import type { Verified } from '../../../../src/steps/shared/facts.ts'
+import type { Facts } from '../../../../src/steps/shared/facts.ts'
 import type { CommonContext, Host } from '../../../../src/steps/shared/step.ts'
 
 /** One character a block: `x` has transactions, `.` has none, `?` does not come. The cluster's are `afterMs` apart. */
@@ -43,7 +43,7 @@ test('a lazy chain that falls back to its interval is noticed', async () => {
 test('a long chain costs a bounded number of reads, and the sentence has the figures', async () => {
   const { found, reads } = await seen(full(5_000), empty(5_000))
   expect(reads).toBe(110)
-  const soak = { leader: 'node-2', ...(found === null ? {} : { onlyEmpty: found }) } as Verified
+  const soak = { leader: 'node-2', ...(found === null ? {} : { onlyEmpty: found }) } as Facts['soak']
   expect(onlyEmptyNotes(soak)).toEqual([
     expect.stringMatching(
       /^10 of the last 10 blocks before .* last 100 blocks were empty .* the leader, node-2\./,

@@ -1,0 +1,10 @@
+import type { Queued } from '../../shared/chain/queue.ts'
+
+/** What the queue in the stopped sequencer's store means for the chain's users (node.md: Queue). */
+export function queueInWords(queued: Queued, isEvm: boolean): string {
+  if (typeof queued !== 'number') return `evha could not read it: ${queued.unknown}`
+  if (queued === 0) return 'empty'
+  const [wait, them] = queued === 1 ? ['1 transaction waits', 'it'] : [`${queued} transactions wait`, 'them']
+  const nonces = isEvm ? ', but nonces keep a transaction from running twice' : ''
+  return `${wait} in the store; each member would run ${them} again at its first lead${nonces}`
+}

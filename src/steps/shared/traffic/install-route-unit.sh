@@ -1,0 +1,22 @@
+#!/bin/sh
+# Installs a proxy or a forwarder. PATH TEXT of each file follow the parameters. A running proxy is reloaded and drops no request.
+set -eu
+unit=$1 haproxy=$2
+shift 2
+. atomic-write.sh
+umask 022
+while [ "$#" -gt 0 ]; do
+  mkdir -p "${1%/*}"
+  printf %s "$2" > "$1.evha-new"
+  case $1 in *.cfg) "$haproxy" -c -q -f "$1.evha-new" ;; esac
+  rename_synced "$1.evha-new" "$1"
+  shift 2
+done
+systemctl daemon-reload
+systemctl enable --quiet "$unit"
+case $unit in
+  *.socket)
+    systemctl stop "${unit%.socket}.service"
+    systemctl restart "$unit" ;;
+  *) if systemctl --quiet is-active "$unit" > /dev/null; then systemctl reload "$unit"; else systemctl restart "$unit"; fi ;;
+esac

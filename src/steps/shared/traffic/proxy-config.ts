@@ -1,0 +1,122 @@
+import { hostPort } from '../../../base/host-port.ts'
+import { leaderCheck, singleCheck } from '../../../evnode/rpc/role-check.ts'
+import type { HostPort } from '../../../runbook/words.ts'
+
+/** A hold ends by itself after this time, so that a lost workstation leaves no user waiting. */
+export const holdMs = 15_000
+/** The proxy asks each node for its role this often, and a waiting request looks for a producer as often. */
+export const pollMs = 200
+/** A request waits this long for a producer; then it gets status 503. */
+export const waitMaxMs = 120_000
+/** A node that does not answer for this long may have been restarted, so it is asked again whether it is single. */
+const singleMs = 900
+/** HAProxy takes every server for up until its first check has ended, so a new process lets requests wait this long. */
+const startMs = 1_500
+
+/** The name under which the proxy knows the source while that is the single sequencer. No node can have it. */
+export const single = '_single'
+
+/** A place to which the proxy may send requests. */
+export interface Target {
+  /** The name of a node, or `single`. */
+  readonly name: string
+  readonly application: HostPort
+  readonly rpc: HostPort
+}
+
+export interface ProxyPlan {
+  readonly chain: string
+  readonly listen: HostPort
+  readonly socket: string
+  /** The single sequencer first. */
+  readonly targets: readonly Target[]
+  /** Tells this configuration from another one in a running proxy. */
+  readonly digest: string
+}
+
+/** The variable with the time at which the hold of a target began. Only letters, digits and `_` may be in it. */
+export const holdVariable = (name: string) =>
+  `proc.hold_${name.replaceAll(/[^A-Za-z0-9]/g, (sign) => `_${sign.charCodeAt(0)}_`)}`
+
+export const counters = ['since', 'held', 'longest', 'refused'] as const
+
+/** True while a time is less than `ms` away. A step of the host's clock ends that too, in either direction. */
+const within = (variable: string, ms: number) => `date(0,ms),sub(${variable}),div(${ms}),not`
+
+const address = ({ host, port }: HostPort) => hostPort(host, port)
+
+/**
+ * The whole configuration of a proxy. It finds the producer by itself, whether that is the single sequencer or a leader,
+ * and lets requests wait while there is none. evha only begins a hold, through the socket.
+ */
+export function proxyConfig({ chain, listen, socket, targets, digest }: ProxyPlan): string {
+  const lines = (each: (target: Target) => string) => targets.map(each).join('\n')
+  return `# Written by evha for ${chain}, from the runbook. \`evha check --fix\` writes it again.
+global
+  user haproxy
+  group haproxy
+  # The counters are variables, which threads would overwrite.
+  nbthread 1
+  max-spread-checks 1
+  hard-stop-after ${waitMaxMs}
+  stats socket ${socket} mode 600 level admin expose-fd listeners
+  set-var proc.digest str(${digest})
+  set-var proc.began date(0,ms)
+  set-var proc.single int(0)
+${counters.map((name) => `  set-var proc.${name} int(0)`).join('\n')}
+${lines(({ name }) => `  set-var ${holdVariable(name)} int(0)`)}
+
+defaults
+  timeout connect ${pollMs}
+  timeout check 1s
+  timeout http-request 10s
+  timeout client ${waitMaxMs + 30_000}
+  timeout server 60s
+  timeout tunnel 1h
+
+frontend users
+  mode http
+  bind ${listen.host === '' ? `:${listen.port}` : address(listen)}
+  option forwardfor
+  option idle-close-on-response
+  tcp-request inspect-delay ${startMs}
+  tcp-request content accept if !{ ${within('proc.began', startMs)} -m bool } || WAIT_END
+${lines(({ name }) => `  acl open srv_is_up(role-${name}/rpc)`)}
+  http-request set-var(txn.came) date(0,ms) unless open
+  http-response set-var(txn.answered) bool(true)
+  acl held var(txn.came) -m found
+  http-after-response set-var(proc.refused) var(proc.refused),add(1) unless { var(txn.answered) -m found } || { status lt 500 }
+  http-after-response set-var(proc.held) var(proc.held),add(1) if held
+  http-after-response set-var(proc.longest) date(0,ms),sub(txn.came) if held { date(0,ms),sub(txn.came),sub(proc.longest) gt 0 }
+  default_backend chain
+
+backend chain
+  mode http
+  # Only a request that no node has received is sent again, so each has a connection of its own.
+  retry-on conn-failure
+  http-reuse never
+  option http-server-close
+  option abortonclose
+  option redispatch 1
+  retries ${waitMaxMs / pollMs}
+${lines(({ name, application }) => `  server ${name} ${address(application)} track role-${name}/rpc`)}
+  # Nothing listens here: a request waits, and is tried again.
+  server _waiting 127.0.0.1:1 backup
+
+${lines((target) => roleBackend(target, targets[0]))}`
+}
+
+function roleBackend({ name, rpc }: Target, first: Target | undefined): string {
+  const isSingle = within('proc.single', singleMs)
+  const isSource = first !== undefined && address(first.rpc) === address(rpc)
+  const rules =
+    name === single
+      ? [...singleCheck(isSingle), 'tcp-check set-var(proc.single) date(0,ms)']
+      : leaderCheck(isSource ? isSingle : 'bool(false)')
+  return `backend role-${name}
+  option tcp-check
+${rules.map((rule) => `  ${rule}`).join('\n')}
+  tcp-check expect string-lf %[${within(holdVariable(name), holdMs)},iif(evha-holds-it,HTTP)]
+  server rpc ${address(rpc)} check inter ${pollMs} rise 1 fall 1
+`
+}
