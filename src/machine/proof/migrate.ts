@@ -46,6 +46,12 @@ export const migrate = {
   },
   produces,
   nextAttempt,
+  // Each step of a rollback stops what has started since.
+  intake: {
+    heldIn: ['stopSource', 'stopAll', 'forbidRaft', 'rankStores', 'restoreBest', 'moveRaftDirs'],
+    // An abort meets a cluster that produces only after evidence has contradicted itself.
+    urgent: ['stopWriters', 'revokePermits', 'stopRaft'],
+  },
   remembers: (context) => [
     context.returnCause === 'operator',
     context.rollbackBegan,

@@ -1,4 +1,5 @@
 import { type Edge, edges, states } from '../graph.ts'
+import { withUsers } from '../users.ts'
 import type { Beside } from './moves.ts'
 import { Pilots } from './pilot.ts'
 import { type Searched, search } from './search.ts'
@@ -75,13 +76,19 @@ export function proveMachine<W>(subject: Subject<W>, nodes: readonly number[] = 
     unhandled: unhandled(subject.machine, pilots.all),
     withoutEffect: withoutEffect(subject, pilots.all),
   }
-  const findings = [
+  const ofChain = [
     ...firstOfEach([
       ...searches.flatMap(({ found }) => found.broken),
       ...ways.flatMap((one) => one.findings),
     ]),
     ...tableFindings(table),
   ]
+  const { intake } = subject
+  const users =
+    intake === undefined || ofChain.length > 0
+      ? []
+      : nodes.slice(0, 1).map((count) => searchUsers(withUsers(subject, intake), count, pilots))
+  const findings = [...ofChain, ...users.flatMap((one) => one.findings)]
   return {
     name: subject.name,
     states: states(subject.machine).length,
@@ -90,15 +97,39 @@ export function proveMachine<W>(subject: Subject<W>, nodes: readonly number[] = 
     ...table,
     ungated: [...table.ungated, ...searches.flatMap(({ found }) => ungatedIn(found))],
     deadEnds: [...new Set(ways.flatMap((one) => one.deadEnds))],
-    searched: searches.map(({ found, nodes: count, beside }) => ({
-      nodes: count,
-      beside: besides[beside],
-      moments: found.moments.length,
-      moves: found.moves,
-      worlds: found.worlds,
-    })),
+    searched: [
+      ...searches.map(({ found, nodes: count, beside }) => countOf(found, count, besides[beside])),
+      ...users.map((one) => one.searched),
+    ],
     findings,
     ok: findings.length === 0,
+  }
+}
+
+const countOf = <W>({ moments, moves, worlds }: Searched<W>, nodes: number, beside: string): Count => ({
+  nodes,
+  beside,
+  moments: moments.length,
+  moves,
+  worlds,
+})
+
+/** Searches a subject of `withUsers`. The proxies know nothing of the cluster's size, so one size is enough. */
+export function searchUsers<W>(
+  subject: Subject<W>,
+  nodes: number,
+  pilots = new Pilots(subject),
+): { readonly searched: Count; readonly findings: readonly Finding[] } {
+  const found = search(subject, pilots, sizeOf(nodes), 'hosts')
+  const held = found.broken.length > 0 ? [] : standstills(found).slice(0, 1)
+  const says =
+    "with the workstation lost here, the proxies hold users' requests until somebody types a command"
+  return {
+    searched: countOf(found, nodes, 'users and their proxies'),
+    findings: firstOfEach([
+      ...found.broken,
+      ...held.map(({ state, path }) => ({ law: 'heldForGood', says: `${state}: ${says}`, path })),
+    ]),
   }
 }
 

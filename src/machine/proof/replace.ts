@@ -246,6 +246,7 @@ export const replace: Subject<Replaced> = {
     joined: false,
   },
   laws,
+  intake: { heldIn: ['stopMembers'] },
   goal: 'replaced',
   owes: {
     says: 'it is decided for the new list, and no way leads to the members of the runbook',

@@ -52,6 +52,11 @@ export const restart: Subject<OneByOne> = {
     },
     clearUp: inspects(),
   },
+  // The node whose turn it is may lead.
+  intake: {
+    heldIn: ['restartNode', 'putOldBack'],
+    stops: (from, to) => to.turn !== from.turn && (to.turn === 'down' || to.turn === 'broken'),
+  },
   goal: 'restarted',
   owes: {
     says: 'a node was taken down, and no way leads to the restart of all',

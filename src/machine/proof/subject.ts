@@ -24,6 +24,17 @@ export interface Subject<W = World> extends Guided {
   readonly produces: (world: W, size: Size) => boolean
   /** The hosts at the start of the next attempt. */
   readonly nextAttempt: (world: W) => W
+  /** How the procedure treats users' requests; absent when it never stops the producer on purpose. */
+  readonly intake?: Intake<W>
+}
+
+export interface Intake<W> {
+  /** Steps that hold the requests and let the producer seal before they stop it. */
+  readonly heldIn: readonly string[]
+  /** True for a change that may stop the producer; by default one after which nobody produces. */
+  readonly stops?: (from: W, to: W) => boolean
+  /** Steps that stop the producer at once, because a height was or may be signed twice. */
+  readonly urgent?: readonly string[]
 }
 
 /** Assumptions that the search does not check. */

@@ -32,7 +32,7 @@ test('the search reports its counts: the table, and how much can happen', () => 
     'gate.rollback',
     'gate.unseen',
   ])
-  expect(searched?.searched.map((one) => one.nodes)).toEqual([...sizes, sizes[0]])
+  expect(searched?.searched.map((one) => one.nodes)).toEqual([...sizes, sizes[0], sizes[0]])
   // Only a change of the table or of an effect may change these; a faster search must not.
   expect(searched?.searched.map(({ moments, moves, worlds }) => [moments, moves, worlds])).toEqual([
     [93_305, 523_018, 1_214],
