@@ -13,6 +13,8 @@ const entryPoints = [
   'lab/daemon',
   'lab/da/da',
   'lab/execution/main',
+  'lab/proxy/main',
+  'lab/users/main',
   'lab/standin/main',
   'lab/standin/evm',
 ].map((name) => `src/${name}.ts`)

@@ -14,7 +14,7 @@ const rooms: Readonly<Record<string, readonly string[]>> = {
   remote: [],
   journal: ['remote'],
   run: ['machine', 'steps', 'evnode', 'remote', 'journal', 'runbook'],
-  lab: ['remote', 'evnode'],
+  lab: ['remote', 'evnode', 'runbook', 'steps'],
   ui: ['machine', 'steps', 'evnode', 'remote', 'journal', 'runbook', 'run', 'lab'],
   cli: ['machine', 'steps', 'evnode', 'remote', 'journal', 'runbook', 'run', 'lab', 'ui'],
 }

@@ -1,6 +1,8 @@
 // The lab's own process, with the SSH servers, service managers and DA of all hosts. It outlives the evha that started
 // it.
+
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { loadRunbook } from '../runbook/load.ts'
 import { type Answer, fails, ok } from './answer.ts'
 import { type LabRequest, listenOn } from './control.ts'
 import { startDa } from './da/da.ts'
@@ -8,7 +10,8 @@ import { startClients } from './execution-clients.ts'
 import { foundChain, installHosts } from './found-chain.ts'
 import { Host } from './host.ts'
 import { hostEnvironment, type LabInfo, labFiles } from './layout.ts'
-import { daNamespace, type LabPlan, labRunbook } from './plan.ts'
+import { daNamespace, type LabPlan, labRunbook, machinesOf } from './plan.ts'
+import { startProxy } from './proxy/install.ts'
 import { answerShims } from './shim-calls.ts'
 import { writeShims } from './shims.ts'
 import { type LabSshServer, startSshServer } from './ssh-server.ts'
@@ -29,11 +32,14 @@ process.on('uncaughtException', (error) => {
 
 const extraEnv = { EVHA_STANDIN_SPEED: plan.fast ? '10' : '1' }
 const hosts = new Map(
-  plan.hosts.map((one) => [one.name, new Host(one.name, one.dir, files.socket, extraEnv)]),
+  machinesOf(plan).map((one) => [
+    one.name,
+    new Host(one.name, one.dir, files.socket, { ...extraEnv, EVHA_STANDIN_ADDRESS: one.address }),
+  ]),
 )
 const servers = new Map<string, LabSshServer>()
 
-for (const host of plan.hosts) writeShims(host, files.socket, plan)
+for (const host of machinesOf(plan)) writeShims(host, files.socket, plan)
 installHosts(plan)
 const evm = plan.evm ? await startClients(plan, hosts) : undefined
 if (!plan.bare) await foundChain(plan, evm)
@@ -46,7 +52,7 @@ const da = await startDa({
   logFile: files.daLog,
   tokenFile: files.daToken,
 })
-for (const { name, dir, ssh } of plan.hosts) {
+for (const { name, dir, ssh } of machinesOf(plan)) {
   const server = await startSshServer({
     host: ssh.host,
     port: ssh.port,
@@ -65,6 +71,8 @@ if (sequencer !== undefined) {
   await systemctl(sequencer, ['start', 'ev-node.service'])
 }
 writeFileSync(files.runbook, labRunbook(plan))
+const proxy = hosts.get(plan.proxy?.name ?? '')
+if (proxy !== undefined) await startProxy(proxy, loadRunbook(files.runbook))
 writeFileSync(files.info, `${JSON.stringify(infoOf(), null, 2)}\n`)
 up = true
 log(`up: ${plan.hosts.length} hosts, chain ${plan.chain}`)
@@ -82,6 +90,10 @@ function infoOf(): LabInfo {
     pid: process.pid,
     da: { address: `http://127.0.0.1:${plan.daPort}`, namespace: daNamespace },
     ...(evm === undefined ? {} : { evm }),
+    ...(plan.bare || plan.evm
+      ? {}
+      : { txUrl: `http://${(plan.proxy ?? source)?.address}:${plan.txPort}/tx` }),
+    ...(plan.proxy === undefined ? {} : { proxy: plan.proxy }),
     standIn: plan.nodeBinary === undefined,
   }
 }

@@ -4,17 +4,17 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { mergeConfig } from '../evnode/config/config.ts'
 import { hostEnvironment, hostFiles, type LabHost, type LabInfo, labFiles } from './layout.ts'
-import { applicationOf, daNamespace, type LabPlan } from './plan.ts'
+import { applicationOf, daNamespace, type LabPlan, machinesOf } from './plan.ts'
 
 /** Makes everything that a host has before evha comes: its directories and, with a chain, its passphrase. */
 export function installHosts(plan: LabPlan): void {
   // Each lab has its own, so that these bytes identify it everywhere.
   const passphrase = `lab-${randomBytes(16).toString('hex')}`
-  for (const host of plan.hosts) {
+  for (const host of machinesOf(plan)) {
     const at = hostFiles(host.dir)
     for (const dir of [at.units, at.run, at.tmp, at.journal, dirname(at.home)])
       mkdirSync(dir, { recursive: true })
-    if (plan.bare) continue
+    if (plan.bare || host === plan.proxy) continue
     mkdirSync(dirname(at.passphrase), { recursive: true })
     writeFileSync(at.passphrase, passphrase, { mode: 0o600 })
   }
@@ -66,7 +66,7 @@ After=network-online.target
 [Service]
 ExecStart=${binary} start --home ${home} \\
   --evnode.node.aggregator=true --evnode.node.block_time ${blockTime} \\
-  --evnode.signer.passphrase_file ${passphrase} --evnode.log.format json${clientFlagsOf(host, evm)}
+  --evnode.signer.passphrase_file ${passphrase} --evnode.log.format json${plan.evm ? clientFlagsOf(host, evm) : ` --kv-endpoint ${host.address}:${plan.txPort}`}
 Restart=on-failure
 RestartSec=1s
 

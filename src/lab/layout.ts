@@ -53,6 +53,10 @@ export interface LabInfo {
   readonly da: { readonly address: string; readonly namespace: string }
   /** For an EVM chain: the settings that its nodes need about its clients. */
   readonly evm?: { readonly chainId: number; readonly genesisHash: string; readonly feeRecipient: string }
+  /** Takes `POST key=value`: the proxy, or without one the first node. Absent on bare hosts and on an EVM chain. */
+  readonly txUrl?: string
+  /** The host of the proxy, which runs no node. */
+  readonly proxy?: Pick<LabHost, 'name' | 'dir' | 'address' | 'ssh'>
   /** False with a real node from EVHA_NODE_BIN. */
   readonly standIn: boolean
 }
@@ -71,6 +75,7 @@ export const labFiles = (stateDir: string) => {
     ssh: join(dir, 'ssh'),
     runbook: join(dir, 'runbook.yaml'),
     root: join(dir, 'hosts'),
+    proxy: join(dir, 'proxy'),
     // A unix socket's path has at most 107 bytes, and state directories can be long.
     socket: join(tmpdir(), `evha-lab-${createHash('sha256').update(dir).digest('hex').slice(0, 12)}.sock`),
   }

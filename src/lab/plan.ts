@@ -3,7 +3,7 @@ import { createServer } from 'node:net'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import ssh2 from 'ssh2'
-import { hostFiles, type LabExecution, type LabHost, labFiles } from './layout.ts'
+import { hostFiles, type LabExecution, type LabHost, type LabInfo, labFiles } from './layout.ts'
 
 /** The decisions of `lab up` for the lab's process. */
 export interface LabPlan {
@@ -16,7 +16,10 @@ export interface LabPlan {
   readonly bare: boolean
   readonly rttMs: number
   readonly hosts: readonly LabHost[]
+  readonly proxy?: NonNullable<LabInfo['proxy']>
   readonly daPort: number
+  /** The port of the test application on each node, and of the proxy. */
+  readonly txPort: number
   /** PEM, by host name. */
   readonly hostKeys: Readonly<Record<string, string>>
   readonly operatorKey: string
@@ -28,6 +31,7 @@ export interface LabPlan {
 }
 
 export const daNamespace = 'lab-ns'
+const proxyAddress = '127.0.0.10'
 
 interface Wanted {
   readonly stateDir: string
@@ -35,6 +39,7 @@ interface Wanted {
   readonly fast: boolean
   readonly evm: boolean
   readonly bare: boolean
+  readonly proxy: boolean
   readonly rttMs: number
   readonly chain: string
   readonly built: string
@@ -49,6 +54,7 @@ export async function planLab({
   fast,
   evm,
   bare,
+  proxy,
   rttMs,
   chain,
   built,
@@ -64,21 +70,28 @@ export async function planLab({
   writeFileSync(`${identityFile}.pub`, `${operator.public}\n`)
   const addresses = Array.from({ length: nodes }, (_, i) => `127.0.0.${11 + i}`)
   // The same ports on all hosts, as in real clusters, and free on every address.
-  const ports = await freePorts(['127.0.0.1', ...addresses])
-  const [ssh = 0, rpc = 0, p2p = 0, raft = 0, da = 0, eth = 0, engine = 0] = ports
+  const ports = await freePorts(['127.0.0.1', proxyAddress, ...addresses])
+  // On an EVM chain the last one is the P2P port of the clients.
+  const [ssh = 0, rpc = 0, p2p = 0, raft = 0, da = 0, eth = 0, engine = 0, tx = 0] = ports
   const hostKeys: Record<string, string> = {}
   const known: string[] = []
-  const hosts = addresses.map((address, i): LabHost => {
-    const name = `node-${i + 1}`
+  const machine = (name: string, address: string, dir: string) => {
     const key = freshKey(name)
     hostKeys[name] = key.private
     known.push(`[${address}]:${ssh} ${key.public.split(' ').slice(0, 2).join(' ')}`)
-    const dir = join(files.root, name)
     return {
       name,
       dir,
       address,
       ssh: { host: address, port: ssh, user: userInfo().username, identityFile, knownHostsFile },
+    }
+  }
+  const others = proxy ? { proxy: machine('proxy', proxyAddress, files.proxy) } : {}
+  const hosts = addresses.map((address, i): LabHost => {
+    const name = `node-${i + 1}`
+    const dir = join(files.root, name)
+    return {
+      ...machine(name, address, dir),
       rpc: `${address}:${rpc}`,
       raftPort: raft,
       p2pPort: p2p,
@@ -94,7 +107,9 @@ export async function planLab({
     bare,
     rttMs,
     hosts,
+    ...others,
     daPort: da,
+    txPort: tx,
     hostKeys,
     operatorKey: operator.public,
     built,
@@ -114,6 +129,9 @@ function executionOn(dir: string, address: string, eth: number, engine: number):
     unit: 'ev-reth.service',
   }
 }
+
+/** The hosts of the nodes, and that of the proxy. */
+export const machinesOf = ({ hosts, proxy }: LabPlan) => (proxy === undefined ? hosts : [...hosts, proxy])
 
 /** The node's binary and the name of its database. */
 export const applicationOf = ({ evm }: Pick<LabPlan, 'evm'>) =>
@@ -184,22 +202,11 @@ export function labRunbook(plan: LabPlan): string {
   const app = applicationOf(plan)
   const node = (host: LabHost) => {
     const at = hostFiles(host.dir)
-    return `  - name: ${host.name}
-    ssh:
-      host: ${host.ssh.host}
-      port: ${host.ssh.port}
-      user: ${host.ssh.user}
-      identityFile: ${yaml(host.ssh.identityFile)}
-      knownHostsFile: ${yaml(host.ssh.knownHostsFile)}
-    address: ${host.address}
+    return `${machineText(host)}    address: ${host.address}
     binary: ${yaml(join(at.bin, app.name))}
     home: ${yaml(at.home)}
     passphraseFile: ${yaml(at.passphrase)}
     rpc: ${host.rpc}
-    paths:
-      units: ${yaml(at.units)}
-      evha: ${yaml(at.evha)}
-      run: ${yaml(join(at.run, 'evha'))}
 ${host.execution === undefined ? '' : executionText(host.execution)}`
   }
   return `# Written by \`evha lab up\`: the hosts of an embedded lab. ${plan.nodeBinary === undefined ? 'Its nodes are stand-ins, not the real node.' : 'Its nodes run the binary of EVHA_NODE_BIN.'}
@@ -215,12 +222,33 @@ ${plan.hosts.map(node).join('')}${plan.bare ? newChainText(plan) : `source: ${fi
   timing: auto
 p2p:
   port: ${first?.p2pPort}
-window:
+${trafficText(plan)}window:
   budgetSeconds: 30
   soakSeconds: 3
 staging: true
 `
 }
+
+function machineText({ name, ssh, dir }: NonNullable<LabPlan['proxy']>): string {
+  const at = hostFiles(dir)
+  return `  - name: ${name}
+    ssh:
+      host: ${ssh.host}
+      port: ${ssh.port}
+      user: ${ssh.user}
+      identityFile: ${yaml(ssh.identityFile)}
+      knownHostsFile: ${yaml(ssh.knownHostsFile)}
+    paths:
+      units: ${yaml(at.units)}
+      evha: ${yaml(at.evha)}
+      run: ${yaml(join(at.run, 'evha'))}
+`
+}
+
+const trafficText = ({ proxy, txPort }: LabPlan) =>
+  proxy === undefined
+    ? ''
+    : `traffic:\n  port: ${txPort}\n  listen: ${proxy.address}:${txPort}\n  proxies:\n${machineText(proxy)}`
 
 const newChainText = ({ fast, daPort }: LabPlan) => `newChain:
   blockTimeMs: ${fast ? 100 : 1_000}

@@ -14,7 +14,7 @@ const harmless = ['useradd', 'userdel', 'ip'] as const
 
 /** Writes the commands that must not run on the real machine, first on the host's PATH. */
 export function writeShims(
-  { name, dir }: LabHost,
+  { name, dir }: Pick<LabHost, 'name' | 'dir'>,
   socket: string,
   plan: Pick<LabPlan, 'built' | 'evm' | 'nodeBinary' | 'clientBinary'>,
 ): void {
@@ -47,6 +47,11 @@ export function writeShims(
       ? `${node} ${quote(join(built, 'lab', 'execution', 'main.js'))}`
       : quote(clientBinary)
   if (app === 'evm') write('ev-reth', `exec ${client} "$@"`)
+  write('haproxy', `exec ${node} ${quote(join(built, 'lab', 'proxy', 'main.js'))} "$@"`)
+  // For a machine without Perl, as `ask_socket` calls it.
+  const socat =
+    'process.stdin.pipe(require("net").connect(process.argv[1].replace(/^[^:]*:/, ""))).pipe(process.stdout)'
+  write('socat', `exec ${node} -e ${quote(socat)} "$4"`)
   const env = Object.entries(hostEnvironment(name, dir, socket)).map(
     ([key, value]) => `export ${key}=${quote(value)}`,
   )

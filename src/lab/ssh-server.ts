@@ -81,12 +81,17 @@ export async function startSshServer(options: Options): Promise<LabSshServer> {
     client.on('tcpip', (accept, reject, info) => {
       // Connections from a host to itself have no delay.
       const rttMs = info.destIP === options.host ? 0 : handle.rttMs
-      const socket = connect({ host: info.destIP, port: info.destPort })
-      socket.once('error', () => setTimeout(() => reject(), rttMs))
-      socket.once('connect', () => {
-        socket.removeAllListeners('error')
-        overLine(socket, rttMs, (line) => join(accept(), line))
-      })
+      const dial = (host: string) => {
+        const socket = connect({ host, port: info.destPort })
+        // All hosts share 127.0.0.1, so a stand-in on the wildcard listens at its host's address alone.
+        const isShared = host === '127.0.0.1' && host !== options.host
+        socket.once('error', () => (isShared ? dial(options.host) : setTimeout(() => reject(), rttMs)))
+        socket.once('connect', () => {
+          socket.removeAllListeners('error')
+          overLine(socket, rttMs, (line) => join(accept(), line))
+        })
+      }
+      dial(info.destIP)
     })
   })
   // Connections arrive at a separate listener, which can delay them.

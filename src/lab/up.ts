@@ -3,11 +3,12 @@ import { existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'no
 import { connect } from 'node:net'
 import { join, resolve } from 'node:path'
 import { EvhaError, usage } from '../base/errors.ts'
+import { exchange } from '../evnode/rpc/exchange.ts'
 import { nodeRpc } from '../evnode/rpc/rpc.ts'
 import { labControl } from './control.ts'
 import { clearRemains } from './down.ts'
 import { hostFiles, type LabInfo, labFiles } from './layout.ts'
-import { planLab } from './plan.ts'
+import { type LabPlan, planLab } from './plan.ts'
 
 export type { LabHost, LabInfo } from './layout.ts'
 
@@ -23,6 +24,8 @@ export interface LabOptions {
   readonly bare?: boolean
   /** A chain whose nodes drive execution clients, one on each host: stand-ins, or EVHA_EL_BIN. */
   readonly evm?: boolean
+  /** Users reach the test application through a proxy, which the runbook names. */
+  readonly proxy?: boolean
 }
 
 /** How many blocks the lab must have before it counts as up. */
@@ -53,6 +56,7 @@ export async function labUp(wanted: LabOptions): Promise<LabInfo> {
     fast,
     evm,
     bare,
+    proxy: wanted.proxy === true && !bare && !evm,
     rttMs,
     chain,
     built,
@@ -73,7 +77,11 @@ export async function labUp(wanted: LabOptions): Promise<LabInfo> {
   })
   const timeoutMs = clientBinary === undefined ? upTimeoutMs : upWithRealClientsTimeoutMs
   const deadlineMs = Date.now() + timeoutMs
-  while (!existsSync(files.info) || !(bare || (await hasBlocks(plan.hosts[0]?.rpc ?? '')))) {
+  const isUp = async () =>
+    existsSync(files.info) &&
+    (bare || (await hasBlocks(plan.hosts[0]?.rpc ?? ''))) &&
+    (await proxyAnswers(plan))
+  while (!(await isUp())) {
     if (ended || Date.now() > deadlineMs)
       throw await notUp(
         stateDir,
@@ -118,6 +126,12 @@ async function hasBlocks(rpc: string): Promise<boolean> {
   const open = async () => connect({ host, port: Number(port) })
   const state = await nodeRpc(open, { timeoutMs: 1_000 }).state()
   return state.kind === 'ok' && state.value.lastBlockHeight >= firstBlocks
+}
+
+async function proxyAnswers({ proxy, txPort }: LabPlan): Promise<boolean> {
+  if (proxy === undefined) return true
+  const open = async () => connect({ host: proxy.address, port: txPort })
+  return (await exchange(open, { method: 'GET', path: '/', timeoutMs: 1_000 })).kind === 'answer'
 }
 
 async function notUp(stateDir: string, why: string): Promise<EvhaError> {

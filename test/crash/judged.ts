@@ -2,6 +2,7 @@ import { readJournal } from '../../src/journal/read-journal.ts'
 import { runFiles } from '../../src/journal/runs.ts'
 import { nextBlock } from '../embedded/chain.ts'
 import { type Lab, pause } from '../embedded/lab.ts'
+import { usersThrough } from '../embedded/users.ts'
 import { lastKept } from '../lab/witness.ts'
 import type { Verb } from '../sim/operator.ts'
 import type { Goal } from './cells.ts'
@@ -46,6 +47,12 @@ export async function wrongAtEnd(lab: Lab, goal: Goal, ended: Standing | null): 
     const behind = await notFollowing(lab)
     if (behind.length > 0)
       wrong.push(`${behind.join(', ')}: no member at the end, or without the last blocks`)
+  }
+  if (wrong.length === 0 && lab.proxy !== undefined) {
+    // A hold that a killed workstation left must end by itself.
+    const { sent, refused, lost } = await usersThrough(lab, () => Promise.resolve())
+    if (refused > 0 || lost === sent)
+      wrong.push(`of ${sent} transactions ${refused} are refused and ${lost} lost, in ${state}`)
   }
   const twice = lab.signedTwice()
   if (twice.length > 0) wrong.push(`signed twice at the end: ${twice.join(', ')}`)

@@ -2,7 +2,7 @@
 // labs run at once.
 import { readFileSync, rmSync } from 'node:fs'
 import { setWindow } from '../embedded/chain.ts'
-import { withLab } from '../embedded/lab.ts'
+import { withLab, withProxy } from '../embedded/lab.ts'
 import { someOf } from '../rotation.ts'
 import { isLater, isOnBareHosts, nodesFor } from '../sim/later.ts'
 import { builtWorkstation } from './built.ts'
@@ -45,7 +45,7 @@ export interface Struck {
   readonly broken: readonly string[]
 }
 
-const hostsFor = (goal: Goal): readonly string[] => (isOnBareHosts(goal) ? ['--bare'] : [])
+const hostsFor = (goal: Goal): readonly string[] => (isOnBareHosts(goal) ? ['--bare'] : [withProxy])
 
 /** The points of a way without a fault, in order. */
 export async function pointsOf(way: Way, built: string): Promise<Point[]> {

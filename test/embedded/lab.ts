@@ -93,6 +93,9 @@ export async function withLab(
   }
 }
 
+/** The option for a lab with its proxy. Other labs have none, because each process costs the tests time. */
+export const withProxy = 'with its proxy'
+
 /**
  * A fast lab for several tests, and the function that takes it down. That function throws when a secret was left
  * anywhere.
@@ -106,8 +109,11 @@ export async function labForAll(
     await labDown({ stateDir })
     rmSync(stateDir, { recursive: true, force: true })
   }
+  const flags = options.includes(withProxy)
+    ? options.filter((one) => one !== withProxy)
+    : [...options, '--no-proxy']
   const up = await evha(
-    ['lab', 'up', '--fast', '--nodes', String(nodes), '--state-dir', stateDir, '--json', ...options],
+    ['lab', 'up', '--fast', '--nodes', String(nodes), '--state-dir', stateDir, '--json', ...flags],
     undefined,
     labEnvironment(stateDir),
   )

@@ -9,7 +9,15 @@ import { type LabPlan, planLab } from '../../src/lab/plan.ts'
 async function planned(): Promise<LabPlan> {
   const stateDir = mkdtempSync(join(tmpdir(), 'evha-plan-'))
   onTestFinished(() => rmSync(stateDir, { recursive: true, force: true }))
-  const lab = { nodes: 3, fast: true, evm: false, bare: false, rttMs: 0, chain: 'lab-chain' } as const
+  const lab = {
+    nodes: 3,
+    fast: true,
+    evm: false,
+    bare: false,
+    proxy: true,
+    rttMs: 0,
+    chain: 'lab-chain',
+  } as const
   return planLab({ ...lab, stateDir, built: '/nowhere', nodeBinary: undefined, clientBinary: undefined })
 }
 

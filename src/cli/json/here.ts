@@ -2,22 +2,26 @@ import * as z from 'zod'
 import { list, number, numbers, object, orNull, phase, text, texts, truth } from '../../run/json/fields.ts'
 import { printed } from './shape.ts'
 
+const machine = {
+  name: text('node'),
+  dir: text('the directory that plays the root of the machine'),
+  address: text('a loopback address of its own'),
+  ssh: object({
+    host: text('address'),
+    port: number('port'),
+    user: text('who logs in'),
+    identityFile: text('the key file'),
+    knownHostsFile: text('the known_hosts file'),
+  }),
+}
+
 export const lab = printed({
   runbook: text('a runbook for its hosts'),
   chain: text('chain id'),
   root: text('the directory that holds the host directories'),
   hosts: list(
     object({
-      name: text('node'),
-      dir: text('the directory that plays the root of the machine'),
-      address: text('a loopback address of its own'),
-      ssh: object({
-        host: text('address'),
-        port: number('port'),
-        user: text('who logs in'),
-        identityFile: text('the key file'),
-        knownHostsFile: text('the known_hosts file'),
-      }),
+      ...machine,
       rpc: text('host:port'),
       raftPort: number('Raft'),
       p2pPort: number('P2P'),
@@ -46,6 +50,13 @@ export const lab = printed({
   })
     .optional()
     .describe('what the nodes of an EVM chain need to know of their clients'),
+  txUrl: z
+    .string()
+    .optional()
+    .describe(
+      'takes `POST key=value`: the proxy, or with `--no-proxy` the first node; absent with `--bare` and `--evm`',
+    ),
+  proxy: object(machine).optional().describe('the host of the proxy, which runs no node'),
   standIn: truth('false when EVHA_NODE_BIN gave a real node'),
 })
 

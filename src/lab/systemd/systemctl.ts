@@ -71,6 +71,10 @@ async function act(host: Host, verb: string, service: Service, options: readonly
       service.kill(signals.find((signal) => signal === wanted || signal === `SIG${wanted}`) ?? 'SIGTERM')
       return ok()
     }
+    case 'reload':
+      // Only the proxy is reloaded, and its unit sends this signal.
+      service.kill('SIGUSR2')
+      return ok()
     case 'reset-failed':
       service.resetFailed()
       return ok()

@@ -29,7 +29,14 @@ export function labStage({ stateDir, fast, evm, like }: LabRehearsalOptions): St
       // Its runs are listed beside those of real chains, so its name must differ from theirs.
       const chain = `rehearsal-${Date.now().toString(36)}`
       const hasClients = evm || (like?.nodes ?? []).some(drivesClient)
-      const { runbook } = await labUp({ ...own, nodes, fast, chain, evm: hasClients })
+      const { runbook } = await labUp({
+        ...own,
+        nodes,
+        fast,
+        chain,
+        evm: hasClients,
+        proxy: (like?.traffic.route ?? null) !== null,
+      })
       // Blocks of 100 ms are for tests, which measure nothing.
       if (hasClients && !fast) await blocksToReplay(runbook)
       if (like === null) return runbook

@@ -33,6 +33,7 @@ function addUp(lab: Command, act: Act): void {
     .option('--fast', 'blocks every 100 ms, waits in proportion', false)
     .option('--bare', "hosts with the node's binary and DA, and without a chain", false)
     .option('--evm', 'an EVM chain, with an execution client on each host', false)
+    .option('--no-proxy', 'users send to node-1 itself, and the runbook has no `traffic`')
     .addOption(
       new Option(
         '--rtt <ms>',
@@ -46,7 +47,7 @@ function addUp(lab: Command, act: Act): void {
         nodes,
         rtt,
         ...wanted
-      }: Pick<LabOptions, 'fast' | 'evm' | 'bare'> & { nodes: string; rtt: number }) =>
+      }: Pick<LabOptions, 'fast' | 'evm' | 'bare' | 'proxy'> & { nodes: string; rtt: number }) =>
         act(async ({ stateDir }) => {
           const { labUp } = await import('../../../lab/up.ts')
           const info = await labUp({ ...wanted, stateDir, nodes: Number(nodes) as 3 | 5 | 7, rttMs: rtt })
