@@ -89,7 +89,12 @@ export async function dataBytes(hosts: Hosts): Promise<{ apparent: number; real:
  * The preparations that every way except evha's needs before its window: homes with their own identity, the sequencer's
  * genesis and signer, configs and units of members. node-1's own files wait in /etc/ev-node.
  */
-export async function prepareMembers(hosts: Hosts, timing: Timing, restart: Restart): Promise<void> {
+export async function prepareMembers(
+  hosts: Hosts,
+  timing: Timing,
+  restart: Restart,
+  otherPeers: readonly string[] = [],
+): Promise<void> {
   const files = await did(
     hosts,
     'node-1',
@@ -121,6 +126,7 @@ export async function prepareMembers(hosts: Hosts, timing: Timing, restart: Rest
         timing,
         raftDir: `${home}/raft`,
         signerPath: `${home}/config`,
+        otherPeers,
       })
       const merged = mergeConfig(yaml, changes).text
       const places = host === 'node-1' ? ['/etc/ev-node/member.yaml'] : ['/etc/ev-node/member.yaml', config]
@@ -241,7 +247,7 @@ await startDa({ host: '0.0.0.0', port: 7980, blockTimeMs: 1000, logFile: '/var/l
   )
 }
 
-const runbookOf = ({ chain, names }: Hosts) => `version: 1
+export const runbookOf = ({ chain, names }: Hosts) => `version: 1
 chain: ${chain}
 node:
   binary: /usr/local/bin/testapp

@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs'
-import { mergeConfig } from '../../src/evnode/config/config.ts'
+import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
 import { peerIdOf } from '../../src/evnode/peer-id.ts'
 import { heightOf } from '../hosts/blocks.ts'
 import { addressOf, did, type Hosts, until } from '../hosts/hosts.ts'
@@ -7,14 +7,15 @@ import { addressOf, did, type Hosts, until } from '../hosts/hosts.ts'
 const home = '/root/full'
 const config = `${home}/config/evnode.yaml`
 
-/** A full node of the chain on the host of DA, synced to the head; the runbook names it. */
-export async function layFullNode(hosts: Hosts): Promise<void> {
+/** A full node of the chain on the host of DA, synced to the head; the runbook names it. Returns its multiaddress. */
+export async function layFullNode(hosts: Hosts): Promise<string> {
   const on = async (host: string, command: string, stdin = '') =>
     (await did(hosts, host, command, stdin)).stdout
   const sequencer = '/var/lib/ev-node/config'
   await on(
     'da',
-    `echo passphrase > /root/passphrase && testapp init --home ${home} --chain_id ${hosts.chain} \\
+    `systemctl stop full-node 2>/dev/null; systemctl reset-failed; rm -rf ${home}
+     echo passphrase > /root/passphrase && testapp init --home ${home} --chain_id ${hosts.chain} \\
        --evnode.node.aggregator=true --evnode.signer.passphrase_file /root/passphrase`,
   )
   await on('da', `cat > ${home}/config/genesis.json`, await on('node-1', `cat ${sequencer}/genesis.json`))
@@ -23,7 +24,7 @@ export async function layFullNode(hosts: Hosts): Promise<void> {
     'node.aggregator': false,
     'node.block_time': '1s',
     'da.address': `http://${addressOf('da')}:7980`,
-    'da.namespace': 'hosts-namespace',
+    'da.namespace': readConfig(await on('node-1', `cat ${sequencer}/evnode.yaml`)).daNamespace,
     'p2p.listen_address': '/ip4/0.0.0.0/tcp/7676',
     'p2p.peers': `/ip4/${addressOf('node-1')}/tcp/7676/p2p/${seed}`,
   })
@@ -38,4 +39,5 @@ export async function layFullNode(hosts: Hosts): Promise<void> {
     const log = await on('da', 'journalctl -u full-node -n 20 --no-pager')
     return log.includes(`height=${head}`) || log.includes(`height=${head + 1}`) ? true : undefined
   })
+  return address
 }

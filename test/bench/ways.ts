@@ -12,7 +12,7 @@ export interface Way {
   readonly key: string
   readonly name: string
   /** Runs while the chain does, and is not counted. */
-  prepare(hosts: Hosts): Promise<void>
+  prepare(hosts: Hosts, fullNodes?: readonly string[]): Promise<void>
   cutover(hosts: Hosts): Promise<EvhaFigures | undefined>
   /** Ends everything that would outlive the round. */
   after?(hosts: Hosts): Promise<unknown>
@@ -97,11 +97,11 @@ const ansible: Way = {
     ]).ended,
 }
 
-const handTuned: Way = {
+export const handTuned: Way = {
   key: 'script',
   name: 'a hand-tuned script',
-  async prepare(hosts) {
-    await prepareMembers(hosts, nodeTiming, { seconds: 1, forEver: true })
+  async prepare(hosts, fullNodes) {
+    await prepareMembers(hosts, nodeTiming, { seconds: 1, forEver: true }, fullNodes)
     await shell(hosts, 'hand-tuned.sh', 'prepare')
   },
   cutover: async (hosts) => void (await shell(hosts, 'hand-tuned.sh', 'cutover')),

@@ -41,7 +41,7 @@ export async function foundBare(hosts: Hosts): Promise<void> {
  * sequencer with a long-lived unit on node-1, a login on node-2 that needs sudo and has a slow shell that is not POSIX,
  * and DA.
  */
-export async function foundChain(hosts: Hosts): Promise<void> {
+export async function foundChain(hosts: Hosts, intake?: string): Promise<void> {
   await Promise.all([startDa(hosts), ...hosts.names.map((host) => prepare(hosts, host))])
   await layOperator(hosts, 'node-2')
   const clientFlags = hosts.application.name === 'evm' ? await foundClients(hosts) : ''
@@ -60,7 +60,12 @@ export async function foundChain(hosts: Hosts): Promise<void> {
     'signer.signer_path': `${home}/config`,
   })
   await did(hosts, 'node-1', `cat > ${config}`, merged.text)
-  await did(hosts, 'node-1', `cat > ${unit}`, unitText(hosts.application, clientFlags))
+  await did(
+    hosts,
+    'node-1',
+    `cat > ${unit}`,
+    unitText(hosts.application, intake === undefined ? clientFlags : ` --kv-endpoint ${intake}`),
+  )
   await did(hosts, 'node-1', `mkdir -p ${dropIn.replace(/\/[^/]*$/, '')} && cat > ${dropIn}`, dropInText)
   await did(hosts, 'node-1', 'systemctl daemon-reload && systemctl enable -q --now ev-node.service')
   await until('blocks of the single sequencer', async () =>
@@ -110,7 +115,7 @@ function layOperator(hosts: Hosts, host: string): Promise<unknown> {
 }
 
 /** A unit as it grows over time: old and new flags, an environment file, always restarted. */
-const unitText = ({ name }: Application, clientFlags: string) => `[Unit]
+const unitText = ({ name }: Application, ownFlags: string) => `[Unit]
 Description=ev-node sequencer
 After=network-online.target
 
@@ -122,7 +127,7 @@ ExecStart=/usr/local/bin/${name} start --home=${home} \\
   --rollkit.node.aggregator=true --evnode.node.block_time 1s \\
   # The DA address stands in evnode.yaml too; the flag counts.
   --rollkit.da.address "http://${addressOf('da')}:7980" \\
-  --evnode.signer.passphrase_file ${passphrase} --evnode.log.format json${clientFlags}
+  --evnode.signer.passphrase_file ${passphrase} --evnode.log.format json${ownFlags}
 Restart=always
 RestartSec=1s
 

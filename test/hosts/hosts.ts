@@ -57,6 +57,8 @@ interface Wish extends Partial<Patience> {
   readonly evm?: boolean
   /** The sequencer runs in a project of Docker Compose, and no runbook exists. */
   readonly compose?: boolean
+  /** The address at which the test application takes transactions; without it, it takes none. */
+  readonly intake?: string
   /** No chain, no service user and no passphrase exist yet. */
   readonly bare?: boolean
   /** Names a further set of hosts, which runs beside the usual one in a network of its own. */
@@ -138,7 +140,7 @@ export async function withHosts(
     if (up.code !== 0) throw new Error(`script/hosts up: ${up.stderr}`)
     if (wish.compose === true) await (wish.evm === true ? foundEvmStack(hosts) : foundStack(hosts))
     else {
-      await (wish.bare === true ? foundBare : foundChain)(hosts)
+      await (wish.bare === true ? foundBare(hosts) : foundChain(hosts, wish.intake))
       writeFileSync(hosts.runbook, runbookOf(hosts, wish.bare === true))
     }
     await work(hosts)

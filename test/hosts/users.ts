@@ -1,0 +1,51 @@
+// Users of the test hosts' chain, and the real HAProxy for them on the host of DA.
+import { spawn } from 'node:child_process'
+import { appendFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { UsersCount } from '../../src/lab/users/users.ts'
+import { outputOf } from '../output-of.ts'
+import { addressOf, type Hosts, script } from './hosts.ts'
+
+const program = join(import.meta.dirname, '..', '..', 'dist', 'lab', 'users', 'main.js')
+const usersTimeoutMs = 900_000
+export const txUrl = `http://${addressOf('da')}:9090/tx`
+
+/** Names the proxy in the runbook, and lets `evha check --fix` install it. */
+export async function withRoute(hosts: Hosts, runbook = hosts.runbook): Promise<void> {
+  const login = `host: ${addressOf('da')}, user: root, identityFile: ${hosts.dir}/operator_key, knownHostsFile: ${hosts.dir}/known_hosts`
+  const section = `traffic:\n  port: 9090\n  proxies:\n    - { name: edge, ssh: { ${login} } }\n`
+  for (const path of new Set([runbook, hosts.runbook])) appendFileSync(path, section)
+  const fixed = await hosts.evha('check', runbook, '--fix', '--yes')
+  if (fixed.code !== 0) throw new Error(`evha check --fix: ${fixed.stdout}${fixed.stderr}`)
+}
+
+/** What became of the transactions that users sent before, during and after `work`, by the blocks. */
+export async function usersThrough(
+  hosts: Hosts,
+  perSecond: number,
+  work: () => Promise<unknown>,
+): Promise<UsersCount> {
+  // The nodes' RPC is on loopback; the forwarders for the proxy offer it on these ports.
+  const nodes = hosts.names.map((host) => `${addressOf(host)}:8331`)
+  const users = spawn(script, [
+    'within',
+    process.execPath,
+    program,
+    '--json',
+    txUrl,
+    String(perSecond),
+    ...nodes,
+  ])
+  const ended = outputOf(users, { says: 'the users', timeoutMs: usersTimeoutMs })
+  ended.catch(() => undefined)
+  try {
+    await work()
+  } catch (thrown) {
+    users.kill('SIGKILL')
+    throw thrown
+  }
+  users.stdin.end()
+  const { stdout, stderr } = await ended
+  if (stdout === '') throw new Error(`the users counted nothing: ${stderr}`)
+  return JSON.parse(stdout) as UsersCount
+}
