@@ -6,7 +6,7 @@ const clusterHeading = '## The life of a cluster'
 
 /** The new page, with the old page's sections of other modes. */
 export const withOldSections = (page: string, old: string) =>
-  [evmHeading, sshHeading, clusterHeading, scaleHeading].reduce(
+  ['## Users', evmHeading, sshHeading, clusterHeading, scaleHeading].reduce(
     (sum, heading) => withSection(sum, sectionOf(old, heading)),
     page,
   )

@@ -42,7 +42,7 @@ async function ownProxy(hosts: Hosts): Promise<() => Promise<string>> {
       await did(
         hosts,
         'da',
-        'systemctl show haproxy -p InvocationID; pgrep -f /etc/haproxy/haproxy[.]cfg; cat /etc/haproxy/haproxy.cfg',
+        'systemctl show haproxy -p InvocationID; pgrep -P "$(cat /run/haproxy.pid)"; cat /etc/haproxy/haproxy.cfg',
       )
     ).stdout
 }

@@ -164,7 +164,7 @@ async function doAttach(at: NamedHost, name: string, prepared: PreparedAttachmen
   const member = { ...memberPlace(holding, seen.home), raftDir: `${seen.home}/${defaults.raft.dir}` }
   const installed: readonly (readonly [string, string, number])[] = [
     [files.attached, `${JSON.stringify({ ...holding, secrets })}\n`, 0o600],
-    [holding.binary, launcherText, 0o755],
+    [holding.binary, launcherText(), 0o755],
     [
       files.compose,
       composeFile(

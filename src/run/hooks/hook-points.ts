@@ -47,7 +47,7 @@ export const hookPoints: Readonly<Record<HookName, HookPoint>> = {
     times: 'each',
   },
   nodeBack: {
-    when: 'that node votes and has every block again, also with its old files, or a repair has brought a node in: put the node back into your load balancer now. EVHA_NODE names it',
+    when: 'that node votes and has every block again, also with its old files, or a repair has brought a node in: put the node back into your load balancer now. EVHA_NODE names it. A replacement calls both hooks once for all members, without EVHA_NODE',
     failing: 'told',
     times: 'each',
   },
@@ -60,4 +60,5 @@ export const hookPoints: Readonly<Record<HookName, HookPoint>> = {
 
 /** The point of `nodeBack` is the end of a step, not a state: no table of a released evha has it. */
 export const bringsNodeBack = (step: string, output: unknown): boolean =>
-  ['seeBack', 'putOldBack', 'seeWhole'].includes(step) && (output as { isBack?: boolean }).isBack !== false
+  ['seeBack', 'putOldBack', 'seeWhole', 'joinRest'].includes(step) &&
+  (output as { isBack?: boolean }).isBack !== false

@@ -39,4 +39,4 @@ export const memberContainer = (dir: string) => `${dir.slice(dir.lastIndexOf('/'
  * - `start` from a private network is a trial: the container gets no network except these addresses.
  * - Everything else is a question to the program of the image.
  */
-export const launcherText = shellFile('launcher.sh')
+export const launcherText = () => shellFile('launcher.sh')

@@ -37,7 +37,7 @@ export async function installContainer(
   ]
   const text = composeFile(image, spec, files.filter(Boolean))
   await installInOrder(context, peer, [
-    { path: spec.binary, text: launcherText, mode: 0o755, owner: '' },
+    { path: spec.binary, text: launcherText(), mode: 0o755, owner: '' },
     { path: containerFiles(containerDir(spec)).compose, text, mode: 0o644, owner: '' },
   ])
 }

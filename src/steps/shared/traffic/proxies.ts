@@ -1,7 +1,7 @@
 import type { Command } from '../../../base/command.ts'
 import { EvhaError } from '../../../base/errors.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { runOk, stuck } from '../run-command.ts'
+import { runCommand, stuck, whyIn } from '../run-command.ts'
 import type { Host, NodesContext } from '../step.ts'
 import { type ProxyStatus, readProxyStatus } from './proxy-socket.ts'
 
@@ -17,11 +17,15 @@ export async function tellProxy(
   proxy: Host,
   command: ProxyCommand,
 ): Promise<ProxyStatus> {
-  const printed = await runOk(context, proxy, command(proxy.spec, context.runbook.chain))
-  const status = context.dryRun ? inDryRun : readProxyStatus(printed)
+  const { exitCode, stdout, stderr } = await runCommand(
+    context,
+    proxy,
+    command(proxy.spec, context.runbook.chain),
+  )
+  const status = context.dryRun ? inDryRun : exitCode === 0 ? readProxyStatus(stdout) : whyIn(stderr)
   if (typeof status === 'object') return status
   throw stuck(
-    `${proxy.spec.name}: its proxy refuses a command: ${status}`,
+    `${proxy.spec.name}: its proxy does not take a command: ${status}`,
     '`evha check RUNBOOK --fix` installs the proxy again; then `evha resume`',
   )
 }

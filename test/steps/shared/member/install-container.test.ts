@@ -23,6 +23,6 @@ function leftBeside(program: string): readonly string[] {
 }
 
 test("evha's files for a container are removed; a compose file beside a program of the host is the operator’s own", () => {
-  expect(leftBeside(launcherText)).toEqual([])
+  expect(leftBeside(launcherText())).toEqual([])
   expect(leftBeside('\u007fELF')).toEqual(['.env', 'docker-compose.yml', 'node'])
 })
