@@ -19,8 +19,6 @@ export interface ExecutionClientOptions {
   head(): number | Promise<number>
   /** The account for the fees of its blocks. */
   readonly feeRecipient?: string
-  /** The transactions in its pool, numbers in hex. */
-  readonly pool?: unknown
   /** True for blocks below its head that it does not return. */
   readonly lost?: (number: number) => boolean
   /** The state after a block, in hex with 0x. */
@@ -52,7 +50,6 @@ export async function startExecutionClient(options: ExecutionClientOptions): Pro
     eth_blockNumber: async () => hex(await options.head()),
     eth_getBlockByNumber: async ([number]) =>
       block(number === 'latest' ? await options.head() : Number(number)),
-    txpool_status: () => options.pool ?? { pending: '0x0', queued: '0x0' },
     web3_clientVersion: () => version,
   }
   const engineMethods = { ...methods, engine_exchangeCapabilities: ([asked]: readonly unknown[]) => asked }

@@ -48,13 +48,6 @@ test('returns chain, version, head and blocks', async () => {
   expect(await rpc.latest()).toEqual(newest)
 })
 
-test('returns the number of transactions in its pool', async () => {
-  const { ethUrl } = await client({ pool: { pending: '0x1f', queued: '0x2' } })
-  expect(await rpcAt(ethUrl).pool()).toEqual({ kind: 'ok', value: { pending: 31, queued: 2 } })
-  const other = await client({ pool: { pending: 'many' } })
-  expect(await rpcAt(other.ethUrl).pool()).toMatchObject({ kind: 'garbled' })
-})
-
 test('the Engine API accepts only a fresh token of its own secret', async () => {
   const { engineUrl } = await client()
   const now = Date.now()

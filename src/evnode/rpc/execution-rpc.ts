@@ -27,8 +27,6 @@ export interface ExecutionRpc {
   block(number: number): Promise<Answer<ExecutionBlock> | Missing>
   /** Its newest block. */
   latest(): Promise<Answer<ExecutionBlock>>
-  /** The transactions in its own pool. */
-  pool(): Promise<Answer<ExecutionPool>>
   /** How many transactions a block has. */
   transactionsIn(number: number): Promise<Answer<number>>
   /** Begins to note the transactions that become pending, for `cameToPool`. The client ends that after five idle minutes. */
@@ -37,13 +35,6 @@ export interface ExecutionRpc {
   cameToPool(filter: string): Promise<Answer<readonly string[]>>
   /** Any method; the only one here that may change something. */
   call(method: string, params: readonly unknown[]): Promise<Answer<unknown>>
-}
-
-export interface ExecutionPool {
-  /** Ready for a block. */
-  readonly pending: number
-  /** Waiting for an earlier one of the same sender. */
-  readonly queued: number
 }
 
 /** Enough for a block without its transactions. */
@@ -71,7 +62,6 @@ export function executionRpc(open: Open, target: UrlTarget, limits: JsonRpcOptio
       return answer.value === null ? { kind: 'missing' } : { kind: 'ok', value: answer.value }
     },
     latest: () => call('eth_getBlockByNumber', ['latest', false], blockIn),
-    pool: () => call('txpool_status', [], poolIn),
     transactionsIn: (number) =>
       call('eth_getBlockTransactionCountByNumber', [`0x${number.toString(16)}`], quantity),
     watchPool: () =>
@@ -131,13 +121,6 @@ function blockIn(result: unknown): ExecutionBlock | undefined {
 
 const addressIn = (value: unknown) =>
   typeof value === 'string' && /^0x[0-9a-f]{40}$/i.test(value) ? value.toLowerCase() : ''
-
-function poolIn(result: unknown): ExecutionPool | undefined {
-  if (!isObject(result)) return undefined
-  const pending = quantity(result['pending'])
-  const queued = quantity(result['queued'])
-  return pending === undefined || queued === undefined ? undefined : { pending, queued }
-}
 
 /** A number in Ethereum's JSON-RPC: hex with 0x. */
 function quantity(value: unknown): number | undefined {

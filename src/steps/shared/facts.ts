@@ -1,5 +1,6 @@
 import type { Decision } from '../../base/names.ts'
 import type { ExecutionClient } from '../../evnode/execution.ts'
+import type { PoolsFact } from './evm/mesh/facts.ts'
 import type { Notes, SeenUsers } from './traffic/facts.ts'
 import type { Downtime, Opening, PredictedPart, Replay } from './window-figures.ts'
 
@@ -151,6 +152,8 @@ export interface Facts {
       readonly tried?: UnitTrial
       /** The height of DA; null when it did not answer, absent in older journals. */
       readonly daHeight?: number | null
+      /** Absent on a chain without execution clients, and in older journals. */
+      readonly mesh?: PoolsFact
     }
   arm: {
     readonly epoch: number

@@ -6,13 +6,14 @@ import { lazyMs, lazyWords } from '../../shared/chain/lazy.ts'
 import { onlyEmptyNotes } from '../../shared/chain/only-empty.ts'
 import { leadsInWords } from '../../shared/cluster/who-leads.ts'
 import { standsInWords, wrongIn } from '../../shared/evm/client-state.ts'
+import { meshIn, meshPlan } from '../../shared/evm/mesh/mesh.ts'
 import { distances, distancesInWords, replayLeft } from '../../shared/evm/warm-up/distances.ts'
 import { hasClients, keepWarm } from '../../shared/evm/warm-up/warm-up.ts'
 import type { ClientStands, GateEvidence } from '../../shared/facts.ts'
 import { inspectResources } from '../../shared/host/inspect.ts'
 import { keepTried } from '../../shared/member/trial/try-again.ts'
 import { onEach, stuck, until } from '../../shared/run-command.ts'
-import { done, fact, readsOnly, type Step, type StepContext } from '../../shared/step.ts'
+import { done, fact, notYet, readsOnly, type Step, type StepContext } from '../../shared/step.ts'
 import { routeNotes } from '../../shared/talkers/route.ts'
 import { sealingMs } from '../../shared/traffic/intake.ts'
 import { keepRoute, routeNote, routeRows, tryHold } from '../../shared/traffic/keep-route.ts'
@@ -21,7 +22,7 @@ import { isRecent, measureAll } from '../cutover/round.ts'
 import { notedBefore } from '../cutover/stop-source.ts'
 import { coldClients, coldInWords } from './cold-clients.ts'
 import { keepCopiesFresh, lastPassOf } from './fresh-copies.ts'
-import { poolRows } from './pool.ts'
+import { joinPools, poolRows } from './join-pools.ts'
 import {
   openingInWords,
   predictWindow,
@@ -40,8 +41,9 @@ const headMs = 10_000
 
 export const collectCutoverEvidence: Step<'weighCutover'> = {
   name: 'weighCutover',
-  plan: ({ runbook }) => [
-    ...(runbook.traffic.route === null
+  plan: (context) => [
+    ...(hasClients(context) ? [meshPlan] : []),
+    ...(context.runbook.traffic.route === null
       ? []
       : ['install the proxies, and try that each finds the sequencer and holds a request']),
     'check the disk space of every host, and the ports of every peer',
@@ -56,10 +58,13 @@ export const collectCutoverEvidence: Step<'weighCutover'> = {
     const warmedUp = hasClients(context) ? { warmedUp: await keepWarm(context) } : {}
     // A dry run has no trial and no pass that could be old.
     if (context.dryRun) return { pass: lastPassOf(context), ...warmedUp }
-    return { ...warmedUp, tried: await keepTried(context), ...(await keepCopiesFresh(context)) }
+    const mesh = await joinPools(context, context.facts.weighCutover?.mesh)
+    return { ...warmedUp, ...mesh, tried: await keepTried(context), ...(await keepCopiesFresh(context)) }
   },
   verify: async (context, measured) => {
     const { source, runbook, peers } = context
+    if (measured === undefined && hasClients(context))
+      return notYet('the execution clients may not be peers yet')
     const head = await until(context, { timeoutMs: headMs, everyMs: 200 }, () => headOf(context, source))
     if (head === null)
       throw stuck(
@@ -91,6 +96,7 @@ export const collectCutoverEvidence: Step<'weighCutover'> = {
       daHeight,
       notes,
       routeStays: routeNote(context),
+      ...meshIn(measured),
       ...(warmedUp === undefined ? {} : { warmedUp }),
       ...(tried === undefined ? {} : { tried }),
       digest: boundDigest({ ...planFields(context), predictionBoundMs: budgetMs }),
@@ -115,7 +121,7 @@ export const collectCutoverEvidence: Step<'weighCutover'> = {
           : [['lazy chain', `${lazyWords(context)}. That wait is not in the prediction`] as const]),
         ...routeRows(context),
         ...notes.map((one) => ['no route', one] as const),
-        ...(await poolRows(context)),
+        ...poolRows(measured?.mesh),
         [
           'until commit',
           'after any failure the single sequencer comes back by itself, also if this workstation is lost',
