@@ -51,22 +51,20 @@ test(
   10 * 60 * 60_000,
 )
 
-test(
-  'evha is killed right after it has begun a hold: the hold ends, and the run reaches its end',
-  { tags: 'shard-2' },
-  async () => {
-    const { cells, struck, broken } = await strikeMatrix({
-      share: 0,
-      shares: 1,
-      turn: 0,
-      ways: ['migrate'],
-      cellsMax: undefined,
-      words: 'kill after it at migrate in window.stop, send "proxy: hold new requests at the proxy" (1)',
-      labs: 1,
-      say: (text) => void process.stdout.write(`${text}\n`),
-    })
-    expect({ struck, broken }).toEqual({ struck: cells, broken: [] })
-    expect(cells).toBeGreaterThan(0)
-  },
-  600_000,
-)
+test('evha is killed right after it has begun a hold: the hold ends, and the run reaches its end', {
+  tags: 'shard-2',
+  timeout: 600_000,
+}, async () => {
+  const { cells, struck, broken } = await strikeMatrix({
+    share: 0,
+    shares: 1,
+    turn: 0,
+    ways: ['migrate'],
+    cellsMax: undefined,
+    words: 'kill after it at migrate in window.stop, send "proxy: hold new requests at the proxy" (1)',
+    labs: 1,
+    say: (text) => void process.stdout.write(`${text}\n`),
+  })
+  expect({ struck, broken }).toEqual({ struck: cells, broken: [] })
+  expect(cells).toBeGreaterThan(0)
+})

@@ -1,5 +1,6 @@
 // A file from a host may be truncated, foreign, or binary. A parser must return a value or throw an EvhaError in every
 // case, without any other error and without hanging.
+
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Duplex } from 'node:stream'
@@ -37,8 +38,13 @@ import { urlTarget, withoutLogin } from '../../src/evnode/rpc/json-rpc.ts'
 import { nodeRpc, type Open } from '../../src/evnode/rpc/rpc.ts'
 import { seenFromHost } from '../../src/evnode/rpc/seen-from-host.ts'
 import { readSigner } from '../../src/evnode/signer.ts'
+import { transactionsIn } from '../../src/evnode/store/queue.ts'
 import { membersInRaftLog } from '../../src/evnode/store/raft-members.ts'
+import { Unreadable } from '../../src/evnode/store/reading.ts'
+import { unsnap } from '../../src/evnode/store/snappy.ts'
 import { isTable, readOfflineHeight, storeAmong } from '../../src/evnode/store/store.ts'
+import { firstKeyIn } from '../../src/evnode/store/table.ts'
+import { readTableList } from '../../src/evnode/store/table-list.ts'
 import { environmentFiles, variablesOf } from '../../src/evnode/unit/environment.ts'
 import { readEnvironmentFile } from '../../src/evnode/unit/environment-file.ts'
 import { execWords, parseExecLine } from '../../src/evnode/unit/exec-start.ts'
@@ -150,6 +156,10 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
     readOfflineHeight,
     'current height 39 is already less than or equal to rollback height 1',
   ],
+  ['transactionsIn', (text) => transactionsIn(Buffer.from(text)) ?? [], '\n\x03a=b'],
+  ['unsnap', inTable(unsnap), '\x03\x08abc'],
+  ['firstKeyIn', inTable(firstKeyIn), '\x20\x4c\0\0\x10\0/batches/0000000'],
+  ['readTableList', inTable(readTableList), 'Bdgr\0\0\0\x08'],
   ['isTable', isTable, 'testapp/000041.sst'],
   ['daTarget', daTarget, 'http://user@[::1]:7980/path?x'],
   ['raftUnit', (text) => raftUnit(parseUnit(text), { home: '/h', address: own, passphraseFile: '/p' }), unit],
@@ -330,6 +340,7 @@ const makers = new Set([
   'named',
   'base58',
   'dataHashOf',
+  'encodeQueued',
   'databasesOf',
   'execQuote',
   'ballastDir',
@@ -349,6 +360,7 @@ const within: Readonly<Record<string, string>> = {
   bytesField: 'readSigner',
   bytesOfField: 'membersInRaftLog',
   configDocument: 'readConfig',
+  crc32c: 'readTableList',
   dangerousNames: 'unitProblems',
   isObject: 'stateIn',
   mountOf: 'homeIn',
@@ -413,5 +425,17 @@ function orEmpty(text: string): Record<string, unknown> {
     return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {}
   } catch {
     return {}
+  }
+}
+
+/** The readers of a store's tables have an error of their own, which their caller turns into "unknown". */
+function inTable(read: (bytes: Buffer) => unknown): (text: string) => unknown {
+  return (text) => {
+    try {
+      return read(Buffer.from(text, 'latin1'))
+    } catch (thrown) {
+      if (thrown instanceof Unreadable) return thrown.message
+      throw thrown
+    }
   }
 }

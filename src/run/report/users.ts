@@ -21,8 +21,8 @@ export function usersIn(records: readonly JournalRecord[]): Pick<Report, 'users'
 /** The sentences that the steps of any procedure left for the run's last lines. After a way back, only those on what stays hold. */
 export function notesIn(facts: RunContext['facts'], wentBack: boolean): string[] {
   const all = Object.values(facts).flatMap((one) => {
-    const { notes = [], routeStays = [] } = (one ?? {}) as Notes
-    return wentBack ? routeStays : [...routeStays, ...notes]
+    const { notes = [], routeStays = [], mesh } = (one ?? {}) as Notes & { readonly mesh?: Notes }
+    return wentBack ? routeStays : [...routeStays, ...notes, ...(mesh?.notes ?? [])]
   })
   return [...new Set(all)]
 }

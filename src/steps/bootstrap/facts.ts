@@ -1,6 +1,7 @@
 import type { MeshFact } from '../shared/evm/mesh/facts.ts'
 import type { ClientStands, Facts, GateEvidence, SeenChain } from '../shared/facts.ts'
 import type { MemberFacts } from '../shared/host/service-user.ts'
+import type { Notes } from '../shared/traffic/facts.ts'
 
 /** The results of a bootstrap's steps. Plain JSON without secrets, because it goes into the journal. */
 export interface BootstrapFacts {
@@ -34,6 +35,6 @@ export interface BootstrapFacts {
     readonly clients?: ClientStands
     readonly mesh?: MeshFact
   }
-  tidy: { readonly leftBehind: readonly string[] }
+  tidy: Notes & { readonly leftBehind: readonly string[] }
   takeBack: Record<string, never>
 }

@@ -8,6 +8,7 @@ import { readUnit, reloadUnits, showUnit } from '../shared/host/systemd/systemd.
 import { permitDropInPath, signerPath, unitPath } from '../shared/host/systemd/unit-files.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
 import { done, notYet, type Step } from '../shared/step.ts'
+import { routeAtEnd } from '../shared/traffic/keep-route.ts'
 import type { BootstrapFacts } from './facts.ts'
 
 /** The members end up as after a migration, so `restart`, `drill` and `check` treat them alike. */
@@ -28,10 +29,11 @@ export const tidy: Step<'tidy', BootstrapFacts> = {
       )
     })
     const { source } = context
+    const route = await routeAtEnd(context)
     await runOk(context, source, remove('end the claim of this run', [claimPath(source.spec)]))
-    return undefined
+    return route
   },
-  verify: async (context) => {
+  verify: async (context, measured) => {
     const { source } = context
     for (const host of context.nodes) {
       if (await fileExists(context, host, permitDropInPath(host.spec)))
@@ -42,6 +44,7 @@ export const tidy: Step<'tidy', BootstrapFacts> = {
     if (await fileExists(context, source, claimPath(source.spec)))
       return notYet(`${source.spec.name}: the claim of this run is still there`)
     return done({
+      ...measured,
       leftBehind: context.nodes.map(
         ({ spec }) =>
           `${spec.name}: the unit ${unitPath(spec)} (enabled), the key ${signerPath(spec)}, its passphrase ${spec.passphraseFile ?? ''}, the Raft permit in ${spec.paths.evha}`,

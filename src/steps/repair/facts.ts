@@ -2,6 +2,7 @@ import type { FoundCluster } from '../shared/cluster/found.ts'
 import type { CopyFacts } from '../shared/copy/store-list.ts'
 import type { MeshFact } from '../shared/evm/mesh/facts.ts'
 import type { GateEvidence } from '../shared/facts.ts'
+import type { Notes } from '../shared/traffic/facts.ts'
 import type { ClientNeed } from './client-diagnosis.ts'
 
 /** The options of `evha repair`, as plain JSON in the journal's header. */
@@ -57,5 +58,5 @@ export interface RepairFacts extends CopyFacts {
     readonly voting: readonly string[]
     readonly head: number
   }
-  letGo: { readonly leftBehind: readonly string[]; readonly mesh?: MeshFact }
+  letGo: Notes & { readonly leftBehind: readonly string[]; readonly mesh?: MeshFact }
 }

@@ -1,9 +1,10 @@
-import { meshCluster, meshIn } from '../shared/evm/mesh/mesh.ts'
+import { meshCluster } from '../shared/evm/mesh/mesh.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
 import { permitDropInPath } from '../shared/host/systemd/unit-files.ts'
 import { endTrials } from '../shared/member/trial/trial.ts'
 import { runOk } from '../shared/run-command.ts'
 import { done, fact, type Step } from '../shared/step.ts'
+import { routeAtEnd } from '../shared/traffic/keep-route.ts'
 import { clientHoldPath, clientPlace } from './client-aside.ts'
 import { endCopy } from './copy-store.ts'
 import type { RepairFacts } from './facts.ts'
@@ -27,11 +28,12 @@ export const letGo: Step<'letGo', RepairFacts> = {
       await runOk(context, member, forgetThrough(member.spec))
     }
     if (context.facts.seeBack?.isBack !== true) return {}
-    // A client that has lost its data has another identity, and no peers.
-    return meshCluster({ ...context, nodes: [...othersOf(context), member] }, fact(context, 'check'))
+    const running = { ...context, nodes: [...othersOf(context), member] }
+    // A client that has lost its data has another identity and no peers, and a new machine has no forwarders.
+    return { ...(await meshCluster(running, fact(context, 'check'))), ...(await routeAtEnd(running)) }
   },
   verify: async (context, measured) =>
-    done({ leftBehind: wasTouched(context) ? await leftOn(context) : [], ...meshIn(measured) }),
+    done({ ...measured, leftBehind: wasTouched(context) ? await leftOn(context) : [] }),
 }
 
 const wasTouched = ({ facts }: RepairContext) => facts.holdMember !== undefined || facts.seeBack !== undefined

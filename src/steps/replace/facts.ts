@@ -2,6 +2,7 @@ import type { FoundCluster } from '../shared/cluster/found.ts'
 import type { CopyFacts } from '../shared/copy/store-list.ts'
 import type { MeshFact } from '../shared/evm/mesh/facts.ts'
 import type { GateEvidence } from '../shared/facts.ts'
+import type { SeenUsers } from '../shared/traffic/facts.ts'
 
 /** The members before and after, by their names in the runbook. */
 export interface Change {
@@ -38,7 +39,7 @@ export interface ReplaceFacts extends CopyFacts {
     readonly times: number
   }
   seeNew: { readonly producing: readonly string[] }
-  joinRest: {
+  joinRest: SeenUsers & {
     readonly leader: string
     readonly voting: readonly string[]
     readonly head: number

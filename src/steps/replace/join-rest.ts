@@ -12,6 +12,7 @@ import { bootstrapAgain, stampOf } from '../shared/member/trial/smoke.ts'
 import type { TrialContext } from '../shared/member/trial/trial.ts'
 import { onEach, runOk, stuck } from '../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, waitFor } from '../shared/step.ts'
+import { seenUsers } from '../shared/traffic/users.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { warmUpScene } from './new-clients.ts'
 import { hostsThat, lateMembers, overMembers, type ReplaceContext, sidesOf } from './switch/sides.ts'
@@ -54,7 +55,14 @@ export const joinRest: Step<'joinRest', ReplaceFacts> = {
     const { leader, voting, head } = whole
     const blocks = await blocksBetween(context, context.source, height, Math.min(head, height + 2))
     if (blocks === null) throw stuck(`${context.source.spec.name} does not give the blocks after ${height}`)
-    return done({ leader, voting, head, gapMs: longestGapMs(blocks), ...meshIn(measured) })
+    return done({
+      leader,
+      voting,
+      head,
+      gapMs: longestGapMs(blocks),
+      ...meshIn(measured),
+      ...(await seenUsers(context)),
+    })
   },
   keepsJournal: 'first',
 }

@@ -1,3 +1,4 @@
+import { EvhaError } from '../../../base/errors.ts'
 import { hostPort } from '../../../base/host-port.ts'
 import { duration } from '../../../base/time-words.ts'
 import { exchange } from '../../../evnode/rpc/exchange.ts'
@@ -6,6 +7,7 @@ import type { GateEvidence } from '../facts.ts'
 import { refuseBlocked } from '../finding.ts'
 import { onEach, runOk, stuck, until } from '../run-command.ts'
 import type { Host, NodesContext } from '../step.ts'
+import type { Notes } from './facts.ts'
 import { forwarderDrift, getHaproxy, haproxyOn, proxyDrift, sceneOf } from './inspect-route.ts'
 import { release } from './intake.ts'
 import { proxiesOf, tellProxy } from './proxies.ts'
@@ -18,7 +20,7 @@ import { proxyUnit, type RouteScene } from './route-units.ts'
 const startMaxMs = 10_000
 
 /** Installs what the runbook's route lacks, while the chain runs. Safe to repeat; does nothing without a route. */
-export async function installRoute(context: NodesContext): Promise<RouteScene | null> {
+async function installRoute(context: NodesContext): Promise<RouteScene | null> {
   const { route } = context.runbook.traffic
   if (route === null) return null
   const scene = await sceneOf(context, route)
@@ -60,6 +62,20 @@ export async function keepRoute(context: NodesContext): Promise<void> {
     found.flat().map((one) => ({ ...one, cure: `${one.cure}; then \`evha resume\`` })),
     true,
   )
+}
+
+/** For the end of a run whose cluster runs already: a route that cannot be installed is a note, not a failure. */
+export async function routeAtEnd(context: NodesContext): Promise<Notes> {
+  try {
+    return (await installRoute(context)) === null ? {} : { routeStays: routeNote(context) }
+  } catch (thrown) {
+    if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
+    return {
+      notes: [
+        `users' transactions may not reach the leader: ${thrown.message}. Type \`evha check RUNBOOK --fix\``,
+      ],
+    }
+  }
 }
 
 /** Shows at every proxy that a request waits in a hold, and is answered after it. Users wait with it, for under a second. */
