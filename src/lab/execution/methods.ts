@@ -47,6 +47,7 @@ export function ethMethods({ chain, pool, chainId, version }: Client): Methods {
     eth_newPendingTransactionFilter: () => pool.newFilter(),
     eth_getFilterChanges: ([filter]) => pool.changes(String(filter)),
     debug_setHead: ([number]) => setHead(chain, Number(number)),
+    txpool_status: () => ({ pending: quantity(pool.size), queued: '0x0' }),
     txpoolExt_getTxs: () => pool.all(),
   }
 }
