@@ -103,9 +103,12 @@ export async function tryHold(context: NodesContext): Promise<void> {
       )
     await tellProxy(context, proxy, (spec, chain) => holdAt(spec, chain, [single]))
     const held = ask()
-    const early = await Promise.race([held, context.sleep(2 * pollMs)]).finally(() =>
-      release(context, single),
-    )
+    let early: unknown
+    try {
+      early = await Promise.race([held, context.sleep(2 * pollMs)])
+    } finally {
+      await release(context, single)
+    }
     if (early !== undefined) throw refuse('the proxy does not hold a request')
     if ((await held).kind !== 'answer') throw refuse('the proxy does not release a held request')
   })
