@@ -1,4 +1,6 @@
+#!/bin/sh
 # Prints the sockets of the execution client that answers on a port of this host, and `p2p PORT` if its command line names one.
+set -eu
 port=$1
 hex=$(printf ':%04X' "$port")
 inode=$(cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | awk -v hex="$hex" '$4 == "0A" && substr($2, length($2) - 4) == hex && !seen++ { print $10 }')

@@ -1,5 +1,7 @@
+#!/bin/sh
 # Prints the sockets of a unit's node; nothing when it does not run. For a container with its own network also:
 #   container | published PORT/tcp -> ADDRESS:PORT
+set -eu
 unit=$1 binary=$2
 pid=$(systemctl show "$unit" --property=MainPID | sed -n 's/^MainPID=//p')
 [ "${pid:-0}" != 0 ] || exit 0

@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # Prints the TCP sockets on which the process $pid and its children listen, and who is connected, in the hex of /proc/net/tcp:
 #   listen SOCKET | talker SOCKET ADDRESS
 : "${pid:?}"
