@@ -207,6 +207,8 @@ test('an EVM chain: the clients of all hosts are checked, a fault is reported, a
   expect(clean).toEqual([
     expect.stringMatching(/^node-1 notes: the runbook does not name the data directories/),
     expect.stringMatching(/^node-1 notes: if the execution client beside the leader is killed/),
+    // These clients have no admin API, and five of them make ten pairs.
+    ...Array.from({ length: 10 }, () => expect.stringMatching(/warns: neither .* takes admin calls/)),
   ])
 
   const other = await clientOf({ genesis: 'another', head: () => 0 })

@@ -1,8 +1,10 @@
 // Users send through the lab's proxy while evha works. test/hosts/users.test.ts does the same with the real HAProxy.
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import type { CheckReport, Report } from '../../src/run/api.ts'
 import { stopSource } from '../../src/steps/migrate/cutover/stop-source.ts'
+import { stuck } from '../../src/steps/shared/run-command.ts'
 import { withSomeNodes } from '../some-nodes.ts'
 import { andThen, confirm, driveWith, type Lab, migrate, withLab, withProxy } from './lab.ts'
 import { unnoticed, usersThrough } from './users.ts'
@@ -38,9 +40,11 @@ test('nor in a return, a restart of every member and a replacement', { tags: 'sh
     async (lab) => {
       const three = withSomeNodes(lab.runbook, 'node-1', 'node-2', 'node-3')
       await unnoticed(lab, async () => {
-        // Nobody answers at the commit gate, so the attempt goes back.
-        const returned = await typed(lab, 5, 'migrate', three, ...confirm(lab, 'cutover'))
-        expect(returned.users?.held).toBeGreaterThan(0)
+        const verify = () => Promise.reject(stuck('the commit gate cannot be shown'))
+        expect((await driveWith({ ...lab, runbook: three }, { weighCommit: { verify } })).outcome).toBe(
+          'returned',
+        )
+        expect((await typed(lab, 0, 'report')).users?.held).toBeGreaterThan(0)
         await typed(lab, 0, 'resume', ...confirm(lab, 'cutover', 'commit', 'finish'))
         const restarted = await typed(lab, 0, 'restart', three, ...confirm(lab, 'restart'))
         expect(restarted.users?.held).toBeGreaterThan(0)

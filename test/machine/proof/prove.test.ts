@@ -39,6 +39,7 @@ test('the search reports its counts: the table, and how much can happen', () => 
     [229_031, 1_370_326, 3_278],
     [442_063, 2_748_090, 7_074],
     [24_718, 42_756, 462],
+    [275_631, 1_734_498, 3_546],
   ])
 })
 
