@@ -20,7 +20,7 @@ test('explains a log in plain words, and says what to do', () => {
   const told = evha(['explain-log', join(fixtures, 'raft-late-joiner-crash-loop.log')])
   expect(told.status).toBe(0)
   expect(told.stdout).toContain('the Raft directory was not bootstrapped before a leader existed')
-  expect(told.stdout.trimEnd().split('\n').at(-1)).toMatch(/^next: stop it, move its Raft directory aside/)
+  expect(told.stdout.trimEnd().split('\n').at(-1)).toMatch(/^next: `evha repair RUNBOOK NODE`/)
   expect(told.stderr).toBe('')
 })
 

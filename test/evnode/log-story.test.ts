@@ -162,3 +162,36 @@ test('any content of a file is read without an error', () => {
     ),
   )
 })
+
+const stamp = '2026-12-26T03:00:00.123456789Z'
+test.each<[string, (line: string) => string]>([
+  ['journalctl without options', (line) => `Dec  6 03:00:00 node-1 testapp[712]: ${line}`],
+  ['docker logs --timestamps', (line) => `${stamp} ${line}`],
+  ['docker compose logs', (line) => `\u001b[36msequencer-1  | \u001b[0m${line}`],
+  ['docker compose logs --timestamps', (line) => `sequencer-1  | ${stamp} ${line}`],
+  [
+    "Docker's log file",
+    (line) => JSON.stringify({ log: `${line}\n`, stream: 'stderr', time: '2026-12-26T03:00:00.12Z' }),
+  ],
+])('a log as %s prints it tells the same story', (_, printed) => {
+  for (const name of ['single-start-to-clean-stop.jsonl', 'client-begins-no-block.log']) {
+    const text = fixture(`logs/${name}`).trimEnd()
+    const [bare, wrapped] = [storyOf(text), storyOf(text.split('\n').map(printed).join('\n'))]
+    expect(says(bare).length + bare.errors.length).toBeGreaterThan(0)
+    expect([says(wrapped), wrapped.next]).toEqual([says(bare), bare.next])
+  }
+})
+
+test('a log that ends with halted block production does not say that the node works', () => {
+  const [block = ''] = fixture('logs/single-start-to-clean-stop.jsonl').match(/^.*produced block.*$/m) ?? []
+  const halt =
+    '3:04AM ERR CRITICAL: Permanent block validation error - halting block production component=executor'
+  expect(storyOf(`${block}\n${halt}`).next).toMatch(/^the node has halted block production: set the clock/)
+  expect(storyOf(`${halt}\n${block}`).next).toMatch(/^it works at the end/)
+})
+
+test("the fence's refusal leads to the repair", () => {
+  const line =
+    'Dec 26 03:00:00 node-1 sh[9]: evha refuses to start ev-node.service: Raft is off in its flags or in /h/evnode.yaml'
+  expect(storyOf(line).next).toMatch(/^`evha repair RUNBOOK NODE` restores it/)
+})

@@ -43,6 +43,11 @@ export const tooFarBack = /Too deep reorg|close of closed channel/
 /** Seen on the real node, or read in its source (docs/dev/node.md). The first match counts. */
 export const knownErrors: readonly Entry[] = [
   entry(
+    /Raft is off in its flags or in/,
+    "the member has a single sequencer's configuration, and evha's fence keeps it from signing beside the cluster",
+    '`evha repair RUNBOOK NODE` restores it; then put the new unit and evnode.yaml into your configuration management',
+  ),
+  entry(
     /local bind address is not advertisable/,
     'raft.raft_addr is a wildcard (0.0.0.0, [::] or only a port), but the node also advertises this address to the others',
     "set raft.raft_addr to the host's own address and the Raft port",
@@ -215,7 +220,7 @@ export const knownErrors: readonly Entry[] = [
   entry(
     neverIn,
     'the Raft directory was not bootstrapped before a leader existed; this node fails the same way at every start',
-    'stop it, move its Raft directory aside, start it again while the others lead; one node at a time',
+    '`evha repair RUNBOOK NODE` makes a new one where no leader can reach it; an empty directory would fail the same way',
   ),
   entry(
     /invalid state detected .*do not match local state/,

@@ -12,6 +12,12 @@ export interface LogLine {
 
 /** `journalctl -o short-iso`, `short-iso-precise` or `short-unix`: time, host, program, then the line itself. */
 const journalPrefix = /^(\d{9,11}\.\d+|\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:?\d\d)) \S+ [^\s:]+: (.*)$/
+/** `journalctl` without options; its time has no year. */
+const shortPrefix = /^[A-Z][a-z]{2} [ \d]\d \d\d:\d\d:\d\d \S+ [^\s:]+: /
+/** `docker compose logs`: the service's container, then a bar. */
+const composePrefix = /^[\w.-]+ +\| /
+/** `docker logs --timestamps`, also behind Compose's prefix. */
+const dockerPrefix = /^(\d{4}-\d\d-\d\dT[\d:]+\.\d{9}Z) (.*)$/
 const textLine = /^(?:<nil>|\d{1,2}:\d\d[AP]M|\d{4}-\d\d-\d\dT\S+) (TRC|DBG|INF|WRN|ERR|FTL|PNC|\?\?\?) (.*)$/
 const levels: Readonly<Record<string, string>> = {
   TRC: 'trace',
@@ -27,11 +33,24 @@ const ansi = /\u001b\[[0-9;]*m/g
 
 /** Reads one line: JSON, the coloured text format, or any other output of a process (node.md: Log lines). */
 export function readLogLine(line: string): LogLine {
-  const bare = line.replace(ansi, '').trimEnd()
-  const [, stamp, rest = bare] = journalPrefix.exec(bare) ?? []
+  const bare = outOfDockerFile(line)
+    .replace(ansi, '')
+    .trimEnd()
+    .replace(composePrefix, '')
+    .replace(shortPrefix, '')
+  const [, stamp, rest = bare] = dockerPrefix.exec(bare) ?? journalPrefix.exec(bare) ?? []
   const atMs = stamp === undefined ? undefined : stampMs(stamp)
   const parsed = inJson(rest) ?? inText(rest) ?? { message: rest, fields: {} }
   return atMs === undefined ? parsed : { ...parsed, atMs }
+}
+
+/** A line of Docker's own log file holds the node's line. */
+function outOfDockerFile(line: string): string {
+  const { log, time } = (line.startsWith('{"log":') ? objectOr(line) : undefined) ?? {}
+  if (typeof log !== 'string') return line
+  const ms = typeof time === 'string' ? Date.parse(time) : Number.NaN
+  // Docker drops the zeros at the end of its time.
+  return Number.isNaN(ms) ? log : `${new Date(ms).toISOString().replace('Z', '000000Z')} ${log}`
 }
 
 function stampMs(stamp: string): number | undefined {

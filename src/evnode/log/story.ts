@@ -66,6 +66,8 @@ export class LogReader {
   #isUp = false
   #last: LogMeaning | undefined
   #lastBlock: number | undefined
+  /** The cure for an error that has ended block production since the last block. */
+  #halted: string | undefined
   #produced: { from: number; to: number; count: number } | null = null
   readonly #twice = new Set<number>()
   readonly #first: StoryEntry[] = []
@@ -141,6 +143,7 @@ export class LogReader {
   /** Successive blocks of one kind are one entry, which ends when something else follows. */
   #block(meaning: Extract<LogMeaning, { kind: 'produced' | 'syncing' }>, atMs: number | undefined): void {
     this.#last = meaning
+    this.#halted = undefined
     const { kind, height } = meaning
     if (this.#open?.kind === kind && height > this.#open.to) {
       this.#open.to = height
@@ -184,6 +187,8 @@ export class LogReader {
     const error = line.fields['error'] ?? line.fields['err'] ?? ''
     const text = `${line.message}${error === '' ? '' : `: ${error}`}`
     const known = explainError(text)
+    if (text.includes('halting block production'))
+      this.#halted = known?.cure ?? 'read the last lines, fix their cause, then restart the node'
     if (known !== undefined) {
       count(this.#errors, known, text, line.atMs)
       return
@@ -202,7 +207,9 @@ export class LogReader {
     if (last === undefined && this.#usage > 0)
       return 'the node printed its flags because it ended with an error: the line `Error: …` stands above them; give more of the log'
     if (last === undefined)
-      return 'nothing of a node was found: give its log, or the output of `journalctl -u UNIT`'
+      return (
+        errors[0]?.cure ?? 'nothing of a node was found: give its log, or the output of `journalctl -u UNIT`'
+      )
     const { waits } = this.#replay
     if (waits !== null) return waits
     const worst = [...errors].sort((one, other) => (other.lastAtMs ?? 0) - (one.lastAtMs ?? 0))[0]
@@ -211,6 +218,7 @@ export class LogReader {
       if (known !== undefined) return known.cure
       return 'the node ended with an error that is not known here: read the last lines, and compare the binaries and the config of the nodes'
     }
+    if (this.#halted !== undefined) return `the node has halted block production: ${this.#halted}`
     if (last.kind === 'halted') return 'the node was stopped cleanly: start it when it shall run'
     if (last.kind === 'leaderLockLost')
       return 'a leader that stops exits 1 by design: systemd starts it again; nothing to do'
