@@ -122,7 +122,7 @@ const strikeNode: Step<'strikeNode', DrillFacts> = {
     context.tell(`${host.spec.name}: ${ways[by]}`)
     // A host that goes down or is cut off cannot answer.
     const outcome = await host.remote.run(strike(host.spec, by), context.signal)
-    if (outcome.kind === 'finished' && outcome.exitCode !== 0)
+    if (outcome.kind === 'finished' && outcome.exitCode !== 0 && !(await hasFailed(context)))
       throw stuck(`${host.spec.name} did not fail: ${outcome.stderr.trim()}`)
     return { struckAtMs }
   },
@@ -135,6 +135,16 @@ const strikeNode: Step<'strikeNode', DrillFacts> = {
     )
   },
   keepsJournal: 'first',
+}
+
+/** `systemctl kill` may end the node and still exit 1, so the unit decides. */
+async function hasFailed(context: StepContext<DrillFacts>): Promise<boolean> {
+  const { invocation } = fact(context, 'chooseNode')
+  const ended = await until(context, { timeoutMs: 2_000, everyMs: 100 }, async () => {
+    const { unit } = await probeMember(context, nodeAtTurn(context))
+    return unit?.active === 'active' && unit.invocation === invocation ? null : true
+  })
+  return ended !== null
 }
 
 const verifyHealthy: Step<'seeWhole', DrillFacts> = {
