@@ -1,7 +1,7 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, readlinkSync } from 'node:fs'
-import { quote } from '../src/remote/render.ts'
+import { quote } from '../src/base/quote.ts'
 
 /** A real process on its own pseudo-terminal. */
 export interface OnTerminal {

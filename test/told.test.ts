@@ -22,7 +22,10 @@ test('no cure of a finding stops, moves or removes anything, except for a node t
   const hints = toldAs('hint').filter(({ file }) => /^src\/(steps\/prepare|remote)\//.test(file))
   expect(cures.length).toBeGreaterThan(100)
   expect(hints.length).toBeGreaterThan(10)
-  expect([...cures, ...hints].filter(({ text }) => takesAway.test(text)).map(said)).toEqual([])
+  // The one exception is a node that signs beside its cluster.
+  expect([...cures, ...hints].filter(({ text }) => takesAway.test(text)).map(said)).toEqual([
+    expect.stringMatching(/checkup\/standing\.ts: at once, on .*systemctl stop/),
+  ])
   // The search must find such a cure where one exists.
   const idle = toldAs('idleCure')
   expect(idle.length).toBeGreaterThan(10)

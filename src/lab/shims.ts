@@ -1,6 +1,6 @@
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { quote } from '../remote/render.ts'
+import { quote } from '../base/quote.ts'
 import { hostEnvironment, hostFiles, type LabHost } from './layout.ts'
 import { applicationOf, type LabPlan } from './plan.ts'
 import { shimBody } from './shim-calls.ts'

@@ -1,5 +1,5 @@
+import { quote } from '../base/quote.ts'
 import { shellProgram, withLibraries } from '../base/shell-files.ts'
-import { quote } from './render.ts'
 
 // These scripts check each failure themselves, so they run without the `set -e` of `sh`.
 export const startScript = `job=${quote(shellProgram('run-job.sh').text)}\n${shellProgram('start-job.sh').text}`

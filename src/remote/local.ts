@@ -1,10 +1,10 @@
 import { $ } from 'zx/core'
 import type { Command } from '../base/command.ts'
 import { limits } from '../base/limits.ts'
+import { quote } from '../base/quote.ts'
 import { Secret } from '../base/secret.ts'
 import { capture } from './capture.ts'
 import type { Outcome } from './remote.ts'
-import { quote } from './render.ts'
 
 /**
  * Runs a command on this workstation. Never throws for its exit code (127: there is no such program). After a timeout

@@ -1,5 +1,5 @@
+import { quoteAll } from '../base/quote.ts'
 import { shellProgram, withLibraries } from '../base/shell-files.ts'
-import { quoteAll } from './render.ts'
 
 /**
  * Closing a channel, or a signal through sshd, leaves the process running. So every command runs in its own process

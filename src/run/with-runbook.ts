@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import type { Failure } from '../base/errors.ts'
-import { quote } from '../remote/render.ts'
+import { quote } from '../base/quote.ts'
 
 /**
  * A sentence of a step with the runbook's path in place of `RUNBOOK`, so that its command can be pasted. The runbook of

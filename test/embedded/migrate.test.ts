@@ -48,7 +48,8 @@ async function everyNodeIsPermanent(nodes: number, lab: Lab): Promise<void> {
       `node-${k}`,
       'systemctl show ev-node.service --property=UnitFileState,ActiveState,DropInPaths',
     )
-    expect(shown.stdout).toBe('UnitFileState=enabled\nActiveState=active\nDropInPaths=\n')
+    const fence = `${lab.root}/node-${k}/etc/systemd/system/ev-node.service.d/91-evha-member.conf`
+    expect(shown.stdout).toBe(`UnitFileState=enabled\nActiveState=active\nDropInPaths=${fence}\n`)
     const unit = readFileSync(`${lab.root}/node-${k}/etc/systemd/system/ev-node.service`, 'utf8')
     expect(unit).toMatch(/^AssertPathExists=\|.*\/permits\/raft$/m)
   }

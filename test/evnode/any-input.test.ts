@@ -18,6 +18,13 @@ import {
 } from '../../src/evnode/block.ts'
 import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
 import { durationMs } from '../../src/evnode/config/go-duration.ts'
+import {
+  isLocalhost,
+  isWildcard,
+  movedListener,
+  movedListeners,
+  namesListener,
+} from '../../src/evnode/config/listeners.ts'
 import { whyNotDiffer } from '../../src/evnode/config/may-differ.ts'
 import { configProblems } from '../../src/evnode/config/problems.ts'
 import { type Container, homeIn } from '../../src/evnode/container.ts'
@@ -39,7 +46,7 @@ import { nodeRpc, type Open } from '../../src/evnode/rpc/rpc.ts'
 import { seenFromHost } from '../../src/evnode/rpc/seen-from-host.ts'
 import { readSigner } from '../../src/evnode/signer.ts'
 import { transactionsIn } from '../../src/evnode/store/queue.ts'
-import { membersInRaftLog } from '../../src/evnode/store/raft-members.ts'
+import { membersInRaftLog, membersInSnapshots } from '../../src/evnode/store/raft-members.ts'
 import { Unreadable } from '../../src/evnode/store/reading.ts'
 import { unsnap } from '../../src/evnode/store/snappy.ts'
 import { isTable, readOfflineHeight, storeAmong } from '../../src/evnode/store/store.ts'
@@ -57,6 +64,7 @@ import {
   needsEnvironment,
   nodeCommand,
 } from '../../src/evnode/unit/node-command.ts'
+import { isOwnDropIn, requiresPermit } from '../../src/evnode/unit/permit.ts'
 import { unitProblems } from '../../src/evnode/unit/problems.ts'
 import { raftUnit, withoutReplaced } from '../../src/evnode/unit/raft.ts'
 import { specifiersOf, withSpecifiers } from '../../src/evnode/unit/surroundings.ts'
@@ -160,6 +168,22 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
   ['unsnap', inTable(unsnap), '\x03\x08abc'],
   ['firstKeyIn', inTable(firstKeyIn), '\x20\x4c\0\0\x10\0/batches/0000000'],
   ['readTableList', inTable(readTableList), 'Bdgr\0\0\0\x08'],
+  [
+    'membersInSnapshots',
+    membersInSnapshots,
+    '{"Index":7,"Configuration":{"Servers":[{"ID":"a","Address":"b:1"}]}}',
+  ],
+  ['isOwnDropIn', isOwnDropIn, '/etc/systemd/system/a.service.d/91-evha-member.conf'],
+  ['requiresPermit', requiresPermit, '[Unit]\nAssertPathExists=|/var/lib/evha/permits/raft\n'],
+  ['isWildcard', isWildcard, '[::]:7331'],
+  ['isLocalhost', isLocalhost, 'localhost'],
+  ['namesListener', namesListener, 'kv-endpoint'],
+  ['movedListener', (text) => movedListener(text, own), '192.0.2.11:9090'],
+  [
+    'movedListeners',
+    (text) => movedListeners(text, own),
+    'instrumentation:\n  pprof_listen_addr: 192.0.2.11:6060\n',
+  ],
   ['isTable', isTable, 'testapp/000041.sst'],
   ['daTarget', daTarget, 'http://user@[::1]:7980/path?x'],
   ['raftUnit', (text) => raftUnit(parseUnit(text), { home: '/h', address: own, passphraseFile: '/p' }), unit],
@@ -337,6 +361,9 @@ const inResult = (json: string) => `{"jsonrpc":"2.0","id":1,"result":${json}}`
 
 /** Functions of src/evnode whose text or bytes come from evha itself, and not from a host. */
 const makers = new Set([
+  'leaderCheck',
+  'memberDropIn',
+  'singleCheck',
   'named',
   'base58',
   'dataHashOf',
@@ -434,7 +461,8 @@ function inTable(read: (bytes: Buffer) => unknown): (text: string) => unknown {
     try {
       return read(Buffer.from(text, 'latin1'))
     } catch (thrown) {
-      if (thrown instanceof Unreadable) return thrown.message
+      // count-queue.ts takes a read beyond the bytes for a damaged file too.
+      if (thrown instanceof Unreadable || thrown instanceof RangeError) return thrown.message
       throw thrown
     }
   }

@@ -1,6 +1,6 @@
 import { chmodSync, writeFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
-import { quote } from '../../src/remote/render.ts'
+import { quote } from '../../src/base/quote.ts'
 
 const project = resolve(import.meta.dirname, '..', '..')
 

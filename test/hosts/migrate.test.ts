@@ -76,19 +76,20 @@ async function planned(hosts: Hosts): Promise<string> {
 async function finishedAsPromised(hosts: Hosts, before: ReadonlyMap<string, string>): Promise<void> {
   const after = filesOf(hosts)
   const laid = ['evnode.yaml', 'genesis.json', 'node_key.json', 'signer.json'].map((one) => `/config/${one}`)
+  const fence = ['91-evha-member.conf', 'evha-member-fence.sh'].map((one) => `${unit}.d/${one}`)
+  const onSource = ['/var/lib/evha', ...fence].map((path) => `node-1 ${path}`)
   const onPeers = hosts.names
     .slice(1)
     .flatMap((host) => [
       ...['', '/config', ...laid].map((path) => `${host} ${homeOf(host)}${path}`),
-      ...[unit, wants, '/var/lib/evha'].map((path) => `${host} ${path}`),
+      ...[unit, `${unit}.d`, ...fence, wants, '/var/lib/evha'].map((path) => `${host} ${path}`),
     ])
   const config = `${homeOf('node-1')}/config/evnode.yaml`
   expect(changesOf(before, after)).toEqual({
-    ...Object.fromEntries([...onPeers, 'node-1 /var/lib/evha'].map((path) => [path, 'new'])),
+    ...Object.fromEntries([...onPeers, ...onSource].map((path) => [path, 'new'])),
     [`node-1 ${unit}`]: 'changed',
     [`node-1 ${config}`]: 'changed',
     [`node-1 ${dropIn}`]: 'gone',
-    [`node-1 ${unit}.d`]: 'gone',
   })
   const old = '/var/lib/evha/old'
   expect(after.get(`node-1 ${old}/ev-node.service.txt`)).toBe(before.get(`node-1 ${unit}`))

@@ -5,8 +5,9 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, describe, expect, test } from 'vitest'
 import { changes, reads, script } from '../../src/base/command.ts'
+import { quote } from '../../src/base/quote.ts'
 import { Secret } from '../../src/base/secret.ts'
-import { quote, render, renderRedacted } from '../../src/remote/render.ts'
+import { render, renderRedacted } from '../../src/remote/render.ts'
 
 const shells = ['dash', 'bash'] as const
 

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { EvhaError } from '../../base/errors.ts'
-import { quote } from '../../remote/render.ts'
+import { quote } from '../../base/quote.ts'
 import { type Attachment, type AttachOptions, attach, detach } from '../../run/attach/attach.ts'
 import { whyNotAsked } from '../../ui/terminal/approver.ts'
 import { askPlainly } from '../../ui/terminal/line.ts'

@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander'
-import { quote } from '../../remote/render.ts'
+import { quote } from '../../base/quote.ts'
 import type { CheckReport } from '../../run/api.ts'
 import { checkRunbook, unitFileFor } from '../../run/check/check.ts'
 import { type Fixed, fixHosts, type PlannedFix } from '../../run/check/fix.ts'
@@ -28,7 +28,7 @@ interface Options {
 /** `evha check RUNBOOK` */
 export function addCheck(program: Command, act: Act): void {
   explain(program.command('check'), 'check every host, change nothing, and print a cure for each problem', [
-    ['evha check runbook.yaml', 'exit code 3 when something blocks'],
+    ['evha check runbook.yaml', 'exit code 3 when something blocks, 6 when a cluster makes no block'],
     ['evha check runbook.yaml --watch', 'look again every 30 s, and print what is new and what is gone'],
     ['evha check runbook.yaml --fix', 'list the safe fixes, ask, then apply them'],
     ['evha check runbook.yaml --json', 'the same for a program'],
@@ -69,7 +69,7 @@ async function watch(runbook: string, shared: SharedOptions, everyMs: number): P
   const first = await look()
   if (!shared.json) writeData(told(first, shared).text)
   const last = await watchCheck(first, look, { everyMs, json: shared.json })
-  return { exitCode: last.ok ? 0 : 3, json: null, text: '' }
+  return { exitCode: exitOf(last), json: null, text: '' }
 }
 
 async function cure(runbook: string, shared: SharedOptions): Promise<Result> {
@@ -111,10 +111,16 @@ function notDone(
   }
 }
 
+/** Monitoring tells a cluster that needs care from one that makes no block. */
+function exitOf({ ok, state }: CheckReport): Result['exitCode'] {
+  if (state === 'down') return 6
+  return ok ? 0 : 3
+}
+
 function told(report: CheckReport, shared: SharedOptions): Result {
   const palette = paletteOf(wantsColour(process.stdout, process.env, shared.color))
   return {
-    exitCode: report.ok ? 0 : 3,
+    exitCode: exitOf(report),
     json: jsonOf('check', report),
     text: checkText(report, widthOf(process.stdout), palette),
   }

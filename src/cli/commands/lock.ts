@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { EvhaError } from '../../base/errors.ts'
+import { quote } from '../../base/quote.ts'
 import { listRuns } from '../../journal/runs.ts'
-import { quote } from '../../remote/render.ts'
 import { commandOn } from '../../run/drive/command-on.ts'
 import { type LockReport, lockOf, releaseLock } from '../../run/hold/lock-of.ts'
 import { paletteOf, wantsColour } from '../../ui/style.ts'

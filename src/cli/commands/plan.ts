@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { quote } from '../../remote/render.ts'
+import { quote } from '../../base/quote.ts'
 import { planRunbook } from '../../run/plan/plan.ts'
 import { planFileText, planMark } from '../../run/plan/plan-file.ts'
 import { loadRunbook } from '../../runbook/load.ts'

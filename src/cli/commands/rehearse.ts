@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { usage } from '../../base/errors.ts'
-import { quote } from '../../remote/render.ts'
+import { quote } from '../../base/quote.ts'
 import type { DriveOptions } from '../../run/api.ts'
 import { commandOn } from '../../run/drive/command-on.ts'
 import { keepRecord } from '../../run/rehearse/rehearsal-record.ts'

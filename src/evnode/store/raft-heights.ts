@@ -20,12 +20,16 @@ const textBytes = 256 * 1024
  * The highest block in the last entries of a node's Raft log, committed or not; 0 if they have no block. A leader's
  * block is in the logs of a majority before it is in any store. null for a file that cannot be read as such a log.
  */
-export async function highestInRaftLog(read: ReadRanges, fileBytes: number): Promise<number | null> {
+export async function highestInRaftLog(
+  read: ReadRanges,
+  fileBytes: number,
+  max = entriesMax,
+): Promise<number | null> {
   if (fileBytes === 0) return 0
   const [first = Buffer.alloc(0)] = await read([{ at: 0, length: 1 }])
   if (first.toString('latin1') === '{') return highestInText(read, fileBytes)
   try {
-    const heads = await lastEntries(read, 'logs', { max: entriesMax, headBytes })
+    const heads = await lastEntries(read, 'logs', { max, headBytes })
     return Math.max(0, ...heads.map(heightIn))
   } catch (thrown) {
     if (thrown instanceof NotBolt || thrown instanceof RangeError) return null

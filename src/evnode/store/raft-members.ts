@@ -52,3 +52,22 @@ function votersIn(line: string): readonly { readonly id: string; readonly addres
   const voters = objectOr(line)?.['voters']
   return Array.isArray(voters) ? voters : []
 }
+
+/**
+ * The members in the newest of these `meta.json` of snapshots, one a line, sorted; empty without a complete one. The
+ * stand-in writes other keys than the real node.
+ */
+export function membersInSnapshots(text: string): readonly string[] {
+  const all = text.split('\n').map((line) => {
+    const meta = objectOr(line)
+    const { Servers: servers } = (meta?.['Configuration'] ?? {}) as { Servers?: unknown }
+    const members = Array.isArray(servers)
+      ? servers.map((one) => memberOf(one?.ID, one?.Address))
+      : votersIn(line).map((one) => memberOf(one?.id, one?.address))
+    return { index: Number(meta?.['Index'] ?? meta?.['index']) || 0, members }
+  })
+  return all.toSorted((one, other) => other.index - one.index)[0]?.members.toSorted() ?? []
+}
+
+const memberOf = (...parts: unknown[]) =>
+  parts.map((part) => (typeof part === 'string' ? part : '')).join('@')

@@ -1,7 +1,14 @@
 import { usage } from '../../base/errors.ts'
+import { execQuote } from './exec-start.ts'
 
 /** Late in systemd's order, so that it comes after the operator's own drop-ins. */
 export const permitDropInName = '90-evha-permit.conf'
+
+export const memberDropInName = '91-evha-member.conf'
+
+/** Each host has its own, so they are no part of a unit that evha copies or tries. */
+export const isOwnDropIn = (path: string) =>
+  [permitDropInName, memberDropInName].some((name) => path.endsWith(`/${name}`))
 
 export type PermitMode = 'single' | 'raft'
 
@@ -28,6 +35,16 @@ export function permitDropIn({ mode, durableDir, volatileDir }: PermitDropIn): s
     '',
   ].join('\n')
 }
+
+/** The drop-in that runs `program` before each start. With `+` the unit's sandbox cannot hide systemd or a file from it. */
+export const memberDropIn = (program: string, unit: string, config: string): string =>
+  [
+    '# Written by evha. This unit starts only with the configuration of a cluster member.',
+    '[Service]',
+    `ExecStartPre=+/bin/sh ${[program, unit, config].map(execQuote).join(' ')}`,
+  ].join('\n')
+
+export const requiresPermit = (unit: string): boolean => withoutPermit(unit) !== unit
 
 /** A unit's text without the permits of a finished migration, because each host has its own. */
 export const withoutPermit = (unit: string): string =>

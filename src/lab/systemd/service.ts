@@ -239,7 +239,9 @@ export class Service {
     const { unit } = this.loaded
     for (const line of unitList(unit, 'Service', key)) {
       const wrong = notSetUp(unit)
-      const status = wrong?.status ?? (await runOnce(unit, line, this.#own))
+      const status =
+        wrong?.status ??
+        (await runOnce(unit, line, this.#own, (child, program) => this.#read(child, basename(program))))
       this.ran.push({ key, line, status })
       if (this.#stopping) return false
       if (status === 0) continue

@@ -59,13 +59,19 @@ export function notSetUp(unit: Unit): { readonly status: number; readonly writte
 }
 
 /** Runs a command before or after the start, with systemd's prefixes `+` and `-`. Returns its exit status. */
-export function runOnce(unit: Unit, line: string, around: Around): Promise<number> {
+export function runOnce(
+  unit: Unit,
+  line: string,
+  around: Around,
+  read: (child: ChildProcess, program: string) => void,
+): Promise<number> {
   const tolerant = parseExecLine(line).prefixes.includes('-')
   const [program = '', ...args] = wordsOf(line, unit, around.env)
   return new Promise((resolve) => {
-    const child = spawn(program, args, { ...around, stdio: 'ignore' })
+    const child = spawn(program, args, { ...around, stdio: ['ignore', 'pipe', 'pipe'] })
+    read(child, program)
     child.once('error', () => resolve(tolerant ? 0 : 203))
-    child.once('close', (code) => resolve(tolerant ? 0 : (code ?? 1)))
+    child.once('exit', (code) => resolve(tolerant ? 0 : (code ?? 1)))
   })
 }
 

@@ -1,6 +1,6 @@
 import { isAbsolute } from 'node:path'
 import { EvhaError } from '../../base/errors.ts'
-import { quote } from '../render.ts'
+import { quote } from '../../base/quote.ts'
 import type { HostKeyVerdict } from './known-hosts.ts'
 import type { SshTarget } from './target.ts'
 

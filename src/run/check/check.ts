@@ -6,6 +6,7 @@ import type { BootstrapFacts } from '../../steps/bootstrap/facts.ts'
 import { daOfNew, inspectBareHosts } from '../../steps/bootstrap/inspect.ts'
 import { checkHosts } from '../../steps/migrate/check.ts'
 import { type Health, healthOf } from '../../steps/shared/checkup/health.ts'
+import { isSettledCluster } from '../../steps/shared/checkup/settled.ts'
 import type { Facts } from '../../steps/shared/facts.ts'
 import { blocks, type Finding } from '../../steps/shared/finding.ts'
 import { type UnitForProcess, unitForProcess } from '../../steps/shared/preflight/starters/no-unit.ts'
@@ -61,32 +62,63 @@ async function preflight(context: StepContext, hooks: readonly Finding[]): Promi
   return { ...seen, report: { ...seen.report, findings } }
 }
 
+/** A host that is switched off takes ten seconds to fail. The others are inspected from this time on. */
+const loginsMs = 4_000
+
 async function preflightOf(whole: StepContext, hooks: readonly Finding[]): Promise<Preflight> {
+  const reached = new Set<Host>()
+  const logins = Promise.all(
+    [...whole.nodes, ...whole.others].map(async (host) => {
+      const refusal = await whyNoLogin(host)
+      if (refusal === null) reached.add(host)
+      return refusal ?? []
+    }),
+  ).then((all) => all.flat())
+  await Promise.race([logins, whole.sleep(loginsMs)])
+  const early = new Set(reached)
+  const [first] = await Promise.all([preflightOn(whole, hooks, early, logins), logins])
+  return early.size === reached.size ? first : preflightOn(whole, hooks, reached, logins)
+}
+
+async function preflightOn(
+  whole: StepContext,
+  hooks: readonly Finding[],
+  loggedIn: ReadonlySet<Host>,
+  logins: Promise<readonly Finding[]>,
+): Promise<Preflight> {
   const { runbook } = whole
-  const { reached, findings: unreached } = await whoIsReached(whole.nodes)
-  const context = { ...whole, nodes: reached, peers: reached.filter((host) => host !== whole.source) }
-  const others = await whoIsReached(whole.others)
-  const ofRoute = async (isDue: boolean) => [
-    ...others.findings,
-    ...(reached.length === 0 ? [] : await trafficFindings({ ...context, others: others.reached }, isDue)),
-  ]
-  const all = [...reached, ...others.reached]
+  const reached = whole.nodes.filter((host) => loggedIn.has(host))
+  const others = whole.others.filter((host) => loggedIn.has(host))
+  const context = { ...whole, others, nodes: reached, peers: reached.filter((host) => host !== whole.source) }
+  const refusalsOf = async (hosts: readonly Host[]) =>
+    (await logins).filter(({ host }) => hosts.some(({ spec }) => spec.name === host))
+  const ofRoute = async (isDue: boolean) => {
+    const found = reached.length === 0 ? [] : await trafficFindings(context, isDue)
+    return [...(await refusalsOf(whole.others)), ...found]
+  }
+  const all = [...reached, ...others]
   const isNew = runbook.newChain !== null
+  const inspect = isNew ? bareHosts : liveHosts
   const {
     findings: onHosts,
     facts,
     rows,
     isCluster,
-  } = await (isNew ? bareHosts(context) : liveHosts(context))
+  } = (await isSettledCluster(context))
+    ? { findings: [], facts: null, rows: null, isCluster: true }
+    : await inspect(context)
   if (isCluster) {
-    const [health, route] = await Promise.all([healthOf(whole), ofRoute(true)])
-    return running(runbook, { ...health, findings: [...health.findings, ...route] }, all)
+    const [health, route] = await Promise.all([healthOf({ ...whole, others }, reached), ofRoute(true)])
+    const refusals = await refusalsOf(whole.nodes)
+    const findings = health.findings.map((one) => withRefusal(one, refusals))
+    return running(runbook, { ...health, findings: [...findings, ...route] }, all)
   }
+  const unreached = await refusalsOf(whole.nodes)
   const findings = [
     ...hooks,
     ...unreached,
     ...onHosts,
-    ...(rows === null ? others.findings : await ofRoute(false)),
+    ...(rows === null ? await refusalsOf(whole.others) : await ofRoute(false)),
   ]
   const ok = rows !== null && !findings.some((finding) => finding.level === 'blocks')
   return {
@@ -102,6 +134,12 @@ async function preflightOf(whole: StepContext, hooks: readonly Finding[]): Promi
     seen: facts === null || unreached.length > 0 ? null : { context: whole, facts },
     reached: all,
   }
+}
+
+/** A refused login has another cure than a host that is off, so the finding on its member says what the login met. */
+function withRefusal(finding: Finding, refusals: readonly Finding[]): Finding {
+  const refusal = refusals.find(({ host }) => host === finding.host)
+  return refusal === undefined ? finding : { ...finding, evidence: `${finding.evidence}: ${refusal.what}` }
 }
 
 /** The result for the hosts; `rows` is null when too little could be read. */
@@ -133,7 +171,7 @@ async function bareHosts(context: StepContext): Promise<InspectedHosts> {
 /** There is nothing to migrate, so the state of the cluster matters. */
 function running(
   { chain }: LoadedRunbook,
-  { producing, nodes, findings, rttMaxMs, logReachMs }: Health,
+  { producing, state, spare, nodes, findings, rttMaxMs, logReachMs }: Health,
   reached: readonly Host[],
 ): Preflight {
   const isIn = nodes.filter((node) => node.isIn).length
@@ -144,12 +182,15 @@ function running(
       ok: !findings.some((finding) => finding.level === 'blocks'),
       findings,
       isCluster: true,
+      state,
+      spare,
       nodes,
       facts: [
         ['chain', chain],
         ['head', String(producing.height ?? 'not known')],
         ['leader', producing.node ?? 'not known'],
         ['nodes in', `${isIn} of ${nodes.length}`],
+        ['more may fail', String(spare)],
         ['Raft log reaches back', logReachMs === null ? 'not known' : duration(logReachMs)],
         ['largest round trip', roundTripInWords(rttMaxMs)],
       ],
@@ -186,25 +227,15 @@ const toldOfNew = (
   ['binary', `${binarySha256.slice(0, 12)}…`],
 ]
 
-/** Logs in to every host. A failed login is a finding, so that the operator sees all of them at once. */
-async function whoIsReached(hosts: readonly Host[]): Promise<{ reached: Host[]; findings: Finding[] }> {
-  const tried = await Promise.all(
-    hosts.map(async (host) => {
-      const { spec, remote } = host
-      try {
-        await remote.run({ argv: ['true'], says: 'log in', timeoutMs: 10_000, mutates: false })
-        return { host, finding: null }
-      } catch (thrown) {
-        if (!(thrown instanceof EvhaError)) throw thrown
-        const { host: to, port, user } = spec.ssh
-        const login = `a login as ${user ?? 'the user of your ssh configuration'} to ${to}${port === undefined ? '' : `, port ${port}`}`
-        const why = 'evha must log in to every host'
-        return { host, finding: blocks(spec.name, thrown.message, why, thrown.hint, login) }
-      }
-    }),
-  )
-  return {
-    reached: tried.flatMap(({ host, finding }) => (finding === null ? [host] : [])),
-    findings: tried.flatMap(({ finding }) => (finding === null ? [] : [finding])),
+/** A failed login is a finding, so that the operator sees all of them at once. */
+async function whyNoLogin({ spec, remote }: Host): Promise<Finding | null> {
+  try {
+    await remote.run({ argv: ['true'], says: 'log in', timeoutMs: 10_000, mutates: false })
+    return null
+  } catch (thrown) {
+    if (!(thrown instanceof EvhaError)) throw thrown
+    const { host: to, port, user } = spec.ssh
+    const login = `a login as ${user ?? 'the user of your ssh configuration'} to ${to}${port === undefined ? '' : `, port ${port}`}`
+    return blocks(spec.name, thrown.message, 'evha must log in to every host', thrown.hint, login)
   }
 }

@@ -1,5 +1,5 @@
+import { quote } from '../../base/quote.ts'
 import { stateDirectory } from '../../journal/runs.ts'
-import { quote } from '../../remote/render.ts'
 
 /** Commands that name a run. */
 export const verbs = [

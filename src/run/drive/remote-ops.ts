@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises'
 import { EvhaError } from '../../base/errors.ts'
+import { quoteAll } from '../../base/quote.ts'
 import { killCommand, killDetached, startDetached, statusOfDetached } from '../../remote/detached.ts'
 import { hostToHost } from '../../remote/host-to-host.ts'
 import { relay } from '../../remote/relay.ts'
 import type { Outcome, Remote, Unknown } from '../../remote/remote.ts'
-import { quoteAll } from '../../remote/render.ts'
 import type { RemoteOps } from '../../steps/shared/remote-ops.ts'
 
 /** The steps' `hands`, with real commands. */

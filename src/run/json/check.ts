@@ -20,17 +20,22 @@ const finding = object({
 
 export const checkSchema = object({
   chain,
-  ok: truth('false: something blocks (exit 3)'),
+  ok: truth('false: something blocks (exit 3; exit 6 when a cluster makes no block)'),
   findings: list(finding).describe('in the order they were looked for; the text has the worst first'),
   isCluster: truth('the chain runs as a cluster already; the findings are about it'),
   isNew: z
     .literal(true)
     .exactOptional()
     .describe('the chain does not exist yet; the findings are about the hosts it is to begin on'),
+  state: z
+    .enum(['healthy', 'degraded', 'down'])
+    .exactOptional()
+    .describe('of a cluster. `degraded`: blocks come, and a member does not vote. `down`: no block comes'),
+  spare: z.number().exactOptional().describe('how many more members of a cluster may fail before it stops'),
   nodes: list(
     object({
       node: text('its name'),
-      isIn: truth('its unit runs, and it answers as a member'),
+      isIn: truth("it answers as a member, and the leader's Raft reaches it"),
       leads: truth('it makes the blocks'),
       height: orNull(z.number(), 'its head'),
     }),

@@ -15,7 +15,7 @@ export function figuresOf(facts: Partial<Facts>, records: readonly JournalRecord
     ownOverheadMs: gapMs === null ? null : ownOverhead(records, facts, operatorWaitMs),
     operatorWaitMs,
     predictedGapMs: facts.weighCutover?.predictedMs ?? null,
-    nodesVoting: seen?.voting.length ?? null,
+    nodesVoting: (facts.weighFinish?.voting ?? seen?.voting)?.length ?? null,
     hashContinuity: seen?.hashContinuity ?? null,
     ...clientsIn(facts),
     bytesSeeded: sumOf(records, 'seedData'),

@@ -1,4 +1,5 @@
 import { claimPath } from '../shared/host/fence/claim.ts'
+import { installMemberFence } from '../shared/host/fence/member-fence.ts'
 import { mergeDropIn } from '../shared/host/fence/permits.ts'
 import { beforeDir } from '../shared/host/files/before.ts'
 import { remove } from '../shared/host/files/files.ts'
@@ -20,6 +21,7 @@ export const tidy: Step<'tidy', BootstrapFacts> = {
   ],
   apply: async (context) => {
     await onEach(context.nodes, async (host) => {
+      await runOk(context, host, installMemberFence(host.spec))
       await runOk(context, host, mergeDropIn(host))
       await runOk(context, host, reloadUnits())
       await runOk(

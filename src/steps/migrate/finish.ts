@@ -1,4 +1,5 @@
 import { reads, script } from '../../base/command.ts'
+import { quoteAll } from '../../base/quote.ts'
 import { onlyEmptyNotes } from '../shared/chain/only-empty.ts'
 import { onReachable } from '../shared/cluster/reach.ts'
 import { containerDir } from '../shared/container/compose-file.ts'
@@ -8,11 +9,12 @@ import { removeFullNode } from '../shared/evm/warm-up/end.ts'
 import { hasClients } from '../shared/evm/warm-up/warm-up.ts'
 import { claimPath } from '../shared/host/fence/claim.ts'
 import { readyPath } from '../shared/host/fence/decision.ts'
+import { installMemberFence } from '../shared/host/fence/member-fence.ts'
 import { mergeDropIn } from '../shared/host/fence/permits.ts'
 import { remove } from '../shared/host/files/files.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
-import { isUp, readUnit, reloadUnits, showUnit } from '../shared/host/systemd/systemd.ts'
-import { kept, permitDropInPath, unitPath } from '../shared/host/systemd/unit-files.ts'
+import { readUnit, reloadUnits, showUnit } from '../shared/host/systemd/systemd.ts'
+import { configPath, kept, permitDropInPath, unitPath } from '../shared/host/systemd/unit-files.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
 import { done, type Host, notYet, type Step, type StepContext } from '../shared/step.ts'
 import { membersOf } from './members.ts'
@@ -21,11 +23,12 @@ import { membersOf } from './members.ts'
 export const finish: Step<'finish'> = {
   name: 'finish',
   plan: ({ nodes, source }) => [
-    `on ${nodes.length} nodes: move the permit's assertion into the unit itself and remove the drop-in`,
+    `on ${nodes.length} nodes: move the permit's assertion into the unit itself and remove the drop-in; let the unit start only with a member's configuration`,
     `remove the staged files on ${source.spec.name}; its old unit and config stay in ${kept(source.spec).unit.replace(/\/[^/]*$/, '')}`,
   ],
   apply: async (context) => {
     await onEach(membersOf(context), async (host) => {
+      await runOk(context, host, installMemberFence(host.spec))
       await runOk(context, host, mergeDropIn(host))
       await runOk(context, host, removeDeadMan(host.spec))
       await runOk(context, host, reloadUnits())
@@ -48,6 +51,7 @@ export const finish: Step<'finish'> = {
     )
     for (const left of await oldService(context)) context.tell(left)
     for (const note of onlyEmptyNotes(context.facts.soak)) context.tell(note)
+    for (const line of finalFiles(context)) context.tell(line)
     return undefined
   },
   verify: async (context) => {
@@ -56,8 +60,6 @@ export const finish: Step<'finish'> = {
         return notYet(`${host.spec.name}: the drop-in is still there`)
       const unit = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
       if (unit.needsReload) return notYet(`${host.spec.name}: systemd has not read the final unit`)
-      // A leader that loses its lease ends by design, and systemd restarts it a second later.
-      if (!isUp(unit)) return notYet(`${host.spec.name}: ${host.spec.unit} is ${unit.active}`)
     }
     const left = membersOf(context).map((host) => leftOn(host, context))
     return done({ leftBehind: [...left, ...(await oldService(context))] })
@@ -65,6 +67,29 @@ export const finish: Step<'finish'> = {
   irreversible: 'the old unit is put away; after that you can only go back by hand',
   keepsJournal: 'first',
 }
+
+/** The operator's playbooks still hold the files of the single sequencer. */
+const finalFiles = (context: StepContext): string[] => [
+  'put the final unit and evnode.yaml into your configuration management; evnode.yaml may hold a token. To copy them here:',
+  ...membersOf(context).map(({ spec }) => {
+    const { host, port, user, identityFile, knownHostsFile } = spec.ssh
+    const login = [
+      ...(port === undefined ? [] : ['-p', String(port)]),
+      ...(identityFile === undefined ? [] : ['-i', identityFile]),
+      ...(knownHostsFile === undefined ? [] : ['-o', `UserKnownHostsFile=${knownHostsFile}`]),
+      user === undefined ? host : `${user}@${host}`,
+    ]
+    const pack = quoteAll([
+      ...(user === 'root' ? [] : ['sudo']),
+      'tar',
+      '-cf',
+      '-',
+      unitPath(spec),
+      configPath(spec),
+    ])
+    return `  ${quoteAll(['ssh', ...login, pack])} > ${quoteAll([`${spec.name}.tar`])}`
+  }),
+]
 
 /**
  * The sequencer's old service in the operator's compose file. Docker cannot start it, because the data is gone from
@@ -84,5 +109,5 @@ async function oldService(context: StepContext): Promise<string[]> {
 function leftOn({ spec }: Host, context: StepContext): string {
   const extra =
     spec.name === context.source.spec.name ? `, the old unit and config in ${spec.paths.evha}/old` : ''
-  return `${spec.name}: the unit ${unitPath(spec)} (enabled), the Raft permit and the decision in ${spec.paths.evha}${extra}`
+  return `${spec.name}: the unit ${unitPath(spec)} (enabled) with its fence, the Raft permit and the decision in ${spec.paths.evha}${extra}`
 }

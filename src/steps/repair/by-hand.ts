@@ -1,7 +1,15 @@
 import { blocked } from '../../base/errors.ts'
+import { probeMembers } from '../shared/cluster/members.ts'
+import { markCutOff } from '../shared/cluster/raft-state.ts'
+import { refuseBlocked } from '../shared/finding.ts'
+import { inspectResources } from '../shared/host/inspect.ts'
+import { raftLinkFindings } from '../shared/preflight/links.ts'
+import { mountFindings } from '../shared/preflight/mounts.ts'
+import { roomFindings } from '../shared/preflight/resource-findings.ts'
 import type { Host } from '../shared/step.ts'
 import { clientPlace } from './client-aside.ts'
 import type { Diagnosis } from './facts.ts'
+import { memberOf, othersOf, type RepairContext } from './sides.ts'
 
 /**
  * Throws with the commands to type when the runbook lacks the client's unit or directory, because evha can then neither
@@ -21,4 +29,17 @@ export function refuseUnhealable({ spec }: Host, { says, client }: Diagnosis): v
       `${name}: ${says}; the runbook does not say how to stop it and where its data is`,
       `on ${name}: systemctl stop ${unit} ${own}; mv ${dir} ${dir}.old; initialize it as at first, with the chain's genesis file; systemctl start ${own}; then type the command again. With execution.unit and execution.dataDir in the runbook evha does this`,
     )
+}
+
+/** Throws for what no new store or Raft directory cures: a missing mount, a full disk, a firewall. */
+export async function refuseBadHost(context: RepairContext): Promise<void> {
+  const member = memberOf(context)
+  const others = othersOf(context)
+  const [mounts, { resources }, seen] = await Promise.all([
+    mountFindings(context, member),
+    inspectResources(context, member),
+    probeMembers(context, [member, ...others]).then((all) => markCutOff(context, all)),
+  ])
+  const barred = seen[0]?.reason === 'cutOff' ? await raftLinkFindings(context, others, member) : []
+  refuseBlocked([...mounts, ...roomFindings(member.spec, resources), ...barred], true)
 }

@@ -7,7 +7,7 @@ import { done, notYet, type Step } from '../shared/step.ts'
 import type { RepairFacts } from './facts.ts'
 import { mustHold } from './hold.ts'
 import { markIn, readMark, setAside, unmark } from './own-store.ts'
-import { memberOf, othersOf, type RepairContext } from './sides.ts'
+import { memberOf, othersOf, type RepairContext, withoutMember } from './sides.ts'
 
 export const copyStore: Step<'copyStore', RepairFacts> = {
   name: 'copyStore',
@@ -25,7 +25,8 @@ export const copyStore: Step<'copyStore', RepairFacts> = {
     await runOk(context, member, moveRaftDirAside(member.spec, `${member.spec.paths.evha}/old/raft`))
     await runOk(context, member, setAside(member.spec, context.run, serviceUser(context, member.spec)))
     const good = await goodFollower(context, othersOf(context))
-    await installFiles(context, good, member)
+    // The first node has the sequencer's listeners; the runbook may give any other node its own.
+    await installFiles(context, withoutMember(context).source, member)
     const bytes = await copyRunning(context, good, [member])
     await runOk(context, member, unmark(member.spec, 'store', context.run))
     return { from: good.spec.name, bytes }

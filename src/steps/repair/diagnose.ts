@@ -1,6 +1,7 @@
 import { duration } from '../../base/time-words.ts'
 import { memberNeverIn, storeIsBroken, storeIsOther, tooFarBack } from '../../evnode/log/errors.ts'
 import type { UnitState } from '../shared/host/systemd/systemd.ts'
+import { type ConfigDamage, damageInWords } from '../shared/member/own-config.ts'
 import { type ClientDiagnosis, type ClientInspection, ofClient } from './client-diagnosis.ts'
 import type { Diagnosis } from './facts.ts'
 
@@ -9,6 +10,10 @@ export interface RepairInspection {
   readonly unit: UnitState
   /** Missing files of its configuration, by name. */
   readonly lacks: readonly string[]
+  /** null also when its files cannot be read. */
+  readonly damage: ConfigDamage | null
+  /** It runs as a single sequencer, or may have done so. */
+  readonly ranAlone: boolean
   readonly hasStore: boolean
   /** An earlier repair did not finish its copy. */
   readonly isHalf: boolean
@@ -41,7 +46,7 @@ export interface Reach {
 
 /** The worst problem of a member; null when it has none. */
 export function diagnose(look: RepairInspection, others: Reach): Diagnosis | null {
-  const node = ofStore(look, others) ?? ofRaft(look) ?? ofUnit(look)
+  const node = withConfig(look, ofStore(look, others) ?? ofRaft(look) ?? ofUnit(look))
   if (look.client === null) return node
   const to = node?.cure === 'store' ? others.head : (look.height ?? others.head)
   const client = ofClient(look.client, to, others.replayMsPerBlock) ?? (look.isHalfLed ? brokenOff : null)
@@ -51,6 +56,7 @@ export function diagnose(look: RepairInspection, others: Reach): Diagnosis | nul
   // A client whose data was being moved away cannot start.
   const need = look.isHalfLed && client.need === 'start' ? 'fromStart' : client.need
   return {
+    ...node,
     says: node === null ? says : `${says}; ${node.says}`,
     // A store that is older than its client does not open beside it, so a led client also needs a new copy of the
     // store.
@@ -58,6 +64,15 @@ export function diagnose(look: RepairInspection, others: Reach): Diagnosis | nul
     client: need,
     replays: need === 'fromStart' ? to : replays,
   }
+}
+
+/** Every cure restores the configuration first. */
+function withConfig({ damage }: RepairInspection, other: Diagnosis | null): Diagnosis | null {
+  if (damage === null) return other
+  const says = damageInWords[damage]
+  return other === null
+    ? { says, cure: 'start', restores: true }
+    : { ...other, says: `${says}; ${other.says}`, restores: true }
 }
 
 const brokenOff: ClientDiagnosis = {
@@ -78,6 +93,7 @@ function ofStore(look: RepairInspection, { head, blocks, blockTimeMs }: Reach): 
       `its store is gone${lacks.length === 0 ? '' : `, and so ${areIn(lacks)} ${lacks.join(', ')}`}`,
     )
   if (lacks.length > 0) return store(`${lacks.join(', ')} ${areIn(lacks)} gone`)
+  if (look.ranAlone) return store('its store may hold blocks that it has signed alone')
   if (differsAt !== null) return store(`its block ${differsAt} is another one than that of the other nodes`)
   if (storeIsOther(words))
     return store(`its store holds other blocks than the other nodes; it said: ${words}`)

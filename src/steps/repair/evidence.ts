@@ -48,7 +48,7 @@ export const collectRepairEvidence: Step<'weighRepair', RepairFacts> = {
       found,
       notTried(context, diagnosis ?? { says: 'it votes now', cure: 'start' }),
     )
-    const { says, cure, client, copyOn } = next
+    const { says, cure, client, copyOn, restores } = next
     const room = cure === 'store' || cure === 'client' ? await roomFor(context, cure) : []
     const others = othersOf(context).map((host) => host.spec.name)
     return done({
@@ -60,14 +60,15 @@ export const collectRepairEvidence: Step<'weighRepair', RepairFacts> = {
         cure,
         client: client ?? '',
         copyOn: copyOn ?? '',
+        ...(restores ? { restores } : {}),
       }),
       evidence: [
         [spec.name, says],
-        ['what is done', does[cure]],
+        ['what is done', `${restores ? "give it a member's unit and evnode.yaml; " : ''}${does[cure]}`],
         ...clientRows(next, replayMsIn(context)),
         ...room,
         ['the others', `${others.join(', ')} run on; ${leadsInWords(leader)}, block ${head}`],
-        ...(cure === 'start' ? [] : [['set aside', setAsideIn(context, next)] as const]),
+        ...(cure === 'start' && !restores ? [] : [['set aside', setAsideIn(context, next)] as const]),
       ],
     })
   },

@@ -1,7 +1,7 @@
 import { blocksInLog } from '../shared/checkup/cluster-findings.ts'
 import { replayPace } from '../shared/evm/client-behind.ts'
 import { configOn } from '../shared/host/systemd/started-node.ts'
-import { refuseUnhealable } from './by-hand.ts'
+import { refuseBadHost, refuseUnhealable } from './by-hand.ts'
 import { diagnose } from './diagnose.ts'
 import type { Diagnosis, RepairFacts } from './facts.ts'
 import { inspectDamage } from './inspect.ts'
@@ -18,6 +18,7 @@ export async function examine(
 ): Promise<Diagnosis | null> {
   const [good] = othersOf(context)
   if (good === undefined) throw new Error('a cluster has other members')
+  await refuseBadHost(context)
   const [config, look] = await Promise.all([
     configOn(context, good),
     inspectDamage(context, memberOf(context), found),

@@ -20,6 +20,8 @@ export interface Diagnosis {
   /** A clause: `its Raft directory is gone`. */
   readonly says: string
   readonly cure: Cure
+  /** Its unit and evnode.yaml are made a member's again, before the cure. */
+  readonly restores?: true
   /** What its execution client needs; absent when it needs nothing. */
   readonly client?: ClientNeed
   /** How many blocks its execution client lacks; absent on a chain without clients. */

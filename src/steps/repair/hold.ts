@@ -7,10 +7,11 @@ import { stampFile } from '../shared/host/files/stamp.ts'
 import { isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
 import { permitDropInPath } from '../shared/host/systemd/unit-files.ts'
 import { installMember } from '../shared/member/install-member.ts'
+import { restoreConfig } from '../shared/member/own-config.ts'
 import { runOk } from '../shared/run-command.ts'
 import { type CommonContext, done, fact, type Host, notYet, type Step } from '../shared/step.ts'
 import type { RepairFacts } from './facts.ts'
-import { findFiles, lacksIn } from './inspect.ts'
+import { damagedConfig, findFiles, lacksIn } from './inspect.ts'
 import { endFullNodeOf } from './led-client.ts'
 import { memberOf, type RepairContext, withoutMember } from './sides.ts'
 
@@ -33,12 +34,15 @@ export const holdMember: Step<'holdMember', RepairFacts> = {
       // The hold blocks the member's unit, but the trial start runs under another name and needs the permit.
       await runOk(context, member, givePermit(member.spec, 'raft', 'durable'))
     }
+    await restoreWhereDamaged(context)
     return undefined
   },
   verify: async (context) => {
     const member = memberOf(context)
     const { name, unit } = member.spec
     const lacks = lacksIn(await runOk(context, member, findFiles(member.spec)))
+    if (!context.dryRun && (await toRestore(context)) !== null)
+      return notYet(`${name}: its configuration is not a member's yet`)
     if (!(await isHeldOrHasTo(context))) return done({ isHeld: false, lacks })
     await mustHold(context)
     const state = readUnit(await runOk(context, member, showUnit(unit)))
@@ -57,6 +61,19 @@ async function installWhereBare(context: RepairContext): Promise<void> {
   await installMember(context, withoutMember(context).source, member)
   await runOk(context, member, mergeDropIn(member))
 }
+
+const toRestore = (context: RepairContext) =>
+  fact(context, 'weighRepair').restores === true ? damagedConfig(context, memberOf(context)) : null
+
+async function restoreWhereDamaged(context: RepairContext): Promise<void> {
+  const damaged = await toRestore(context)
+  if (damaged === null) return
+  const member = memberOf(context)
+  const good = withoutMember(context).source
+  await restoreConfig(context, { good, member }, damaged.files, configKeptAt(member.spec, context.run))
+}
+
+export const configKeptAt = ({ paths }: NodeSpec, run: string) => `${paths.evha}/old/config-${run}`
 
 /** A member that only needs a start needs no hold, unless an earlier repair left one. */
 const isHeldOrHasTo = async (context: RepairContext): Promise<boolean> =>

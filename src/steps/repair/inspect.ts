@@ -8,12 +8,17 @@ import { firstOther } from '../shared/chain/first-other.ts'
 import { hashAt, heightOf } from '../shared/chain/head.ts'
 import { clusterOf } from '../shared/cluster/found.ts'
 import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
+import { probeMember } from '../shared/cluster/members.ts'
+import { membersInRaftState } from '../shared/cluster/raft-state.ts'
+import { memberFenceFiles } from '../shared/host/fence/member-fence.ts'
 import { lockDir } from '../shared/host/files/tree.ts'
 import { raftMembers } from '../shared/host/members.ts'
 import { highestInRaftLogOf } from '../shared/host/raft-heights.ts'
 import { eventsOfUnit } from '../shared/host/systemd/log.ts'
+import { type NodeFiles, readNodeFiles } from '../shared/host/systemd/started-node.ts'
 import { readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
 import { configPath, genesisPath, nodeKeyPath, signerPath } from '../shared/host/systemd/unit-files.ts'
+import { type ConfigDamage, configDamageOf } from '../shared/member/own-config.ts'
 import { runOk } from '../shared/run-command.ts'
 import type { Host } from '../shared/step.ts'
 import type { RepairInspection } from './diagnose.ts'
@@ -60,16 +65,21 @@ export async function inspectDamage(
   const absent = (await runOk(context, host, findFiles(host.spec))).split('\n').filter(Boolean)
   const events = sinceWorking(await eventsOfUnit(context, host))
   const words = lastFatalError(events)
-  const isIn = unit.active === 'active' && words === '' && (await comesIn(context, host, found))
+  const damage = (await damagedConfig(context, host))?.damage ?? null
+  const ranAlone = await hasRunAlone(context, host, damage)
+  const named = await membersInRaftState(context, host, events)
+  const isIn = unit.active === 'active' && words === '' && !ranAlone && (await comesIn(context, host, found))
   const running = unit.active === 'active' ? await heightOf(context, host) : null
   return {
     unit,
     lacks: absent.filter((one) => one.startsWith('file ')).map((one) => one.slice(5)),
+    damage,
+    ranAlone,
     hasStore: !absent.includes('store'),
     isHalf: absent.includes('half'),
     isHalfLed: absent.includes('client'),
     hasRaft: !absent.includes('raft'),
-    foreign: foreignIn(events, raftMembers(context.runbook)),
+    foreign: named.join() === raftMembers(context.runbook).sort().join() ? [] : named,
     words,
     height: running ?? (await lastHeight(context, host, events)),
     differsAt: running === null ? null : await differsAt(context, host, Math.min(running, found.head)),
@@ -84,12 +94,30 @@ function sinceWorking(events: readonly LogEvent[]): readonly LogEvent[] {
   return events.slice(Math.max(0, at))
 }
 
-/** The members in its Raft directory at its last start, if they differ from the runbook's. */
-function foreignIn(events: readonly LogEvent[], members: readonly string[]): readonly string[] {
-  const last = events.findLast(({ kind }) => kind === 'configuration')
-  if (last?.kind !== 'configuration' || last.index === 0) return []
-  const named = last.voters.map(({ nodeId, address }) => `${nodeId}@${address}`).sort()
-  return named.length === 0 || named.join() === [...members].sort().join() ? [] : named
+/** The member's files if they are not a member's. null also when they cannot be read: missing files have another cure. */
+export async function damagedConfig(
+  context: RepairContext,
+  host: Host,
+): Promise<{ readonly files: NodeFiles; readonly damage: ConfigDamage } | null> {
+  try {
+    const files = await readNodeFiles(context, host)
+    const damage = files.configText.trim() === '' ? null : await configDamageOf(context, host, files)
+    return damage === null ? null : { files, damage }
+  } catch (thrown) {
+    if (!(thrown instanceof EvhaError) || !['failed', 'blocked', 'usage'].includes(thrown.kind)) throw thrown
+    return null
+  }
+}
+
+/** Without the fence, a stopped node with Raft off may have been started with these files. */
+async function hasRunAlone(
+  context: RepairContext,
+  host: Host,
+  damage: ConfigDamage | null,
+): Promise<boolean> {
+  const { unit, reason } = await probeMember(context, host)
+  if (reason !== 'unitNotRunning' || unit === null) return reason === 'noRaft'
+  return damage === 'raft' && !unit.dropIns.includes(memberFenceFiles(host.spec).dropIn)
 }
 
 async function lastHeight(

@@ -8,7 +8,7 @@ import { routeAtEnd } from '../shared/traffic/keep-route.ts'
 import { clientHoldPath, clientPlace } from './client-aside.ts'
 import { endCopy } from './copy-store.ts'
 import type { RepairFacts } from './facts.ts'
-import { holderOf } from './hold.ts'
+import { configKeptAt, holderOf } from './hold.ts'
 import { endLeading } from './led-client.ts'
 import { forgetThrough, markIn, readMark } from './own-store.ts'
 import { memberOf, othersOf, type RepairContext } from './sides.ts'
@@ -49,6 +49,9 @@ async function leftOn(context: RepairContext): Promise<string[]> {
     ...(keptAt === ''
       ? []
       : [`${spec.name}: the store that it had, in ${keptAt}; delete it when nobody needs it`]),
+    ...((await fileExists(context, member, configKeptAt(spec, context.run)))
+      ? [`${spec.name}: the unit and evnode.yaml that it had, in ${configKeptAt(spec, context.run)}`]
+      : []),
     ...(clientAt === ''
       ? []
       : [

@@ -1,4 +1,5 @@
 import { heightOf } from '../shared/chain/head.ts'
+import { installMemberFence } from '../shared/host/fence/member-fence.ts'
 import { allowRaft } from '../shared/host/fence/permits.ts'
 import { killForGood, readUnit, showUnit, startAgain } from '../shared/host/systemd/systemd.ts'
 import { runOk } from '../shared/run-command.ts'
@@ -20,6 +21,7 @@ export const startMember: Step<'startMember', RepairFacts> = {
     const { unit } = member.spec
     if (fact(context, 'weighRepair').client === 'start') await startClient(context, fact(context, 'check'))
     await endFullNodeOf(context)
+    await runOk(context, member, installMemberFence(member.spec))
     await runOk(context, member, release(member.spec))
     await runOk(context, member, allowRaft(member.spec))
     const { active } = readUnit(await runOk(context, member, showUnit(unit)))

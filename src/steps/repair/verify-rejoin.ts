@@ -16,16 +16,32 @@ export const seeBack: Step<'seeBack', RepairFacts> = {
   verify: async (context) => {
     const member = memberOf(context)
     const tried = [...(context.facts.seeBack?.tried ?? []), fact(context, 'weighRepair').cure]
-    const why = await whyNotUp(context)
-    if (why !== '') {
+    const notBack = (why: string) => {
       context.tell(`${member.spec.name} does not come in: ${why}`)
       return done({ isBack: false, why, tried, voting: [], head: 0 })
     }
+    const why = await whyNotUp(context)
+    if (why !== '') return notBack(why)
     const nodes = [...othersOf(context), member]
     const cluster = clusterOf({ nodes, quorum: context.quorum }, fact(context, 'check'))
     const { voting, head } = await waitUntilHealthy(context, cluster, { timeoutMs: backTimeoutMs })
+    const left = await whyNotStaying(context)
+    if (left !== '') return notBack(left)
     return done({ isBack: true, why: '', tried, voting, head })
   },
+}
+
+/** A node on a nearly full disk comes in, and ends at one of its next writes. */
+const stayMs = 4_000
+
+async function whyNotStaying(context: RepairContext): Promise<string> {
+  const member = memberOf(context)
+  const { unit } = await probeMember(context, member)
+  if (context.dryRun || unit === null) return ''
+  await context.sleep(stayMs)
+  const after = await probeMember(context, member)
+  if (after.unit?.active === 'active' && after.unit.invocation === unit.invocation) return ''
+  return (await readLastFatalError(context, member, unit)) || 'it came in, and ended again'
 }
 
 /** Waits until the member serves the chain of the others; returns '' or the reason why it does not. */

@@ -1,5 +1,6 @@
 import { removeDeadMan } from '../shared/dead-man/commands.ts'
 import { claimPath } from '../shared/host/fence/claim.ts'
+import { installMemberFence } from '../shared/host/fence/member-fence.ts'
 import { mergeDropIn } from '../shared/host/fence/permits.ts'
 import { beforeDir } from '../shared/host/files/before.ts'
 import { remove } from '../shared/host/files/files.ts'
@@ -30,6 +31,7 @@ export const tidy: Step<'tidy', ReplaceFacts> = {
     })
     await onEach(hostsThat(context, 'comes'), async (host) => {
       const { spec } = host
+      await runOk(context, host, installMemberFence(spec))
       await runOk(context, host, mergeDropIn(host))
       await runOk(
         context,

@@ -220,7 +220,8 @@ export interface Facts {
     /** Absent when the blocks showed nothing amiss, and in older journals. */
     readonly onlyEmpty?: OnlyEmpty
   }
-  weighFinish: GateEvidence & Notes
+  /** `voting` is absent in journals of earlier releases. */
+  weighFinish: GateEvidence & Notes & { readonly voting?: readonly string[] }
   finish: { readonly leftBehind: readonly string[] }
   stopWriters: { readonly unreached: readonly string[] }
   killCopies: Record<string, never>

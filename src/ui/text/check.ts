@@ -52,9 +52,13 @@ function worstFirst(left: Finding, right: Finding): number {
   return levels.indexOf(left.level) - levels.indexOf(right.level)
 }
 
-function verdict({ chain, findings, ok, isCluster, isNew }: CheckReport, palette: Palette): string {
+function verdict({ chain, findings, ok, isCluster, isNew, state }: CheckReport, palette: Palette): string {
   const count = (level: Finding['level']) => findings.filter((finding) => finding.level === level).length
   const warnings = count('warns') === 0 ? '' : `; ${counted(count('warns'), 'warning')}`
+  if (state === 'down')
+    return palette.bad(
+      `${chain} is down: its cluster makes no block; ${counted(count('blocks'), 'problem')} to fix now`,
+    )
   if (isCluster)
     return ok
       ? palette.good(`${chain} runs as a cluster, and every node is in${warnings}`)

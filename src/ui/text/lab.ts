@@ -1,5 +1,5 @@
+import { quote } from '../../base/quote.ts'
 import type { LabHost } from '../../lab/layout.ts'
-import { quote } from '../../remote/render.ts'
 import { type Row, twoColumns } from '../columns.ts'
 import { printable } from '../printable.ts'
 

@@ -37,13 +37,9 @@ function members(states: readonly string[]): StepContext {
   } as unknown as StepContext
 }
 
-test('a member whose unit is just restarting it does not prevent finish: a leader that lost its lease exits by design', async () => {
-  expect(await finish.verify(members(['active', 'activating', 'active']))).toMatchObject({ done: true })
-})
-
-test('a member that is down for good prevents it', async () => {
-  expect(await finish.verify(members(['active', 'active', 'failed']))).toMatchObject({
-    done: false,
-    why: 'node-3: n.service is failed',
-  })
-})
+test.each(['activating', 'failed'])(
+  'a member whose unit is %s does not prevent finish: only afterwards can `evha repair` bring it back',
+  async (active) => {
+    expect(await finish.verify(members(['active', active, 'active']))).toMatchObject({ done: true })
+  },
+)

@@ -10,6 +10,8 @@ const unit = (active: string, file = 'enabled') => readUnit(`ActiveState=${activ
 const healthy: RepairInspection = {
   unit: unit('active'),
   lacks: [],
+  damage: null,
+  ranAlone: false,
   hasStore: true,
   isHalf: false,
   isHalfLed: false,
@@ -33,6 +35,9 @@ const ills: readonly (readonly [Partial<RepairInspection>, 'start' | 'raft' | 's
   [{ ...out, words: 'leader lock lost' }, 'start', /has failed; it said: leader lock lost/],
   [{ unit: unit('active', 'disabled') }, 'start', /a reboot would not start it/],
   [{ isIn: false }, 'start', /does not come in/],
+  [{ damage: 'raft' }, 'start', /^its configuration is not a member's: Raft is off$/],
+  [{ damage: 'permit' }, 'start', /no longer asks for the permit/],
+  [{ ...out, damage: 'raft', ranAlone: true }, 'store', /Raft is off; .*signed alone/],
   [{ ...out, hasRaft: false }, 'raft', /Raft directory is gone/],
   [{ ...out, foreign: ['node-1@10.9.9.1:5001'] }, 'raft', /other members: node-1@10.9.9.1:5001/],
   [

@@ -1,7 +1,7 @@
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { EvhaError, failureOf } from '../../../base/errors.ts'
-import { quoteAll } from '../../../remote/render.ts'
+import { quoteAll } from '../../../base/quote.ts'
 import type { InitResult } from '../../../run/init/init.ts'
 import type { InitOptions } from '../../../run/init/init-draft.ts'
 import { InContainer } from '../../../run/init/init-source.ts'

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { quote } from '../../../remote/render.ts'
+import { quote } from '../../../base/quote.ts'
 import { installedIn } from '../../../run/installed.ts'
 import { runbookFromText } from '../../../runbook/load.ts'
 import { jsonOf } from '../../json/schema.ts'

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { quote, quoteAll } from '../../../remote/render.ts'
+import { quote, quoteAll } from '../../../base/quote.ts'
 import { type NewChainRequest, newChainRunbook } from '../../../run/init/init-new.ts'
 import { jsonOf } from '../../json/schema.ts'
 import type { Result } from '../../result.ts'

@@ -3,13 +3,11 @@ import { boundDigest, planFields } from '../../shared/approval-digest.ts'
 import { daHead } from '../../shared/chain/da.ts'
 import { headOf } from '../../shared/chain/head.ts'
 import { lazyMs, lazyWords } from '../../shared/chain/lazy.ts'
-import { onlyEmptyNotes } from '../../shared/chain/only-empty.ts'
-import { leadsInWords } from '../../shared/cluster/who-leads.ts'
-import { standsInWords, wrongIn } from '../../shared/evm/client-state.ts'
+import { standsInWords } from '../../shared/evm/client-state.ts'
 import { meshIn, meshPlan } from '../../shared/evm/mesh/mesh.ts'
 import { distances, distancesInWords, replayLeft } from '../../shared/evm/warm-up/distances.ts'
 import { hasClients, keepWarm } from '../../shared/evm/warm-up/warm-up.ts'
-import type { ClientStands, GateEvidence } from '../../shared/facts.ts'
+import type { GateEvidence } from '../../shared/facts.ts'
 import { inspectResources } from '../../shared/host/inspect.ts'
 import { keepTried } from '../../shared/member/trial/try-again.ts'
 import { onEach, stuck, until } from '../../shared/run-command.ts'
@@ -200,50 +198,6 @@ export const collectCommitEvidence: Step<'weighCommit'> = {
 function roundWhenWarm({ fresh, attempt, now }: StepContext): number | null {
   if (fresh.warm?.attempt !== attempt) return null
   return isRecent(fresh.warm.roundAtMs, now()) ? fresh.warm.roundAtMs : null
-}
-
-export const collectFinishEvidence: Step<'weighFinish'> = {
-  name: 'weighFinish',
-  plan: () => ['show what the soak saw'],
-  ...readsOnly,
-  verify: (context) => {
-    const soak = fact(context, 'soak')
-    return Promise.resolve(
-      done({
-        notes: onlyEmptyNotes(soak),
-        digest: boundDigest({
-          ...planFields(context),
-          run: context.run,
-          firstClusterHeight: soak.firstClusterHeight,
-        }),
-        evidence: [
-          ['voting', `${soak.voting.length} of ${context.nodes.length}, ${leadsInWords(soak.leader)}`],
-          ...Object.entries(soak.notVoting).map(([name, why]) => ['', `${name} does not: ${why}`] as const),
-          [
-            'hash link',
-            soak.hashContinuity
-              ? `unbroken from ${soak.firstClusterHeight - 1} to ${soak.firstClusterHeight}`
-              : 'broken',
-          ],
-          ...clientRows(soak.clients),
-          ...onlyEmptyNotes(soak).map((note) => ['empty blocks', note] as const),
-          ['signed twice', `none on the nodes${soak.daChecked ? ' and on DA' : '; DA did not answer'}`],
-          ['finish', 'makes the drop-ins part of the units, and removes the staged files'],
-        ],
-      }),
-    )
-  },
-}
-
-/** The state of the execution clients, and each one that does not follow the cluster. */
-function clientRows(clients: ClientStands | undefined): GateEvidence['evidence'] {
-  if (clients === undefined) return []
-  const wrong = wrongIn(clients)
-  const all = Object.keys(clients).length
-  return [
-    ['clients', `${all - wrong.length} of ${all} have the cluster's first block and advance`],
-    ...wrong.map(([name, why]) => ['', `${name}: ${why}`] as const),
-  ]
 }
 
 const shortHash = (base64: string) => {

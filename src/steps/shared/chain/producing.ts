@@ -32,9 +32,11 @@ interface ProducerInspection {
   readonly height: number | null
 }
 
-/** Asks every host and waits for a new block. Reads only. */
-export async function whoProduces(context: StepContext): Promise<Producing> {
-  const inspections = await Promise.all(context.nodes.map((host) => inspect(context, host)))
+/** Asks the hosts that may answer, and waits for a new block. Reads only. */
+export async function whoProduces(context: StepContext, reached = context.nodes): Promise<Producing> {
+  const inspections = await Promise.all(
+    context.nodes.map((host) => (reached.includes(host) ? inspect(context, host) : silent(host))),
+  )
   const members = inspections.filter(({ role }) => role === 'leads' || role === 'member')
   const single = inspections.find(({ host, role }) => host === context.source && role === 'alone')
   const makers = members.length > 0 ? members : single === undefined ? [] : [single]
@@ -62,12 +64,9 @@ export async function whoProduces(context: StepContext): Promise<Producing> {
 
 /** A silent host must not hold up the answer about the others. */
 const inspect = (context: StepContext, host: Host): Promise<ProducerInspection> =>
-  Promise.race([
-    asked(context, host),
-    context
-      .sleep(pollMs)
-      .then((): ProducerInspection => ({ host, unit: null, role: 'unreached', height: null })),
-  ])
+  Promise.race([asked(context, host), context.sleep(pollMs).then(() => silent(host))])
+
+const silent = (host: Host): ProducerInspection => ({ host, unit: null, role: 'unreached', height: null })
 
 async function asked(context: StepContext, host: Host): Promise<ProducerInspection> {
   try {
@@ -78,7 +77,7 @@ async function asked(context: StepContext, host: Host): Promise<ProducerInspecti
     return { host, unit, role: raft.kind === 'noRaft' && height !== null ? 'alone' : 'silent', height }
   } catch (thrown) {
     if (!(thrown instanceof EvhaError)) throw thrown
-    return { host, unit: null, role: 'unreached', height: null }
+    return silent(host)
   }
 }
 
@@ -134,8 +133,8 @@ function nobody(inspections: readonly ProducerInspection[]): Pick<Producing, 'by
       .filter((one) => one.role === role)
       .map(({ host }) => host.spec.name)
       .join(', ')
-  const [unreached, silent] = [named('unreached'), named('silent')]
-  const waits = silent === '' ? '' : `; ${silent}: the node runs and does not answer yet`
+  const [unreached, waiting] = [named('unreached'), named('silent')]
+  const waits = waiting === '' ? '' : `; ${waiting}: the node runs and does not answer yet`
   return unreached === ''
     ? { by: 'nobody', says: `nobody produces${waits}` }
     : { by: 'unknown', says: `who produces is not known: no answer from ${unreached}${waits}` }

@@ -1,22 +1,28 @@
 import { EvhaError } from '../../../base/errors.ts'
 import { quorumOf } from '../../../base/quorum.ts'
 import { type Producing, whoProduces } from '../chain/producing.ts'
-import { highestHead, isIn, probeMembers } from '../cluster/members.ts'
+import { highestHead, isIn } from '../cluster/members.ts'
+import { markCutOff } from '../cluster/raft-state.ts'
 import { type Finding, type RawFinding, toldOf, warns } from '../finding.ts'
 import { dialled, largestOf, roundTrips } from '../preflight/round-trips.ts'
-import type { StepContext } from '../step.ts'
+import type { Host, StepContext } from '../step.ts'
 import { routeFindings } from '../talkers/route.ts'
 import { clientFindings } from './clients.ts'
 import { clusterFindings, logReachMs } from './cluster-findings.ts'
 import { forkFindings } from './forks.ts'
-import { inspectOrWhy, type MemberInspection } from './inspect.ts'
+import { inspectOrWhy } from './inspect.ts'
 import { memberFindings } from './member-findings.ts'
+import { membershipFindings, readMembership } from './membership.ts'
 import { notListed } from './not-listed.ts'
-import { goesOn, memberStandings, standsStill } from './standing.ts'
+import { goesOn, memberStandings, probeTwice, standsStill } from './standing.ts'
 
 /** The state of a running cluster, and what may harm it later. */
 export interface Health {
   readonly producing: Producing
+  /** `degraded`: blocks come, and a member does not vote. `down`: no block comes. */
+  readonly state: 'healthy' | 'degraded' | 'down'
+  /** How many more members may fail before the chain stops. */
+  readonly spare: number
   readonly nodes: readonly MemberHealth[]
   readonly findings: readonly Finding[]
   readonly rttMaxMs: number | null
@@ -27,66 +33,87 @@ export interface Health {
 /** One member in a line. */
 export interface MemberHealth {
   readonly node: string
-  /** Its unit runs and it answers as a member of the cluster. */
+  /** It answers as a member, and the leader's Raft reaches it. */
   readonly isIn: boolean
   readonly leads: boolean
   readonly height: number | null
 }
 
-/** Inspects every member of a running cluster and between them. Reads only. */
-export async function healthOf(whole: StepContext): Promise<Health> {
+/** Inspects the members of a running cluster and the links between them. `reached`: the hosts that evha is logged in to. */
+export async function healthOf(whole: StepContext, reached: readonly Host[]): Promise<Health> {
   const startedMs = whole.now()
-  const [all, allInspections, links, producing] = await Promise.all([
-    probeMembers(whole, whole.nodes),
-    Promise.all(whole.nodes.map((host) => inspectOrWhy(whole, host))),
-    roundTrips(whole, whole.nodes.map(dialled)),
-    whoProduces(whole),
+  const [probed, inspected, links, producing] = await Promise.all([
+    Promise.all(whole.nodes.map((host) => probeTwice(whole, host, reached.includes(host)))),
+    Promise.all(reached.map(async (host) => ({ host, look: await inspectOrWhy(whole, host) }))),
+    roundTrips(whole, reached.map(dialled)).catch(unknownLinks),
+    whoProduces(whole, reached),
   ])
-  const others = notListed(all, (name) => {
-    const look = allInspections[whole.nodes.findIndex(({ spec }) => spec.name === name)]
-    return look instanceof EvhaError ? undefined : look?.config.raft
-  })
+  const tookMs = whole.now() - startedMs
+  const readable = inspected.flatMap(({ look }) => (look instanceof EvhaError ? [] : [look]))
+  const others = notListed(
+    probed,
+    (name) => readable.find(({ host }) => host.spec.name === name)?.config.raft,
+  )
   // Only members can be out, or fall behind.
-  const isMember = (_: unknown, i: number) => !others.names.has(whole.nodes[i]?.spec.name ?? '')
-  const nodes = whole.nodes.filter(isMember)
-  const [seen, inspections] = [all.filter(isMember), allInspections.filter(isMember)]
+  const isMember = ({ host }: { readonly host: Host }) => !others.names.has(host.spec.name)
+  const nodes = whole.nodes.filter((host) => isMember({ host }))
   const context = { ...whole, nodes, quorum: quorumOf(nodes.length) }
-  const members = inspections.filter((look): look is MemberInspection => !(look instanceof EvhaError))
+  const members = readable.filter(isMember)
+  const withRaft = members.filter(({ damage }) => damage !== 'raft')
   const blockTimeMs = members[0]?.config.blockTimeMs ?? 1_000
-  const head = highestHead(seen)
-  const pace = { head, blockTimeMs, nowMs: context.now() }
-  const findings: readonly RawFinding[] = [
-    ...((await goesOn(context, head, members[0])) ? [] : [standsStill(context, producing, seen)]),
-    ...memberStandings(context, seen, blockTimeMs),
-    ...others.findings,
-    ...(await forkFindings(context, seen)),
-    ...(await clientFindings(context, members, seen, producing.node)),
-    ...inspections.flatMap((look, i) =>
-      // A member that does not answer has a finding already.
-      look instanceof EvhaError && look.kind !== 'unreachable'
-        ? [unread(nodes[i]?.spec.name ?? '', look)]
-        : [],
-    ),
-    ...clusterFindings(members, links, context.now() - startedMs),
-    ...members.flatMap((member) => memberFindings(member, pace)),
-    ...(await routeFindings(
-      context,
+  const [produces, seen, named] = await Promise.all([
+    goesOn(context, probed.filter(isIn), members[0]),
+    markCutOff(context, probed.filter(isMember)),
+    readMembership(context, probed.filter(isMember)),
+  ])
+  const voting = seen.filter(isIn)
+  const pace = { head: highestHead(voting), blockTimeMs, nowMs: context.now() }
+  const here = { ...context, nodes: nodes.filter((host) => reached.includes(host)) }
+  const [standings, forks, clients, route] = await Promise.all([
+    memberStandings(context, seen, blockTimeMs),
+    forkFindings(context, seen),
+    clientFindings(here, members, seen, producing.node),
+    routeFindings(
+      here,
       members.map(({ host, config, execution }) => ({ host, config, hasClient: execution !== undefined })),
-    )),
+    ),
+  ])
+  const findings: readonly RawFinding[] = [
+    ...(produces ? [] : [standsStill(context, producing, seen)]),
+    ...standings,
+    ...others.findings,
+    ...membershipFindings(whole.runbook, named),
+    ...forks,
+    ...clients,
+    ...inspected.filter(isMember).flatMap(({ host, look }) =>
+      // A member that does not answer has a finding already.
+      look instanceof EvhaError && look.kind !== 'unreachable' ? [unread(host.spec.name, look)] : [],
+    ),
+    ...clusterFindings(withRaft, links, tookMs),
+    ...members.flatMap((member) => memberFindings(member, pace)),
+    ...route,
   ]
   return {
     producing,
-    nodes: all.map((one) => ({
-      node: one.host.spec.name,
-      isIn: isIn(one),
-      leads: one.host.spec.name === producing.node,
-      height: one.height,
+    state: produces ? (voting.length === nodes.length ? 'healthy' : 'degraded') : 'down',
+    spare: Math.max(0, voting.length - context.quorum),
+    nodes: probed.map(({ host, height }) => ({
+      node: host.spec.name,
+      isIn: voting.some((one) => one.host === host),
+      leads: host.spec.name === producing.node,
+      height,
     })),
     // Every node here votes or should vote, so no idle cure is shown.
     findings: findings.map((one) => toldOf(one, new Set())),
-    rttMaxMs: largestOf(links),
-    logReachMs: members.length === 0 ? null : Math.min(...members.map(logReachMs)),
+    rttMaxMs: links?.length === 0 ? null : largestOf(links),
+    logReachMs: withRaft.length === 0 ? null : Math.min(...withRaft.map(logReachMs)),
   }
+}
+
+/** A host that is lost during the check must not cost the report. */
+function unknownLinks(thrown: unknown): null {
+  if (!(thrown instanceof EvhaError) || thrown.kind === 'interrupted') throw thrown
+  return null
 }
 
 const unread = (name: string, { message, hint }: EvhaError): Finding =>

@@ -1,6 +1,7 @@
 import { EvhaError } from '../../../base/errors.ts'
 import type { NodeConfig } from '../../../evnode/config/config.ts'
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
+import { isOwnDropIn } from '../../../evnode/unit/permit.ts'
 import { nodeCommand, passphraseFileIn } from '../../../evnode/unit/unit.ts'
 import { executionFact } from '../evm/execution.ts'
 import type { SeenChain } from '../facts.ts'
@@ -8,6 +9,7 @@ import { type Binary, inspectBinary, readBinary } from '../host/binary.ts'
 import { type HostResources, readResources, surveyResources } from '../host/resources.ts'
 import { passphraseFileOf } from '../host/service-user.ts'
 import { readNodeFiles } from '../host/systemd/started-node.ts'
+import { type ConfigDamage, configDamageOf } from '../member/own-config.ts'
 import { runOk } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
 import { inspectUpkeep, readUpkeep, type Upkeep } from './upkeep.ts'
@@ -21,6 +23,9 @@ export interface MemberInspection {
   readonly resources: HostResources
   readonly upkeep: Upkeep
   readonly execution: SeenChain['execution']
+  readonly damage: ConfigDamage | null
+  /** Its unit has no drop-in of evha: neither the fence of a member, nor the permit of an open run. */
+  readonly isUnfenced: boolean
 }
 
 /** Reads only. Throws EvhaError when the host or its files cannot be read. */
@@ -30,10 +35,11 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberI
   const user = host.spec.user ?? files.unitState.user
   const passphraseFile = passphraseFileOf(host.spec, passphraseFileIn(nodeCommand(files.unit)))
   const spec = { ...host.spec, passphraseFile }
-  const [binary, resources, upkeep] = await Promise.all([
+  const [binary, resources, upkeep, damage] = await Promise.all([
     runOk(context, host, inspectBinary(nodeCommand(files.unit).binary)),
     runOk(context, host, surveyResources(spec, user)),
     runOk(context, host, inspectUpkeep(spec)),
+    configDamageOf(context, host, files),
   ])
   return {
     host: { ...host, spec },
@@ -42,6 +48,8 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberI
     binary: readBinary(binary),
     resources: readResources(resources),
     upkeep: readUpkeep(upkeep),
+    damage,
+    isUnfenced: !files.unitState.dropIns.some(isOwnDropIn),
     execution: executionFact(nodeCommand(files.unit)).execution,
   }
 }

@@ -1,5 +1,7 @@
-import { type Finding, notes, type RawFinding, warns } from '../finding.ts'
+import { blocks, type Finding, notes, type RawFinding, warns } from '../finding.ts'
+import { installMemberFence, memberFenceFiles } from '../host/fence/member-fence.ts'
 import { enableUnit } from '../host/systemd/systemd.ts'
+import { damageInWords } from '../member/own-config.ts'
 import { keyFindings, roomFindings, unkeptClock } from '../preflight/resource-findings.ts'
 import type { MemberInspection } from './inspect.ts'
 import type { Upkeep } from './upkeep.ts'
@@ -21,6 +23,7 @@ export interface Pace {
 export function memberFindings(look: MemberInspection, pace: Pace): RawFinding[] {
   const { host, resources, user } = look
   return [
+    ...fenceFindings(look),
     ...restartFindings(look),
     ...diskFindings(host.spec.name, look.upkeep, pace),
     ...roomFindings(host.spec, resources),
@@ -28,6 +31,48 @@ export function memberFindings(look: MemberInspection, pace: Pace): RawFinding[]
     ...unkeptClock(host.spec, resources),
     ...openRpc(look),
   ]
+}
+
+/** Configuration management may write the files of the single sequencer back at any time. */
+function fenceFindings({ host: { spec }, damage, isUnfenced }: MemberInspection): Finding[] {
+  const { name, unit } = spec
+  const cure = `evha repair RUNBOOK ${name}`
+  const { dropIn } = memberFenceFiles(spec)
+  const found: Finding[] = []
+  if (damage === 'raft')
+    found.push(
+      blocks(
+        name,
+        damageInWords.raft,
+        isUnfenced
+          ? 'at its next start the node would sign blocks alone, beside the cluster'
+          : 'the fence refuses its next start',
+        cure,
+        `raft.enable is false by the flags of ${unit} and its evnode.yaml`,
+      ),
+    )
+  if (damage === 'permit')
+    found.push(
+      warns(
+        name,
+        damageInWords.permit,
+        "the unit may be the single sequencer's, with flags that override the member's settings",
+        cure,
+        `${unit} has no line AssertPathExists=|…/raft`,
+      ),
+    )
+  if (isUnfenced)
+    found.push({
+      ...warns(
+        name,
+        "its unit would also start with a configuration that is not a member's",
+        'if an old evnode.yaml comes back, the node signs blocks alone, beside the cluster',
+        'evha check RUNBOOK --fix',
+        `there is no ${dropIn}`,
+      ),
+      fix: { commands: [installMemberFence(spec).argv], undo: `rm ${dropIn}; systemctl daemon-reload` },
+    })
+  return found
 }
 
 function restartFindings({ host, upkeep }: MemberInspection): Finding[] {

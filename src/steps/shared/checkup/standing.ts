@@ -1,77 +1,128 @@
 import { heightOf } from '../chain/head.ts'
 import type { Producing } from '../chain/producing.ts'
-import { explainStatus, highestHead, isIn, type MemberStatus, markBehind } from '../cluster/members.ts'
+import {
+  explainStatus,
+  highestHead,
+  isIn,
+  type MemberStatus,
+  markBehind,
+  probeMember,
+  unreachable,
+} from '../cluster/members.ts'
 import { blocks, type Finding, warns } from '../finding.ts'
+import { raftLinkFindings } from '../preflight/links.ts'
+import { mountFindings } from '../preflight/mounts.ts'
 import { until } from '../run-command.ts'
-import type { StepContext } from '../step.ts'
+import type { Host, StepContext } from '../step.ts'
 import { everyNode } from './cluster-findings.ts'
 import type { MemberInspection } from './inspect.ts'
 
 /** The next block comes within two block times plus this. */
 const newBlockMs = 3_000
 
-/** Waits for a block above `head`. It does not wait on a lazy chain, which may make none for minutes. */
+/** Asks a node again that did not answer, because one slow answer does not make it absent. */
+export async function probeTwice(
+  context: StepContext,
+  host: Host,
+  isReached: boolean,
+): Promise<MemberStatus> {
+  if (!isReached) return unreachable(host)
+  const first = await probeMember(context, host)
+  const isSlow = first.reason === 'timeout' || first.reason === 'noHead' || first.reason === 'hostUnreachable'
+  return isSlow ? probeMember(context, host) : first
+}
+
+/** Waits for a block above the members' head. It does not wait on a lazy chain, which may make none for minutes. */
 export async function goesOn(
   context: StepContext,
-  head: number,
+  members: readonly MemberStatus[],
   member: MemberInspection | undefined,
 ): Promise<boolean> {
   const { lazyMode = false, blockTimeMs = 1_000 } = member?.config ?? {}
-  if (lazyMode) return true
+  if (lazyMode || members.length === 0) return members.length >= context.quorum
+  const head = highestHead(members)
   const waits = { timeoutMs: newBlockMs + 2 * blockTimeMs, everyMs: 200 }
   const risen = await until(context, waits, async () => {
-    const heights = await Promise.all(context.nodes.map((host) => heightOf(context, host).catch(() => null)))
+    const heights = await Promise.all(members.map(({ host }) => heightOf(context, host).catch(() => null)))
     return heights.some((height) => (height ?? 0) > head) ? true : null
   })
   return risen !== null
 }
 
-export const standsStill = (
+export function standsStill(
   { quorum, nodes }: StepContext,
   { says }: Producing,
   seen: readonly MemberStatus[],
-): Finding =>
-  blocks(
+): Finding {
+  const voting = seen.filter(isIn).length
+  return blocks(
     everyNode,
     'the cluster makes no block',
-    `${quorum} of ${nodes.length} nodes must vote, but only ${seen.filter(isIn).length} do`,
-    "start the units that are down; then read the leader's log: evha explain-log FILE",
+    voting < quorum
+      ? `${quorum} of ${nodes.length} nodes must vote, but only ${voting} do`
+      : `${voting} of ${nodes.length} nodes answer, but no leader makes a block`,
+    voting < quorum
+      ? 'bring back the nodes that are named here; the chain continues when a quorum runs'
+      : "read the leader's log: journalctl -u UNIT > FILE; evha explain-log FILE",
     says,
   )
+}
 
 /** Members that are missing or behind now. */
-export function memberStandings(
-  { quorum }: StepContext,
+export async function memberStandings(
+  context: StepContext,
   seen: readonly MemberStatus[],
   blockTimeMs: number,
-): Finding[] {
-  const spare = seen.filter(isIn).length - quorum
-  const found: Finding[] = []
-  const head = highestHead(seen)
-  for (const one of markBehind(seen, blockTimeMs)) {
-    const { name, unit } = one.host.spec
-    if (!isIn(one))
-      found.push(
-        blocks(
-          name,
-          'it is not in the cluster now',
-          withoutIt(spare),
-          `evha repair RUNBOOK ${name}`,
-          explainStatus(one, 'check'),
-        ),
-      )
-    else if (one.reason === 'behind')
-      found.push(
-        warns(
-          name,
-          `it is ${head - (one.height ?? 0)} blocks behind the others`,
-          'it cannot lead while it lacks blocks',
-          `check whether it catches up, and read its log: journalctl -u ${unit} > FILE; evha explain-log FILE`,
-          `its head is ${one.height}, the highest is ${head}`,
-        ),
-      )
+): Promise<Finding[]> {
+  const members = seen.filter(isIn)
+  const head = highestHead(members)
+  const out = seen.filter((one) => !isIn(one))
+  const absent = await Promise.all(
+    out.map(async (one) => {
+      const others = members.map(({ host }) => host)
+      const barred = one.reason === 'cutOff' ? await raftLinkFindings(context, others, one.host) : []
+      const unmounted = one.reason === 'unitNotRunning' ? await mountFindings(context, one.host) : []
+      return barred[0] ?? unmounted[0] ?? absence(one, out, members.length - context.quorum)
+    }),
+  )
+  const behind = markBehind(members, blockTimeMs)
+    .filter(({ reason }) => reason === 'behind')
+    .map(({ host: { spec }, height }) =>
+      warns(
+        spec.name,
+        `it is ${head - (height ?? 0)} blocks behind the others`,
+        'it cannot lead while it lacks blocks',
+        `check whether it catches up, and read its log: journalctl -u ${spec.unit} > FILE; evha explain-log FILE`,
+        `its head is ${height}, the highest is ${head}`,
+      ),
+    )
+  return [...absent, ...behind]
+}
+
+function absence(one: MemberStatus, out: readonly MemberStatus[], spare: number): Finding {
+  const { name, unit } = one.host.spec
+  const without = out.filter((other) => other !== one).map(({ host }) => ` --without ${host.spec.name}`)
+  const repair = `evha repair RUNBOOK ${name}${without.join('')}`
+  if (one.reason === 'noRaft' && one.height !== null)
+    return blocks(
+      name,
+      'EMERGENCY: it runs without Raft beside the cluster',
+      "it has the chain's key and signs other blocks than the cluster; full nodes and DA may take them",
+      `at once, on ${name}: systemctl stop ${unit}; then: ${repair}`,
+      `its RPC answers as a single node's, at block ${one.height}`,
+    )
+  const cure = () => {
+    if (one.reason === 'hostUnreachable')
+      return spare < 0
+        ? 'bring its host back, with its disk'
+        : 'bring its host back; if it is lost for good, write another host into the runbook, then: evha replace RUNBOOK'
+    if (spare >= 0) return repair
+    // A repair needs a quorum of the others. The RPC of a member may stay closed while there is no leader.
+    return one.reason === 'unitNotRunning'
+      ? `on ${name}: systemctl start ${unit}`
+      : 'it waits for a quorum: bring the other nodes back first'
   }
-  return found
+  return blocks(name, 'it is not in the cluster now', withoutIt(spare), cure(), explainStatus(one, 'check'))
 }
 
 /** The effect of its absence, by how many more members may fail. */

@@ -96,7 +96,7 @@ async function inspectNode(context: CommonContext, host: Host): Promise<NodeInsp
   if (!effectiveConfig(files).raft.enable)
     throw blocked(
       `${name}: the node of ${unit} runs without Raft, so it is not a member of a cluster`,
-      '`evha migrate RUNBOOK` migrates a single sequencer to a cluster',
+      `\`evha migrate RUNBOOK\` migrates a single sequencer to a cluster; if the other nodes are one, \`evha repair RUNBOOK ${name}\` restores its configuration`,
     )
   const started = nodeCommand(files.unit).binary
   if (started !== binary)

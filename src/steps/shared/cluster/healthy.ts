@@ -4,7 +4,8 @@ import type { Head, SeenChain } from '../facts.ts'
 import { stuck, until } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
 import { type ConvergedCluster, convergedIn, type Expected } from './converged.ts'
-import { type MemberStatus, probeMembers } from './members.ts'
+import { explainStatus, isIn, type MemberStatus, probeMembers } from './members.ts'
+import { markCutOff } from './raft-state.ts'
 
 /** A cluster that runs already, and what its chain is like. */
 export interface RunningCluster {
@@ -48,7 +49,7 @@ export async function healthyWithin(
     noted ??= await highest(context, seen)
     if (noted !== null) {
       const look = await convergedIn(context, seen, expectedAfter(noted, cluster))
-      const wrong = typeof look === 'string' ? look : clientsWrong(look)
+      const wrong = typeof look === 'string' ? look : clientsWrong(look) || (await whoIsCutOff(context, seen))
       if (typeof look === 'object' && wrong === '') return look
       why = wrong
     }
@@ -56,6 +57,11 @@ export async function healthyWithin(
     return null
   })
   return whole ?? why
+}
+
+async function whoIsCutOff(context: CommonContext, seen: readonly MemberStatus[]): Promise<string> {
+  const out = (await markCutOff(context, seen)).find((one) => !isIn(one))
+  return out === undefined ? '' : `${out.host.spec.name}: ${explainStatus(out, 'wait')}`
 }
 
 /** The newest block that any member has: who has it as well has caught up. */

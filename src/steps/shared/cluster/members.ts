@@ -19,6 +19,8 @@ export type Reason =
   | ('closed' | 'timeout' | 'refused' | 'garbled' | 'noRaft')
   /** The RPC gives the role but no head. */
   | 'noHead'
+  /** Set by `markCutOff`: the member has the blocks by P2P alone. */
+  | 'cutOff'
   /** Set by `markBehind`. Such a member is still in the cluster. */
   | 'behind'
 
@@ -44,9 +46,17 @@ export async function probeMember(context: CommonContext, host: Host): Promise<M
     return { host, unit, height, isLeader: role.value.isLeader, reason: height === null ? 'noHead' : null }
   } catch (thrown) {
     if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
-    return { ...silent, unit: null, reason: 'hostUnreachable' }
+    return unreachable(host)
   }
 }
+
+export const unreachable = (host: Host): MemberStatus => ({
+  host,
+  unit: null,
+  height: null,
+  isLeader: false,
+  reason: 'hostUnreachable',
+})
 
 /** Probes all members at once. */
 export const probeMembers = (context: CommonContext, members: readonly Host[]): Promise<MemberStatus[]> =>
@@ -71,6 +81,7 @@ export function explainStatus(
 ): string {
   if (unit === null) return 'its host does not answer'
   if (reason === 'unitNotRunning') return `${host.spec.unit} is ${unit.active}`
+  if (reason === 'cutOff') return "the leader's Raft does not reach it: its Raft log lacks the newest blocks"
   if (to === 'heal') return height === null ? 'its RPC does not answer' : `its head stays at ${height}`
   if (to === 'wait') return `its RPC is not open yet (${reason})`
   return `its unit runs, but its RPC does not answer as a member's${reason === 'noHead' ? '' : ` (${reason})`}`

@@ -6,8 +6,12 @@ import { readRanges } from './files/read-ranges.ts'
 /** The most to read of a file at once, because only entries are needed, not blocks. */
 const outputBytesMax = 4 * 1024 * 1024
 
-/** The highest block in the Raft log of a stopped node; null when none can be read. */
-export async function highestInRaftLogOf(context: CommonContext, host: Host): Promise<number | null> {
+/** The highest block in the Raft log of a node, among its last `entries`; null when none can be read. */
+export async function highestInRaftLogOf(
+  context: CommonContext,
+  host: Host,
+  entries?: number,
+): Promise<number | null> {
   const of = { says: 'read the last entries of the Raft log', dir: host.spec.raftDir, outputBytesMax }
   const asked = (ranges: readonly Range[]) =>
     readRanges(
@@ -21,5 +25,6 @@ export async function highestInRaftLogOf(context: CommonContext, host: Host): Pr
   return highestInRaftLog(
     async (ranges) => (await asked(ranges)).map((piece) => piece?.bytes ?? Buffer.alloc(0)),
     file.size,
+    entries,
   )
 }

@@ -80,7 +80,7 @@ async function sendFrom(
 }
 
 /** The configuration of a good node with the member's own values. */
-async function configFrom(context: Context, good: Host, { spec }: Host): Promise<string> {
+export async function configFrom(context: Context, good: Host, { spec }: Host): Promise<string> {
   const [files, key] = await Promise.all([readNodeFiles(context, good), readNodeKeyPublic(context, good)])
   const { moved } = memberUnit(good, files.unit, spec)
   const config = effectiveConfig(files)

@@ -32,6 +32,30 @@ export async function linkFindings(
   return [...new Map(found.map((one) => [`${one.host} ${one.what}`, one])).values()]
 }
 
+/** Whether the other members reach the Raft port of this one. */
+export async function raftLinkFindings(
+  context: CommonContext,
+  others: readonly Host[],
+  to: Host,
+): Promise<Finding[]> {
+  const { name, address, raftPort: port } = to.spec
+  const late = context.sleep(linkTimeoutMs).then(() => 'no answer')
+  const whys = await Promise.all(
+    others.map((from) => whyNoLink(from, { host: address, port }, late, 'refused')),
+  )
+  const barred = others.filter((_, i) => whys[i] !== null && whys[i] !== 'prohibited').map(({ spec }) => spec)
+  if (barred.length === 0) return []
+  return [
+    blocks(
+      name,
+      `${barred.map((spec) => spec.name).join(', ')} cannot reach its Raft port`,
+      'it follows the chain by P2P, but its vote does not count',
+      `open TCP ${port} from ${barred.map((spec) => spec.address).join(', ')} to ${address} in the firewalls between them`,
+      `connections from there to ${hostPort(address, port)}: ${[...new Set(whys.filter(Boolean))].join(', ')}`,
+    ),
+  ]
+}
+
 /**
  * Peers whose sshd the source cannot reach; their data will go through the workstation. The port is the one that evha
  * dials. Only the host knows a port that is forwarded on the way; that one is tried when it is needed.

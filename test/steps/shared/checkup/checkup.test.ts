@@ -24,7 +24,9 @@ function member(
 ): MemberInspection {
   const i = names.indexOf(name)
   return {
-    host: { spec: { name, unit: 'ev-node.service', home: '/home' } } as MemberInspection['host'],
+    host: {
+      spec: { name, unit: 'ev-node.service', home: '/home', paths: { units: '/u' } },
+    } as MemberInspection['host'],
     config: readConfig(
       `raft:\n  node_id: ${name}\n  raft_addr: 10.0.0.${i + 1}:5001\n  peers: "${voters.filter((one) => !one.startsWith(name)).join(',')}"\n  trailing_logs: 18000\n${raft}`,
     ),
@@ -45,6 +47,8 @@ function member(
       `Restart=always\nUnitFileState=enabled\nNRestarts=0\nStartLimitIntervalUSec=0\nStartLimitBurst=5\ndata=1000\nfree=1000000\nclock=5000\n${shown}`,
     ),
     execution: undefined,
+    damage: null,
+    isUnfenced: false,
   }
 }
 

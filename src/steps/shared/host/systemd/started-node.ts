@@ -1,7 +1,7 @@
 import { type Command, reads, script } from '../../../../base/command.ts'
 import { effectiveConfig, type StartedNode } from '../../../../evnode/config/effective.ts'
 import { environmentFiles, variablesOf } from '../../../../evnode/unit/environment.ts'
-import { permitDropInName } from '../../../../evnode/unit/permit.ts'
+import { isOwnDropIn } from '../../../../evnode/unit/permit.ts'
 import { needsEnvironment, parseUnit, specifiersOf, type Unit } from '../../../../evnode/unit/unit.ts'
 import { runOk } from '../../run-command.ts'
 import type { CommonContext, Host } from '../../step.ts'
@@ -85,7 +85,7 @@ export async function readNodeFiles(context: CommonContext, host: Host): Promise
   const { spec } = host
   const hear: ReadCommand = (command) => runOk(context, host, command)
   const unitState = readUnit(await hear(showUnit(spec.unit)))
-  const dropIns = unitState.dropIns.filter((path) => !path.endsWith(`/${permitDropInName}`))
+  const dropIns = unitState.dropIns.filter((path) => !isOwnDropIn(path))
   const [read, configText] = await Promise.all([
     readUnitOf(hear, { ...unitState, dropIns, name: spec.unit }),
     hear(readSecretFile(configPath(spec))),

@@ -1,6 +1,6 @@
 import { type Command, changes, script } from '../../../../base/command.ts'
 import { homeFiles } from '../../../../evnode/home.ts'
-import { permitDropInName } from '../../../../evnode/unit/permit.ts'
+import { isOwnDropIn } from '../../../../evnode/unit/permit.ts'
 import { aloneUnit, frameUnit } from '../../../../evnode/unit/trial.ts'
 import { parseUnit, type Unit, unitList } from '../../../../evnode/unit/unit.ts'
 import type { NodeSpec } from '../../../../runbook/node-spec.ts'
@@ -62,9 +62,7 @@ async function futureUnit(context: TrialContext, host: Host): Promise<Unit> {
   const state = readUnit(await runOk(context, host, showUnit(spec.unit)))
   // The trial must use what systemd will start in the window.
   if (state.needsReload) await runOk(context, host, reloadUnits())
-  const paths = state.dropIns.filter(
-    (path) => path.includes(`/${spec.unit}.d/`) && !path.endsWith(permitDropInName),
-  )
+  const paths = state.dropIns.filter((path) => path.includes(`/${spec.unit}.d/`) && !isOwnDropIn(path))
   const [text = '', ...dropIns] = await Promise.all(
     [unitPath(spec), ...paths].map((path) => runOk(context, host, readFile(path))),
   )

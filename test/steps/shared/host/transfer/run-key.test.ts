@@ -17,7 +17,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { Command } from '../../../../../src/base/command.ts'
-import { quoteAll } from '../../../../../src/remote/render.ts'
+import { quoteAll } from '../../../../../src/base/quote.ts'
 import type { NodeSpec } from '../../../../../src/runbook/node-spec.ts'
 import {
   authorizeKey,

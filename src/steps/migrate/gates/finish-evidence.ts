@@ -1,0 +1,104 @@
+import { boundDigest, planFields } from '../../shared/approval-digest.ts'
+import { onlyEmptyNotes } from '../../shared/chain/only-empty.ts'
+import { explainStatus, isIn, type MemberStatus, probeMembers } from '../../shared/cluster/members.ts'
+import { markCutOff } from '../../shared/cluster/raft-state.ts'
+import { leadsInWords, whoLeads } from '../../shared/cluster/who-leads.ts'
+import { wrongIn } from '../../shared/evm/client-state.ts'
+import type { ClientStands, GateEvidence } from '../../shared/facts.ts'
+import { until } from '../../shared/run-command.ts'
+import { done, fact, readsOnly, type Step, type StepContext } from '../../shared/step.ts'
+import { membersOf } from '../members.ts'
+
+/** A leader that loses its lease ends by design, and is back within this time. */
+const backMs = 5_000
+
+export const collectFinishEvidence: Step<'weighFinish'> = {
+  name: 'weighFinish',
+  plan: () => ['see which members vote now, and show what the soak saw'],
+  ...readsOnly,
+  verify: async (context) => {
+    const soak = fact(context, 'soak')
+    const { voting, leader, out } = context.dryRun ? { ...soak, out: [] } : await membersNow(context)
+    const notVoting = {
+      ...Object.fromEntries(out.map((one) => [one.host.spec.name, explainStatus(one, 'check')])),
+      ...Object.fromEntries(Object.entries(soak.notVoting).filter(([name]) => !voting.includes(name))),
+    }
+    const refusal = whyNotNow(context, voting, out)
+    const digest = boundDigest({
+      ...planFields(context),
+      run: context.run,
+      firstClusterHeight: soak.firstClusterHeight,
+      ...(out.length === 0 ? {} : { voting }),
+    })
+    return done({
+      voting,
+      notes: onlyEmptyNotes(soak),
+      digest: refusal === null ? digest : '',
+      evidence: [
+        [
+          'voting',
+          `${voting.length} of ${context.nodes.length}${voting.length < context.quorum ? '' : `, ${leadsInWords(leader)}`}`,
+        ],
+        ...Object.entries(notVoting).map(([name, why]) => ['', `${name} does not: ${why}`] as const),
+        ...(out.length === 0
+          ? []
+          : [
+              [
+                'next',
+                refusal ?? 'after the finish, `evha repair RUNBOOK NODE` brings a member back',
+              ] as const,
+            ]),
+        [
+          'hash link',
+          soak.hashContinuity
+            ? `unbroken from ${soak.firstClusterHeight - 1} to ${soak.firstClusterHeight}`
+            : 'broken',
+        ],
+        ...clientRows(soak.clients),
+        ...onlyEmptyNotes(soak).map((note) => ['empty blocks', note] as const),
+        ['signed twice', `none on the nodes${soak.daChecked ? ' and on DA' : '; DA did not answer'}`],
+        ['finish', 'makes the drop-ins part of the units, and removes the staged files'],
+      ],
+    })
+  },
+}
+
+/** The gate may have waited for days since the soak. */
+async function membersNow(context: StepContext) {
+  const { voting } = fact(context, 'soak')
+  let seen: readonly MemberStatus[] = []
+  await until(context, { timeoutMs: backMs, everyMs: 500 }, async () => {
+    seen = await probeMembers(context, membersOf(context))
+    return seen.every((one) => isIn(one) || !voting.includes(one.host.spec.name)) ? true : null
+  })
+  const all = await markCutOff(context, seen)
+  const members = all.filter(isIn)
+  return {
+    voting: members.map(({ host }) => host.spec.name),
+    leader: await whoLeads(context, members),
+    out: all.filter((one) => !isIn(one)),
+  }
+}
+
+/** The finish would give up the way back, and could not end or would leave a cluster without blocks. */
+function whyNotNow(
+  { quorum }: StepContext,
+  voting: readonly string[],
+  out: readonly MemberStatus[],
+): string | null {
+  const lost = out.filter(({ reason }) => reason === 'hostUnreachable').map(({ host }) => host.spec.name)
+  if (lost.length === 0 && voting.length >= quorum) return null
+  const first = lost.length > 0 ? `bring ${lost.join(' and ')} back` : 'start the units that are down'
+  return `${first}, then \`evha resume\`; or go back with \`evha rollback\``
+}
+
+/** The state of the execution clients, and each one that does not follow the cluster. */
+function clientRows(clients: ClientStands | undefined): GateEvidence['evidence'] {
+  if (clients === undefined) return []
+  const wrong = wrongIn(clients)
+  const all = Object.keys(clients).length
+  return [
+    ['clients', `${all - wrong.length} of ${all} have the cluster's first block and advance`],
+    ...wrong.map(([name, why]) => ['', `${name}: ${why}`] as const),
+  ]
+}

@@ -1,0 +1,34 @@
+import { EvhaError } from '../../../base/errors.ts'
+import { effectiveConfig } from '../../../evnode/config/effective.ts'
+import { claimPath } from '../host/fence/claim.ts'
+import { memberFenceFiles } from '../host/fence/member-fence.ts'
+import { fileExists } from '../host/files/swap.ts'
+import { readNodeFiles } from '../host/systemd/started-node.ts'
+import { readUnit, showUnit } from '../host/systemd/systemd.ts'
+import { permitDropInPath } from '../host/systemd/unit-files.ts'
+import { runOk } from '../run-command.ts'
+import type { Host, StepContext } from '../step.ts'
+
+/**
+ * Whether the source, or without it another host, has the files of a finished cluster, and no run has claimed it. Such
+ * a chain is a cluster even while none of its nodes runs.
+ */
+export async function isSettledCluster(context: StepContext): Promise<boolean> {
+  const { nodes, source } = context
+  const asked = nodes.includes(source) ? [source] : nodes
+  return (await Promise.all(asked.map((host) => isSettled(context, host)))).includes(true)
+}
+
+async function isSettled(context: StepContext, host: Host): Promise<boolean> {
+  const { spec } = host
+  try {
+    const { load, dropIns } = readUnit(await runOk(context, host, showUnit(spec.unit)))
+    if (load !== 'loaded' || dropIns.includes(permitDropInPath(spec))) return false
+    const { raft } = effectiveConfig(await readNodeFiles(context, host))
+    const isMember = raft.enable || dropIns.includes(memberFenceFiles(spec).dropIn)
+    return isMember && !(await fileExists(context, host, claimPath(spec)))
+  } catch (thrown) {
+    if (!(thrown instanceof EvhaError) || thrown.kind === 'interrupted') throw thrown
+    return false
+  }
+}

@@ -1,0 +1,74 @@
+import { changes, script } from '../../../base/command.ts'
+import { Secret } from '../../../base/secret.ts'
+import { readConfig } from '../../../evnode/config/config.ts'
+import { effectiveConfig } from '../../../evnode/config/effective.ts'
+import { requiresPermit } from '../../../evnode/unit/permit.ts'
+import { permitDirs } from '../host/fence/permits.ts'
+import { installInOrder } from '../host/files/install-file.ts'
+import { fileExists, putAway } from '../host/files/swap.ts'
+import { type MemberFacts, serviceUser } from '../host/service-user.ts'
+import type { NodeFiles } from '../host/systemd/started-node.ts'
+import { reloadUnits } from '../host/systemd/systemd.ts'
+import { configPath, permitDropInPath, unitPath } from '../host/systemd/unit-files.ts'
+import { runOk } from '../run-command.ts'
+import type { CommonContext, Host, StepContext } from '../step.ts'
+import { dropInFor } from './install-base.ts'
+import { configFrom } from './install-files.ts'
+import { memberUnit } from './member-unit.ts'
+
+/** What older files have taken from a member: `raft` is off, or its unit no longer asks for the `permit`. */
+export type ConfigDamage = 'raft' | 'permit'
+
+export const damageInWords: Readonly<Record<ConfigDamage, string>> = {
+  raft: "its configuration is not a member's: Raft is off",
+  permit: 'its unit was overwritten and no longer asks for the permit',
+}
+
+export async function configDamageOf(
+  context: CommonContext,
+  host: Host,
+  files: NodeFiles,
+): Promise<ConfigDamage | null> {
+  if (!effectiveConfig(files).raft.enable) return 'raft'
+  const { spec } = host
+  if (requiresPermit(files.unitText) || files.unitState.dropIns.includes(permitDropInPath(spec))) return null
+  // A cluster that evha did not make has never had a permit.
+  return (await fileExists(context, host, `${permitDirs(spec).durable}/raft`)) ? 'permit' : null
+}
+
+/**
+ * Makes the member's unit from the one that it has, as the migration did, and its evnode.yaml from a good member's. The
+ * replaced files go to `keptAt`. A running node is not disturbed.
+ */
+export async function restoreConfig(
+  context: StepContext<MemberFacts>,
+  { good, member }: { readonly good: Host; readonly member: Host },
+  files: NodeFiles,
+  keptAt: string,
+): Promise<void> {
+  const { spec } = member
+  const keep = script(
+    'to=$1\nshift\nmkdir -p "$to"\nfor file in "$@"; do [ -e "$to/${file##*/}" ] || cp -p "$file" "$to/${file##*/}"; done',
+    keptAt,
+    files.unitState.fragmentPath,
+    configPath(spec),
+  )
+  await runOk(context, member, changes('keep its unit and evnode.yaml', keep))
+  const owner = serviceUser(context, spec)
+  const config = readConfig(files.configText).raft.enable
+    ? []
+    : [
+        {
+          path: configPath(spec),
+          text: new Secret(await configFrom(context, good, member)),
+          mode: 0o600,
+          owner,
+        },
+      ]
+  const text = `${memberUnit(member, files.unit, spec).text}\n${dropInFor(spec, 'raft').text}`
+  await installInOrder(context, member, [...config, { path: unitPath(spec), text, mode: 0o644, owner: '' }])
+  // Their settings are part of the new unit; left there they would override it.
+  for (const path of files.dropIns.filter((one) => one.includes(`/${spec.unit}.d/`)))
+    await runOk(context, member, putAway(path, `${keptAt}/`))
+  await runOk(context, member, reloadUnits())
+}

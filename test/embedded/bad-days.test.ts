@@ -1,0 +1,105 @@
+// A cluster on bad days. Each test types the cure that evha prints. test/hosts/bad-days.test.ts has what needs real hosts.
+import { expect, test } from 'vitest'
+import type { CheckReport, Report } from '../../src/run/api.ts'
+import { nextBlockOf } from './chain.ts'
+import { confirm, type Lab, migrate, withLab } from './lab.ts'
+import { hasReleased, releasedEvha, releases } from './released-evha.ts'
+
+const files = 'etc/systemd/system/ev-node.service var/lib/ev-node/config/evnode.yaml'
+const keepOld = `tar -cf old.tar ${files}`
+const playbook = 'tar -xmf old.tar; systemctl daemon-reload'
+
+async function does(lab: Lab, host: string, command: string): Promise<void> {
+  const { code, stderr } = await lab.on(host, command)
+  expect(code, stderr).toBe(0)
+}
+
+async function checked(lab: Lab, code: number): Promise<CheckReport> {
+  const ended = await lab.evha('check', lab.runbook, '--json')
+  expect(ended.code, ended.stdout + ended.stderr).toBe(code)
+  return JSON.parse(ended.stdout) as CheckReport
+}
+
+const blockers = ({ findings }: CheckReport) => findings.filter(({ level }) => level === 'blocks')
+
+/** Types the `evha repair` of a cure. */
+async function repairedBy(lab: Lab, cure: string | undefined): Promise<Report> {
+  const words = /evha (repair .*)$/.exec(cure ?? '')?.[1]?.split(' ') ?? []
+  const ended = await lab.evha(...words, '--json', ...confirm(lab, 'repair'))
+  expect(ended.code, `${cure}\n${ended.stderr}`).toBe(0)
+  return JSON.parse(ended.stdout) as Report
+}
+
+test(
+  'the finish gate counts the members anew, and the old files cannot start a second signer afterwards',
+  { tags: 'shard-4' },
+  () =>
+    withLab(3, async (lab) => {
+      await does(lab, 'node-1', keepOld)
+      expect((await migrate(lab, 'cutover', 'commit')).code).toBe(4)
+      for (const name of ['node-2', 'node-3']) await does(lab, name, 'systemctl stop ev-node.service')
+      const refused = await lab.evha('resume', ...confirm(lab, 'finish'))
+      expect(refused.code, refused.stderr).toBe(4)
+      expect(refused.stderr).toContain('you cannot approve this yet')
+
+      await does(lab, 'node-2', 'systemctl start ev-node.service')
+      await does(lab, 'node-3', 'rm -rf var/lib/ev-node/data')
+      expect(
+        (await nextBlockOf(lab, 'node-1', 5_000)) ?? (await nextBlockOf(lab, 'node-2', 30_000)),
+      ).not.toBeNull()
+      const finished = await lab.evha('resume', '--json', ...confirm(lab, 'finish'))
+      expect(finished.code, finished.stderr).toBe(0)
+      expect(JSON.parse(finished.stdout)).toMatchObject({ state: 'done', nodesVoting: 2 })
+      const degraded = await checked(lab, 3)
+      expect(degraded).toMatchObject({ state: 'degraded', spare: 0 })
+      await repairedBy(lab, blockers(degraded)[0]?.cure)
+
+      await does(lab, 'node-1', playbook)
+      const [found] = blockers(await checked(lab, 3))
+      expect(found).toMatchObject({ host: 'node-1', why: 'the fence refuses its next start' })
+      expect((await lab.on('node-1', 'systemctl restart ev-node.service')).code).toBe(1)
+      const { stdout } = await lab.on('node-1', 'journalctl -u ev-node.service -n 5')
+      expect(stdout).toContain('it would sign blocks beside its cluster')
+      expect((await repairedBy(lab, found?.cure)).repair?.done).toBe('start')
+      expect(await checked(lab, 0)).toMatchObject({ state: 'healthy', spare: 1 })
+      expect(lab.signedTwice()).toEqual([])
+
+      for (const { name } of lab.hosts) await does(lab, name, 'systemctl stop ev-node.service')
+      const down = await checked(lab, 6)
+      expect(down).toMatchObject({ isCluster: true, state: 'down' })
+      for (const { host, cure } of blockers(down).slice(1))
+        await does(lab, host, cure.replace(`on ${host}: `, ''))
+      await expect.poll(async () => (await lab.evha('check', lab.runbook)).code).toBe(0)
+    }),
+)
+
+test.skipIf(!hasReleased(releases.second))(
+  'on a cluster of the released evha the old files make a second signer: check names it, repair heals it, --fix fences the rest',
+  { tags: 'shard-1' },
+  () =>
+    withLab(3, async (lab) => {
+      await does(lab, 'node-1', keepOld)
+      const released = await releasedEvha(releases.second)
+      const gates = confirm(lab, 'cutover', 'commit', 'finish')
+      const made = await released
+        .run('migrate', lab.runbook, '--state-dir', lab.stateDir, ...gates)
+        .finally(released.remove)
+      expect(made.code, made.stderr).toBe(0)
+      await does(lab, 'node-1', `${playbook}; systemctl restart ev-node.service`)
+      await expect.poll(() => lab.signedTwice().length).toBeGreaterThan(0)
+
+      const [emergency] = blockers(await checked(lab, 3))
+      expect(emergency).toMatchObject({ host: 'node-1', what: expect.stringMatching(/^EMERGENCY/) })
+      await does(lab, 'node-1', /on node-1: (.*?);/.exec(emergency?.cure ?? '')?.[1] ?? 'false')
+      expect((await repairedBy(lab, emergency?.cure)).repair?.done).toBe('store')
+
+      const unfenced = ({ findings }: CheckReport) =>
+        findings.filter(({ what }) => what.includes('would also start')).map(({ host }) => host)
+      expect(unfenced(await checked(lab, 0))).toEqual(['node-2', 'node-3'])
+      const fixed = await lab.evha('check', lab.runbook, '--fix', '--yes', '--json')
+      expect(fixed.code, fixed.stderr).toBe(0)
+      expect(unfenced(JSON.parse(fixed.stdout) as CheckReport)).toEqual([])
+      await does(lab, 'node-2', "sed -i 's/enable: true/enable: false/' var/lib/ev-node/config/evnode.yaml")
+      expect((await lab.on('node-2', 'systemctl restart ev-node.service')).code).toBe(1)
+    }),
+)
