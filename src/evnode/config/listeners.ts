@@ -23,9 +23,6 @@ export function namedPorts(config: NodeConfig): ReadonlyMap<number, string> {
   return new Map(Object.entries(ports).flatMap(([name, port]) => (port === undefined ? [] : [[port, name]])))
 }
 
-/** The same as a list: every other port of the process is the application's. */
-export const nodePorts = (config: NodeConfig): readonly number[] => [...namedPorts(config).keys()]
-
 /** The host of `host:port`, `[v6]:port` or `:port`, without brackets. */
 const hostOf = (address: string): string => address.replace(/:\d+$/, '').replace(/^\[|\]$/g, '')
 

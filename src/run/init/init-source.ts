@@ -26,13 +26,14 @@ import { readFile, readSecretFile } from '../../steps/shared/host/files/files.ts
 import { readUnitOf } from '../../steps/shared/host/systemd/started-node.ts'
 import { isInContainer } from '../../steps/shared/preflight/starters/starter-findings.ts'
 import type { HostProcess } from '../../steps/shared/preflight/starters/starters.ts'
+import { unlessUnread } from '../../steps/shared/run-command.ts'
 import {
   listClientSockets,
   listSockets,
   readClientPeers,
   readSockets,
 } from '../../steps/shared/talkers/ports.ts'
-import { type NamedPort, unlessUnread, withPurposes } from '../../steps/shared/talkers/talkers.ts'
+import { type NamedPort, withPurposes } from '../../steps/shared/talkers/talkers.ts'
 import { heard, type NamedHost } from './init-hosts.ts'
 
 /** The sequencer runs in a container without a unit. */

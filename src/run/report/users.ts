@@ -1,6 +1,7 @@
 import type { JournalRecord } from '../../journal/record.ts'
 import type { RunContext } from '../../machine/context.ts'
 import type { Notes, SeenUsers, Users } from '../../steps/shared/traffic/facts.ts'
+import { totalOf } from '../../steps/shared/traffic/facts.ts'
 import type { Report } from '../api.ts'
 
 /** What users met in the whole run, from every step that counted it. A later reading of one count replaces the earlier one. */
@@ -11,11 +12,7 @@ export function usersIn(records: readonly JournalRecord[]): Pick<Report, 'users'
       record.type === 'outcome' && record.ok ? (record.output as SeenUsers | null)?.users : undefined
     if (users !== undefined) counts.set(users.since, users)
   }
-  const all = [...counts.values()]
-  if (all.length === 0) return {}
-  const sum = (name: 'held' | 'refused') => all.reduce((total, one) => total + one[name], 0)
-  const longestWaitMs = Math.max(...all.map((one) => one.longestWaitMs))
-  return { users: { held: sum('held'), longestWaitMs, refused: sum('refused') } }
+  return counts.size === 0 ? {} : { users: totalOf([...counts.values()]) }
 }
 
 /** The sentences that the steps of any procedure left for the run's last lines. After a way back, only those on what stays hold. */

@@ -72,6 +72,26 @@ export async function onEach<T>(
   )
 }
 
+/** null when a host fails; an interruption by the operator is passed on. */
+export async function orNull<T>({ signal }: CommonContext, work: () => Promise<T>): Promise<T | null> {
+  try {
+    return await work()
+  } catch (thrown) {
+    if (!(thrown instanceof EvhaError) || signal.aborted) throw thrown
+    return null
+  }
+}
+
+/** The same for an inspection that has no context, or must not stop any work; it knows an interruption by its kind. */
+export async function unlessUnread<T>(look: () => Promise<T>): Promise<T | null> {
+  try {
+    return await look()
+  } catch (thrown) {
+    if (!(thrown instanceof EvhaError) || thrown.kind === 'interrupted') throw thrown
+    return null
+  }
+}
+
 /** A step did what it could, without success. */
 export function stuck(message: string, hint = 'check the named host, then `evha resume`'): EvhaError {
   return new EvhaError({ kind: 'failed', message, changedAnything: 'yes', retryable: true, hint })

@@ -5,6 +5,7 @@ import { highestHead, isIn } from '../cluster/members.ts'
 import { markCutOff } from '../cluster/raft-state.ts'
 import { type Finding, type RawFinding, toldOf, warns } from '../finding.ts'
 import { dialled, largestOf, roundTrips } from '../preflight/round-trips.ts'
+import { unlessUnread } from '../run-command.ts'
 import type { Host, StepContext } from '../step.ts'
 import { routeFindings } from '../talkers/route.ts'
 import { clientFindings } from './clients.ts'
@@ -45,7 +46,8 @@ export async function healthOf(whole: StepContext, reached: readonly Host[]): Pr
   const [probed, inspected, links, producing] = await Promise.all([
     Promise.all(whole.nodes.map((host) => probeTwice(whole, host, reached.includes(host)))),
     Promise.all(reached.map(async (host) => ({ host, look: await inspectOrWhy(whole, host) }))),
-    roundTrips(whole, reached.map(dialled)).catch(unknownLinks),
+    // A host that is lost during the check must not cost the report.
+    unlessUnread(() => roundTrips(whole, reached.map(dialled))),
     whoProduces(whole, reached),
   ])
   const tookMs = whole.now() - startedMs
@@ -108,12 +110,6 @@ export async function healthOf(whole: StepContext, reached: readonly Host[]): Pr
     rttMaxMs: links?.length === 0 ? null : largestOf(links),
     logReachMs: withRaft.length === 0 ? null : Math.min(...withRaft.map(logReachMs)),
   }
-}
-
-/** A host that is lost during the check must not cost the report. */
-function unknownLinks(thrown: unknown): null {
-  if (!(thrown instanceof EvhaError) || thrown.kind === 'interrupted') throw thrown
-  return null
 }
 
 const unread = (name: string, { message, hint }: EvhaError): Finding =>

@@ -1,9 +1,9 @@
-import { EvhaError } from '../../../base/errors.ts'
 import type { MemberStatus } from '../cluster/members.ts'
 import { membersInRaftState } from '../cluster/raft-state.ts'
 import { blocks, type Finding } from '../finding.ts'
 import { raftMembers } from '../host/members.ts'
 import { eventsIn } from '../host/systemd/log.ts'
+import { orNull } from '../run-command.ts'
 import type { StepContext } from '../step.ts'
 import { everyNode } from './cluster-findings.ts'
 
@@ -18,17 +18,10 @@ export async function readMembership(context: StepContext, seen: readonly Member
   const all = await Promise.all(
     seen.map(async ({ host, unit }) => {
       if (unit === null) return []
-      try {
-        const members = await membersInRaftState(
-          context,
-          host,
-          await eventsIn(context, host, unit.invocation),
-        )
-        return members.length === 0 ? [] : [{ by: host.spec.name, members }]
-      } catch (thrown) {
-        if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
-        return []
-      }
+      const members = await orNull(context, async () =>
+        membersInRaftState(context, host, await eventsIn(context, host, unit.invocation)),
+      )
+      return members === null || members.length === 0 ? [] : [{ by: host.spec.name, members }]
     }),
   )
   return all.flat()

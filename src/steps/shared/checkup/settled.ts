@@ -1,4 +1,3 @@
-import { EvhaError } from '../../../base/errors.ts'
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
 import { claimPath } from '../host/fence/claim.ts'
 import { memberFenceFiles } from '../host/fence/member-fence.ts'
@@ -6,7 +5,7 @@ import { fileExists } from '../host/files/swap.ts'
 import { readNodeFiles } from '../host/systemd/started-node.ts'
 import { readUnit, showUnit } from '../host/systemd/systemd.ts'
 import { permitDropInPath } from '../host/systemd/unit-files.ts'
-import { runOk } from '../run-command.ts'
+import { runOk, unlessUnread } from '../run-command.ts'
 import type { Host, StepContext } from '../step.ts'
 
 /**
@@ -16,19 +15,14 @@ import type { Host, StepContext } from '../step.ts'
 export async function isSettledCluster(context: StepContext): Promise<boolean> {
   const { nodes, source } = context
   const asked = nodes.includes(source) ? [source] : nodes
-  return (await Promise.all(asked.map((host) => isSettled(context, host)))).includes(true)
+  return (await Promise.all(asked.map((host) => unlessUnread(() => isSettled(context, host))))).includes(true)
 }
 
 async function isSettled(context: StepContext, host: Host): Promise<boolean> {
   const { spec } = host
-  try {
-    const { load, dropIns } = readUnit(await runOk(context, host, showUnit(spec.unit)))
-    if (load !== 'loaded' || dropIns.includes(permitDropInPath(spec))) return false
-    const { raft } = effectiveConfig(await readNodeFiles(context, host))
-    const isMember = raft.enable || dropIns.includes(memberFenceFiles(spec).dropIn)
-    return isMember && !(await fileExists(context, host, claimPath(spec)))
-  } catch (thrown) {
-    if (!(thrown instanceof EvhaError) || thrown.kind === 'interrupted') throw thrown
-    return false
-  }
+  const { load, dropIns } = readUnit(await runOk(context, host, showUnit(spec.unit)))
+  if (load !== 'loaded' || dropIns.includes(permitDropInPath(spec))) return false
+  const { raft } = effectiveConfig(await readNodeFiles(context, host))
+  const isMember = raft.enable || dropIns.includes(memberFenceFiles(spec).dropIn)
+  return isMember && !(await fileExists(context, host, claimPath(spec)))
 }

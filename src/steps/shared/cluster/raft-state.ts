@@ -1,9 +1,8 @@
 import { reads, script } from '../../../base/command.ts'
-import { EvhaError } from '../../../base/errors.ts'
 import type { LogEvent } from '../../../evnode/log/logs.ts'
 import { membersInSnapshots } from '../../../evnode/store/raft-members.ts'
 import { highestInRaftLogOf } from '../host/raft-heights.ts'
-import { runOk, until } from '../run-command.ts'
+import { orNull, runOk, until } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
 import { highestHead, isIn, type MemberStatus } from './members.ts'
 
@@ -37,14 +36,8 @@ export async function markCutOff(
   )
 }
 
-async function lastLogged(context: CommonContext, host: Host): Promise<number | null> {
-  try {
-    return await highestInRaftLogOf(context, host, entriesRead)
-  } catch (thrown) {
-    if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
-    return null
-  }
-}
+const lastLogged = (context: CommonContext, host: Host) =>
+  orNull(context, () => highestInRaftLogOf(context, host, entriesRead))
 
 /**
  * The members that a node's Raft directory names, as `id@address`, sorted; empty when unknown. The node logs them at its

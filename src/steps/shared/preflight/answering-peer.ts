@@ -1,14 +1,15 @@
 import { type Finding, notes } from '../finding.ts'
+import { unlessUnread } from '../run-command.ts'
 import type { NodesContext } from '../step.ts'
-import { applicationPorts } from '../talkers/ports.ts'
-import { type SortedPeers, someOf, sortPeers, unlessUnread } from '../talkers/talkers.ts'
+import { openPortsOn } from '../talkers/ports.ts'
+import { type SortedPeers, someOf, sortPeers } from '../talkers/talkers.ts'
 
 /** The P2P peers of the sequencer; none when the runbook names full nodes already, because the operator has chosen then. */
 export async function unnamedPeers(context: NodesContext): Promise<SortedPeers> {
   const { runbook, source } = context
   const answer = runbook.p2p.fullNodes.length > 0 ? null : await context.rpc(source).peerAddresses()
   if (answer?.kind !== 'ok' || answer.value.length === 0) return { own: [], others: [] }
-  const ports = await unlessUnread(() => applicationPorts(context, source, []))
+  const ports = await unlessUnread(() => openPortsOn(context, source))
   return sortPeers(
     answer.value,
     ports ?? [],

@@ -19,18 +19,9 @@ export interface OpenPort {
 export const listSockets = ({ unit, binary }: Pick<NodeSpec, 'unit' | 'binary'>) =>
   reads(`list the ports of ${unit} and who is connected`, sh('list-sockets.sh', { unit, binary }))
 
-/**
- * The sockets on which the host's node listens, without the ports in `known`; none when it does not run. Throws
- * EvhaError when they cannot be read.
- */
-export async function applicationPorts(
-  context: CommonContext,
-  host: Host,
-  known: readonly number[],
-): Promise<readonly OpenPort[]> {
-  const all = readSockets(await runOk(context, host, listSockets(host.spec)))
-  return all.filter((one) => !known.some((port) => hasPort(one, port)))
-}
+/** The sockets on which the host's node listens; none when it does not run. Throws EvhaError when they cannot be read. */
+export const openPortsOn = async (context: CommonContext, host: Host): Promise<readonly OpenPort[]> =>
+  readSockets(await runOk(context, host, listSockets(host.spec)))
 
 /** Settings may name the port inside a container, or the published one. */
 export const hasPort = (one: OpenPort, port: number): boolean =>

@@ -7,9 +7,9 @@ import { nodeCommand } from '../../../evnode/unit/unit.ts'
 import type { Route } from '../../../runbook/traffic.ts'
 import { type Finding, notes, warns } from '../finding.ts'
 import { readNodeFiles } from '../host/systemd/started-node.ts'
-import { onEach, runOk } from '../run-command.ts'
+import { onEach, runOk, unlessUnread } from '../run-command.ts'
 import type { Host, NodesContext } from '../step.ts'
-import { applicationPorts, hasPort } from './ports.ts'
+import { hasPort, openPortsOn } from './ports.ts'
 import {
   intakesAmong,
   likeliestPort,
@@ -17,7 +17,6 @@ import {
   placeOf,
   someOf,
   talkersInWords,
-  unlessUnread,
   withPurposes,
 } from './talkers.ts'
 
@@ -33,7 +32,7 @@ export interface Intake {
 type Ports = readonly NamedPort[] | null
 
 const portsOf = (context: NodesContext, { host, config }: Intake): Promise<Ports> =>
-  unlessUnread(async () => withPurposes(await applicationPorts(context, host, []), config))
+  unlessUnread(async () => withPurposes(await openPortsOn(context, host), config))
 
 /** Who talks to the single sequencer, and what becomes of its users' transactions in a cluster. Never blocks. */
 export async function talkerFindings(context: NodesContext, node: Intake): Promise<Finding[]> {

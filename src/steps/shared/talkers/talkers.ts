@@ -1,4 +1,3 @@
-import { EvhaError } from '../../../base/errors.ts'
 import { hostPort } from '../../../base/host-port.ts'
 import type { NodeConfig } from '../../../evnode/config/config.ts'
 import { isLocalhost, namedPorts } from '../../../evnode/config/listeners.ts'
@@ -47,16 +46,6 @@ export function talkersInWords(ports: readonly NamedPort[], members: readonly st
     )
     return others.length === 0 ? [] : [`${purpose ?? 'application'} port ${port}: ${someOf(others)}`]
   })
-}
-
-/** null when the look fails: who talks to a node never stops any work. An interruption is passed on. */
-export async function unlessUnread<T>(look: () => Promise<T>): Promise<T | null> {
-  try {
-    return await look()
-  } catch (thrown) {
-    if (!(thrown instanceof EvhaError) || thrown.kind === 'interrupted') throw thrown
-    return null
-  }
 }
 
 /** A node's P2P peers as multiaddresses: those that can go into `p2p.fullNodes` unasked, and the others. */

@@ -9,6 +9,13 @@ export interface Users {
   readonly refused: number
 }
 
+/** Several counts as one: those of all proxies, or those of a whole run. */
+export const totalOf = (all: readonly Omit<Users, 'since'>[]): Omit<Users, 'since'> => ({
+  held: all.reduce((sum, { held }) => sum + held, 0),
+  longestWaitMs: Math.max(...all.map(({ longestWaitMs }) => longestWaitMs)),
+  refused: all.reduce((sum, { refused }) => sum + refused, 0),
+})
+
 /** A fact with the users' figures; they are absent without a proxy, and when one did not answer. */
 export interface SeenUsers {
   readonly users?: Users

@@ -1,12 +1,11 @@
 import { hash } from 'node:crypto'
 import { type Command, changes, reads, script, sh } from '../../../base/command.ts'
-import { EvhaError } from '../../../base/errors.ts'
 import type { Route } from '../../../runbook/traffic.ts'
 import { digests, readDigests } from '../host/files/files.ts'
 import { isUp, readUnit, showUnit } from '../host/systemd/systemd.ts'
-import { runOk } from '../run-command.ts'
+import { orNull, runOk } from '../run-command.ts'
 import type { Host, NodesContext } from '../step.ts'
-import { applicationPorts } from '../talkers/ports.ts'
+import { openPortsOn } from '../talkers/ports.ts'
 import { tellProxy } from './proxies.ts'
 import { askProxy } from './proxy-socket.ts'
 import { forwarderUnits, proxyUnit, type RouteScene, type RouteUnit } from './route-units.ts'
@@ -29,10 +28,7 @@ export async function sceneOf(
 ): Promise<RouteScene & { readonly isSeen: boolean }> {
   const { runbook, source, nodes } = context
   for (const host of nodes.toSorted((a, b) => Number(b === source) - Number(a === source))) {
-    const all = await applicationPorts(context, host, []).catch((thrown: unknown) => {
-      if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
-      return []
-    })
+    const all = (await orNull(context, () => openPortsOn(context, host))) ?? []
     const own = all.filter(({ port }) => port === route.port).map((one) => one.host)
     if (own.length === 0) continue
     const isReached = own.some((at) => at === '*' || at === host.spec.address)

@@ -1,10 +1,9 @@
-import { EvhaError } from '../../../base/errors.ts'
 import { duration } from '../../../base/time-words.ts'
 import { defaultScrapeIntervalMs } from '../../../evnode/config/config.ts'
 import { readBlock } from '../chain/blocks.ts'
 import { heightOf } from '../chain/head.ts'
 import type { SeenChain } from '../facts.ts'
-import { stuck, until } from '../run-command.ts'
+import { orNull, stuck, until } from '../run-command.ts'
 import type { Host, NodesContext } from '../step.ts'
 import { tellProxies } from './proxies.ts'
 import { holdMs, single } from './proxy-config.ts'
@@ -53,7 +52,7 @@ const namesOf = (who: Stopping['who']) => (who === single ? [single] : who.map((
 /**
  * Holds new requests for the nodes that are about to stop, and returns right after the block with the last transaction
  * that they have accepted. The hold ends by itself after `holdMs`, so the stop must follow at once. Held requests go to
- * whoever produces next, without evha. Does nothing without a route.
+ * the next producer, without evha. Does nothing without a route.
  */
 export async function holdAndSeal(context: NodesContext, stopping: Stopping): Promise<void> {
   if (context.runbook.traffic.route === null) return
@@ -63,11 +62,8 @@ export async function holdAndSeal(context: NodesContext, stopping: Stopping): Pr
   if (producer === undefined || head === null) return hold.begin()
   await bestMoment(context, producer, head, stopping.pace)
   await hold.begin()
-  await hold.wait(
-    underWayMaxMs,
-    async () => (hold.isIdle(await hold.tell(askProxy)) ? true : null),
-    hold.wasIdle,
-  )
+  if (!hold.wasIdle)
+    await hold.wait(underWayMaxMs, async () => (hold.isIdle(await hold.tell(askProxy)) ? true : null))
   const queuedAtMs = context.now() + queuedAfterMs(stopping.pace)
   await hold.wait(queuedAfterMs(stopping.pace), () => Promise.resolve(context.now() >= queuedAtMs || null))
   await sealed(context, hold, producer, stopping)
@@ -106,13 +102,7 @@ export async function withoutIntake<T>(
 }
 
 /** A producer whose host does not answer has nothing to seal that evha could wait for. */
-const orSilent = <T>({ signal }: NodesContext, asked: Promise<T | null>) =>
-  asked.catch((thrown: unknown) => {
-    if (!(thrown instanceof EvhaError) || signal.aborted) throw thrown
-    return null
-  })
-
-const headOn = (context: NodesContext, producer: Host) => orSilent(context, heightOf(context, producer))
+const headOn = (context: NodesContext, producer: Host) => orNull(context, () => heightOf(context, producer))
 
 /** Waits until a hold would end just before a block, so that no user waits a block time for nothing. */
 async function bestMoment(context: NodesContext, producer: Host, head: number, pace: Pace): Promise<void> {
@@ -139,7 +129,7 @@ async function sealed(
       return now > before ? now : null
     })
     if (next === null || which === 'next') return
-    if ((await orSilent(context, readBlock(context, producer, next)))?.transactionCount === 0) return
+    if ((await orNull(context, () => readBlock(context, producer, next)))?.transactionCount === 0) return
     height = next
   }
   context.tell(
@@ -197,8 +187,7 @@ class Hold {
     if (ageMs >= holdMs / 4) await this.begin()
   }
 
-  async wait<T>(timeoutMs: number, look: () => Promise<T | null>, isOver = false): Promise<T | null> {
-    if (isOver) return null
+  async wait<T>(timeoutMs: number, look: () => Promise<T | null>): Promise<T | null> {
     return until(this.#context, { timeoutMs, everyMs: 20 }, async () => {
       await this.keep()
       return look()

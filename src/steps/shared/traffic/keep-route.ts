@@ -5,7 +5,7 @@ import { exchange } from '../../../evnode/rpc/exchange.ts'
 import type { Route } from '../../../runbook/traffic.ts'
 import type { GateEvidence } from '../facts.ts'
 import { refuseBlocked } from '../finding.ts'
-import { onEach, runOk, stuck, until } from '../run-command.ts'
+import { onEach, orNull, runOk, stuck, until } from '../run-command.ts'
 import type { Host, NodesContext } from '../step.ts'
 import type { Notes } from './facts.ts'
 import { forwarderDrift, getHaproxy, haproxyOn, proxyDrift, sceneOf } from './inspect-route.ts'
@@ -43,7 +43,7 @@ async function installProxy(context: NodesContext, scene: RouteScene, proxy: Hos
   await runOk(context, proxy, drift.install)
   const { digest } = proxyUnit(scene, proxy.spec, haproxy)
   const runs = await until(context, { timeoutMs: startMaxMs, everyMs: 200, dryRun: true }, async () => {
-    const status = await tellProxy(context, proxy, askProxy).catch(() => null)
+    const status = await orNull(context, () => tellProxy(context, proxy, askProxy))
     return status?.digest === digest ? true : null
   })
   if (runs === null)

@@ -1,6 +1,6 @@
 import { until } from '../run-command.ts'
 import type { NodesContext } from '../step.ts'
-import type { SeenUsers } from './facts.ts'
+import { type SeenUsers, totalOf } from './facts.ts'
 import { tellProxies } from './proxies.ts'
 import { askProxy, countAnewAt } from './proxy-socket.ts'
 
@@ -24,9 +24,7 @@ export async function seenUsers(context: NodesContext): Promise<SeenUsers> {
   const since = all[0]?.since ?? 0
   // A proxy that was restarted has lost its count.
   if (isPartial || all.some((one) => one.since === 0)) return {}
-  const sum = (name: 'held' | 'refused') => all.reduce((total, one) => total + one[name], 0)
-  const longestWaitMs = Math.max(...all.map(({ longest }) => longest))
-  return { users: { since, held: sum('held'), longestWaitMs, refused: sum('refused') } }
+  return { users: { since, ...totalOf(all.map((one) => ({ ...one, longestWaitMs: one.longest }))) } }
 }
 
 /** Begins a count without a hold. Never fails. */

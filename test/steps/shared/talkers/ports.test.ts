@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 import { readConfig } from '../../../../src/evnode/config/config.ts'
-import { nodePorts } from '../../../../src/evnode/config/listeners.ts'
+import { namedPorts } from '../../../../src/evnode/config/listeners.ts'
 import {
   listClientSockets,
   listSockets,
@@ -103,8 +103,8 @@ test("a container's ports are those that it publishes", () => {
 })
 
 test("the node's own ports are those that are switched on", () => {
-  expect(nodePorts(readConfig(''))).toEqual([7331, 7676])
+  expect([...namedPorts(readConfig('')).keys()]).toEqual([7331, 7676])
   const all =
     'raft: { enable: true, raft_addr: "10.0.0.1:5001" }\ninstrumentation: { prometheus: true, pprof: true }'
-  expect(nodePorts(readConfig(all))).toEqual([7331, 7676, 5001, 26660, 6060])
+  expect([...namedPorts(readConfig(all)).keys()]).toEqual([7331, 7676, 5001, 26660, 6060])
 })

@@ -1,7 +1,7 @@
-import { createHash } from 'node:crypto'
 import { type Command, changes, reads, script, sh } from '../../../../base/command.ts'
 import { type AdminCall, batchOf, rethFiles } from '../../../../evnode/reth-network.ts'
 import { type Splice, spliced } from '../../../../evnode/reth-settings.ts'
+import { sha256 } from '../../member/source-files.ts'
 
 /** The IPC socket of a client, by the client's own name for it. */
 export interface Socket {
@@ -19,8 +19,6 @@ export const readClientFile = (pid: number, name: string) =>
     script('. client-directory.sh\nopen_data "$1" "$2"\nread_data "$3"', String(pid), rethFiles.open, name),
     { sensitive: true },
   )
-
-const sha256 = (text: string) => createHash('sha256').update(text).digest('hex')
 
 export const changeSettings = (pid: number, toml: string, change: Splice) =>
   changes(

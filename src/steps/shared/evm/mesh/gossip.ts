@@ -1,8 +1,8 @@
-import { until } from '../../run-command.ts'
+import { orNull, until } from '../../run-command.ts'
 import type { CommonContext } from '../../step.ts'
 import type { Gossip } from './facts.ts'
 import { namesOf } from './pairs.ts'
-import { type MeshClient, orNull } from './survey.ts'
+import { type MeshClient } from './survey.ts'
 
 const recentBlocks = 20
 const watchMs = 10_000

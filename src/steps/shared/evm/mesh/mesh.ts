@@ -1,9 +1,10 @@
-// Makes the execution clients peers of each other, so that a transaction given to any of them reaches whoever leads.
+// Makes the execution clients peers of each other, so that a transaction given to any of them reaches the leader.
+
 import type { ExecutionClient } from '../../../../evnode/execution.ts'
 import { admin, dialRoundMs, peersIn, redialMs } from '../../../../evnode/reth-network.ts'
 import { type TrustedNodes, withOwnNodes } from '../../../../evnode/reth-settings.ts'
 import { clusterOf, type FoundCluster } from '../../cluster/found.ts'
-import { runOk, until } from '../../run-command.ts'
+import { orNull, runOk, until } from '../../run-command.ts'
 import type { CommonContext, NodesContext } from '../../step.ts'
 import { changeSettings } from './commands.ts'
 import type { MeshFact } from './facts.ts'
@@ -25,7 +26,7 @@ import {
   partnersOf,
   strangersInWords,
 } from './pairs.ts'
-import { callAdmin, type MeshClient, orNull, surveyClients } from './survey.ts'
+import { callAdmin, type MeshClient, surveyClients } from './survey.ts'
 
 export interface Mesh {
   readonly clients: readonly MeshClient[]
@@ -160,7 +161,7 @@ export function notesOf(mesh: Mesh): string[] {
   return [...flawsOf(mesh), ...(strangers === null ? [] : [`${strangers.what}: ${strangers.cure}`])]
 }
 
-/** The mesh of a cluster that runs already, so a flaw stops nothing and is told. Empty on a chain without clients. */
+/** The mesh of a cluster that runs already, so evha reports a flaw and continues. Empty on a chain without clients. */
 export async function meshCluster(
   context: NodesContext,
   found: Pick<FoundCluster, 'execution' | 'clients' | 'blockTimeMs'>,

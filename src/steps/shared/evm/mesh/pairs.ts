@@ -1,10 +1,12 @@
 // Which clients must be peers, what is in the way, and what users lose by it.
+
 import { hostPort } from '../../../../base/host-port.ts'
 import { networkFlags, networkSwitches, rethFiles } from '../../../../evnode/reth-network.ts'
 import type { TrustedNodes } from '../../../../evnode/reth-settings.ts'
 import { isOpen } from '../../preflight/links.ts'
+import { orNull } from '../../run-command.ts'
 import type { CommonContext } from '../../step.ts'
-import { type MeshClient, orNull } from './survey.ts'
+import { type MeshClient } from './survey.ts'
 
 export type Pair = readonly [MeshClient, MeshClient]
 
@@ -165,7 +167,7 @@ export const distinct = (gaps: readonly Gap[]): Gap[] => [
 /** For full nodes that evha cannot reach; null when the runbook names some, and the members have no other peers. */
 export function strangersInWords(all: readonly MeshClient[]): { what: string; cure: string } | null {
   const members = all.filter(({ isMember }) => isMember)
-  // Whoever has every member as a peer needs nothing.
+  // A client that has every member as a peer needs nothing.
   const asked = members.filter(({ admin }) => admin !== null)
   const strangers = new Map(
     members

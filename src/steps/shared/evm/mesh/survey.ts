@@ -1,5 +1,4 @@
 import { changes, reads } from '../../../../base/command.ts'
-import { EvhaError } from '../../../../base/errors.ts'
 import type { ExecutionClient } from '../../../../evnode/execution.ts'
 import { isObject, objectOr } from '../../../../evnode/json.ts'
 import {
@@ -19,7 +18,7 @@ import {
 import { type TrustedNodes, trustedNodesIn } from '../../../../evnode/reth-settings.ts'
 import type { ExecutionRpc } from '../../../../evnode/rpc/execution-rpc.ts'
 import { withoutLogin } from '../../../../evnode/rpc/json-rpc.ts'
-import { runCommand, runOk } from '../../run-command.ts'
+import { orNull, runCommand, runOk } from '../../run-command.ts'
 import type { CommonContext, Host, NodesContext } from '../../step.ts'
 import { type ClientProcess, clientProcess, findClients } from '../client-start.ts'
 import { silence } from '../client-state.ts'
@@ -78,16 +77,6 @@ export function surveyClients(context: NodesContext, client: ExecutionClient): P
       return (await orNull(context, () => inspect(context, unknown, own))) ?? unknown
     }),
   )
-}
-
-/** null when a host fails; an interruption by the operator is passed on. */
-export async function orNull<T>({ signal }: CommonContext, work: () => Promise<T>): Promise<T | null> {
-  try {
-    return await work()
-  } catch (thrown) {
-    if (!(thrown instanceof EvhaError) || signal.aborted) throw thrown
-    return null
-  }
 }
 
 async function inspect(
