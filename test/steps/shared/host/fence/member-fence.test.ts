@@ -50,7 +50,7 @@ test.each([
   expect(effectiveConfig({ unit, configText }).raft.enable).toBe(isMember)
   const { status, stderr } = start(flags, configText)
   expect(status, stderr).toBe(isMember ? 0 : 1)
-  expect(stderr).toEqual(isMember ? '' : expect.stringMatching(/Raft is off[^]*evha repair RUNBOOK NODE/))
+  expect(stderr).toEqual(isMember ? '' : expect.stringMatching(/Raft is off.*evha repair RUNBOOK NODE/s))
 })
 
 test('variables in the command line count with their values', () => {
