@@ -2,7 +2,7 @@ import { orNull, until } from '../../run-command.ts'
 import type { CommonContext } from '../../step.ts'
 import type { Gossip } from './facts.ts'
 import { namesOf } from './pairs.ts'
-import { type MeshClient } from './survey.ts'
+import type { MeshClient } from './survey.ts'
 
 const recentBlocks = 20
 const watchMs = 10_000

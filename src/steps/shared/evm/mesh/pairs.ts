@@ -6,7 +6,7 @@ import type { TrustedNodes } from '../../../../evnode/reth-settings.ts'
 import { isOpen } from '../../preflight/links.ts'
 import { orNull } from '../../run-command.ts'
 import type { CommonContext } from '../../step.ts'
-import { type MeshClient } from './survey.ts'
+import type { MeshClient } from './survey.ts'
 
 export type Pair = readonly [MeshClient, MeshClient]
 
