@@ -1,14 +1,15 @@
 import { EvhaError } from '../../../base/errors.ts'
 import type { NodeConfig } from '../../../evnode/config/config.ts'
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
-import { isOwnDropIn } from '../../../evnode/unit/permit.ts'
 import { nodeCommand, passphraseFileIn } from '../../../evnode/unit/unit.ts'
 import { executionFact } from '../evm/execution.ts'
 import type { SeenChain } from '../facts.ts'
 import { type Binary, inspectBinary, readBinary } from '../host/binary.ts'
+import { memberFenceFiles } from '../host/fence/member-fence.ts'
 import { type HostResources, readResources, surveyResources } from '../host/resources.ts'
 import { passphraseFileOf } from '../host/service-user.ts'
 import { readNodeFiles } from '../host/systemd/started-node.ts'
+import { permitDropInPath } from '../host/systemd/unit-files.ts'
 import { type ConfigDamage, configDamageOf } from '../member/own-config.ts'
 import { runOk } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
@@ -24,8 +25,8 @@ export interface MemberInspection {
   readonly upkeep: Upkeep
   readonly execution: SeenChain['execution']
   readonly damage: ConfigDamage | null
-  /** Its unit has no drop-in of evha: neither the fence of a member, nor the permit of an open run. */
-  readonly isUnfenced: boolean
+  /** The fence of a member. `notYet`: an open run has its permit there, and may need to start a single sequencer. */
+  readonly fence: 'installed' | 'notYet' | 'missing'
 }
 
 /** Reads only. Throws EvhaError when the host or its files cannot be read. */
@@ -49,9 +50,14 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberI
     resources: readResources(resources),
     upkeep: readUpkeep(upkeep),
     damage,
-    isUnfenced: !files.unitState.dropIns.some(isOwnDropIn),
+    fence: fenceAmong(files.unitState.dropIns, spec),
     execution: executionFact(nodeCommand(files.unit)).execution,
   }
+}
+
+function fenceAmong(dropIns: readonly string[], spec: Host['spec']): MemberInspection['fence'] {
+  if (dropIns.includes(memberFenceFiles(spec).dropIn)) return 'installed'
+  return dropIns.includes(permitDropInPath(spec)) ? 'notYet' : 'missing'
 }
 
 /** The same, or the error. */

@@ -34,7 +34,7 @@ export function memberFindings(look: MemberInspection, pace: Pace): RawFinding[]
 }
 
 /** Configuration management may write the files of the single sequencer back at any time. */
-function fenceFindings({ host: { spec }, damage, isUnfenced }: MemberInspection): Finding[] {
+function fenceFindings({ host: { spec }, damage, fence }: MemberInspection): Finding[] {
   const { name, unit } = spec
   const cure = `evha repair RUNBOOK ${name}`
   const { dropIn } = memberFenceFiles(spec)
@@ -44,7 +44,7 @@ function fenceFindings({ host: { spec }, damage, isUnfenced }: MemberInspection)
       blocks(
         name,
         damageInWords.raft,
-        isUnfenced
+        fence !== 'installed'
           ? 'at its next start the node would sign blocks alone, beside the cluster'
           : 'the fence refuses its next start',
         cure,
@@ -61,7 +61,7 @@ function fenceFindings({ host: { spec }, damage, isUnfenced }: MemberInspection)
         `${unit} has no line AssertPathExists=|…/raft`,
       ),
     )
-  if (isUnfenced)
+  if (fence === 'missing')
     found.push({
       ...warns(
         name,

@@ -48,7 +48,7 @@ function member(
     ),
     execution: undefined,
     damage: null,
-    isUnfenced: false,
+    fence: 'installed',
   }
 }
 
@@ -131,4 +131,14 @@ test("a Raft log of seconds is reported with the setting for ten minutes at the 
     what: 'its Raft log reaches back 6.7 s',
     cure: expect.stringContaining('raft.trailing_logs=18000'),
   })
+})
+
+test.each([
+  ['installed', 'the fence refuses its next start', 0],
+  ['notYet', 'at its next start the node would sign blocks alone, beside the cluster', 0],
+  ['missing', 'at its next start the node would sign blocks alone, beside the cluster', 1],
+] as const)('old files with the fence %s: %s', (fence, why, fixes) => {
+  const found = memberFindings({ ...member('node-1'), damage: 'raft', fence }, pace)
+  expect(found[0]).toMatchObject({ level: 'blocks', why })
+  expect(found.filter(({ fix }) => fix !== undefined)).toHaveLength(fixes)
 })
