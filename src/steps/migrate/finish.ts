@@ -87,7 +87,7 @@ const finalFiles = (context: StepContext): string[] => [
       unitPath(spec),
       configPath(spec),
     ])
-    return `  ${quoteAll(['ssh', ...login, pack])} > ${quoteAll([`${spec.name}.tar`])}`
+    return `  (umask 077; ${quoteAll(['ssh', ...login, pack])} > ${quoteAll([`${spec.name}.tar`])})`
   }),
 ]
 
