@@ -4,14 +4,13 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import ssh2 from 'ssh2'
 import { expect, onTestFinished, test } from 'vitest'
+import { freshKey } from '../../src/lab/plan.ts'
 import { startSshServer } from '../../src/lab/ssh-server.ts'
 import { ownAddress } from './own-address.ts'
 
-const keyOf = () => ssh2.utils.generateKeyPairSync('ed25519')
-
 /** A shell on its own host, which has reported that it runs. */
 async function shellOn(dir: string) {
-  const [hostKey, operator] = [keyOf(), keyOf()]
+  const [hostKey, operator] = [freshKey('host'), freshKey('operator')]
   const host = ownAddress()
   const port = 22_022
   const server = await startSshServer({
