@@ -188,6 +188,8 @@ test('a node cannot start while half of its store is copied; without the hold it
   expect(said[1]).toMatch(/^0 /)
   expect(end.exitCode).not.toBe(0)
   expect((await lab.evha('abort')).code).toBe(5)
+  // Left running, the node may fetch the short chain from its peers, and then needs no repair.
+  await does('node-3', `systemctl stop ev-node.service; rm -rf ${home}/data`)
   await repaired('node-3')
 })
 
