@@ -32,6 +32,10 @@ export const promised: { readonly [K in StandingName]: (committed: boolean) => r
   halting: () => [nobody],
   noChain: () => [nobody],
   beginning: () => [nobody, cluster],
+  asFound: () => [nobody, cluster],
+  held: () => [nobody],
+  retiring: () => [nobody, oldSequencer],
+  recovered: () => [oldSequencer],
   unknown: () => [nobody],
 }
 

@@ -3,7 +3,10 @@ import { procedures } from '../run/procedures/all.ts'
 import { nearestKey } from '../runbook/nearest-key.ts'
 
 /** The words for `--confirm`: a gate, or `forward`, which chooses the cluster at the gates of a rollback. */
-export const confirmable: readonly string[] = [...procedures.flatMap(({ gates }) => gates), 'forward']
+export const confirmable: readonly string[] = [
+  ...new Set(procedures.flatMap(({ gates }) => gates)),
+  'forward',
+]
 
 const form = `write it as --confirm GATE=CHAIN_ID, where GATE is one of ${confirmable.join(', ')}`
 

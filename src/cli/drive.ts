@@ -52,6 +52,7 @@ export async function driveCommand(
       approver,
       observer: narrator,
       passphraseOf: terminalPassphrase(terminal),
+      turnBack: interrupts.turnBack,
       stopNow: interrupts.stopNow,
       stopSoon: interrupts.stopSoon,
     })

@@ -7,7 +7,7 @@ export const exitCodes = {
   2: 'wrong usage or configuration; nothing was done',
   3: 'the preflight blocks; nothing was changed',
   4: 'waiting for your approval at a gate, or declined; `evha resume` continues',
-  5: 'went back or was cancelled; after a migration the single sequencer produces blocks',
+  5: 'went back or was cancelled. migrate, rollback: the single sequencer produces. restart, drill, repair, replace, recover: the cluster has its old members. bootstrap: no chain was started',
   6: 'needs a person: unsafe or unknown; for `check`, a cluster makes no block',
   7: 'another process holds the lock',
   130: 'interrupted (Ctrl-C); `evha resume` continues',

@@ -6,6 +6,8 @@ export interface Interrupts {
   readonly stopSoon: () => boolean
   /** Aborts on the first Ctrl-C and closes open questions. */
   readonly closing: AbortSignal
+  /** Aborts on the first Ctrl-C, but not when the terminal is closed. */
+  readonly turnBack: AbortSignal
   /** Aborts on the second Ctrl-C, or on SIGTERM. */
   readonly stopNow: AbortSignal
   /** The exit code of the received signal, or null. */
@@ -15,11 +17,12 @@ export interface Interrupts {
 
 /**
  * Listens for Ctrl-C and SIGTERM while a run is driven. SIGTERM counts as the second press, and a closed terminal as
- * the first. An open window is then finished, because a stop in it would cost the attempt. `leave` must not return.
+ * the first, except that an open window is finished then. `leave` must not return.
  */
 export function watchInterrupts(tell: (press: Press, signal: NodeJS.Signals) => void): Interrupts {
   const closing = new AbortController()
   const stopNow = new AbortController()
+  const turnBack = new AbortController()
   let presses = 0
   let code: 130 | 143 | null = null
   const press = (signal: NodeJS.Signals, least: 1 | 2) => {
@@ -28,6 +31,7 @@ export function watchInterrupts(tell: (press: Press, signal: NodeJS.Signals) => 
     tell(presses === 1 ? 'soon' : presses === 2 ? 'now' : 'leave', signal)
     closing.abort()
     if (presses >= 2) stopNow.abort()
+    else if (signal === 'SIGINT') turnBack.abort()
   }
   const onInt = () => press('SIGINT', 1)
   const onTerm = () => press('SIGTERM', 2)
@@ -38,6 +42,7 @@ export function watchInterrupts(tell: (press: Press, signal: NodeJS.Signals) => 
   return {
     stopSoon: () => presses > 0,
     closing: closing.signal,
+    turnBack: turnBack.signal,
     stopNow: stopNow.signal,
     exitCode: () => code,
     release: () => {

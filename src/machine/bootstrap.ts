@@ -101,10 +101,10 @@ const states = table('bootstrap', {
   },
   takeBack: undoes('removing everything that evha had put on the hosts', tries('takeBack', '#aborted')),
   done: ends('finished', 'cluster', 'irreversible', {
-    says: 'the chain runs on all its nodes',
+    says: 'the chain runs',
     name: 'bootstrapped',
     went: 'well',
-    tells: '{chain} runs: every node votes, and all of them have the same blocks.',
+    tells: '{chain} runs, and its nodes have the same blocks.',
   }),
   aborted: aborted('noChain', {
     says: 'aborted: no chain was started, and nothing of it is left on the hosts',

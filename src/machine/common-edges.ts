@@ -60,6 +60,11 @@ export const choosesNode = (next: string, over: string) =>
 /** The operator's abort leads to the target. */
 export const abortsTo = (target: string) => ({ ABORT: { target, actions: because('operator') } })
 
+/** A resumed run takes no node down on an approval from before the interruption. */
+export const asksAgain = (gate: string) => ({
+  ASK_AGAIN: { target: `#gate.${gate}`, guard: { type: 'approvalIsVoid' as const, params: { gate } } },
+})
+
 /** A height signed twice needs a human, who has to find out which node signed; the nodes keep running. */
 export const alarms = (human = '#needsHuman') => ({
   SIGNED_TWICE: { target: human, actions: 'noteSignedTwice' as const },

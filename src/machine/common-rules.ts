@@ -57,6 +57,8 @@ export const commonGuards = {
     event.chain === context.chain &&
     event.digest !== '' &&
     event.digest === context.evidence[gate],
+  approvalIsVoid: ({ context }: GuardArguments, { gate }: { gate: string }) =>
+    context.approvals[gate] === undefined,
   isGate: ({ event }: GuardArguments, { gate }: { gate: string }) =>
     event.type === 'DECLINE' && event.gate === gate,
   contradicts: ({ event }: GuardArguments) =>

@@ -77,6 +77,10 @@ export type MachineEvent =
   | { readonly type: 'UNSEEN' }
   /** evha was started again on this run, which makes every approval void. */
   | { readonly type: 'RESUME'; readonly windowOverran: boolean }
+  /** A step is about to take a node down. It counts only if a resume has made the gate's approval void. */
+  | { readonly type: 'ASK_AGAIN' }
+  /** The operator pressed Ctrl-C. */
+  | { readonly type: 'INTERRUPT' }
   /** The runner repeats the state's work. */
   | { readonly type: 'RETRY' }
   /** After a return: seed again, with all approvals void. */

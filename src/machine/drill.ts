@@ -1,5 +1,15 @@
 import { setup } from 'xstate'
-import { abortsTo, alarms, choosesNode, contradiction, runs, to, tries, turnsBack } from './common-edges.ts'
+import {
+  abortsTo,
+  alarms,
+  asksAgain,
+  choosesNode,
+  contradiction,
+  runs,
+  to,
+  tries,
+  turnsBack,
+} from './common-edges.ts'
 import { commonActions, commonGuards, stepsNamed, typesOf } from './common-rules.ts'
 import type { RunContext } from './context.ts'
 import { aborted, checks, ends, needsHuman, onlyGate, stateOf, table } from './skeleton.ts'
@@ -18,9 +28,10 @@ const rules = setup({
   actions: commonActions,
 })
 
+/** A host recovers from each failure without evha, so the drill can be aborted anywhere. */
 const callable = abortsTo('#aborted')
 const allIn = stateOf('after', 'cluster', ['reversible', 'watched'], callable)
-const oneAway = stateOf('after', 'oneAway', ['reversible', 'watched'])
+const oneAway = stateOf('after', 'oneAway', ['reversible', 'watched'], callable)
 
 /** A failover drill, state by state: one node fails, and the next round waits until the cluster is whole again. */
 const states = table('drill', {
@@ -50,7 +61,10 @@ const states = table('drill', {
         'checking that every node votes and has every block, then choosing the one to fail',
         choosesNode('#round.strike', '#done'),
       ),
-      strike: oneAway('making that node fail', tries('strikeNode', '#round.whole'), { hook: 'nodeLeaves' }),
+      strike: oneAway('making that node fail', tries('strikeNode', '#round.whole'), {
+        hook: 'nodeLeaves',
+        on: { ...callable, ...asksAgain('drill') },
+      }),
       whole: oneAway(
         'waiting until every node votes and has every block',
         runs('seeWhole', to('#round.rest'), [contradiction(), turnsBack('#notWhole')]),
@@ -71,8 +85,8 @@ const states = table('drill', {
     tells: 'The drill of {chain} has ended: after its last round not every node came back.',
   }),
   aborted: aborted('cluster', {
-    says: 'cancelled: every node is in, and evha makes no further node fail',
-    tells: 'The drill of {chain} was cancelled between two rounds; every node is in.',
+    says: 'cancelled: evha makes no further node fail',
+    tells: 'The drill of {chain} was cancelled. A node that it made fail comes back by itself.',
   }),
   needsHuman: needsHuman(
     'the evidence contradicts itself: evha makes no further node fail until a person has looked',

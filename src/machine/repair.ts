@@ -1,5 +1,5 @@
 import { setup } from 'xstate'
-import { abortsTo, alarms, orStays, runs, stays, to, toIf, tries } from './common-edges.ts'
+import { abortsTo, alarms, asksAgain, orStays, runs, stays, to, toIf, tries } from './common-edges.ts'
 import { commonActions, commonGuards, endOf, stepsNamed, typesOf } from './common-rules.ts'
 import type { RunContext } from './context.ts'
 import { aborted, checks, ends, needsHuman, onlyGate, stateOf, table } from './skeleton.ts'
@@ -87,6 +87,7 @@ const states = table('repair', {
           ],
           stays,
         ),
+        { on: asksAgain('repair') },
       ),
       store: repairs(
         'setting its store aside and copying the store of a good node, which keeps running',
@@ -121,8 +122,8 @@ const states = table('repair', {
     tells: 'The node is back in the cluster of {chain}: it votes and has every block.',
   }),
   aborted: aborted('oneOut', {
-    says: 'cancelled: the cluster runs; a node that was out stays out until it is repaired',
-    tells: '{chain} is running. The repair was cancelled; a node that was out stays out.',
+    says: 'cancelled: a node that was out stays out until it is repaired',
+    tells: 'The repair in {chain} was cancelled; a node that was out stays out.',
   }),
   needsHuman: needsHuman(
     'the evidence contradicts itself: evha does nothing more until a person has looked',

@@ -63,6 +63,7 @@ const returnable = {
   ...abortsTo('#halfway'),
   DEAD_MAN: { target: '#halfway', actions: ['noteReason' as const, because('deadMan')] },
   RESUME: { target: '#halfway', actions: ['voidApprovals' as const, because('interrupted')] },
+  INTERRUPT: { target: '#halfway', actions: because('declined') },
 }
 const orReturns = <S extends ReplaceStep>(src: S, target: string) =>
   runs(src, to(target), turnsBack('#halfway'))
@@ -171,7 +172,7 @@ const states = table('replace', {
     says: 'the cluster has the members that the runbook names',
     name: 'replaced',
     went: 'well',
-    tells: '{chain} goes on with the members that the runbook names: all of them vote and have every block.',
+    tells: '{chain} goes on with the members that the runbook names.',
   }),
   unchanged: ends('finished', 'cluster', 'reversible', {
     says: 'the cluster has the members of the runbook already: nothing was changed',

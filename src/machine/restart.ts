@@ -2,6 +2,7 @@ import { setup } from 'xstate'
 import {
   abortsTo,
   alarms,
+  asksAgain,
   choosesNode,
   contradiction,
   runs,
@@ -45,12 +46,12 @@ const rules = setup({
   actions: commonActions,
 })
 
-/** Between two nodes all of them run, so the restart can be aborted. */
+/** The host of a node restarts it without evha, so the restart can be aborted anywhere. */
 const callable = abortsTo('#clearUp')
 const prepares = stateOf('prepare', 'cluster', ['reversible', 'preflight'], callable)
 const allIn = stateOf('after', 'cluster', ['reversible', 'watched'], callable)
-const changesNode = stateOf('after', 'oneAway', ['reversible', 'watched', 'insist'])
-const waitsForNode = stateOf('after', 'oneAway', ['reversible', 'watched'])
+const changesNode = stateOf('after', 'oneAway', ['reversible', 'watched', 'insist'], callable)
+const waitsForNode = stateOf('after', 'oneAway', ['reversible', 'watched'], callable)
 const cleans = stateOf('after', 'cluster', ['reversible', 'insist'])
 
 /** A rolling restart, state by state: followers first, one at a time, the leader last. */
@@ -85,7 +86,7 @@ const states = table('restart', {
       restart: changesNode(
         'restarting that node; the others keep running',
         tries('restartNode', '#node.back'),
-        { hook: 'nodeLeaves' },
+        { hook: 'nodeLeaves', on: { ...callable, ...asksAgain('restart') } },
       ),
       back: waitsForNode(
         'waiting until it votes and has every block',
@@ -119,9 +120,8 @@ const states = table('restart', {
       '{chain} is running. One node did not come back with the new version or setting. It has the old one again, and evha left the nodes after it as they were.',
   }),
   aborted: aborted('cluster', {
-    says: 'cancelled: the cluster runs, and evha restarts no further node',
-    tells:
-      '{chain} is running. The restart was cancelled; nodes that were already restarted stay as they are.',
+    says: 'cancelled: evha restarts no further node',
+    tells: 'The restart of {chain} was cancelled; nodes that were already restarted stay as they are.',
   }),
   needsHuman: needsHuman(
     'the evidence contradicts itself: evha restarts no further node until a person has looked',

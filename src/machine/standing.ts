@@ -170,6 +170,30 @@ export const standings = {
     source: 'the chain starts and keeps running as long as a quorum is up',
     peer: 'the chain starts and keeps running as long as a quorum is up',
   },
+  asFound: {
+    runs: 'the members as they were; the chain produces only if a quorum of them runs',
+    workstation: 'nothing changes; no host waits for the workstation',
+    source: 'the gate names that host as lost when it asks again',
+    peer: 'the gate names that host as lost when it asks again',
+  },
+  held: {
+    runs: 'nobody produces: the members that answer are stopped, and their units cannot start',
+    workstation: `the chain stands still ${untilResumed}`,
+    source: '`evha resume` asks again, and names that host as lost',
+    peer: '`evha resume` asks again, and names that host as lost',
+  },
+  retiring: {
+    runs: 'nobody produces until one node is started as the single sequencer; no member that answers can run Raft again',
+    workstation: `the chain stands still ${untilResumed}, unless that node was started`,
+    source: 'another `evha recover RUNBOOK` continues without that host',
+    peer: 'another `evha recover RUNBOOK` continues without that host',
+  },
+  recovered: {
+    runs: 'one node was started as the single sequencer; the members that answered are fenced',
+    workstation: chainGoesOn,
+    source: 'if that node is the sequencer, the chain stands still until its host is up again',
+    peer: 'if that node is the sequencer, the chain stands still until its host is up again',
+  },
   unknown: {
     runs: 'the evidence contradicts itself, so evha claims nothing here; `evha report` shows what is known',
     workstation: 'nothing changes: evha starts nothing until a person has looked',

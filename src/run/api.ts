@@ -25,6 +25,12 @@ export interface DriveOptions {
     | { readonly kind: 'waived'; readonly by: string }
   /** The command line's options for the procedure, plain JSON; the journal keeps them for its steps. */
   readonly asked?: unknown
+  /** Hosts that the operator has named as lost for good. */
+  readonly lost?: readonly string[]
+  /** Replaces the runbook's budget of the window from now on. */
+  readonly budgetSeconds?: number
+  /** Aborts on the first Ctrl-C; a run in its window then turns back at once. */
+  readonly turnBack?: AbortSignal
   /** Aborts on the second Ctrl-C, which means: stop now. */
   readonly stopNow: AbortSignal
   /** True after the first Ctrl-C, which means: stop at the next safe point. */

@@ -45,8 +45,18 @@ export interface Procedure {
   evidence(facts: RunContext['facts']): Evidence[]
   /** The figures that only reports of this procedure have. */
   figures(facts: RunContext['facts'], records: readonly JournalRecord[]): Partial<Figures>
-  /** True when the source may be gone for good, so that a journal is chosen without its copy. */
-  isCommitted(context: RunContext): boolean
+  /** True while only the source may know how far the run got, so that no journal is chosen without its copy. */
+  needsSource?(context: RunContext): boolean
+  /**
+   * Its place among the chain's runs; by default a run is the only open one and needs a majority of the hosts.
+   * `upkeep` leaves the members as they are: it may run while a migration waits for its finish, and one host is enough
+   * for its abort. `lastResort` needs one host, and ends every other run.
+   */
+  readonly rank?: 'upkeep' | 'lastResort'
+  /** The hosts that the operator has named as lost at a gate. */
+  lost?(facts: RunContext['facts']): readonly string[]
+  /** Work on this workstation after the run has reached its goal; returns lines for the operator. */
+  afterwards?(facts: RunContext['facts'], asked: unknown): readonly string[]
   /** The assumed results of its steps in a dry run; absent when the procedure has its own planning. */
   readonly dryRun?: DryRunAssumptions
   /** The input of `prove`. */
@@ -55,7 +65,9 @@ export interface Procedure {
 
 /** The same as its author writes it: `F` has the facts of its steps by name, `S` the names in its table. */
 interface ProcedureParts<F, S extends keyof F & string>
-  extends Omit<Procedure, 'steps' | 'sees' | 'evidence' | 'figures'> {
+  extends Omit<Procedure, 'steps' | 'sees' | 'evidence' | 'figures' | 'lost' | 'afterwards'> {
+  lost?(facts: Partial<F>): readonly string[]
+  afterwards?(facts: Partial<F>, asked: unknown): readonly string[]
   readonly steps: { readonly [K in S]: Step<K, F> }
   readonly sees: { readonly [K in S]?: (output: F[K], source: string) => ProducerStatus }
   evidence(facts: Partial<F>): Evidence[]

@@ -171,6 +171,14 @@ export function withFullNodes(text: string, fullNodes: readonly string[]): strin
   return document.toString({ lineWidth: 0 })
 }
 
+/** An existing runbook whose chain has this node as its single sequencer; its comments stay. */
+export function withSource(text: string, source: string): string {
+  const document = parseDocument(text)
+  document.delete('newChain')
+  document.set('source', source)
+  return document.toString({ lineWidth: 0 })
+}
+
 function nodeText(node: DraftNode): string {
   const { root } = node
   const keys = (['binary', 'home', 'passphraseFile', 'rpc'] as const).flatMap((key) => {

@@ -18,7 +18,7 @@ export function summaryText(
   const lines = wrap(sentence, width).map((line) => paint(line))
   for (const one of seenAtEnd(report)) lines.push(...wrap(printable(one), width))
   // The only downtime of a migration without a failed attempt is its gap, which has a row already.
-  const isPlain = report.outcome === 'migrated' && report.standstills.length < 2
+  const isPlain = ['migrated', 'recovered'].includes(report.outcome) && report.standstills.length < 2
   const rows = [
     ...(hasResult(report)
       ? resultRows(report)

@@ -333,7 +333,13 @@ test(
       const tookMs = await nextBlockOf(lab, 'node-1', 10_000)
       process.stdout.write(`from the overrun to the next block: ${tookMs} ms\n`)
       expect(tookMs).not.toBeNull()
-      await returned(lab, await driving, /budget/)
+      const end = await driving
+      await returned(lab, end, /budget/)
+      expect(end.failure?.hint).toContain('evha resume --budget SECONDS')
+      const raised = await lab.evha('resume', '--budget', '99')
+      expect(raised.code, raised.stderr).toBe(4)
+      // The journal keeps it for the next process.
+      expect((await lab.evha('resume')).stderr).toMatch(/budget.* 99(\.0)? s/)
     }),
 )
 

@@ -235,15 +235,24 @@ test(
 )
 
 test(
-  'in the window the run continues after one Ctrl-C or a closed terminal; two stop it, and the host returns without evha',
+  'in the window one Ctrl-C turns back at once, two stop the run and the host returns without evha, and a closed terminal changes nothing',
   { tags: 'shard-3' },
   () =>
     withLab(3, async (lab) => {
       const approved = ['--confirm', `cutover=${lab.chain}`, '--confirm', `commit=${lab.chain}`]
-      const twice = guided(lab, 'migrate', lab.runbook, ...approved)
+      const pressed = guided(lab, 'migrate', lab.runbook, ...approved)
+      await pressed.shows('stands still from here')
+      pressed.type(ctrlC)
+      expect(await pressed.ended(), pressed.screen()).toBe(5)
+      expect(pressed.screen()).toContain('turning back now')
+      expect(pressed.screen()).not.toContain('Point of no return')
+      const { steps } = JSON.parse((await lab.evha('report', '--json')).stdout) as Report
+      expect(steps.filter(({ state, ok }) => ok && state === 'window.warm')).toEqual([])
+      await isBack(lab)
+      const twice = guided(lab, 'resume', ...approved)
       await twice.shows('stands still from here')
       twice.type(ctrlC)
-      await twice.shows('the chain stands still, so the run')
+      await twice.shows('turning back now')
       twice.type(ctrlC)
       await twice.shows('stopping now')
       expect(await twice.ended(), twice.screen()).toBe(130)

@@ -393,6 +393,7 @@ const within: Readonly<Record<string, string>> = {
   mountOf: 'homeIn',
   objectIn: 'readGenesis',
   objectOr: 'nodeRpc',
+  followDropIn: 'fullNodeUnit',
   rawPublicKey: 'verifySignature',
   readVarint: 'fieldsOf',
   readVersion: 'versionProblem',

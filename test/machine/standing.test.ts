@@ -12,10 +12,21 @@ import { type StandingName, standings } from '../../src/machine/standing.ts'
 
 const size = sizeOf(5)
 
-/** Only a running cluster can have one node less, and only a new chain can be missing. */
+/** The others are standings of a running cluster, of a new chain, or of a recovery. */
 type OfMigration = Exclude<
   StandingName,
-  'oneAway' | 'oneOut' | 'switching' | 'newWaiting' | 'goingOver' | 'startingNew' | 'noChain' | 'beginning'
+  | 'oneAway'
+  | 'oneOut'
+  | 'switching'
+  | 'newWaiting'
+  | 'goingOver'
+  | 'startingNew'
+  | 'noChain'
+  | 'beginning'
+  | 'asFound'
+  | 'held'
+  | 'retiring'
+  | 'recovered'
 >
 
 /** The claim of each standing's first sentence, in the terms of the proof. */

@@ -228,7 +228,7 @@ test('a run that no host knows any more was ended elsewhere, and nothing begins 
     kind: 'contradiction',
     changedAnything: 'no',
     message: expect.stringMatching(
-      /no host knows the run .* any more: it was aborted from another workstation/,
+      /no host knows the run .* any more: it was ended from another workstation/,
     ),
     hint: expect.stringMatching(/`evha put-away .*`, and begin again with `evha migrate RUNBOOK`/),
   })

@@ -8,7 +8,6 @@ import { expect, test } from 'vitest'
 import { edges } from '../../src/machine/graph.ts'
 import { goesOnFrom } from '../../src/run/graph-hash.ts'
 import { procedures } from '../../src/run/procedures/all.ts'
-import { migration } from '../../src/run/procedures/migrate.ts'
 
 type Row = readonly [
   from: string,
@@ -36,7 +35,11 @@ function tried(rows: readonly Row[]): Map<string, string[]> {
   return found
 }
 
-test.each(migration.releasedGraphs)('the graph %s is the one that was released', (hash) => {
+const released = procedures.flatMap((procedure) =>
+  procedure.releasedGraphs.map((hash) => [hash, procedure] as const),
+)
+
+test.each(released)('the graph %s is the one that was released', (hash) => {
   const text = rowsOf(hash)
     .map((row) => row.map((word) => word ?? '').join('|'))
     .sort()
@@ -44,14 +47,14 @@ test.each(migration.releasedGraphs)('the graph %s is the one that was released',
   expect(createHash('sha256').update(text).digest('hex')).toBe(hash)
 })
 
-test.each(migration.releasedGraphs)('today leads from each state of %s where it led', (hash) => {
+test.each(released)('today leads from each state of %s where it led', (hash, { machine }) => {
   const today = tried(
-    edges(migration.machine).map(
+    edges(machine).map(
       ({ from, event, guard, to, irreversible }): Row => [from, event, guard, to, irreversible],
     ),
   )
-  for (const [key, released] of tried(rowsOf(hash)))
-    expect(today.get(key)?.slice(0, released.length), key).toEqual(released)
+  for (const [key, then] of tried(rowsOf(hash)))
+    expect(today.get(key)?.slice(0, then.length), key).toEqual(then)
 })
 
 /** The tables of commit be8944d. When one changes, its digest must go into the `releasedGraphs` of its procedure. */

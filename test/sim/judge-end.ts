@@ -3,9 +3,10 @@ import type { JournalRecord } from '../../src/journal/record.ts'
 import { findRun } from '../../src/journal/runs.ts'
 import type { RunEvent } from '../../src/machine/decider.ts'
 import { procedureIn } from '../../src/run/procedure-in.ts'
+import { holdPath } from '../../src/steps/shared/host/fence/hold.ts'
 import { keyAsidePath } from '../../src/steps/shared/host/fence/key-aside.ts'
 import { snapshotTree } from '../../src/steps/shared/host/listing/snapshot.ts'
-import { permitDropInPath, signerPath } from '../../src/steps/shared/host/systemd/unit-files.ts'
+import { signerPath } from '../../src/steps/shared/host/systemd/unit-files.ts'
 import { weighs } from './approvals.ts'
 import { heightOf, type Store } from './chain.ts'
 import { authorizedKeys } from './direct.ts'
@@ -47,8 +48,16 @@ export async function judgeEnd(sim: Sim, workstation: Workstation): Promise<void
   if (highest(sim) <= before) sim.judge.say(`at the end the chain stands still at ${before}, in ${path}`)
   const [writer] = writers
   if (writer !== undefined) judgeBlocks(sim, writer.store)
-  if ((path === 'done' || path === 'gate.finish') && writer?.isSingle === true)
-    sim.judge.say(`it says migrated, and a single sequencer runs`)
+  if (
+    (path === 'done' || path === 'gate.finish') &&
+    writer !== undefined &&
+    writer.isSingle !== (procedure === 'recover')
+  )
+    sim.judge.say(
+      writer.isSingle
+        ? 'it says migrated, and a single sequencer runs'
+        : 'it says recovered, and a cluster runs',
+    )
   if (
     procedure === 'migrate' &&
     (path === 'aborted' || path === 'rolledBack' || path === 'window.returned') &&
@@ -80,7 +89,7 @@ function judgeRepair(sim: Sim, path: string): void {
   for (const { files, name, spec } of sim.hosts) {
     if (files.exists(snapshotTree(spec).root))
       sim.judge.say(`at the end, in ${path}, a snapshot is left on ${name}`)
-    if (path === 'done' && files.exists(permitDropInPath(spec)))
+    if (path === 'done' && files.exists(holdPath(spec, 'repair')))
       sim.judge.say(`at the end, in ${path}, ${name} cannot be started`)
   }
 }

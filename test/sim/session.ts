@@ -1,6 +1,8 @@
 import type { Gate } from '../../src/base/names.ts'
+import { leftOutIn } from '../../src/run/drive/lost-hosts.ts'
 import type { Workstation } from './evha.ts'
 import { type Faults, type WorldKind, worldKinds } from './faults.ts'
+import { followed } from './followed.ts'
 import { finalState } from './judge-end.ts'
 import { givenUp, type Later, laterIn, type shrinks } from './later.ts'
 import type { Came, Operator, Verb, Wish } from './operator.ts'
@@ -99,7 +101,7 @@ export class Session {
       const verb = this.#verb(this.#standing.path, turn)
       const came = await this.#type(verb, turn)
       const { path: now, final } = this.#standing
-      if (final) return this.#wakesUp()
+      if (final) return this.#cleansLater().then(() => this.#wakesUp())
       this.#movesOn(verb, came)
       this.#wasRefused = came.kind === 'ended' && came.end.exitCode === 3
       if (now === 'needsHuman') this.human = true
@@ -114,6 +116,15 @@ export class Session {
     }
     const { path, says } = this.#standing
     sim.judge.say(`no final state is reached after ${turnsMax} commands: ${path}: ${says}`)
+  }
+
+  /** An abort names the hosts that it left out, and the command for the time when they are back. */
+  async #cleansLater(): Promise<void> {
+    const leftOut = leftOutIn(followed(this.#sim, this.at.disk)?.records ?? [])
+    if (leftOut === null || leftOut.hosts.length === 0) return
+    this.#calm()
+    await this.#sim.timeline.wait(30_000)
+    await this.#operator.type('abort', this.at, { confirms: [], answers: 'later', answersAfterMs: 100 })
   }
 
   /** Leaves the laptop as it is, whatever the result of its command. */

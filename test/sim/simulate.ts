@@ -104,7 +104,7 @@ export function workstation(sim: Sim, name: string, goal: Goal = 'migrate'): Wor
 }
 
 /** Makes the cluster for a later command, without faults. */
-async function migrated(sim: Sim, at: Workstation, goal: Goal): Promise<void> {
+export async function migrated(sim: Sim, at: Workstation, goal: Goal): Promise<void> {
   const first = goal === 'replace' ? runbookOf(fewMembers) : sim.runbook
   const then = runbookFor(sim, goal)
   at.disk.write('/runbook.yaml', first.text)
@@ -127,7 +127,7 @@ function leave({ systemd, spec }: SimHost): void {
 }
 
 /** Removes the disk of the member that will be repaired. */
-function loseDisk(sim: Sim): void {
+export function loseDisk(sim: Sim): void {
   const host = sim.hosts.find(({ name }) => name === asked.repair.node) as Sim['source']
   const { files, spec, systemd } = host
   const service = systemd.service(spec.unit)

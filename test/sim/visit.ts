@@ -163,7 +163,6 @@ export const visit = procedure<Facts, Name>({
   evidence: ({ leaveCard: left }) => [
     { title: 'the cards', rows: (left?.visited ?? []).map((name) => [name, 'has one']) },
   ],
-  isCommitted: () => false,
   figures: () => ({}),
   proof: provable(migrate),
 })

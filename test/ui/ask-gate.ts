@@ -26,6 +26,8 @@ const answer = await approver.ask(
     chain: 'lab-chain',
     evidence: [['head', '48213']],
     asks: asksAt(gate as Gate),
+    // This gate stands for every gate that has lost hosts.
+    ...(gate === 'unseen' ? { unnamed: ['node-2', 'node-3'] } : {}),
     ...(deadline === 'none' ? {} : { deadlineMs: Date.now() + Number(deadline) }),
   },
   interrupts.stopNow,

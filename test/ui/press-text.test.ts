@@ -13,13 +13,22 @@ test('before the window Ctrl-C finishes the step and stops there', () => {
 })
 
 test.each([
-  ['an open window', opened, 'until the chain produces again', 'the dead-man switch of node-1'],
-  ['a stopped chain', stopped, 'until the chain produces again', 'the dead-man switch of node-1'],
-  ['the commit gate', warm, 'until the chain produces again', 'the switches of the peers stop'],
-  ['the point of no return', committed, 'until the cluster has made its first blocks', 'joins in its place'],
+  ['an open window', opened, 'turning back now', 'the dead-man switch of node-1'],
+  ['a stopped chain', stopped, 'turning back now', 'the dead-man switch of node-1'],
+  [
+    'the commit gate',
+    warm,
+    'does not stop here; it goes on until the chain produces again',
+    'the switches of the peers stop',
+  ],
+  [
+    'the point of no return',
+    committed,
+    'does not stop here; it goes on until the cluster has made its first blocks',
+    'joins in its place',
+  ],
 ])('with %s it says what each choice means for the chain', (_name, events, goesOnTo, ifStopped) => {
   const [soon = '', again = ''] = pressLines('soon', 'Ctrl-C', at(events))
-  expect(soon).toContain('the run does not stop here')
   expect(soon).toContain(goesOnTo)
   expect(again).toMatch(/^press Ctrl-C again to stop now: /)
   expect(again).toContain(ifStopped)

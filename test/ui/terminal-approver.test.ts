@@ -61,6 +61,18 @@ test('the chain id typed at a terminal approves', async () => {
 })
 
 test.each([
+  ['node-3, node-2', 'approved'],
+  ['node-2', 'later'],
+])('with two lost hosts, the chain id and %j give the answer %s', async (names, wanted) => {
+  const gate = askOnTerminal({ gate: 'unseen' })
+  await gate.shows('? chain id')
+  gate.type(`lab-chain${enter}`)
+  await gate.shows('? lost hosts')
+  gate.type(`${names}${enter}`)
+  expect((await gate.ended()).answer).toBe(wanted)
+})
+
+test.each([
   ['Enter', enter],
   ['Ctrl-C', ctrlC],
   ['Ctrl-C after half a chain id', `lab-${ctrlC}`],

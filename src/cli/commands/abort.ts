@@ -2,15 +2,19 @@ import type { Command } from 'commander'
 import { abortRun } from '../../run/drive/drive.ts'
 import { driveCommand } from '../drive.ts'
 import { explain } from '../help.ts'
+import { type LostOption, lostOption } from '../lost-option.ts'
 import type { Act } from '../result.ts'
 
 /** `evha abort [RUN]` */
 export function addAbort(program: Command, act: Act): void {
-  explain(program.command('abort'), 'go back to the single sequencer, before the point of no return', [
-    ['evha abort', 'the newest run, also if it runs in another terminal'],
-  ])
+  explain(
+    program.command('abort'),
+    'end a run and undo its preparations; a migration goes back to the single sequencer',
+    [['evha abort', 'the newest run, also if it runs in another terminal']],
+  )
     .argument('[run]', 'the id of a run (default: the newest)')
-    .action((run: string | undefined) =>
-      act((shared) => driveCommand(shared, (options) => abortRun(run, options))),
+    .addOption(lostOption('only a migration needs their names'))
+    .action((run: string | undefined, { lost = [] }: LostOption) =>
+      act((shared) => driveCommand(shared, (options) => abortRun(run, { ...options, lost }))),
     )
 }

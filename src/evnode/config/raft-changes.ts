@@ -105,6 +105,12 @@ export const named = (nodeId: string): ConfigChanges => ({ 'raft.node_id': nodeI
 /** Makes a node without Raft. */
 export const withoutRaft: ConfigChanges = { 'raft.enable': false }
 
+/** Makes a member the single sequencer. */
+export const asSingle = ({ p2pPeers }: Pick<OwnSettings, 'p2pPeers'>): ConfigChanges => ({
+  ...withoutRaft,
+  'p2p.peers': p2pPeers.join(','),
+})
+
 export const ownSettings = (own: OwnSettings): ConfigChanges => ({
   'raft.node_id': own.nodeId,
   'raft.raft_addr': own.raftAddress,

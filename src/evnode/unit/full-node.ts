@@ -38,10 +38,36 @@ const others = /^Exec(Condition|StartPre|StartPost|Stop|StopPost|Reload)$/
  * override evnode.yaml, so that the file can be the sequencer's own. Throws EvhaError (blocked).
  */
 export function fullNodeUnit(source: Unit, input: FullNodeInput): string {
-  const { exec, verb, flags } = nodeCommand(source)
   const kept = [source.text, ...source.dropIns.map(({ text }) => text)].map((text) =>
     withoutOthers(withoutPermit(text)),
   )
+  const own = [
+    '# Written by evha: a plain full node, so that the execution client of this host stands near the head. It signs nothing.',
+    '[Unit]',
+    `AssertPathExists=${input.permit.replaceAll('%', '%%')}`,
+    'StartLimitIntervalSec=0',
+    '[Service]',
+    `ExecStart=${fullNodeCommand(source, input)}`,
+    'Restart=always',
+    'RestartSec=2s',
+    'TimeoutStopSec=20s',
+  ]
+  return `${[...kept.map((text) => text.trimEnd()), own.join('\n')].filter(Boolean).join('\n\n')}\n`
+}
+
+/** A drop-in with which a member's own unit runs as a full node on its own store. No start of it can sign. */
+export const followDropIn = (member: Unit, input: Omit<FullNodeInput, 'permit'>): string =>
+  [
+    '# Written by evha. The node runs as a full node, to fetch the blocks that its store lacks.',
+    '[Service]',
+    'ExecStartPre=',
+    'ExecStart=',
+    `ExecStart=${fullNodeCommand(member, input)}`,
+    '',
+  ].join('\n')
+
+function fullNodeCommand(source: Unit, input: Omit<FullNodeInput, 'permit'>): string {
+  const { exec, verb, flags } = nodeCommand(source)
   const execution = executionFlags(input.execution ?? {})
   const words = [
     `${exec.prefixes.replaceAll('-', '').replaceAll('@', '')}${execQuote(input.binary)}`,
@@ -56,18 +82,7 @@ export function fullNodeUnit(source: Unit, input: FullNodeInput): string {
       execQuote(`--${name}=${value}`),
     ),
   ]
-  const own = [
-    '# Written by evha: a plain full node, so that the execution client of this host stands near the head. It signs nothing.',
-    '[Unit]',
-    `AssertPathExists=${input.permit.replaceAll('%', '%%')}`,
-    'StartLimitIntervalSec=0',
-    '[Service]',
-    `ExecStart=${words.join(' ')}`,
-    'Restart=always',
-    'RestartSec=2s',
-    'TimeoutStopSec=20s',
-  ]
-  return `${[...kept.map((text) => text.trimEnd()), own.join('\n')].filter(Boolean).join('\n\n')}\n`
+  return words.join(' ')
 }
 
 const ownFlags = ({
@@ -75,7 +90,7 @@ const ownFlags = ({
   p2pPeers,
   rpcAddress,
   besideRaft = false,
-}: FullNodeInput): Readonly<Record<string, string>> => ({
+}: Omit<FullNodeInput, 'permit'>): Readonly<Record<string, string>> => ({
   'evnode.node.aggregator': 'false',
   // Only a node that makes blocks may have a catch-up timeout; a member's configuration has none. Flags of a promotable
   // node and of a based sequencer are omitted, because the node accepts only one of a group (pkg/config/config.go);

@@ -6,9 +6,14 @@ export const permitDropInName = '90-evha-permit.conf'
 
 export const memberDropInName = '91-evha-member.conf'
 
+/** The drop-ins with which a procedure refuses every start for some time. */
+export const holdDropInNames = { repair: '92-evha-repair.conf', recover: '93-evha-recover.conf' } as const
+
 /** Each host has its own, so they are no part of a unit that evha copies or tries. */
 export const isOwnDropIn = (path: string) =>
-  [permitDropInName, memberDropInName].some((name) => path.endsWith(`/${name}`))
+  [permitDropInName, memberDropInName, ...Object.values(holdDropInNames)].some((name) =>
+    path.endsWith(`/${name}`),
+  )
 
 export type PermitMode = 'single' | 'raft'
 
@@ -53,7 +58,7 @@ export const withoutPermit = (unit: string): string =>
     .filter((line) => !/^AssertPathExists=\|.*\/raft$/.test(line))
     .join('\n')
 
-/** A drop-in of the same name that refuses every start until it is removed, because `path` never exists. */
+/** A drop-in that refuses every start until it is removed, because `path` never exists. */
 export function holdDropIn(path: string, why: string): string {
   return [
     `# Written by evha. This unit cannot be started: ${why}.`,

@@ -21,6 +21,10 @@ export interface LeaseRequest {
   readonly run: string
   /** The run works on a cluster, so it expects that another run has taken the chain there. */
   readonly onCluster?: boolean
+  /** Claims of other runs that do not exclude this one: that of the run which made the cluster, or every one. */
+  readonly ignores?: 'committedClaim' | 'anyClaim'
+  /** Hosts that are known to be lost; each question to one would cost a timeout. */
+  readonly without?: readonly string[]
   /** `user@workstation`. */
   readonly by: string
   /** Identifies this hold; the caller records it before it takes the lease. */
@@ -34,6 +38,7 @@ export interface LeaseRequest {
 /** This process's hold over one run: taken on a majority of the hosts, renewed, given back. */
 export class Lease {
   readonly #places: readonly LeasePlace[]
+  #asked: readonly LeasePlace[]
   readonly #quorum: number
   readonly #guard: Guard
   readonly #time: Time
@@ -42,6 +47,7 @@ export class Lease {
   constructor(places: readonly LeasePlace[], quorum: number, guard: Guard, time: Time = realTime) {
     this.#time = time
     this.#places = places
+    this.#asked = places
     this.#quorum = quorum
     this.#guard = guard
   }
@@ -52,6 +58,7 @@ export class Lease {
    * majority.
    */
   async take(wanted: LeaseRequest, signal?: AbortSignal): Promise<Holder> {
+    this.#asked = this.#places.filter(({ remote }) => wanted.without?.includes(remote.name) !== true)
     const before = await this.#whenOver(wanted, signal)
     const holder: Holder = {
       epoch: (before?.epoch ?? 0) + 1,
@@ -61,7 +68,7 @@ export class Lease {
       since: new Date(this.#time.now()).toISOString(),
     }
     const from = wanted.dead.find((one) => one === before?.holder) ?? null
-    const taken = await Promise.all(this.#places.map((place) => this.#takeOn(place, holder, from, signal)))
+    const taken = await Promise.all(this.#asked.map((place) => this.#takeOn(place, holder, from, signal)))
     const whys = taken.flatMap((failure) => failure?.message ?? [])
     if (taken.length - whys.length < this.#quorum) throw notTaken(taken.length, this.#quorum, whys)
     this.#guard.held = holder
@@ -79,7 +86,7 @@ export class Lease {
     const { held, lost } = this.#guard
     if (held === null || lost !== null) return
     await Promise.all(
-      this.#places.map(({ remote, dir }) => remote.run(releaseLease(dir, held)).catch(() => undefined)),
+      this.#asked.map(({ remote, dir }) => remote.run(releaseLease(dir, held)).catch(() => undefined)),
     )
   }
 
@@ -87,7 +94,7 @@ export class Lease {
   async #whenOver(wanted: LeaseRequest, signal?: AbortSignal): Promise<Holder | null> {
     let first: LeaseStatus | null = null
     for (;;) {
-      const seen = await readLeases(this.#places, signal)
+      const seen = await readLeases(this.#asked, signal)
       const answered = seen.filter((one) => one.seen !== null)
       if (answered.length < this.#quorum)
         throw notTaken(
@@ -135,6 +142,7 @@ export class Lease {
     const older = seen.find((one) => one.host === host)?.seen?.holder?.holder ?? null
     const failure = await this.#takeOn(place, held, older)
     if (failure !== null) throw new EvhaError(failure)
+    if (!this.#asked.includes(place)) this.#asked = [...this.#asked, place]
     return true
   }
 }
@@ -165,13 +173,14 @@ const isHeardSince = (before: LeaseStatus, now: LeaseStatus) =>
  */
 function refuseTakenChain(
   seen: readonly LeaseOn[],
-  { run, onCluster = false }: Pick<LeaseRequest, 'run' | 'onCluster'>,
+  { run, onCluster = false, ignores }: Pick<LeaseRequest, 'run' | 'onCluster' | 'ignores'>,
 ): void {
   for (const { host, seen: lease } of seen) {
     if (lease === null) continue
     if (!onCluster && lease.committed !== null && lease.committed !== run)
       throw alreadyTaken(host, lease.committed)
-    if (lease.claim === null || lease.claim === run) continue
+    if (lease.claim === null || lease.claim === run || ignores === 'anyClaim') continue
+    if (ignores === 'committedClaim' && lease.claim === lease.committed) continue
     throw new EvhaError({
       kind: 'locked',
       message: `${host} is claimed by the run ${lease.claim}`,

@@ -11,11 +11,12 @@ export const orReturns = <S extends StepName>(src: S, target: string) =>
 export const abortable = abortsTo('#abort')
 
 /**
- * Inside the window an abort, a spent budget, a dead-man that acted and a late resume all lead back. A height signed
+ * Inside the window an abort, Ctrl-C, a spent budget, a dead-man that acted and a late resume all lead back. A height signed
  * twice stops every writer.
  */
 export const returnable = {
   ...abortable,
+  INTERRUPT: { target: '#abort', actions: because('declined') },
   BUDGET_SPENT: { target: '#abort', actions: ['noteReason' as const, because('budget')] },
   // The dead-man may still be at work: the way back ends it, stops the warm nodes and waits for a block.
   DEAD_MAN: { target: '#abort', actions: ['noteReason' as const, because('deadMan')] },

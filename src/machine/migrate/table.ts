@@ -46,6 +46,8 @@ const states = table('migrate', {
   soak: watches('watching every node for a height signed twice', tries('soak', '#gate.finish')),
   finish: finishes('making the new units permanent and putting the old one away', tries('finish', '#done'), {
     outcome: migrated,
+    // Until the step is done, a rollback finds everything that it needs.
+    on: { ROLLBACK: rollable.ROLLBACK },
   }),
   done: ends('finished', 'cluster', 'irreversible', {
     says: 'migrated: the cluster has replaced the single sequencer',

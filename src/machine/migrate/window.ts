@@ -53,6 +53,7 @@ export const window = rules.createStateConfig({
       },
       tags: ['reversible'],
       on: {
+        INTERRUPT: {},
         BUDGET_SPENT: {},
         DEAD_MAN: {},
         SIGNED_TWICE: {},

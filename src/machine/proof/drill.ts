@@ -41,6 +41,6 @@ export const drill: Subject<OneByOne> = {
     says: 'a node was made to fail, and no way leads to the end of the drill',
     goal: ({ world, pilot: { view } }) => world.turn === 'down' && view.path.startsWith('round.'),
   },
-  remembers: () => [],
+  remembers: ({ approvals }) => ['drill' in approvals],
   reaches: { drill: ({ path }) => path.startsWith('round.') },
 }

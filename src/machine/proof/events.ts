@@ -27,6 +27,8 @@ const always: readonly NamedEvent[] = [
   ),
   told('RETRY', 'the step is tried once more', { type: 'RETRY' }, true),
   told('ABORT', 'the operator types `evha abort`', { type: 'ABORT' }, true),
+  told('INTERRUPT', 'the operator presses Ctrl-C', { type: 'INTERRUPT' }, true),
+  told('ASK_AGAIN', 'the resumed run asks at its gate again', { type: 'ASK_AGAIN' }, true),
   told('ROLLBACK', 'the operator types `evha rollback`', { type: 'ROLLBACK' }, true),
   told('BUDGET_SPENT', 'the budget of the window is spent', { type: 'BUDGET_SPENT' }, false),
   told(

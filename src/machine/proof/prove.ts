@@ -171,7 +171,7 @@ function waysOf<W>(
   if (beside !== 'hosts' || found.broken.length > 0) return { deadEnds: [], findings: [] }
   const ends = deadEnds(found)
   const forward = noWayForward(found, subject)
-  const alone = standstills(found)
+  const alone = subject.needsWorkstation === true ? [] : standstills(found)
   const finding = (law: string, [first]: typeof ends): Finding[] =>
     first === undefined ? [] : [{ law, says: `${first.state}: ${first.says}`, path: first.path }]
   return {

@@ -195,7 +195,8 @@ export const repair: Subject<OneSick> = {
   },
   produces: (world, size) => good(world, size) + (world.up ? 1 : 0) >= size.quorum,
   nextAttempt: (world) => world,
-  remembers: ({ facts, returnCause }) => [
+  remembers: ({ facts, returnCause, approvals }) => [
+    'repair' in approvals,
     (facts['weighRepair'] as { cure?: string } | undefined)?.cure,
     returnCause === 'operator',
   ],

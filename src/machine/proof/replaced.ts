@@ -1,5 +1,5 @@
-import type { Actor } from './actors.ts'
 import { act, given } from './effect.ts'
+import type { Actor } from './migration/actors.ts'
 import type { Run, Size } from './world.ts'
 
 /**

@@ -63,7 +63,8 @@ export const restart: Subject<OneByOne> = {
     goal: ({ world, pilot: { view } }) =>
       world.turn === 'down' && !world.laid && view.path.startsWith('node.'),
   },
-  remembers: ({ facts, returnCause }) => [
+  remembers: ({ facts, returnCause, approvals }) => [
+    'restart' in approvals,
     (facts['layNew'] as { isNew?: boolean } | undefined)?.isNew,
     facts['putOldBack'] !== undefined,
     returnCause === 'operator',

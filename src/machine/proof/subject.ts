@@ -1,6 +1,6 @@
-import type { Actor } from './actors.ts'
 import type { Effect } from './effect.ts'
 import type { Law } from './laws.ts'
+import type { Actor } from './migration/actors.ts'
 import type { Moment } from './move.ts'
 import type { Guided } from './pilot.ts'
 import type { Size, World } from './world.ts'
@@ -22,6 +22,8 @@ export interface Subject<W = World> extends Guided {
   readonly owes: { readonly says: string; readonly goal: (moment: Moment<W>) => boolean }
   /** True while a node signs blocks. */
   readonly produces: (world: W, size: Size) => boolean
+  /** The procedure has no dead-man switch: without a workstation the chain stays down, and its gate says so. */
+  readonly needsWorkstation?: true
   /** The hosts at the start of the next attempt. */
   readonly nextAttempt: (world: W) => W
   /** How the procedure treats users' requests; absent when it never stops the producer on purpose. */

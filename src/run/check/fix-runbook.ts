@@ -1,12 +1,10 @@
-import { constants, copyFileSync, existsSync, realpathSync, statSync } from 'node:fs'
-import { writeAtomically } from '../../base/atomic-write.ts'
-import { failureOf } from '../../base/errors.ts'
+import { existsSync, realpathSync, statSync } from 'node:fs'
 import { quoteAll } from '../../base/quote.ts'
 import { listRuns } from '../../journal/runs.ts'
-import { loadRunbook, runbookFromText } from '../../runbook/load.ts'
 import { withFullNodes } from '../../runbook/write.ts'
 import { unnamedPeers } from '../../steps/shared/preflight/answering-peer.ts'
 import type { NodesContext } from '../../steps/shared/step.ts'
+import { keptName, rewriteRunbook } from '../rewrite-runbook.ts'
 
 /** One change of `check --fix`, and how it is made. `apply` returns why it failed, or null. */
 export interface Change {
@@ -27,19 +25,9 @@ export async function runbookChanges(context: NodesContext, stateDir: string): P
   const path = realpathSync(runbook.path)
   const copies = listRuns(stateDir).map((files) => files.runbook)
   if (copies.some((copy) => existsSync(copy) && realpathSync(copy) === path)) return []
-  let kept = `${path}.before-fix`
-  for (let k = 2; existsSync(kept); k++) kept = `${path}.before-fix-${k}`
-  const write = (): string | null => {
-    try {
-      if (loadRunbook(path).digest !== runbook.digest) return `${path} was changed meanwhile`
-      const { text } = runbookFromText(withFullNodes(runbook.text, own), path)
-      copyFileSync(path, kept, constants.COPYFILE_EXCL)
-      writeAtomically(path, text, { mode: statSync(path).mode & 0o777, flag: 'wx' }, `${kept}.new`)
-      return null
-    } catch (thrown) {
-      return failureOf(thrown).message
-    }
-  }
+  const kept = keptName(path, 'before-fix')
+  const write = () =>
+    rewriteRunbook(path, kept, (now) => (now.digest === runbook.digest ? withFullNodes(now.text, own) : null))
   return [
     {
       host: 'this workstation',

@@ -18,4 +18,8 @@ export const verbs = [
  * gate unseen.
  */
 export const commandOn = (verb: (typeof verbs)[number], run: string, stateDir: string): string =>
-  `evha ${verb} ${quote(run)}${stateDir === stateDirectory() ? '' : ` --state-dir ${quote(stateDir)}`}`
+  `evha ${verb} ${quote(run)}${stateDirOption(stateDir)}`
+
+/** Empty for the default directory. */
+export const stateDirOption = (stateDir: string): string =>
+  stateDir === stateDirectory() ? '' : ` --state-dir ${quote(stateDir)}`

@@ -1,9 +1,8 @@
-import { EvhaError, failureOf, usage } from '../../base/errors.ts'
+import { EvhaError, type Failure, failureOf, usage } from '../../base/errors.ts'
 import { clearControl } from '../../journal/control.ts'
 import { isDriven } from '../../journal/lock.ts'
 import { takeUpAgain } from '../../journal/put-away.ts'
-import { findRun } from '../../journal/runs.ts'
-import { begin, type StateView, viewOf } from '../../machine/decider.ts'
+import { begin, ignores, type StateView, viewOf } from '../../machine/decider.ts'
 import { newGuard } from '../../remote/guarded.ts'
 import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
 import { whoDrives } from '../../steps/shared/host/who.ts'
@@ -22,11 +21,14 @@ import { askHosts, justSeen } from '../report/who-produces.ts'
 import { evhaVersion } from '../version.ts'
 import { WindowBudget } from '../window/window-budget.ts'
 import { realWorld } from '../world.ts'
+import { commandOn } from './command-on.ts'
 import { exitCodeOf, lastFailure, nextCommand, outcomeOf } from './ends.ts'
 import { Engine } from './engine.ts'
 import { ofRun } from './has-changed.ts'
+import { leftOutIn, leftOutWords, silentAmong, withWayOut } from './lost-hosts.ts'
 import { beginRun, closeRun, type OpenRun, reopenRun } from './open-run.ts'
-import { inputOf, snapshotOf, unsettled } from './rebuild.ts'
+import { currentRun, putOthersAway, refuseBehindNewer } from './other-runs.ts'
+import { budgetNote, inputOf, snapshotOf, unsettled, withRaisedBudget } from './rebuild.ts'
 import { refuseUnproved } from './refuse-unproved.ts'
 import type { Driven } from './step-contexts.ts'
 import { type Stop, tooLate } from './stop.ts'
@@ -55,7 +57,7 @@ export async function startRun(
     options.asked,
   )
   if (rehearsed !== null) run.journal.append(rehearsedNote(rehearsed))
-  return withHosts(run, options, false, async (driven) => {
+  return withHosts(run, options, 'begin', async (driven) => {
     tellUnanswered(run, options)
     const engine = new Engine(driven, heldToRehearsal(steps, rehearsed), options, {
       snapshot: begin(inputOf(run.runbook), procedure.machine),
@@ -72,7 +74,7 @@ export async function resumeRun(
   steps?: Steps,
 ): Promise<RunEnd> {
   const found = reopenRun(options.stateDir, wanted, options.world)
-  return withHosts(found, options, true, async (driven) => {
+  return withHosts(found, options, 'onwards', async (driven) => {
     const { run } = driven
     refuseOtherChain(run.runbook, options)
     const held = heldToRehearsal(steps ?? run.procedure.steps, rehearsedIn(run.journal.records))
@@ -101,18 +103,21 @@ export async function abortRun(
   options: DriveOptions,
   steps?: Steps,
 ): Promise<RunEnd> {
-  const files = findRun(options.stateDir, wanted)
+  const files = currentRun(options.stateDir, wanted)
   if (isDriven(options.stateDir, files)) {
     const end = await abortElsewhere(files, options)
     if (end !== null) return end
     options.observer.progress('the other process ended early; this one takes the run back')
   }
   const found = reopenRun(options.stateDir, wanted, options.world)
-  return withHosts(found, options, true, async (driven) => {
+  return withHosts(found, options, 'abort', async (driven) => {
     const { run } = driven
     const engine = await reopened(driven, steps, options, 'abort')
-    if (engine.state.view.final) return endOf(run, engine.state.view, { why: 'end' })
-    return finishDrive(driven, engine, await engine.drive(), options)
+    if (!engine.state.view.final) return finishDrive(driven, engine, await engine.drive(), options)
+    const end = endOf(run, engine.state.view, { why: 'end' })
+    await engine.cleanLater()
+    tellLeftOut(run, options)
+    return end
   })
 }
 
@@ -123,7 +128,7 @@ export async function rollbackRun(
   steps?: Steps,
 ): Promise<RunEnd> {
   const found = reopenRun(options.stateDir, wanted, options.world)
-  return withHosts(found, options, true, async (driven) => {
+  return withHosts(found, options, 'onwards', async (driven) => {
     const { run } = driven
     refuseOtherChain(run.runbook, options)
     const engine = await reopened(driven, steps, options, 'rollback')
@@ -140,11 +145,12 @@ function noRollbackFrom(view: StateView, { noun, worksOn }: Procedure): EvhaErro
 }
 
 function wayBackFrom(view: StateView, noun: string, worksOn: Procedure['worksOn']): string {
-  if (worksOn !== 'single') return `a ${noun} has no rollback; \`evha explain\` lists the possible commands`
+  if (worksOn !== 'single')
+    return `a ${noun} has no rollback; \`evha recover RUNBOOK\` leads from a cluster to one sequencer`
   if (view.final && view.outcome?.went === 'back')
     return 'the single sequencer has the chain already; `evha migrate RUNBOOK` begins again'
   return view.tags.has('irreversible')
-    ? 'after finish you can only go back by hand; the old unit is in the directory of evha on the sequencer'
+    ? 'after finish `evha recover RUNBOOK` leads back to one sequencer'
     : 'before the point of no return `evha abort` goes back'
 }
 
@@ -171,6 +177,7 @@ async function reopened(
   takeUpAgain(run.files)
   const [user = '', host = ''] = whoDrives().split('@')
   run.journal.append({ type: 'resumed', pid: process.pid, host, user, evhaVersion })
+  if (options.budgetSeconds !== undefined) run.journal.append(budgetNote(options.budgetSeconds))
   const { clock } = options.world ?? realWorld
   engine.state.give({ type: 'RESUME', windowOverran: new WindowBudget(run, clock).isSpent })
   return engine
@@ -207,9 +214,10 @@ function refuseOtherChain(runbook: LoadedRunbook, options: DriveOptions): void {
 async function withHosts(
   begun: OpenRun,
   options: DriveOptions,
-  resumed: boolean,
+  wants: 'begin' | 'onwards' | 'abort',
   work: (driven: Driven) => Promise<RunEnd>,
 ): Promise<RunEnd> {
+  const [resumed, isAbort] = [wants !== 'begin', wants === 'abort']
   const guard = newGuard()
   const tell = (text: string) => options.observer.progress(text)
   let run = begun
@@ -218,6 +226,8 @@ async function withHosts(
   let runLease: RunLease | null = null
   try {
     const world = options.world ?? realWorld
+    refuseUnknownHosts(run.runbook, options)
+    if (wants === 'onwards' && touchesHosts(run)) refuseBehindNewer(run.stateDir, run.files)
     const opened = await world.openHosts(
       withOtherHosts(run.runbook),
       (entry) => run.log.command(entry),
@@ -228,8 +238,9 @@ async function withHosts(
     hosts = opened.slice(0, run.runbook.nodes.length).map((host) => behindGuard(host, guard))
     options.observer.opened({ id: run.files.run, chain: run.runbook.chain, dir: run.files.dir, resumed })
     let known: ReadonlyMap<string, number> = new Map()
-    if (resumed && touchesHosts(run)) ({ run, known } = await catchUp(run, hosts, tell, world.clock))
-    runLease = new RunLease(run, hosts, guard, world, tell, known)
+    if (resumed && touchesHosts(run)) ({ run, known } = await catchUp(run, hosts, tell, world.clock, isAbort))
+    run = withBudget(run, options)
+    runLease = new RunLease(run, hosts, guard, world, tell, known, isAbort)
     return await work({ run, hosts, others, runLease })
   } catch (error) {
     run.log.problem(failureOf(error).message)
@@ -237,12 +248,43 @@ async function withHosts(
     const seen = touchesHosts(run) ? await askHosts(run.runbook, hosts, options.stopNow, options.world) : null
     if (seen !== null)
       tell(`seen just now: ${seen.says}${seen.by === 'nobody' ? `; ${followsAlone(run)}` : ''}`)
-    throw error
+    if (!(error instanceof EvhaError) || error.kind !== 'unreachable') throw error
+    throw new EvhaError(await orWayOut(failureOf(error), run, hosts))
   } finally {
     await runLease?.end()
     await closeHosts([...hosts, ...others])
     closeRun(run)
   }
+}
+
+/** Adds what to type if the hosts that do not answer now are lost for good. */
+async function orWayOut(failure: Failure, run: OpenRun, hosts: readonly Host[]): Promise<Failure> {
+  const snapshot = snapshotOf({ records: run.journal.records, runbook: run.runbook })
+  return withWayOut(failure, run, await silentAmong(hosts), {
+    view: viewOf(snapshot),
+    canAbort: !ignores(snapshot, { type: 'ABORT' }),
+    canRollBack: !ignores(snapshot, { type: 'ROLLBACK' }),
+  })
+}
+
+function refuseUnknownHosts({ nodes }: LoadedRunbook, { lost = [] }: DriveOptions): void {
+  const names = nodes.map(({ name }) => name)
+  const unknown = lost.find((name) => !names.includes(name))
+  if (unknown !== undefined)
+    throw usage(`--lost: the runbook has no node ${unknown}`, `it has ${names.join(', ')}`)
+}
+
+/** The run with the budget of the command line, or else with that of its journal, which may have come from the hosts. */
+function withBudget(run: OpenRun, { budgetSeconds }: DriveOptions): OpenRun {
+  const { journal, runbook, procedure } = run
+  if (budgetSeconds === undefined) return { ...run, runbook: withRaisedBudget(runbook, journal.records) }
+  const { tags, final, says } = viewOf(snapshotOf({ records: journal.records, runbook }))
+  if (procedure.worksOn !== 'single' || final || !tags.has('reversible'))
+    throw usage(
+      `--budget is for the next window of a migration, and this run has none: ${says}`,
+      'leave it out',
+    )
+  return { ...run, runbook: { ...runbook, window: { ...runbook.window, budgetSeconds } } }
 }
 
 /** What happens on the hosts when this process is gone. */
@@ -256,11 +298,26 @@ async function finishDrive(
   options: DriveOptions,
 ): Promise<RunEnd> {
   if (stop.why === 'lost') throw new EvhaError(stop.failure)
-  const end = endOf(run, engine.state.view, stop)
+  const { view } = engine.state
+  const { clock } = options.world ?? realWorld
+  const isStuck = stop.why === 'failed' && !view.tags.has('untouched')
+  const end = endOf(
+    run,
+    view,
+    isStuck ? { ...stop, failure: await orWayOut(stop.failure, run, hosts) } : stop,
+  )
   if (stop.why === 'tooLateToAbort') options.observer.progress(tooLate)
+  if (run.procedure.rank === 'lastResort' && view.tags.has('irreversible')) {
+    const mark = { at: new Date(clock.now()).toISOString(), by: whoDrives() }
+    for (const other of putOthersAway(run.stateDir, run.files, mark))
+      options.observer.progress(`the run ${other} was put away: its cluster no longer exists`)
+  }
+  if (view.final && view.outcome?.went === 'well')
+    for (const line of run.procedure.afterwards?.(view.context.facts, run.journal.header.asked) ?? [])
+      options.observer.progress(line)
+  tellLeftOut(run, options)
   await engine.tellEnd(end)
   const { records } = run.journal
-  const { clock } = options.world ?? realWorld
   const producing =
     justSeen(records, run.runbook.source.name, clock.now()) ??
     (await askHosts(run.runbook, hosts, options.stopNow, options.world))
@@ -273,6 +330,11 @@ async function finishDrive(
   return end
 }
 
+function tellLeftOut({ journal, procedure, files, stateDir }: OpenRun, { observer }: DriveOptions): void {
+  const abort = commandOn('abort', files.run, stateDir)
+  for (const line of leftOutWords(leftOutIn(journal.records), procedure, abort)) observer.progress(line)
+}
+
 function endOf(run: OpenRun, view: StateView, stop: Stop): RunEnd {
   const { records } = run.journal
   const failure = stop.why === 'failed' ? ofRun(stop.failure, records) : lastFailure(view.context, records)
@@ -283,7 +345,7 @@ function endOf(run: OpenRun, view: StateView, stop: Stop): RunEnd {
     outcome: interrupted && outcome === 'waiting' ? 'interrupted' : outcome,
     // Resuming a finished run reports its end and is a success, however it ended.
     exitCode:
-      stop.why === 'end' && view.final && run.journal.records.at(-1)?.type === 'ended'
+      stop.why === 'end' && view.final && records.findLast(({ type }) => type !== 'note')?.type === 'ended'
         ? 0
         : exitCodeOf(view, stop),
     failure,

@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { type Failure, failureOf } from '../../base/errors.ts'
 import { crashPoint } from '../../journal/crash-point.ts'
 import type { Snapshot, StateView } from '../../machine/decider.ts'
-import type { AnyStep, Host, StepContext, Steps } from '../../steps/shared/step.ts'
+import { type AnyStep, type Host, onlyNodes, type StepContext, type Steps } from '../../steps/shared/step.ts'
 import type { DriveOptions, RunEnd } from '../api.ts'
 import type { Clock } from '../clock.ts'
 import type { RunLease } from '../hold/run-lease.ts'
@@ -14,10 +14,13 @@ import { Watch } from '../window/watch.ts'
 import { WindowBudget } from '../window/window-budget.ts'
 import { failureWithRunbook } from '../with-runbook.ts'
 import { realWorld } from '../world.ts'
+import { cleanLater } from './clean-later.ts'
 import { type AtGate, Gates } from './gates.ts'
+import { leftOutIn, leftOutNote, silentAmong } from './lost-hosts.ts'
 import type { OpenRun } from './open-run.ts'
 import { OperatorRequests } from './operator-requests.ts'
 import { ProgressReporter } from './progress-reporter.ts'
+import { unsettled } from './rebuild.ts'
 import { RunState } from './run-state.ts'
 import { type Driven, StepContexts } from './step-contexts.ts'
 import type { Stop } from './stop.ts'
@@ -53,6 +56,8 @@ export class Engine {
   /** The last state shown to the operator; a step that leads to its own state is shown again. */
   #shown = ''
   #weighedAtMs = 0
+  /** The hosts that the present step does without. */
+  #lost: readonly string[] = []
 
   constructor(
     driven: Driven,
@@ -116,6 +121,11 @@ export class Engine {
     await this.#hooks.settled()
   }
 
+  /** For a run that has ended without some of its hosts. */
+  cleanLater(): Promise<void> {
+    return cleanLater(this.#run, this.#context(this.state.view, this.#options.stopNow))
+  }
+
   async #untilStop(): Promise<Stop> {
     let hooked = ''
     this.#shown = ''
@@ -129,13 +139,19 @@ export class Engine {
         this.state.give({ type: 'ABORT' })
         continue
       }
+      if (this.#turnBack?.aborted === true) {
+        this.state.give({ type: 'INTERRUPT' })
+        continue
+      }
       this.#runLease.quiet(standsStill(view))
       await this.#deadMen.follow(view)
       this.#watch.follow(view)
       if (this.#isPreempted(view, this.#preemptions.back)) continue
       const over = view.final || view.work === null
-      const stop = over ? null : this.#requests.stopsHere(view)
+      if (!over) await this.#findLost(view)
+      const stop = over ? null : this.#requests.stopsHere(view, this.#endsForward(view))
       if (stop !== null) return stop
+      if (await this.#asksAgain(view)) continue
       const failure = view.path === hooked ? null : await this.#hooks.entered(view)
       if (over) return { why: 'end' }
       if (failure !== null) return this.#hookFailed(view, failure)
@@ -172,6 +188,44 @@ export class Engine {
     return !this.state.refuses({ type: 'ABORT' })
   }
 
+  /** Ctrl-C, in a state that turns back on it. */
+  get #turnBack(): AbortSignal | undefined {
+    return this.state.refuses({ type: 'INTERRUPT' }) ? undefined : this.#options.turnBack
+  }
+
+  #stepIn({ work }: StateView): AnyStep {
+    return this.#steps[work as string] as AnyStep
+  }
+
+  /** An abort does without every silent host, except in a migration, which has put the key there; other commands without those that were named. */
+  async #findLost(view: StateView): Promise<void> {
+    const { withoutLost } = this.#stepIn(view)
+    const { procedure, runbook } = this.#run
+    const isAbort = this.#requests.wantsAbort || view.context.returnCause === 'operator'
+    const mayLack = ({ spec: { name } }: Host) =>
+      (withoutLost === 'any' || (withoutLost === 'peers' && name !== runbook.source.name)) &&
+      ((isAbort && procedure.worksOn !== 'single') || this.#named.includes(name))
+    this.#lost = await silentAmong(this.#hosts.filter(mayLack))
+  }
+
+  /** An abort never begins a step that cannot be undone. */
+  #endsForward(view: StateView): boolean {
+    return this.#lost.length > 0 && !('irreversible' in this.#stepIn(view))
+  }
+
+  /** True when the run has returned to its gate. A step that an earlier process has done needs no approval. */
+  async #asksAgain(view: StateView): Promise<boolean> {
+    if (this.state.refuses({ type: 'ASK_AGAIN' })) return false
+    const step = this.#stepIn(view)
+    if (unsettled(this.#run.journal.records) === step.name) {
+      const settled = await step.verify(this.#context(view, this.#options.stopNow)).catch(() => null)
+      if (settled?.done === true) return false
+      this.state.interrupted(step.name)
+    }
+    this.state.give({ type: 'ASK_AGAIN' })
+    return true
+  }
+
   async #advanceOnce(view: StateView): Promise<Stop | null> {
     const { gate } = view
     if (gate !== null && view.context.evidence[gate] !== undefined && view.context.failure === null)
@@ -186,7 +240,7 @@ export class Engine {
     if (held !== null) return held
     const window = this.#window.signalIn(view, this.#options.stopNow)
     const asked = this.#requests.watch(view, this.#canAbort, ['abort'])
-    const gone = this.#preemptions.signals
+    const gone = [...this.#preemptions.signals, ...(this.#turnBack === undefined ? [] : [this.#turnBack])]
     const signal = AbortSignal.any([window.signal, asked.signal, this.#runLease.signal, ...gone])
     const ended = await this.#try(view, name, signal).finally(() => {
       window.clear()
@@ -202,6 +256,9 @@ export class Engine {
       const isPreempted = [asked.signal, ...gone].some(({ aborted }) => aborted)
       return this.#broken(view, name, ended.failure, { isSpent: window.spent(), isPreempted })
     }
+    const { journal } = this.#run
+    const wasLeftOut = this.#stepIn(view).withoutLost !== undefined && leftOutIn(journal.records) !== null
+    if (this.#lost.length > 0 || wasLeftOut) journal.append(leftOutNote({ step: name, hosts: this.#lost }))
     this.state.done(name, ended.output)
     this.#weighedAtMs = this.#clock.now()
     if (view.gate !== null) return null
@@ -211,7 +268,8 @@ export class Engine {
   }
 
   async #try(view: StateView, name: string, signal: AbortSignal): Promise<Ended> {
-    const context = this.#context(view, signal)
+    const all = this.#context(view, signal)
+    const context = this.#lost.length === 0 ? all : onlyNodes(all, (name) => !this.#lost.includes(name))
     setMaxListeners(0, signal)
     const wasUnsettled = this.state.begin(this.#run.files.run, name)
     crashPoint(`step.${name}.before`)
@@ -263,7 +321,7 @@ export class Engine {
       if (turn.type === 'DEAD_MAN' && this.#wantsRollback) this.state.give({ type: 'ROLLBACK' })
       return turn.type === 'DECLINE' ? { why: 'failed', failure } : null
     }
-    const next = moved ? null : await this.#tries.next(view, failure, this.#hosts, this.#clock.now())
+    const next = moved ? null : await this.#tries.next(view, failure, this.#awaitedHosts, this.#clock.now())
     this.#options.observer.failed(view, failure, next !== null)
     if (moved) return null
     if (next === null) return { why: 'failed', failure }
@@ -272,6 +330,20 @@ export class Engine {
     await this.#clock.sleep(next.pauseMs)
     this.state.give({ type: 'RETRY' })
     return null
+  }
+
+  /** The run waits for no host that it does without. */
+  get #awaitedHosts(): Host[] {
+    const lost = [...this.#lost, ...this.#named]
+    return this.#hosts.filter(({ spec }) => !lost.includes(spec.name))
+  }
+
+  /** The hosts that the operator has named as lost, by flag or at a gate. */
+  get #named(): string[] {
+    return [
+      ...(this.#options.lost ?? []),
+      ...(this.#run.procedure.lost?.(this.state.view.context.facts) ?? []),
+    ]
   }
 
   /** The budget ran out during a step of the window. */

@@ -82,12 +82,15 @@ export class Gates {
     return null
   }
 
-  async #answer(at: AtGate, { evidence }: GateEvidence): Promise<Answered> {
+  async #answer(at: AtGate, { evidence, lost = [] }: GateEvidence): Promise<Answered> {
     const { view, gate, gone } = at
     const { chain } = this.#run.runbook
     const asks = view.asks as Question
     const deadlineMs = budgetCounts(view) ? at.window.deadlineMs : null
-    const counts = mayConfirm(gate, asks, chain, this.#options)
+    const unnamed = lost.filter((name) => this.#options.lost?.includes(name) !== true)
+    if (unnamed.length > 0 && this.#options.confirms.get(gate) === chain)
+      this.#options.observer.progress(`--confirm ${gate} counts only together with --lost ${lost.join(',')}`)
+    const counts = mayConfirm(gate, asks, chain, this.#options) && unnamed.length === 0
     const isConfirmed = () => counts && this.#options.confirms.get(gate) === chain
     const confirmed = isConfirmed()
     if (!confirmed && asks.no?.leads === 'forward' && this.#options.confirms.get('forward') === chain)
@@ -99,7 +102,14 @@ export class Gates {
     const answer = confirmed
       ? 'approved'
       : await this.#options.approver.ask(
-          { gate, chain, evidence, asks, ...(deadlineMs === null ? {} : { deadlineMs }) },
+          {
+            gate,
+            chain,
+            evidence,
+            asks,
+            ...(unnamed.length === 0 ? {} : { unnamed }),
+            ...(deadlineMs === null ? {} : { deadlineMs }),
+          },
           AbortSignal.any([this.#options.stopNow, asked.signal, ...gone]),
         )
     asked.release()

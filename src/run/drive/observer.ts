@@ -37,6 +37,8 @@ export interface GateQuestion {
   /** Rows of the evidence table: label and value, ready to print. */
   readonly evidence: readonly (readonly [label: string, value: string])[]
   readonly asks: Question
+  /** Lost hosts whose names the operator must type after the chain id. */
+  readonly unnamed?: readonly string[]
   /** Epoch ms after which no answer means going back; absent when the gate may wait for days. */
   readonly deadlineMs?: number
 }

@@ -6,8 +6,7 @@ import { type HeldLock, releaseLock, takeLock } from '../../journal/lock.ts'
 import { openLog, type RunLog } from '../../journal/log.ts'
 import { putAwayMark } from '../../journal/put-away.ts'
 import type { RecordOf } from '../../journal/record.ts'
-import { createRun, findRun, listRuns, newRunId, type RunFiles } from '../../journal/runs.ts'
-import { viewOf } from '../../machine/decider.ts'
+import { createRun, newRunId, type RunFiles } from '../../journal/runs.ts'
 import { type LoadedRunbook, runbookFromText } from '../../runbook/load.ts'
 import { whoDrives } from '../../steps/shared/host/who.ts'
 import { goesOnFrom, graphHash } from '../graph-hash.ts'
@@ -16,7 +15,8 @@ import { procedureIn } from '../procedure-in.ts'
 import { evhaVersion } from '../version.ts'
 import { realWorld, type World } from '../world.ts'
 import { commandOn } from './command-on.ts'
-import { readRun, snapshotOf } from './rebuild.ts'
+import { currentRun, refuseBesideOpen } from './other-runs.ts'
+import { withRaisedBudget } from './rebuild.ts'
 
 /** An open run: its files, its journal for writing, its lock. */
 export interface OpenRun {
@@ -41,7 +41,7 @@ export function beginRun(
   const run = newRunId(runbook.chain, clock.now(), random())
   const lock = takeLock(stateDir, { chain: runbook.chain, run, now: clock.now })
   try {
-    refuseBesideUnfinished(stateDir, runbook.chain)
+    refuseBesideOpen(stateDir, { chain: runbook.chain, run }, procedure)
     const header = {
       run,
       chain: runbook.chain,
@@ -68,7 +68,7 @@ export function reopenRun(
   run: string | undefined,
   { clock }: Pick<World, 'clock'> = realWorld,
 ): OpenRun {
-  const files = findRun(stateDir, run)
+  const files = currentRun(stateDir, run)
   refusePutAway(files, stateDir, run)
   const lock = takeLock(stateDir, { chain: files.chain, run: files.run, now: clock.now })
   try {
@@ -80,7 +80,15 @@ export function reopenRun(
       )
       refuseForeignJournal(files, journal.header, runbook)
       const procedure = procedureIn(journal.records)
-      return { files, journal, log: openLog(files.log), lock, runbook, stateDir, procedure }
+      return {
+        files,
+        journal,
+        log: openLog(files.log),
+        lock,
+        runbook: withRaisedBudget(runbook, journal.records),
+        stateDir,
+        procedure,
+      }
     } catch (error) {
       journal.close()
       throw error
@@ -97,45 +105,12 @@ export function closeRun({ journal, log, lock, stateDir }: OpenRun): void {
   releaseLock(stateDir, lock)
 }
 
-/**
- * Two unfinished runs of one chain would undo each other's preparations. A run that stopped at check changed nothing.
- */
-function refuseBesideUnfinished(stateDir: string, chain: string, itself = ''): void {
-  for (const files of listRuns(stateDir)) {
-    const { run } = files
-    if (files.chain !== chain || run === itself || putAwayMark(files) !== null) continue
-    const unfinished = whyUnfinished(files)
-    if (unfinished === null) continue
-    const { says, end } = unfinished
-    throw usage(
-      `the run ${run} of this chain is not finished: ${says}`,
-      `\`evha resume ${run}\` continues it, \`${commandOn(end, run, stateDir)}\` ends it. If its hosts are gone: \`${commandOn('put-away', run, stateDir)}\``,
-    )
-  }
-}
-
-/** The state of an unfinished run, and the command that leads back from there; null when it does not block another one. */
-function whyUnfinished(
-  files: RunFiles,
-): { readonly says: string; readonly end: 'abort' | 'rollback' } | null {
-  try {
-    const run = readRun(files)
-    const { final, tags, says } = viewOf(snapshotOf(run))
-    if (final || tags.has('untouched')) return null
-    const isCommitted = tags.has('irreversible') && procedureIn(run.records).worksOn === 'single'
-    return { says, end: isCommitted ? 'rollback' : 'abort' }
-  } catch (thrown) {
-    if (thrown instanceof EvhaError) return { says: thrown.message, end: 'abort' }
-    throw thrown
-  }
-}
-
 /** A run that was put away continues only by its name, and only without another unfinished run. */
 function refusePutAway(files: RunFiles, stateDir: string, wanted: string | undefined): void {
   const mark = putAwayMark(files)
   if (mark === null) return
   if (wanted !== undefined) {
-    refuseBesideUnfinished(stateDir, files.chain, files.run)
+    refuseBesideOpen(stateDir, files)
     return
   }
   throw usage(

@@ -35,6 +35,11 @@ export class OperatorRequests {
     this.#wantsBack = wantsAbort ? 'here' : null
   }
 
+  /** The operator has asked for an abort that the machine has not taken yet. */
+  get wantsAbort(): boolean {
+    return this.#wantsBack !== null
+  }
+
   /** True when the run has to turn back now. `canAbort`: the state has an edge for it. */
   turnsBack(view: StateView, canAbort: boolean): boolean {
     if (readControl(this.#runDir) === 'abort') {
@@ -53,9 +58,11 @@ export class OperatorRequests {
 
   /**
    * Why the drive stops before the state's own work: it is too late to go back, or the operator wants it to stop here.
+   * `endsForward`: an abort ends the run in this state by completing it without the hosts that are gone.
    */
-  stopsHere(view: StateView): Stop | null {
-    if (this.#wantsBack !== null && view.tags.has('irreversible')) return { why: 'tooLateToAbort' }
+  stopsHere(view: StateView, endsForward = false): Stop | null {
+    if (this.#wantsBack !== null && view.tags.has('irreversible') && !endsForward)
+      return { why: 'tooLateToAbort' }
     if (isSafePoint(view)) {
       if (this.#options.stopSoon()) return { why: 'paused' }
       if (readControl(this.#runDir) === 'pause') {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { readJournal } from '../../journal/read-journal.ts'
-import type { JournalRecord, RecordOf } from '../../journal/record.ts'
+import type { Entry, JournalRecord, RecordOf } from '../../journal/record.ts'
 import type { RunFiles } from '../../journal/runs.ts'
 import { begin, type RunEvent, replay, type Snapshot } from '../../machine/decider.ts'
 import { type LoadedRunbook, runbookFromText } from '../../runbook/load.ts'
@@ -21,8 +21,20 @@ export function readRun(files: RunFiles): StoredRun {
     files,
     header,
     records,
-    runbook: runbookFromText(readFileSync(files.runbook, 'utf8'), files.runbook),
+    runbook: withRaisedBudget(runbookFromText(readFileSync(files.runbook, 'utf8'), files.runbook), records),
   }
+}
+
+const budgetText = 'the budget of the window was changed'
+
+/** The record of `resume --budget`. */
+export const budgetNote = (seconds: number): Entry => ({ type: 'note', text: budgetText, data: seconds })
+
+/** The run's runbook with the budget that its journal names last. */
+export function withRaisedBudget(runbook: LoadedRunbook, records: readonly JournalRecord[]): LoadedRunbook {
+  const last = records.findLast((record) => record.type === 'note' && record.text === budgetText)
+  if (last?.type !== 'note' || typeof last.data !== 'number') return runbook
+  return { ...runbook, window: { ...runbook.window, budgetSeconds: last.data } }
 }
 
 interface Replayed {

@@ -1,8 +1,8 @@
-import { reads } from '../../base/command.ts'
 import type { Failure } from '../../base/errors.ts'
 import type { StateView } from '../../machine/decider.ts'
 import type { Host } from '../../steps/shared/step.ts'
 import { budgetCounts } from '../window/window-budget.ts'
+import { silentAmong } from './lost-hosts.ts'
 
 /** A state that insists repeats a failed step this many times, with this pause. */
 const triesMax = 5
@@ -10,7 +10,6 @@ const pauseMs = 1_000
 /** A rebooting machine is back within minutes. */
 const awayMaxMs = 5 * 60_000
 const awayPauseMs = 5_000
-const answerMs = 5_000
 
 /** The next try after a failure. */
 export interface NextTry {
@@ -38,7 +37,7 @@ export class Tries {
     if (view.tags.has('untouched') || budgetCounts(view)) return null
     this.#awaySinceMs ??= nowMs
     if (nowMs - this.#awaySinceMs >= awayMaxMs) return null
-    const away = await silentOne(hosts)
+    const [away = null] = await silentAmong(hosts)
     // The host is back already, so the step continues at once.
     if (away === null)
       return failure.kind === 'unreachable' && this.#count < triesMax ? { pauseMs, away } : null
@@ -46,19 +45,5 @@ export class Tries {
   }
 }
 
-/** The first host that does not answer now. */
-async function silentOne(hosts: readonly Host[]): Promise<string | null> {
-  const look = reads('see that it answers', ['true'], { timeoutMs: answerMs, often: true })
-  const answers = await Promise.all(
-    hosts.map(({ remote }) =>
-      remote.run(look).then(
-        ({ kind }) => kind === 'finished',
-        () => false,
-      ),
-    ),
-  )
-  return hosts.find((_, i) => answers[i] === false)?.spec.name ?? null
-}
-
 export const waitingFor = (host: string) =>
-  `${host} does not answer, maybe because it reboots. evha waits up to ${awayMaxMs / 60_000} min for it; the chain is not affected. Ctrl-C ends the waiting`
+  `${host} does not answer, maybe because it reboots. evha waits up to ${awayMaxMs / 60_000} min for it. Ctrl-C ends the waiting`

@@ -16,7 +16,7 @@ import { commandOn } from '../drive/command-on.ts'
 import { type OpenRun, refuseForeignJournal } from '../drive/open-run.ts'
 import { snapshotOf } from '../drive/rebuild.ts'
 import { procedureIn } from '../procedure-in.ts'
-import { runDirOn } from './run-lease.ts'
+import { hostsNeeded, runDirOn } from './run-lease.ts'
 
 /** The run as the hosts know it, and how much of it each host had already. */
 export interface CaughtUp {
@@ -35,11 +35,12 @@ export async function catchUp(
   hosts: readonly Host[],
   tell: (text: string) => void,
   clock: Clock,
+  isAbort = false,
 ): Promise<CaughtUp> {
   const startedMs = clock.now()
   const here: Copy = { host: null, content: run.journal }
-  const read = await readRunCopies(run.files.run, hosts, enoughFor(here, run.runbook, clock))
-  const chosen = chosenOf(read, here, run.runbook) ?? here
+  const read = await readRunCopies(run.files.run, hosts, enoughFor(here, run.runbook, clock, isAbort))
+  const chosen = chosenOf(read, here, run.runbook, isAbort) ?? here
   await refuseForgotten(run, hosts, read)
   for (const copy of read)
     if (copy.kind === 'damaged')
@@ -61,12 +62,17 @@ export const readRunCopies = (run: string, hosts: readonly Host[], enough?: Enou
   )
 
 /** Enough answers to know the state of the run: a copy can be chosen, and at least one host knows the run. */
-export const enoughFor = (here: Copy | null, runbook: ChosenFor, time: Time): Enough<ReadCopy> => ({
+export const enoughFor = (
+  here: Copy | null,
+  runbook: ChosenFor,
+  time: Time,
+  isAbort = false,
+): Enough<ReadCopy> => ({
   time,
   isEnough: (read) => {
     if (read.every(({ kind }) => kind !== 'whole')) return false
     try {
-      return chosenOf(read, here, runbook) !== null
+      return chosenOf(read, here, runbook, isAbort) !== null
     } catch (thrown) {
       if (thrown instanceof EvhaError) return false
       throw thrown
@@ -77,13 +83,21 @@ export const enoughFor = (here: Copy | null, runbook: ChosenFor, time: Time): En
 type ChosenFor = Pick<LoadedRunbook, 'quorum' | 'source' | 'chain' | 'nodes'>
 
 /** The copy from which the run continues; null if absent. Throws when too few hosts answered. */
-export function chosenOf(read: readonly ReadCopy[], here: Copy | null, runbook: ChosenFor): Copy | null {
-  const { quorum, source } = runbook
-  mustBeMajority(read, quorum, [])
+export function chosenOf(
+  read: readonly ReadCopy[],
+  here: Copy | null,
+  runbook: ChosenFor,
+  isAbort = false,
+): Copy | null {
   const whole = read.flatMap((copy): Copy[] => (copy.kind === 'whole' ? [copy] : []))
-  const chosen = chooseCopy(here === null ? whole : [here, ...whole], quorum)
-  if (chosen !== null && !isCommitted(chosen.content.records, runbook))
-    mustBeMajority(read, quorum, [source.name])
+  const copies = here === null ? whole : [here, ...whole]
+  const [any] = copies
+  const quorum =
+    any === undefined ? runbook.quorum : hostsNeeded(procedureIn(any.content.records), runbook, isAbort)
+  mustBeMajority(read, quorum, [])
+  const chosen = chooseCopy(copies, runbook.quorum)
+  if (chosen !== null && needsSource(chosen.content.records, runbook))
+    mustBeMajority(read, quorum, [runbook.source.name])
   return chosen
 }
 
@@ -107,7 +121,7 @@ async function refuseForgotten(
     return
   throw new EvhaError({
     kind: 'contradiction',
-    message: `no host knows the run ${files.run} any more: it was aborted from another workstation, or evha's directory was removed there by hand`,
+    message: `no host knows the run ${files.run} any more: it was ended from another workstation or by \`evha recover\`, or evha's directory was removed there by hand`,
     changedAnything: 'no',
     retryable: false,
     hint: `check with \`evha check\` what runs; then put this run away, \`${commandOn('put-away', files.run, stateDir)}\`, and begin again with \`evha migrate RUNBOOK\``,
@@ -128,12 +142,11 @@ async function hasLostItsLease(
   return leases.every(({ seen }) => seen?.holder?.run !== run)
 }
 
-/** The run is past the point of no return, and the source may be gone for good. */
-function isCommitted(
+function needsSource(
   records: readonly JournalRecord[],
   runbook: Pick<LoadedRunbook, 'source' | 'chain' | 'nodes'>,
 ): boolean {
-  return procedureIn(records).isCommitted(viewOf(snapshotOf({ records, runbook })).context)
+  return procedureIn(records).needsSource?.(viewOf(snapshotOf({ records, runbook })).context) === true
 }
 
 function supersede(run: OpenRun, chosen: Copy, tell: (text: string) => void, { now }: Clock): OpenRun {

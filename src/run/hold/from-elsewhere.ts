@@ -1,11 +1,12 @@
 import { EvhaError, usage } from '../../base/errors.ts'
 import { clearControl, readControl, writeControl } from '../../journal/control.ts'
 import { isDriven } from '../../journal/lock.ts'
-import { findRun, type RunFiles } from '../../journal/runs.ts'
+import type { RunFiles } from '../../journal/runs.ts'
 import { type StateView, viewOf } from '../../machine/decider.ts'
 import type { DriveOptions, RunEnd } from '../api.ts'
 import { commandOn } from '../drive/command-on.ts'
 import { exitCodeOf, lastFailure, nextCommand, outcomeOf } from '../drive/ends.ts'
+import { currentRun } from '../drive/other-runs.ts'
 import { readRun, snapshotOf } from '../drive/rebuild.ts'
 import { type Stop, tooLate } from '../drive/stop.ts'
 import type { Described } from '../json/fields.ts'
@@ -71,7 +72,7 @@ export type Paused = Described<typeof pausedSchema>
 
 /** Asks the process that drives a run to stop at the next safe point, and does not wait for it. */
 export function pauseRun(stateDir: string, run: string | undefined): Paused {
-  const files = findRun(stateDir, run)
+  const files = currentRun(stateDir, run)
   if (!isDriven(stateDir, files)) {
     throw usage(
       `no evha process works on the run ${files.run}: there is nothing to pause`,

@@ -10,12 +10,21 @@ import type { Guard } from '../../remote/guarded.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { whoDrives } from '../../steps/shared/host/who.ts'
 import type { OpenRun } from '../drive/open-run.ts'
+import { snapshotOf } from '../drive/rebuild.ts'
+import type { Procedure } from '../procedure.ts'
 import { Heartbeat } from '../window/heartbeat.ts'
 import type { World } from '../world.ts'
 import type { GuardedHost } from './behind-guard.ts'
 
 /** The run's directory on a host. */
 export const runDirOn = ({ paths }: Pick<NodeSpec, 'paths'>, run: string) => `${paths.evha}/runs/${run}`
+
+/** How many hosts must have a run's lease and its journal. */
+export const hostsNeeded = (
+  { rank }: Pick<Procedure, 'rank'>,
+  { quorum }: { readonly quorum: number },
+  isAbort: boolean,
+): number => (rank === 'lastResort' || (rank === 'upkeep' && isAbort) ? 1 : quorum)
 
 /** How long the last lines may take to arrive when the process ends. */
 const settleMs = 3_000
@@ -30,6 +39,7 @@ export class RunLease {
   readonly #doors: readonly GuardedHost[]
   readonly #guard: Guard
   readonly #lease: Lease
+  readonly #quorum: number
   readonly #world: Pick<World, 'clock' | 'random'>
   readonly #tell: (text: string) => void
   #heartbeat: Heartbeat | null = null
@@ -48,15 +58,17 @@ export class RunLease {
     world: Pick<World, 'clock' | 'random'>,
     tell: (text: string) => void,
     known: ReadonlyMap<string, number>,
+    isAbort = false,
   ) {
     this.#known = known
-    this.#isFound = known.size >= run.runbook.quorum
+    this.#quorum = hostsNeeded(run.procedure, run.runbook, isAbort)
+    this.#isFound = known.size >= this.#quorum
     this.#run = run
     this.#doors = doors
     this.#guard = guard
     this.#tell = tell
     this.#world = world
-    this.#lease = new Lease(this.#places(), run.runbook.quorum, guard, world.clock)
+    this.#lease = new Lease(this.#places(), this.#quorum, guard, world.clock)
   }
 
   /** 0 before the process holds the run. */
@@ -94,10 +106,18 @@ export class RunLease {
   async take(signal?: AbortSignal): Promise<void> {
     const { files, journal, runbook, procedure } = this.#run
     const holder = Math.floor(this.#world.random() * 2 ** 48).toString(16)
+    const { facts } = snapshotOf({ records: journal.records, runbook }).context
+    // A run that needs a majority asks every host, because a lost one may be back.
+    const lost = procedure.rank === 'lastResort' ? (procedure.lost?.(facts) ?? []) : []
+    const doors = this.#doors.filter(({ spec }) => !lost.includes(spec.name))
     const { epoch, by } = await this.#lease.take(
       {
         run: files.run,
         onCluster: procedure.worksOn === 'cluster',
+        ...(procedure.rank === undefined
+          ? {}
+          : { ignores: procedure.rank === 'upkeep' ? 'committedClaim' : 'anyClaim' }),
+        without: lost,
         by: whoDrives(),
         holder,
         dead: this.#remember(holder),
@@ -109,16 +129,16 @@ export class RunLease {
       signal,
     )
     this.#epoch = epoch
-    this.#heartbeat = this.#keepAlive()
+    this.#heartbeat = this.#keepAlive(doors)
     // This record comes before any copy: if hosts knew of a run whose journal has no lease, a later process could not
     // find out whether the run was ended.
     journal.append({ type: 'lease', epoch, by })
-    const places = this.#doors.map(({ spec, remote }) => ({ remote, dir: runDirOn(spec, files.run) }))
+    const places = doors.map(({ spec, remote }) => ({ remote, dir: runDirOn(spec, files.run) }))
     this.#copies = new JournalCopies(
       journal,
       runbook.text,
       places,
-      runbook.quorum,
+      this.#quorum,
       this.#known,
       this.#world.clock,
     )
@@ -153,8 +173,8 @@ export class RunLease {
   }
 
   /** From now on the holder sends a sign of life to every host. The steps report a host that does not answer. */
-  #keepAlive(): Heartbeat {
-    const listeners = this.#doors.map(({ spec, remote }) => ({
+  #keepAlive(doors: readonly GuardedHost[]): Heartbeat {
+    const listeners = doors.map(({ spec, remote }) => ({
       remote,
       command: renewLease(leaseDir(spec.paths)),
     }))

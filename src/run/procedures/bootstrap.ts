@@ -66,6 +66,5 @@ export const bootstrap = procedure<BootstrapFacts, BootstrapStep>({
     ...clientsIn(seeBlocks === undefined ? {} : { soak: seeBlocks }),
     leftBehind: tidy?.leftBehind ?? [],
   }),
-  isCommitted: ({ facts }) => facts['startNodes'] !== undefined,
   proof: provable(searched),
 })

@@ -32,7 +32,7 @@ export const drill = procedure<DrillFacts, DrillStep>({
   noun: 'drill',
   version: drillVersion,
   machine: drillMachine,
-  releasedGraphs: [],
+  releasedGraphs: ['ce8aa39ff51b3663bf072a1987f123d63464c172bcd9962bbfba026f60dd4723'],
   worksOn: 'cluster',
   isRehearsed: false,
   abortDoes: 'makes no further node fail; the cluster keeps running',
@@ -43,6 +43,6 @@ export const drill = procedure<DrillFacts, DrillStep>({
   evidence: ({ seeWhole: verifyHealthy }) =>
     verifyHealthy === undefined ? [] : [{ title: 'the rounds', rows: verifyHealthy.rounds.map(row) }],
   figures: (facts, records) => ({ rounds: roundsIn(facts, records) }),
-  isCommitted: () => false,
+  rank: 'upkeep',
   proof: provable(searched),
 })

@@ -34,7 +34,10 @@ export const migration = procedure<Facts, StepName>({
   noun: 'migration',
   version: machineVersion,
   machine: migrateMachine,
-  releasedGraphs: ['238ba05f6c194412ebabe5f6b3458e3fdbfedc1b12ad26ab73d36771955e7992'],
+  releasedGraphs: [
+    '238ba05f6c194412ebabe5f6b3458e3fdbfedc1b12ad26ab73d36771955e7992',
+    'dc175cd0dbde1d947064d0629a9f5da9535a0460ee5832a21b7a14b4abc66f28',
+  ],
   worksOn: 'single',
   isRehearsed: true,
   abortDoes: 'brings {source} back as the single sequencer, and removes all prepared files',
@@ -59,7 +62,8 @@ export const migration = procedure<Facts, StepName>({
     seeSingleBlock: ({ height }, source) => single(source, height),
   },
   evidence: evidenceOf,
-  isCommitted: everCommitted,
+  needsSource: (context) => !everCommitted(context),
+  lost: ({ weighFinish }) => weighFinish?.lost ?? [],
   figures: figuresOf,
   proof: provable(searched),
 })

@@ -29,7 +29,7 @@ export const repair = procedure<RepairFacts, RepairStep>({
   noun: 'repair',
   version: repairVersion,
   machine: repairMachine,
-  releasedGraphs: [],
+  releasedGraphs: ['34895f0cbf9c3074077fcc2ac50ee4f88757cb2a2d9523e05b2a3fea4966631e'],
   worksOn: 'cluster',
   isRehearsed: false,
   abortDoes: 'does nothing more to the node; it stays out, and the others keep running',
@@ -54,7 +54,6 @@ export const repair = procedure<RepairFacts, RepairStep>({
         }),
     leftBehind: letGo?.leftBehind ?? [],
   }),
-  // The source itself may be the member under repair, so a majority's journal is enough.
-  isCommitted: () => true,
+  rank: 'upkeep',
   proof: provable(searched),
 })

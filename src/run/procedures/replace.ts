@@ -36,7 +36,7 @@ export const replace = procedure<ReplaceFacts, ReplaceStep>({
   noun: 'replacement',
   version: replaceVersion,
   machine: replaceMachine,
-  releasedGraphs: [],
+  releasedGraphs: ['7fc331ad28b60b1d4831da165ce30a35b36b8ada3d013c8f9738ddacd56e54dd'],
   worksOn: 'cluster',
   isRehearsed: false,
   abortDoes: 'takes away what was prepared; the members run on as they were',
@@ -57,7 +57,5 @@ export const replace = procedure<ReplaceFacts, ReplaceStep>({
     bytesSeeded: copyStore?.bytes ?? 0,
     leftBehind: tidy?.leftBehind ?? [],
   }),
-  isCommitted: ({ facts }) =>
-    facts['goOver'] !== undefined || (facts['settle'] as ReplaceFacts['settle'] | undefined)?.isOver === true,
   proof: provable(searched),
 })

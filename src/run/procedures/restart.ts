@@ -31,7 +31,7 @@ export const restart = procedure<RestartFacts, RestartStep>({
   noun: 'restart',
   version: restartVersion,
   machine: restartMachine,
-  releasedGraphs: [],
+  releasedGraphs: ['a78c378951589cfb7390ed67fd7fbaae5e13f1883c6ac083575c76581b579e43'],
   worksOn: 'cluster',
   isRehearsed: false,
   abortDoes: 'restarts no further node; the cluster keeps running as it is',
@@ -61,7 +61,7 @@ export const restart = procedure<RestartFacts, RestartStep>({
     ],
     leftBehind: clearUp?.leftBehind ?? [],
   }),
-  isCommitted: () => false,
+  rank: 'upkeep',
   dryRun: { readOnly: new Set<RestartStep>(['check', 'weighRestart', 'chooseNode', 'seeBack']), found },
   proof: provable(searched),
 })

@@ -1,14 +1,15 @@
 import { usage } from '../../base/errors.ts'
+import { quote } from '../../base/quote.ts'
 import { time } from '../../base/time-words.ts'
 import { isDriven } from '../../journal/lock.ts'
 import { putAwayMark } from '../../journal/put-away.ts'
-import { findRun } from '../../journal/runs.ts'
 import { ignores, type StateView, viewOf } from '../../machine/decider.ts'
 import { edges, type StateRow, stateRows } from '../../machine/graph.ts'
 import { type Standing, standingIn } from '../../machine/standing.ts'
 import { nearestKey } from '../../runbook/nearest-key.ts'
 import { commandOn } from '../drive/command-on.ts'
 import { isOver, nextCommand } from '../drive/ends.ts'
+import { currentRun } from '../drive/other-runs.ts'
 import { readRun, snapshotOf } from '../drive/rebuild.ts'
 import type { Described } from '../json/fields.ts'
 import type { explanationSchema } from '../json/status.ts'
@@ -38,7 +39,7 @@ type Typed = (verb: 'abort' | 'rollback') => string
  * its knowledge. Without `run` the newest one.
  */
 export function explainRun(stateDir: string, run?: string, seen: Producing | null = null): Explanation {
-  const stored = readRun(findRun(stateDir, run))
+  const stored = readRun(currentRun(stateDir, run))
   const snapshot = snapshotOf(stored)
   const view = viewOf(snapshot)
   const { header } = stored
@@ -64,9 +65,22 @@ export function explainRun(stateDir: string, run?: string, seen: Producing | nul
         },
       ]
     : []
+  const isDone = view.final && view.outcome?.went === 'well'
+  const checks: Choice[] =
+    isDone && seen !== null && seen.by !== 'single'
+      ? [
+          {
+            command: `evha check ${quote(stored.files.runbook)}`,
+            does: 'says what each node lacks, and what to type for it',
+            irreversible: null,
+          },
+        ]
+      : []
   const standing = isAtWork ? view.standing : standingSince(view, seen)
   return {
-    ...explained({ ...view, standing }, names, [...driven, ...choices]),
+    ...explained({ ...view, standing }, names, [...driven, ...choices, ...checks]),
+    // No abort undoes a run that has reached its goal.
+    ...(isDone ? { reversible: false } : {}),
     runningNow: runningNow(view, seen, stored.records.at(-1)?.at ?? header.at, isAtWork),
     producing: seen,
     ...(putAway === null ? {} : { putAway }),
@@ -137,7 +151,7 @@ function otherStates(typed: string, all: readonly StateRow[]): string {
     sharing.length > 0 ? sharing : paths.filter((path) => [path, ...path.split('.')].includes(near ?? ''))
   if (meant.length === 1) return `type \`evha explain --state ${meant[0]}\``
   const some = meant.length > 0 ? meant : all.flatMap(({ path, gate }) => (gate === null ? [] : [path]))
-  return `name a state such as ${some.join(', ')}; \`evha graph\` shows all`
+  return `name a state such as ${[...new Set(some)].join(', ')}; \`evha graph\` shows all`
 }
 
 function explained(

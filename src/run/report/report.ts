@@ -7,6 +7,8 @@ import type { SeenChain } from '../../steps/shared/facts.ts'
 import type { ApprovalReport, Figures, Report, RunOutcome, Status, StepReport } from '../api.ts'
 import { commandOn } from '../drive/command-on.ts'
 import { lastFailure, nextCommand, outcomeOf } from '../drive/ends.ts'
+import { leftOutIn, leftOutWords } from '../drive/lost-hosts.ts'
+import { currentRun } from '../drive/other-runs.ts'
 import { eventOf, inputOf, readRun, type StoredRun, snapshotOf } from '../drive/rebuild.ts'
 import { procedureIn } from '../procedure-in.ts'
 import { rehearsedIn } from '../rehearse/rehearsed.ts'
@@ -27,6 +29,7 @@ export function reportOf(stateDir: string, run?: string): Report {
   const forks = signedTwice?.heights ?? []
   const figures = procedure.figures(facts, records)
   const { rounds } = figures
+  const leftOut = leftOutWords(leftOutIn(records), procedure, commandOn('abort', header.run, stateDir))
   return {
     run: header.run,
     chain: header.chain,
@@ -42,7 +45,7 @@ export function reportOf(stateDir: string, run?: string): Report {
     endedAt: ended?.at ?? null,
     ...notMeasured,
     ...figures,
-    leftBehind: (figures.leftBehind ?? []).map((one) => withRunbook(one, runbook.path)),
+    leftBehind: [...(figures.leftBehind ?? []), ...leftOut].map((one) => withRunbook(one, runbook.path)),
     ...(rounds === undefined
       ? {}
       : { drill: { ...drillFigures(rounds), earlier: earlierDrill(stateDir, stored) } }),
@@ -86,7 +89,7 @@ function unlessPutAway(
 
 /** The state of a run and the next command to type. */
 export function statusOf(stateDir: string, run?: string): Status {
-  const stored = readRun(findRun(stateDir, run))
+  const stored = readRun(currentRun(stateDir, run))
   const view = viewOf(snapshotOf(stored))
   const { header, files } = stored
   return {

@@ -1,6 +1,6 @@
-import { findRun } from '../../journal/runs.ts'
 import { viewOf } from '../../machine/decider.ts'
 import type { Facts } from '../../steps/shared/facts.ts'
+import { currentRun } from '../drive/other-runs.ts'
 import { readRun, snapshotOf, windowDeadline } from '../drive/rebuild.ts'
 import type { Described } from '../json/fields.ts'
 import type { watchedSchema } from '../json/status.ts'
@@ -15,7 +15,7 @@ const stepsShown = 6
 
 /** Reads a run from its files alone, so it may be called as often as needed. */
 export function watchedOf(stateDir: string, run?: string): WatchedStatus {
-  const stored = readRun(findRun(stateDir, run))
+  const stored = readRun(currentRun(stateDir, run))
   const view = viewOf(snapshotOf(stored))
   const status = statusOf(stateDir, stored.header.run)
   const stop = (view.context.facts as Partial<Facts>).stopSource

@@ -1,8 +1,8 @@
 import type { JournalRecord } from '../../journal/record.ts'
-import { findRun } from '../../journal/runs.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import { type Producing, whoProduces } from '../../steps/shared/chain/producing.ts'
 import type { Host } from '../../steps/shared/step.ts'
+import { currentRun } from '../drive/other-runs.ts'
 import { readRun } from '../drive/rebuild.ts'
 import { closeHosts } from '../hosts.ts'
 import { procedureIn } from '../procedure-in.ts'
@@ -34,7 +34,11 @@ export async function askHosts(
 
 /** The same for a run on this workstation, over its own connections; never asks for a passphrase. */
 export async function askHostsOf(stateDir: string, run: string | undefined): Promise<Producing | null> {
-  const { runbook } = readRun(findRun(stateDir, run))
+  const { records, runbook: began } = readRun(currentRun(stateDir, run))
+  // A recovery may have made another node the sequencer.
+  const seen = lastSeen(records, began.source.name)
+  const source = began.nodes.find(({ name }) => seen?.by === 'single' && name === seen.node) ?? began.source
+  const runbook = { ...began, source }
   const hosts = await realWorld.openHosts(runbook, () => undefined).catch(() => [])
   if (hosts.length === 0) return null
   try {

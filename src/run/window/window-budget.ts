@@ -77,5 +77,5 @@ const budgetSpent = (seconds: number): Failure => ({
   message: `the window's budget of ${seconds} s is spent`,
   changedAnything: 'yes',
   retryable: true,
-  hint: '`evha report --commands` shows the slow step. A run keeps its budget: for a higher one type `evha abort`, raise window.budgetSeconds in the runbook, and begin again',
+  hint: '`evha report --commands` shows the slow step. `evha resume --budget SECONDS` tries again with a higher budget, and keeps the copies',
 })

@@ -13,6 +13,7 @@ import type { BootstrapFacts } from './facts.ts'
  */
 export const startNodes: Step<'startNodes', BootstrapFacts> = {
   name: 'startNodes',
+  withoutLost: 'peers',
   plan: ({ nodes, source }) => [
     `write "committed" into the decision file on ${source.spec.name}: no other run can change these hosts now`,
     `give ${nodes.length} nodes their permits, start them all at once from their bootstrapped Raft directories, and enable their units`,

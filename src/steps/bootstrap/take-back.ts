@@ -1,38 +1,36 @@
-import { claim, readClaim } from '../shared/host/fence/claim.ts'
+import { mayClean, readClaim } from '../shared/host/fence/claim.ts'
 import { remove } from '../shared/host/files/files.ts'
 import { ownDir } from '../shared/host/files/made.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
-import { whoDrives } from '../shared/host/who.ts'
 import { restoreHost } from '../shared/member/restore-host.ts'
 import { removeTrials } from '../shared/member/trial/smoke.ts'
-import { onEach, runCommand, runOk } from '../shared/run-command.ts'
-import { done, type Host, notYet, type Step, type StepContext } from '../shared/step.ts'
+import { onEach, runOk } from '../shared/run-command.ts'
+import { done, type Host, notYet, type Step, type StepContext, sourceIfThere } from '../shared/step.ts'
 import type { BootstrapFacts } from './facts.ts'
 
 /** Before the gate nothing was signed, so every host becomes what it was, file by file. */
 export const takeBack: Step<'takeBack', BootstrapFacts> = {
   name: 'takeBack',
+  withoutLost: 'any',
   plan: ({ nodes }) => [
     `on ${nodes.length} nodes: remove key, genesis, config, unit, directories, binary and user that evha created, and restore the files that were there before`,
   ],
   apply: async (context) => {
-    const { source, peers, run } = context
-    // The hosts were cleaned up before, and another run works there now.
-    if ((await runCommand(context, source, claim(source.spec, run, whoDrives()))).exitCode !== 0)
-      return undefined
+    if (!(await mayClean(context))) return undefined
     // A host without notes was not touched, whatever lies there now.
     const noted = await onEach(context.nodes, (host) => fileExists(context, host, ownDir(host.spec)))
     await removeTrials({ ...context, nodes: context.nodes.filter(({ spec }) => noted[spec.name] === true) })
     await onEach(context.nodes, (host) => restoreHost(context, host))
-    await onEach(peers, (peer) => runOk(context, peer, removeOwn(peer)))
+    await onEach(context.peers, (peer) => runOk(context, peer, removeOwn(peer)))
     // Last, because this directory holds the claim.
-    await runOk(context, source, removeOwn(source))
+    await onEach(sourceIfThere(context), (source) => runOk(context, source, removeOwn(source)))
     return undefined
   },
   verify: async (context) => {
-    const { source, run } = context
-    const [holder = ''] = (await runOk(context, source, readClaim(source.spec))).split(' ')
-    if (holder !== '' && holder !== run) return done({})
+    for (const source of sourceIfThere(context)) {
+      const [holder = ''] = (await runOk(context, source, readClaim(source.spec))).split(' ')
+      if (holder !== '' && holder !== context.run) return done({})
+    }
     const there = await onEach(context.nodes, (host) => isThere(context, host))
     const [untidy] = Object.keys(there).filter((name) => there[name] === true)
     return untidy === undefined ? done({}) : notYet(`${untidy}: the directory of evha is still there`)

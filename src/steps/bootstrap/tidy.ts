@@ -1,4 +1,4 @@
-import { claimPath } from '../shared/host/fence/claim.ts'
+import { claimPath, endClaim } from '../shared/host/fence/claim.ts'
 import { installMemberFence } from '../shared/host/fence/member-fence.ts'
 import { mergeDropIn } from '../shared/host/fence/permits.ts'
 import { beforeDir } from '../shared/host/files/before.ts'
@@ -8,13 +8,14 @@ import { fileExists } from '../shared/host/files/swap.ts'
 import { readUnit, reloadUnits, showUnit } from '../shared/host/systemd/systemd.ts'
 import { permitDropInPath, signerPath, unitPath } from '../shared/host/systemd/unit-files.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
-import { done, notYet, type Step } from '../shared/step.ts'
+import { done, notYet, type Step, sourceIfThere } from '../shared/step.ts'
 import { routeAtEnd } from '../shared/traffic/keep-route.ts'
 import type { BootstrapFacts } from './facts.ts'
 
 /** The members end up as after a migration, so `restart`, `drill` and `check` treat them alike. */
 export const tidy: Step<'tidy', BootstrapFacts> = {
   name: 'tidy',
+  withoutLost: 'any',
   plan: ({ nodes, source }) => [
     `on ${nodes.length} nodes: move the permit's assertion into the unit itself and remove the drop-in, and the files that only an abort needs`,
     `end the claim of this run on ${source.spec.name}`,
@@ -30,21 +31,20 @@ export const tidy: Step<'tidy', BootstrapFacts> = {
         remove('remove the files that only an abort needs', [ownDir(host.spec), beforeDir(host.spec)]),
       )
     })
-    const { source } = context
     const route = await routeAtEnd(context)
-    await runOk(context, source, remove('end the claim of this run', [claimPath(source.spec)]))
+    await endClaim(context)
     return route
   },
   verify: async (context, measured) => {
-    const { source } = context
     for (const host of context.nodes) {
       if (await fileExists(context, host, permitDropInPath(host.spec)))
         return notYet(`${host.spec.name}: the drop-in is still there`)
       if (readUnit(await runOk(context, host, showUnit(host.spec.unit))).needsReload)
         return notYet(`${host.spec.name}: systemd has not read the final unit`)
     }
-    if (await fileExists(context, source, claimPath(source.spec)))
-      return notYet(`${source.spec.name}: the claim of this run is still there`)
+    for (const source of sourceIfThere(context))
+      if (await fileExists(context, source, claimPath(source.spec)))
+        return notYet(`${source.spec.name}: the claim of this run is still there`)
     return done({
       ...measured,
       leftBehind: context.nodes.map(

@@ -27,6 +27,7 @@ const blocksTimeoutMs = 30_000
 
 export const seeBlocks: Step<'seeBlocks', BootstrapFacts> = {
   name: 'seeBlocks',
+  withoutLost: 'any',
   plan: ({ nodes }) => [
     `on each of ${nodes.length} nodes: process up, RPC open, one leader, heights advance; one that stays away is restarted, at most twice`,
     `compare every block from the first one on: the same hash on all nodes, each linked to the one before; ${blocksMin} blocks at least`,

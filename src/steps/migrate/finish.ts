@@ -7,7 +7,7 @@ import { containerFiles } from '../shared/container/launcher.ts'
 import { removeDeadMan } from '../shared/dead-man/commands.ts'
 import { removeFullNode } from '../shared/evm/warm-up/end.ts'
 import { hasClients } from '../shared/evm/warm-up/warm-up.ts'
-import { claimPath } from '../shared/host/fence/claim.ts'
+import { claimPath, endClaim } from '../shared/host/fence/claim.ts'
 import { readyPath } from '../shared/host/fence/decision.ts'
 import { installMemberFence } from '../shared/host/fence/member-fence.ts'
 import { mergeDropIn } from '../shared/host/fence/permits.ts'
@@ -16,18 +16,19 @@ import { fileExists } from '../shared/host/files/swap.ts'
 import { readUnit, reloadUnits, showUnit } from '../shared/host/systemd/systemd.ts'
 import { configPath, kept, permitDropInPath, unitPath } from '../shared/host/systemd/unit-files.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
-import { done, type Host, notYet, type Step, type StepContext } from '../shared/step.ts'
+import { done, type Host, notYet, type Step, type StepContext, sourceIfThere } from '../shared/step.ts'
 import { membersOf } from './members.ts'
 
 /** Makes the drop-in part of the unit and removes what only the migration needed. */
 export const finish: Step<'finish'> = {
   name: 'finish',
+  withoutLost: 'any',
   plan: ({ nodes, source }) => [
     `on ${nodes.length} nodes: move the permit's assertion into the unit itself and remove the drop-in; let the unit start only with a member's configuration`,
     `remove the staged files on ${source.spec.name}; its old unit and config stay in ${kept(source.spec).unit.replace(/\/[^/]*$/, '')}`,
   ],
   apply: async (context) => {
-    await onEach(membersOf(context), async (host) => {
+    await onEach(membersHere(context), async (host) => {
       await runOk(context, host, installMemberFence(host.spec))
       await runOk(context, host, mergeDropIn(host))
       await runOk(context, host, removeDeadMan(host.spec))
@@ -44,34 +45,36 @@ export const finish: Step<'finish'> = {
     })
     if (hasClients(context))
       await onReachable(context, context.peers, (peer) => removeFullNode(context, peer))
-    await runOk(
-      context,
-      context.source,
-      remove('end the claim of this run', [claimPath(context.source.spec)]),
-    )
+    await endClaim(context)
     for (const left of await oldService(context)) context.tell(left)
     for (const note of onlyEmptyNotes(context.facts.soak)) context.tell(note)
     for (const line of finalFiles(context)) context.tell(line)
     return undefined
   },
   verify: async (context) => {
-    for (const host of membersOf(context)) {
+    for (const host of membersHere(context)) {
       if (await fileExists(context, host, permitDropInPath(host.spec)))
         return notYet(`${host.spec.name}: the drop-in is still there`)
       const unit = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
       if (unit.needsReload) return notYet(`${host.spec.name}: systemd has not read the final unit`)
     }
-    const left = membersOf(context).map((host) => leftOn(host, context))
+    const left = membersHere(context).map((host) => leftOn(host, context))
+    for (const source of sourceIfThere(context))
+      if (await fileExists(context, source, claimPath(source.spec)))
+        return notYet(`${source.spec.name}: the claim of this run is still there`)
     return done({ leftBehind: [...left, ...(await oldService(context))] })
   },
-  irreversible: 'the old unit is put away; after that you can only go back by hand',
+  irreversible: 'the old unit is put away; after that only `evha recover` leads back',
   keepsJournal: 'first',
 }
+
+const membersHere = (context: StepContext) =>
+  membersOf(context).filter((host) => context.nodes.includes(host))
 
 /** The operator's playbooks still hold the files of the single sequencer. */
 const finalFiles = (context: StepContext): string[] => [
   'put the final unit and evnode.yaml into your configuration management; evnode.yaml may hold a token. To copy them here:',
-  ...membersOf(context).map(({ spec }) => {
+  ...membersHere(context).map(({ spec }) => {
     const { host, port, user, identityFile, knownHostsFile } = spec.ssh
     const login = [
       ...(port === undefined ? [] : ['-p', String(port)]),
@@ -96,6 +99,7 @@ const finalFiles = (context: StepContext): string[] => [
  * there.
  */
 async function oldService(context: StepContext): Promise<string[]> {
+  if (!context.nodes.includes(context.source)) return []
   const { spec } = context.source
   const { held } = containerFiles(containerDir(spec))
   const read = reads('see which service it was', script('if [ -e "$1" ]; then cat -- "$1"; fi', held))

@@ -6,7 +6,7 @@ import { dataBytesOf } from '../shared/cluster/data-bytes.ts'
 import { findCluster, pointless } from '../shared/cluster/found.ts'
 import { isIn, probeMember, probeMembers } from '../shared/cluster/members.ts'
 import { executionFact } from '../shared/evm/execution.ts'
-import { readClaim, refuseClaimed } from '../shared/host/fence/claim.ts'
+import { refuseClaimedCluster } from '../shared/host/fence/claim.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
 import { raftMembers } from '../shared/host/members.ts'
 import { passphraseFileOf } from '../shared/host/service-user.ts'
@@ -67,8 +67,7 @@ async function ownUnit(context: RepairContext): Promise<OwnUnit> {
       `${name}: its host does not answer`,
       'bring the host up, or a new one at its address that takes the same login; then type the command again',
     )
-  if (member === context.source)
-    refuseClaimed(member, context.run, await runOk(context, member, readClaim(member.spec)))
+  if (member === context.source) await refuseClaimedCluster(context, member)
   const state = readUnit(await runOk(context, member, showUnit(unit)))
   if (state.load === 'masked')
     throw blocked(`${name}: ${unit} is masked`, `systemctl unmask ${unit}; then type the command again`)
@@ -132,7 +131,7 @@ async function othersMustBeIn(context: RepairContext): Promise<void> {
       [
         `first start what is only stopped: \`systemctl start ${memberOf(context).spec.unit}\` on each node`,
         'then bring back the hosts that do not answer, with their disks',
-        'only where the disks of a quorum are lost for good, go on from the highest store that is left (docs/repair.md)',
+        'only where the disks of a quorum are lost for good: `evha recover RUNBOOK`',
       ].join('; '),
     )
   const { node } = askedOf(context)

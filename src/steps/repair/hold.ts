@@ -1,11 +1,11 @@
-import { type Command, changes, reads, script } from '../../base/command.ts'
+import { changes, script } from '../../base/command.ts'
 import { EvhaError } from '../../base/errors.ts'
 import { holdDropIn } from '../../evnode/unit/permit.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { heldBy, holdPath, installHold } from '../shared/host/fence/hold.ts'
 import { givePermit, mergeDropIn } from '../shared/host/fence/permits.ts'
 import { stampFile } from '../shared/host/files/stamp.ts'
 import { isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
-import { permitDropInPath } from '../shared/host/systemd/unit-files.ts'
 import { installMember } from '../shared/member/install-member.ts'
 import { restoreConfig } from '../shared/member/own-config.ts'
 import { runOk } from '../shared/run-command.ts'
@@ -29,7 +29,7 @@ export const holdMember: Step<'holdMember', RepairFacts> = {
     const member = memberOf(context)
     if (await isHeldOrHasTo(context)) {
       await installWhereBare(context)
-      await runOk(context, member, hold(member.spec, context.run))
+      await hold(context, member)
       await endFullNodeOf(context)
       // The hold blocks the member's unit, but the trial start runs under another name and needs the permit.
       await runOk(context, member, givePermit(member.spec, 'raft', 'durable'))
@@ -46,7 +46,7 @@ export const holdMember: Step<'holdMember', RepairFacts> = {
     if (!(await isHeldOrHasTo(context))) return done({ isHeld: false, lacks })
     await mustHold(context)
     const state = readUnit(await runOk(context, member, showUnit(unit)))
-    if (!state.dropIns.includes(permitDropInPath(member.spec)) || state.needsReload)
+    if (!state.dropIns.includes(holdPath(member.spec, 'repair')) || state.needsReload)
       return notYet(`${name}: systemd has not read what keeps ${unit} from being started`)
     return isUp(state) ? notYet(`${name}: ${unit} is ${state.active}`) : done({ isHeld: true, lacks })
   },
@@ -79,20 +79,8 @@ export const configKeptAt = ({ paths }: NodeSpec, run: string) => `${paths.evha}
 const isHeldOrHasTo = async (context: RepairContext): Promise<boolean> =>
   fact(context, 'weighRepair').cure !== 'start' || (await holderOf(context, memberOf(context))) !== ''
 
-/** The run that holds the member; '' when none does. */
-export async function holderOf(context: CommonContext, { spec, remote }: Host): Promise<string> {
-  const read = reads(
-    'see who holds the member',
-    script(
-      `if [ ! -e "$1" ]; then exit 0; fi
-while read -r mark held by run; do
-  if [ "$mark $held $by" = '# Held by' ]; then echo "$run"; fi
-done < "$1"`,
-      permitDropInPath(spec),
-    ),
-  )
-  return runOk(context, { spec, remote }, read)
-}
+/** The repair that holds the member; '' when none does. */
+export const holderOf = (context: CommonContext, member: Host) => heldBy(context, member, 'repair')
 
 /** Throws EvhaError 'locked' unless this run holds the member. */
 export async function mustHold(context: RepairContext): Promise<void> {
@@ -110,45 +98,19 @@ const heldByOther = ({ spec: { name } }: Host, holder: string) =>
     hint: `\`evha abort\` ends this run; \`evha repair RUNBOOK ${name}\` looks at the node once more`,
   })
 
-/**
- * Refuses every start from now on, then ends the node. Removes the stamp of its Raft directory, which is no longer
- * valid.
- */
-const hold = (spec: NodeSpec, run: string): Command =>
-  changes(
-    `keep ${spec.unit} from being started, and stop it`,
-    script(
-      `. unit-control.sh
-. atomic-write.sh
-unit=$1 dropin=$2 text=$3 stamp=$4 run=$5
-mkdir -p "\${dropin%/*}"
-write_atomic "$dropin" "$text# Held by $run"
-sync "\${dropin%/*}"
-systemctl daemon-reload
-rm -f "$stamp"
-end_unit "$unit" || kill_unit "$unit"`,
-      spec.unit,
-      permitDropInPath(spec),
-      holdDropIn(
-        `${spec.paths.evha}/repair/over`,
-        `evha repairs ${spec.name}, and \`evha repair RUNBOOK ${spec.name}\` goes on with it`,
-      ),
-      stampFile(spec),
-      run,
-    ),
-    { timeoutMs: 60_000 },
+/** Refuses every start from now on, then ends the node. The stamp of its Raft directory is no longer valid. */
+async function hold(context: RepairContext, member: Host): Promise<void> {
+  const { spec } = member
+  const why = `evha repairs ${spec.name}, and \`evha repair RUNBOOK ${spec.name}\` goes on with it`
+  await runOk(
+    context,
+    member,
+    installHold(spec, 'repair', context.run, holdDropIn(`${spec.paths.evha}/repair/over`, why)),
   )
-
-export const release = (spec: NodeSpec): Command =>
-  changes(
-    `let ${spec.unit} be started again`,
-    script(
-      `if [ ! -e "$1" ]; then exit 0; fi
-rm -f "$1"
-rmdir "\${1%/*}" 2>/dev/null || true
-sync "$2"
-systemctl daemon-reload`,
-      permitDropInPath(spec),
-      spec.paths.units,
-    ),
+  const end = script(
+    '. unit-control.sh\nrm -f "$2"\nend_unit "$1" || kill_unit "$1"',
+    spec.unit,
+    stampFile(spec),
   )
+  await runOk(context, member, changes(`stop ${spec.unit}`, end, { timeoutMs: 60_000 }))
+}

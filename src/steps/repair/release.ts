@@ -1,6 +1,6 @@
+import { endCopies } from '../shared/copy/copy-running.ts'
 import { meshCluster } from '../shared/evm/mesh/mesh.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
-import { permitDropInPath } from '../shared/host/systemd/unit-files.ts'
 import { endTrials } from '../shared/member/trial/trial.ts'
 import { runOk } from '../shared/run-command.ts'
 import { done, fact, type Step } from '../shared/step.ts'
@@ -11,12 +11,17 @@ import type { RepairFacts } from './facts.ts'
 import { configKeptAt, holderOf } from './hold.ts'
 import { endLeading } from './led-client.ts'
 import { forgetThrough, markIn, readMark } from './own-store.ts'
-import { memberOf, othersOf, type RepairContext } from './sides.ts'
+import { askedOf, memberOf, othersOf, type RepairContext } from './sides.ts'
 
 export const letGo: Step<'letGo', RepairFacts> = {
   name: 'letGo',
+  withoutLost: 'any',
   plan: () => ['take away what only the repair needed; what was set aside stays'],
   apply: async (context) => {
+    if (!hasMember(context)) {
+      if (wasTouched(context)) await endCopies(context, othersOf(context), [])
+      return {}
+    }
     const member = memberOf(context)
     if (wasTouched(context)) {
       const { cure } = context.facts.weighRepair ?? {}
@@ -27,14 +32,17 @@ export const letGo: Step<'letGo', RepairFacts> = {
       await runOk(context, member, endTrials(member.spec))
       await runOk(context, member, forgetThrough(member.spec))
     }
-    if (context.facts.seeBack?.isBack !== true) return {}
+    if (context.facts.seeBack?.isBack !== true || context.nodes.length < context.quorum) return {}
     const running = { ...context, nodes: [...othersOf(context), member] }
     // A client that has lost its data has another identity and no peers, and a new machine has no forwarders.
     return { ...(await meshCluster(running, fact(context, 'check'))), ...(await routeAtEnd(running)) }
   },
   verify: async (context, measured) =>
-    done({ ...measured, leftBehind: wasTouched(context) ? await leftOn(context) : [] }),
+    done({ ...measured, leftBehind: wasTouched(context) && hasMember(context) ? await leftOn(context) : [] }),
 }
+
+const hasMember = (context: RepairContext) =>
+  context.nodes.some(({ spec }) => spec.name === askedOf(context).node)
 
 const wasTouched = ({ facts }: RepairContext) => facts.holdMember !== undefined || facts.seeBack !== undefined
 
@@ -65,7 +73,7 @@ async function leftOn(context: RepairContext): Promise<string[]> {
           `${spec.name}: ${client.unit} cannot be started until \`evha repair RUNBOOK ${spec.name}\` has ended`,
         ]
       : []),
-    ...((await fileExists(context, member, permitDropInPath(spec)))
+    ...((await holderOf(context, member)) !== ''
       ? [`${spec.name}: ${spec.unit} cannot be started until \`evha repair RUNBOOK ${spec.name}\` has ended`]
       : []),
   ]

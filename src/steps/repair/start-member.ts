@@ -1,13 +1,17 @@
 import { heightOf } from '../shared/chain/head.ts'
+import { releaseHolds } from '../shared/host/fence/hold.ts'
 import { installMemberFence } from '../shared/host/fence/member-fence.ts'
 import { allowRaft } from '../shared/host/fence/permits.ts'
+import { readStamp, writeStamp } from '../shared/host/files/stamp.ts'
+import { fileExists } from '../shared/host/files/swap.ts'
 import { killForGood, readUnit, showUnit, startAgain } from '../shared/host/systemd/systemd.ts'
+import { permitDropInPath } from '../shared/host/systemd/unit-files.ts'
 import { runOk } from '../shared/run-command.ts'
 import { done, fact, notYet, type Step } from '../shared/step.ts'
 import type { RepairFacts } from './facts.ts'
-import { holderOf, mustHold, release } from './hold.ts'
+import { holderOf, mustHold } from './hold.ts'
 import { endFullNodeOf, startClient } from './led-client.ts'
-import { memberOf } from './sides.ts'
+import { memberOf, type RepairContext, withoutMember } from './sides.ts'
 
 export const startMember: Step<'startMember', RepairFacts> = {
   name: 'startMember',
@@ -21,8 +25,9 @@ export const startMember: Step<'startMember', RepairFacts> = {
     const { unit } = member.spec
     if (fact(context, 'weighRepair').client === 'start') await startClient(context, fact(context, 'check'))
     await endFullNodeOf(context)
-    await runOk(context, member, installMemberFence(member.spec))
-    await runOk(context, member, release(member.spec))
+    await fenceOrStamp(context)
+    // An aborted recovery leaves its hold on a host that was away.
+    await runOk(context, member, releaseHolds(member.spec, 'repair', 'recover'))
     await runOk(context, member, allowRaft(member.spec))
     const { active } = readUnit(await runOk(context, member, showUnit(unit)))
     // A hanging process reacts to nothing but SIGKILL.
@@ -41,4 +46,17 @@ export const startMember: Step<'startMember', RepairFacts> = {
     return active === 'inactive' ? notYet(`${member.spec.name}: it was not started`) : done({ invocation })
   },
   keepsJournal: 'first',
+}
+
+/** While a migration is open, its rollback starts only Raft directories with its stamp, and its finish installs the fence. */
+async function fenceOrStamp(context: RepairContext): Promise<void> {
+  const member = memberOf(context)
+  const good = withoutMember(context).source
+  const isOpen = await fileExists(context, good, permitDropInPath(good.spec))
+  const stamp = isOpen ? await runOk(context, good, readStamp(good.spec)) : ''
+  await runOk(
+    context,
+    member,
+    stamp === '' ? installMemberFence(member.spec) : writeStamp(member.spec, stamp),
+  )
 }

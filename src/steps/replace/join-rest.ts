@@ -23,6 +23,7 @@ const wholeTimeoutMs = 180_000
 
 export const joinRest: Step<'joinRest', ReplaceFacts> = {
   name: 'joinRest',
+  withoutLost: 'peers',
   plan: () => [
     'copy what the chain made since to each new node, start it in a private network until its Raft directory names the members, then start it beside the others',
     'where the cluster gets smaller: give those that waited their new list, one after the other',

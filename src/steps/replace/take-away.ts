@@ -1,15 +1,14 @@
 import { removeDeadMan } from '../shared/dead-man/commands.ts'
 import { clientCopy } from '../shared/evm/client-copy/copy.ts'
 import { warmUp } from '../shared/evm/warm-up/warm-up.ts'
-import { claim, claimPath } from '../shared/host/fence/claim.ts'
+import { endClaim, mayClean } from '../shared/host/fence/claim.ts'
 import { remove } from '../shared/host/files/files.ts'
 import { ownDir } from '../shared/host/files/made.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
 import { reloadUnits } from '../shared/host/systemd/systemd.ts'
-import { whoDrives } from '../shared/host/who.ts'
 import { bareAgain } from '../shared/member/restore-host.ts'
 import { endTrials } from '../shared/member/trial/trial.ts'
-import { onEach, runCommand, runOk } from '../shared/run-command.ts'
+import { onEach, runOk } from '../shared/run-command.ts'
 import { done, notYet, type Step } from '../shared/step.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { warmUpScene } from './new-clients.ts'
@@ -18,14 +17,12 @@ import { hostsThat } from './switch/sides.ts'
 
 export const takeAway: Step<'takeAway', ReplaceFacts> = {
   name: 'takeAway',
+  withoutLost: 'any',
   plan: () => [
     'on each new node: remove what was laid, and bring back what was there before; on the others: remove what was laid ready',
   ],
   apply: async (context) => {
-    const { source, run } = context
-    // The hosts were cleaned up before, and another run works there now.
-    if ((await runCommand(context, source, claim(source.spec, run, whoDrives()))).exitCode !== 0)
-      return undefined
+    if (!(await mayClean(context))) return undefined
     await onEach(hostsThat(context, 'stays'), async (host) => {
       await runOk(context, host, endTrials(nextPlace(host.spec)))
       await runOk(context, host, removeDeadMan(host.spec))
@@ -38,7 +35,7 @@ export const takeAway: Step<'takeAway', ReplaceFacts> = {
       await clientCopy.undo(warming)
     }
     await bareAgain(context, hostsThat(context, 'comes'))
-    await runOk(context, source, remove('end the claim of this run', [claimPath(source.spec)]))
+    await endClaim(context)
     return undefined
   },
   verify: async (context) => {

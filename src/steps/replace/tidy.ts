@@ -1,5 +1,5 @@
 import { removeDeadMan } from '../shared/dead-man/commands.ts'
-import { claimPath } from '../shared/host/fence/claim.ts'
+import { endClaim } from '../shared/host/fence/claim.ts'
 import { installMemberFence } from '../shared/host/fence/member-fence.ts'
 import { mergeDropIn } from '../shared/host/fence/permits.ts'
 import { beforeDir } from '../shared/host/files/before.ts'
@@ -16,6 +16,7 @@ import { hostsThat } from './switch/sides.ts'
 
 export const tidy: Step<'tidy', ReplaceFacts> = {
   name: 'tidy',
+  withoutLost: 'any',
   plan: () => [
     'take away the dead-man switches and what only the replacement needed; write the permit of each new node into its unit',
   ],
@@ -40,8 +41,7 @@ export const tidy: Step<'tidy', ReplaceFacts> = {
       )
       await runOk(context, host, reloadUnits())
     })
-    const { source } = context
-    await runOk(context, source, remove('end the claim of this run', [claimPath(source.spec)]))
+    await endClaim(context)
     return undefined
   },
   verify: async (context) => {

@@ -14,6 +14,7 @@ const firstBlockTimeoutMs = 90_000
 
 export const seeNew: Step<'seeNew', ReplaceFacts> = {
   name: 'seeNew',
+  withoutLost: 'peers',
   plan: () => ['wait until a quorum of the members has a block above the last one of the old list'],
   apply: async (context) => {
     await sourceGoesOver(context)

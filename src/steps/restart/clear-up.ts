@@ -1,11 +1,16 @@
 import { EvhaError } from '../../base/errors.ts'
-import { runOk } from '../shared/run-command.ts'
+import { isIn, probeMember } from '../shared/cluster/members.ts'
+import { runOk, until } from '../shared/run-command.ts'
 import { done, type Host, type Step, type StepContext } from '../shared/step.ts'
 import type { RestartFacts } from './facts.ts'
-import { newFiles, removeUnused } from './new-files.ts'
+import { newFiles, removeUnused, restartWithOld } from './new-files.ts'
+
+/** A node that cannot run with its new files ends within this time. */
+const failsMs = 10_000
 
 export const clearUp: Step<'clearUp', RestartFacts> = {
   name: 'clearUp',
+  withoutLost: 'any',
   plan: () => [
     'remove the new files that are not used; the old files of each node stay beside its present ones',
   ],
@@ -25,6 +30,10 @@ export const clearUp: Step<'clearUp', RestartFacts> = {
 async function clear(context: StepContext<RestartFacts>, host: Host): Promise<readonly string[]> {
   const { name } = host.spec
   try {
+    if (await failsInItsTurn(context, host)) {
+      context.tell(`${name} does not run with the new files, and gets its old files back`)
+      await runOk(context, host, restartWithOld(host.spec))
+    }
     const kept = await runOk(context, host, removeUnused(host.spec))
     return kept.split('\n').flatMap((path) => (path === '' ? [] : [`${name}: ${path}, as it was before`]))
   } catch (thrown) {
@@ -32,4 +41,18 @@ async function clear(context: StepContext<RestartFacts>, host: Host): Promise<re
     const installed = newFiles(host.spec).map(({ next }) => next)
     return [`${name} did not answer: ${installed.join(' and ')} may still be there; nothing reads them`]
   }
+}
+
+/** An abort in the middle of a node's turn must not leave that node broken. */
+async function failsInItsTurn(context: StepContext<RestartFacts>, host: Host): Promise<boolean> {
+  const { chooseNode, seeBack, putOldBack } = context.facts
+  const { name } = host.spec
+  const isOver = putOldBack !== undefined || seeBack?.nodes.some(({ node }) => node === name) === true
+  if (chooseNode?.next !== name || isOver) return false
+  const fails = await until(context, { timeoutMs: failsMs, everyMs: 250 }, async () => {
+    const status = await probeMember(context, host)
+    if (isIn(status) || status.unit?.invocation === chooseNode.invocation) return false
+    return status.reason === 'unitNotRunning' ? true : null
+  })
+  return fails === true
 }

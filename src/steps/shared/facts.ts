@@ -289,6 +289,8 @@ export interface OnlyEmpty {
 
 /** What a gate shows, and the digest of the fields to which an approval is bound. */
 export interface GateEvidence {
+  /** Hosts that the operator must name as lost; without their names an approval does not count. */
+  readonly lost?: readonly string[]
   readonly digest: string
   readonly evidence: readonly (readonly [label: string, value: string])[]
 }

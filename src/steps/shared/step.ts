@@ -108,6 +108,11 @@ interface StepParts<K extends string, Fact, F> {
   readonly name: K
   /** What the step will do, in words. */
   plan(context: StepContext<F>): readonly string[]
+  /**
+   * The step can do without hosts that are lost for good; `nodes` and `peers` then lack them. `peers`: it needs the
+   * source. `any`: it changes only the hosts in `nodes`, so it can be repeated later for a host that is back.
+   */
+  readonly withoutLost?: 'peers' | 'any'
   /** Throws when the step must not be tried; reads only. */
   precheck?(context: StepContext<F>): Promise<void>
   /** Changes the hosts. Safe to repeat, because a resumed run may call it a second time. Returns what it measured. */
@@ -144,6 +149,19 @@ export type StepRegistry = StepsOf<Facts>
 /** The steps of any procedure by name, for the engine. */
 export type Steps = Readonly<Record<string, AnyStep>>
 export type AnyStep = Step<string, Record<string, unknown>>
+
+/** The source, unless the step does without it. */
+export const sourceIfThere = ({ nodes, source }: Pick<NodesContext, 'nodes' | 'source'>): Host[] =>
+  nodes.filter((host) => host === source)
+
+/** The same context with only some of its nodes. */
+export function onlyNodes<T extends Pick<StepContext, 'nodes' | 'peers'>>(
+  context: T,
+  keeps: (name: string) => boolean,
+): T {
+  const kept = (hosts: readonly Host[]) => hosts.filter(({ spec }) => keeps(spec.name))
+  return { ...context, nodes: kept(context.nodes), peers: kept(context.peers) }
+}
 
 /** For steps that change nothing. */
 export const readsOnly = {

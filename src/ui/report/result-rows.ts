@@ -23,7 +23,7 @@ function chainRows(report: Report): Row[] {
   if (report.nodes !== undefined) return nodeRows(report, report.nodes)
   if (report.rounds !== undefined) return roundRows(report, report.rounds)
   if (report.repair !== undefined) return repairRows(report, report.repair)
-  if (report.outcome === 'rolledBack') return rollbackRows(report)
+  if (isAloneAgain(report)) return rollbackRows(report)
   return [
     // A chain that begins as a cluster has no old blocks, so there is no gap.
     ...(procedureNamed(report.procedure).worksOn === 'nothing' ? [] : gapRows(report)),
@@ -110,14 +110,17 @@ function repairRows(report: Report, { found, done }: NonNullable<Report['repair'
 const spreadText = (spread: { readonly p50Ms: number; readonly p95Ms: number } | null) =>
   spread === null ? unknown : `${duration(spread.p50Ms)}, p95 ${duration(spread.p95Ms)}`
 
+const isAloneAgain = ({ outcome }: Report) => outcome === 'rolledBack' || outcome === 'recovered'
+
 function rollbackRows(report: Report): Row[] {
   const last = report.standstills.findLast(({ endedBy }) => endedBy === 'rollback')
   const height = last?.lastHeight ?? null
   return [
     ['last cluster height', number(height)],
     ['next height, alone', number(height === null ? null : height + 1)],
-    ['gap of the rollback', span(last?.durationMs ?? null)],
-    ['heights signed twice', forks(report)],
+    [report.outcome === 'recovered' ? 'downtime' : 'gap of the rollback', span(last?.durationMs ?? null)],
+    // A recovery does not watch the hosts that it cannot reach.
+    ...(report.outcome === 'recovered' ? [] : [['heights signed twice', forks(report)] satisfies Row]),
     ...clients(report),
   ]
 }
@@ -147,6 +150,7 @@ export function hasResult(report: Report): boolean {
   return (
     report.firstClusterHeight !== null ||
     report.outcome === 'rolledBack' ||
+    (report.outcome === 'recovered' && report.standstills.length > 0) ||
     report.repair !== undefined ||
     (report.nodes ?? report.rounds ?? []).length > 0
   )

@@ -85,7 +85,7 @@ export class TerminalApprover implements Approver {
       if (line.kind === 'late') this.#say(['  no answer in time: going back'])
       if (line.kind !== 'typed') return 'later'
       const text = line.text.trim()
-      if (text === question.chain) return 'approved'
+      if (text === question.chain) return this.#names(question, signal)
       const { no } = question.asks
       if (no !== undefined && text === no.typed) return 'declined'
       // When waiting leads back, an empty answer does not count, so that one Enter too many does not end the window.
@@ -97,12 +97,24 @@ export class TerminalApprover implements Approver {
     return 'later'
   }
 
-  async #line(question: GateQuestion, signal: AbortSignal): Promise<Line> {
+  async #names(question: GateQuestion, signal: AbortSignal): Promise<Answer> {
+    const { unnamed = [] } = question
+    if (unnamed.length === 0) return 'approved'
+    this.#say([`  Type the names of the lost hosts: ${printable(unnamed.join(', '))}`])
+    const line = await this.#line(question, signal, 'lost hosts')
+    const typed = line.kind === 'typed' ? line.text.split(/[\s,]+/) : []
+    const missing = unnamed.filter((name) => !typed.includes(name))
+    if (missing.length === 0) return 'approved'
+    this.#say([`  not approved: you did not name ${printable(missing.join(', '))}`])
+    return 'later'
+  }
+
+  async #line(question: GateQuestion, signal: AbortSignal, asked = 'chain id'): Promise<Line> {
     const { deadlineMs } = question
     if (deadlineMs !== undefined && Date.now() >= deadlineMs) return { kind: 'late' }
     const left = () => `${Math.max(0, Math.ceil(((deadlineMs ?? 0) - Date.now()) / 1_000))} s left`
     return askLine({
-      message: () => (deadlineMs === undefined ? 'chain id' : `chain id (${left()})`),
+      message: () => (deadlineMs === undefined ? asked : `${asked} (${left()})`),
       stdin: this.#settings.stdin,
       output: this.#settings.stderr,
       colour: this.#colour,

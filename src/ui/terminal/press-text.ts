@@ -18,8 +18,11 @@ export function pressLines(press: Press, signal: string, state: StateView | null
     ]
   }
   if (!open) return [`${signal}: finishing ${what}, then stopping there; press Ctrl-C again to stop now`]
+  const turnsBack = signal === 'Ctrl-C' && state?.phase === 'window'
   return [
-    `${signal}: the chain stands still, so the run does not stop here; it goes on until ${safePoint(state)}`,
+    turnsBack
+      ? `${signal}: turning back now; the run stops when the chain produces again`
+      : `${signal}: the chain stands still, so the run does not stop here; it goes on until ${safePoint(state)}`,
     `press Ctrl-C again to stop now: ${state?.standing.workstation ?? 'the run stays where it is'}`,
   ]
 }

@@ -35,11 +35,11 @@ test('the search reports its counts: the table, and how much can happen', () => 
   expect(searched?.searched.map((one) => one.nodes)).toEqual([...sizes, sizes[0], sizes[0]])
   // Only a change of the table or of an effect may change these; a faster search must not.
   expect(searched?.searched.map(({ moments, moves, worlds }) => [moments, moves, worlds])).toEqual([
-    [93_305, 523_018, 1_214],
-    [229_031, 1_370_326, 3_278],
-    [442_063, 2_748_090, 7_074],
-    [24_718, 42_756, 462],
-    [275_631, 1_734_498, 3_546],
+    [93_305, 523_397, 1_214],
+    [229_031, 1_370_789, 3_278],
+    [442_063, 2_748_637, 7_074],
+    [30_902, 58_996, 624],
+    [275_631, 1_735_627, 3_546],
   ])
 })
 

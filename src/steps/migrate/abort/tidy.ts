@@ -1,12 +1,11 @@
 import { homeFiles } from '../../../evnode/home.ts'
 import { onReachable } from '../../shared/cluster/reach.ts'
 import { undoMesh } from '../../shared/evm/mesh/mesh.ts'
-import { claim, readClaim } from '../../shared/host/fence/claim.ts'
+import { mayClean, readClaim } from '../../shared/host/fence/claim.ts'
 import { remove } from '../../shared/host/files/files.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
-import { whoDrives } from '../../shared/host/who.ts'
 import { removeTrials } from '../../shared/member/trial/smoke.ts'
-import { runCommand, runOk } from '../../shared/run-command.ts'
+import { runOk } from '../../shared/run-command.ts'
 import { done, type Host, notYet, type Step } from '../../shared/step.ts'
 import { endSeeding } from '../copy-data.ts'
 import { removeCopies } from '../copy-signer.ts'
@@ -16,14 +15,13 @@ import { clientsLeft } from './clients-left.ts'
 /** After the operator's abort: removes the key copies, then drop-ins and units, then evha's own directory. */
 export const tidy: Step<'tidy'> = {
   name: 'tidy',
+  withoutLost: 'peers',
   plan: () => [
     'remove the copies of signer.json, the units and drop-ins that were laid, and the directory of evha',
   ],
   apply: async (context) => {
-    // The hosts were cleaned up before, and another run works there now.
-    const { source, run } = context
-    if ((await runCommand(context, source, claim(source.spec, run, whoDrives()))).exitCode !== 0)
-      return undefined
+    const { source } = context
+    if (!(await mayClean(context))) return undefined
     await endSeeding(context)
     await removeCopies(context)
     await removeTrials(context)

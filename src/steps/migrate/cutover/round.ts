@@ -51,7 +51,7 @@ export function refuseSpentBudget({ windowDeadlineMs }: StepContext, nowMs: numb
     message: 'the budget of the window is spent',
     changedAnything: 'no',
     retryable: false,
-    hint: 'the run goes back to the single sequencer; a run keeps its budget: for a higher one type `evha abort`, raise window.budgetSeconds in the runbook, and begin again',
+    hint: 'the run goes back to the single sequencer; `evha resume --budget SECONDS` tries again with a higher budget',
   })
 }
 

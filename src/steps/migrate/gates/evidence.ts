@@ -149,7 +149,7 @@ function overBudget(
   const why = delays.map(([, words]) => `; ${words}`).join('')
   return blocked(
     `the chain would stand still for up to ${seconds(sumP95(parts))} (p95)${sealMs === 0 ? '' : `, after ${seconds(sealMs)} in which it seals its last transactions`}, longer than the budget of ${seconds(budgetMs)}; the slowest part is "${windowParts[slowest.name]}" with ${seconds(slowest.p95Ms)}${why}`,
-    'make the slow part faster, then `evha resume`, which copies the latest changes and predicts the window again; or type `evha abort`, raise window.budgetSeconds in the runbook, and begin again',
+    'make the slow part faster, then `evha resume`, which copies the latest changes and predicts the window again; or allow a longer downtime: `evha resume --budget SECONDS`',
   )
 }
 

@@ -23,7 +23,9 @@ export const collectFinishEvidence: Step<'weighFinish'> = {
       ...Object.fromEntries(out.map((one) => [one.host.spec.name, explainStatus(one, 'check')])),
       ...Object.fromEntries(Object.entries(soak.notVoting).filter(([name]) => !voting.includes(name))),
     }
-    const refusal = whyNotNow(context, voting, out)
+    // The finish would give up the way back and leave a cluster without blocks.
+    const refusal = voting.length < context.quorum ? withoutQuorum : null
+    const lost = out.filter(({ reason }) => reason === 'hostUnreachable').map(({ host }) => host.spec.name)
     const digest = boundDigest({
       ...planFields(context),
       run: context.run,
@@ -32,6 +34,7 @@ export const collectFinishEvidence: Step<'weighFinish'> = {
     })
     return done({
       voting,
+      ...(lost.length === 0 ? {} : { lost }),
       notes: onlyEmptyNotes(soak),
       digest: refusal === null ? digest : '',
       evidence: [
@@ -42,10 +45,13 @@ export const collectFinishEvidence: Step<'weighFinish'> = {
         ...Object.entries(notVoting).map(([name, why]) => ['', `${name} does not: ${why}`] as const),
         ...(out.length === 0
           ? []
+          : [['next', refusal ?? '`evha repair RUNBOOK NODE` brings a member back'] as const]),
+        ...(lost.length === 0
+          ? []
           : [
               [
-                'next',
-                refusal ?? 'after the finish, `evha repair RUNBOOK NODE` brings a member back',
+                'without',
+                `the finish leaves out ${lost.join(', ')}; a script names that with --lost ${lost.join(',')}`,
               ] as const,
             ]),
         [
@@ -80,17 +86,7 @@ async function membersNow(context: StepContext) {
   }
 }
 
-/** The finish would give up the way back, and could not end or would leave a cluster without blocks. */
-function whyNotNow(
-  { quorum }: StepContext,
-  voting: readonly string[],
-  out: readonly MemberStatus[],
-): string | null {
-  const lost = out.filter(({ reason }) => reason === 'hostUnreachable').map(({ host }) => host.spec.name)
-  if (lost.length === 0 && voting.length >= quorum) return null
-  const first = lost.length > 0 ? `bring ${lost.join(' and ')} back` : 'start the units that are down'
-  return `${first}, then \`evha resume\`; or go back with \`evha rollback\``
-}
+const withoutQuorum = 'bring members back, then `evha resume`; or go back with `evha rollback`'
 
 /** The state of the execution clients, and each one that does not follow the cluster. */
 function clientRows(clients: ClientStands | undefined): GateEvidence['evidence'] {

@@ -1,5 +1,7 @@
 import type { Command } from '../../../base/command.ts'
 import { EvhaError } from '../../../base/errors.ts'
+import { type InTurn, leaderFirst } from '../../shared/alone/leader-first.ts'
+import { orSilent } from '../../shared/alone/unseen.ts'
 import { heightOf } from '../../shared/chain/head.ts'
 import { onReachable } from '../../shared/cluster/reach.ts'
 import { keyOf, whileArmed } from '../../shared/dead-man/commands.ts'
@@ -19,8 +21,6 @@ import { fact, type Host, type StepContext } from '../../shared/step.ts'
 import { holdAndSeal } from '../../shared/traffic/intake.ts'
 import { membersOf } from '../members.ts'
 import { armKeeper, inspectKeeper } from './keeper.ts'
-import { type InTurn, leaderFirst } from './leader-first.ts'
-import { orSilent } from './unseen.ts'
 
 /** A node ends within seconds of its signal; one that does not is killed. */
 const stopTimeoutMs = 20_000

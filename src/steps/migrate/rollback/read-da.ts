@@ -1,11 +1,10 @@
-import { EvhaError } from '../../../base/errors.ts'
 import type { DaClient } from '../../../evnode/da.ts'
-import type { Answer } from '../../../evnode/rpc/rpc.ts'
+import { daUnseen, firstThatAnswers, wordsOf } from '../../shared/alone/ask-da.ts'
+import { orSilent, type Unseen } from '../../shared/alone/unseen.ts'
 import { readBlock } from '../../shared/chain/blocks.ts'
-import { daOf, signedHeaders } from '../../shared/chain/da.ts'
+import { signedHeaders } from '../../shared/chain/da.ts'
 import type { Facts } from '../../shared/facts.ts'
 import { fact, type StepContext } from '../../shared/step.ts'
-import { orSilent, type Unseen } from './unseen.ts'
 
 /** How far DA was read, and the highest block of the chain there. */
 export type DaRead = NonNullable<Facts['weighRollback']['da']>
@@ -40,18 +39,13 @@ export async function readDa(
     deadlineMs = context.now() + patienceMs
   }
   for (;;) {
-    const da = await firstThatAnswers(context)
+    const da = await firstThatAnswers(context, [context.source, ...context.peers])
     const why = typeof da === 'string' ? da : await readToHead(context, da, read, note)
     if (why === null) return read
     if (context.now() >= deadlineMs) return daUnseen(why)
     await context.sleep(askAgainMs)
   }
 }
-
-const daUnseen = (why: string): Unseen => ({
-  what: `DA may hold a higher block than the stores: ${why}`,
-  cure: 'check that DA runs, that the hosts reach it, and that it accepts the token in their evnode.yaml',
-})
 
 /** DA's height before the cluster could submit; null when nobody saw it. */
 async function firstHeight(context: StepContext): Promise<number | null> {
@@ -64,24 +58,6 @@ async function firstHeight(context: StepContext): Promise<number | null> {
     if (block !== null && block.headerDaHeight > 0) return block.headerDaHeight
   }
   return null
-}
-
-/** DA through the source, or through the first other host that gets an answer; otherwise the reason. */
-async function firstThatAnswers(context: StepContext): Promise<DaClient | string> {
-  const asked = await Promise.all(
-    [context.source, ...context.peers].map(async (host) => {
-      try {
-        const da = await daOf(context, host)
-        const head = await da.localHead()
-        return head.kind === 'ok' ? da : `it does not report its height (${wordsOf(head)})`
-      } catch (thrown) {
-        if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
-        return null
-      }
-    }),
-  )
-  const words = asked.find((one) => typeof one === 'string') ?? 'no host answers to ask it'
-  return asked.find((one) => one !== null && typeof one !== 'string') ?? words
 }
 
 /** null after reading up to DA's head, otherwise why it did not get there. */
@@ -106,14 +82,4 @@ async function readToHead(
     if (left > 0 && left % tellsEach === 0) context.passing(`reading DA: ${left} heights are left`)
   }
   return null
-}
-
-/** Why there was no answer, in the same words each time. */
-function wordsOf(answer: Exclude<Answer<unknown>, { readonly kind: 'ok' }>): string {
-  if (answer.kind === 'timeout') return 'no answer in time'
-  if (answer.kind === 'closed') return 'nobody listens'
-  if (answer.kind !== 'refused') return 'its answer cannot be read'
-  return answer.status === 401 || answer.status === 403
-    ? 'it refuses the token'
-    : `it refuses: ${answer.message}`
 }

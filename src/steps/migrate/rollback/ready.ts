@@ -1,4 +1,6 @@
+import { hostSilent, orSilent, type Unseen } from '../../shared/alone/unseen.ts'
 import { whyStoreIsMute } from '../../shared/chain/offline-height.ts'
+import { heldBy } from '../../shared/host/fence/hold.ts'
 import { keyAsidePath } from '../../shared/host/fence/key-aside.ts'
 import { digests, readDigests } from '../../shared/host/files/files.ts'
 import { inspectResources } from '../../shared/host/inspect.ts'
@@ -10,7 +12,6 @@ import { runOk } from '../../shared/run-command.ts'
 import { fact, type Host, type StepContext } from '../../shared/step.ts'
 import { membersOf } from '../members.ts'
 import { type DaRead, readDa } from './read-da.ts'
-import { hostSilent, orSilent, type Unseen } from './unseen.ts'
 
 /** The needs of a rollback, checked while the cluster still runs. */
 export interface Ready {
@@ -70,6 +71,11 @@ const sourceSilent = ({ spec: { name } }: Host): Unseen => ({
   cure: `bring ${name} back`,
 })
 
+const halfRepaired = ({ spec: { name } }: Host): Unseen => ({
+  what: `${name} has to continue alone, but its repair was not finished`,
+  cure: `finish it with \`evha repair RUNBOOK ${name}\`, or let another node continue with \`evha recover RUNBOOK\``,
+})
+
 const raftLogsUnread = (hosts: readonly Host[]): Unseen => ({
   what: `the Raft logs of ${hosts.map(({ spec }) => spec.name).join(', ')} cannot be read`,
   cure: `make these directories readable: ${hosts.map(({ spec }) => `${spec.raftDir} on ${spec.name}`).join(', ')}`,
@@ -87,7 +93,12 @@ async function inspectHost(context: StepContext, host: Host, isMember: boolean):
   return {
     up: isUp(unit),
     raftLogRead,
-    inTheWay: room.map(({ what, cure }) => ({ what: `${spec.name}: ${what}`, cure })),
+    inTheWay: [
+      ...room.map(({ what, cure }) => ({ what: `${spec.name}: ${what}`, cure })),
+      ...(host === context.source && (await heldBy(context, host, 'repair')) !== ''
+        ? [halfRepaired(host)]
+        : []),
+    ],
     unseen:
       mute === null
         ? []

@@ -1,11 +1,12 @@
 import { type Command, changes, script } from '../../../base/command.ts'
 import { permitDropIn } from '../../../evnode/unit/permit.ts'
+import { putBestInPlace } from '../../shared/alone/best-store.ts'
 import { putKeyBack } from '../../shared/host/fence/key-aside.ts'
+import { removeMemberFence } from '../../shared/host/fence/member-fence.ts'
 import { givePermit, permitDirs } from '../../shared/host/fence/permits.ts'
 import { enableUnit, reloadUnits } from '../../shared/host/systemd/systemd.ts'
 import { configPath, kept, permitDropInPath, unitPath } from '../../shared/host/systemd/unit-files.ts'
 import { fact, type StepContext } from '../../shared/step.ts'
-import { putBestInPlace } from './best-store.ts'
 
 /**
  * The commands that make the source the single sequencer again after a rollback has taken the commit back, up to its
@@ -17,6 +18,8 @@ export function goingAlone(context: StepContext): readonly Command[] {
     putBestInPlace(spec),
     oldFilesBack(context),
     dropInBack(context),
+    // A finish that failed may have installed it.
+    removeMemberFence(spec),
     putKeyBack(spec),
     givePermit(spec, 'single', 'durable'),
     reloadUnits(),

@@ -1,11 +1,11 @@
 import { EvhaError } from '../../../base/errors.ts'
+import { orSilent, type Unseen } from '../../shared/alone/unseen.ts'
 import { boundDigest, planFields } from '../../shared/approval-digest.ts'
 import { heightOf } from '../../shared/chain/head.ts'
 import type { GateEvidence } from '../../shared/facts.ts'
 import { done, readsOnly, type Step, type StepContext } from '../../shared/step.ts'
 import { routeRows } from '../../shared/traffic/keep-route.ts'
 import { inspectAhead, type Ready } from './ready.ts'
-import { orSilent, type Unseen } from './unseen.ts'
 
 export const collectRollbackEvidence: Step<'weighRollback'> = {
   name: 'weighRollback',

@@ -1,4 +1,5 @@
 import { EvhaError } from '../../../base/errors.ts'
+import { dropBest } from '../../shared/alone/best-store.ts'
 import { heightOf } from '../../shared/chain/head.ts'
 import { onReachable } from '../../shared/cluster/reach.ts'
 import { endDeadMan } from '../../shared/dead-man/commands.ts'
@@ -11,7 +12,6 @@ import { done, type Host, notYet, type Step, type StepContext } from '../../shar
 import { release } from '../../shared/traffic/intake.ts'
 import { startPeer } from '../cutover/start-peer.ts'
 import { membersOf } from '../members.ts'
-import { dropBest } from './best-store.ts'
 import { isTakenBack } from './hold-down.ts'
 
 /** A whole cluster took 6.6 to 8.4 s from its start to the first block, and the leader's P2P wait can add 30 s. */

@@ -9,9 +9,14 @@ import { removeFullNode } from '../../shared/evm/warm-up/end.ts'
 import { hasClients } from '../../shared/evm/warm-up/warm-up.ts'
 import { claimPath } from '../../shared/host/fence/claim.ts'
 import { changeDecision } from '../../shared/host/fence/decision.ts'
+import { removeMemberFence } from '../../shared/host/fence/member-fence.ts'
 import { beforeDir, bringOwnFiles } from '../../shared/host/files/before.ts'
 import { remove } from '../../shared/host/files/files.ts'
+import { installInOrder } from '../../shared/host/files/install-file.ts'
+import { fileExists } from '../../shared/host/files/swap.ts'
 import { isUp, readUnit, reloadUnits, showUnit, startAgain } from '../../shared/host/systemd/systemd.ts'
+import { permitDropInPath } from '../../shared/host/systemd/unit-files.ts'
+import { dropInFor } from '../../shared/member/install-base.ts'
 import { runOk, until } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
 import { release } from '../../shared/traffic/intake.ts'
@@ -56,6 +61,10 @@ export const startSingle: Step<'startSingle'> = {
 /** A peer that does not answer keeps evha's files, behind the fence; the chain continues without it. */
 async function ownFilesAgain(context: StepContext, peer: Host): Promise<void> {
   try {
+    // A finish that failed may have moved the fence into the unit that is replaced now.
+    if (!(await fileExists(context, peer, permitDropInPath(peer.spec))))
+      await installInOrder(context, peer, [dropInFor(peer.spec, 'raft')])
+    await runOk(context, peer, removeMemberFence(peer.spec))
     await runOk(context, peer, bringOwnFiles(peer.spec))
     await runOk(context, peer, reloadUnits())
   } catch (thrown) {

@@ -1,9 +1,10 @@
+import type { Ranked } from '../../shared/alone/ranking.ts'
+import { orSilent } from '../../shared/alone/unseen.ts'
 import { boundDigest, planFields } from '../../shared/approval-digest.ts'
 import type { GateEvidence } from '../../shared/facts.ts'
 import { done, readsOnly, type Step, type StepContext } from '../../shared/step.ts'
 import { forbidRaft } from './forbid-raft.ts'
-import { type Ranked, rankSigned } from './last-signed.ts'
-import { orSilent } from './unseen.ts'
+import { rankSigned } from './last-signed.ts'
 
 /** Shows why the rollback cannot see everything, and the risk of each way to continue. */
 export const collectUnseenEvidence: Step<'weighUnseen'> = {

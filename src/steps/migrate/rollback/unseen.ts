@@ -1,16 +1,9 @@
 import { EvhaError } from '../../../base/errors.ts'
+import { orSilent, type Unseen } from '../../shared/alone/unseen.ts'
 import { disarmDeadMan, keyOf } from '../../shared/dead-man/commands.ts'
 import { bootId } from '../../shared/host/systemd/systemd.ts'
 import { runOk, until } from '../../shared/run-command.ts'
 import type { Host, StepContext } from '../../shared/step.ts'
-
-/** A source that may know of a block above the stores and cannot be read. */
-export interface Unseen {
-  /** The source in one sentence, with the same words each time. */
-  readonly what: string
-  /** How to make it readable again. */
-  readonly cure: string
-}
 
 /** How long to wait for a rebooting host. */
 const comesBackTimeoutMs = 60_000
@@ -33,11 +26,6 @@ export async function askOperator(context: StepContext, unseen: readonly Unseen[
     hint: `${[...new Set(unseen.map(({ cure }) => cure))].join('; ')}; then \`evha resume\` reads everything again`,
   })
 }
-
-export const hostSilent = (name: string): Unseen => ({
-  what: `${name} does not answer, and may have a higher block than all others`,
-  cure: `bring ${name} back`,
-})
 
 /** Waits for hosts that may be rebooting; returns the names of those that stay silent. */
 export async function silentAmong(
@@ -70,15 +58,3 @@ export async function mustAnswer(context: StepContext, hosts: readonly Host[]): 
 async function answering(context: StepContext, host: Host): Promise<boolean> {
   return (await orSilent(() => runOk(context, host, bootId()))) !== null
 }
-
-/** A host's answer; null when the host cannot be reached. */
-export async function orSilent<T>(ask: () => Promise<T>): Promise<T | null> {
-  try {
-    return await ask()
-  } catch (thrown) {
-    if (thrown instanceof EvhaError && isSilence.includes(thrown.kind)) return null
-    throw thrown
-  }
-}
-
-const isSilence: readonly EvhaError['kind'][] = ['unreachable', 'refused', 'hostKey', 'timeout']

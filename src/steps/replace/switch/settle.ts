@@ -1,3 +1,4 @@
+import { quorumOf } from '../../../base/quorum.ts'
 import { clusterOf } from '../../shared/cluster/found.ts'
 import { healthyWithin, waitUntilHealthy } from '../../shared/cluster/healthy.ts'
 import { endDeadMan } from '../../shared/dead-man/commands.ts'
@@ -18,6 +19,7 @@ const wholeTimeoutMs = 120_000
  */
 export const settle: Step<'settle', ReplaceFacts> = {
   name: 'settle',
+  withoutLost: 'peers',
   plan: ({ source }) => [
     `read the decision file on ${source.spec.name}; where it is not decided for the new list, start all members as they were`,
   ],
@@ -63,5 +65,8 @@ async function waitingNow(context: ReplaceContext): Promise<Host[]> {
   )
 }
 
-const oldOnes = (context: ReplaceContext) =>
-  clusterOf({ nodes: hostsThat(context, 'stays'), quorum: context.quorum }, fact(context, 'check'))
+function oldOnes(context: ReplaceContext) {
+  const check = fact(context, 'check')
+  const quorum = Math.min(context.quorum, quorumOf(check.stays.length + check.leaves.length))
+  return clusterOf({ nodes: hostsThat(context, 'stays'), quorum }, check)
+}

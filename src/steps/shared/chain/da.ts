@@ -1,16 +1,19 @@
 import { EvhaError } from '../../../base/errors.ts'
 import type { DaClient } from '../../../evnode/da.ts'
+import type { SeenChain } from '../facts.ts'
 import { configOn } from '../host/systemd/started-node.ts'
-import { fact, type Host, type StepContext } from '../step.ts'
+import { fact, type Host, type NodesContext, type StepContext } from '../step.ts'
 import { answersInOrder } from './in-order.ts'
 
 const timeoutMs = 3_000
+
+export type DaContext = NodesContext & Pick<StepContext, 'da'>
 
 /**
  * DA as the source reaches it, or another host, with address and token of the node there. Only this client has the
  * token.
  */
-export async function daOf(context: StepContext, through: Host = context.source): Promise<DaClient> {
+export async function daOf(context: DaContext, through: Host = context.source): Promise<DaClient> {
   const { daAddress, daAuthToken } = await configOn(context, through)
   return context.da(through, {
     address: daAddress,
@@ -24,7 +27,7 @@ export async function daOf(context: StepContext, through: Host = context.source)
  * proposer signed count.
  */
 export function signedHeaders(
-  context: Pick<StepContext, 'facts'>,
+  context: Pick<StepContext<{ check: Pick<SeenChain, 'daNamespace' | 'proposerAddress'> }>, 'facts'>,
   da: DaClient,
   first: number,
   last: number,

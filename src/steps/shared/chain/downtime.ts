@@ -1,4 +1,4 @@
-import { fact, type Host, type StepContext } from '../step.ts'
+import { type CommonContext, fact, type Host, type StepContext } from '../step.ts'
 import type { Downtime } from '../window-figures.ts'
 import { blocksBetween, type ReadBlock } from './blocks.ts'
 
@@ -15,7 +15,7 @@ const between = (last: ReadBlock, first: ReadBlock): Downtime => ({
 
 /** The time between a block and the next one; null when the node does not return both. */
 export async function downtimeAfter(
-  context: StepContext,
+  context: CommonContext,
   host: Host,
   height: number,
 ): Promise<Downtime | null> {

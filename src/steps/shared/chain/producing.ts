@@ -110,20 +110,24 @@ async function leaderOf(
 }
 
 function cluster(
-  { nodes }: StepContext,
+  { nodes, quorum }: StepContext,
   members: readonly ProducerInspection[],
   risen: number | null,
   leader: string | null,
 ): Pick<Producing, 'by' | 'node' | 'says'> {
   const led = leader === null ? 'who leads is not clear' : `${leader} leads`
   const of = `${members.length} of ${nodes.length} nodes answer as members, ${led}`
+  const out = nodes.filter((host) => !members.some((one) => one.host === host)).map(({ spec }) => spec.name)
+  const spare = members.length - quorum
+  const mayFail = spare < 0 ? `a quorum needs ${quorum}` : `${spare === 0 ? 'no' : spare} more may fail`
+  const degraded = out.length === 0 ? '' : `; out: ${out.join(', ')}; ${mayFail}`
   return {
     by: 'cluster',
     node: leader,
     says:
       risen === null
-        ? `the cluster runs and made no block in ${newBlockMs / 1_000} s: ${of}, its last block is ${newest(members)}`
-        : `the cluster produces, block ${risen}: ${of}`,
+        ? `the cluster runs and made no block in ${newBlockMs / 1_000} s: ${of}, its last block is ${newest(members)}${degraded}`
+        : `the cluster produces, block ${risen}: ${of}${degraded}`,
   }
 }
 

@@ -62,7 +62,7 @@ export function standsStill(
       ? `${quorum} of ${nodes.length} nodes must vote, but only ${voting} do`
       : `${voting} of ${nodes.length} nodes answer, but no leader makes a block`,
     voting < quorum
-      ? 'bring back the nodes that are named here; the chain continues when a quorum runs'
+      ? 'bring back the nodes that are named here; the chain continues when a quorum runs. If their disks are lost for good: evha recover RUNBOOK'
       : "read the leader's log: journalctl -u UNIT > FILE; evha explain-log FILE",
     says,
   )

@@ -7,7 +7,7 @@ import { nodeCommand } from '../../../evnode/unit/unit.ts'
 import { executionFact } from '../evm/execution.ts'
 import type { SeenChain } from '../facts.ts'
 import { type Binary, inspectBinary, readBinary } from '../host/binary.ts'
-import { readClaim, refuseClaimed } from '../host/fence/claim.ts'
+import { refuseClaimedCluster } from '../host/fence/claim.ts'
 import { readFile } from '../host/files/files.ts'
 import { type NodeFiles, readNodeFiles } from '../host/systemd/started-node.ts'
 import { genesisPath } from '../host/systemd/unit-files.ts'
@@ -34,8 +34,8 @@ const wholeTimeoutMs = 20_000
  * missing.
  */
 export async function findCluster(context: NodesContext): Promise<FoundCluster> {
-  const { nodes, source, runbook, run } = context
-  refuseClaimed(source, run, await runOk(context, source, readClaim(source.spec)))
+  const { nodes, source, runbook } = context
+  await refuseClaimedCluster(context, source)
   const inspections = await Promise.all(nodes.map((host) => inspectNode(context, host)))
   const own = inspections[nodes.indexOf(source)]
   if (own === undefined) throw new Error('the source is one of the nodes')
@@ -107,7 +107,7 @@ async function inspectNode(context: CommonContext, host: Host): Promise<NodeInsp
   return { host, files, binary: readBinary(about) }
 }
 
-function settingsOf(files: NodeFiles) {
+export function settingsOf(files: NodeFiles) {
   const { daAddress, blockTimeMs, scrapeIntervalMs, lazyMode, lazyIntervalMs } = effectiveConfig(files)
   return {
     daAddress: withoutLogin(daAddress),

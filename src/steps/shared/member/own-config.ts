@@ -1,7 +1,8 @@
 import { changes, script } from '../../../base/command.ts'
 import { Secret } from '../../../base/secret.ts'
-import { readConfig } from '../../../evnode/config/config.ts'
+import { mergeConfig, readConfig } from '../../../evnode/config/config.ts'
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
+import { asSingle } from '../../../evnode/config/raft-changes.ts'
 import { requiresPermit } from '../../../evnode/unit/permit.ts'
 import { permitDirs } from '../host/fence/permits.ts'
 import { installInOrder } from '../host/files/install-file.ts'
@@ -47,6 +48,35 @@ export async function restoreConfig(
   keptAt: string,
 ): Promise<void> {
   const { spec } = member
+  const config = readConfig(files.configText).raft.enable ? null : await configFrom(context, good, member)
+  const unit = `${memberUnit(member, files.unit, spec).text}\n${dropInFor(spec, 'raft').text}`
+  await replaceFiles(context, member, files, { config, unit, keptAt })
+}
+
+/** Makes a member's unit and evnode.yaml those of a single sequencer with these P2P peers. */
+export async function leaveRaft(
+  context: StepContext<MemberFacts>,
+  member: Host,
+  files: NodeFiles,
+  { peers, keptAt }: { readonly peers: readonly string[]; readonly keptAt: string },
+): Promise<void> {
+  const { text: unit, moved } = memberUnit(member, files.unit, member.spec)
+  const { text: config } = mergeConfig(files.configText, { ...moved, ...asSingle({ p2pPeers: peers }) })
+  await replaceFiles(context, member, files, { config, unit, keptAt })
+}
+
+/** `config` is null when evnode.yaml stays. */
+async function replaceFiles(
+  context: StepContext<MemberFacts>,
+  member: Host,
+  files: NodeFiles,
+  {
+    config,
+    unit,
+    keptAt,
+  }: { readonly config: string | null; readonly unit: string; readonly keptAt: string },
+): Promise<void> {
+  const { spec } = member
   const keep = script(
     'to=$1\nshift\nmkdir -p "$to"\nfor file in "$@"; do [ -e "$to/${file##*/}" ] || cp -p "$file" "$to/${file##*/}"; done',
     keptAt,
@@ -55,18 +85,10 @@ export async function restoreConfig(
   )
   await runOk(context, member, changes('keep its unit and evnode.yaml', keep))
   const owner = serviceUser(context, spec)
-  const config = readConfig(files.configText).raft.enable
-    ? []
-    : [
-        {
-          path: configPath(spec),
-          text: new Secret(await configFrom(context, good, member)),
-          mode: 0o600,
-          owner,
-        },
-      ]
-  const text = `${memberUnit(member, files.unit, spec).text}\n${dropInFor(spec, 'raft').text}`
-  await installInOrder(context, member, [...config, { path: unitPath(spec), text, mode: 0o644, owner: '' }])
+  await installInOrder(context, member, [
+    ...(config === null ? [] : [{ path: configPath(spec), text: new Secret(config), mode: 0o600, owner }]),
+    { path: unitPath(spec), text: unit, mode: 0o644, owner: '' },
+  ])
   // Their settings are part of the new unit; left there they would override it.
   for (const path of files.dropIns.filter((one) => one.includes(`/${spec.unit}.d/`)))
     await runOk(context, member, putAway(path, `${keptAt}/`))

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { leaderFirst } from '../../../../src/steps/migrate/rollback/leader-first.ts'
+import { leaderFirst } from '../../../../src/steps/shared/alone/leader-first.ts'
 import type { Host, StepContext } from '../../../../src/steps/shared/step.ts'
 
 /** Each host needs this long before its signal, and a node ends this long after it. */

@@ -33,6 +33,7 @@ async function seen(...nodes: readonly Node[]) {
   const context = {
     run: '',
     nodes: hosts,
+    quorum: Math.floor(hosts.length / 2) + 1,
     source: hosts[0],
     signal: new AbortController().signal,
     now: () => nowMs,
@@ -88,7 +89,7 @@ test('a cluster, with its leader and the number of answers', async () => {
   expect(await seen(down, { ...follows, raft: 'leads' }, follows)).toMatchObject({
     by: 'cluster',
     node: 'node-2',
-    says: 'the cluster produces, block 102: 2 of 3 nodes answer as members, node-2 leads',
+    says: 'the cluster produces, block 102: 2 of 3 nodes answer as members, node-2 leads; out: node-1; no more may fail',
   })
 })
 

@@ -1,9 +1,13 @@
 import { type Command, changes, reads, script } from '../../../../base/command.ts'
 import { EvhaError } from '../../../../base/errors.ts'
 import type { NodeSpec } from '../../../../runbook/node-spec.ts'
-import { runCommand } from '../../run-command.ts'
-import type { CommonContext, Host } from '../../step.ts'
+import { runCommand, runOk } from '../../run-command.ts'
+import { type CommonContext, type Host, type NodesContext, sourceIfThere } from '../../step.ts'
+import { remove } from '../files/files.ts'
+import { fileExists } from '../files/swap.ts'
+import { permitDropInPath, staged } from '../systemd/unit-files.ts'
 import { whoDrives } from '../who.ts'
+import { parseDecision, readDecisionFile } from './decision.ts'
 
 /** The file on the source that names the run at work here: one run at a time, from any workstation. */
 export const claimPath = (spec: Pick<NodeSpec, 'paths'>) => `${spec.paths.evha}/claim`
@@ -45,6 +49,19 @@ export async function claimSource(context: CommonContext, source: Host): Promise
   })
 }
 
+/** False when another run works on the source, so this one has cleaned the hosts before. A lost source has no claim. */
+export async function mayClean(context: NodesContext): Promise<boolean> {
+  for (const source of sourceIfThere(context))
+    if ((await runCommand(context, source, claim(source.spec, context.run, whoDrives()))).exitCode !== 0)
+      return false
+  return true
+}
+
+export async function endClaim(context: NodesContext): Promise<void> {
+  for (const source of sourceIfThere(context))
+    await runOk(context, source, remove('end the claim of this run', [claimPath(source.spec)]))
+}
+
 export const readClaim = (spec: Pick<NodeSpec, 'paths'>) =>
   reads('read who works on the source', script('if [ -e "$1" ]; then cat "$1"; fi', claimPath(spec)))
 
@@ -64,4 +81,19 @@ export function refuseClaimed(
       retryable: true,
       hint: `continue it on the workstation where it began, or cancel it there: \`${wayBack} ${holder}\``,
     })
+}
+
+/** Throws like `refuseClaimed`, unless the claim is that of a migration whose cluster is complete and not finished. */
+export async function refuseClaimedCluster(context: CommonContext, source: Host): Promise<void> {
+  const { spec } = source
+  const claimed = await runOk(context, source, readClaim(spec))
+  const [holder = ''] = claimed.split(' ')
+  if (holder === '' || holder === context.run) return
+  const decided = parseDecision(await runOk(context, source, readDecisionFile(spec)))
+  const awaitsFinish =
+    decided?.decision === 'committed' &&
+    decided.run === holder &&
+    (await fileExists(context, source, permitDropInPath(spec))) &&
+    !(await fileExists(context, source, staged(spec).unit))
+  if (!awaitsFinish) refuseClaimed(source, context.run, claimed)
 }

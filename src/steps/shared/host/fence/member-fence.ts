@@ -2,6 +2,7 @@ import { type Command, changes, script } from '../../../../base/command.ts'
 import { shellFile } from '../../../../base/shell-files.ts'
 import { memberDropIn, memberDropInName } from '../../../../evnode/unit/permit.ts'
 import type { NodeSpec } from '../../../../runbook/node-spec.ts'
+import { remove } from '../files/files.ts'
 import { configPath } from '../systemd/unit-files.ts'
 
 /** The script lies beside its drop-in, where only root writes. systemd reads only the `.conf` files there. */
@@ -10,9 +11,13 @@ export const memberFenceFiles = ({ paths, unit }: NodeSpec) => ({
   program: `${paths.units}/${unit}.d/evha-member-fence.sh`,
 })
 
+/** systemd must read its units again afterwards. */
+export const removeMemberFence = (spec: NodeSpec): Command =>
+  remove('remove the fence of a member', Object.values(memberFenceFiles(spec)))
+
 /**
  * From now on the unit starts only with a member's configuration, also after configuration management has written the
- * old unit and evnode.yaml back. A rollback could not start the single sequencer, so the fence comes when none is left.
+ * old unit and evnode.yaml back.
  */
 export function installMemberFence(spec: NodeSpec): Command {
   const { dropIn, program } = memberFenceFiles(spec)

@@ -1,5 +1,4 @@
-import { type Act, act, type Effect, type Effects, given, inspects, type Scene, when } from './effect.ts'
-import { collectsEvidence, oneMoreMember } from './effects-forward.ts'
+import { type Act, act, type Effect, type Effects, given, inspects, type Scene, when } from '../effect.ts'
 import {
   after,
   canStartSingle,
@@ -8,7 +7,8 @@ import {
   quorumForbidden,
   type World,
   waits,
-} from './world.ts'
+} from '../world.ts'
+import { collectsEvidence, oneMoreMember } from './effects-forward.ts'
 
 const stopsPeer: Act = act('a peer without a permit is stopped', (world) =>
   given(world.lingering > 0, () => after(world, { lingering: world.lingering - 1 })),

@@ -1,5 +1,5 @@
-import { act, type Effect, type Effects, given, inspects, type Scene, when } from './effect.ts'
-import { after, mayRunRaft, type Run, type World, waits } from './world.ts'
+import { act, type Effect, type Effects, given, inspects, type Scene, when } from '../effect.ts'
+import { after, mayRunRaft, type Run, type World, waits } from '../world.ts'
 
 const peersRest = ({ lingering, warm, durable, kept }: World) => lingering + warm + durable + kept === 0
 const ours = (world: World, { run }: Scene) => world.claim === run

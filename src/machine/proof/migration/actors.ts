@@ -1,5 +1,5 @@
-import { type Act, act, byItself, given } from './effect.ts'
-import { after, canStartMember, canStartPastUnit, canStartSingle, type World, waits } from './world.ts'
+import { type Act, act, byItself, given } from '../effect.ts'
+import { after, canStartMember, canStartPastUnit, canStartSingle, type World, waits } from '../world.ts'
 
 /** A person or program that acts beside the run at any time. */
 export interface Actor<W = World> {

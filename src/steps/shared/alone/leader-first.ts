@@ -1,6 +1,6 @@
-import { onReachable } from '../../shared/cluster/reach.ts'
-import { until } from '../../shared/run-command.ts'
-import type { Host, StepContext } from '../../shared/step.ts'
+import { onReachable } from '../cluster/reach.ts'
+import { until } from '../run-command.ts'
+import type { Host, NodesContext } from '../step.ts'
 
 /** The others wait one second for the leader at most. */
 const waits = { timeoutMs: 1_000, everyMs: 10 }
@@ -14,7 +14,7 @@ export type InTurn = (signal: () => Promise<unknown>) => Promise<unknown>
  * the next leader must get no time for a block: `stop` does all else before it calls `inTurn`.
  */
 export async function leaderFirst(
-  context: StepContext,
+  context: NodesContext,
   hosts: readonly Host[],
   stop: (host: Host, inTurn: InTurn) => Promise<void>,
 ): Promise<{ readonly unreached: readonly string[] }> {
@@ -34,7 +34,7 @@ export async function leaderFirst(
 }
 
 /** Where nobody says that it leads, or several do, none goes first. */
-async function leaderAmong(context: StepContext, hosts: readonly Host[]): Promise<Host | undefined> {
+async function leaderAmong(context: NodesContext, hosts: readonly Host[]): Promise<Host | undefined> {
   const roles = await Promise.all(hosts.map((host) => context.rpc(host).raftNode()))
   const leaders = hosts.filter((_, k) => {
     const role = roles[k]

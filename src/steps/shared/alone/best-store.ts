@@ -1,17 +1,17 @@
 import { type Command, changes, reads, script, sh } from '../../../base/command.ts'
 import { dataDirName } from '../../../evnode/home.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { wholly } from '../../shared/copy/store-digests.ts'
-import { listStores } from '../../shared/copy/store-list.ts'
-import { copyPass } from '../../shared/copy/store-pass.ts'
-import { lockDir, storeTree, type Tree } from '../../shared/host/files/tree.ts'
-import { difference } from '../../shared/host/listing/manifest.ts'
-import { serviceUser } from '../../shared/host/service-user.ts'
-import { storeIsLocked } from '../../shared/host/transfer/store.ts'
-import { runOk } from '../../shared/run-command.ts'
-import { fact, type Host, type StepContext } from '../../shared/step.ts'
+import { wholly } from '../copy/store-digests.ts'
+import { type CopyContext, listStores } from '../copy/store-list.ts'
+import { copyPass } from '../copy/store-pass.ts'
+import { lockDir, storeTree, type Tree } from '../host/files/tree.ts'
+import { difference } from '../host/listing/manifest.ts'
+import { serviceUser } from '../host/service-user.ts'
+import { storeIsLocked } from '../host/transfer/store.ts'
+import { runOk } from '../run-command.ts'
+import { fact, type Host } from '../step.ts'
 
-// The best store is installed beside the source's own, with only the files that differ. Until the commit is taken back, the
+// The best store is installed beside the source's own, with only the files that differ. Until the point of no return the
 // source may have to become a member again, with its own store and Raft log.
 
 const place = (spec: NodeSpec) => `${spec.home}/evha-best-store`
@@ -29,7 +29,7 @@ const placeTree = (spec: NodeSpec): Tree => ({
 })
 
 /** Copies the files in which the store of `best` differs from the source's to the place beside it. */
-export async function stageBestStore(context: StepContext, best: Host, says: string): Promise<void> {
+export async function stageBestStore(context: CopyContext, best: Host, says: string): Promise<void> {
   const { source } = context
   const { spec } = source
   const scene = { ...context, source: best, peers: [source], nodes: [best, source] }

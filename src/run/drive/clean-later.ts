@@ -1,0 +1,36 @@
+import { EvhaError } from '../../base/errors.ts'
+import { leaseDir } from '../../journal/lease/commands.ts'
+import { readLeases } from '../../journal/lease/standing.ts'
+import { type AnyStep, onlyNodes, type StepContext } from '../../steps/shared/step.ts'
+import { leftOutIn, leftOutNote } from './lost-hosts.ts'
+import type { OpenRun } from './open-run.ts'
+import { tryStep } from './try-step.ts'
+
+/**
+ * Repeats the last step of an ended run on the hosts that it left out and that are back. A host whose lease names
+ * another run belongs to that run by now, so it stays as it is.
+ */
+export async function cleanLater(
+  { journal, procedure, files }: OpenRun,
+  context: StepContext,
+): Promise<void> {
+  const leftOut = leftOutIn(journal.records)
+  const step: AnyStep | undefined = procedure.steps[leftOut?.step ?? '']
+  if (leftOut === null || leftOut.hosts.length === 0 || step?.withoutLost !== 'any') return
+  const { nodes } = onlyNodes(context, (name) => leftOut.hosts.includes(name))
+  const leases = await readLeases(nodes.map(({ spec, remote }) => ({ remote, dir: leaseDir(spec.paths) })))
+  const back = leases.flatMap(({ host, seen }) => (seen?.holder?.run === files.run ? [host] : []))
+  if (back.length > 0) {
+    // The journal of an ended run stays on this workstation.
+    const { keepsJournal: _, ...unkept } = step
+    const ended = await tryStep(
+      unkept,
+      onlyNodes(context, (name) => back.includes(name)),
+      false,
+    )
+    if (ended.kind === 'failed') throw new EvhaError(ended.failure)
+    context.tell(`cleaned: ${back.join(', ')}`)
+  }
+  const silent = leases.flatMap(({ host, seen }) => (seen === null ? [host] : []))
+  journal.append(leftOutNote({ ...leftOut, hosts: silent }))
+}
