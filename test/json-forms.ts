@@ -26,6 +26,7 @@ export const jsonForms: readonly Form[] = [
   { typed: 'drill', prints: ['report'] },
   { typed: 'repair', prints: ['report'] },
   { typed: 'replace', prints: ['report'] },
+  { typed: 'recover', prints: ['report'] },
   { typed: 'resume', prints: ['report'] },
   { typed: 'adopt', prints: ['report'] },
   { typed: 'abort', prints: ['report'] },

@@ -15,6 +15,7 @@ import { addMigrate } from './commands/migrate.ts'
 import { addPause } from './commands/pause.ts'
 import { addPlan } from './commands/plan.ts'
 import { addPutAway } from './commands/put-away.ts'
+import { addRecover } from './commands/recover.ts'
 import { addRehearse } from './commands/rehearse.ts'
 import { addRepair } from './commands/repair.ts'
 import { addReplace } from './commands/replace.ts'
@@ -75,6 +76,7 @@ export function buildProgram(act: (program: Command) => Act): Command {
     addDrill,
     addRepair,
     addReplace,
+    addRecover,
     addResume,
     addAdopt,
     addAbort,

@@ -54,6 +54,7 @@ const gates = [
   'drill',
   'repair',
   'replace',
+  'recover',
   'forward',
 ].map((gate) => `${gate}=`)
 const values: readonly Typed[] = [

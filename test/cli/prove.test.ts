@@ -12,7 +12,10 @@ test('`evha prove --json` prints every machine and exits 0', { tags: 'shard-1' }
   const { machines } = JSON.parse(stdout) as { machines: readonly object[] }
   const proved = { ungated: [], deadEnds: [], unreachable: [], ok: true }
   expect(machines).toMatchObject(
-    ['migrate', 'bootstrap', 'restart', 'drill', 'repair', 'replace'].map((name) => ({ name, ...proved })),
+    ['migrate', 'bootstrap', 'restart', 'drill', 'repair', 'replace', 'recover'].map((name) => ({
+      name,
+      ...proved,
+    })),
   )
 })
 
@@ -21,7 +24,7 @@ test('`evha prove drill` searches the drill alone', async () => {
   expect(exitCode, stderr).toBe(0)
   const { machines } = JSON.parse(stdout) as Proof
   expect(machines).toMatchObject([{ name: 'drill', ok: true }])
-  expect(machines[0]?.searched[0]).toMatchObject({ nodes: 3, moments: 72, moves: 225, worlds: 12 })
+  expect(machines[0]?.searched[0]).toMatchObject({ nodes: 3, moments: 154, moves: 669, worlds: 12 })
 })
 
 test('an unknown procedure is a usage error that lists the names', async () => {

@@ -43,7 +43,7 @@ export async function wrongAtEnd(lab: Lab, goal: Goal, ended: Standing | null): 
   const late = isAbort(goal) && afterCommit.test(state)
   if (state !== goneWell[goal] && state !== 'done' && !late) wrong.push(`it ends in ${state}`)
   if ((await nextBlock(lab, nextBlockMs)) === null) wrong.push(`the chain stands still, in ${state}`)
-  else if (state === 'done') {
+  else if (state === 'done' && goal !== 'recover') {
     const behind = await notFollowing(lab)
     if (behind.length > 0)
       wrong.push(`${behind.join(', ')}: no member at the end, or without the last blocks`)

@@ -18,6 +18,7 @@ export const confirmed: { readonly [K in Goal]: readonly string[] } = {
   drill: ['drill'],
   repair: ['repair'],
   replace: ['replace'],
+  recover: ['recover'],
 }
 
 /**
@@ -41,6 +42,7 @@ export const goneWell: { readonly [K in Goal]: string } = {
   drill: 'done',
   repair: 'done',
   replace: 'done',
+  recover: 'done',
 }
 
 export const afterCommit =

@@ -13,6 +13,7 @@ import { adoptRun } from '../../src/run/hold/adopt.ts'
 import { bootstrap } from '../../src/run/procedures/bootstrap.ts'
 import { drill } from '../../src/run/procedures/drill.ts'
 import { migration } from '../../src/run/procedures/migrate.ts'
+import { recover } from '../../src/run/procedures/recover.ts'
 import { repair } from '../../src/run/procedures/repair.ts'
 import { replace } from '../../src/run/procedures/replace.ts'
 import { restart } from '../../src/run/procedures/restart.ts'
@@ -53,6 +54,7 @@ const verbs = {
   restart: () => startRun(restart, plan.runbook, { ...options, asked: asked.restart }),
   drill: () => startRun(drill, plan.runbook, { ...options, asked: asked.drill }),
   repair: () => startRun(repair, plan.runbook, { ...options, asked: asked.repair }),
+  recover: () => startRun(recover, plan.runbook, { ...options, asked: { runbook: plan.runbook } }),
   replace: () => startRun(replace, plan.runbook, options),
   resume: () => resumeRun(plan.run, options),
   adopt: () => adoptRun(plan.runbook, plan.run, options),

@@ -1,9 +1,15 @@
 // Bad days of one cluster, one after the other, that need systemd, a network and hosts that are switched off.
 import { expect } from 'vitest'
-import type { CheckReport } from '../../src/run/api.ts'
-import { oneChain } from './blocks.ts'
-import { addressOf, confirm, did, type Hosts, migrate, signedTwice, withHosts } from './hosts.ts'
+import type { CheckReport, Report } from '../../src/run/api.ts'
+import { makesBlocks, oneChain } from './blocks.ts'
+import { addressOf, confirm, did, type Hosts, migrate, realNode, signedTwice, withHosts } from './hosts.ts'
 import { hostsTest } from './hosts-test.ts'
+
+const count = realNode ? 5 : 3
+/** How many more may fail while one member is out. */
+const spareOfRest = (count - 3) / 2
+/** A quorum, with the source. */
+const lost = ['node-1', 'node-2', 'node-3'].slice(0, (count + 1) / 2)
 
 const files = '/etc/systemd/system/ev-node.service /var/lib/ev-node/config/evnode.yaml'
 
@@ -32,7 +38,7 @@ async function oldFilesComeBack(hosts: Hosts): Promise<void> {
 }
 
 async function raftPortIsDropped(hosts: Hosts): Promise<string> {
-  const node = (await checked(hosts, 0)).nodes?.findLast(({ leads }) => !leads)?.node ?? ''
+  const node = (await checked(hosts, 0)).nodes?.slice(1, 3).findLast(({ leads }) => !leads)?.node ?? ''
   const firewall = async (verb: string) => {
     for (const name of hosts.names.filter((one) => one !== node))
       await did(hosts, name, `ip rule ${verb} pref 9 to ${addressOf(node)} ipproto tcp dport 5001 blackhole`)
@@ -41,7 +47,7 @@ async function raftPortIsDropped(hosts: Hosts): Promise<string> {
   await expect.poll(async () => (await hosts.evha('check', hosts.runbook)).code).toBe(3)
   expect(await checked(hosts, 3)).toMatchObject({
     state: 'degraded',
-    spare: 0,
+    spare: spareOfRest,
     blockers: [{ host: node, cure: expect.stringMatching(/^open TCP 5001 /) }],
   })
   const [restarted, repaired] = [
@@ -76,26 +82,60 @@ echo '/root/volume /var/lib/ev-node none bind,noauto 0 0' >> /etc/fstab`,
 
 async function hostsAreOff(hosts: Hosts): Promise<void> {
   await hosts.fault('kill', 'node-1')
-  const degraded = await checked(hosts, 3)
-  expect(degraded).toMatchObject({ state: 'degraded', spare: 0, blockers: [{ host: 'node-1' }] })
-  expect(degraded.nodes?.map(({ isIn }) => isIn)).toEqual([false, true, true])
-  await hosts.fault('kill', 'node-2')
-  const down = await checked(hosts, 6)
+  const degraded = await timed('check with one host off', () => checked(hosts, 3))
+  expect(degraded).toMatchObject({ state: 'degraded', spare: spareOfRest, blockers: [{ host: 'node-1' }] })
+  expect(degraded.nodes?.filter(({ isIn }) => !isIn)).toMatchObject([{ node: 'node-1' }])
+  await Promise.all(lost.slice(1).map((name) => hosts.fault('kill', name)))
+  const down = await timed('check without a quorum', () => checked(hosts, 6))
   expect(down.state).toBe('down')
-  expect(down.blockers.filter(({ cure }) => cure.startsWith('bring its host back')).length).toBe(2)
+  expect(down.blockers.filter(({ cure }) => cure.startsWith('bring its host back')).length).toBe(lost.length)
+  expect(down.blockers[0]?.cure).toContain(`evha recover ${hosts.runbook}`)
+}
+
+async function recovered(hosts: Hosts, without: readonly string[]): Promise<Report> {
+  const named = without.length === 0 ? [] : ['--lost', without.join()]
+  const ended = await hosts.evha('recover', hosts.runbook, '--json', ...named, ...confirm(hosts, 'recover'))
+  expect(ended.code, ended.stderr).toBe(0)
+  return JSON.parse(ended.stdout) as Report
+}
+
+async function recoversAndMigrates(hosts: Hosts): Promise<void> {
+  const { producing, steps } = await timed('recover', () => recovered(hosts, lost))
+  process.stdout.write(`${steps.map(({ state, durationMs }) => `${state} ${durationMs} ms`).join(', ')}\n`)
+  await makesBlocks(hosts, producing?.node ?? '')
+  // Fewer than a quorum come back at once.
+  for (const [back, still] of [
+    [lost.slice(1), ['node-1']],
+    [['node-1'], []],
+  ] as const) {
+    await Promise.all(back.map((name) => hosts.fault('boot', name)))
+    expect((await recovered(hosts, still)).producing?.node).toBe(producing?.node)
+  }
+  const again = await migrate(hosts, 'cutover', 'commit', 'finish')
+  expect(again.code, again.stderr).toBe(0)
+  process.stdout.write(`migrated again with a gap of ${again.report.gapMs} ms\n`)
+  await oneChain(hosts, hosts.names)
+}
+
+async function timed<T>(what: string, work: () => Promise<T>): Promise<T> {
+  const startedMs = performance.now()
+  const result = await work()
+  process.stdout.write(`${what}: ${Math.round(performance.now() - startedMs)} ms\n`)
+  return result
 }
 
 hostsTest(
-  'old files, a dropped Raft port, a missing volume and hosts that are off are each named, with a cure',
-  { tags: 'shard-4' },
+  'old files, a dropped Raft port, a missing volume and hosts that are off are each named, with a cure; a lost quorum is recovered and migrated again',
+  { tags: 'shard-4', timeout: 900_000 },
   () =>
-    withHosts(3, async (hosts) => {
+    withHosts(count, async (hosts) => {
       await did(hosts, 'node-1', `tar -cf /root/git.tar ${files}`)
       const made = await migrate(hosts, 'cutover', 'commit', 'finish')
       expect(made.code, made.stderr).toBe(0)
       await oldFilesComeBack(hosts)
       await volumeIsMissing(hosts, await raftPortIsDropped(hosts))
-      expect(signedTwice(hosts)).toEqual([])
       await hostsAreOff(hosts)
+      await recoversAndMigrates(hosts)
+      expect(signedTwice(hosts)).toEqual([])
     }),
 )

@@ -10,4 +10,5 @@ export const weighs: Readonly<Record<string, string>> = {
   drill: 'weighDrill',
   repair: 'weighRepair',
   replace: 'weighReplace',
+  recover: 'weighRecover',
 }

@@ -186,6 +186,7 @@ export class Evha implements Watcher {
     this.state = view.path
     this.sim.lastState = view.path
     if (view.path === 'rollback.stop') this.sim.judge.rollsBack()
+    if (view.path === 'members.stop') this.sim.judge.recovers()
     this.sim.tell(`evha: ${view.path}: ${view.says}`)
   }
 

@@ -69,8 +69,19 @@ export class Judge {
       this.say(`the operator is asked at the gate ${gate} upon evidence that an earlier process weighed`)
   }
 
+  /** A recovery was approved: it ends the cluster without the decision file. */
+  recovers(): void {
+    this.#recovers = true
+  }
+
+  #recovers = false
+
   #decided(now: string): void {
     const before = this.#decision
+    if (this.#recovers && now === '') {
+      this.#decision = 'absent'
+      return
+    }
     if (now === before) return
     this.#decision = now
     const [was = '', ...wasKey] = before.split(' ')

@@ -3,7 +3,7 @@ import type { AskedRepair } from '../../src/steps/repair/facts.ts'
 import type { AskedRestart } from '../../src/steps/restart/facts.ts'
 
 /** Commands other than the migration: a new chain, and the life of a cluster after its migration. */
-export const later = ['bootstrap', 'restart', 'drill', 'repair', 'replace'] as const
+export const later = ['bootstrap', 'restart', 'drill', 'repair', 'replace', 'recover'] as const
 export type Later = (typeof later)[number]
 export const isLater = (goal: string): goal is Later => (later as readonly string[]).includes(goal)
 

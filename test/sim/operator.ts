@@ -7,6 +7,7 @@ import { adoptRun } from '../../src/run/hold/adopt.ts'
 import { bootstrap } from '../../src/run/procedures/bootstrap.ts'
 import { drill } from '../../src/run/procedures/drill.ts'
 import { migration } from '../../src/run/procedures/migrate.ts'
+import { recover } from '../../src/run/procedures/recover.ts'
 import { repair } from '../../src/run/procedures/repair.ts'
 import { replace } from '../../src/run/procedures/replace.ts'
 import { restart } from '../../src/run/procedures/restart.ts'
@@ -31,6 +32,7 @@ export interface Wish {
   /** The answer at a gate that no flag approves; the terminal gives it after `answersAfterMs`. */
   readonly answers: 'approved' | 'declined' | 'later'
   readonly answersAfterMs: number
+  readonly lost?: readonly string[]
 }
 
 /** A person at a workstation who types commands. */
@@ -100,6 +102,7 @@ export class Operator {
     const { chain } = sim.runbook
     return {
       stateDir: evha.stateDir,
+      lost: wish.lost ?? [],
       confirms: new Map(wish.confirms.map((gate) => [gate, chain])),
       approver: {
         ask: async (question, signal) => {
@@ -149,6 +152,10 @@ function run(verb: Verb, evha: Evha, options: DriveOptions, steps?: StepRegistry
       return startRun(repair, `${evha.stateDir}/runbook.yaml`, { ...options, asked: asked.repair })
     case 'replace':
       return startRun(replace, `${evha.stateDir}/runbook.yaml`, options)
+    case 'recover': {
+      const runbook = `${evha.stateDir}/runbook.yaml`
+      return startRun(recover, runbook, { ...options, asked: { runbook } })
+    }
     case 'resume':
       return resumeRun(undefined, options, steps)
     case 'adopt':

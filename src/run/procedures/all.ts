@@ -2,9 +2,18 @@ import type { Procedure } from '../procedure.ts'
 import { bootstrap } from './bootstrap.ts'
 import { drill } from './drill.ts'
 import { migration } from './migrate.ts'
+import { recover } from './recover.ts'
 import { repair } from './repair.ts'
 import { replace } from './replace.ts'
 import { restart } from './restart.ts'
 
 /** Every procedure of evha; a new one needs a line here. */
-export const procedures: readonly Procedure[] = [migration, bootstrap, restart, drill, repair, replace]
+export const procedures: readonly Procedure[] = [
+  migration,
+  bootstrap,
+  restart,
+  drill,
+  repair,
+  replace,
+  recover,
+]

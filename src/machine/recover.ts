@@ -1,0 +1,153 @@
+import { setup } from 'xstate'
+import { abortsTo, approves, because, runs, stays, to, toIf } from './common-edges.ts'
+import { commonActions, commonGuards, endOf, stepsNamed, typesOf } from './common-rules.ts'
+import type { RunContext } from './context.ts'
+import { aborted, checks, ends, gate, stateOf, table } from './skeleton.ts'
+
+/** The steps of a recovery's states. */
+export const recoverSteps = [
+  'check',
+  'weighRecover',
+  'stopMembers',
+  'rankStores',
+  'catchUp',
+  'weighUnseen',
+  'copyBest',
+  'retireMembers',
+  'startSingle',
+  'seeSingleBlock',
+  'startAgain',
+] as const
+export type RecoverStep = (typeof recoverSteps)[number]
+
+/** Raised whenever an old journal would replay differently. */
+export const recoverVersion = 1
+
+const ranked = (event: { readonly type: string }) =>
+  endOf(event).value as { readonly catchesUp?: boolean; readonly unseen?: readonly unknown[] }
+
+const rules = setup({
+  types: typesOf<RunContext<RecoverStep, 'recover' | 'unseen'>>(),
+  actors: stepsNamed(recoverSteps),
+  guards: {
+    ...commonGuards,
+    /** DA or a node out of evha's reach may have blocks that the best store can fetch. */
+    mayCatchUp: ({ event }) => ranked(event).catchesUp === true,
+    hasUnseen: ({ event }) => (ranked(event).unseen ?? []).length > 0,
+  },
+  actions: commonActions,
+})
+
+/** Until a member is retired, an abort starts the members again. */
+const callable = abortsTo('#startAgain')
+/** A lost host may have come back during an interruption, so everything is inspected and approved again. */
+const returnable = {
+  ...callable,
+  INTERRUPT: { target: '#startAgain', actions: because('operator') },
+  RESUME: { target: '#gate.recover', actions: 'voidApprovals' as const },
+}
+const step = <S extends RecoverStep>(src: S, target: string) => runs(src, to(target), stays)
+
+const holds = stateOf('window', 'held', ['reversible', 'chain-stopped', 'insist'], returnable)
+const goesAlone = stateOf('commit', 'retiring', ['irreversible', 'chain-stopped', 'insist'])
+const undoes = stateOf('abort', 'held', ['reversible', 'insist'])
+
+/** From any cluster to one sequencer, state by state. The steps use only the hosts that answered at the gate. */
+const states = table('recover', {
+  check: checks(
+    'asFound',
+    'looking for the hosts that answer; nothing is changed',
+    step('check', '#gate.recover'),
+  ),
+  gate: {
+    initial: 'recover',
+    states: {
+      recover: gate('recover', 'weighRecover', {
+        standing: 'asFound',
+        says: 'ready to recover: this ends the cluster, and one node continues alone',
+        hook: 'prepared',
+        asks: {
+          of: 'window',
+          title: 'Ready to recover',
+          typing: 'Type the chain id to end the cluster, or press Enter to decide later.',
+          givesUp: 'the cluster stops for good; one node continues alone from the highest store',
+        },
+        tags: ['reversible', 'waiting', 'preflight'],
+        on: {
+          ...callable,
+          APPROVE: approves('recover', '#members.stop', 'the members stop, and can no longer run Raft'),
+        },
+      }),
+      unseen: gate('unseen', 'weighUnseen', {
+        standing: 'held',
+        says: 'a higher block than the best store may exist: wait, abort, or continue without it',
+        hook: 'needsHuman',
+        asks: {
+          of: 'window',
+          title: 'A higher block may exist',
+          typing: 'Press Enter to wait, or type the chain id to continue without it.',
+          givesUp: 'one node continues alone; if a later block exists, that height is signed twice',
+        },
+        tags: ['reversible', 'waiting', 'chain-stopped'],
+        on: {
+          ...callable,
+          RESUME: returnable.RESUME,
+          APPROVE: approves(
+            'unseen',
+            '#members.copy',
+            'if a later block exists, that height is signed twice',
+          ),
+        },
+      }),
+    },
+  },
+  members: {
+    initial: 'stop',
+    states: {
+      stop: holds('fencing and stopping every member that answers', step('stopMembers', '#members.rank')),
+      rank: holds(
+        'comparing the highest store with the Raft logs, DA and the full nodes',
+        runs(
+          'rankStores',
+          [toIf('mayCatchUp', '#members.fetch'), toIf('hasUnseen', '#gate.unseen'), to('#members.copy')],
+          stays,
+        ),
+      ),
+      fetch: holds(
+        'running the highest store as a full node, to fetch later blocks',
+        step('catchUp', '#members.rank'),
+      ),
+      copy: holds(
+        'copying the highest store to the node that continues, unless it is its own',
+        step('copyBest', '#alone.retire'),
+      ),
+    },
+  },
+  alone: {
+    initial: 'retire',
+    states: {
+      retire: goesAlone(
+        'taking the permits of the members, and moving their Raft directories aside',
+        step('retireMembers', '#alone.start'),
+      ),
+      start: goesAlone('starting one node as the single sequencer', step('startSingle', '#alone.block')),
+      block: goesAlone('waiting for a new block', step('seeSingleBlock', '#done'), {
+        standing: 'recovered',
+        tags: ['irreversible', 'insist'],
+      }),
+    },
+  },
+  done: ends('finished', 'recovered', 'irreversible', {
+    says: 'recovered: one node is the single sequencer, and the members that answer are fenced',
+    name: 'recovered',
+    went: 'well',
+    tells: '{chain} runs on a single sequencer again.',
+  }),
+  startAgain: undoes('starting the members again as they were', step('startAgain', '#aborted')),
+  aborted: aborted('asFound', {
+    says: 'cancelled: the members are as they were',
+    tells: 'The recovery of {chain} was cancelled; its members are as they were.',
+  }),
+})
+
+export const recoverMachine = rules.createMachine(states)

@@ -1,0 +1,98 @@
+import { quote } from '../../base/quote.ts'
+import { provable } from '../../machine/proof/prove.ts'
+import { recover as searched } from '../../machine/proof/recover.ts'
+import { type RecoverStep, recoverMachine, recoverVersion } from '../../machine/recover.ts'
+import { loadRunbook } from '../../runbook/load.ts'
+import { withSource } from '../../runbook/write.ts'
+import type { AskedRecover, RecoverFacts } from '../../steps/recover/facts.ts'
+import { recoverSteps } from '../../steps/recover/steps.ts'
+import type { EvidenceRow } from '../evidence-of.ts'
+import { procedure } from '../procedure.ts'
+import { keptName, rewriteRunbook } from '../rewrite-runbook.ts'
+
+function rows({ rankStores }: Partial<RecoverFacts>): EvidenceRow[] {
+  if (rankStores === undefined) return []
+  const { heights, published, unseen, best, sequencer } = rankStores
+  return [
+    ...Object.entries(heights).map(([node, height]): EvidenceRow => [node, `block ${height}`]),
+    ...(published === 0 ? [] : [['DA and full nodes', `block ${published}`] satisfies EvidenceRow]),
+    ...unseen.map(({ what }): EvidenceRow => ['not seen', what]),
+    ['continues', `${sequencer}, from the store of ${best}`],
+  ]
+}
+
+/** A migration begins at the runbook's source, so that must be the sequencer. */
+function nameSource(path: string, node: string): string[] {
+  const kept = keptName(path, 'before-recover')
+  const why = rewriteRunbook(path, kept, ({ text }) => withSource(text, node))
+  return [
+    why === null
+      ? `${path} now has \`source: ${node}\`; its old text is in ${kept}`
+      : `write \`source: ${node}\` into the runbook: ${why}`,
+  ]
+}
+
+/** False also for a runbook that this workstation cannot read. */
+function hasSource(path: string, node: string): boolean {
+  try {
+    const { source, newChain } = loadRunbook(path)
+    return source.name === node && newChain === null
+  } catch {
+    return false
+  }
+}
+
+function afterwards({ startSingle, weighRecover }: Partial<RecoverFacts>, asked: unknown): string[] {
+  const { runbook } = asked as AskedRecover
+  const [node = '', lost = []] = [startSingle?.node, weighRecover?.lost]
+  return [
+    ...(hasSource(runbook, node) ? [] : nameSource(runbook, node)),
+    ...(lost.length === 0
+      ? []
+      : [
+          `not fenced: ${lost.join(', ')}. Keep them off: a quorum of the old members would fork the chain. To use one again, start it alone and fence it with \`evha recover ${quote(runbook)}\`; otherwise write a new host into the runbook`,
+        ]),
+    `back to a cluster: \`evha migrate ${quote(runbook)}\``,
+  ]
+}
+
+/** `evha recover`: from any cluster to one sequencer, with the hosts that are left. */
+export const recover = procedure<RecoverFacts, RecoverStep>({
+  name: 'recover',
+  noun: 'recovery',
+  version: recoverVersion,
+  machine: recoverMachine,
+  releasedGraphs: [],
+  worksOn: 'cluster',
+  rank: 'lastResort',
+  isRehearsed: false,
+  abortDoes: 'starts the members again as they were',
+  whenSignedTwice: 'read `evha report {run}`, find out which node signed twice, and stop it',
+  gates: ['recover', 'unseen'],
+  steps: recoverSteps,
+  sees: {
+    seeSingleBlock: ({ node, height }) => ({
+      by: 'single',
+      node,
+      height,
+      says: `${node} produces as the single sequencer, block ${height}`,
+    }),
+  },
+  evidence: (facts) => (facts.rankStores === undefined ? [] : [{ title: 'the stores', rows: rows(facts) }]),
+  figures: ({ weighRecover, retireMembers }) => ({
+    leftBehind:
+      retireMembers === undefined
+        ? []
+        : [
+            ...retireMembers.retired.map(
+              (name) => `${name}: its store and the chain's key; its unit cannot start`,
+            ),
+            ...(weighRecover?.lost ?? []).map(
+              (name) => `${name}: not fenced; its member starts with its host`,
+            ),
+          ],
+  }),
+  lost: ({ weighRecover, check }) => (weighRecover ?? check)?.lost ?? [],
+  afterwards,
+  proof: provable(searched),
+})

@@ -1,0 +1,83 @@
+import { blocked } from '../../base/errors.ts'
+import { effectiveConfig } from '../../evnode/config/effective.ts'
+import { namespaceHexOf } from '../../evnode/da-namespace.ts'
+import { readGenesis } from '../../evnode/genesis.ts'
+import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
+import { dataBytesOf } from '../shared/cluster/data-bytes.ts'
+import { pointless, settingsOf } from '../shared/cluster/found.ts'
+import { inspectBinary, readBinary } from '../shared/host/binary.ts'
+import { readClaim, refuseClaimed } from '../shared/host/fence/claim.ts'
+import { readFile } from '../shared/host/files/files.ts'
+import { readNodeFiles } from '../shared/host/systemd/started-node.ts'
+import { isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
+import { genesisPath } from '../shared/host/systemd/unit-files.ts'
+import { orNull, runOk } from '../shared/run-command.ts'
+import { done, type Host, readsOnly, type Step } from '../shared/step.ts'
+import type { RecoverFacts, Survey } from './facts.ts'
+import { having, type RecoverContext, stillRunning, storesIn, survey } from './survey.ts'
+
+export const check: Step<'check', RecoverFacts> = {
+  name: 'check',
+  plan: ({ nodes }) => [
+    `find out which of the ${nodes.length} hosts answer, and what they have; nothing is changed`,
+  ],
+  ...readsOnly,
+  verify: async (context) => {
+    const seen = await survey(context)
+    const first = await refuseUnfit(context, seen)
+    await stillRunning(context, seen)
+    const { spec } = first
+    const [files, genesisText, about, state, dataBytes] = await Promise.all([
+      readNodeFiles(context, first),
+      runOk(context, first, readFile(genesisPath(spec))),
+      runOk(context, first, inspectBinary(spec.binary)),
+      context.rpc(first).state(),
+      orNull(context, () => dataBytesOf(context, first)),
+    ])
+    const { chainId, proposerAddress } = readGenesis(genesisText)
+    if (chainId !== context.runbook.chain)
+      throw blocked(
+        `${spec.name} has the chain ${chainId}, the runbook says ${context.runbook.chain}`,
+        'give the runbook of the chain that you mean',
+      )
+    const binary = readBinary(about)
+    return done({
+      ...seen,
+      ...settingsOf(files),
+      chainId,
+      proposerAddress: (state.kind === 'ok' && state.value.nextProposerAddress) || proposerAddress,
+      daNamespace: namespaceHexOf(effectiveConfig(files).daNamespace),
+      standIn: binary.version.includes('stand-in'),
+      binarySha256: binary.sha256,
+      user: files.unitState.user,
+      passphraseFile: passphraseFileIn(nodeCommand(files.unit)),
+      dataBytes: dataBytes ?? 0,
+    })
+  },
+}
+
+/** Throws unless there is a cluster to end and a store to continue from. Returns a host with such a store. */
+export async function refuseUnfit(context: RecoverContext, seen: Survey): Promise<Host> {
+  const [first] = storesIn(context, seen)
+  if (first === undefined)
+    throw blocked(
+      `no host that answers has a member's store${seen.lost.length === 0 ? '' : `; ${seen.lost.join(', ')} did not answer`}`,
+      'bring back one host of the cluster with its disk; then type the command again',
+    )
+  const [single, second] = having(context, seen, 'single')
+  if (single !== undefined && second !== undefined)
+    throw blocked(
+      `${single.spec.name} and ${second.spec.name} may both run as the single sequencer`,
+      `find the one whose blocks DA and your full nodes have. On the other: systemctl disable --now ${first.spec.unit}; rm ${first.spec.paths.evha}/permits/single`,
+    )
+  if (single !== undefined)
+    refuseClaimed(single, context.run, await runOk(context, single, readClaim(single.spec)))
+  const others = having(context, seen, 'member', 'signer').filter((host) => host !== first)
+  const isAlone = seen.roles[first.spec.name] !== 'member' && others.length === 0
+  if (isAlone && isUp(readUnit(await runOk(context, first, showUnit(first.spec.unit)))))
+    throw pointless(
+      `${first.spec.name} runs as the single sequencer, and no host that answers can run Raft: there is nothing to recover`,
+      '`evha migrate RUNBOOK` leads to a cluster',
+    )
+  return first
+}

@@ -1,0 +1,118 @@
+import { boundDigest } from '../shared/approval-digest.ts'
+import { heightOf } from '../shared/chain/head.ts'
+import type { GateEvidence } from '../shared/facts.ts'
+import { onEach, orNull } from '../shared/run-command.ts'
+import { done, fact, readsOnly, type Step } from '../shared/step.ts'
+import { refuseUnfit } from './check.ts'
+import type { RecoverFacts, Role, Survey } from './facts.ts'
+import { readPublished } from './published.ts'
+import { having, hostNamed, type RecoverContext, stillRunning, survey } from './survey.ts'
+
+type Rows = GateEvidence['evidence']
+
+const roleInWords: Readonly<Record<Role, string>> = {
+  member: 'a member',
+  single: 'the single sequencer',
+  signer: 'has no Raft and no fence, so its store may hold blocks that it has signed alone',
+  incomplete: 'a member whose store does not count',
+  retired: 'fenced already',
+  bare: 'has no node',
+}
+
+export const collectRecoverEvidence: Step<'weighRecover', RecoverFacts> = {
+  name: 'weighRecover',
+  plan: () => [
+    'show the hosts that answer and their heads, the hosts that cannot be fenced, and the head of DA',
+  ],
+  ...readsOnly,
+  verify: async (context) => {
+    const seen = await survey(context)
+    await refuseUnfit(context, seen)
+    const reached = Object.keys(seen.roles).map((name) => hostNamed(context, name))
+    const [running, heads, published] = await Promise.all([
+      stillRunning(context, seen),
+      onEach(reached, (host) => orNull(context, () => heightOf(context, host))),
+      readPublished(context, seen),
+    ])
+    return done({
+      ...seen,
+      digest: boundDigest({ runbook: context.runbook.digest, run: context.run, ...seen }),
+      evidence: [
+        ...Object.entries(seen.roles).map(
+          ([name, role]) =>
+            [name, `${roleInWords[role]}${heads[name] === null ? '' : `, block ${heads[name]}`}`] as const,
+        ),
+        ...published.signed.map(({ by, height }) => [by, `block ${height}`] as const),
+        ...published.unseen.map(({ what }) => ['not seen', what] as const),
+        ...lostRows(context, seen, running),
+        ...planRows(context, seen),
+      ],
+    })
+  },
+}
+
+function lostRows({ quorum }: RecoverContext, { lost }: Survey, running: readonly string[]): Rows {
+  if (lost.length === 0) return []
+  const comesBack =
+    lost.length >= quorum
+      ? `any ${quorum} of them elect a leader and FORK the chain. Keep them off, or wipe their disks`
+      : 'they are no quorum, so they wait and sign nothing'
+  return [
+    [
+      'not fenced',
+      `${lost.join(', ')}: no answer over SSH${running.length === 0 ? '' : `; the node of ${running.join(', ')} still runs`}`,
+    ],
+    [
+      'if they return',
+      `${comesBack}. Another \`evha recover\` fences a host that is back, and leaves the sequencer running`,
+    ],
+    ['their last block', 'if only they have it, and neither DA nor a full node, that height is signed again'],
+    ['in a script', `--lost ${lost.join(',')}`],
+  ]
+}
+
+function planRows(context: RecoverContext, seen: Survey): Rows {
+  const [single] = having(context, seen, 'single')
+  if (single !== undefined)
+    return [['goes on', `${single.spec.name}; evha fences the others and discards their later blocks`]]
+  const { name } = context.source.spec
+  return [
+    [
+      'goes on',
+      seen.roles[name] === 'member'
+        ? `${name} alone, from the highest store`
+        : 'the node with the highest store, alone; evha writes its name into the runbook as source',
+    ],
+    ['the others', 'stay stopped; evha moves their Raft directories aside and deletes none'],
+    [
+      'without evha',
+      'the stopped members do not start by themselves; `evha resume` continues, `evha abort` starts them',
+    ],
+  ]
+}
+
+export const collectUnseenEvidence: Step<'weighUnseen', RecoverFacts> = {
+  name: 'weighUnseen',
+  plan: () => ['show what may know a higher block, and the risk of each choice'],
+  ...readsOnly,
+  verify: (context) => {
+    // The ranking is this process's own, because a resume leads back to the first gate.
+    const { unseen, target, best, sequencer } = fact(context, 'rankStores')
+    const cures = [...new Set(unseen.map(({ cure }) => cure))].join('; ')
+    return Promise.resolve(
+      done({
+        digest: boundDigest({ run: context.run, unseen, target, best }),
+        evidence: [
+          ...unseen.map(({ what }) => ['not seen', what] as const),
+          ['best store', `on ${best}, ends at block ${target}`],
+          ['to wait', `${cures}; then \`evha resume\`. No risk; the chain stands still until then`],
+          ['to go back', '`evha abort` starts the members again as they were'],
+          [
+            'to continue',
+            `${sequencer} continues alone from block ${target} (a script gives --confirm for both gates, recover and unseen, and --lost as before). Risk: block ${target + 1} is signed a second time, and whoever has the first one must be reset`,
+          ],
+        ],
+      }),
+    )
+  },
+}

@@ -1,0 +1,52 @@
+import type { Unseen } from '../shared/alone/unseen.ts'
+import type { CopyFacts } from '../shared/copy/store-list.ts'
+import type { GateEvidence, SeenChain } from '../shared/facts.ts'
+import type { Notes } from '../shared/traffic/facts.ts'
+import type { Downtime } from '../shared/window-figures.ts'
+
+/** The options of `evha recover`, as plain JSON in the journal's header. */
+export interface AskedRecover {
+  /** The operator's file, absolute; its `source` must name the sequencer afterwards. */
+  readonly runbook: string
+}
+
+/**
+ * What a host has. `member`: a store of the cluster. `single`: the node that evha has made the sequencer. `signer`: a
+ * node without Raft and without a fence, which may have signed alone. `incomplete`: a member without a store that
+ * counts. `retired`: fenced for good. `bare`: no node.
+ */
+export type Role = 'member' | 'single' | 'signer' | 'incomplete' | 'retired' | 'bare'
+
+/** The hosts at one moment. */
+export interface Survey {
+  /** By name, of the hosts that answer. */
+  readonly roles: Readonly<Record<string, Role>>
+  readonly lost: readonly string[]
+}
+
+/** The results of a recovery's steps. Plain JSON without secrets, because it goes into the journal. */
+export interface RecoverFacts extends CopyFacts {
+  check: SeenChain & CopyFacts['check'] & Survey
+  weighRecover: GateEvidence & Survey
+  stopMembers: { readonly stopped: readonly string[] }
+  rankStores: {
+    readonly heights: Readonly<Record<string, number>>
+    /** The last block of the best store, and its host. */
+    readonly target: number
+    readonly best: string
+    /** The node that continues alone. */
+    readonly sequencer: string
+    /** The highest block that DA or a full node has; 0 when none says. */
+    readonly published: number
+    readonly catchesUp: boolean
+    readonly unseen: readonly Unseen[]
+  }
+  /** `epoch` is that of the process, because a later one may find more to fetch. */
+  catchUp: { readonly epoch: number }
+  weighUnseen: GateEvidence
+  copyBest: { readonly from: string }
+  retireMembers: { readonly retired: readonly string[] }
+  startSingle: { readonly node: string }
+  seeSingleBlock: Notes & { readonly node: string; readonly height: number; readonly standstill?: Downtime }
+  startAgain: { readonly started: readonly string[] }
+}

@@ -1,0 +1,124 @@
+import { type Command, changes, script } from '../../base/command.ts'
+import { EvhaError } from '../../base/errors.ts'
+import { holdDropIn } from '../../evnode/unit/permit.ts'
+import { dropBest } from '../shared/alone/best-store.ts'
+import { leaderFirst } from '../shared/alone/leader-first.ts'
+import { heightOf } from '../shared/chain/head.ts'
+import { stopForGood } from '../shared/cluster/stop.ts'
+import { heldBy, installHold, releaseHolds } from '../shared/host/fence/hold.ts'
+import { askToStop, isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
+import { onEach, runOk } from '../shared/run-command.ts'
+import { done, fact, type Host, notYet, type Step } from '../shared/step.ts'
+import { holdAndSeal, holdInWords } from '../shared/traffic/intake.ts'
+import type { RecoverFacts } from './facts.ts'
+import { fencedIn, having, type RecoverContext } from './survey.ts'
+
+/** Refuses every start of the node's unit, also after a reboot. */
+export async function hold(context: RecoverContext, host: Host): Promise<void> {
+  const { spec } = host
+  const why = 'evha recovers the chain; `evha resume` continues, and `evha abort` starts the node again'
+  await runOk(
+    context,
+    host,
+    installHold(spec, 'recover', context.run, holdDropIn(`${spec.paths.evha}/recover/over`, why)),
+  )
+}
+
+const isHeld = async (context: RecoverContext, host: Host) =>
+  (await heldBy(context, host, 'recover')) === context.run
+
+/** Throws when another recovery has started the node since: the ranking of this one would be out of date. */
+export async function mustHold(context: RecoverContext, host: Host): Promise<void> {
+  if (await isHeld(context, host)) return
+  throw new EvhaError({
+    kind: 'locked',
+    message: `${host.spec.name} is not held by this run any more, and may have run since`,
+    changedAnything: 'no',
+    retryable: false,
+    hint: '`evha recover RUNBOOK` begins again',
+  })
+}
+
+export const stopMembers: Step<'stopMembers', RecoverFacts> = {
+  name: 'stopMembers',
+  plan: ({ runbook }) => [
+    'on each host that answers: refuse every start of its unit',
+    ...holdInWords(runbook),
+    'stop the members, the leader first',
+  ],
+  apply: async (context) => {
+    const hosts = fencedIn(context)
+    await onEach(hosts, (host) => hold(context, host))
+    const heads = await onEach(hosts, (host) => heightOf(context, host))
+    const running = hosts.filter(({ spec }) => heads[spec.name] !== null)
+    const scene = { ...context, nodes: hosts }
+    // Without a quorum nobody seals, and the proxies hold requests by themselves.
+    if (running.length >= context.quorum)
+      await holdAndSeal(scene, { who: running, pace: fact(context, 'check'), until: 'empty', insists: true })
+    await leaderFirst(scene, hosts, async (host, inTurn) => {
+      await inTurn(() => runOk(context, host, askToStop(host.spec.unit)))
+      await stopForGood(context, host)
+    })
+    return undefined
+  },
+  verify: async (context) => {
+    const hosts = fencedIn(context)
+    for (const host of hosts) {
+      const { name, unit } = host.spec
+      const state = readUnit(await runOk(context, host, showUnit(unit)))
+      if (!(await isHeld(context, host)) || state.needsReload)
+        return notYet(`${name}: ${unit} can still be started`)
+      if (isUp(state)) return notYet(`${name}: ${unit} is ${state.active}`)
+    }
+    return done({ stopped: hosts.map(({ spec }) => spec.name) })
+  },
+  keepsJournal: 'first',
+}
+
+export const startAgain: Step<'startAgain', RecoverFacts> = {
+  name: 'startAgain',
+  withoutLost: 'any',
+  plan: () => ['on each host that this run holds: let its unit start again, and start the member'],
+  apply: async (context) => {
+    const seen = context.facts.weighRecover
+    if (seen === undefined) return { started: [] }
+    // A node without Raft would sign beside the cluster, so it stays stopped.
+    const members = having(context, seen, 'member')
+    const started = await onEach(context.nodes, async (host) => {
+      const { spec } = host
+      if (!(await isHeld(context, host))) return false
+      if (!members.includes(host) && seen.roles[spec.name] !== undefined) {
+        await runOk(context, host, releaseHolds(spec, 'recover'))
+        return false
+      }
+      // It may still run as a full node.
+      if (context.facts.rankStores?.best === spec.name) await stopForGood(context, host)
+      await runOk(context, host, dropBest(spec))
+      await runOk(context, host, releaseAndStart(spec))
+      return true
+    })
+    return { started: Object.keys(started).filter((name) => started[name] === true) }
+  },
+  verify: async (context, measured) => {
+    const held = await onEach(context.nodes, (host) => isHeld(context, host))
+    const left = Object.keys(held).filter((name) => held[name] === true)
+    return left.length === 0
+      ? done({ started: measured?.started ?? [] })
+      : notYet(`${left.join(', ')}: the node is still held`)
+  },
+}
+
+/** One command, because only the hold tells a resumed run that the member still has to be started. */
+const releaseAndStart = (spec: Host['spec']): Command =>
+  changes(
+    `let ${spec.unit} start again, and start it`,
+    script(
+      `. unit-control.sh
+unit=$1
+shift
+"$@"
+if systemctl --quiet is-enabled "$unit"; then start_unit "$unit" || true; fi`,
+      spec.unit,
+      ...releaseHolds(spec, 'recover').argv,
+    ),
+  )

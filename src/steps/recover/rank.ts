@@ -1,0 +1,103 @@
+import { dropBest, readWhole, stageBestStore } from '../shared/alone/best-store.ts'
+import { type NodeAnswers, rankedBy, readStopped, signedBy, storeUnread } from '../shared/alone/ranking.ts'
+import { heightOf } from '../shared/chain/head.ts'
+import { isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
+import { runOk, stuck } from '../shared/run-command.ts'
+import { done, fact, notYet, type Step } from '../shared/step.ts'
+import type { RecoverFacts } from './facts.ts'
+import { readPublished } from './published.ts'
+import { having, hostNamed, type RecoverContext, stillRunning, storesIn } from './survey.ts'
+
+type Ranking = RecoverFacts['rankStores']
+
+/** A sequencer that continues below a signed block signs that height twice, so every source of heights counts. */
+export const rankStores: Step<'rankStores', RecoverFacts> = {
+  name: 'rankStores',
+  plan: () => [
+    'read the height of each stopped store, of the logs and Raft logs, of DA and of the full nodes',
+  ],
+  apply: async (context) => (await runningSingle(context)) ?? rank(context),
+  verify: (_context, measured) =>
+    Promise.resolve(
+      measured?.best === undefined ? notYet('the stores were not ranked yet') : done(measured as Ranking),
+    ),
+}
+
+/** A sequencer that produces is the chain; only the hosts that came back are fenced. */
+async function runningSingle(context: RecoverContext): Promise<Ranking | null> {
+  const [single] = having(context, fact(context, 'weighRecover'), 'single')
+  if (single === undefined || !isUp(readUnit(await runOk(context, single, showUnit(single.spec.unit)))))
+    return null
+  const { name } = single.spec
+  const target = (await heightOf(context, single)) ?? 0
+  return { heights: {}, target, best: name, sequencer: name, published: 0, catchesUp: false, unseen: [] }
+}
+
+async function rank(context: RecoverContext): Promise<Ranking> {
+  const seen = fact(context, 'weighRecover')
+  const stores = storesIn(context, seen)
+  const read = [...new Set([...stores, ...having(context, seen, 'member')])]
+  const [all, published, running] = await Promise.all([
+    Promise.all(read.map((host) => readStopped(context, host, true))),
+    readPublished(context, seen),
+    stillRunning(context, seen),
+  ])
+  const answers = all.filter(({ host }) => stores.includes(host))
+  const unread = answers.filter(({ store }) => store === null)
+  // With every store read, nobody else can have a higher block.
+  const mayLack = answers.length - unread.length < context.nodes.length
+  const { ranked, unseen } = rankedBy(
+    context,
+    answers,
+    [...published.signed, ...all.flatMap(signedBy)],
+    mayLack ? published.unseen : [],
+  )
+  if (ranked === null) throw noStore(unread)
+  const highest = Math.max(0, ...published.signed.map(({ height }) => height))
+  const isSource =
+    seen.roles[context.source.spec.name] === 'member' && context.source.spec.name in ranked.heights
+  const mayFetch = highest > ranked.target || (mayLack && (published.hasUnasked || running.length > 0))
+  return {
+    ...ranked,
+    sequencer: isSource ? context.source.spec.name : ranked.best,
+    published: highest,
+    catchesUp:
+      mayFetch && seen.roles[ranked.best] === 'member' && context.facts.catchUp?.epoch !== context.epoch,
+    unseen,
+  }
+}
+
+function noStore(unread: readonly NodeAnswers[]) {
+  const all = unread.map(({ host, why }) => storeUnread(host, why))
+  return stuck(
+    all.map(({ what }) => what).join('; '),
+    'bring back a host whose store is intact, then `evha resume`',
+  )
+}
+
+const noteOf = ({ best, target }: Ranking) => `${best} ${target}`
+
+export const copyBest: Step<'copyBest', RecoverFacts> = {
+  name: 'copyBest',
+  plan: () => [
+    'copy the files in which the best store differs to a place beside the store of the node that continues',
+  ],
+  apply: async (context) => {
+    const ranking = fact(context, 'rankStores')
+    const source = hostNamed(context, ranking.sequencer)
+    await runOk(context, source, dropBest(source.spec))
+    if (ranking.best !== ranking.sequencer)
+      await stageBestStore({ ...context, source }, hostNamed(context, ranking.best), noteOf(ranking))
+    return {}
+  },
+  verify: async (context, measured) => {
+    const ranking = fact(context, 'rankStores')
+    const { best, sequencer } = ranking
+    const host = hostNamed(context, sequencer)
+    const staged = await runOk(context, host, readWhole(host.spec))
+    return measured !== undefined && staged === (best === sequencer ? '' : noteOf(ranking))
+      ? done({ from: best })
+      : notYet(`${sequencer}: the store of ${best} is not there yet`)
+  },
+  keepsJournal: 'first',
+}

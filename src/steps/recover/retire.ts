@@ -1,0 +1,100 @@
+import { type Command, changes, script, sh } from '../../base/command.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { stopForGood } from '../shared/cluster/stop.ts'
+import { removeDeadMan } from '../shared/dead-man/commands.ts'
+import { heldBy, releaseHolds } from '../shared/host/fence/hold.ts'
+import { removeMemberFence } from '../shared/host/fence/member-fence.ts'
+import { listPermits, takePermit } from '../shared/host/fence/permits.ts'
+import { installInOrder } from '../shared/host/files/install-file.ts'
+import { moveRaftDirAside } from '../shared/host/files/stamp.ts'
+import { fileExists } from '../shared/host/files/swap.ts'
+import { disableUnit, isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
+import { kept, permitDropInPath } from '../shared/host/systemd/unit-files.ts'
+import { dropInFor } from '../shared/member/install-base.ts'
+import { onEach, runOk } from '../shared/run-command.ts'
+import { done, fact, type Host, notYet, type Step } from '../shared/step.ts'
+import type { RecoverFacts } from './facts.ts'
+import { mustHold } from './hold.ts'
+import { fencedIn, type RecoverContext, stillRunning } from './survey.ts'
+
+/** Where a recovery keeps what it replaces on a host. It exists from the moment at which that host is changed for good. */
+export const keptAt = ({ paths }: NodeSpec, run: string) => `${paths.evha}/old/before-${run}`
+
+const othersOf = (context: RecoverContext) =>
+  fencedIn(context).filter(({ spec }) => spec.name !== fact(context, 'rankStores').sequencer)
+
+/** Leaves the hosts as a rollback leaves its peers, so that a migration takes them as they are. */
+export const retireMembers: Step<'retireMembers', RecoverFacts> = {
+  name: 'retireMembers',
+  plan: () => [
+    'on each other host that answers: take the permits, disable the unit, and move the Raft directory aside',
+  ],
+  precheck: async (context) => {
+    await stillRunning(context, fact(context, 'weighRecover'))
+    await onEach(fencedIn(context), async (host) => {
+      if (!(await fileExists(context, host, keptAt(host.spec, context.run)))) await mustHold(context, host)
+    })
+  },
+  apply: async (context) => {
+    await onEach(othersOf(context), (host) => retire(context, host))
+    return undefined
+  },
+  verify: async (context) => {
+    const hosts = othersOf(context)
+    for (const host of hosts)
+      if (!(await isRetired(context, host))) return notYet(`${host.spec.name}: it can still run Raft`)
+    return done({ retired: hosts.map(({ spec }) => spec.name) })
+  },
+  irreversible: 'the cluster of these Raft directories cannot come back; a new migration makes new ones',
+  keepsJournal: 'first',
+}
+
+/** The commands with which every host leaves the cluster, also the one that continues alone. */
+export const leaving = (spec: NodeSpec, run: string): Command[] => [
+  changes(
+    'put the files of earlier runs aside',
+    sh('forget-cluster.sh', {
+      evha: spec.paths.evha,
+      keep: keptAt(spec, run),
+      run,
+      oldUnit: kept(spec).unit,
+      oldConfig: kept(spec).config,
+    }),
+  ),
+  removeDeadMan(spec),
+  takePermit(spec, 'raft'),
+  moveRaftDirAside(spec, `${spec.paths.evha}/old/raft`),
+  removeMemberFence(spec),
+]
+
+async function retire(context: RecoverContext, host: Host): Promise<void> {
+  const { spec } = host
+  await installInOrder(context, host, [dropInFor(spec, 'raft')])
+  for (const command of [takePermit(spec, 'single'), ...leaving(spec, context.run)])
+    await runOk(context, host, command)
+  await stopForGood(context, host)
+  if (readUnit(await runOk(context, host, showUnit(spec.unit))).unitFileState === 'enabled')
+    await runOk(context, host, disableUnit(spec.unit))
+  // A migration replaces only a store that has not changed since the last change of this directory.
+  await runOk(
+    context,
+    host,
+    changes(
+      'note when the node was retired',
+      script('rm -f "$1"\n: > "$1"', `${spec.paths.evha}/old/retired`),
+    ),
+  )
+  await runOk(context, host, releaseHolds(spec, 'repair', 'recover'))
+}
+
+async function isRetired(context: RecoverContext, host: Host): Promise<boolean> {
+  const { spec } = host
+  const unit = readUnit(await runOk(context, host, showUnit(spec.unit)))
+  return (
+    !isUp(unit) &&
+    !unit.needsReload &&
+    unit.dropIns.includes(permitDropInPath(spec)) &&
+    (await runOk(context, host, listPermits(spec))) === '' &&
+    (await heldBy(context, host, 'recover')) === ''
+  )
+}

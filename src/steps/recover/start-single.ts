@@ -1,0 +1,126 @@
+import { effectiveConfig } from '../../evnode/config/effective.ts'
+import { putBestInPlace } from '../shared/alone/best-store.ts'
+import { downtimeAfter } from '../shared/chain/downtime.ts'
+import { heightOf } from '../shared/chain/head.ts'
+import { readLastFatalError } from '../shared/cluster/members.ts'
+import { backTimeoutMs } from '../shared/cluster/start.ts'
+import { releaseHolds } from '../shared/host/fence/hold.ts'
+import { putKeyBack } from '../shared/host/fence/key-aside.ts'
+import { givePermit } from '../shared/host/fence/permits.ts'
+import { installInOrder } from '../shared/host/files/install-file.ts'
+import { configOn, type NodeFiles, readNodeFiles } from '../shared/host/systemd/started-node.ts'
+import { enableUnit, isUp, readUnit, showUnit, startAgain } from '../shared/host/systemd/systemd.ts'
+import { dropInFor } from '../shared/member/install-base.ts'
+import { leaveRaft } from '../shared/member/own-config.ts'
+import { runOk, until } from '../shared/run-command.ts'
+import { done, fact, type Host, notYet, type Step } from '../shared/step.ts'
+import { release } from '../shared/traffic/intake.ts'
+import { routeAtEnd } from '../shared/traffic/keep-route.ts'
+import { single } from '../shared/traffic/proxy-config.ts'
+import type { RecoverFacts } from './facts.ts'
+import { keptAt, leaving } from './retire.ts'
+import { hostNamed, type RecoverContext, stillRunning } from './survey.ts'
+
+const sequencerOf = (context: RecoverContext) => hostNamed(context, fact(context, 'rankStores').sequencer)
+
+const runs = async (context: RecoverContext, host: Host) =>
+  isUp(readUnit(await runOk(context, host, showUnit(host.spec.unit))))
+
+export const startSingle: Step<'startSingle', RecoverFacts> = {
+  name: 'startSingle',
+  plan: () => ['put the best store in place, switch Raft off in unit and evnode.yaml, and start the node'],
+  precheck: async (context) => {
+    await stillRunning(context, fact(context, 'weighRecover'))
+  },
+  apply: async (context) => {
+    const host = sequencerOf(context)
+    const { spec } = host
+    if (await runs(context, host)) return undefined
+    // The permit comes before the configuration: a node without Raft and without it counts as a second signer.
+    for (const command of [
+      putBestInPlace(spec),
+      givePermit(spec, 'single', 'durable'),
+      ...leaving(spec, context.run),
+    ])
+      await runOk(context, host, command)
+    await installInOrder(context, host, [dropInFor(spec, 'single')])
+    const files = await readNodeFiles(context, host)
+    await leaveRaft(context, host, files, {
+      peers: outsidePeers(context, files),
+      keptAt: keptAt(spec, context.run),
+    })
+    for (const command of [
+      putKeyBack(spec),
+      releaseHolds(spec, 'recover'),
+      enableUnit(spec.unit),
+      startAgain(spec.unit),
+    ])
+      await runOk(context, host, command)
+    return undefined
+  },
+  verify: async (context) => {
+    const host = sequencerOf(context)
+    const { name, unit } = host.spec
+    if (!(await runs(context, host))) return notYet(`${name}: ${unit} does not run`)
+    return (await configOn(context, host)).raft.enable
+      ? notYet(`${name}: Raft is still on`)
+      : done({ node: name })
+  },
+  irreversible: 'the single sequencer produces blocks that the members do not have',
+  keepsJournal: 'first',
+}
+
+/** A sequencer waits for peers that never answer (node.md: P2P wait), so the members leave its list. */
+function outsidePeers({ runbook }: RecoverContext, files: NodeFiles): string[] {
+  const isMember = (peer: string) => runbook.nodes.some(({ address }) => peer.includes(`/${address}/`))
+  return [
+    ...new Set([
+      ...effectiveConfig(files).p2pPeers.filter((peer) => !isMember(peer)),
+      ...runbook.p2p.fullNodes,
+    ]),
+  ]
+}
+
+export const seeSingleBlock: Step<'seeSingleBlock', RecoverFacts> = {
+  name: 'seeSingleBlock',
+  plan: () => ["wait for a new block, and lead users' requests to the sequencer"],
+  apply: async (context) => {
+    const source = sequencerOf(context)
+    const { lost } = fact(context, 'weighRecover')
+    const nodes = context.nodes.filter(({ spec }) => !lost.includes(spec.name))
+    const peers = context.runbook.nodes.filter(({ name }) => name !== source.spec.name)
+    const scene = { ...context, source, nodes, runbook: { ...context.runbook, source: source.spec, peers } }
+    await nextBlock(context)
+    const route = await routeAtEnd(scene)
+    await release(scene, single)
+    const isMoved = source !== context.source && context.runbook.traffic.route === null
+    const moved = `transactions must go to ${source.spec.name} (${source.spec.address}) now, and full nodes need it as a peer`
+    return { ...route, notes: [...(route.notes ?? []), ...(isMoved ? [moved] : [])] }
+  },
+  verify: async (context, measured) => {
+    const host = sequencerOf(context)
+    const { name, unit } = host.spec
+    const { target, heights } = fact(context, 'rankStores')
+    const height = (await heightOf(context, host)) ?? 0
+    if (measured === undefined) return notYet('the route of the users was not checked yet')
+    if (height <= target) {
+      const said = await readLastFatalError(
+        context,
+        host,
+        readUnit(await runOk(context, host, showUnit(unit))),
+      )
+      return notYet(`${name}: no block above ${target}${said === '' ? '' : `: ${said}`}`)
+    }
+    const standstill = name in heights ? await downtimeAfter(context, host, target) : null
+    return done({ ...measured, node: name, height, ...(standstill === null ? {} : { standstill }) })
+  },
+  irreversible: 'the single sequencer produces',
+  keepsJournal: 'first',
+}
+
+function nextBlock(context: RecoverContext): Promise<true | null> {
+  const timeoutMs = backTimeoutMs + (fact(context, 'check').lazyIntervalMs ?? 0)
+  return until(context, { timeoutMs, everyMs: 100 }, async () =>
+    ((await heightOf(context, sequencerOf(context))) ?? 0) > fact(context, 'rankStores').target ? true : null,
+  )
+}

@@ -1,0 +1,107 @@
+import { blocked } from '../../base/errors.ts'
+import { effectiveConfig } from '../../evnode/config/effective.ts'
+import { requiresPermit } from '../../evnode/unit/permit.ts'
+import { orSilent } from '../shared/alone/unseen.ts'
+import { heldBy } from '../shared/host/fence/hold.ts'
+import { memberFenceFiles } from '../shared/host/fence/member-fence.ts'
+import { listPermits } from '../shared/host/fence/permits.ts'
+import { fileExists } from '../shared/host/files/swap.ts'
+import { readNodeFiles } from '../shared/host/systemd/started-node.ts'
+import { bootId, isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
+import { configPath, permitDropInPath } from '../shared/host/systemd/unit-files.ts'
+import { isOpen } from '../shared/preflight/links.ts'
+import { onEach, runOk } from '../shared/run-command.ts'
+import { fact, type Host, type StepContext } from '../shared/step.ts'
+import type { RecoverFacts, Role, Survey } from './facts.ts'
+
+export type RecoverContext = StepContext<RecoverFacts>
+
+/** For a host, with the login; and for one that was silent a moment ago. */
+const answerMs = 10_000
+const againMs = 2_000
+
+/** Finds the hosts that answer, and what each has. Reads only. */
+export async function survey(context: RecoverContext): Promise<Survey> {
+  const before = (context.facts.weighRecover ?? context.facts.check)?.lost ?? []
+  const answers = await onEach(context.nodes, (host) =>
+    answersWithin(context, host, before.includes(host.spec.name) ? againMs : answerMs),
+  )
+  const reached = context.nodes.filter(({ spec }) => answers[spec.name] === true)
+  return {
+    roles: await onEach(reached, (host) => roleOf(context, host)),
+    lost: Object.keys(answers).filter((name) => answers[name] !== true),
+  }
+}
+
+const answersWithin = (context: RecoverContext, host: Host, ms: number): Promise<boolean> =>
+  Promise.race([
+    orSilent(() => runOk(context, host, bootId())).then((said) => said !== null),
+    context.sleep(ms).then(() => false),
+  ])
+
+async function roleOf(context: RecoverContext, host: Host): Promise<Role> {
+  const { spec } = host
+  const unit = readUnit(await runOk(context, host, showUnit(spec.unit)))
+  if (unit.load !== 'loaded') return 'bare'
+  if (!(await fileExists(context, host, configPath(spec)))) return 'incomplete'
+  const [files, permits] = await Promise.all([
+    readNodeFiles(context, host),
+    runOk(context, host, listPermits(spec)),
+  ])
+  const { raft, aggregator } = effectiveConfig(files)
+  if (!raft.enable && permits.includes('single')) return 'single'
+  if ((await heldBy(context, host, 'repair')) !== '') return 'incomplete'
+  const needsPermit = requiresPermit(files.unitText) || unit.dropIns.includes(permitDropInPath(spec))
+  // A peer of a migration that was never started has a copy that nobody has proved.
+  if (needsPermit && permits === '' && !isUp(unit))
+    return (await fileExists(context, host, `${spec.paths.evha}/old`))
+      ? await withoutPermit(context, host)
+      : 'incomplete'
+  if (raft.enable || unit.dropIns.includes(memberFenceFiles(spec).dropIn)) return 'member'
+  return aggregator ? 'signer' : 'incomplete'
+}
+
+const withoutPermit = async (context: RecoverContext, host: Host): Promise<Role> =>
+  (await fileExists(context, host, host.spec.raftDir)) ? 'member' : 'retired'
+
+/** The hosts with one of these roles. */
+export const having = ({ nodes }: RecoverContext, { roles }: Survey, ...wanted: readonly Role[]): Host[] =>
+  nodes.filter(({ spec }) => wanted.some((role) => roles[spec.name] === role))
+
+/** The hosts that the gate showed with a node that must be fenced. */
+export const fencedIn = (context: RecoverContext): Host[] =>
+  having(context, fact(context, 'weighRecover'), 'member', 'signer', 'incomplete', 'retired')
+
+/** The hosts whose stores may be the best, with the first kind that exists. */
+export function storesIn(context: RecoverContext, seen: Survey): Host[] {
+  const kinds = [
+    having(context, seen, 'single'),
+    having(context, seen, 'member', 'retired'),
+    having(context, seen, 'signer'),
+  ]
+  return kinds.find((hosts) => hosts.length > 0) ?? []
+}
+
+export function hostNamed({ nodes }: RecoverContext, name: string): Host {
+  const host = nodes.find(({ spec }) => spec.name === name)
+  if (host === undefined) throw new Error(`${name} is not in the runbook`)
+  return host
+}
+
+/**
+ * The lost hosts whose member still runs, seen from a host that answers. Throws when they are a quorum: the chain then
+ * continues without the hosts that evha can reach.
+ */
+export async function stillRunning(context: RecoverContext, { roles, lost }: Survey): Promise<string[]> {
+  const from = hostNamed(context, Object.keys(roles)[0] ?? '')
+  const open = await onEach(
+    lost.map((name) => hostNamed(context, name)),
+    ({ spec }) => isOpen(context, from, { host: spec.address, port: spec.raftPort }),
+  )
+  const running = lost.filter((name) => open[name] === true)
+  if (running.length < context.quorum) return running
+  throw blocked(
+    `${running.join(', ')} do not answer over SSH, but their members run and are a quorum; a single sequencer beside them would fork the chain`,
+    'restore SSH to these hosts, or power them off; then type the command again',
+  )
+}

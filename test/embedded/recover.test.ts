@@ -1,0 +1,208 @@
+// Hosts are lost for good. Each test types the commands that evha prints.
+import { readFileSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import { labControl } from '../../src/lab/control.ts'
+import type { CheckReport, Report } from '../../src/run/api.ts'
+import { lastKept } from '../lab/witness.ts'
+import type { Ended } from '../output-of.ts'
+import { goesOnAlone, killedAt, lastSigned, nextBlock, nextBlockOf } from './chain.ts'
+import { confirm, type Lab, migrate, withLab, withProxy } from './lab.ts'
+import { usersThrough } from './users.ts'
+
+async function does(lab: Lab, host: string, command: string): Promise<void> {
+  const { code, stderr } = await lab.on(host, command)
+  expect(code, stderr).toBe(0)
+}
+
+async function loses(lab: Lab, host: string): Promise<void> {
+  await labControl(lab.stateDir, 'refuse-links', host)
+  await does(lab, host, 'systemctl stop ev-node.service')
+}
+
+async function comesBack(lab: Lab, host: string): Promise<void> {
+  await labControl(lab.stateDir, 'accept-links', host)
+  await does(lab, host, 'systemctl start ev-node.service')
+}
+
+function reportOf({ code, stdout, stderr }: Ended, wanted: number): Report {
+  expect(code, stderr).toBe(wanted)
+  return JSON.parse(stdout) as Report
+}
+
+async function cluster(lab: Lab, ...gates: ('cutover' | 'commit' | 'finish')[]): Promise<void> {
+  const { code, stderr } = await migrate(lab, 'cutover', 'commit', ...gates)
+  expect(code, stderr).toBe(gates.length === 0 ? 4 : 0)
+}
+
+test(
+  'a quorum is lost in a restart: abort ends the run, recover fetches the last blocks, and migrate leads to a cluster again',
+  { tags: 'shard-3' },
+  () =>
+    withLab(3, async (lab) => {
+      await cluster(lab, 'finish')
+      const restart = [
+        'restart',
+        lab.runbook,
+        '--config',
+        'raft.heartbeat_timeout=400ms',
+        ...confirm(lab, 'restart'),
+      ]
+      await killedAt('step.restartNode.before', lab, ...restart)
+      // node-3 falls behind; node-2 keeps the later blocks and serves them, out of evha's reach.
+      await does(lab, 'node-3', 'systemctl stop ev-node.service')
+      await expect.poll(() => lastKept(lab.root, 'node-2') - lastKept(lab.root, 'node-3')).toBeGreaterThan(10)
+      await loses(lab, 'node-1')
+      await labControl(lab.stateDir, 'refuse-links', 'node-2')
+
+      const aborted = reportOf(await lab.evha('abort', '--json'), 5)
+      expect(aborted.leftBehind.join()).toMatch(/node-1 did not answer.*node-2 did not answer/)
+      const down = await lab.evha('check', lab.runbook, '--json')
+      expect((JSON.parse(down.stdout) as CheckReport).findings.map(({ cure }) => cure).join()).toContain(
+        `evha recover ${lab.runbook}`,
+      )
+
+      const unnamed = await lab.evha('recover', lab.runbook, ...confirm(lab, 'recover'))
+      expect(unnamed.code, unnamed.stderr).toBe(4)
+      expect(unnamed.stderr).toContain('counts only together with --lost node-1,node-2')
+      expect(unnamed.stderr).toContain('FORK')
+      const recovered = await lab.evha(
+        'resume',
+        '--json',
+        '--lost',
+        'node-1,node-2',
+        ...confirm(lab, 'recover'),
+      )
+      expect(reportOf(recovered, 0)).toMatchObject({
+        procedure: 'recover',
+        outcome: 'recovered',
+        producing: { by: 'single', node: 'node-3' },
+      })
+      expect(await nextBlockOf(lab, 'node-3', 30_000)).not.toBeNull()
+      expect(readFileSync(lab.runbook, 'utf8')).toMatch(/^source: node-3$/m)
+
+      // Each host is fenced before the next one comes back, so the old members never are a quorum.
+      await labControl(lab.stateDir, 'accept-links', 'node-2')
+      const unused = () => lab.on('node-2', 'test -e var/lib/ev-node/config/evnode.yaml.evha-new')
+      expect((await unused()).code).toBe(0)
+      expect((await lab.evha('abort', aborted.run)).stderr).toContain('cleaned: node-2')
+      expect((await unused()).code).toBe(1)
+      reportOf(
+        await lab.evha(
+          'recover',
+          lab.runbook,
+          '--json',
+          '--lost',
+          'node-1',
+          '--confirm',
+          `recover=${lab.chain}`,
+        ),
+        0,
+      )
+      expect((await lab.on('node-2', 'systemctl start ev-node.service')).code).toBe(1)
+      await comesBack(lab, 'node-1')
+      reportOf(await lab.evha('recover', lab.runbook, '--json', ...confirm(lab, 'recover')), 0)
+      await cluster(lab, 'finish')
+      expect((await lab.evha('check', lab.runbook)).code).toBe(0)
+      expect(lab.signedTwice()).toEqual([])
+    }),
+)
+
+test(
+  'recover starts no sequencer beside a quorum that it cannot reach, or below a block on DA',
+  { tags: 'shard-4' },
+  () =>
+    withLab(3, async (lab) => {
+      await cluster(lab, 'finish')
+      await does(lab, 'node-3', 'systemctl stop ev-node.service')
+      const lost = ['node-1', 'node-2']
+      for (const name of lost) await labControl(lab.stateDir, 'refuse-links', name)
+      const recover = () =>
+        lab.evha('recover', lab.runbook, '--json', '--lost', lost.join(), ...confirm(lab, 'recover'))
+      expect(reportOf(await recover(), 3).failure?.message).toContain('their members run and are a quorum')
+
+      const onDa = () => Math.max(...lost.map((name) => lastSigned(lab, name))) - lastKept(lab.root, 'node-3')
+      await expect.poll(onDa).toBeGreaterThan(30)
+      for (const name of lost) await loses(lab, name)
+      const asked = await recover()
+      expect(reportOf(asked, 4).state).toBe('gate.unseen')
+      expect(asked.stderr).toContain('as DA says')
+      expect((await lab.on('node-3', 'systemctl start ev-node.service')).code).toBe(1)
+
+      reportOf(await lab.evha('abort', '--json'), 5)
+      for (const name of lost) await comesBack(lab, name)
+      expect(await nextBlock(lab, 60_000)).not.toBeNull()
+      expect(lab.signedTwice()).toEqual([])
+    }),
+)
+
+test('users notice no recovery of a running cluster', { tags: 'shard-5' }, () =>
+  withLab(
+    3,
+    async (lab) => {
+      await cluster(lab)
+      const seen = await usersThrough(lab, async () => {
+        const ended = await lab.evha('recover', lab.runbook, '--json', ...confirm(lab, 'recover'))
+        expect(reportOf(ended, 0).producing).toMatchObject({ node: 'node-1' })
+        expect(ended.stderr).toContain('was put away')
+      })
+      expect(seen).toMatchObject({ refused: 0, lost: 0, twice: 0 })
+      expect(lab.signedTwice()).toEqual([])
+    },
+    withProxy,
+  ),
+)
+
+test(
+  'a drill and a repair work at the finish gate, an abort harms no node, and the rollback still works',
+  { tags: 'shard-3' },
+  () =>
+    withLab(3, async (lab) => {
+      await cluster(lab)
+      const invocations = () =>
+        Promise.all(
+          lab.hosts.map(
+            async ({ name }) =>
+              (await lab.on(name, 'systemctl show ev-node.service --property=InvocationID')).stdout,
+          ),
+        )
+      const before = await invocations()
+      const drill = [
+        'drill',
+        lab.runbook,
+        '--rounds',
+        '1',
+        '--by',
+        'kill',
+        '--node',
+        'node-2',
+        ...confirm(lab, 'drill'),
+      ]
+      await killedAt('step.strikeNode.before', lab, ...drill)
+      expect(reportOf(await lab.evha('resume', '--json'), 4).state).toBe('gate.drill')
+      await killedAt('step.strikeNode.before', lab, 'resume', ...confirm(lab, 'drill'))
+      reportOf(await lab.evha('abort', '--json'), 5)
+      expect(await invocations()).toEqual(before)
+      reportOf(await lab.evha(...drill, '--json'), 0)
+
+      await does(lab, 'node-1', 'systemctl stop ev-node.service; rm -rf var/lib/ev-node/data')
+      reportOf(await lab.evha('repair', lab.runbook, 'node-1', '--json', ...confirm(lab, 'repair')), 0)
+      expect(JSON.parse((await lab.evha('status', '--json')).stdout)).toMatchObject({ state: 'gate.finish' })
+
+      // The finish changes node-1 and node-2, and fails on node-3.
+      await does(lab, 'node-3', 'mkdir etc/systemd/system/ev-node.service.d/evha-member-fence.sh.new')
+      expect(reportOf(await lab.evha('resume', '--json', ...confirm(lab, 'finish')), 1).state).toBe('finish')
+      await goesOnAlone(lab, await lab.evha('rollback', '--json', ...confirm(lab, 'rollback')))
+      expect((await lab.on('node-2', 'systemctl start ev-node.service')).code).toBe(1)
+    }),
+)
+
+test('a migration is aborted without a peer that is lost for good', { tags: 'shard-1' }, () =>
+  withLab(3, async (lab) => {
+    expect((await migrate(lab)).code).toBe(4)
+    await loses(lab, 'node-3')
+    const aborted = reportOf(await lab.evha('abort', '--json', '--lost', 'node-3'), 5)
+    expect(aborted.leftBehind.at(-1)).toMatch(/^node-3 did not answer.*the chain's key/)
+    expect((await lab.on('node-2', 'test -e var/lib/ev-node/config/signer.json')).code).toBe(1)
+    expect(await nextBlockOf(lab, 'node-1', 30_000)).not.toBeNull()
+  }),
+)

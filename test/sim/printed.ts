@@ -1,0 +1,81 @@
+import { failureOf } from '../../src/base/errors.ts'
+import { discard, installDisks } from './disk.ts'
+import { type Fault, Faults, type LoggedPoint } from './faults.ts'
+import { finalState } from './judge-end.ts'
+import { isOnBareHosts, type Later } from './later.ts'
+import { toItsEnd } from './lost.ts'
+import { type Came, Operator, type Verb, type Wish } from './operator.ts'
+import { Random } from './random.ts'
+import { Sim } from './sim.ts'
+import { loseDisk, migrated, workstation } from './simulate.ts'
+
+/** evha is killed at one point of a procedure, and hosts are lost for good at that moment. */
+export interface PrintedScene {
+  readonly verb: Later | 'migrate'
+  /** Without a point the hosts are lost before the command. */
+  readonly at?: Pick<LoggedPoint, 'state' | 'nth'>
+  readonly lost: readonly string[]
+}
+
+export interface Followed {
+  readonly wrong: readonly string[]
+  readonly typed: readonly string[]
+  readonly story: readonly string[]
+  readonly log: readonly LoggedPoint[]
+}
+
+const commandsMax = 8
+const forGoodMs = 1e9
+const watchedMs = 60_000
+
+/** The command that evha names for hosts that are lost for good, or else its next command. */
+function printedBy(came: Came): string {
+  if (came.kind === 'killed') return 'evha resume'
+  const hint = (came.kind === 'refused' ? failureOf(came.error) : came.end.failure)?.hint ?? ''
+  const next = came.kind === 'ended' ? came.end.next : null
+  return /lost for good: `(evha [^`]+)`/.exec(hint)?.[1] ?? next ?? ''
+}
+
+/** An operator who types only what evha printed, and approves each gate. Five hosts. */
+export async function followPrinted({ verb, at, lost }: PrintedScene): Promise<Followed> {
+  installDisks()
+  const sim = new Sim(1, 5, isOnBareHosts(verb))
+  const laptop = workstation(sim, 'laptop', verb)
+  const planned: Fault[] = at === undefined ? [] : [{ ...at, kind: 'kill after it' }]
+  const faults = new Faults(sim, new Random(1), planned)
+  faults.log = []
+  const operator = new Operator(sim, faults)
+  const typed: string[] = []
+  const wish: Wish = { confirms: [], answers: 'approved', answersAfterMs: 100 }
+  const powerOff = () => {
+    for (const host of sim.hosts) if (lost.includes(host.name)) sim.reboot(host, forGoodMs)
+  }
+  const highest = () => Math.max(0, ...sim.chain.signed.keys())
+  const work = async (): Promise<void> => {
+    if (verb === 'migrate') await sim.timeline.wait(2_500)
+    else if (!isOnBareHosts(verb)) await migrated(sim, laptop, verb)
+    if (verb === 'repair') loseDisk(sim)
+    if (at === undefined) powerOff()
+    let came = await operator.type(verb, laptop, wish)
+    if (at !== undefined) powerOff()
+    while (!finalState(sim, laptop).final && typed.length < commandsMax) {
+      const command = printedBy(came)
+      typed.push(command)
+      const [, next] = /^evha (resume|abort|recover)\b/.exec(command) ?? []
+      if (next === undefined) break
+      const named = /--lost (\S+)/.exec(command)?.[1]?.split(',') ?? []
+      came = await operator.type(next as Verb, laptop, { ...wish, lost: named })
+    }
+    const { final, path } = finalState(sim, laptop)
+    if (!final) return sim.judge.say(`the run stays open in ${path}`)
+    await sim.timeline.wait(watchedMs)
+    const before = highest()
+    await sim.timeline.wait(watchedMs / 4)
+    const hasChain = verb !== 'bootstrap' || path !== 'aborted'
+    if (hasChain && highest() === before) sim.judge.say(`the chain stands still after ${path}`)
+  }
+  await toItsEnd(sim, work()).catch((thrown: unknown) => sim.judge.say(String(thrown)))
+  operator.leave()
+  discard(laptop.disk)
+  return { wrong: sim.judge.broken, typed, story: sim.story, log: faults.log ?? [] }
+}
