@@ -37,7 +37,7 @@ async function oldFilesComeBack(hosts: Hosts): Promise<void> {
   await oneChain(hosts, hosts.names)
 }
 
-async function raftPortIsDropped(hosts: Hosts): Promise<string> {
+async function raftPortIsDropped(hosts: Hosts): Promise<void> {
   const node = (await checked(hosts, 0)).nodes?.slice(1, 3).findLast(({ leads }) => !leads)?.node ?? ''
   const firewall = async (verb: string) => {
     for (const name of hosts.names.filter((one) => one !== node))
@@ -60,7 +60,6 @@ async function raftPortIsDropped(hosts: Hosts): Promise<string> {
   expect(repaired.stderr).toContain('open TCP 5001')
   await firewall('del')
   await expect.poll(async () => (await hosts.evha('check', hosts.runbook)).code).toBe(0)
-  return node
 }
 
 async function volumeIsMissing(hosts: Hosts, node: string): Promise<void> {
@@ -111,6 +110,9 @@ async function recoversAndMigrates(hosts: Hosts): Promise<void> {
     await Promise.all(back.map((name) => hosts.fault('boot', name)))
     expect((await recovered(hosts, still)).producing?.node).toBe(producing?.node)
   }
+  // node-2 came back without its volume, and was fenced all the same.
+  await did(hosts, 'node-2', 'mount /var/lib/ev-node')
+  expect((await hosts.on('node-2', 'systemctl start ev-node.service')).code).toBe(1)
   const again = await migrate(hosts, 'cutover', 'commit', 'finish')
   expect(again.code, again.stderr).toBe(0)
   process.stdout.write(`migrated again with a gap of ${again.report.gapMs} ms\n`)
@@ -133,7 +135,8 @@ hostsTest(
       const made = await migrate(hosts, 'cutover', 'commit', 'finish')
       expect(made.code, made.stderr).toBe(0)
       await oldFilesComeBack(hosts)
-      await volumeIsMissing(hosts, await raftPortIsDropped(hosts))
+      await raftPortIsDropped(hosts)
+      await volumeIsMissing(hosts, 'node-2')
       await hostsAreOff(hosts)
       await recoversAndMigrates(hosts)
       expect(signedTwice(hosts)).toEqual([])

@@ -86,7 +86,6 @@ export function putOthersAway(stateDir: string, run: RunName, mark: PutAway): st
 /** The run with that id. Without one the newest, unless that one ran beside an older one that is still open. */
 export function currentRun(stateDir: string, wanted?: string): RunFiles {
   const newest = findRun(stateDir, wanted)
-  if (wanted !== undefined) return newest
-  const [older] = unfinishedBeside(stateDir, newest)
-  return older === undefined || unfinished(newest) !== null ? newest : older.files
+  if (wanted !== undefined || unfinished(newest) !== null) return newest
+  return unfinishedBeside(stateDir, newest)[0]?.files ?? newest
 }

@@ -8,6 +8,7 @@ import { pointless, settingsOf } from '../shared/cluster/found.ts'
 import { inspectBinary, readBinary } from '../shared/host/binary.ts'
 import { readClaim, refuseClaimed } from '../shared/host/fence/claim.ts'
 import { readFile } from '../shared/host/files/files.ts'
+import { fileExists } from '../shared/host/files/swap.ts'
 import { readNodeFiles } from '../shared/host/systemd/started-node.ts'
 import { isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
 import { genesisPath } from '../shared/host/systemd/unit-files.ts'
@@ -64,6 +65,11 @@ export async function refuseUnfit(context: RecoverContext, seen: Survey): Promis
       `no host that answers has a member's store${seen.lost.length === 0 ? '' : `; ${seen.lost.join(', ')} did not answer`}`,
       'bring back one host of the cluster with its disk; then type the command again',
     )
+  if (seen.roles[first.spec.name] === 'signer' && !(await fileExists(context, first, first.spec.raftDir)))
+    throw pointless(
+      `${first.spec.name} is a single sequencer and has no Raft directory: there is no cluster to recover`,
+      `\`evha check RUNBOOK\` says what it lacks; \`systemctl start ${first.spec.unit}\` there starts it`,
+    )
   const [single, second] = having(context, seen, 'single')
   if (single !== undefined && second !== undefined)
     throw blocked(
@@ -72,7 +78,7 @@ export async function refuseUnfit(context: RecoverContext, seen: Survey): Promis
     )
   if (single !== undefined)
     refuseClaimed(single, context.run, await runOk(context, single, readClaim(single.spec)))
-  const others = having(context, seen, 'member', 'signer').filter((host) => host !== first)
+  const others = having(context, seen, 'member', 'signer', 'incomplete').filter((host) => host !== first)
   const isAlone = seen.roles[first.spec.name] !== 'member' && others.length === 0
   if (isAlone && isUp(readUnit(await runOk(context, first, showUnit(first.spec.unit)))))
     throw pointless(

@@ -1,6 +1,8 @@
 import { boundDigest } from '../shared/approval-digest.ts'
 import { heightOf } from '../shared/chain/head.ts'
 import type { GateEvidence } from '../shared/facts.ts'
+import { fileExists } from '../shared/host/files/swap.ts'
+import { permitDropInPath } from '../shared/host/systemd/unit-files.ts'
 import { onEach, orNull } from '../shared/run-command.ts'
 import { done, fact, readsOnly, type Step } from '../shared/step.ts'
 import { refuseUnfit } from './check.ts'
@@ -16,7 +18,7 @@ const roleInWords: Readonly<Record<Role, string>> = {
   signer: 'has no Raft and no fence, so its store may hold blocks that it has signed alone',
   incomplete: 'a member whose store does not count',
   retired: 'fenced already',
-  bare: 'has no node',
+  bare: 'has no node that could sign',
 }
 
 export const collectRecoverEvidence: Step<'weighRecover', RecoverFacts> = {
@@ -45,6 +47,7 @@ export const collectRecoverEvidence: Step<'weighRecover', RecoverFacts> = {
         ...published.signed.map(({ by, height }) => [by, `block ${height}`] as const),
         ...published.unseen.map(({ what }) => ['not seen', what] as const),
         ...lostRows(context, seen, running),
+        ...(await openMigrationRows(context, seen)),
         ...planRows(context, seen),
       ],
     })
@@ -68,6 +71,20 @@ function lostRows({ quorum }: RecoverContext, { lost }: Survey, running: readonl
     ],
     ['their last block', 'if only they have it, and neither DA nor a full node, that height is signed again'],
     ['in a script', `--lost ${lost.join(',')}`],
+  ]
+}
+
+/** Until its finish, a migration's source keeps the files with which it can sign alone. */
+async function openMigrationRows(context: RecoverContext, seen: Survey): Promise<Rows> {
+  const { name } = context.source.spec
+  const [member] = having(context, seen, 'member')
+  if (!seen.lost.includes(name) || member === undefined) return []
+  if (!(await fileExists(context, member, permitDropInPath(member.spec)))) return []
+  return [
+    [
+      name,
+      'its migration is not finished. If that had no commit, or was being rolled back, this host alone FORKS the chain when it returns',
+    ],
   ]
 }
 

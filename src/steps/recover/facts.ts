@@ -13,7 +13,7 @@ export interface AskedRecover {
 /**
  * What a host has. `member`: a store of the cluster. `single`: the node that evha has made the sequencer. `signer`: a
  * node without Raft and without a fence, which may have signed alone. `incomplete`: a member without a store that
- * counts. `retired`: fenced for good. `bare`: no node.
+ * counts. `retired`: fenced for good. `bare`: no node that could sign.
  */
 export type Role = 'member' | 'single' | 'signer' | 'incomplete' | 'retired' | 'bare'
 

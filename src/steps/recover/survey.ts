@@ -43,11 +43,11 @@ async function roleOf(context: RecoverContext, host: Host): Promise<Role> {
   const { spec } = host
   const unit = readUnit(await runOk(context, host, showUnit(spec.unit)))
   if (unit.load !== 'loaded') return 'bare'
-  if (!(await fileExists(context, host, configPath(spec)))) return 'incomplete'
-  const [files, permits] = await Promise.all([
-    readNodeFiles(context, host),
-    runOk(context, host, listPermits(spec)),
-  ])
+  const permits = await runOk(context, host, listPermits(spec))
+  const isFenced = unit.dropIns.includes(permitDropInPath(spec)) && permits === ''
+  // Its volume may be mounted later, so such a host is fenced too.
+  if (!(await fileExists(context, host, configPath(spec)))) return isFenced ? 'bare' : 'incomplete'
+  const files = await readNodeFiles(context, host)
   const { raft, aggregator } = effectiveConfig(files)
   if (!raft.enable && permits.includes('single')) return 'single'
   if ((await heldBy(context, host, 'repair')) !== '') return 'incomplete'
@@ -58,7 +58,7 @@ async function roleOf(context: RecoverContext, host: Host): Promise<Role> {
       ? await withoutPermit(context, host)
       : 'incomplete'
   if (raft.enable || unit.dropIns.includes(memberFenceFiles(spec).dropIn)) return 'member'
-  return aggregator ? 'signer' : 'incomplete'
+  return aggregator ? 'signer' : 'bare'
 }
 
 const withoutPermit = async (context: RecoverContext, host: Host): Promise<Role> =>
