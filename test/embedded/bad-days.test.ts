@@ -1,7 +1,9 @@
 // A cluster on bad days. Each test types the cure that evha prints. test/hosts/bad-days.test.ts has what needs real hosts.
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import type { CheckReport, Report } from '../../src/run/api.ts'
-import { nextBlockOf } from './chain.ts'
+import { killedAt, nextBlockOf } from './chain.ts'
 import { confirm, type Lab, migrate, withLab } from './lab.ts'
 import { hasReleased, releasedEvha, releases } from './released-evha.ts'
 
@@ -101,5 +103,65 @@ test.skipIf(!hasReleased(releases.second))(
       expect(unfenced(JSON.parse(fixed.stdout) as CheckReport)).toEqual([])
       await does(lab, 'node-2', "sed -i 's/enable: true/enable: false/' var/lib/ev-node/config/evnode.yaml")
       expect((await lab.on('node-2', 'systemctl restart ev-node.service')).code).toBe(1)
+    }),
+)
+
+test(
+  'each step is judged by the hosts: a kill that exits 1, an abort beside a broken binary, a full disk',
+  { tags: 'shard-5' },
+  () =>
+    withLab(3, async (lab) => {
+      const { code, report } = await migrate(lab, 'cutover', 'commit', 'finish')
+      expect(code).toBe(0)
+      const program = (name: string, body: string) =>
+        writeFileSync(join(lab.root, 'node-2/bin', name), `#!/bin/sh\n${body}\n`, { mode: 0o755 })
+
+      await does(lab, 'node-2', 'cp bin/systemctl bin/real-systemctl')
+      program('systemctl', 'real-systemctl "$@" || exit; [ "$1" != kill ]')
+      const drilled = await lab.evha(
+        'drill',
+        lab.runbook,
+        '--by',
+        'kill',
+        '--node',
+        'node-2',
+        ...confirm(lab, 'drill'),
+      )
+      expect(drilled.code, drilled.stderr).toBe(0)
+
+      const binaries = () =>
+        lab.hosts.map(({ name }) => readFileSync(join(lab.root, name, 'bin/testapp'), 'utf8'))
+      const before = binaries()
+      const broken = join(lab.stateDir, 'broken')
+      const flags = '--evnode.raft.election_timeout duration --evnode.raft.snapshot_threshold uint'
+      writeFileSync(broken, `#!/bin/sh\ncase "$*" in *--help*) echo '${flags}' ;; *) exit 1 ;; esac\n`, {
+        mode: 0o755,
+      })
+      await killedAt(
+        'step.seeBack.before',
+        lab,
+        'restart',
+        lab.runbook,
+        '--binary',
+        broken,
+        ...confirm(lab, 'restart'),
+      )
+      expect(binaries()).not.toEqual(before)
+      expect((await lab.evha('abort')).code).toBe(5)
+      expect(binaries()).toEqual(before)
+      await expect.poll(async () => (await lab.evha('check', lab.runbook)).code).toBe(0)
+
+      await does(lab, 'node-2', 'systemctl stop ev-node.service')
+      program('df', 'echo header; for dir in "$@"; do echo "full 100 100 0 100% $dir"; done')
+      const refused = await lab.evha('repair', lab.runbook, 'node-2', ...confirm(lab, 'repair'))
+      expect(refused.code, refused.stderr).toBe(3)
+      expect(refused.stderr).toContain('only 0 bytes are free')
+      const explained = await lab.evha('explain', report.run, '--json')
+      expect(JSON.parse(explained.stdout)).toMatchObject({
+        reversible: false,
+        runningNow: expect.stringContaining('out: node-2; no more may fail'),
+      })
+      await does(lab, 'node-2', 'rm bin/df')
+      await repairedBy(lab, blockers(await checked(lab, 3))[0]?.cure)
     }),
 )

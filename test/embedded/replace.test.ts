@@ -1,3 +1,4 @@
+// @module-tag shard-4
 // A cluster gets other members: it grows, evha is killed during the switch, and it shrinks again.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -86,7 +87,28 @@ test('five become three: the leaving members must be down; evha is killed right 
   await killedAfter('goOver', fewer, 3)
 })
 
-test('a member that is lost for good gets a successor', async () => {
+test('a member that is lost for good gets a successor; a Raft directory from before is named, and its cure works', async () => {
+  const withRaftDir = async (command: string) => {
+    const { code, stderr } = await lab.on(
+      'node-2',
+      `systemctl stop ev-node.service; ${command}; systemctl start ev-node.service`,
+    )
+    expect(code, stderr).toBe(0)
+  }
+  const raft = 'var/lib/ev-node/raft'
+  await withRaftDir(`cp -a ${raft} snapshot`)
+  await expect
+    .poll(async () => (await lab.evha('check', runbookOf('node-1', 'node-2', 'node-4'))).code)
+    .toBe(0)
   expect((await lab.on('node-4', 'systemctl disable --now ev-node.service')).code).toBe(0)
-  await replaced(runbookOf('node-1', 'node-2', 'node-6'), 3)
+  const runbook = runbookOf('node-1', 'node-2', 'node-6')
+  await replaced(runbook, 3)
+
+  await withRaftDir(`rm -rf ${raft}; mv snapshot ${raft}`)
+  await expect
+    .poll(async () => (await lab.evha('check', runbook, '--json')).stdout)
+    .toContain('its Raft directory names other members')
+  const repaired = await lab.evha('repair', runbook, 'node-2', ...confirm(lab, 'repair'))
+  expect(repaired.code, repaired.stderr).toBe(0)
+  expect((await lab.evha('check', runbook)).code).toBe(0)
 })
