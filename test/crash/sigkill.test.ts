@@ -1,5 +1,5 @@
 // @module-tag shard-4
-// Kills evha with SIGKILL at twenty random moments of a migration, up to three of them in the same one, and resumes it
+// Kills evha with SIGKILL at random moments of a migration, up to three of them in the same one, and resumes it
 // with the same --confirm flags each time. Each migration must end migrated, with no height signed twice.
 
 import { expect, test } from 'vitest'
@@ -9,10 +9,11 @@ import { viewOf } from '../../src/machine/decider.ts'
 import type { Report } from '../../src/run/api.ts'
 import { readRun, snapshotOf } from '../../src/run/drive/rebuild.ts'
 import { confirm, evha, type Lab, pause, withLab } from '../embedded/lab.ts'
+import { isExhaustive } from '../rotation.ts'
 
-const kills = 20
+const kills = isExhaustive ? 21 : 9
 /** The number of migrations, and of parallel ones, which mostly wait. Each has up to three kills. */
-const labs = 7
+const labs = kills / 3
 const parallel = 3
 /** A resume may take this many times as long as a whole undisturbed run on a quiet machine. */
 const resumeRatioMax = 10

@@ -8,7 +8,7 @@ import { isExhaustive, rotation } from '../rotation.ts'
 import { crashMatrix } from '../sim/matrix.ts'
 
 /** One cell in this many. The number is a prime, so that a sample has every kind of fault. */
-const every = isExhaustive ? 1 : 1_511
+const every = isExhaustive ? 1 : 3_023
 
 test(
   'wherever it is struck: one writer, no height signed twice, no block lost, a final state reached, the journal complete',

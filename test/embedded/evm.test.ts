@@ -26,31 +26,35 @@ async function nothingIsLeft(lab: Lab): Promise<void> {
   }
 }
 
-test('a chain with execution clients migrates to three nodes, with every client warm before the window and transfers flowing all the time', () =>
-  withLab(
-    3,
-    async (lab) => {
-      const { did, transfers } = await whileFlowing(trafficOn(lab), () =>
-        migrate(lab, 'cutover', 'commit', 'finish'),
-      )
-      const { code, report, stderr } = did
-      expect(code, stderr).toBe(0)
-      expect(await transfers).toMatchObject({ missing: [], twice: [] })
-      expect(report).toMatchObject({ outcome: 'migrated', nodesVoting: 3, hashContinuity: true, forks: [] })
-      expect(report.firstClusterHeight).toBe((report.lastOldHeight ?? 0) + 1)
-      const { clients = [], firstClusterHeight: first } = report
-      expect(clients.map(({ node, why }) => [node, why]).sort()).toEqual(
-        lab.hosts.map(({ name }) => [name, null]),
-      )
-      expect(new Set(clients.map(({ hash }) => hash)).size).toBe(1)
-      for (const { height } of clients) expect(height).toBeGreaterThan(first ?? Number.NaN)
-      expect(lab.signedTwice()).toEqual([])
-      await nothingIsLeft(lab)
-      const checked = await lab.evha('check', lab.runbook, '--json')
-      expect(checked.code, checked.stdout).toBe(0)
-    },
-    '--evm',
-  ))
+test(
+  'a chain with execution clients migrates to three nodes, with every client warm before the window and transfers flowing all the time',
+  { tags: 'shard-1' },
+  () =>
+    withLab(
+      3,
+      async (lab) => {
+        const { did, transfers } = await whileFlowing(trafficOn(lab), () =>
+          migrate(lab, 'cutover', 'commit', 'finish'),
+        )
+        const { code, report, stderr } = did
+        expect(code, stderr).toBe(0)
+        expect(await transfers).toMatchObject({ missing: [], twice: [] })
+        expect(report).toMatchObject({ outcome: 'migrated', nodesVoting: 3, hashContinuity: true, forks: [] })
+        expect(report.firstClusterHeight).toBe((report.lastOldHeight ?? 0) + 1)
+        const { clients = [], firstClusterHeight: first } = report
+        expect(clients.map(({ node, why }) => [node, why]).sort()).toEqual(
+          lab.hosts.map(({ name }) => [name, null]),
+        )
+        expect(new Set(clients.map(({ hash }) => hash)).size).toBe(1)
+        for (const { height } of clients) expect(height).toBeGreaterThan(first ?? Number.NaN)
+        expect(lab.signedTwice()).toEqual([])
+        await nothingIsLeft(lab)
+        const checked = await lab.evha('check', lab.runbook, '--json')
+        expect(checked.code, checked.stdout).toBe(0)
+      },
+      '--evm',
+    ),
+)
 
 test("a lab whose execution client refuses its flags ends at once, with the client's message", async () => {
   const dir = mkdtempSync(join(tmpdir(), 'evha-refused-'))

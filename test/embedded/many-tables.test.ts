@@ -71,7 +71,7 @@ test(
     }),
 )
 
-test('a table that is merged right before the stop reaches the peers', () =>
+test('a table that is merged right before the stop reaches the peers', { tags: 'shard-1' }, () =>
   withLab(3, async (lab) => {
     await layOldTables(lab, manyTables)
     const table = (node: string, number: number) =>
@@ -87,4 +87,5 @@ test('a table that is merged right before the stop reaches the peers', () =>
     expect(end.outcome, end.failure?.message).toBe('migrated')
     for (const peer of ['node-2', 'node-3'])
       expect([7, 9_000].filter((number) => existsSync(table(peer, number)))).toEqual([9_000])
-  }))
+  }),
+)

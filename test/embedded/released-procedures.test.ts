@@ -31,7 +31,7 @@ describe.skipIf(!hasReleased(releases.second))(
       return report
     }
 
-    test('migrate, restart, drill and repair', () =>
+    test('migrate, restart, drill and repair', { tags: 'shard-5' }, () =>
       withLab(3, async (lab) => {
         const migrated = await finished(lab, ['cutover', 'commit', 'finish'], 'migrate', lab.runbook)
         expect(migrated).toMatchObject({ outcome: 'migrated', nodesVoting: 3 })
@@ -45,7 +45,8 @@ describe.skipIf(!hasReleased(releases.second))(
         expect(lost.code, lost.stderr).toBe(0)
         const repaired = await finished(lab, ['repair'], 'repair', lab.runbook, 'node-3')
         expect(repaired).toMatchObject({ outcome: 'repaired', nodesVoting: 3 })
-      }))
+      }),
+    )
 
     test('bootstrap', () =>
       withLab(
@@ -58,7 +59,7 @@ describe.skipIf(!hasReleased(releases.second))(
         '--bare',
       ))
 
-    test('migrate from its last gate, and replace', () =>
+    test('migrate from its last gate, and replace', { tags: 'shard-2' }, () =>
       withLab(5, async (lab) => {
         const three = withSomeNodes(lab.runbook, 'node-1', 'node-2', 'node-3')
         await finished(lab, ['finish'], 'migrate', three, ...confirm(lab, 'cutover', 'commit'))
@@ -66,6 +67,7 @@ describe.skipIf(!hasReleased(releases.second))(
           outcome: 'replaced',
           nodesVoting: 5,
         })
-      }))
+      }),
+    )
   },
 )

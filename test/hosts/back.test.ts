@@ -73,6 +73,7 @@ hostsTest(
 
 hostsTest(
   'a rollback after the commit: one sequencer again, and no reboot starts a member of the cluster',
+  { tags: 'shard-1' },
   () =>
     withHosts(5, async (hosts) => {
       await hosts.on('node-1', 'systemctl disable ev-node.service')

@@ -73,54 +73,57 @@ composeTest(
     ),
 )
 
-composeTest('a sequencer in Docker Compose goes to a cluster of containers, and back', () =>
-  withHosts(
-    3,
-    async (hosts) => {
-      await attached(hosts)
-      await writeRunbook(hosts)
-      // One member runs without a container.
-      await letRunThere(hosts, 'node-3')
-      writeFileSync(
-        hosts.runbook,
-        readFileSync(hosts.runbook, 'utf8').replace(/- name: node-3/, '$&\n    runs: systemd'),
-      )
-      const started = await ofContainer(hosts, '{{.State.StartedAt}}')
-      const waiting = await migrate(hosts)
-      expect(waiting.code, waiting.stderr).toBe(4)
-      const aborted = await hosts.evha('abort', '--json')
-      expect(aborted.code, aborted.stderr).toBe(5)
-      expect(await ofContainer(hosts, '{{.State.StartedAt}}')).toBe(started)
-      expect((await hosts.on('node-2', 'docker ps --all --quiet; ls /opt')).stdout).not.toContain('ev-node')
+composeTest(
+  'a sequencer in Docker Compose goes to a cluster of containers, and back',
+  { tags: 'shard-2' },
+  () =>
+    withHosts(
+      3,
+      async (hosts) => {
+        await attached(hosts)
+        await writeRunbook(hosts)
+        // One member runs without a container.
+        await letRunThere(hosts, 'node-3')
+        writeFileSync(
+          hosts.runbook,
+          readFileSync(hosts.runbook, 'utf8').replace(/- name: node-3/, '$&\n    runs: systemd'),
+        )
+        const started = await ofContainer(hosts, '{{.State.StartedAt}}')
+        const waiting = await migrate(hosts)
+        expect(waiting.code, waiting.stderr).toBe(4)
+        const aborted = await hosts.evha('abort', '--json')
+        expect(aborted.code, aborted.stderr).toBe(5)
+        expect(await ofContainer(hosts, '{{.State.StartedAt}}')).toBe(started)
+        expect((await hosts.on('node-2', 'docker ps --all --quiet; ls /opt')).stdout).not.toContain('ev-node')
 
-      const gone = await migrate(hosts, 'cutover', 'commit')
-      expect(gone.report, gone.stderr).toMatchObject({
-        outcome: 'migrated',
-        nodesVoting: 3,
-        hashContinuity: true,
-      })
-      const contained = await Promise.all(
-        hosts.names.map(async (host) =>
-          (await hosts.on(host, 'docker ps --format "{{.Names}}"')).stdout.includes('ev-node-member'),
-        ),
-      )
-      expect(contained).toEqual([true, true, false])
-      await hosts.on('node-1', inFolder('docker compose up -d'))
-      expect(await runs(hosts)).toBe(false)
+        const gone = await migrate(hosts, 'cutover', 'commit')
+        expect(gone.report, gone.stderr).toMatchObject({
+          outcome: 'migrated',
+          nodesVoting: 3,
+          hashContinuity: true,
+        })
+        const contained = await Promise.all(
+          hosts.names.map(async (host) =>
+            (await hosts.on(host, 'docker ps --format "{{.Names}}"')).stdout.includes('ev-node-member'),
+          ),
+        )
+        expect(contained).toEqual([true, true, false])
+        await hosts.on('node-1', inFolder('docker compose up -d'))
+        expect(await runs(hosts)).toBe(false)
 
-      const back = await hosts.evha('rollback', '--json', ...confirm(hosts, 'rollback'))
-      expect(back.code, back.stderr).toBe(5)
-      expect((JSON.parse(back.stdout) as Report).outcome).toBe('rolledBack')
-      expect(await runs(hosts)).toBe(true)
-      expect(signedTwice(hosts)).toEqual([])
-      // Docker shows it to everybody who may use Docker; journal, log, plan and report do not.
-      expect(await hosts.on('node-1', `docker inspect ${stack.container}`)).toMatchObject({
-        stdout: expect.stringContaining(stack.passphrase),
-      })
-      expect(filesWith(hosts.stateDir, stack.passphrase)).toEqual([])
-    },
-    { compose: true },
-  ),
+        const back = await hosts.evha('rollback', '--json', ...confirm(hosts, 'rollback'))
+        expect(back.code, back.stderr).toBe(5)
+        expect((JSON.parse(back.stdout) as Report).outcome).toBe('rolledBack')
+        expect(await runs(hosts)).toBe(true)
+        expect(signedTwice(hosts)).toEqual([])
+        // Docker shows it to everybody who may use Docker; journal, log, plan and report do not.
+        expect(await hosts.on('node-1', `docker inspect ${stack.container}`)).toMatchObject({
+          stdout: expect.stringContaining(stack.passphrase),
+        })
+        expect(filesWith(hosts.stateDir, stack.passphrase)).toEqual([])
+      },
+      { compose: true },
+    ),
 )
 
 composeTest(

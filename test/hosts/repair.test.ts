@@ -38,11 +38,14 @@ async function repairedAfter(hosts: Hosts, fate: string): Promise<void> {
   expect(signedTwice(hosts)).toEqual([])
 }
 
-hostsTest('a machine that has lost its disk votes again, and the others were not restarted', () =>
-  withHosts(3, async (hosts) => {
-    await migrated(hosts)
-    await repairedAfter(hosts, loseDisk)
-  }),
+hostsTest(
+  'a machine that has lost its disk votes again, and the others were not restarted',
+  { tags: 'shard-3' },
+  () =>
+    withHosts(3, async (hosts) => {
+      await migrated(hosts)
+      await repairedAfter(hosts, loseDisk)
+    }),
 )
 
 composeTest(
