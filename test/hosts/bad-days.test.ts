@@ -113,6 +113,7 @@ async function recoversAndMigrates(hosts: Hosts): Promise<void> {
   // node-2 came back without its volume, and was fenced all the same.
   await did(hosts, 'node-2', 'mount /var/lib/ev-node')
   expect((await hosts.on('node-2', 'systemctl start ev-node.service')).code).toBe(1)
+  await recovered(hosts, [])
   const again = await migrate(hosts, 'cutover', 'commit', 'finish')
   expect(again.code, again.stderr).toBe(0)
   process.stdout.write(`migrated again with a gap of ${again.report.gapMs} ms\n`)
