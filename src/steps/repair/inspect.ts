@@ -14,7 +14,7 @@ import { memberFenceFiles } from '../shared/host/fence/member-fence.ts'
 import { lockDir } from '../shared/host/files/tree.ts'
 import { raftMembers } from '../shared/host/members.ts'
 import { highestInRaftLogOf } from '../shared/host/raft-heights.ts'
-import { eventsOfUnit } from '../shared/host/systemd/log.ts'
+import { eventsIn, eventsOfUnit } from '../shared/host/systemd/log.ts'
 import { type NodeFiles, readNodeFiles } from '../shared/host/systemd/started-node.ts'
 import { readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
 import { configPath, genesisPath, nodeKeyPath, signerPath } from '../shared/host/systemd/unit-files.ts'
@@ -67,7 +67,9 @@ export async function inspectDamage(
   const words = lastFatalError(events)
   const damage = (await damagedConfig(context, host))?.damage ?? null
   const ranAlone = await hasRunAlone(context, host, damage)
-  const named = await membersInRaftState(context, host, events)
+  // A running node has logged its members before its first block.
+  const sinceStart = unit.active === 'active' ? await eventsIn(context, host, unit.invocation) : events
+  const named = await membersInRaftState(context, host, sinceStart)
   const isIn = unit.active === 'active' && words === '' && !ranAlone && (await comesIn(context, host, found))
   const running = unit.active === 'active' ? await heightOf(context, host) : null
   return {
