@@ -104,11 +104,8 @@ export const seeSingleBlock: Step<'seeSingleBlock', RecoverFacts> = {
     const height = (await heightOf(context, host)) ?? 0
     if (measured === undefined) return notYet('the route of the users was not checked yet')
     if (height <= target) {
-      const said = await readLastFatalError(
-        context,
-        host,
-        readUnit(await runOk(context, host, showUnit(unit))),
-      )
+      const { invocation } = readUnit(await runOk(context, host, showUnit(unit)))
+      const said = await readLastFatalError(context, host, [invocation])
       return notYet(`${name}: no block above ${target}${said === '' ? '' : `: ${said}`}`)
     }
     const standstill = name in heights ? await downtimeAfter(context, host, target) : null

@@ -2,8 +2,7 @@ import { clusterOf } from '../shared/cluster/found.ts'
 import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { isIn, probeMember, readLastFatalError } from '../shared/cluster/members.ts'
 import { backTimeoutMs, failedStartsMax } from '../shared/cluster/start.ts'
-import { readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
-import { runOk, until } from '../shared/run-command.ts'
+import { until } from '../shared/run-command.ts'
 import { done, fact, readsOnly, type Step } from '../shared/step.ts'
 import type { RepairFacts } from './facts.ts'
 import { differsAt } from './inspect.ts'
@@ -41,7 +40,7 @@ async function whyNotStaying(context: RepairContext): Promise<string> {
   await context.sleep(stayMs)
   const after = await probeMember(context, member)
   if (after.unit?.active === 'active' && after.unit.invocation === unit.invocation) return ''
-  return (await readLastFatalError(context, member, unit)) || 'it came in, and ended again'
+  return (await readLastFatalError(context, member, [unit.invocation])) || 'it came in, and ended again'
 }
 
 /** Waits until the member serves the chain of the others; returns '' or the reason why it does not. */
@@ -58,8 +57,7 @@ async function whyNotUp(context: RepairContext): Promise<string> {
     }
     if (active !== 'active') begun.add(invocation)
     if (active !== 'failed' && begun.size < failedStartsMax) return null
-    const unit = readUnit(await runOk(context, member, showUnit(member.spec.unit)))
-    return (await readLastFatalError(context, member, unit)) || `it ended ${begun.size} times`
+    return (await readLastFatalError(context, member, begun)) || `it ended ${begun.size} times`
   })
   return why ?? 'its RPC does not answer'
 }

@@ -61,10 +61,7 @@ function refusing(context: StepContext<RestartFacts>): (seen: readonly MemberSta
     const { unit } = one
     begun.add(unit.invocation)
     if (unit.active !== 'failed' && begun.size < failedStartsMax) return
-    // The newest start may not have logged its error yet.
-    let error = ''
-    for (const invocation of [...begun].reverse())
-      error ||= await readLastFatalError(context, one.host, { ...unit, invocation })
+    const error = await readLastFatalError(context, one.host, begun)
     throw stuck(
       `${name} does not come up with the new files${error === '' ? '' : `: ${error}`}`,
       `read its log on ${name}: \`journalctl -u ${one.host.spec.unit}\`; fix the cause, then begin again`,

@@ -147,7 +147,7 @@ export class Healer {
     const one = this.#of(seen)
     one.cures += 1
     const isDown = unit !== null && seen.reason === 'unitNotRunning'
-    const words = isDown ? await readLastFatalError(context, host, unit) : ''
+    const words = isDown ? await readLastFatalError(context, host, [unit.invocation]) : ''
     // Without last words in the journal, a member that is down after its first restart is taken for one that can never
     // join.
     const isNeverIn = words === '' ? isDown && one.cures > 1 : memberNeverIn(words)

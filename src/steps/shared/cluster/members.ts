@@ -87,9 +87,18 @@ export function explainStatus(
   return `its unit runs, but its RPC does not answer as a member's${reason === 'noHead' ? '' : ` (${reason})`}`
 }
 
-/** The error that ended one start of a member's unit; '' when the log has none. */
-export const readLastFatalError = async (
+/**
+ * The error that ended the last of these starts of a member's unit; '' when none has logged one. The newest start may
+ * not have logged its error yet, so an earlier one counts too.
+ */
+export async function readLastFatalError(
   context: CommonContext,
   host: Host,
-  { invocation }: UnitState,
-): Promise<string> => lastFatalError(await eventsIn(context, host, invocation))
+  invocations: Iterable<string>,
+): Promise<string> {
+  for (const invocation of [...invocations].reverse()) {
+    const error = lastFatalError(await eventsIn(context, host, invocation))
+    if (error !== '') return error
+  }
+  return ''
+}

@@ -17,17 +17,20 @@ interface Member {
   /** How the RPC answers the question for the role. */
   readonly role?: Awaited<ReturnType<NodeRpc['raftNode']>>['kind']
   readonly height?: number | null
-  readonly log?: string
+  /** What each start has logged, by its invocation. */
+  readonly logs?: Readonly<Record<string, string>>
 }
 
 function member(
-  { active = 'active', role = 'ok', height = 100, log = '' }: Member,
+  { active = 'active', role = 'ok', height = 100, logs = {} }: Member,
   signal = new AbortController().signal,
 ) {
   const asked: string[] = []
   const remote = recording('node-1', ({ says }) => {
     if (active === null) throw unreachable('node-1')
-    return { stdout: says.startsWith('read the log') ? log : `ActiveState=${active}\nInvocationID=abc\n` }
+    const [, invocation] = /^read the log of invocation (.+)/.exec(says) ?? []
+    if (invocation !== undefined) return { stdout: logs[invocation] ?? '' }
+    return { stdout: `ActiveState=${active}\nInvocationID=abc\n` }
   })
   const host = { spec: { name: 'node-1', unit: 'ev-node.service' }, remote } as unknown as Host
   const answer = (question: string, value: object) => async () => {
@@ -110,7 +113,11 @@ test.each([
   ['Error: leader lock lost\n', ''],
   ['', ''],
 ])('the last fatal error of the log %j is %j', async (log, error) => {
-  const { context, host, probe } = member({ active: 'failed', log })
-  const { unit } = await probe()
-  expect(unit && (await readLastFatalError(context, host, unit))).toBe(error)
+  const { context, host } = member({ logs: { only: log } })
+  expect(await readLastFatalError(context, host, ['only'])).toBe(error)
+})
+
+test('when the newest start has logged no error yet, the start before it is quoted', async () => {
+  const { context, host } = member({ logs: { a: 'Error: first\n', b: 'Error: second\n', c: '' } })
+  expect(await readLastFatalError(context, host, ['a', 'b', 'c'])).toBe('second')
 })
