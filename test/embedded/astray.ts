@@ -2,7 +2,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import { parseUnit, unitList } from '../../src/evnode/unit/unit.ts'
-import type { Lab } from './lab.ts'
+import { nextBlock } from './chain.ts'
+import { does, type Lab, pause } from './lab.ts'
 
 /** A node does not roll back this many blocks by itself. */
 const blocks = 8
@@ -17,10 +18,14 @@ export async function goesAstray(lab: Lab, node: string): Promise<void> {
     '--evnode.p2p.listen_address=/ip4/127.0.0.13/tcp/0',
     '--evnode.da.address=http://127.0.0.1:9',
   ]
-  const { code, stderr } = await lab.on(
+  await does(lab, node, 'systemctl stop ev-node.service')
+  // An execution client counts time in whole seconds: within one second, it builds the same empty blocks as the others.
+  for (let k = 0; k < 2; k++) expect(await nextBlock(lab, 60_000)).not.toBeNull()
+  await pause(1_000)
+  await does(
+    lab,
     node,
-    `systemctl stop ev-node.service
-: > astray.log
+    `: > astray.log
 ${start} ${alone.join(' ')} >> astray.log 2>&1 & pid=$!
 left=300
 while [ "$(grep -c 'produced block' astray.log)" -lt ${blocks} ] && [ "$left" -gt 0 ]; do sleep 0.1; left=$((left - 1)); done
@@ -28,5 +33,4 @@ kill "$pid"
 wait "$pid"
 [ "$left" -gt 0 ] || { tail -n 5 astray.log >&2; exit 1; }`,
   )
-  expect(code, stderr).toBe(0)
 }

@@ -4,17 +4,12 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import type { CheckReport, Report } from '../../src/run/api.ts'
 import { killedAt, nextBlockOf } from './chain.ts'
-import { confirm, type Lab, migrate, withLab } from './lab.ts'
+import { confirm, does, type Lab, migrate, withLab } from './lab.ts'
 import { hasReleased, releasedEvha, releases } from './released-evha.ts'
 
 const files = 'etc/systemd/system/ev-node.service var/lib/ev-node/config/evnode.yaml'
 const keepOld = `tar -cf old.tar ${files}`
 const playbook = 'tar -xmf old.tar; systemctl daemon-reload'
-
-async function does(lab: Lab, host: string, command: string): Promise<void> {
-  const { code, stderr } = await lab.on(host, command)
-  expect(code, stderr).toBe(0)
-}
 
 async function checked(lab: Lab, code: number): Promise<CheckReport> {
   const ended = await lab.evha('check', lab.runbook, '--json')

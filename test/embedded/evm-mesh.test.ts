@@ -12,7 +12,7 @@ import { isGeth } from '../go-ethereum/as-ev-reth.ts'
 import { ask, whileFlowing } from '../go-ethereum/traffic.ts'
 import { withSomeNodes } from '../some-nodes.ts'
 import { shownOf } from './chain.ts'
-import { confirm, evha, type Lab, withLab } from './lab.ts'
+import { confirm, does, evha, type Lab, withLab } from './lab.ts'
 import { expectMesh } from './mesh.ts'
 
 const [node, client] = ['ev-node.service', 'ev-reth.service']
@@ -21,11 +21,6 @@ const isReal = process.env['EVHA_EL_BIN'] !== undefined
 const blockTime = isReal ? '1s' : '300ms'
 /** A real client's first block may take a minute. */
 const patience = { timeout: isReal ? 300_000 : 60_000, interval: 250 }
-
-async function does(lab: Lab, { name }: LabHost, command: string): Promise<void> {
-  const { code, stderr } = await lab.on(name, command)
-  expect(code, `${command}: ${stderr}`).toBe(0)
-}
 
 const addressOf = ({ address, p2pPort, dir }: LabHost) =>
   `/ip4/${address}/tcp/${p2pPort}/p2p/${peerIdOf(readFileSync(join(hostFiles(dir).home, 'config/node_key.json'), 'utf8'))}`
@@ -38,7 +33,7 @@ async function withFullNode(lab: Lab, source: LabHost, full: LabHost): Promise<s
   const enode = enodeOf(id ?? '', source.address, Number(new URL(engineUrl ?? '').port) + 1)
   const clientUnit = readFileSync(join(units, client), 'utf8')
   writeFileSync(join(units, client), clientUnit.replace(' --http ', ` --trusted-peers ${enode} --http `))
-  await does(lab, full, `systemctl daemon-reload; systemctl restart ${client}; evm init --home ${home}`)
+  await does(lab, full.name, `systemctl daemon-reload; systemctl restart ${client}; evm init --home ${home}`)
   copyFileSync(join(hostFiles(source.dir).home, 'config/genesis.json'), join(home, 'config/genesis.json'))
   const flags = [
     `--home ${home} --evnode.node.block_time ${blockTime} --evnode.rpc.address ${full.rpc}`,
@@ -49,7 +44,7 @@ async function withFullNode(lab: Lab, source: LabHost, full: LabHost): Promise<s
   ]
   const unit = `[Unit]\nStartLimitIntervalSec=0\n[Service]\nExecStart=${bin}/evm start ${flags.join(' ')}\nRestart=always\nRestartSec=1s\n`
   writeFileSync(join(units, node), unit)
-  await does(lab, full, `systemctl daemon-reload; systemctl start ${node}`)
+  await does(lab, full.name, `systemctl daemon-reload; systemctl start ${node}`)
   const path = withSomeNodes(lab.runbook, 'node-1', 'node-2', 'node-3')
   const runbook = parseDocument(readFileSync(path, 'utf8'))
   const { ssh, address } = full
@@ -101,10 +96,10 @@ test.skipIf(isGeth)(
           LabHost,
         ]
         const members = [source, second, third]
-        await does(lab, spare, `systemctl stop ${client}`)
+        await does(lab, spare.name, `systemctl stop ${client}`)
         const unit = join(hostFiles(source.dir).units, node)
         writeFileSync(unit, readFileSync(unit, 'utf8').replace('block_time 100ms', `block_time ${blockTime}`))
-        await does(lab, source, `systemctl daemon-reload; systemctl restart ${node}`)
+        await does(lab, source.name, `systemctl daemon-reload; systemctl restart ${node}`)
         const runbook = await withFullNode(lab, source, full)
         const url = full.execution?.ethUrl ?? ''
         await expect.poll(() => ask(url, 'eth_blockNumber', []).then(Number), patience).toBeGreaterThan(0)
@@ -130,7 +125,7 @@ test.skipIf(isGeth)(
             await does(lab, (await leaderOf(members)) ?? source, `systemctl kill --signal=KILL ${node}`)
             await transfersArrive(url)
 
-            await does(lab, second, `systemctl restart ${client}`)
+            await does(lab, second.name, `systemctl restart ${client}`)
             const head = Number(await ask(url, 'eth_blockNumber', []))
             for (const { execution } of members)
               await expect
@@ -140,7 +135,7 @@ test.skipIf(isGeth)(
 
             await does(
               lab,
-              source,
+              source.name,
               `for unit in ${client} ${node}; do systemctl kill --signal=KILL $unit; systemctl stop $unit; done`,
             )
             await labControl(lab.stateDir, 'refuse-links', source.name)

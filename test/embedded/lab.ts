@@ -202,6 +202,12 @@ function onHost(dir: string, command: string): Promise<Ended> {
   )
 }
 
+/** Runs a command on a host of the lab, and throws when it fails. */
+export async function does(lab: Lab, host: string, command: string): Promise<void> {
+  const { code, stderr } = await lab.on(host, command)
+  if (code !== 0) throw new Error(`${host}: ${command}: exit ${code}: ${stderr}`)
+}
+
 export const confirm = (lab: LabInfo, ...gates: string[]): string[] =>
   gates.flatMap((gate) => ['--confirm', `${gate}=${lab.chain}`])
 

@@ -6,13 +6,8 @@ import type { CheckReport, Report } from '../../src/run/api.ts'
 import { lastKept } from '../lab/witness.ts'
 import type { Ended } from '../output-of.ts'
 import { goesOnAlone, killedAt, lastSigned, nextBlock, nextBlockOf } from './chain.ts'
-import { confirm, type Lab, migrate, withLab, withProxy } from './lab.ts'
+import { confirm, does, type Lab, migrate, withLab, withProxy } from './lab.ts'
 import { usersThrough } from './users.ts'
-
-async function does(lab: Lab, host: string, command: string): Promise<void> {
-  const { code, stderr } = await lab.on(host, command)
-  expect(code, stderr).toBe(0)
-}
 
 async function loses(lab: Lab, host: string): Promise<void> {
   await labControl(lab.stateDir, 'refuse-links', host)

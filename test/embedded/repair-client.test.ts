@@ -8,7 +8,7 @@ import type { Failure } from '../../src/base/errors.ts'
 import type { Report } from '../../src/run/api.ts'
 import { goesAstray } from './astray.ts'
 import { lastSigned, shownOf } from './chain.ts'
-import { confirm, evha, type Lab, labForAll, migrate, pause } from './lab.ts'
+import { confirm, does, evha, type Lab, labForAll, migrate, pause } from './lab.ts'
 import { expectMesh } from './mesh.ts'
 
 let lab: Lab
@@ -29,11 +29,6 @@ beforeAll(async () => {
   while (Math.max(...lab.hosts.map(({ name }) => lastSigned(lab, name))) < manyBlocks) await pause(200)
 }, 300_000)
 afterAll(() => down())
-
-async function does(host: string, command: string): Promise<void> {
-  const { code, stderr } = await lab.on(host, command)
-  expect(code, stderr).toBe(0)
-}
 
 const repair = (node: string, env: Readonly<Record<string, string>> = {}) =>
   evha(
@@ -70,7 +65,7 @@ const dataOf = (node: string) => lab.hosts.find(({ name }) => name === node)?.ex
 
 test('a full node brings a client without data to the head, and only then its node votes', async () => {
   const data = dataOf('node-3')
-  await does('node-3', `systemctl stop ${member} ${client}; rm -rf ${data}/*; systemctl start ${client}`)
+  await does(lab, 'node-3', `systemctl stop ${member} ${client}; rm -rf ${data}/*; systemctl start ${client}`)
   const { repair: done } = await repaired('node-3')
   expect(done?.found).toMatch(/its execution client has lost its data/)
   expect(done?.done).toBe('client')
@@ -106,7 +101,7 @@ test('a client with other blocks: evha says what to type if it cannot stop the c
 })
 
 test('a client that is down is started before its node', async () => {
-  await does('node-2', `systemctl stop ${member} ${client}`)
+  await does(lab, 'node-2', `systemctl stop ${member} ${client}`)
   const { repair: done } = await repaired('node-2')
   expect(done).toMatchObject({
     found: expect.stringMatching(/its execution client does not answer/),
@@ -139,16 +134,18 @@ test('client data at rest beside a good node is copied, and the client continues
   const data = dataOf('node-2')
   const at = join(lab.root, 'node-2', 'srv', 'at-rest')
   await does(
+    lab,
     'node-2',
     `systemctl stop ${member} ${client}; mkdir -p srv; cp -a ${data} ${at}; systemctl start ${client} ${member}`,
   )
   // With another node down too, the leader would lose its quorum and exit.
-  while ((await lab.evha('check', lab.runbook)).code !== 0) await pause(500)
+  await expect.poll(async () => (await lab.evha('check', lab.runbook)).code, { interval: 500 }).toBe(0)
   writeFileSync(
     lab.runbook,
     `${readFileSync(lab.runbook, 'utf8')}execution:\n  warmUp: copy\n  copyFrom: ${at}\n`,
   )
   await does(
+    lab,
     'node-3',
     `systemctl stop ${member} ${client}; rm -rf ${dataOf('node-3')}/*; systemctl start ${client}`,
   )

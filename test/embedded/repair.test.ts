@@ -13,7 +13,7 @@ import type { AnyStep, Steps } from '../../src/steps/shared/step.ts'
 import { silentObserver } from '../run/silent-observer.ts'
 import { goesAstray } from './astray.ts'
 import { shownOf } from './chain.ts'
-import { confirm, type Lab, labForAll, migrate, withLab, worldOf } from './lab.ts'
+import { confirm, does, type Lab, labForAll, migrate, withLab, worldOf } from './lab.ts'
 
 let lab: Lab
 let down: () => Promise<void>
@@ -31,11 +31,6 @@ afterAll(() => down())
 
 /** The directory of a host's node. */
 const home = 'var/lib/ev-node'
-
-async function does(host: string, command: string): Promise<void> {
-  const { code, stderr } = await lab.on(host, command)
-  expect(code, stderr).toBe(0)
-}
 
 async function repaired(node: string, ...options: string[]): Promise<Report> {
   const ended = await lab.evha(
@@ -85,18 +80,18 @@ test('wrong input: one sentence with the cure, and nothing is changed', async ()
 })
 
 test('fewer than a quorum: it says what can still be done, with the safest way first', async () => {
-  for (const node of ['node-2', 'node-3']) await does(node, 'systemctl stop ev-node.service')
+  for (const node of ['node-2', 'node-3']) await does(lab, node, 'systemctl stop ev-node.service')
   await refused(
     [lab.runbook, 'node-3'],
     3,
     /^1 of 3 nodes run, and 2 have to vote/,
     /^first start what is only stopped.*then bring back the hosts.*only where the disks/,
   )
-  for (const node of ['node-2', 'node-3']) await does(node, 'systemctl start ev-node.service')
+  for (const node of ['node-2', 'node-3']) await does(lab, node, 'systemctl start ev-node.service')
 })
 
 test('the first node has lost its Raft directory: with no other node in reach a new one is made, and the node votes again', async () => {
-  await does('node-1', `systemctl stop ev-node.service; rm -rf ${home}/raft`)
+  await does(lab, 'node-1', `systemctl stop ev-node.service; rm -rf ${home}/raft`)
   const { repair: done } = await repaired('node-1')
   expect(done).toEqual({ found: 'its Raft directory is gone', done: 'raft' })
   expect(existsSync(join(lab.root, 'node-1', home, 'raft/raft-log.db'))).toBe(true)
@@ -107,6 +102,7 @@ test('a new machine at an old address gets binary, unit, key and store from the 
   tags: 'shard-5',
 }, async () => {
   await does(
+    lab,
     'node-3',
     `systemctl disable --now ev-node.service; rm -rf ${home} var/lib/evha etc/systemd/system/ev-node.service; systemctl daemon-reload`,
   )
@@ -119,7 +115,7 @@ test('a new machine at an old address gets binary, unit, key and store from the 
 
 test('an empty disk: key, genesis, configuration and store come from a running node', async () => {
   const before = await nodesStarted('node-1', 'node-2')
-  await does('node-3', `systemctl stop ev-node.service; rm -rf ${home}`)
+  await does(lab, 'node-3', `systemctl stop ev-node.service; rm -rf ${home}`)
   const { repair: done, bytesSeeded, leftBehind } = await repaired('node-3')
   expect(done?.found).toMatch(/^its store is gone, and so are evnode.yaml, genesis.json, signer.json/)
   expect(done?.done).toBe('store')
@@ -139,7 +135,7 @@ test('an empty disk: key, genesis, configuration and store come from a running n
 
 test('a store with other blocks is kept aside and replaced', { tags: 'shard-5' }, async () => {
   await goesAstray(lab, 'node-3')
-  await does('node-3', 'systemctl start ev-node.service')
+  await does(lab, 'node-3', 'systemctl start ev-node.service')
   const { repair: done, leftBehind } = await repaired('node-3')
   expect(done?.done).toBe('store')
   expect(done?.found).toMatch(/another one than that of the other nodes|holds other blocks/)
@@ -168,7 +164,7 @@ const repairedWith = (node: string, steps: Steps): Promise<RunEnd> =>
 const real = (name: string) => repair.steps[name] as AnyStep
 
 test('a node cannot start while half of its store is copied; without the hold it opens that half', async () => {
-  await does('node-3', `systemctl stop ev-node.service; rm -rf ${home}/data`)
+  await does(lab, 'node-3', `systemctl stop ev-node.service; rm -rf ${home}/data`)
   const said: string[] = []
   const start = async () => {
     const { code, stderr } = await lab.on('node-3', 'systemctl start ev-node.service')
@@ -178,7 +174,7 @@ test('a node cannot start while half of its store is copied; without the hold it
     ...real('copyStore'),
     apply: async (context) => {
       await start()
-      await does('node-3', 'rm etc/systemd/system/ev-node.service.d/*; systemctl daemon-reload')
+      await does(lab, 'node-3', 'rm etc/systemd/system/ev-node.service.d/*; systemctl daemon-reload')
       await start()
       return real('copyStore').apply(context)
     },
@@ -189,7 +185,7 @@ test('a node cannot start while half of its store is copied; without the hold it
   expect(end.exitCode).not.toBe(0)
   expect((await lab.evha('abort')).code).toBe(5)
   // Left running, the node may fetch the short chain from its peers, and then needs no repair.
-  await does('node-3', `systemctl stop ev-node.service; rm -rf ${home}/data`)
+  await does(lab, 'node-3', `systemctl stop ev-node.service; rm -rf ${home}/data`)
   await repaired('node-3')
 })
 
@@ -198,6 +194,7 @@ test('without a separately made Raft directory, a node that the leader contacts 
   // nobody reaches it.
   const alone = 'etc/systemd/system/ev-node.service.d/alone.conf'
   await does(
+    lab,
     'node-3',
     `systemctl stop ev-node.service; rm -rf ${home}/raft
 mkdir -p ${dirname(alone)}; printf '[Service]\\nPrivateNetwork=yes\\n' > ${alone}; systemctl daemon-reload`,
@@ -207,7 +204,7 @@ mkdir -p ${dirname(alone)}; printf '[Service]\\nPrivateNetwork=yes\\n' > ${alone
   const installRaft: AnyStep = {
     ...real('layRaft'),
     apply: async () => {
-      await does('node-3', contacted)
+      await does(lab, 'node-3', contacted)
       return undefined
     },
     verify: () => Promise.resolve({ done: true, output: { stamp: '' } }),
@@ -216,6 +213,7 @@ mkdir -p ${dirname(alone)}; printf '[Service]\\nPrivateNetwork=yes\\n' > ${alone
   expect(end.failure?.message).toContain('bootstrap only works on new clusters')
   expect((await lab.evha('abort')).code).toBe(5)
   await does(
+    lab,
     'node-3',
     `systemctl stop ev-node.service; rm -rf ${home}/raft ${alone}; systemctl daemon-reload`,
   )
