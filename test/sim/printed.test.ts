@@ -31,8 +31,8 @@ test.each(['migrate', ...later] as const)('%s', { tags: 'shard-3', timeout: 3_60
       (_, i) => isExhaustive || i === (rotation + k) % minorities.length,
     )) {
       if (verb === 'migrate' && lost.includes('node-1') && needsSource.test(at.state)) continue
-      // Beside the node under repair, two more would be a majority.
-      if (verb === 'repair' && lost.length > 1) continue
+      // Two are no minority beside the node under repair, nor of the three old members of a replace.
+      if (lost.length > 1 && (verb === 'repair' || (verb === 'replace' && lost.includes('node-1')))) continue
       const seen = await followPrinted({ verb, at, lost })
       if (seen.wrong.length > 0)
         wrong.push(
