@@ -58,6 +58,16 @@ export const knownErrors: readonly Entry[] = [
     "set raft.raft_addr to the host's own address and the Raft port",
   ),
   entry(
+    /node ID is required/,
+    'raft.enable is true and raft.node_id is empty',
+    'set raft.node_id to the name that the other members have for this node in raft.peers',
+  ),
+  entry(
+    /election timeout \(.*\) must be >= heartbeat timeout/,
+    'raft.election_timeout is below raft.heartbeat_timeout',
+    'set the election timeout to twice the heartbeat timeout',
+  ),
+  entry(
     /duplicate peers found in config/,
     'raft.peers lists this node itself, with another spelling of its address',
     'take the node itself out of its raft.peers',
@@ -90,7 +100,7 @@ export const knownErrors: readonly Entry[] = [
   entry(
     /unknown flag: --evnode\.signer\.passphrase$/,
     'the flag for an inline passphrase was removed',
-    'write the passphrase into a file that only the service user can read, and give --evnode.signer.passphrase_file',
+    'write the passphrase into a file that only the service user can read, and give --evnode.signer.passphrase_file in place of the old flag',
   ),
   entry(
     /unknown flag: --evm\.jwt-secret$/,
@@ -205,7 +215,7 @@ export const knownErrors: readonly Entry[] = [
   entry(
     /DA address is required/,
     'the node gets no DA address: da.address is missing, or an environment variable named DA hides the whole section',
-    'set da.address in evnode.yaml, and take DA out of the environment of the unit',
+    'set da.address in evnode.yaml, take an empty --evnode.da.address out of the command line, and take DA out of the environment of the unit',
   ),
   entry(
     /bindFlags failed: no such flag/,
@@ -271,17 +281,17 @@ export const knownErrors: readonly Entry[] = [
   entry(
     /not a proposer/,
     'the chain expects another signer',
-    "compare signer.json with the sequencer's: pub_key must give the chain's next proposer address",
+    "copy the sequencer's signer.json to this node: its pub_key gives the chain's next proposer address",
   ),
   entry(
     /cannot assign requested address/,
     "the interface does not have the node's listen address: the link is down, or the address is wrong",
-    'bring the link up; the service needs StartLimitIntervalSec=0 to come back by itself',
+    "bring the link up, or give the node an address that `ip address` shows; the service needs StartLimitIntervalSec=0 to come back by itself",
   ),
   entry(
     /address already in use/,
     'another process listens there, or this node left its own listener open when it was elected',
-    'find it with `ss -ltnp`; if it is the node itself, restart it',
+    'find it with `ss -ltnp`; if it is the node itself, restart it; otherwise give one of the two another port',
     false,
   ),
   entry(
