@@ -133,13 +133,15 @@ export const harmCases: readonly Case[] = [
     const { places, last } = await ground.chain(3)
     const pair = places.slice(0, 2)
     const joiner = at(places, 2)
-    await ground.bootstrap(pair.length === 2 ? places : [])
-    for (const place of pair) ground.member(place, places)
+    await ground.bootstrap(places)
+    const running = pair.map((place) => ground.member(place, places))
     await Promise.all(pair.map((place) => reaches(place, last + 2)))
     const silent = await silentPeer(joiner.address)
     try {
       const struck = await joinLate(ground, joiner, places, silent.port)
       if (struck === undefined) throw new NotReachable(`no joiner was struck in ${startsMax} starts`)
+      // A leader that reaches it early in a later start may give it the members after all.
+      await Promise.all(running.map((node) => node.kill()))
       const again: { code: number | null; last: string; index: number }[] = []
       for (let time = 0; time < 2; time += 1) {
         const node = ground.member(joiner, places)
