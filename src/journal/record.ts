@@ -15,6 +15,8 @@ const bodies = {
     run: z.string(),
     chain: z.string(),
     runbookDigest: z.string(),
+    /** Where the operator keeps the runbook; absent in older journals. */
+    runbookPath: z.string().exactOptional(),
     /** The run's procedure; absent in older journals, which are all migrations. */
     procedure: z.string().exactOptional(),
     /** The command line's options for the procedure; absent when there were none. */

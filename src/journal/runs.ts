@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync, readdirSync, renameSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
-import { join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { usage } from '../base/errors.ts'
 import { crashPoint } from './crash-point.ts'
 import { createJournal, type Journal, openJournal } from './journal.ts'
@@ -29,6 +29,12 @@ export interface RunFiles {
   /** `pause` or `abort` from another terminal. */
   readonly control: string
 }
+
+const runbookName = 'runbook.yaml'
+
+/** True for the copy of a runbook that a run keeps beside its journal. */
+export const isRunCopy = (path: string): boolean =>
+  basename(path) === runbookName && existsSync(join(dirname(path), journalName))
 
 /** The state directory: `--state-dir`, else `$XDG_STATE_HOME/evha`, else `~/.local/state/evha`. */
 export function stateDirectory(env: Readonly<NodeJS.ProcessEnv> = process.env, given?: string): string {
@@ -74,7 +80,7 @@ export function runFiles(stateDir: string, run: string): RunFiles {
     startedAt: `${year}-${month}-${day}T${hour}:${minute}:${second}Z`,
     dir,
     journal: join(dir, journalName),
-    runbook: join(dir, 'runbook.yaml'),
+    runbook: join(dir, runbookName),
     reach: join(dir, 'reach.yaml'),
     holds: join(dir, 'holds'),
     log: join(dir, 'evha.log'),

@@ -1,6 +1,7 @@
 import { constants, copyFileSync, existsSync, realpathSync, statSync } from 'node:fs'
 import { writeAtomically } from '../base/atomic-write.ts'
 import { failureOf } from '../base/errors.ts'
+import { isRunCopy } from '../journal/runs.ts'
 import { type LoadedRunbook, loadRunbook, runbookFromText } from '../runbook/load.ts'
 
 /** A free name beside the runbook, for its old text. */
@@ -16,6 +17,8 @@ export function rewriteRunbook(
   kept: string,
   edit: (now: LoadedRunbook) => string | null,
 ): string | null {
+  // The journal has the digest of that copy.
+  if (isRunCopy(path)) return `${path} is a run's copy of the runbook, and evha does not edit it`
   try {
     const edited = edit(loadRunbook(path))
     if (edited === null) return `${path} was changed meanwhile`

@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { EvhaError, usage } from '../../base/errors.ts'
 import type { Journal } from '../../journal/journal.ts'
 import { openJournal } from '../../journal/journal.ts'
@@ -16,7 +17,7 @@ import { evhaVersion } from '../version.ts'
 import { realWorld, type World } from '../world.ts'
 import { commandOn } from './command-on.ts'
 import { currentRun, refuseBesideOpen } from './other-runs.ts'
-import { withRaisedBudget } from './rebuild.ts'
+import { runbookOf } from './rebuild.ts'
 
 /** An open run: its files, its journal for writing, its lock. */
 export interface OpenRun {
@@ -46,6 +47,7 @@ export function beginRun(
       run,
       chain: runbook.chain,
       runbookDigest: runbook.digest,
+      runbookPath: resolve(runbook.path),
       procedure: procedure.name,
       machineVersion: procedure.version,
       graphHash: graphHash(procedure),
@@ -74,10 +76,7 @@ export function reopenRun(
   try {
     const journal = openJournal(files.dir, { now: clock.now })
     try {
-      const runbook = reachedFromHere(
-        runbookFromText(readFileSync(files.runbook, 'utf8'), files.runbook),
-        files,
-      )
+      const runbook = reachedFromHere(runbookOf(files, journal.records), files)
       refuseForeignJournal(files, journal.header, runbook)
       const procedure = procedureIn(journal.records)
       return {
@@ -85,7 +84,7 @@ export function reopenRun(
         journal,
         log: openLog(files.log),
         lock,
-        runbook: withRaisedBudget(runbook, journal.records),
+        runbook,
         stateDir,
         procedure,
       }

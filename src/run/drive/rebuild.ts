@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { readFileSync, statSync } from 'node:fs'
 import { readJournal } from '../../journal/read-journal.ts'
 import type { Entry, JournalRecord, RecordOf } from '../../journal/record.ts'
 import type { RunFiles } from '../../journal/runs.ts'
@@ -21,7 +21,28 @@ export function readRun(files: RunFiles): StoredRun {
     files,
     header,
     records,
-    runbook: withRaisedBudget(runbookFromText(readFileSync(files.runbook, 'utf8'), files.runbook), records),
+    runbook: runbookOf(files, records),
+  }
+}
+
+/**
+ * The run's copy of its runbook. It has the path of the operator's own file while that is unchanged, because printed
+ * commands name the path, and some of them edit the file.
+ */
+export function runbookOf(files: RunFiles, records: readonly JournalRecord[]): LoadedRunbook {
+  const copy = runbookFromText(readFileSync(files.runbook, 'utf8'), files.runbook)
+  const own = records[0]?.type === 'header' ? records[0].runbookPath : undefined
+  const path = own !== undefined && hasText(own, copy.text) ? own : copy.path
+  return withRaisedBudget({ ...copy, path }, records)
+}
+
+function hasText(path: string, text: string): boolean {
+  try {
+    // A pipe or a device would never end.
+    const stat = statSync(path)
+    return stat.isFile() && stat.size === Buffer.byteLength(text) && readFileSync(path, 'utf8') === text
+  } catch {
+    return false
   }
 }
 
