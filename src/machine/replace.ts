@@ -181,12 +181,12 @@ const states = table('replace', {
     tells: '{chain} has the members that the runbook names already. Nothing was changed.',
   }),
   takeAway: undoes(
-    'taking away what was prepared; the cluster runs as it was',
+    'taking away what was prepared; the cluster keeps its members',
     tries('takeAway', '#aborted'),
   ),
   aborted: aborted('cluster', {
-    says: 'called off: the cluster runs with the members that it had',
-    tells: '{chain} goes on with the members that it had. The replacement was called off.',
+    says: 'called off: the cluster keeps the members that it had',
+    tells: '{chain} keeps the members that it had. The replacement was called off.',
   }),
   needsHuman: needsHuman(
     'the evidence contradicts itself: nothing further is done until a human has looked',

@@ -84,7 +84,7 @@ test(
 
       const again = await lab.evha('resume')
       expect(again.code, again.stderr).toBe(0)
-      expect(again.stderr).toContain('this run is finished already; nothing was done')
+      expect(again.stderr).toContain('this run is finished already')
       const files = readdirSync(findRun(lab.stateDir).dir)
       expect(files.some((name) => name.endsWith('.superseded'))).toBe(true)
       expect(lab.signedTwice()).toEqual([])

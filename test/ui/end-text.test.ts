@@ -87,7 +87,7 @@ test.each([
       untouched: true,
       asks: true,
     },
-    ['this run is finished already; nothing was done', 'the whole report:', '  evha report r'],
+    ['this run is finished already', 'the whole report:', '  evha report r'],
   ],
 ])('the end of a run that is %s', (_name, facts, lines) => {
   expect(endLines(facts)).toEqual(lines)

@@ -27,7 +27,7 @@ export function endLines(
 ): string[] {
   const { end, log, untouched } = facts
   const lines: string[] = []
-  if (untouched) lines.push('this run is finished already; nothing was done')
+  if (untouched) lines.push('this run is finished already')
   if (end.failure !== null && !untouched) lines.push('', ...failureLines(end.failure, palette))
   if (end.failure !== null && log !== null) lines.push(`log: ${log}`)
   if (end.next === null || (!untouched && isPointless(end.failure))) return lines
