@@ -218,8 +218,11 @@ export class Engine {
     if (this.state.refuses({ type: 'ASK_AGAIN' })) return false
     const step = this.#stepIn(view)
     if (unsettled(this.#run.journal.records) === step.name) {
-      const settled = await step.verify(this.#context(view, this.#options.stopNow)).catch(() => null)
-      if (settled?.done === true) return false
+      try {
+        if ((await step.verify(this.#context(view, this.#options.stopNow))).done) return false
+      } catch (thrown) {
+        this.#run.log.problem(`${step.name} counts as not done: ${failureOf(thrown).message}`)
+      }
       this.state.interrupted(step.name)
     }
     this.state.give({ type: 'ASK_AGAIN' })
