@@ -1,12 +1,15 @@
 // Hosts are lost for good. Each test types the commands that evha prints.
+
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { labControl } from '../../src/lab/control.ts'
 import type { CheckReport, Report } from '../../src/run/api.ts'
+import { whileFlowing } from '../go-ethereum/traffic.ts'
 import { lastKept } from '../lab/witness.ts'
 import type { Ended } from '../output-of.ts'
 import { goesOnAlone, killedAt, lastSigned, nextBlock, nextBlockOf } from './chain.ts'
 import { confirm, does, type Lab, migrate, withLab, withProxy } from './lab.ts'
+import { expectMesh } from './mesh.ts'
 import { usersThrough } from './users.ts'
 
 async function loses(lab: Lab, host: string): Promise<void> {
@@ -17,6 +20,20 @@ async function loses(lab: Lab, host: string): Promise<void> {
 async function comesBack(lab: Lab, host: string): Promise<void> {
   await labControl(lab.stateDir, 'accept-links', host)
   await does(lab, host, 'systemctl start ev-node.service')
+}
+
+/**
+ * node-3 falls behind, and evha loses both other hosts. The last leader has every signed block, so it is the one whose
+ * node still serves them. Returns its name, then the other's.
+ */
+async function losesQuorum(lab: Lab): Promise<[serving: string, gone: string]> {
+  await does(lab, 'node-3', 'systemctl stop ev-node.service')
+  await expect.poll(() => lastKept(lab.root, 'node-2') - lastKept(lab.root, 'node-3')).toBeGreaterThan(10)
+  const [serving, gone] =
+    lastSigned(lab, 'node-1') > lastSigned(lab, 'node-2') ? ['node-1', 'node-2'] : ['node-2', 'node-1']
+  await loses(lab, gone)
+  await labControl(lab.stateDir, 'refuse-links', serving)
+  return [serving, gone]
 }
 
 function reportOf({ code, stdout, stderr }: Ended, wanted: number): Report {
@@ -43,11 +60,7 @@ test(
         ...confirm(lab, 'restart'),
       ]
       await killedAt('step.restartNode.before', lab, ...restart)
-      // node-3 falls behind; node-2 keeps the later blocks and serves them, out of evha's reach.
-      await does(lab, 'node-3', 'systemctl stop ev-node.service')
-      await expect.poll(() => lastKept(lab.root, 'node-2') - lastKept(lab.root, 'node-3')).toBeGreaterThan(10)
-      await loses(lab, 'node-1')
-      await labControl(lab.stateDir, 'refuse-links', 'node-2')
+      const [serving, gone] = await losesQuorum(lab)
 
       const aborted = reportOf(await lab.evha('abort', '--json'), 5)
       expect(aborted.leftBehind.join()).toMatch(/node-1 did not answer.*node-2 did not answer/)
@@ -76,25 +89,17 @@ test(
       expect(readFileSync(lab.runbook, 'utf8')).toMatch(/^source: node-3$/m)
 
       // Each host is fenced before the next one comes back, so the old members never are a quorum.
-      await labControl(lab.stateDir, 'accept-links', 'node-2')
-      const unused = () => lab.on('node-2', 'test -e var/lib/ev-node/config/evnode.yaml.evha-new')
+      await labControl(lab.stateDir, 'accept-links', serving)
+      const unused = () => lab.on(serving, 'test -e var/lib/ev-node/config/evnode.yaml.evha-new')
       expect((await unused()).code).toBe(0)
-      expect((await lab.evha('abort', aborted.run)).stderr).toContain('cleaned: node-2')
+      expect((await lab.evha('abort', aborted.run)).stderr).toContain(`cleaned: ${serving}`)
       expect((await unused()).code).toBe(1)
       reportOf(
-        await lab.evha(
-          'recover',
-          lab.runbook,
-          '--json',
-          '--lost',
-          'node-1',
-          '--confirm',
-          `recover=${lab.chain}`,
-        ),
+        await lab.evha('recover', lab.runbook, '--json', '--lost', gone, '--confirm', `recover=${lab.chain}`),
         0,
       )
-      expect((await lab.on('node-2', 'systemctl start ev-node.service')).code).toBe(1)
-      await comesBack(lab, 'node-1')
+      expect((await lab.on(serving, 'systemctl start ev-node.service')).code).toBe(1)
+      await comesBack(lab, gone)
       reportOf(await lab.evha('recover', lab.runbook, '--json', ...confirm(lab, 'recover')), 0)
       await cluster(lab, 'finish')
       expect((await lab.evha('check', lab.runbook)).code).toBe(0)
@@ -128,6 +133,44 @@ test(
       expect(await nextBlock(lab, 60_000)).not.toBeNull()
       expect(lab.signedTwice()).toEqual([])
     }),
+)
+
+test(
+  'an EVM chain loses its quorum: transfers that waited get into blocks, and the chain is migrated again',
+  { tags: 'shard-1' },
+  () =>
+    withLab(
+      3,
+      async (lab) => {
+        await cluster(lab, 'finish')
+        const lost = ['node-1', 'node-2']
+        const recover = async (...names: string[]) => {
+          const flag = names.length === 0 ? [] : ['--lost', names.join()]
+          reportOf(await lab.evha('recover', lab.runbook, '--json', ...flag, ...confirm(lab, 'recover')), 0)
+        }
+        const urls = [lab.hosts[2]?.execution?.ethUrl ?? '']
+        const { transfers } = await whileFlowing(
+          { urls, chainId: lab.evm?.chainId ?? 0, everyMs: 500 },
+          async () => {
+            await losesQuorum(lab)
+            await recover(...lost)
+            expect(await nextBlockOf(lab, 'node-3', 30_000)).not.toBeNull()
+          },
+        )
+        const end = await transfers
+        expect(end).toMatchObject({ missing: [], twice: [] })
+        expect(end.taken).toBeGreaterThan(0)
+
+        for (const name of lost) await labControl(lab.stateDir, 'accept-links', name)
+        await recover()
+        await cluster(lab, 'finish')
+        const checked = await lab.evha('check', lab.runbook, '--json')
+        expect(checked.code, checked.stdout).toBe(0)
+        expectMesh(checked.stdout)
+        expect(lab.signedTwice()).toEqual([])
+      },
+      '--evm',
+    ),
 )
 
 test('users notice no recovery of a running cluster', { tags: 'shard-5' }, () =>

@@ -126,7 +126,7 @@ export const collectUnseenEvidence: Step<'weighUnseen', RecoverFacts> = {
           ['to go back', '`evha abort` starts the members again as they were'],
           [
             'to continue',
-            `${sequencer} continues alone from block ${target} (a script gives --confirm for both gates, recover and unseen, and --lost as before). Risk: block ${target + 1} is signed a second time, and whoever has the first one must be reset`,
+            `${sequencer} continues alone from block ${target} (a script gives --confirm for both gates, recover and unseen, and --lost as before). Risk: block ${target + 1} is signed a second time, and each node that has the first one must be reset`,
           ],
         ],
       }),
