@@ -10,8 +10,9 @@ import { readSecretFile } from '../shared/host/files/files.ts'
 import { type InstalledFile, installInOrder, notAsInstalled } from '../shared/host/files/install-file.ts'
 import { allMembers, peerIdsOf, timingIn } from '../shared/host/members.ts'
 import { serviceUser } from '../shared/host/service-user.ts'
-import { readUnit, reloadUnits, showUnit } from '../shared/host/systemd/systemd.ts'
+import { reloadUnits } from '../shared/host/systemd/systemd.ts'
 import { configPath, permitDropInPath, signerPath, unitPath } from '../shared/host/systemd/unit-files.ts'
+import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { installNodeKey, readNodeKeyPublic } from '../shared/member/install-identity.ts'
 import { p2pPortOf } from '../shared/preflight/bare-host.ts'
 import { onEach, runOk, stuck } from '../shared/run-command.ts'
@@ -45,7 +46,7 @@ export const installMembers: Step<'layMembers', BootstrapFacts> = {
       const { name, unit: unitName } = host.spec
       const wrong = await notAsInstalled(context, host, files[name] ?? [])
       if (wrong !== null) return notYet(`${name}: ${wrong} is not as it should be`)
-      const unit = readUnit(await runOk(context, host, showUnit(unitName)))
+      const unit = await unitStateOn(context, host, unitName)
       if (!unit.dropIns.includes(permitDropInPath(host.spec)) || unit.needsReload)
         return notYet(`${name}: systemd has not read the permit's drop-in`)
     }

@@ -5,8 +5,9 @@ import { beforeDir } from '../shared/host/files/before.ts'
 import { remove } from '../shared/host/files/files.ts'
 import { ownDir } from '../shared/host/files/made.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
-import { readUnit, reloadUnits, showUnit } from '../shared/host/systemd/systemd.ts'
+import { reloadUnits } from '../shared/host/systemd/systemd.ts'
 import { permitDropInPath, signerPath, unitPath } from '../shared/host/systemd/unit-files.ts'
+import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
 import { done, notYet, type Step, sourceIfThere } from '../shared/step.ts'
 import { routeAtEnd } from '../shared/traffic/keep-route.ts'
@@ -39,7 +40,7 @@ export const tidy: Step<'tidy', BootstrapFacts> = {
     for (const host of context.nodes) {
       if (await fileExists(context, host, permitDropInPath(host.spec)))
         return notYet(`${host.spec.name}: the drop-in is still there`)
-      if (readUnit(await runOk(context, host, showUnit(host.spec.unit))).needsReload)
+      if ((await unitStateOn(context, host)).needsReload)
         return notYet(`${host.spec.name}: systemd has not read the final unit`)
     }
     for (const source of sourceIfThere(context))

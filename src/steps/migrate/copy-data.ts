@@ -7,7 +7,7 @@ import { hasClients, warmUp } from '../shared/evm/warm-up/warm-up.ts'
 import type { Facts, LastPass } from '../shared/facts.ts'
 import { takePermit } from '../shared/host/fence/permits.ts'
 import { keepEarlierDigests } from '../shared/host/listing/earlier-digests.ts'
-import { isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
+import { isUnitUp, unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { onEach, runOk, stuck } from '../shared/run-command.ts'
 import { done, notYet, type Step, type StepContext } from '../shared/step.ts'
 import { movingMs } from './gates/prediction.ts'
@@ -35,7 +35,7 @@ export const seedData: Step<'seedData'> = {
   },
   precheck: async (context) => {
     for (const peer of context.peers)
-      if (isUp(readUnit(await runOk(context, peer, showUnit(peer.spec.unit)))))
+      if (await isUnitUp(context, peer))
         throw stuck(
           `${peer.spec.name}: ${peer.spec.unit} runs; evha never copies data under a running node`,
           `see on ${peer.spec.name} what started it: \`systemctl status ${peer.spec.unit}\`; once it is stopped, \`evha resume\``,
@@ -160,4 +160,4 @@ async function hotPass(context: StepContext, named: string, ways: DirectWays): P
 
 /** Changes with each start of the old sequencer. */
 export const invocationOf = async (context: StepContext): Promise<string> =>
-  readUnit(await runOk(context, context.source, showUnit(context.source.spec.unit))).invocation
+  (await unitStateOn(context, context.source)).invocation

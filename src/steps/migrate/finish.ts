@@ -13,8 +13,9 @@ import { installMemberFence } from '../shared/host/fence/member-fence.ts'
 import { mergeDropIn } from '../shared/host/fence/permits.ts'
 import { remove } from '../shared/host/files/files.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
-import { readUnit, reloadUnits, showUnit } from '../shared/host/systemd/systemd.ts'
+import { reloadUnits } from '../shared/host/systemd/systemd.ts'
 import { configPath, kept, permitDropInPath, unitPath } from '../shared/host/systemd/unit-files.ts'
+import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
 import { done, type Host, notYet, type Step, type StepContext, sourceIfThere } from '../shared/step.ts'
 import { membersOf } from './members.ts'
@@ -55,7 +56,7 @@ export const finish: Step<'finish'> = {
     for (const host of membersHere(context)) {
       if (await fileExists(context, host, permitDropInPath(host.spec)))
         return notYet(`${host.spec.name}: the drop-in is still there`)
-      const unit = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
+      const unit = await unitStateOn(context, host)
       if (unit.needsReload) return notYet(`${host.spec.name}: systemd has not read the final unit`)
     }
     const left = membersHere(context).map((host) => leftOn(host, context))

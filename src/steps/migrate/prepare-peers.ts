@@ -17,7 +17,7 @@ import { type InstalledFile, installInOrder, notAsInstalled } from '../shared/ho
 import { allMembers, peerIdsOf, timingIn } from '../shared/host/members.ts'
 import { serviceUser } from '../shared/host/service-user.ts'
 import { readNodeFiles } from '../shared/host/systemd/started-node.ts'
-import { enableUnit, readUnit, reloadUnits, showUnit } from '../shared/host/systemd/systemd.ts'
+import { enableUnit, reloadUnits } from '../shared/host/systemd/systemd.ts'
 import {
   configPath,
   genesisPath,
@@ -27,6 +27,7 @@ import {
   staged,
   unitPath,
 } from '../shared/host/systemd/unit-files.ts'
+import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { copyEnvironment, environmentLacking, removeEnvironment } from '../shared/member/copy-environment.ts'
 import { withDryRunKeys, withoutDryRunIds } from '../shared/member/dry-run-keys.ts'
 import { dropInFor, installBase } from '../shared/member/install-base.ts'
@@ -82,12 +83,12 @@ export const preparePeers: Step<'preparePeers'> = {
     for (const host of context.nodes) {
       const wrong = await notAsInstalled(context, host, plan.files[host.spec.name] ?? [])
       if (wrong !== null) return notYet(`${host.spec.name}: ${wrong} is not as it should be`)
-      const unit = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
+      const unit = await unitStateOn(context, host)
       if (!unit.dropIns.includes(permitDropInPath(host.spec)) || unit.needsReload)
         return notYet(`${host.spec.name}: systemd has not read the permit's drop-in`)
       if (host !== context.source && unit.unitFileState === 'enabled')
         return notYet(`${host.spec.name}: ${host.spec.unit} is enabled; it must stay disabled until commit`)
-      const deadMan = readUnit(await runOk(context, host, showUnit(deadManUnit(host.spec))))
+      const deadMan = await unitStateOn(context, host, deadManUnit(host.spec))
       if (deadMan.unitFileState !== 'enabled')
         return notYet(
           `${host.spec.name}: ${deadManUnit(host.spec)} is not enabled; a reboot would not start it`,

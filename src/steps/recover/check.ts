@@ -10,8 +10,8 @@ import { readClaim, refuseClaimed } from '../shared/host/fence/claim.ts'
 import { readFile } from '../shared/host/files/files.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
 import { readNodeFiles } from '../shared/host/systemd/started-node.ts'
-import { isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
 import { genesisPath } from '../shared/host/systemd/unit-files.ts'
+import { isUnitUp } from '../shared/host/systemd/unit-state.ts'
 import { orNull, runOk } from '../shared/run-command.ts'
 import { done, type Host, readsOnly, type Step } from '../shared/step.ts'
 import type { RecoverFacts, Survey } from './facts.ts'
@@ -80,7 +80,7 @@ export async function refuseUnfit(context: RecoverContext, seen: Survey): Promis
     refuseClaimed(single, context.run, await runOk(context, single, readClaim(single.spec)))
   const others = having(context, seen, 'member', 'signer', 'incomplete').filter((host) => host !== first)
   const isAlone = seen.roles[first.spec.name] !== 'member' && others.length === 0
-  if (isAlone && isUp(readUnit(await runOk(context, first, showUnit(first.spec.unit)))))
+  if (isAlone && (await isUnitUp(context, first)))
     throw pointless(
       `${first.spec.name} runs as the single sequencer, and no host that answers can run Raft: there is nothing to recover`,
       '`evha migrate RUNBOOK` leads to a cluster',

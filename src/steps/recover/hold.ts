@@ -6,7 +6,8 @@ import { leaderFirst } from '../shared/alone/leader-first.ts'
 import { heightOf } from '../shared/chain/head.ts'
 import { stopForGood } from '../shared/cluster/stop.ts'
 import { heldBy, installHold, releaseHolds } from '../shared/host/fence/hold.ts'
-import { askToStop, isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
+import { askToStop, isUp } from '../shared/host/systemd/systemd.ts'
+import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../shared/step.ts'
 import { holdAndSeal, holdInWords } from '../shared/traffic/intake.ts'
@@ -65,7 +66,7 @@ export const stopMembers: Step<'stopMembers', RecoverFacts> = {
     const hosts = fencedIn(context)
     for (const host of hosts) {
       const { name, unit } = host.spec
-      const state = readUnit(await runOk(context, host, showUnit(unit)))
+      const state = await unitStateOn(context, host, unit)
       if (!(await isHeld(context, host)) || state.needsReload)
         return notYet(`${name}: ${unit} can still be started`)
       if (isUp(state)) return notYet(`${name}: ${unit} is ${state.active}`)

@@ -1,7 +1,7 @@
 import { dropBest, readWhole, stageBestStore } from '../shared/alone/best-store.ts'
 import { type NodeAnswers, rankedBy, readStopped, signedBy, storeUnread } from '../shared/alone/ranking.ts'
 import { heightOf } from '../shared/chain/head.ts'
-import { isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
+import { isUnitUp } from '../shared/host/systemd/unit-state.ts'
 import { runOk, stuck } from '../shared/run-command.ts'
 import { done, fact, notYet, type Step } from '../shared/step.ts'
 import type { RecoverFacts } from './facts.ts'
@@ -26,8 +26,7 @@ export const rankStores: Step<'rankStores', RecoverFacts> = {
 /** A sequencer that produces is the chain; only the hosts that came back are fenced. */
 async function runningSingle(context: RecoverContext): Promise<Ranking | null> {
   const [single] = having(context, fact(context, 'weighRecover'), 'single')
-  if (single === undefined || !isUp(readUnit(await runOk(context, single, showUnit(single.spec.unit)))))
-    return null
+  if (single === undefined || !(await isUnitUp(context, single))) return null
   const { name } = single.spec
   const target = (await heightOf(context, single)) ?? 0
   return { heights: {}, target, best: name, sequencer: name, published: 0, catchesUp: false, unseen: [] }

@@ -8,8 +8,9 @@ import { listPermits, takePermit } from '../shared/host/fence/permits.ts'
 import { installInOrder } from '../shared/host/files/install-file.ts'
 import { moveRaftDirAside } from '../shared/host/files/stamp.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
-import { disableUnit, isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
+import { disableUnit, isUp } from '../shared/host/systemd/systemd.ts'
 import { kept, permitDropInPath } from '../shared/host/systemd/unit-files.ts'
+import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { dropInFor } from '../shared/member/install-base.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../shared/step.ts'
@@ -73,7 +74,7 @@ async function retire(context: RecoverContext, host: Host): Promise<void> {
   for (const command of [takePermit(spec, 'single'), ...leaving(spec, context.run)])
     await runOk(context, host, command)
   await stopForGood(context, host)
-  if (readUnit(await runOk(context, host, showUnit(spec.unit))).unitFileState === 'enabled')
+  if ((await unitStateOn(context, host)).unitFileState === 'enabled')
     await runOk(context, host, disableUnit(spec.unit))
   // A migration replaces only a store that has not changed since the last change of this directory.
   await runOk(
@@ -89,7 +90,7 @@ async function retire(context: RecoverContext, host: Host): Promise<void> {
 
 async function isRetired(context: RecoverContext, host: Host): Promise<boolean> {
   const { spec } = host
-  const unit = readUnit(await runOk(context, host, showUnit(spec.unit)))
+  const unit = await unitStateOn(context, host)
   return (
     !isUp(unit) &&
     !unit.needsReload &&

@@ -9,11 +9,12 @@ import { putKeyBack } from '../shared/host/fence/key-aside.ts'
 import { givePermit } from '../shared/host/fence/permits.ts'
 import { installInOrder } from '../shared/host/files/install-file.ts'
 import { configOn, type NodeFiles, readNodeFiles } from '../shared/host/systemd/started-node.ts'
-import { enableUnit, isUp, readUnit, showUnit, startAgain } from '../shared/host/systemd/systemd.ts'
+import { enableUnit, startAgain } from '../shared/host/systemd/systemd.ts'
+import { isUnitUp, unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { dropInFor } from '../shared/member/install-base.ts'
 import { leaveRaft } from '../shared/member/own-config.ts'
 import { runOk, until } from '../shared/run-command.ts'
-import { done, fact, type Host, notYet, type Step } from '../shared/step.ts'
+import { done, fact, notYet, type Step } from '../shared/step.ts'
 import { release } from '../shared/traffic/intake.ts'
 import { routeAtEnd } from '../shared/traffic/keep-route.ts'
 import { single } from '../shared/traffic/proxy-config.ts'
@@ -22,9 +23,6 @@ import { keptAt, leaving } from './retire.ts'
 import { hostNamed, type RecoverContext, stillRunning } from './survey.ts'
 
 const sequencerOf = (context: RecoverContext) => hostNamed(context, fact(context, 'rankStores').sequencer)
-
-const runs = async (context: RecoverContext, host: Host) =>
-  isUp(readUnit(await runOk(context, host, showUnit(host.spec.unit))))
 
 export const startSingle: Step<'startSingle', RecoverFacts> = {
   name: 'startSingle',
@@ -35,7 +33,7 @@ export const startSingle: Step<'startSingle', RecoverFacts> = {
   apply: async (context) => {
     const host = sequencerOf(context)
     const { spec } = host
-    if (await runs(context, host)) return undefined
+    if (await isUnitUp(context, host)) return undefined
     // The permit comes before the configuration: a node without Raft and without it counts as a second signer.
     for (const command of [
       putBestInPlace(spec),
@@ -61,7 +59,7 @@ export const startSingle: Step<'startSingle', RecoverFacts> = {
   verify: async (context) => {
     const host = sequencerOf(context)
     const { name, unit } = host.spec
-    if (!(await runs(context, host))) return notYet(`${name}: ${unit} does not run`)
+    if (!(await isUnitUp(context, host))) return notYet(`${name}: ${unit} does not run`)
     return (await configOn(context, host)).raft.enable
       ? notYet(`${name}: Raft is still on`)
       : done({ node: name })
@@ -104,7 +102,7 @@ export const seeSingleBlock: Step<'seeSingleBlock', RecoverFacts> = {
     const height = (await heightOf(context, host)) ?? 0
     if (measured === undefined) return notYet('the route of the users was not checked yet')
     if (height <= target) {
-      const { invocation } = readUnit(await runOk(context, host, showUnit(unit)))
+      const { invocation } = await unitStateOn(context, host, unit)
       const said = await readLastFatalError(context, host, [invocation])
       return notYet(`${name}: no block above ${target}${said === '' ? '' : `: ${said}`}`)
     }

@@ -7,8 +7,9 @@ import { memberFenceFiles } from '../shared/host/fence/member-fence.ts'
 import { listPermits } from '../shared/host/fence/permits.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
 import { readNodeFiles } from '../shared/host/systemd/started-node.ts'
-import { bootId, isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
+import { bootId, isUp } from '../shared/host/systemd/systemd.ts'
 import { configPath, permitDropInPath } from '../shared/host/systemd/unit-files.ts'
+import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { isOpen } from '../shared/preflight/links.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
 import { fact, type Host, type StepContext } from '../shared/step.ts'
@@ -41,7 +42,7 @@ const answersWithin = (context: RecoverContext, host: Host, ms: number): Promise
 
 async function roleOf(context: RecoverContext, host: Host): Promise<Role> {
   const { spec } = host
-  const unit = readUnit(await runOk(context, host, showUnit(spec.unit)))
+  const unit = await unitStateOn(context, host)
   if (unit.load !== 'loaded') return 'bare'
   const permits = await runOk(context, host, listPermits(spec))
   const isFenced = unit.dropIns.includes(permitDropInPath(spec)) && permits === ''

@@ -11,7 +11,7 @@ import { fileExists } from '../shared/host/files/swap.ts'
 import { raftMembers } from '../shared/host/members.ts'
 import { passphraseFileOf } from '../shared/host/service-user.ts'
 import { configOn, readNodeFiles, readUnitOf } from '../shared/host/systemd/started-node.ts'
-import { readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
+import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { runOk, until } from '../shared/run-command.ts'
 import { done, type Host, readsOnly, type Step } from '../shared/step.ts'
 import { examine } from './examine.ts'
@@ -68,7 +68,7 @@ async function ownUnit(context: RepairContext): Promise<OwnUnit> {
       'bring the host up, or a new one at its address that takes the same login; then type the command again',
     )
   if (member === context.source) await refuseClaimedCluster(context, member)
-  const state = readUnit(await runOk(context, member, showUnit(unit)))
+  const state = await unitStateOn(context, member, unit)
   if (state.load === 'masked')
     throw blocked(`${name}: ${unit} is masked`, `systemctl unmask ${unit}; then type the command again`)
   if (state.load !== 'loaded') return asOthersHave(context)

@@ -5,7 +5,8 @@ import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { heldBy, holdPath, installHold } from '../shared/host/fence/hold.ts'
 import { givePermit, mergeDropIn } from '../shared/host/fence/permits.ts'
 import { stampFile } from '../shared/host/files/stamp.ts'
-import { isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
+import { isUp } from '../shared/host/systemd/systemd.ts'
+import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { installMember } from '../shared/member/install-member.ts'
 import { restoreConfig } from '../shared/member/own-config.ts'
 import { runOk } from '../shared/run-command.ts'
@@ -45,7 +46,7 @@ export const holdMember: Step<'holdMember', RepairFacts> = {
       return notYet(`${name}: its configuration is not a member's yet`)
     if (!(await isHeldOrHasTo(context))) return done({ isHeld: false, lacks })
     await mustHold(context)
-    const state = readUnit(await runOk(context, member, showUnit(unit)))
+    const state = await unitStateOn(context, member, unit)
     if (!state.dropIns.includes(holdPath(member.spec, 'repair')) || state.needsReload)
       return notYet(`${name}: systemd has not read what keeps ${unit} from being started`)
     return isUp(state) ? notYet(`${name}: ${unit} is ${state.active}`) : done({ isHeld: true, lacks })
@@ -56,7 +57,7 @@ export const holdMember: Step<'holdMember', RepairFacts> = {
 /** Installs a node like the others' on a machine without one; it cannot start before the hold. */
 async function installWhereBare(context: RepairContext): Promise<void> {
   const member = memberOf(context)
-  const { load } = readUnit(await runOk(context, member, showUnit(member.spec.unit)))
+  const { load } = await unitStateOn(context, member)
   if (load === 'loaded') return
   await installMember(context, withoutMember(context).source, member)
   await runOk(context, member, mergeDropIn(member))

@@ -16,8 +16,8 @@ import { raftMembers } from '../shared/host/members.ts'
 import { highestInRaftLogOf } from '../shared/host/raft-heights.ts'
 import { eventsIn, eventsOfUnit } from '../shared/host/systemd/log.ts'
 import { type NodeFiles, readNodeFiles } from '../shared/host/systemd/started-node.ts'
-import { readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
 import { configPath, genesisPath, nodeKeyPath, signerPath } from '../shared/host/systemd/unit-files.ts'
+import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { type ConfigDamage, configDamageOf } from '../shared/member/own-config.ts'
 import { runOk } from '../shared/run-command.ts'
 import type { Host } from '../shared/step.ts'
@@ -61,7 +61,7 @@ export async function inspectDamage(
   host: Host,
   found: RepairFacts['check'],
 ): Promise<RepairInspection> {
-  const unit = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
+  const unit = await unitStateOn(context, host)
   const absent = (await runOk(context, host, findFiles(host.spec))).split('\n').filter(Boolean)
   const events = sinceWorking(await eventsOfUnit(context, host))
   const words = lastFatalError(events)

@@ -4,8 +4,9 @@ import { installMemberFence } from '../shared/host/fence/member-fence.ts'
 import { allowRaft } from '../shared/host/fence/permits.ts'
 import { readStamp, writeStamp } from '../shared/host/files/stamp.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
-import { killForGood, readUnit, showUnit, startAgain } from '../shared/host/systemd/systemd.ts'
+import { killForGood, startAgain } from '../shared/host/systemd/systemd.ts'
 import { permitDropInPath } from '../shared/host/systemd/unit-files.ts'
+import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { runOk } from '../shared/run-command.ts'
 import { done, fact, notYet, type Step } from '../shared/step.ts'
 import type { RepairFacts } from './facts.ts'
@@ -29,7 +30,7 @@ export const startMember: Step<'startMember', RepairFacts> = {
     // An aborted recovery leaves its hold on a host that was away.
     await runOk(context, member, releaseHolds(member.spec, 'repair', 'recover'))
     await runOk(context, member, allowRaft(member.spec))
-    const { active } = readUnit(await runOk(context, member, showUnit(unit)))
+    const { active } = await unitStateOn(context, member, unit)
     // A hanging process reacts to nothing but SIGKILL.
     if (active === 'active' && (await heightOf(context, member)) === null)
       await runOk(context, member, killForGood(unit))
@@ -38,9 +39,7 @@ export const startMember: Step<'startMember', RepairFacts> = {
   },
   verify: async (context) => {
     const member = memberOf(context)
-    const { active, unitFileState, invocation } = readUnit(
-      await runOk(context, member, showUnit(member.spec.unit)),
-    )
+    const { active, unitFileState, invocation } = await unitStateOn(context, member)
     if (unitFileState === 'disabled') return notYet(`${member.spec.name}: ${member.spec.unit} is disabled`)
     // systemd restarts a node that ends at once; the next step reads its log.
     return active === 'inactive' ? notYet(`${member.spec.name}: it was not started`) : done({ invocation })

@@ -9,10 +9,11 @@ import { blocks, type Finding, refuseBlocked } from '../shared/finding.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
 import { passphraseFileOf } from '../shared/host/service-user.ts'
 import { configOn, readNodeFiles } from '../shared/host/systemd/started-node.ts'
-import { isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
+import { isUp } from '../shared/host/systemd/systemd.ts'
+import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { bareHostFindings, p2pPortOf } from '../shared/preflight/bare-host.ts'
 import { linkFindings } from '../shared/preflight/links.ts'
-import { onEach, runOk } from '../shared/run-command.ts'
+import { onEach } from '../shared/run-command.ts'
 import { done, type Host, readsOnly, type Step } from '../shared/step.ts'
 import { changeTo, refuseLeaversUp } from './change.ts'
 import type { ReplaceFacts } from './facts.ts'
@@ -62,7 +63,7 @@ export const check: Step<'check', ReplaceFacts> = {
 async function membersNow(context: ReplaceContext): Promise<readonly string[]> {
   const { source } = context
   const { name, unit } = source.spec
-  const state = readUnit(await runOk(context, source, showUnit(unit)))
+  const state = await unitStateOn(context, source, unit)
   if (!isUp(state))
     throw blocked(
       `${name} does not run, and the runbook has it as \`source\``,

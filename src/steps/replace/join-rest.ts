@@ -7,7 +7,8 @@ import { meshCluster, meshIn } from '../shared/evm/mesh/mesh.ts'
 import { removeFullNode } from '../shared/evm/warm-up/end.ts'
 import { allowRaft } from '../shared/host/fence/permits.ts'
 import { readStamp } from '../shared/host/files/stamp.ts'
-import { isUp, readUnit, showUnit, startAgain } from '../shared/host/systemd/systemd.ts'
+import { startAgain } from '../shared/host/systemd/systemd.ts'
+import { isUnitUp } from '../shared/host/systemd/unit-state.ts'
 import { bootstrapAgain, stampOf } from '../shared/member/trial/smoke.ts'
 import type { TrialContext } from '../shared/member/trial/trial.ts'
 import { onEach, runOk, stuck } from '../shared/run-command.ts'
@@ -73,7 +74,7 @@ const clusterWith = (context: ReplaceContext) => clusterOf(context, fact(context
 async function isIn(context: ReplaceContext, host: Host): Promise<boolean> {
   const { spec } = host
   if (hostsThat(context, 'stays').includes(host)) return (await sidesOf(context))[spec.name] === 'over'
-  return isUp(readUnit(await runOk(context, host, showUnit(spec.unit))))
+  return isUnitUp(context, host)
 }
 
 /**

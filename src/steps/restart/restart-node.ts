@@ -1,5 +1,5 @@
 import { probeMembers } from '../shared/cluster/members.ts'
-import { readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
+import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { nodeAtTurn } from '../shared/in-turn.ts'
 import { runOk, stuck } from '../shared/run-command.ts'
 import { done, fact, notYet, type Step } from '../shared/step.ts'
@@ -35,7 +35,7 @@ export const restartNode: Step<'restartNode', RestartFacts> = {
   },
   verify: async (context, measured) => {
     const host = nodeAtTurn(context)
-    const { invocation } = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
+    const { invocation } = await unitStateOn(context, host)
     if (!context.dryRun && invocation === fact(context, 'chooseNode').invocation)
       return notYet(`${host.spec.name}: ${host.spec.unit} still runs as before`)
     return done({ node: host.spec.name, askedAtMs: measured?.askedAtMs ?? null })

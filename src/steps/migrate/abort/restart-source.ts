@@ -9,16 +9,9 @@ import { putKeyBack } from '../../shared/host/fence/key-aside.ts'
 import { givePermit, listPermits } from '../../shared/host/fence/permits.ts'
 import { digests, readDigests } from '../../shared/host/files/files.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
-import {
-  isUp,
-  killUnit,
-  readUnit,
-  resetFailed,
-  showUnit,
-  startUnit,
-  type UnitState,
-} from '../../shared/host/systemd/systemd.ts'
+import { isUp, killUnit, resetFailed, startUnit, type UnitState } from '../../shared/host/systemd/systemd.ts'
 import { signerPath, sourceFilesSeen } from '../../shared/host/systemd/unit-files.ts'
+import { unitStateOn } from '../../shared/host/systemd/unit-state.ts'
 import { runOk, stuck, until } from '../../shared/run-command.ts'
 import { done, fact, notYet, type Step, type StepContext } from '../../shared/step.ts'
 import { release } from '../../shared/traffic/intake.ts'
@@ -72,7 +65,7 @@ export const unfence: Step<'unfence'> = {
 /** The source's unit after a stop in progress; a stop that takes too long is ended by SIGKILL. */
 async function stopped(context: StepContext): Promise<UnitState> {
   const { source } = context
-  const look = async () => readUnit(await runOk(context, source, showUnit(source.spec.unit)))
+  const look = () => unitStateOn(context, source)
   const settled = async () => {
     const unit = await look()
     return unit.active === 'deactivating' ? null : unit
@@ -90,7 +83,7 @@ export const startSource: Step<'startSource'> = {
   /** The last check before one writer starts: no Raft process may be left that could be part of a quorum. */
   precheck: async (context) => {
     await onReachable(context, context.peers, async (peer) => {
-      const unit = readUnit(await runOk(context, peer, showUnit(peer.spec.unit)))
+      const unit = await unitStateOn(context, peer)
       if (isUp(unit))
         throw stuck(
           `${peer.spec.name}: ${peer.spec.unit} runs; evha does not start ${context.source.spec.name} beside it`,
@@ -108,7 +101,7 @@ export const startSource: Step<'startSource'> = {
   },
   verify: async (context, measured) => {
     const { source } = context
-    const unit = readUnit(await runOk(context, source, showUnit(source.spec.unit)))
+    const unit = await unitStateOn(context, source)
     if (!isUp(unit)) return notYet(`${source.spec.name}: ${source.spec.unit} is ${unit.active}`)
     return done({ heightBefore: measured?.heightBefore ?? context.facts.stopSource?.height ?? null })
   },

@@ -5,7 +5,8 @@ import { claim } from '../../shared/host/fence/claim.ts'
 import { parseDecision, readDecisionFile } from '../../shared/host/fence/decision.ts'
 import { listPermits, takePermit } from '../../shared/host/fence/permits.ts'
 import { lockDir } from '../../shared/host/files/tree.ts'
-import { disableUnit, isUp, readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
+import { disableUnit } from '../../shared/host/systemd/systemd.ts'
+import { isUnitUp, unitStateOn } from '../../shared/host/systemd/unit-state.ts'
 import { storeIsFree } from '../../shared/host/transfer/store.ts'
 import { whoDrives } from '../../shared/host/who.ts'
 import { runCommand, runOk, until } from '../../shared/run-command.ts'
@@ -45,7 +46,7 @@ export const killCopies: Step<'killCopies'> = {
   precheck: claimedForUs,
   apply: async (context) => {
     await onReachable(context, context.peers, async (peer) => {
-      if (isUp(readUnit(await runOk(context, peer, showUnit(peer.spec.unit))))) return
+      if (await isUnitUp(context, peer)) return
       const free = await until(context, { timeoutMs: copyEndsTimeoutMs, everyMs: 500 }, async () =>
         (await runCommand(context, peer, storeIsFree(peer.spec))).exitCode === 1 ? null : true,
       )
@@ -63,7 +64,7 @@ export const killCopies: Step<'killCopies'> = {
 /** Prevents every later start of this peer's member; a running one continues. */
 export async function revokeOn(context: StepContext, peer: Host): Promise<void> {
   await runOk(context, peer, takePermit(peer.spec, 'raft'))
-  const unit = readUnit(await runOk(context, peer, showUnit(peer.spec.unit)))
+  const unit = await unitStateOn(context, peer)
   if (unit.unitFileState === 'enabled') await runOk(context, peer, disableUnit(peer.spec.unit))
 }
 
@@ -87,7 +88,7 @@ export const stopRaft: Step<'stopRaft'> = {
   verify: async (context) => {
     const up: string[] = []
     const reached = await onReachable(context, context.peers, async (peer) => {
-      if (isUp(readUnit(await runOk(context, peer, showUnit(peer.spec.unit))))) up.push(peer.spec.name)
+      if (await isUnitUp(context, peer)) up.push(peer.spec.name)
     })
     return up.length === 0 ? done(reached) : notYet(`${up.join(', ')}: the Raft process still runs`)
   },

@@ -4,8 +4,8 @@ import { setKeyAside } from '../../shared/host/fence/key-aside.ts'
 import { takePermit } from '../../shared/host/fence/permits.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
 import { inspectHostState } from '../../shared/host/inspect.ts'
-import { readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
 import { permitDropInPath, signerPath } from '../../shared/host/systemd/unit-files.ts'
+import { unitStateOn } from '../../shared/host/systemd/unit-state.ts'
 import { runOk, stuck, until } from '../../shared/run-command.ts'
 import { done, notYet, type Step } from '../../shared/step.ts'
 import { notFencedIn } from './try-the-fence.ts'
@@ -18,7 +18,7 @@ export const fence: Step<'fence'> = {
   ],
   precheck: async (context) => {
     const { source } = context
-    const unit = readUnit(await runOk(context, source, showUnit(source.spec.unit)))
+    const unit = await unitStateOn(context, source)
     if (!unit.dropIns.includes(permitDropInPath(source.spec)))
       throw stuck(
         `${source.spec.name}: the drop-in that asks for the permit is gone from ${source.spec.unit}`,

@@ -4,7 +4,7 @@ import { deadManFiles } from '../../shared/dead-man/place.ts'
 import type { Facts } from '../../shared/facts.ts'
 import { givePermit } from '../../shared/host/fence/permits.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
-import { isUp, readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
+import { isUnitUp } from '../../shared/host/systemd/unit-state.ts'
 import { onEach, runOk, stuck, until } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext, waitFor } from '../../shared/step.ts'
 import { startPeer } from './start-peer.ts'
@@ -94,15 +94,14 @@ async function startOneMore(
 async function joinsByItself(context: StepContext): Promise<boolean> {
   const { source } = context
   return (
-    (await fileExists(context, source, deadManFiles(source.spec).armed)) ||
-    isUp(readUnit(await runOk(context, source, showUnit(source.spec.unit))))
+    (await fileExists(context, source, deadManFiles(source.spec).armed)) || (await isUnitUp(context, source))
   )
 }
 
 /** Restarts a warm node that went down while evha was gone. */
 async function startAgain(context: StepContext, peer: Host): Promise<void> {
   if (context.dryRun) return
-  if (!isUp(readUnit(await runOk(context, peer, showUnit(peer.spec.unit))))) await startPeer(context, peer)
+  if (!(await isUnitUp(context, peer))) await startPeer(context, peer)
 }
 
 export function hostsNamed(context: StepContext, names: readonly string[]): Host[] {

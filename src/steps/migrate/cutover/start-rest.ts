@@ -2,8 +2,8 @@ import { EvhaError } from '../../../base/errors.ts'
 import { endDeadMan } from '../../shared/dead-man/commands.ts'
 import { allowRaft } from '../../shared/host/fence/permits.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
-import { readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
 import { staged } from '../../shared/host/systemd/unit-files.ts'
+import { unitStateOn } from '../../shared/host/systemd/unit-state.ts'
 import { onEach, runOk } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
 import { joining } from './join-source.ts'
@@ -40,7 +40,7 @@ export const startRest: Step<'startRest'> = {
     const members = [...hostsNamed(context, equal), context.source]
     const started: string[] = []
     for (const host of members) {
-      const unit = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
+      const unit = await unitStateOn(context, host)
       if (unit.unitFileState !== 'enabled')
         return notYet(`${host.spec.name}: ${host.spec.unit} is not enabled yet; a reboot would not start it`)
       const isUp = unit.active === 'active' || unit.active === 'activating'

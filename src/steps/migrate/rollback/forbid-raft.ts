@@ -3,8 +3,9 @@ import { deadManFiles } from '../../shared/dead-man/place.ts'
 import type { Facts } from '../../shared/facts.ts'
 import { listPermits } from '../../shared/host/fence/permits.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
-import { isUp, readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
+import { isUp } from '../../shared/host/systemd/systemd.ts'
 import { signerPath } from '../../shared/host/systemd/unit-files.ts'
+import { isUnitUp, unitStateOn } from '../../shared/host/systemd/unit-state.ts'
 import { runOk, stuck } from '../../shared/run-command.ts'
 import { done, type Host, notYet, type Step, type StepContext, type Verdict } from '../../shared/step.ts'
 import { holdInWords } from '../../shared/traffic/intake.ts'
@@ -25,7 +26,7 @@ export const stopAll: Step<'stopAll'> = {
   verify: async (context) => {
     const up: string[] = []
     const reached = await onReachable(context, context.nodes, async (host) => {
-      if (isUp(readUnit(await runOk(context, host, showUnit(host.spec.unit))))) up.push(host.spec.name)
+      if (await isUnitUp(context, host)) up.push(host.spec.name)
     })
     return up.length === 0 ? done(reached) : notYet(`${up.join(', ')}: the node still runs`)
   },
@@ -93,7 +94,7 @@ const membersToForbid = ({ nodes, quorum }: Pick<StepContext, 'nodes' | 'quorum'
 
 async function isForbidden(context: StepContext, host: Host, keepers: Keepers): Promise<boolean> {
   const permits = await runOk(context, host, listPermits(host.spec))
-  const unit = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
+  const unit = await unitStateOn(context, host)
   if (permits.includes('raft')) return false
   // The source's keeper follows the decision.
   if (keepers === 'no keeper' && host !== context.source)

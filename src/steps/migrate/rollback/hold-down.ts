@@ -8,14 +8,8 @@ import { keyOf, whileArmed } from '../../shared/dead-man/commands.ts'
 import { parseDecision, readDecisionFile } from '../../shared/host/fence/decision.ts'
 import { setKeyAside } from '../../shared/host/fence/key-aside.ts'
 import { takePermit } from '../../shared/host/fence/permits.ts'
-import {
-  askToStop,
-  disableUnit,
-  isUp,
-  killUnit,
-  readUnit,
-  showUnit,
-} from '../../shared/host/systemd/systemd.ts'
+import { askToStop, disableUnit, killUnit } from '../../shared/host/systemd/systemd.ts'
+import { isUnitUp, unitStateOn } from '../../shared/host/systemd/unit-state.ts'
 import { runOk, stuck, until } from '../../shared/run-command.ts'
 import { fact, type Host, type StepContext } from '../../shared/step.ts'
 import { holdAndSeal } from '../../shared/traffic/intake.ts'
@@ -49,7 +43,7 @@ export async function holdDown(
       await runOk(context, host, careful(takePermit(spec, 'single')))
       await runOk(context, host, careful(setKeyAside(spec)))
     }
-    const unit = readUnit(await runOk(context, host, showUnit(spec.unit)))
+    const unit = await unitStateOn(context, host)
     if (unit.unitFileState === 'enabled') await runOk(context, host, careful(disableUnit(spec.unit)))
   }
   return stores === 'ranked'
@@ -106,8 +100,7 @@ async function stop(
   inTurn: InTurn,
 ): Promise<void> {
   const { name, unit } = host.spec
-  const isDown = async () =>
-    isUp(readUnit(await runOk(context, host, showUnit(unit)))) ? null : (true as const)
+  const isDown = async () => ((await isUnitUp(context, host, unit)) ? null : (true as const))
   if (await isDown()) return
   await inTurn(() => runOk(context, host, careful(askToStop(unit))))
   if (await until(context, { timeoutMs: stopTimeoutMs, everyMs: 200 }, isDown)) return

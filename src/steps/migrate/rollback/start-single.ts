@@ -14,8 +14,9 @@ import { beforeDir, bringOwnFiles } from '../../shared/host/files/before.ts'
 import { remove } from '../../shared/host/files/files.ts'
 import { installInOrder } from '../../shared/host/files/install-file.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
-import { isUp, readUnit, reloadUnits, showUnit, startAgain } from '../../shared/host/systemd/systemd.ts'
+import { isUp, reloadUnits, startAgain } from '../../shared/host/systemd/systemd.ts'
 import { permitDropInPath } from '../../shared/host/systemd/unit-files.ts'
+import { isUnitUp, unitStateOn } from '../../shared/host/systemd/unit-state.ts'
 import { dropInFor } from '../../shared/member/install-base.ts'
 import { runOk, until } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
@@ -37,7 +38,7 @@ export const startSingle: Step<'startSingle'> = {
   apply: async (context) => {
     const { source } = context
     const { spec } = source
-    if (!isUp(readUnit(await runOk(context, source, showUnit(spec.unit))))) {
+    if (!(await isUnitUp(context, source))) {
       // The commit is taken back already, unless an earlier evha version began this rollback.
       await runOk(context, source, changeDecision(spec, ['committed'], 'returned', keyOf(context)))
       if ((await inspectKeeper(context, source)) !== 'armed') await armKeeper(context, source)
@@ -50,7 +51,7 @@ export const startSingle: Step<'startSingle'> = {
   },
   verify: async (context) => {
     const { source } = context
-    const unit = readUnit(await runOk(context, source, showUnit(source.spec.unit)))
+    const unit = await unitStateOn(context, source)
     if (!isUp(unit)) return notYet(`${source.spec.name}: ${source.spec.unit} is ${unit.active}`)
     return done({ heightBefore: fact(context, 'restoreBest').height })
   },

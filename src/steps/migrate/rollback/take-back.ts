@@ -12,7 +12,8 @@ import {
 } from '../../shared/dead-man/commands.ts'
 import { changeDecision } from '../../shared/host/fence/decision.ts'
 import { permitDirs, takePermit } from '../../shared/host/fence/permits.ts'
-import { disableUnit, readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
+import { disableUnit } from '../../shared/host/systemd/systemd.ts'
+import { unitStateOn } from '../../shared/host/systemd/unit-state.ts'
 import { runOk, stuck } from '../../shared/run-command.ts'
 import type { Host, StepContext } from '../../shared/step.ts'
 import { membersOf } from '../members.ts'
@@ -85,7 +86,7 @@ export async function endPeers(context: StepContext): Promise<void> {
     await runOk(context, peer, removeDeadMan(spec))
     await runOk(context, peer, takePermit(spec, 'raft'))
     await stopForGood(context, peer)
-    const unit = readUnit(await runOk(context, peer, showUnit(spec.unit)))
+    const unit = await unitStateOn(context, peer)
     if (unit.unitFileState === 'enabled') await runOk(context, peer, disableUnit(spec.unit))
   })
 }

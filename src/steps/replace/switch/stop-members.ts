@@ -2,7 +2,8 @@ import { heightOf } from '../../shared/chain/head.ts'
 import { offlineHeight } from '../../shared/chain/offline-height.ts'
 import { deadManWasFirst, keyOf, whileArmed } from '../../shared/dead-man/commands.ts'
 import { highestInRaftLogOf } from '../../shared/host/raft-heights.ts'
-import { askToStop, isUp, readUnit, showUnit } from '../../shared/host/systemd/systemd.ts'
+import { askToStop } from '../../shared/host/systemd/systemd.ts'
+import { isUnitUp } from '../../shared/host/systemd/unit-state.ts'
 import { onEach, runCommand, runOk, stuck, until } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../../shared/step.ts'
 import { holdInWords, withoutIntake } from '../../shared/traffic/intake.ts'
@@ -83,9 +84,7 @@ async function stopAll(context: ReplaceContext, staying: readonly Host[]): Promi
 }
 
 async function stillUp(context: ReplaceContext, hosts: readonly Host[]): Promise<readonly string[]> {
-  const up = await onEach(hosts, async (host) =>
-    isUp(readUnit(await runOk(context, host, showUnit(host.spec.unit)))),
-  )
+  const up = await onEach(hosts, (host) => isUnitUp(context, host))
   return Object.keys(up).filter((name) => up[name] === true)
 }
 

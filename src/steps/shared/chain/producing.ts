@@ -1,7 +1,8 @@
 import { EvhaError } from '../../../base/errors.ts'
 import { whoLeads } from '../cluster/who-leads.ts'
-import { isUp, readUnit, showUnit, type UnitState } from '../host/systemd/systemd.ts'
-import { runOk, until } from '../run-command.ts'
+import { isUp, type UnitState } from '../host/systemd/systemd.ts'
+import { unitStateOn } from '../host/systemd/unit-state.ts'
+import { until } from '../run-command.ts'
 import type { Host, StepContext } from '../step.ts'
 import { heightOf } from './head.ts'
 
@@ -70,7 +71,7 @@ const silent = (host: Host): ProducerInspection => ({ host, unit: null, role: 'u
 
 async function asked(context: StepContext, host: Host): Promise<ProducerInspection> {
   try {
-    const unit = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
+    const unit = await unitStateOn(context, host)
     if (!isUp(unit)) return { host, unit, role: 'down', height: null }
     const [height, raft] = await Promise.all([heightOf(context, host), context.rpc(host).raftNode()])
     if (raft.kind === 'ok') return { host, unit, role: raft.value.isLeader ? 'leads' : 'member', height }

@@ -3,9 +3,9 @@ import { claimPath } from '../host/fence/claim.ts'
 import { memberFenceFiles } from '../host/fence/member-fence.ts'
 import { fileExists } from '../host/files/swap.ts'
 import { readNodeFiles } from '../host/systemd/started-node.ts'
-import { readUnit, showUnit } from '../host/systemd/systemd.ts'
 import { permitDropInPath } from '../host/systemd/unit-files.ts'
-import { runOk, unlessUnread } from '../run-command.ts'
+import { unitStateOn } from '../host/systemd/unit-state.ts'
+import { unlessUnread } from '../run-command.ts'
 import type { Host, StepContext } from '../step.ts'
 
 /**
@@ -20,7 +20,7 @@ export async function isSettledCluster(context: StepContext): Promise<boolean> {
 
 async function isSettled(context: StepContext, host: Host): Promise<boolean> {
   const { spec } = host
-  const { load, dropIns } = readUnit(await runOk(context, host, showUnit(spec.unit)))
+  const { load, dropIns } = await unitStateOn(context, host)
   if (load !== 'loaded' || dropIns.includes(permitDropInPath(spec))) return false
   const { raft } = effectiveConfig(await readNodeFiles(context, host))
   const isMember = raft.enable || dropIns.includes(memberFenceFiles(spec).dropIn)

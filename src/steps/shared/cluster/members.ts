@@ -2,8 +2,8 @@ import { EvhaError } from '../../../base/errors.ts'
 import { lastFatalError } from '../../../evnode/log/logs.ts'
 import { heightOf } from '../chain/head.ts'
 import { eventsIn } from '../host/systemd/log.ts'
-import { readUnit, showUnit, type UnitState } from '../host/systemd/systemd.ts'
-import { runOk } from '../run-command.ts'
+import { type UnitState } from '../host/systemd/systemd.ts'
+import { unitStateOn } from '../host/systemd/unit-state.ts'
 import type { CommonContext, Host } from '../step.ts'
 
 /** A follower applies a block some moments after its leader; one that is this far behind is falling back. */
@@ -39,7 +39,7 @@ export interface MemberStatus {
 export async function probeMember(context: CommonContext, host: Host): Promise<MemberStatus> {
   const silent = { host, height: null, isLeader: false }
   try {
-    const unit = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
+    const unit = await unitStateOn(context, host)
     if (unit.active !== 'active') return { ...silent, unit, reason: 'unitNotRunning' }
     const [height, role] = await Promise.all([heightOf(context, host), context.rpc(host).raftNode()])
     if (role.kind !== 'ok') return { ...silent, unit, height, reason: role.kind }

@@ -1,4 +1,5 @@
-import { isUp, killUnit, readUnit, showUnit, stopUnit } from '../host/systemd/systemd.ts'
+import { isUp, killUnit, stopUnit } from '../host/systemd/systemd.ts'
+import { isUnitUp, unitStateOn } from '../host/systemd/unit-state.ts'
 import { runOk, stuck, until } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
 
@@ -7,12 +8,12 @@ import type { CommonContext, Host } from '../step.ts'
  */
 export async function stopForGood(context: CommonContext, host: Host): Promise<void> {
   const { unit } = host.spec
-  const state = readUnit(await runOk(context, host, showUnit(unit)))
+  const state = await unitStateOn(context, host, unit)
   if (!isUp(state)) return
   const stopped = await host.remote.run(stopUnit(unit, 20_000), context.signal)
   if (stopped.kind === 'unknown') await runOk(context, host, killUnit(unit))
   const down = await until(context, { timeoutMs: 10_000, everyMs: 200 }, async () =>
-    isUp(readUnit(await runOk(context, host, showUnit(unit)))) ? null : true,
+    (await isUnitUp(context, host, unit)) ? null : true,
   )
   if (down === null) throw stuck(`${host.spec.name}: ${unit} does not stop`)
 }

@@ -1,8 +1,8 @@
 import { blocksBetween, longestGapMs } from '../chain/blocks.ts'
 import { headOf } from '../chain/head.ts'
 import type { Head } from '../facts.ts'
-import { readUnit, showUnit } from '../host/systemd/systemd.ts'
-import { runOk, stuck } from '../run-command.ts'
+import { unitStateOn } from '../host/systemd/unit-state.ts'
+import { stuck } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
 
 /** The node whose turn it is, in a procedure that takes one node after the other. */
@@ -27,7 +27,7 @@ export async function turnOf(
   const noted = await headOf(context, host)
   if (noted === null) throw stuck(`${host.spec.name}: its RPC does not report its head`)
   if (next === null) return { next: null, led: false, invocation: '', noted }
-  const { invocation } = readUnit(await runOk(context, next, showUnit(next.spec.unit)))
+  const { invocation } = await unitStateOn(context, next)
   return { next: next.spec.name, led: next.spec.name === leader, invocation, noted }
 }
 

@@ -2,8 +2,7 @@ import { EvhaError } from '../../../base/errors.ts'
 import type { LogEvent } from '../../../evnode/log/logs.ts'
 import type { Replayed } from '../facts.ts'
 import { eventsIn } from '../host/systemd/log.ts'
-import { readUnit, showUnit } from '../host/systemd/systemd.ts'
-import { runOk } from '../run-command.ts'
+import { unitStateOn } from '../host/systemd/unit-state.ts'
 import type { CommonContext, Host } from '../step.ts'
 
 /** What a node's process has logged since its start; empty when the log cannot be read. */
@@ -13,7 +12,7 @@ export async function eventsSinceStart(
   linesMax?: number,
 ): Promise<readonly LogEvent[]> {
   try {
-    const { invocation } = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
+    const { invocation } = await unitStateOn(context, host)
     return await eventsIn(context, host, invocation, linesMax)
   } catch (thrown) {
     if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown

@@ -7,7 +7,7 @@ import type { NodeSpec } from '../../../../runbook/node-spec.ts'
 import { holdsContainer } from '../../container/contained.ts'
 import { readFile } from '../../host/files/files.ts'
 import { serviceUser } from '../../host/service-user.ts'
-import { readUnit, reloadUnits, showUnit } from '../../host/systemd/systemd.ts'
+import { reloadUnits } from '../../host/systemd/systemd.ts'
 import {
   configPath,
   genesisPath,
@@ -16,6 +16,7 @@ import {
   staged,
   unitPath,
 } from '../../host/systemd/unit-files.ts'
+import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { runOk } from '../../run-command.ts'
 import type { Host } from '../../step.ts'
 import { sha256 } from '../source-files.ts'
@@ -59,7 +60,7 @@ export async function unitOnTrial(context: TrialContext, host: Host): Promise<On
 async function futureUnit(context: TrialContext, host: Host): Promise<Unit> {
   const { spec } = host
   if (isStaged(context, host)) return parseUnit(await runOk(context, host, readFile(staged(spec).unit)))
-  const state = readUnit(await runOk(context, host, showUnit(spec.unit)))
+  const state = await unitStateOn(context, host)
   // The trial must use what systemd will start in the window.
   if (state.needsReload) await runOk(context, host, reloadUnits())
   const paths = state.dropIns.filter((path) => path.includes(`/${spec.unit}.d/`) && !isOwnDropIn(path))

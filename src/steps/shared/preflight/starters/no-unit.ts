@@ -1,7 +1,7 @@
 import { blocked, usage } from '../../../../base/errors.ts'
 import { unitOfProcess } from '../../../../evnode/unit/of-process.ts'
-import { readUnit, showUnit } from '../../host/systemd/systemd.ts'
 import { unitPath } from '../../host/systemd/unit-files.ts'
+import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { runOk } from '../../run-command.ts'
 import type { Host, StepContext } from '../../step.ts'
 import { isInContainer, leaveContainer, nodeProcesses } from './starter-findings.ts'
@@ -16,7 +16,7 @@ export interface UnitForProcess {
 /** Throws EvhaError 'blocked' when systemd has no such unit on the source, and says what runs there instead. */
 export async function refuseWithoutUnit(context: StepContext, source: Host): Promise<void> {
   const { name, unit } = source.spec
-  if (readUnit(await runOk(context, source, showUnit(unit))).load !== 'not-found') return
+  if ((await unitStateOn(context, source, unit)).load !== 'not-found') return
   const [one, ...more] = await processesOn(context, source)
   const noUnit = `${name}: systemd has no unit ${unit}`
   const rightOne = 'name the right unit in the runbook: node.unit'
@@ -45,7 +45,7 @@ export async function refuseWithoutUnit(context: StepContext, source: Host): Pro
 export async function unitForProcess(context: StepContext): Promise<UnitForProcess> {
   const { source } = context
   const { name, unit } = source.spec
-  if (readUnit(await runOk(context, source, showUnit(unit))).load !== 'not-found')
+  if ((await unitStateOn(context, source, unit)).load !== 'not-found')
     throw usage(`${name} has the unit ${unit} already`, `systemctl cat ${unit} shows it`)
   const [one, ...more] = await processesOn(context, source)
   if (one === undefined || more.length > 0 || isInContainer(one))

@@ -4,8 +4,7 @@ import { heightOf } from '../../chain/head.ts'
 import { type Producing, whoProduces } from '../../chain/producing.ts'
 import { blocks, type Finding } from '../../finding.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
-import { isUp, readUnit, showUnit } from '../../host/systemd/systemd.ts'
-import { runOk } from '../../run-command.ts'
+import { isUnitUp } from '../../host/systemd/unit-state.ts'
 import type { Host, StepContext } from '../../step.ts'
 import { refuseOtherRun } from '../other-run.ts'
 
@@ -59,7 +58,7 @@ export async function whoServes(context: StepContext): Promise<Serving> {
 
 async function partOf(context: StepContext, host: Host): Promise<NodeRole> {
   try {
-    if (!isUp(readUnit(await runOk(context, host, showUnit(host.spec.unit))))) return 'rests'
+    if (!(await isUnitUp(context, host))) return 'rests'
     const { raft, aggregator } = effectiveConfig(await readNodeFiles(context, host))
     if (raft.enable) return 'votes'
     return aggregator ? 'signs' : 'follows'
