@@ -42,6 +42,8 @@ export class Judge {
     const { cluster } = this.#sim
     if (cluster.quorums > 1) this.say(`two clusters may write at once, ${node.name} made the second`)
     if (this.#decision.startsWith('committed')) return
+    // A new chain has no sequencer that could come back, so it may begin without the host of the decision.
+    if (this.#sim.runbook.newChain !== null && !this.#sim.source.up) return
     if (cluster.members.size >= this.#sim.quorum)
       this.say(
         `${cluster.members.size} Raft processes run before the decision, ${node.name} is the last of them`,

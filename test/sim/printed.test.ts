@@ -11,6 +11,9 @@ const minorities = [['node-1'], ['node-2'], ['node-3'], ['node-4', 'node-5'], ['
 /** Before its commit, a migration's source has the only store that counts: the chain needs that host. */
 const needsSource = /^(preparePeers|copySigner|seedData|smoke|gate\.(cutover|commit)|window\.|commit\.decide)/
 
+const isLast = (log: readonly LoggedPoint[], at: LoggedPoint, state: string) =>
+  at === log.findLast((point) => point.state === state)
+
 /** One point of each state in which hosts are changed, chosen by the commit. */
 function sampled(log: readonly LoggedPoint[]): LoggedPoint[] {
   const states = [...new Set(log.map(({ state }) => state))].filter(
@@ -31,6 +34,8 @@ test.each(['migrate', ...later] as const)('%s', { tags: 'shard-3', timeout: 3_60
       (_, i) => isExhaustive || i === (rotation + k) % minorities.length,
     )) {
       if (verb === 'migrate' && lost.includes('node-1') && needsSource.test(at.state)) continue
+      // The recovery has recorded its block, so the lost host would be the sequencer of a finished run.
+      if (verb === 'recover' && lost.includes('node-1') && isLast(plain.log, at, 'alone.block')) continue
       // Two are no minority beside the node under repair, nor of the three old members of a replace.
       if (lost.length > 1 && (verb === 'repair' || (verb === 'replace' && lost.includes('node-1')))) continue
       const seen = await followPrinted({ verb, at, lost })
@@ -43,6 +48,15 @@ test.each(['migrate', ...later] as const)('%s', { tags: 'shard-3', timeout: 3_60
         )
     }
   expect(wrong).toEqual([])
+})
+
+test.each([
+  ['bootstrap', 'chain.start', 'node-1', /^evha resume .*--lost node-1/],
+  ['replace', 'cluster.see', 'node-2', /^evha recover .*--lost node-2/],
+] as const)('%s is killed at %s, and %s is lost', async (verb, state, lost, way) => {
+  const { wrong, typed } = await followPrinted({ verb, at: { state, nth: 1 }, lost: [lost] })
+  expect(wrong).toEqual([])
+  expect(typed.at(-1)).toMatch(way)
 })
 
 test.each([[['node-1', 'node-2', 'node-3']], [['node-2', 'node-3', 'node-4', 'node-5']]])(

@@ -74,8 +74,10 @@ function wayOut(
   const lost = `--lost ${silent.join(',')}`
   const on = (verb: 'abort' | 'resume') => commandOn(verb, files.run, stateDir)
   const hasSource = !silent.includes(runbook.source.name)
-  const hasMajority = runbook.nodes.length - silent.length >= runbook.quorum
-  const { withoutLost } = procedure.steps[view.work ?? ''] ?? {}
+  const step = procedure.steps[view.work ?? '']
+  const among = step?.quorumAmong?.(view.context.facts) ?? runbook.nodes.map(({ name }) => name)
+  const hasMajority = among.filter((name) => !silent.includes(name)).length >= runbook.quorum
+  const withoutLost = step?.withoutLost
   const isSpared = withoutLost === 'any' || (withoutLost === 'peers' && hasSource)
   if (procedure.rank === 'upkeep') return on('abort')
   if (procedure.worksOn === 'single' && !view.tags.has('irreversible') && !canRollBack)

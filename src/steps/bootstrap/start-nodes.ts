@@ -1,10 +1,10 @@
 import { begin } from '../shared/cluster/start.ts'
 import { changeDecision } from '../shared/host/fence/decision.ts'
 import { allowRaft } from '../shared/host/fence/permits.ts'
-import { readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
+import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { stampOf } from '../shared/member/trial/smoke.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
-import { done, notYet, type Step } from '../shared/step.ts'
+import { done, notYet, type Step, sourceIfThere } from '../shared/step.ts'
 import type { BootstrapFacts } from './facts.ts'
 
 /**
@@ -13,20 +13,21 @@ import type { BootstrapFacts } from './facts.ts'
  */
 export const startNodes: Step<'startNodes', BootstrapFacts> = {
   name: 'startNodes',
-  withoutLost: 'peers',
+  withoutLost: 'any',
   plan: ({ nodes, source }) => [
     `write "committed" into the decision file on ${source.spec.name}: no other run can change these hosts now`,
     `give ${nodes.length} nodes their permits, start them all at once from their bootstrapped Raft directories, and enable their units`,
   ],
   apply: async (context) => {
-    const { source, run, attempt, epoch } = context
+    const { run, attempt, epoch } = context
     // The decision comes before any node runs, so that a repeated abort from another workstation finds that the chain
-    // has begun.
-    await runOk(
-      context,
-      source,
-      changeDecision(source.spec, ['absent'], 'committed', { run, attempt, epoch }),
-    )
+    // has begun. Without the source, the journals on the other hosts tell it that.
+    for (const source of sourceIfThere(context))
+      await runOk(
+        context,
+        source,
+        changeDecision(source.spec, ['absent'], 'committed', { run, attempt, epoch }),
+      )
     const stamp = stampOf(context)
     await onEach(context.nodes, async (host) => {
       await begin(context, host, { permit: 'durable', stamp })
@@ -36,7 +37,7 @@ export const startNodes: Step<'startNodes', BootstrapFacts> = {
   },
   verify: async (context) => {
     for (const host of context.nodes) {
-      const { unitFileState } = readUnit(await runOk(context, host, showUnit(host.spec.unit)))
+      const { unitFileState } = await unitStateOn(context, host)
       if (unitFileState !== 'enabled')
         return notYet(`${host.spec.name}: ${host.spec.unit} is not enabled; a reboot would not start it`)
     }

@@ -1,7 +1,8 @@
 import { heightOf } from '../shared/chain/head.ts'
 import { onReachable } from '../shared/cluster/reach.ts'
 import { endDeadMan } from '../shared/dead-man/commands.ts'
-import { isUp, readUnit, showUnit, startAgain } from '../shared/host/systemd/systemd.ts'
+import { startAgain } from '../shared/host/systemd/systemd.ts'
+import { isUnitUp } from '../shared/host/systemd/unit-state.ts'
 import { onEach, runOk, until } from '../shared/run-command.ts'
 import { done, fact, notYet, type Step, waitFor } from '../shared/step.ts'
 import type { ReplaceFacts } from './facts.ts'
@@ -15,14 +16,15 @@ const firstBlockTimeoutMs = 90_000
 export const seeNew: Step<'seeNew', ReplaceFacts> = {
   name: 'seeNew',
   withoutLost: 'peers',
+  // A new member lacks the last blocks, so it joins only after the first new one.
+  quorumAmong: ({ check }) => check?.stays ?? [],
   plan: () => ['wait until a quorum of the members has a block above the last one of the old list'],
   apply: async (context) => {
     await sourceGoesOver(context)
     await onReachable(context, overMembers(context), async (host) => {
       const { spec } = host
       await runOk(context, host, endDeadMan(spec))
-      if (!isUp(readUnit(await runOk(context, host, showUnit(spec.unit)))))
-        await runOk(context, host, startAgain(spec.unit))
+      if (!(await isUnitUp(context, host))) await runOk(context, host, startAgain(spec.unit))
     })
     await startSpare(context)
     return {}

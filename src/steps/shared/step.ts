@@ -113,6 +113,8 @@ interface StepParts<K extends string, Fact, F> {
    * source. `any`: it changes only the hosts in `nodes`, so it can be repeated later for a host that is back.
    */
   readonly withoutLost?: 'peers' | 'any'
+  /** The hosts of which such a step needs a quorum; by default all nodes. */
+  quorumAmong?(facts: Partial<F>): readonly string[]
   /** Throws when the step must not be tried; reads only. */
   precheck?(context: StepContext<F>): Promise<void>
   /** Changes the hosts. Safe to repeat, because a resumed run may call it a second time. Returns what it measured. */
