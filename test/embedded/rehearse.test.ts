@@ -110,25 +110,13 @@ window: { budgetSeconds: 45 }
   return path
 }
 
-/**
- * When a leader stops between its Raft log and its store, no store has its last block. The rollback then refuses, as
- * docs/rolling-back.md says. Whether this happens is chance, and not tested here.
- */
-const blockInRaftLogsAlone = /was signed, as the Raft log of \S+ says, but the highest store ends at/
-const triesMax = 4
-
 async function rehearsedOnLab(rehearse: (stateDir: string) => Promise<Ended>): Promise<void> {
-  for (let tries = 1; ; tries++) {
-    const stateDir = mkdtempSync(join(tmpdir(), 'evha-rehearse-'))
-    try {
-      const ended = await rehearse(stateDir)
-      if (tries < triesMax && blockInRaftLogsAlone.test(ended.stderr.replaceAll(/\s+/g, ' '))) continue
-      expect(passed(ended)).toMatchObject({ on: 'lab', standIn: true })
-      expect(existsSync(join(stateDir, 'rehearsal', 'lab'))).toBe(false)
-      return
-    } finally {
-      rmSync(stateDir, { recursive: true, force: true })
-    }
+  const stateDir = mkdtempSync(join(tmpdir(), 'evha-rehearse-'))
+  try {
+    expect(passed(await rehearse(stateDir))).toMatchObject({ on: 'lab', standIn: true })
+    expect(existsSync(join(stateDir, 'rehearsal', 'lab'))).toBe(false)
+  } finally {
+    rmSync(stateDir, { recursive: true, force: true })
   }
 }
 
