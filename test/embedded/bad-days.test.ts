@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import type { CheckReport, Report } from '../../src/run/api.ts'
-import { killedAt, nextBlockOf } from './chain.ts'
+import { killedAt, nextBlock } from './chain.ts'
 import { confirm, does, type Lab, migrate, withLab } from './lab.ts'
 import { hasReleased, releasedEvha, releases } from './released-evha.ts'
 
@@ -41,9 +41,7 @@ test(
 
       await does(lab, 'node-2', 'systemctl start ev-node.service')
       await does(lab, 'node-3', 'rm -rf var/lib/ev-node/data')
-      expect(
-        (await nextBlockOf(lab, 'node-1', 5_000)) ?? (await nextBlockOf(lab, 'node-2', 30_000)),
-      ).not.toBeNull()
+      expect(await nextBlock(lab, 60_000)).not.toBeNull()
       const finished = await lab.evha('resume', '--json', ...confirm(lab, 'finish'))
       expect(finished.code, finished.stderr).toBe(0)
       expect(JSON.parse(finished.stdout)).toMatchObject({ state: 'done', nodesVoting: 2 })

@@ -1,4 +1,5 @@
 // A new chain on bare hosts: refused, aborted, killed halfway and resumed, then running.
+
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -7,7 +8,8 @@ import { startRun } from '../../src/run/drive/drive.ts'
 import { bootstrap } from '../../src/run/procedures/bootstrap.ts'
 import type { AnyStep, StepContext, Steps } from '../../src/steps/shared/step.ts'
 import { silentObserver } from '../run/silent-observer.ts'
-import { confirm, evha, killedWhen, type Lab, pause, withLab, worldOf } from './lab.ts'
+import { nextBlock } from './chain.ts'
+import { confirm, does, evha, killedWhen, type Lab, withLab, worldOf } from './lab.ts'
 import { expectMesh } from './mesh.ts'
 
 const reportIn = (stdout: string) => JSON.parse(stdout) as Report
@@ -175,14 +177,28 @@ const drive = (lab: Lab, steps: Steps, stopNow = new AbortController().signal) =
     steps,
   )
 
-/** Two nodes run before the third one starts, as with a slow host. */
-const lateThird = async (lab: Lab) => {
-  await pause(3_000)
-  await lab.on('node-3', `systemctl start ${unit}`)
-  await pause(4_000)
-  return (await lab.on('node-3', 'journalctl --no-pager -o cat')).stdout
-}
 const neverIn = 'bootstrap only works on new clusters'
+
+/** Starts the third node while two produce, as with a slow host. Returns its log once it follows or has ended. */
+async function lateThird(lab: Lab): Promise<string> {
+  const journal = async () => (await lab.on('node-3', `journalctl -u ${unit} --no-pager -o cat`)).stdout
+  expect(await nextBlock(lab, 60_000)).not.toBeNull()
+  const { length } = await journal()
+  const log = async () => (await journal()).slice(length)
+  await lab.on('node-3', `systemctl start ${unit}`)
+  await expect.poll(log).toMatch(new RegExp(`${neverIn}|starting follower operations`))
+  return log()
+}
+
+/** The harm needs the leader's contact in the moment before the node bootstraps itself, and chance decides that. */
+async function lateThirdWithoutRaftDir(lab: Lab): Promise<string> {
+  let said = ''
+  for (let starts = 0; starts < 30 && !said.includes(neverIn); starts++) {
+    await does(lab, 'node-3', `systemctl stop ${unit}; rm -rf var/lib/ev-node/raft`)
+    said = await lateThird(lab)
+  }
+  return said
+}
 
 test.each([
   ['bootstrapped before the start, a late node joins', false],
@@ -192,20 +208,21 @@ test.each([
     3,
     async (lab) => {
       const stop = new AbortController()
+      let said = ''
       const steps = withStep('startNodes', (step) => ({
         apply: async (context) => {
-          if (isTaken) await lab.on('node-3', 'rm -rf var/lib/ev-node/raft')
           const { nodes } = context as unknown as StepContext
           const first = { ...context, nodes: nodes.filter(({ spec }) => spec.name !== 'node-3') }
           const measured = await step.apply(first as never)
           await lab.on('node-3', 'mkdir -p var/lib/evha/permits && : > var/lib/evha/permits/raft')
-          const said = await lateThird(lab)
-          expect(said.includes(neverIn), said.slice(-2_000)).toBe(isTaken)
+          said = await (isTaken ? lateThirdWithoutRaftDir(lab) : lateThird(lab))
           stop.abort()
           return measured
         },
       }))
-      await drive(lab, steps, stop.signal)
+      const end = await drive(lab, steps, stop.signal)
+      expect(said, end.failure?.message).toContain(isTaken ? neverIn : 'starting follower operations')
+      expect(said.includes(neverIn)).toBe(isTaken)
     },
     '--bare',
   ),
@@ -230,12 +247,13 @@ test('an init on every host instead of copies: the chain gets another proposer w
       expect(end.outcome, end.failure?.message).toBe('bootstrapped')
       const { producing } = reportIn((await lab.evha('report', end.run, '--json')).stdout)
       const leader = producing?.node ?? ''
-      await lab.on(leader, `systemctl stop ${unit}`)
-      await pause(5_000)
       const other = leader === 'node-1' ? 'node-2' : 'node-1'
-      const [first, last] = [await headerOn(lab, other, 1), await headerOn(lab, other, 0)]
-      expect(first?.proposerAddress).toBeDefined()
-      expect(last?.proposerAddress).not.toBe(first?.proposerAddress)
+      const proposerOf = async (height: number) => (await headerOn(lab, other, height))?.proposerAddress
+      const before = await proposerOf(0)
+      expect(before).toBeDefined()
+      await lab.on(leader, `systemctl stop ${unit}`)
+      // The next leader closes its RPC for a moment, and the poll asks again after an error.
+      await expect.poll(async () => (await proposerOf(0)) ?? before).not.toBe(before)
     },
     '--bare',
   ))

@@ -4,7 +4,7 @@
 import { existsSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
-import { confirm, type Lab, migrate, withLab } from './lab.ts'
+import { confirm, does, type Lab, migrate, withLab } from './lab.ts'
 
 const unit = 'evha-warm-up-ev-node.service'
 
@@ -50,16 +50,13 @@ async function heldWarm(lab: Lab): Promise<string> {
  * each start.
  */
 async function losesStore(lab: Lab, name: string): Promise<void> {
-  const done = await lab.on(
+  await does(
+    lab,
     name,
-    `set -e
-systemctl stop ${unit}
-find var/lib/ev-node/warm-up/data -type f -delete
-systemctl start ${unit}
-sleep 3
-journalctl -u ${unit} -n 20 -o cat`,
+    `set -e; systemctl stop ${unit}; find var/lib/ev-node/warm-up/data -type f -delete; systemctl start ${unit}`,
   )
-  expect(done.stdout, done.stderr).toContain('panic: close of closed channel')
+  const log = async () => (await lab.on(name, `journalctl -u ${unit} -n 20 -o cat`)).stdout
+  await expect.poll(log).toContain('panic: close of closed channel')
 }
 
 async function migrates(lab: Lab, run: () => ReturnType<Lab['evha']>): Promise<void> {
