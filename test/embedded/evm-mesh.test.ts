@@ -122,7 +122,11 @@ test.skipIf(isGeth)(
             await transfersArrive(url)
 
             await expect.poll(() => leaderOf(members), patience).toBeDefined()
-            await does(lab, ((await leaderOf(members)) ?? source).name, `systemctl kill --signal=KILL ${node}`)
+            await does(
+              lab,
+              ((await leaderOf(members)) ?? source).name,
+              `systemctl kill --signal=KILL ${node}`,
+            )
             await transfersArrive(url)
 
             await does(lab, second.name, `systemctl restart ${client}`)

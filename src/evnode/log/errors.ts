@@ -286,7 +286,7 @@ export const knownErrors: readonly Entry[] = [
   entry(
     /cannot assign requested address/,
     "the interface does not have the node's listen address: the link is down, or the address is wrong",
-    "bring the link up, or give the node an address that `ip address` shows; the service needs StartLimitIntervalSec=0 to come back by itself",
+    'bring the link up, or give the node an address that `ip address` shows; the service needs StartLimitIntervalSec=0 to come back by itself',
   ),
   entry(
     /address already in use/,

@@ -186,7 +186,10 @@ export const mistakes: Readonly<Record<string, Mistake>> = {
     cure: unset('take it out of Environment='),
   },
   'rpc address in use': {
-    make: single(({ place }) => ['--evnode.p2p.listen_address', `/ip4/${place.address}/tcp/${place.rpcPort}`]),
+    make: single(({ place }) => [
+      '--evnode.p2p.listen_address',
+      `/ip4/${place.address}/tcp/${place.rpcPort}`,
+    ]),
     cure: set('give one of the two another port', ({ place }) => [
       '--evnode.p2p.listen_address',
       `/ip4/${place.address}/tcp/${place.p2pPort}`,

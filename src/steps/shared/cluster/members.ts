@@ -2,7 +2,7 @@ import { EvhaError } from '../../../base/errors.ts'
 import { lastFatalError } from '../../../evnode/log/logs.ts'
 import { heightOf } from '../chain/head.ts'
 import { eventsIn } from '../host/systemd/log.ts'
-import { type UnitState } from '../host/systemd/systemd.ts'
+import type { UnitState } from '../host/systemd/systemd.ts'
 import { unitStateOn } from '../host/systemd/unit-state.ts'
 import type { CommonContext, Host } from '../step.ts'
 
