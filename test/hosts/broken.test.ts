@@ -26,25 +26,46 @@ hostsTest(
     }),
 )
 
+/** Breaks the hosts, carries out each cure that check prints, and checks again. */
 async function toldTogether(hosts: Hosts, name: string, round: readonly World[]): Promise<void> {
   await typedEverywhere(
     hosts,
     round.map(({ host, breaks }) => [host, breaks]),
   )
   const told = await hosts.evha('check', hosts.runbook, '--json')
-  await typedEverywhere(
-    hosts,
-    [...round].reverse().map(({ host, mends }) => [host, mends]),
-  )
   expect(told.code, `${name}: ${told.stdout}${told.stderr}`).toBe(
     round.some(({ level }) => level === 'blocks') ? 3 : 0,
   )
-  const { findings } = JSON.parse(told.stdout) as CheckReport
-  for (const { world, host, level, says, cure } of round) {
-    const found = findings.filter((one) => one.host === host && one.level === level && says.test(one.what))
-    expect(found.length, `${world}: ${JSON.stringify(findings, null, 1)}`).toBeGreaterThan(0)
-    for (const one of found) expect(one.cure, world).toMatch(cure)
+  for (const world of round) {
+    const found = findingsOf(world, told.stdout)
+    expect(found.length, `${world.world}: ${told.stdout}`).toBeGreaterThan(0)
+    for (const one of found) expect(one.cure, world.world).toMatch(world.cure)
   }
+  const back = round.toReversed()
+  await typedEverywhere(
+    hosts,
+    back.flatMap((world) => curesOf(world, told.stdout).map((command) => [world.host, command] as const)),
+  )
+  const cured = await hosts.evha('check', hosts.runbook, '--json')
+  expect(cured.code, `${name}: ${cured.stdout}`).toBe(0)
+  expect(round.flatMap((world) => (world.mayStay ? [] : findingsOf(world, cured.stdout)))).toEqual([])
+  await typedEverywhere(
+    hosts,
+    back.filter(({ types }) => types !== undefined).map(({ host, mends }) => [host, mends]),
+  )
+}
+
+const findingsOf = ({ host, level, says }: World, printed: string) =>
+  (JSON.parse(printed) as CheckReport).findings.filter(
+    (one) => one.host === host && one.level === level && says.test(one.what),
+  )
+
+function curesOf(world: World, printed: string): string[] {
+  const { types, mends } = world
+  if (types === undefined) return [mends]
+  return findingsOf(world, printed).map(
+    ({ cure }) => types.exec(cure)?.[0] ?? expect.fail(`${world.world}: no command to type in: ${cure}`),
+  )
 }
 
 /** Runs commands on all hosts at once, in order on each. */

@@ -5,9 +5,13 @@ import { addressOf } from './hosts.ts'
 export interface World {
   readonly world: string
   readonly host: string
-  /** The command that breaks the host; afterwards everything is as before. */
   readonly breaks: string
+  /** Restores the host. For a cure in words this is what the words ask for. */
   readonly mends: string
+  /** Finds the command in a cure that has one. The test types it first. */
+  readonly types?: RegExp
+  /** The cure would set this machine's clock, so the finding may remain. */
+  readonly mayStay?: true
   readonly level: 'blocks' | 'warns'
   readonly says: RegExp
   readonly cure: RegExp
@@ -15,6 +19,8 @@ export interface World {
 
 export const home = '/var/lib/ev-node'
 const units = '/etc/systemd/system'
+
+const firstClause = /^[^;]+/
 
 export const full = (dir: string) => `mkdir -p ${dir} && mount -t tmpfs -o size=1m full ${dir}`
 const gone = (dir: string) => `umount ${dir} && rmdir ${dir}`
@@ -57,6 +63,7 @@ const ground: readonly World[] = [
     host: 'node-2',
     breaks: 'mkdir /var/lib/evha && mount -t tmpfs -o ro full /var/lib/evha',
     mends: gone('/var/lib/evha'),
+    types: firstClause,
     level: 'blocks',
     says: /^\/var\/lib\/evha cannot be written$/,
     cure: /mount -o remount,rw \/var\/lib\/evha/,
@@ -75,6 +82,7 @@ const ground: readonly World[] = [
     host: 'node-3',
     breaks: `chown root ${passphrase}`,
     mends: `chown ev-node ${passphrase}`,
+    types: firstClause,
     level: 'blocks',
     says: /^ev-node cannot read \/etc\/ev-node\/passphrase$/,
     cure: /chown ev-node \/etc\/ev-node\/passphrase && chmod 600/,
@@ -84,6 +92,7 @@ const ground: readonly World[] = [
     host: 'node-1',
     breaks: `chown root ${home}/config/signer.json && chmod 600 ${home}/config/signer.json`,
     mends: `chown ev-node ${home}/config/signer.json`,
+    types: firstClause,
     level: 'blocks',
     says: /^ev-node cannot read \/var\/lib\/ev-node\/config\/signer\.json$/,
     cure: /chown ev-node \/var\/lib\/ev-node\/config\/signer\.json && chmod 600/,
@@ -181,15 +190,17 @@ const others: readonly World[] = [
     host: 'node-2',
     breaks: `mkdir -p ${home}/config ${home}/data/testapp ${home}/raft && echo '{}' > ${home}/config/signer.json`,
     mends: `rm -r ${home}`,
+    types: /mv \S+ \S+\.before/,
     level: 'blocks',
     says: /^(there is already data below .*\/data|it already has a signer\.json|the Raft directory .* exists already)$/,
-    cure: /move \S+ away|mv \S+ \S+\.before/,
+    cure: /^check that nobody needs it, then: mv /,
   },
   {
     world: 'a unit of a peer that a reboot would start',
     host: 'node-2',
     breaks: `printf '[Service]\\nExecStart=/bin/true\\n[Install]\\nWantedBy=multi-user.target\\n' > ${unit} && systemctl enable -q ev-node`,
     mends: `systemctl disable -q ev-node && rm ${unit} && systemctl daemon-reload`,
+    types: firstClause,
     level: 'blocks',
     says: /^ev-node\.service is enabled$/,
     cure: /^systemctl disable ev-node\.service$/,
@@ -216,7 +227,8 @@ const others: readonly World[] = [
     world: 'a drop-in that is not of the unit alone',
     host: 'node-1',
     breaks: dropInOf('[Service]\\nNice=1\\n', 'service.d/all'),
-    mends: `rm -r ${units}/service.d && systemctl daemon-reload`,
+    mends: `rm -r ${units}/service.d ${unit}.d/all.conf && systemctl daemon-reload`,
+    types: /^cp .* daemon-reload/,
     level: 'blocks',
     says: /^\/etc\/systemd\/system\/service\.d\/all\.conf is part of ev-node\.service$/,
     cure: /^cp \S+\/service\.d\/all\.conf \S+\/ev-node\.service\.d\/ && systemctl daemon-reload/,
@@ -226,6 +238,7 @@ const others: readonly World[] = [
     host: 'node-1',
     breaks: `sleep 1; echo '# changed' >> ${dropIn}`,
     mends: `sed -i '$d' ${dropIn} && systemctl daemon-reload`,
+    types: /systemctl daemon-reload/,
     level: 'blocks',
     says: /^a file of ev-node\.service changed after systemd read it$/,
     cure: /systemctl daemon-reload/,
@@ -238,6 +251,7 @@ const warnings: readonly World[] = [
     host: 'node-3',
     breaks: `chmod 644 ${passphrase}`,
     mends: `chmod 600 ${passphrase}`,
+    types: firstClause,
     level: 'warns',
     says: /^\/etc\/ev-node\/passphrase has mode 644$/,
     cure: /chmod 600 \/etc\/ev-node\/passphrase/,
@@ -247,6 +261,7 @@ const warnings: readonly World[] = [
     host: 'node-1',
     breaks: `chmod 640 ${home}/config/signer.json`,
     mends: `chmod 600 ${home}/config/signer.json`,
+    types: firstClause,
     level: 'warns',
     says: /^\/var\/lib\/ev-node\/config\/signer\.json has mode 640$/,
     cure: /chmod 600 \/var\/lib\/ev-node\/config\/signer\.json/,
@@ -274,6 +289,7 @@ const warnings: readonly World[] = [
     host: 'node-1',
     breaks: 'systemctl disable -q ev-node',
     mends: 'systemctl enable -q ev-node',
+    types: firstClause,
     level: 'warns',
     says: /^ev-node\.service is not enabled$/,
     cure: /systemctl enable ev-node\.service/,
@@ -284,6 +300,7 @@ const warnings: readonly World[] = [
     breaks:
       'printf "#!/bin/sh\\necho no\\n" > /usr/local/bin/timedatectl && chmod 755 /usr/local/bin/timedatectl',
     mends: 'rm /usr/local/bin/timedatectl',
+    mayStay: true,
     level: 'warns',
     says: /^NTP does not keep its clock$/,
     cure: /timedatectl set-ntp true/,
