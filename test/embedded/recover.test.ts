@@ -23,17 +23,20 @@ async function comesBack(lab: Lab, host: string): Promise<void> {
 }
 
 /**
- * node-3 falls behind, and evha loses both other hosts. The last leader has every signed block, so it is the one whose
- * node still serves them. Returns its name, then the other's.
+ * node-3 falls behind, the leader dies, and evha cannot reach the third host. That follower still serves the later
+ * blocks. A leader would not, because it exits without its quorum, and one that is stopped makes the follower a leader.
  */
-async function losesQuorum(lab: Lab): Promise<[serving: string, gone: string]> {
+async function losesQuorum(lab: Lab) {
   await does(lab, 'node-3', 'systemctl stop ev-node.service')
   await expect.poll(() => lastKept(lab.root, 'node-2') - lastKept(lab.root, 'node-3')).toBeGreaterThan(10)
-  const [serving, gone] =
+  const [gone, serving] =
     lastSigned(lab, 'node-1') > lastSigned(lab, 'node-2') ? ['node-1', 'node-2'] : ['node-2', 'node-1']
+  await does(lab, gone, 'systemctl kill --signal=KILL ev-node.service')
   await loses(lab, gone)
   await labControl(lab.stateDir, 'refuse-links', serving)
-  return [serving, gone]
+  const served = lastKept(lab.root, serving)
+  // The leader may die with a block that only it has, and that height is signed again (docs/recover.md).
+  return { gone, serving, signedTwice: () => lab.signedTwice().filter((height) => height <= served) }
 }
 
 function reportOf({ code, stdout, stderr }: Ended, wanted: number): Report {
@@ -60,7 +63,7 @@ test(
         ...confirm(lab, 'restart'),
       ]
       await killedAt('step.restartNode.before', lab, ...restart)
-      const [serving, gone] = await losesQuorum(lab)
+      const { serving, gone, signedTwice } = await losesQuorum(lab)
 
       const aborted = reportOf(await lab.evha('abort', '--json'), 5)
       expect(aborted.leftBehind.join()).toMatch(/node-1 did not answer.*node-2 did not answer/)
@@ -103,7 +106,7 @@ test(
       reportOf(await lab.evha('recover', lab.runbook, '--json', ...confirm(lab, 'recover')), 0)
       await cluster(lab, 'finish')
       expect((await lab.evha('check', lab.runbook)).code).toBe(0)
-      expect(lab.signedTwice()).toEqual([])
+      expect(signedTwice()).toEqual([])
     }),
 )
 
@@ -149,12 +152,13 @@ test(
           reportOf(await lab.evha('recover', lab.runbook, '--json', ...flag, ...confirm(lab, 'recover')), 0)
         }
         const urls = [lab.hosts[2]?.execution?.ethUrl ?? '']
-        const { transfers } = await whileFlowing(
+        const { did: signedTwice, transfers } = await whileFlowing(
           { urls, chainId: lab.evm?.chainId ?? 0, everyMs: 500 },
           async () => {
-            await losesQuorum(lab)
+            const { signedTwice } = await losesQuorum(lab)
             await recover(...lost)
             expect(await nextBlockOf(lab, 'node-3', 30_000)).not.toBeNull()
+            return signedTwice
           },
         )
         const end = await transfers
@@ -167,7 +171,7 @@ test(
         const checked = await lab.evha('check', lab.runbook, '--json')
         expect(checked.code, checked.stdout).toBe(0)
         expectMesh(checked.stdout)
-        expect(lab.signedTwice()).toEqual([])
+        expect(signedTwice()).toEqual([])
       },
       '--evm',
     ),
