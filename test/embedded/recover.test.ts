@@ -152,13 +152,13 @@ test(
           reportOf(await lab.evha('recover', lab.runbook, '--json', ...flag, ...confirm(lab, 'recover')), 0)
         }
         const urls = [lab.hosts[2]?.execution?.ethUrl ?? '']
-        const { did: signedTwice, transfers } = await whileFlowing(
+        const { did, transfers } = await whileFlowing(
           { urls, chainId: lab.evm?.chainId ?? 0, everyMs: 500 },
           async () => {
-            const { signedTwice } = await losesQuorum(lab)
+            const day = await losesQuorum(lab)
             await recover(...lost)
             expect(await nextBlockOf(lab, 'node-3', 30_000)).not.toBeNull()
-            return signedTwice
+            return day
           },
         )
         const end = await transfers
@@ -167,11 +167,18 @@ test(
 
         for (const name of lost) await labControl(lab.stateDir, 'accept-links', name)
         await recover()
+        // The dead leader's client may have a block that the chain never got. The check's cure is an empty client.
+        const data = lab.hosts.find(({ name }) => name === did.gone)?.execution?.dataDir ?? expect.fail()
+        await does(
+          lab,
+          did.gone,
+          `systemctl stop ev-reth.service; rm -r ${data}/*; systemctl start ev-reth.service`,
+        )
         await cluster(lab, 'finish')
         const checked = await lab.evha('check', lab.runbook, '--json')
         expect(checked.code, checked.stdout).toBe(0)
         expectMesh(checked.stdout)
-        expect(signedTwice()).toEqual([])
+        expect(did.signedTwice()).toEqual([])
       },
       '--evm',
     ),
