@@ -1,5 +1,4 @@
 import { EvhaError } from '../../base/errors.ts'
-import { quote } from '../../base/quote.ts'
 import type { Host } from './step.ts'
 
 /** One result of `check`. */
@@ -47,10 +46,6 @@ export const notes = make('notes')
  * votes.
  */
 export const whereIdle = (idleCure: string, finding: Finding): RawFinding => ({ ...finding, idleCure })
-
-/** The cure for a file or directory that is in evha's way. */
-export const moveAway = (path: string): string =>
-  `check that nobody needs it, then: mv ${quote(path)} ${quote(`${path}.before`)}`
 
 /** The finding as it is shown. `idle`: hosts whose node neither produces nor votes. */
 export function toldOf({ idleCure, ...finding }: RawFinding, idle: ReadonlySet<string>): Finding {

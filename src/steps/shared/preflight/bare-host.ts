@@ -1,7 +1,7 @@
 import { defaultP2pPort } from '../../../evnode/config/config.ts'
 import { homeFiles } from '../../../evnode/home.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { blocks, type Finding, moveAway, type RawFinding, toldOf, whereIdle } from '../finding.ts'
+import { blocks, type Finding, type RawFinding, toldOf, whereIdle } from '../finding.ts'
 import { permitDirs } from '../host/fence/permits.ts'
 import { fileExists } from '../host/files/swap.ts'
 import { isUp } from '../host/systemd/systemd.ts'
@@ -63,7 +63,7 @@ export function takenFindings({ host: { spec }, survey, unit, isKept }: BareHost
   if (there.length > 0)
     found.push(
       whereIdle(
-        moveAway(home),
+        `check that nobody needs it, then: mv ${home} ${home}.before`,
         blocks(
           name,
           `${home} already holds a chain`,

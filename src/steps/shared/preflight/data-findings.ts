@@ -2,7 +2,7 @@ import { sizeInWords } from '../../../base/byte-words.ts'
 import { homeFiles } from '../../../evnode/home.ts'
 import type { LoadedRunbook } from '../../../runbook/load.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { blocks, moveAway, notes, type RawFinding, whereIdle } from '../finding.ts'
+import { blocks, notes, type RawFinding, whereIdle } from '../finding.ts'
 import type { Survey } from './survey.ts'
 
 /** Room for the blocks of the meantime, and for the database to merge its tables. */
@@ -26,7 +26,7 @@ export function dataThere({ name, home }: NodeSpec, survey: Survey): RawFinding[
     ]
   return [
     whereIdle(
-      moveAway(data),
+      `check that nobody needs it, then: mv ${data} ${data}.before`,
       blocks(
         name,
         `there is already data below ${data}`,

@@ -2,7 +2,7 @@ import { skewMaxMs } from '../../../evnode/config/timing.ts'
 import { homeFiles } from '../../../evnode/home.ts'
 import type { LoadedRunbook } from '../../../runbook/load.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { blocks, moveAway, type RawFinding, warns, whereIdle } from '../finding.ts'
+import { blocks, type RawFinding, warns, whereIdle } from '../finding.ts'
 import { beforeDir } from '../host/files/before.ts'
 import { disableUnit, isUp, type UnitState } from '../host/systemd/systemd.ts'
 import { configPath, unitPath } from '../host/systemd/unit-files.ts'
@@ -48,7 +48,7 @@ export function hostFindings(spec: NodeSpec, survey: Survey, skewMs: number): Ra
   if (survey.raftDirThere)
     found.push(
       whereIdle(
-        moveAway(spec.raftDir),
+        `check that nobody needs it, then: mv ${spec.raftDir} ${spec.raftDir}.before`,
         blocks(
           spec.name,
           `the Raft directory ${spec.raftDir} exists already`,
@@ -127,7 +127,7 @@ export function peerFindings(
   if (survey.signerSha256 !== '' && survey.signerSha256 !== source.signerSha256)
     found.push(
       whereIdle(
-        moveAway(homeFiles(spec.home).signer),
+        `check that nobody needs it, then: mv ${homeFiles(spec.home).signer} ${homeFiles(spec.home).signer}.before`,
         blocks(
           spec.name,
           'it already has a signer.json',
@@ -140,7 +140,7 @@ export function peerFindings(
   if (survey.genesisSha256 !== '' && survey.genesisSha256 !== source.genesisSha256)
     found.push(
       whereIdle(
-        moveAway(homeFiles(spec.home).configDir),
+        `check that nobody needs it, then: mv ${homeFiles(spec.home).configDir} ${homeFiles(spec.home).configDir}.before`,
         blocks(
           spec.name,
           'its genesis.json belongs to another chain',
