@@ -19,7 +19,7 @@ const said = ({ file, text }: Told) => `${file}: ${text}`
 test('no cure of a finding stops, moves or removes anything, except for a node that neither produces nor votes', () => {
   const cures = toldAs('cure').filter(({ file }) => file !== ofLogs)
   // An obstacle to evha's checks is a finding too, with the hint as its cure.
-  const hints = toldAs('hint').filter(({ file }) => /^src\/(steps\/prepare|remote)\//.test(file))
+  const hints = toldAs('hint').filter(({ file }) => /^src\/(steps\/shared\/preflight|remote)\//.test(file))
   expect(cures.length).toBeGreaterThan(100)
   expect(hints.length).toBeGreaterThan(10)
   // The one exception is a node that signs beside its cluster.
