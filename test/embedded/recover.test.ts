@@ -34,9 +34,10 @@ async function losesQuorum(lab: Lab) {
   await does(lab, gone, 'systemctl kill --signal=KILL ev-node.service')
   await loses(lab, gone)
   await labControl(lab.stateDir, 'refuse-links', serving)
-  const served = lastKept(lab.root, serving)
+  const [served, last] = [lastKept(lab.root, serving), lastKept(lab.root, gone)]
   // The leader may die with a block that only it has, and that height is signed again (docs/recover.md).
-  return { gone, serving, signedTwice: () => lab.signedTwice().filter((height) => height <= served) }
+  const signedTwice = () => lab.signedTwice().filter((height) => height <= served || height > last)
+  return { gone, serving, signedTwice }
 }
 
 function reportOf({ code, stdout, stderr }: Ended, wanted: number): Report {
