@@ -1,4 +1,3 @@
-import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { Logger } from '../../../../src/lab/standin/logger.ts'
@@ -6,6 +5,7 @@ import type { Voter } from '../../../../src/lab/standin/raft/membership.ts'
 import { RaftDir } from '../../../../src/lab/standin/raft/raft-dir.ts'
 import type { Entry } from '../../../../src/lab/standin/raft/raft-log.ts'
 import { RaftNode } from '../../../../src/lab/standin/raft/raft-node.ts'
+import { freePorts, ownAddress } from '../../own-address.ts'
 import { withDir } from '../scratch-dir.ts'
 import { until } from '../until.ts'
 
@@ -45,23 +45,15 @@ class Member {
   }
 }
 
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await new Promise((listening) => server.once('listening', listening))
-  const { port } = server.address() as { port: number }
-  await new Promise((closed) => server.close(closed))
-  return port
-}
-
 async function withMembers(
   count: number,
   work: (members: Member[], restart: (member: Member) => Promise<Member>) => Promise<void>,
   snapshotThreshold = 1_000,
 ): Promise<void> {
   await withDir(async (dir) => {
-    const voters: Voter[] = []
-    for (let k = 1; k <= count; k += 1)
-      voters.push({ id: `node-${k}`, address: `127.0.0.1:${await freePort()}` })
+    const host = ownAddress()
+    const ports = await freePorts(host, count)
+    const voters = ports.map((port, k): Voter => ({ id: `node-${k + 1}`, address: `${host}:${port}` }))
     const running = new Set<Member>()
     const start = async (voter: Voter) => {
       const member = new Member(voter, join(dir, voter.id), snapshotThreshold)
