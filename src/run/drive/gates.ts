@@ -70,7 +70,7 @@ export class Gates {
     // Another request takes precedence over the answer. This is checked again right before the answer counts.
     if (answered.isPreempted()) return null
     if (answered.answer !== 'approved') return this.#turn(at, answered.answer)
-    if (digest === '') return this.#nothingToApprove(at)
+    if (digest === '') return this.#nothingToApprove(at, gateEvidence, answered)
     const refused = await this.#lastHook(at)
     if (refused !== null) return refused
     if (this.#mayHaveChanged(at, answered)) {
@@ -136,7 +136,10 @@ export class Gates {
   }
 
   /** The gate only offers other ways on. */
-  #nothingToApprove({ gate }: AtGate): Stop {
+  #nothingToApprove({ gate }: AtGate, { evidence }: GateEvidence, { by }: Answered): Stop {
+    // Only a question prints the evidence, and --confirm asks none.
+    if (by === '--confirm')
+      for (const [name, text] of evidence) this.#options.observer.progress(`${name}: ${text}`)
     this.#options.observer.progress('you cannot approve this yet: the evidence above names the reason')
     return { why: 'waiting', gate }
   }
