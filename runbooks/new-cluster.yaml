@@ -20,7 +20,7 @@ newChain:
   # An EVM chain alone: who gets the fees of every block. Left out: nobody.
   # feeRecipient: "0x00000000000000000000000000000000000000fe"
 
-# Where blocks are published. A node without DA does not start.
+# Where blocks are published. A node without DA does not start. Tokens go under `node` or a single node: docs/da.md.
 da:
   address: http://192.0.2.30:7980
   # Left out: the chain id.

@@ -44,6 +44,12 @@ node:
   # Where evha asks the node's RPC, as seen on its own host. A sequencer's RPC on every address stays so on all members.
   # rpc: 127.0.0.1:7331
 
+  # The way to DA, where each host has a DA node of its own (docs/da.md). Left out: as the source has it.
+  # da:
+  #   address: http://127.0.0.1:26658
+  #   tokenFile: /etc/ev-node/da-token
+  #   signingAddresses: [celestia1example]
+
 # 3, 5 or 7 nodes. An even number survives no more failures than one node fewer.
 nodes:
   # name     the Raft node id, and how every message calls the host
@@ -110,10 +116,11 @@ p2p:
 #     - { name: rpc-1, ssh: root@192.0.2.40, address: 192.0.2.40 }
 
 da:
-  # What the source's configuration must say; when it says something else the check blocks.
-  # Left out: whatever it says is taken.
+  # Only for the throwaway chain of a rehearsal; a migration takes both from the source's configuration.
   # address: http://192.0.2.30:7980
   # namespace: my-namespace
+  # A chain with forced inclusion is migrated only when somebody accepts its long failovers (docs/da.md).
+  # waiveForcedInclusion: your name
 
 # Only for EVM chains: where each host's execution client is, as seen
 # from that host. Left out: as the flags of the source's unit have it. Also under one of `nodes`.

@@ -24,6 +24,7 @@ const packages: Readonly<Record<string, readonly string[]>> = {
   xstate: ['machine'],
   ssh2: ['remote', 'lab'],
   'zx/core': ['remote'],
+  ws: ['lab'],
   pino: ['journal'],
   enquirer: ['ui'],
   commander: ['cli'],

@@ -7,10 +7,14 @@ import type { Open } from './rpc/exchange.ts'
 import { jsonRpc, type UrlTarget, urlTarget } from './rpc/json-rpc.ts'
 import type { Answer } from './rpc/rpc.ts'
 
-/** Read-only questions to a data availability node. */
+/** Questions to a data availability node. None of them publishes anything or costs funds. */
 export interface DaClient {
-  /** The present DA height. */
-  localHead(): Promise<Answer<number>>
+  /** The present DA height. A DA node that still syncs does not know it, and counts as one that refuses. */
+  head(): Promise<Answer<number>>
+  /** Submits no blobs; `ok` when the DA node accepts a submission with this token. */
+  maySubmit(): Promise<Answer<true>>
+  /** The funds of an account, in its smallest unit; '' is the DA node's own account. */
+  balance(account: string): Promise<Answer<number>>
   /**
    * All headers in a namespace (29 bytes, hex) at one DA height, in order; [] when there are none. A header may appear
    * twice, and anybody may have written it: see `validSignature`.
@@ -24,6 +28,42 @@ export interface DaOptions {
   readonly timeoutMs: number
   readonly authToken?: Secret
   readonly signal?: AbortSignal
+}
+
+/** A dropped packet gets no answer, but even a slow DA node accepts a connection at once. */
+const connectMs = 4_000
+/** The two heads are read at different moments, and a new header is verified before it is stored. */
+const behindMax = 3
+
+/** Round trips to DA before a node starts Raft: two clients with two WebSockets each (node.md: DA at a start). */
+export const daTripsToStart = 4
+/** A new leader also asks for DA's head before its first block. */
+export const daTripsToLead = daTripsToStart + 1
+
+/** Celestia's refusal of a height below its window (node.md: Celestia). */
+export const isPruned = (answer: Answer<unknown>): boolean =>
+  answer.kind === 'refused' && /below Tail|outside sampling window|height is equal to 0/.test(answer.message)
+
+export const isSyncing = (answer: Answer<unknown>): boolean =>
+  answer.kind === 'refused' && answer.message.includes('syncing in progress')
+
+/** The token is wrong, or lacks the permission for this question. */
+export const isDenied = (answer: Answer<unknown>): boolean =>
+  answer.kind === 'refused' &&
+  ([401, 403].includes(answer.status) || /permission|unauthori[sz]ed/i.test(answer.message))
+
+/** The DA node has no consensus node, and can only read. */
+export const isReadOnly = (answer: Answer<unknown>): boolean =>
+  answer.kind === 'refused' && /without state access|read only/.test(answer.message)
+
+/** Why there was no answer, in the same words each time. */
+export function wordsOf(answer: Exclude<Answer<unknown>, { readonly kind: 'ok' }>): string {
+  if (answer.kind === 'timeout') return 'no answer in time'
+  if (answer.kind === 'closed') return 'nobody listens'
+  if (answer.kind !== 'refused') return 'its answer cannot be read'
+  return answer.status === 401 || answer.status === 403
+    ? 'it refuses the token'
+    : `it refuses: ${answer.message.slice(0, 200)}`
 }
 
 /** Host, port, TLS and path of a `da.address`. Throws EvhaError (usage). */
@@ -41,11 +81,41 @@ export function daClient(open: Open, options: DaOptions): DaClient {
   const target = daTarget(options.address)
   const { timeoutMs, authToken: bearer, signal } = options
   const call = (method: string, params: readonly unknown[]) =>
-    jsonRpc(open, target, { timeoutMs, bearer, signal }, method, params)
+    jsonRpc(open, target, { timeoutMs, connectMs, bearer, signal }, method, params)
+  const heightBy = async (method: string) => {
+    const answer = await call(method, [])
+    return answer.kind === 'ok' ? headIn(answer.value) : answer
+  }
   return {
-    localHead: async () => {
-      const answer = await call('header.LocalHead', [])
-      return answer.kind === 'ok' ? headIn(answer.value) : answer
+    head: async () => {
+      const [local, network] = await Promise.all([
+        heightBy('header.LocalHead'),
+        heightBy('header.NetworkHead'),
+      ])
+      if (local.kind !== 'ok' || network.kind !== 'ok' || network.value - local.value <= behindMax)
+        return local
+      return {
+        kind: 'refused',
+        status: 200,
+        message: `syncing in progress: at height ${local.value} of ${network.value}`,
+      }
+    },
+    // Celestia checks the permission first, and refuses an empty list before it makes a transaction.
+    maySubmit: async () => {
+      const answer = await call('blob.Submit', [[], {}])
+      const isAccepted =
+        answer.kind === 'ok' || (answer.kind === 'refused' && answer.message.includes('no blobs provided'))
+      return isAccepted ? { kind: 'ok', value: true } : answer
+    },
+    balance: async (account) => {
+      const answer = await (account === ''
+        ? call('state.Balance', [])
+        : call('state.BalanceForAddress', [account]))
+      if (answer.kind !== 'ok') return answer
+      const amount = isObject(answer.value) ? wholeOf(answer.value['amount'] ?? '?') : undefined
+      return amount === undefined
+        ? { kind: 'garbled', why: 'the balance has no amount' }
+        : { kind: 'ok', value: amount }
     },
     headerBlobs: async (daHeight, namespaceHex) => {
       const namespace = Buffer.from(namespaceHex.replace(/^0x/, ''), 'hex').toString('base64')

@@ -9,6 +9,10 @@ export interface Genesis {
   readonly initialHeight: number
   /** RFC 3339, as written. */
   readonly startTime: string
+  /** The DA height from which a new node reads; 0 when the genesis names none. */
+  readonly daStartHeight: number
+  /** Forced transactions are collected over so many DA heights. */
+  readonly daEpoch: number
 }
 
 /** Reads the text of a genesis.json. Throws EvhaError (usage). */
@@ -27,5 +31,7 @@ export function readGenesis(text: string): Genesis {
     proposerAddress: bytesField(file, 'proposer_address', what, 32).toString('base64'),
     initialHeight,
     startTime: textField(file, 'start_time', what),
+    daStartHeight: Number(file['da_start_height']) || 0,
+    daEpoch: Number(file['da_epoch_forced_inclusion']) || 0,
   }
 }

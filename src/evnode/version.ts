@@ -25,6 +25,34 @@ function notBefore(numbers: readonly number[], wanted: string): boolean {
   return at === -1 || (numbers[at] ?? 0) > (limits[at] ?? 0)
 }
 
+/** Faults that matter to a cluster, each with the release that fixed it (node.md: Version). */
+const faults = [
+  [
+    'v1.1.3',
+    'its transaction queue has no acknowledgement, so a crash can lose transactions or run them twice',
+  ],
+  ['v1.1.4', "without a WebSocket to DA it does not follow DA, so a member's DA-included height stops"],
+  ['v1.2.3', 'P2P fails for large blocks, so full nodes and late members fall behind'],
+] as const
+
+/** The release of a node that can be a member; null when it is unknown. An older number belongs to another module. */
+export function releaseOf(
+  said: string,
+): { readonly text: string; readonly faults: readonly string[] } | null {
+  const version = readVersion(said)
+  if (version.kind === 'unstamped' || !version.atLeast(oldestVersion)) return null
+  const open = faults.filter(([fixed]) => !version.atLeast(fixed))
+  return { text: version.text, faults: open.map(([fixed, says]) => `${says} (fixed in ${fixed})`) }
+}
+
+/** The version for a line of `check`. */
+export function versionInWords(said: string): string {
+  const release = releaseOf(said)
+  if (release === null)
+    return `unknown: the binary names no release of ev-node; releases before ${knownVersion} have known faults`
+  return `${release.text}, known faults that a later release fixed: ${release.faults.length || 'none'}`
+}
+
 /** The newest flags of `start` that members need (node.md: Version). */
 export const neededFlags = ['evnode.raft.election_timeout', 'evnode.raft.snapshot_threshold'] as const
 
@@ -36,7 +64,7 @@ export const neededFlags = ['evnode.raft.election_timeout', 'evnode.raft.snapsho
 export function binaryProblem(said: string, known: readonly string[] | null): ConfigProblem | null {
   if (known === null) return versionProblem(said)
   const lacking = neededFlags.filter((flag) => !known.includes(flag))
-  if (lacking.length === 0) return null
+  if (lacking.length === 0) return knownFaults(said)
   return {
     blocks: true,
     problem: `the binary does not know --${lacking.join(' and --')}`,
@@ -62,11 +90,17 @@ export function versionProblem(said: string): ConfigProblem | null {
       why: `before ${oldestVersion} a node knows neither raft.election_timeout nor raft.snapshot_threshold, and does not hand over its leadership`,
       cure: `update the single sequencer to ${knownVersion} or later first`,
     }
-  if (version.atLeast(knownVersion)) return null
+  return knownFaults(said)
+}
+
+/** null when the release has none, or is unknown. */
+export function knownFaults(said: string): ConfigProblem | null {
+  const release = releaseOf(said)
+  if (release === null || release.faults.length === 0) return null
   return {
     blocks: false,
-    problem: `the binary is ${version.text}`,
-    why: `what evha knows of the node was seen on ${knownVersion}`,
+    problem: `the binary is ${release.text}`,
+    why: release.faults.join('; '),
     cure: `update the single sequencer to ${knownVersion} or later first, if you can`,
   }
 }

@@ -6,6 +6,7 @@ import { loadRunbook } from '../runbook/load.ts'
 import { type Answer, fails, ok } from './answer.ts'
 import { type LabRequest, listenOn } from './control.ts'
 import { startDa } from './da/da.ts'
+import type { DaManner } from './da/methods.ts'
 import { startClients } from './execution-clients.ts'
 import { foundChain, installHosts } from './found-chain.ts'
 import { Host } from './host.ts'
@@ -48,7 +49,7 @@ const shims = answerShims(files.socket, answerSafely)
 const da = await startDa({
   host: '127.0.0.1',
   port: plan.daPort,
-  blockTimeMs: plan.fast ? 200 : 1_000,
+  blockTimeMs: 1_000,
   logFile: files.daLog,
   tokenFile: files.daToken,
 })
@@ -107,7 +108,7 @@ async function answerSafely(request: LabRequest): Promise<Answer> {
 }
 
 async function answer(request: LabRequest): Promise<Answer> {
-  if (request.host === '') return answerLab(request.name)
+  if (request.host === '') return answerLab(request)
   const host = hosts.get(request.host)
   if (host === undefined) return fails(1, `there is no host ${request.host}\n`)
   switch (request.name) {
@@ -148,11 +149,15 @@ function answerLink({ host, name, argv }: LabRequest): Answer {
   return ok()
 }
 
-async function answerLab(name: string): Promise<Answer> {
+async function answerLab({ name, argv }: LabRequest): Promise<Answer> {
   if (name === 'status') return ok(JSON.stringify(infoOf()))
   if (name === 'silence-da' || name === 'answer-da') {
     da.silent = name === 'silence-da'
     return ok()
+  }
+  if (name === 'da') {
+    Object.assign(da, JSON.parse(argv[0] ?? '{}') as Partial<DaManner>)
+    return ok(String(da.head()))
   }
   if (name !== 'down') return fails(1, `the lab does not know "${name}"\n`)
   await Promise.all([...hosts.values()].map((host) => host.powerOff()))

@@ -47,6 +47,7 @@ export async function foundChain(plan: LabPlan, evm: LabInfo['evm']): Promise<vo
     'node.block_time': plan.fast ? '100ms' : '1s',
     'da.address': `http://127.0.0.1:${plan.daPort}`,
     'da.namespace': daNamespace,
+    ...(plan.fast ? { 'da.request_timeout': '10s' } : {}),
     'rpc.address': first.rpc,
     'p2p.listen_address': `/ip4/${first.address}/tcp/${first.p2pPort}`,
     'signer.signer_path': join(at.home, 'config'),

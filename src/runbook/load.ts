@@ -48,8 +48,13 @@ export interface LoadedRunbook {
   readonly traffic: Traffic
   /** The settings of a new chain; null when a live sequencer has them. */
   readonly newChain: { readonly blockTimeMs: number; readonly feeRecipient?: string } | null
-  /** DA by the runbook; absent fields are taken from the source's configuration. */
-  readonly da: { readonly address?: string; readonly namespace?: string }
+  readonly da: {
+    /** For a new chain and a rehearsal; a live chain has its own. */
+    readonly address?: string
+    readonly namespace?: string
+    /** Who accepts the downtime that forced inclusion brings to a cluster. */
+    readonly waiveForcedInclusion?: string
+  }
   readonly copy: {
     readonly binary: boolean
     /** The limit for data from the source while the chain runs. */
@@ -149,6 +154,7 @@ function resolveNode(written: WrittenCluster, node: WrittenNode): NodeSpec {
   const raft = { ...defaults.raft, ...written.raft }
   const common = { home: defaults.home, unit: defaults.unit, rpc: defaults.rpc, ...written.node, ...node }
   const p2pPort = node.p2pPort ?? written.p2p?.port
+  const da = { ...written.node?.da, ...node.da }
   const passphraseFile =
     common.passphraseFile ?? (written.newChain === undefined ? undefined : defaults.passphraseFile)
   return {
@@ -169,6 +175,7 @@ function resolveNode(written: WrittenCluster, node: WrittenNode): NodeSpec {
     ...(p2pPort === undefined ? {} : { p2pPort }),
     paths: { ...defaults.paths, ...written.paths, ...written.node?.paths, ...node.paths },
     ...executionOf(written, node),
+    ...(Object.keys(da).length === 0 ? {} : { da }),
   }
 }
 

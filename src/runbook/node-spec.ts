@@ -38,6 +38,15 @@ export interface NodeSpec {
   readonly paths: NodePaths
   /** Its execution client by the runbook; absent fields are as in the unit's flags. */
   readonly execution?: ExecutionPlace
+  /** Its way to DA by the runbook; absent fields are as on the node whose configuration it gets. */
+  readonly da?: OwnDa
+}
+
+export interface OwnDa {
+  readonly address?: string
+  /** A file on the node's host, absolute. */
+  readonly tokenFile?: string
+  readonly signingAddresses?: readonly string[]
 }
 
 export interface ExecutionPlace {

@@ -55,6 +55,19 @@ const supervisor = z.enum(['systemd', 'compose'], {
   error: 'must be systemd (a program of the host) or compose (a container that a unit holds)',
 })
 
+const daAddress = text('the address of the DA node').min(1, { error: 'is empty' }).max(2048)
+const signingAddressesMax = 100
+
+/** The way of one node to DA, where it differs from the sequencer's. */
+const ownDa = z.strictObject({
+  address: daAddress.exactOptional(),
+  tokenFile: absolutePath.exactOptional(),
+  signingAddresses: z
+    .array(z.string().regex(/^[A-Za-z0-9]{1,128}$/, { error: 'must be an account, such as celestia1…' }))
+    .max(signingAddressesMax)
+    .exactOptional(),
+})
+
 /** Keys that may be in `node` for all nodes, and in one of `nodes` for that node alone. */
 const nodeKeys = {
   binary: absolutePath.exactOptional(),
@@ -67,6 +80,7 @@ const nodeKeys = {
   rpc: hostAndPort.exactOptional(),
   paths: section(paths),
   execution: section(execution),
+  da: section(ownDa),
 }
 
 const nodeDefaults = z.strictObject(nodeKeys)
@@ -146,8 +160,9 @@ const newChain = z.strictObject({
 })
 
 const da = z.strictObject({
-  address: text('the address of the DA node').min(1, { error: 'is empty' }).max(2048).exactOptional(),
+  address: daAddress.exactOptional(),
   namespace: text('the DA namespace').min(1, { error: 'is empty' }).max(256).exactOptional(),
+  waiveForcedInclusion: text('your name').trim().min(1, { error: 'is empty' }).max(100).exactOptional(),
 })
 
 const copyVia = z.enum(['auto', 'direct', 'relay'], {
@@ -226,6 +241,8 @@ const knownKeys: Readonly<Record<string, readonly string[]>> = {
   'nodes.paths': Object.keys(paths.shape),
   'node.execution': Object.keys(execution.shape),
   'nodes.execution': Object.keys(execution.shape),
+  'node.da': Object.keys(ownDa.shape),
+  'nodes.da': Object.keys(ownDa.shape),
   'nodes.ssh': sshKeys,
   raft: Object.keys(raft.shape),
   'raft.timing': Object.keys(timing.shape),

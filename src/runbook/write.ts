@@ -88,7 +88,7 @@ p2p:
 ${peersText(draft.peers)}
 ${trafficText(draft.traffic)}
 # found: ${note(notes.blockTime)}; DA at ${note(draft.da.address)}, namespace ${note(draft.da.namespace || 'not written down')}
-# Taken from the live configuration at each run; write it here to have evha hold to it.
+# A migration takes both from the live configuration; a node with a DA node of its own gets "da" under "nodes" (docs/da.md).
 # da:
 #   address: ${note(draft.da.address)}
 #   namespace: ${note(draft.da.namespace)}

@@ -54,7 +54,10 @@ export class Ground {
 
   /** Gives a working DA to all nodes that start later. */
   async withDa(): Promise<RunningDa> {
-    const da = await this.subject.startDa(this.dir)
+    return this.using(await this.subject.startDa(this.dir))
+  }
+
+  using<Da extends RunningDa>(da: Da): Da {
     this.#das.push(da)
     this.#daAddress = `http://127.0.0.1:${da.port}`
     return da
@@ -126,8 +129,14 @@ export class Ground {
   }
 
   /** A chain from a single sequencer that was stopped cleanly, and places for members with equal stores. */
-  async chain(count: number, height = 4): Promise<{ places: Place[]; last: number; lastHash: string }> {
+  async chain(
+    count: number,
+    height = 4,
+    genesis: object = {},
+  ): Promise<{ places: Place[]; last: number; lastHash: string }> {
     const home = await this.newHome('node-1')
+    const file = join(home, 'config', 'genesis.json')
+    writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), ...genesis }))
     const first = await this.place(home, 'node-1')
     const single = this.single(first)
     await reaches(first, height)

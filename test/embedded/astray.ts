@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
+import { withoutDaStart } from '../../src/evnode/unit/da-start.ts'
 import { parseUnit, unitList } from '../../src/evnode/unit/unit.ts'
 import { nextBlock } from './chain.ts'
 import { does, type Lab, pause } from './lab.ts'
@@ -11,7 +12,7 @@ const blocks = 8
 /** Lets a member produce some blocks alone with the real key, like a follower of a fork, and leaves it stopped. */
 export async function goesAstray(lab: Lab, node: string): Promise<void> {
   const unit = readFileSync(join(lab.root, node, 'etc/systemd/system/ev-node.service'), 'utf8')
-  const start = unitList(parseUnit(unit), 'Service', 'ExecStart')[0]
+  const start = unitList(parseUnit(withoutDaStart(unit)), 'Service', 'ExecStart')[0]
   const alone = [
     '--evnode.raft.enable=false',
     '--evnode.p2p.peers=',

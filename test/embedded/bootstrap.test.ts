@@ -86,6 +86,7 @@ test(
           readFileSync(join(lab.root, node, 'var/lib/ev-node/config/signer.json'), 'utf8'),
         )
         expect(new Set(keys).size).toBe(1)
+        expect(readFileSync(genesis, 'utf8')).toMatch(/"da_start_height": [1-9]/)
         expect(lab.signedTwice()).toEqual([])
 
         const stands = await lab.evha('check', lab.runbook, '--json')

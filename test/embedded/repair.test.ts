@@ -56,8 +56,9 @@ const nodesStarted = (...nodes: string[]) =>
  * stores that were set aside have 2 GiB.
  */
 async function refused(args: readonly string[], code: number, words: RegExp, cure: RegExp): Promise<void> {
-  // The chain makes blocks meanwhile.
-  const world = () => [...worldOf(lab)].filter(([path]) => !path.includes('/ev-node/raft/'))
+  // The chain makes blocks meanwhile, and each member renews its DA start height.
+  const ofChain = /\/ev-node\/raft\/|\/evha\/da($|\/start-height)/
+  const world = () => [...worldOf(lab)].filter(([path]) => !ofChain.test(path))
   const before = world()
   const ended = await lab.evha('repair', ...args, '--json', ...confirm(lab, 'repair'))
   expect(ended.code, ended.stderr).toBe(code)

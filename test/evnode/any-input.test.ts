@@ -38,7 +38,7 @@ import { eventOf, readLog } from '../../src/evnode/log/logs.ts'
 import { peerIdOf } from '../../src/evnode/peer-id.ts'
 import { enodeOf, idOfSecret, idsIn, peersIn, portIn, selfIn } from '../../src/evnode/reth-network.ts'
 import { spliced, trustedNodesIn, withOwnNodes } from '../../src/evnode/reth-settings.ts'
-import { namespacesIn, netInfoIn, peerAddressesIn, stateIn } from '../../src/evnode/rpc/answers.ts'
+import { counterIn, namespacesIn, netInfoIn, peerAddressesIn, stateIn } from '../../src/evnode/rpc/answers.ts'
 import { jwtSecretIn } from '../../src/evnode/rpc/engine-token.ts'
 import { askEngine, executionRpc } from '../../src/evnode/rpc/execution-rpc.ts'
 import { urlTarget, withoutLogin } from '../../src/evnode/rpc/json-rpc.ts'
@@ -52,6 +52,7 @@ import { unsnap } from '../../src/evnode/store/snappy.ts'
 import { isTable, readOfflineHeight, storeAmong } from '../../src/evnode/store/store.ts'
 import { firstKeyIn } from '../../src/evnode/store/table.ts'
 import { readTableList } from '../../src/evnode/store/table-list.ts'
+import { daStartEnvironment, hasKeeper, withDaStart, withoutDaStart } from '../../src/evnode/unit/da-start.ts'
 import { environmentFiles, variablesOf } from '../../src/evnode/unit/environment.ts'
 import { readEnvironmentFile } from '../../src/evnode/unit/environment-file.ts'
 import { execWords, parseExecLine } from '../../src/evnode/unit/exec-start.ts'
@@ -69,7 +70,7 @@ import { unitProblems } from '../../src/evnode/unit/problems.ts'
 import { raftUnit, withoutReplaced } from '../../src/evnode/unit/raft.ts'
 import { specifiersOf, withSpecifiers } from '../../src/evnode/unit/surroundings.ts'
 import { aloneUnit, frameUnit } from '../../src/evnode/unit/trial.ts'
-import { binaryProblem, versionProblem } from '../../src/evnode/version.ts'
+import { binaryProblem, versionInWords, versionProblem } from '../../src/evnode/version.ts'
 import { fieldsOf } from '../../src/evnode/wire.ts'
 import { fixture } from './fixture.ts'
 
@@ -130,6 +131,23 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
   ['readConfig', (text) => configProblems(readConfig(text)), yaml],
   ['mergeConfig', (text) => mergeConfig(text, { 'raft.enable': true, 'p2p.peers': 'a' }), yaml],
   ['readGenesis', readGenesis, genesis],
+  ['versionInWords', versionInWords, 'evolve version: v1.1.3'],
+  ['counterIn', (text) => counterIn({ value: text }), 'AQAAAAAAAAA='],
+  ['daStartEnvironment', daStartEnvironment, '/var/lib/evha/da'],
+  [
+    'withDaStart',
+    (text) =>
+      hasKeeper(
+        withoutDaStart(
+          withDaStart(
+            text,
+            { dir: '/e/da', store: '/s', rpc: { host: '::1', port: 1 }, everySeconds: 6 },
+            false,
+          ),
+        ),
+      ),
+    unit,
+  ],
   ['isNodeStart', (text) => isNodeStart(text.split(/\s/)), 'node start --home /var/lib/node'],
   ['storeAmong', (text) => storeAmong(text.split(/\s/)), 'testapp executor'],
   ['readSigner', readSigner, signer],
@@ -345,7 +363,7 @@ test('DA, RPC and an execution client may answer with anything, with or without 
         client.head(),
         client.block(7),
         askEngine(open, target, new Secret('s'), 0, limits),
-        da.localHead(),
+        da.head(),
         da.headerBlobs(8, '00'.repeat(29)),
         rpc.state(),
         rpc.raftNode(),
@@ -388,6 +406,10 @@ const within: Readonly<Record<string, string>> = {
   bytesOfField: 'membersInRaftLog',
   configDocument: 'readConfig',
   crc32c: 'readTableList',
+  daStartFile: 'daStartEnvironment',
+  knownFaults: 'versionProblem',
+  releaseOf: 'versionInWords',
+  withoutKeeper: 'hasKeeper',
   dangerousNames: 'unitProblems',
   isObject: 'stateIn',
   mountOf: 'homeIn',

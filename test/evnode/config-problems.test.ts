@@ -36,7 +36,6 @@ test.each([
   ['da.namespace', 'R7n3m9ud6T'],
   ['node.lazy_mode', 'true'],
   ['node.max_pending_headers_and_data', '100'],
-  ['da.forced_inclusion_namespace', 'forced'],
   ['pruning.pruning_mode', 'all'],
 ])('%s = %j is reported and blocks nothing', (key, value) => {
   expect(problems({ [key]: value }).map(({ blocks }) => blocks)).toEqual([false])

@@ -30,7 +30,7 @@ test('headers at a DA height, without the data of blocks', async () => {
 
 test('the height of DA is returned with the header, whatever the height of that header', async () => {
   const { da } = await saying(fixture('da/LocalHead.json'))
-  expect(await da.localHead()).toEqual({ kind: 'ok', value: 65 })
+  expect(await da.head()).toEqual({ kind: 'ok', value: 65 })
 })
 
 test('blobs of another namespace are ignored', async () => {
@@ -55,23 +55,23 @@ test.each([
   ['{"jsonrpc":"2.0","id":1,"result":{"header":{"height":"4711"}}}', 4711],
 ])('the head of DA: %s', async (body, height) => {
   const { da } = await saying(body)
-  expect(await da.localHead()).toEqual({ kind: 'ok', value: height })
+  expect(await da.head()).toEqual({ kind: 'ok', value: height })
 })
 
 test('a head without a height is invalid', async () => {
   for (const body of ['{"result":{}}', '{"result":7}', 'OK']) {
-    expect((await (await saying(body)).da.localHead()).kind).toBe('garbled')
+    expect((await (await saying(body)).da.head()).kind).toBe('garbled')
   }
 })
 
 test('a closed DA is a value', async () => {
   const port = await closedPort()
-  expect((await daClient(() => dial(port), options).localHead()).kind).toBe('closed')
+  expect((await daClient(() => dial(port), options).head()).kind).toBe('closed')
 })
 
 test('a token is sent as a bearer token', async () => {
   const { open, requests } = await saying('{"result":{"height":1}}')
-  await daClient(open, { ...options, authToken: new Secret('token-1') }).localHead()
+  await daClient(open, { ...options, authToken: new Secret('token-1') }).head()
   expect(requests[0]).toContain('authorization: Bearer token-1\r\n')
 })
 

@@ -6,6 +6,8 @@ test('the genesis names chain, proposer and first height', () => {
   expect(readGenesis(fixture('homes/node-1/genesis.json'))).toEqual({
     chainId: 'lab-chain',
     proposerAddress: 'QDNeIx3e49rTBJFzfjpLeJr+VRkrgkzBO61ZwACuwv4=',
+    daStartHeight: 0,
+    daEpoch: 50,
     initialHeight: 1,
     startTime: '2026-11-23T08:30:26.659600301Z',
   })

@@ -10,8 +10,6 @@ export function wholeRpc(open: Open, options: RpcOptions) {
   return {
     ...nodeRpc(open, options),
     storeInfo: async () => known(await call('StoreService/GetP2PStoreInfo', {}, storesIn)),
-    /** A counter of the store: `last-submitted-header-height`, `last-submitted-data-height`, `d` (DA-included height). */
-    counter: (key: string) => call('StoreService/GetMetadata', { key }, counterIn),
     /** The proposer address in the node's genesis, base64. */
     signerAddress: async () =>
       known(
@@ -61,10 +59,4 @@ function headOf(stores: readonly unknown[], label: string): StoreHead | undefine
   const height = wholeOf(head['height'])
   if (height === undefined || typeof head['hash'] !== 'string') return undefined
   return { height, hash: head['hash'], timeMs: Date.parse(String(head['time'])) }
-}
-
-/** GetMetadata: eight bytes, little-endian (node.md: RPC). */
-function counterIn({ value }: Json): number | undefined {
-  const bytes = Buffer.from(typeof value === 'string' ? value : '', 'base64')
-  return bytes.length === 8 ? Number(bytes.readBigUInt64LE()) : undefined
 }

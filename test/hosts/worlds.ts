@@ -156,7 +156,7 @@ const ground: readonly World[] = [
     host: 'node-2',
     breaks: `ip route add unreachable ${addressOf('da')}/32`,
     mends: `ip route del unreachable ${addressOf('da')}/32`,
-    level: 'warns',
+    level: 'blocks',
     says: /^it gets no answer from DA on 10\.78\.0\.20:7980$/,
     cure: /^open TCP 7980 to 10\.78\.0\.20 for this host/,
   },

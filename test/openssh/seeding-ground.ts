@@ -116,6 +116,8 @@ async function layGround(): Promise<Ground> {
     dryRun: false,
     signal,
     ops: realOps(signal),
+    // No node runs on these stores.
+    rpc: () => ({ counter: async () => ({ kind: 'missing' }) }),
     tell: (text: string) => void told.push(text),
     passing: () => undefined,
     now: () => Date.now(),

@@ -110,7 +110,7 @@ class FakeChain {
 
   client(): DaClient {
     return {
-      localHead: () => Promise.resolve({ kind: 'ok', value: this.da.length - 1 }),
+      head: () => Promise.resolve({ kind: 'ok', value: this.da.length - 1 }),
       headerBlobs: (height: number) => Promise.resolve({ kind: 'ok', value: this.da[height] ?? [] }),
     } as Partial<DaClient> as DaClient
   }
@@ -159,6 +159,8 @@ function watching(chain: FakeChain) {
       dryRun: false,
       rpc: ({ spec }: Host) => chain.rpc(spec.name as Name),
       da: () => chain.client(),
+      // This DA always answers first.
+      sleep: () => new Promise(() => undefined),
       tell: (text: string) => told.push(text),
     }) as unknown as StepContext
   let endMs = 0

@@ -30,6 +30,8 @@ export class Chain {
   readonly signed = new Map<number, Signed[]>()
   /** Headers on DA, by DA height. */
   readonly da: Signed[][] = [[]]
+  /** The highest block there. */
+  onDa = 0
   #pending: Signed[] = []
   #count = 0
 
@@ -70,6 +72,7 @@ export class Chain {
   /** DA includes everything that was submitted since its last height. */
   daTick(): void {
     this.da.push(this.#pending)
+    this.onDa = Math.max(this.onDa, ...this.#pending.map(({ height }) => height))
     this.#pending = []
   }
 

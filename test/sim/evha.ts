@@ -303,6 +303,12 @@ export class Evha implements Watcher {
               ? { kind: 'missing' }
               : { kind: 'ok', value: sim.chain.block(answer.value) }
           },
+          counter: async (key) => {
+            const answer = await asked(({ store }) =>
+              key.startsWith('rhb/') ? sim.chain.da.length - 1 : Math.min(heightOf(store), sim.chain.onDa),
+            )
+            return answer.kind === 'ok' && answer.value === 0 ? { kind: 'missing' } : answer
+          },
           raftNode: async () => {
             const answer = await asked((node) =>
               node.isSingle
@@ -329,7 +335,9 @@ export class Evha implements Watcher {
             : { kind: 'ok' as const, value: answer }
         }
         return {
-          localHead: () => asked(() => sim.chain.da.length - 1),
+          head: () => asked(() => sim.chain.da.length - 1),
+          maySubmit: () => asked(() => true as const),
+          balance: () => asked(() => 1),
           headerBlobs: (height) => asked(() => sim.chain.blobsAt(height)),
         }
       },

@@ -30,6 +30,7 @@ export function* nodeProgram({ host, io }: Call, args: readonly string[]): Waits
       chain_id: chain,
       proposer_address: proposerAddressOf(key),
       initial_height: 1,
+      da_start_height: 0,
       start_time: '2026-01-01T00:00:00Z',
     }
     host.files.write(`${home}/config/genesis.json`, `${JSON.stringify(genesis)}\n`)

@@ -1,4 +1,4 @@
-import type { Document } from 'yaml'
+import { type Document, isSeq } from 'yaml'
 import { Secret } from '../../base/secret.ts'
 import { remembering } from '../rpc/remembering.ts'
 import { durationMs } from './go-duration.ts'
@@ -11,6 +11,9 @@ export const defaultP2pPort = 7676
 
 /** How often a producer takes transactions from its application, by default (node.md: Queue). */
 export const defaultScrapeIntervalMs = 1_000
+
+/** How long a node waits for an answer of DA, by default (node.md: DA). */
+export const defaultDaTimeoutMs = 60_000
 
 export interface RaftConfig {
   readonly enable: boolean
@@ -47,6 +50,13 @@ export interface NodeConfig {
   readonly daDataNamespace: string
   readonly forcedInclusionNamespace: string
   readonly daAuthToken: Secret | undefined
+  /** The DA node's accounts that pay for submissions; empty for its default account. */
+  readonly daSigningAddresses: readonly string[]
+  readonly daBlockTimeMs: number
+  /** How long the node waits for an answer of DA. */
+  readonly daTimeoutMs: number
+  /** How long a leader collects blocks before it submits them; Infinity when it waits for a full blob. */
+  readonly daBatchMs: number
   readonly blockTimeMs: number
   /** How often the node takes transactions from the application's pool into its queue. */
   readonly scrapeIntervalMs: number
@@ -82,6 +92,7 @@ export const readConfig = remembering((yaml: string, flags: FlagValues = {}): No
   const rpcListen = text('rpc.address', '127.0.0.1:7331')
   const instrument = (name: string, absent: string) =>
     flag(`instrumentation.${name}`) ? text(`instrumentation.${name}_listen_addr`, absent) : ''
+  const daBlockTimeMs = ms('da.block_time', 0) || 6_000
   return {
     dbPath: text('db_path', 'data'),
     rpc: hostPort(rpcListen),
@@ -96,6 +107,13 @@ export const readConfig = remembering((yaml: string, flags: FlagValues = {}): No
     daDataNamespace: text('da.data_namespace', ''),
     forcedInclusionNamespace: text('da.forced_inclusion_namespace', ''),
     daAuthToken: token === '' ? undefined : new Secret(token),
+    daSigningAddresses: list(text('da.signing_addresses', '')),
+    daBlockTimeMs,
+    daTimeoutMs: ms('da.request_timeout', 0) || defaultDaTimeoutMs,
+    daBatchMs:
+      text('da.batching_strategy', 'time') === 'size'
+        ? Number.POSITIVE_INFINITY
+        : ms('da.batch_max_delay', 0) || daBlockTimeMs,
     blockTimeMs: ms('node.block_time', 1000),
     scrapeIntervalMs: ms('node.scrape_interval', defaultScrapeIntervalMs),
     lazyMode: flag('node.lazy_mode'),
@@ -124,7 +142,7 @@ function reader(document: Document, flags: FlagValues): Reader {
   const text = (key: string, absent: string) => {
     const value = flags[key] ?? valueAt(document, key)
     if (value instanceof Secret) return value.reveal().toString('utf8')
-    return value === undefined ? absent : String(value)
+    return value === undefined ? absent : String(isSeq(value) ? value.toJSON() : value)
   }
   return {
     text,

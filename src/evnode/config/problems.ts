@@ -132,14 +132,6 @@ const warnings: readonly Rule[] = [
     },
   ],
   [
-    ({ forcedInclusionNamespace }) => forcedInclusionNamespace !== '',
-    {
-      problem: 'da.forced_inclusion_namespace is set',
-      why: 'each node keeps its own place in that namespace: a new leader may first catch up and take only forced transactions',
-      cure: 'expect it after a change of leader',
-    },
-  ],
-  [
     ({ pruningMode }) => pruningMode !== 'disabled',
     {
       problem: 'pruning is on',

@@ -35,6 +35,12 @@ export function stateIn({ state }: Json): ChainState | undefined {
   }
 }
 
+/** GetMetadata: eight bytes, little-endian (node.md: RPC). */
+export function counterIn({ value }: Json): number | undefined {
+  const bytes = Buffer.from(typeof value === 'string' ? value : '', 'base64')
+  return bytes.length === 8 ? Number(bytes.readBigUInt64LE()) : undefined
+}
+
 /** GetNamespace, or undefined for another shape. */
 export function namespacesIn(answer: Json): { header: string; data: string } | undefined {
   const [header, data] = ['headerNamespace', 'dataNamespace'].map((name) => {

@@ -12,6 +12,8 @@ export interface HttpRequest {
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: string
   readonly timeoutMs: number
+  /** A shorter limit for the opening of the stream. */
+  readonly connectMs?: number
   readonly bytesMax?: number
   readonly signal?: AbortSignal | undefined
 }
@@ -65,7 +67,10 @@ async function opened(open: Open, asked: HttpRequest): Promise<{ stream: Duplex 
     if (late) stream.destroy()
     return { stream }
   })
-  const patience = waiting(asked)
+  const patience = waiting({
+    ...asked,
+    timeoutMs: Math.min(asked.timeoutMs, asked.connectMs ?? asked.timeoutMs),
+  })
   try {
     return await Promise.race([opening, patience.over])
   } catch (thrown) {

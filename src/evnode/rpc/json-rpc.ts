@@ -39,6 +39,8 @@ export function withoutLogin(url: string): string {
 export interface JsonRpcOptions {
   /** For one whole question, with the opening of the stream. */
   readonly timeoutMs: number
+  /** For the opening alone. */
+  readonly connectMs?: number
   /** Sent as a bearer token in the header. */
   readonly bearer?: Secret | undefined
   readonly bytesMax?: number

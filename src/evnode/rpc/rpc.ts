@@ -1,6 +1,6 @@
 import { type Block, blockOf } from '../block.ts'
 import { type Json, objectOr } from '../json.ts'
-import { type ChainState, namespacesIn, netInfoIn, peerAddressesIn, stateIn } from './answers.ts'
+import { type ChainState, counterIn, namespacesIn, netInfoIn, peerAddressesIn, stateIn } from './answers.ts'
 import { exchange, type NoAnswer, type Open, withoutEmpty } from './exchange.ts'
 
 export type { ChainState } from './answers.ts'
@@ -19,11 +19,23 @@ export type Missing = { readonly kind: 'missing' }
 /** The reply was empty, as from a node without Raft that is asked for its role (node.md: Health and role). */
 export type NoRaft = { readonly kind: 'noRaft' }
 
+/** What a node knows of its blocks on DA (node.md: DA-included height). */
+export const counterKeys = {
+  /** The last header that a leader has submitted. */
+  submitted: 'last-submitted-header-height',
+  /** The node has seen every block up to this one on DA. */
+  included: 'd',
+  /** The DA height of an included block's header. */
+  daHeightOf: (height: number) => `rhb/${height}/h`,
+} as const
+
 /** Questions to one node. None changes anything; each opens its own stream. */
 export interface NodeRpc {
   state(): Promise<Answer<ChainState>>
   /** The block of a height; `missing` when the node does not have it. Height 0 means the newest. */
   block(height: number): Promise<Answer<Block> | Missing>
+  /** A number in the store's metadata; see `counterKeys`. `missing` until the node has set it. */
+  counter(key: string): Promise<Answer<number> | Missing>
   /** Namespaces of the running process: 29 bytes each, hex without 0x. */
   namespace(): Promise<Answer<{ readonly header: string; readonly data: string }>>
   /** Role in the cluster. `noRaft` proves a single sequencer only if the node answers other questions (node.md: Health and role). */
@@ -46,6 +58,7 @@ export function nodeRpc(open: Open, options: RpcOptions): NodeRpc {
   return {
     state: async () => known(await call('StoreService/GetState', {}, stateIn)),
     block: (height) => call('StoreService/GetBlock', { height: String(height) }, blockOf),
+    counter: (key) => call('StoreService/GetMetadata', { key }, counterIn),
     namespace: async () => known(await call('ConfigService/GetNamespace', {}, namespacesIn)),
     netInfo: async () => known(await call('P2PService/GetNetInfo', {}, netInfoIn)),
     peerAddresses: async () => known(await call('P2PService/GetPeerInfo', {}, peerAddressesIn)),

@@ -1,4 +1,5 @@
 import { type ExecutionPlaces, executionFlags } from '../execution.ts'
+import { daStartEnvironment, daStartWord } from './da-start.ts'
 import { execQuote } from './exec-start.ts'
 import { type Unit, unitEntries } from './file.ts'
 import { type NodeFlag, nodeCommand, writtenWords } from './node-command.ts'
@@ -55,14 +56,22 @@ export function fullNodeUnit(source: Unit, input: FullNodeInput): string {
   return `${[...kept.map((text) => text.trimEnd()), own.join('\n')].filter(Boolean).join('\n\n')}\n`
 }
 
-/** A drop-in with which a member's own unit runs as a full node on its own store. No start of it can sign. */
-export const followDropIn = (member: Unit, input: Omit<FullNodeInput, 'permit'>): string =>
+/**
+ * A drop-in with which a member's own unit runs as a full node on its own store. No start of it can sign. `daStartDir`
+ * has the member's DA start height; null in a container, whose entrypoint adds it.
+ */
+export const followDropIn = (
+  member: Unit,
+  input: Omit<FullNodeInput, 'permit'>,
+  daStartDir: string | null,
+): string =>
   [
     '# Written by evha. The node runs as a full node, to fetch the blocks that its store lacks.',
     '[Service]',
     'ExecStartPre=',
     'ExecStart=',
-    `ExecStart=${fullNodeCommand(member, input)}`,
+    `ExecStart=${fullNodeCommand(member, input)}${daStartDir === null ? '' : daStartWord}`,
+    ...(daStartDir === null ? [] : daStartEnvironment(daStartDir)),
     '',
   ].join('\n')
 

@@ -1,3 +1,4 @@
+import { blocked } from '../../base/errors.ts'
 import type { ConfigChanges, FlagValues } from '../config/config.ts'
 import { type Move, movedListener, namesListener } from '../config/listeners.ts'
 import { type ExecutionPlaces, executionFlags } from '../execution.ts'
@@ -21,6 +22,8 @@ export interface RaftUnitInput {
   readonly execution?: ExecutionPlaces
   /** Its future settings in evnode.yaml: a flag that cannot be removed from the command line is repeated with them. */
   readonly settings?: ConfigChanges
+  /** Keys of DA for which this node has its own value in evnode.yaml. */
+  readonly ownDa?: readonly string[]
 }
 
 export interface RaftUnit {
@@ -64,7 +67,7 @@ const replaced: Readonly<Record<string, readonly string[]>> = {
  */
 export function raftUnit(source: Unit, input: RaftUnitInput): RaftUnit {
   const command = nodeCommand(source)
-  const staying = command.flags.filter(staysFlag).map(({ key }) => key ?? '')
+  const staying = command.flags.filter((flag) => staysFlag(flag, input)).map(({ key }) => key ?? '')
   const moved = Object.fromEntries(
     Object.entries(flagOverrides(command)).filter(([key]) => managed.test(key) && !staying.includes(key)),
   )
@@ -124,13 +127,14 @@ export function withoutReplaced(text: string): string {
 
 const isManaged = ({ key }: NodeFlag) => key !== undefined && managed.test(key)
 /** The same value on every node, so it can come from the same environment file. */
-const staysFlag = (flag: NodeFlag) => flag.hasVariable && flag.key?.startsWith('da.') === true
+const staysFlag = ({ hasVariable, key = '' }: NodeFlag, { ownDa = [] }: RaftUnitInput) =>
+  hasVariable && key.startsWith('da.') && !ownDa.includes(key)
 
 function execLine(command: NodeCommand, input: RaftUnitInput): string {
   const { exec, verb } = command
   const own = executionFlags(input.execution ?? {})
   const isOurs = (flag: NodeFlag) =>
-    flag.name === 'home' || own[flag.name] !== undefined || (isManaged(flag) && !staysFlag(flag))
+    flag.name === 'home' || own[flag.name] !== undefined || (isManaged(flag) && !staysFlag(flag, input))
   const kept = command.flags.filter((flag) => flag.isSplit || !isOurs(flag))
   // A flag that shares a variable with others is repeated, because the last value of a repeated flag counts.
   const overruled = command.flags
@@ -152,8 +156,17 @@ function execLine(command: NodeCommand, input: RaftUnitInput): string {
 }
 
 /** A managed flag with this node's value. A flag without one here belongs to the execution client and follows later. */
-function settingWords({ name, key }: NodeFlag, { home, settings }: RaftUnitInput): readonly string[] {
+function settingWords(
+  { name, key, secret, words }: NodeFlag,
+  { home, settings }: RaftUnitInput,
+): readonly string[] {
   if (name === 'home') return ['--home', execQuote(home)]
+  // Everybody can read a unit, so it cannot overrule a secret.
+  if (secret !== undefined && key !== undefined)
+    throw blocked(
+      `--${name} shares ${words[0]?.raw} with other flags, so a node cannot have its own value in evnode.yaml`,
+      "take da.tokenFile out of the runbook, and write each host's token into its own copy of the unit's environment file",
+    )
   const value = settings?.[key ?? '']
   return value === undefined ? [] : [execQuote(`--${name}=${String(value)}`)]
 }

@@ -1,7 +1,10 @@
-import { createHash } from 'node:crypto'
 import { createWriteStream, existsSync, readFileSync } from 'node:fs'
-import { createServer } from 'node:http'
+import { createServer, type IncomingMessage } from 'node:http'
+import { type WebSocket, WebSocketServer } from 'ws'
+import { objectOr } from '../../evnode/json.ts'
 import { textBody } from '../standin/rpc/http.ts'
+import { Ledger, Refusal } from './ledger.ts'
+import { call, type DaManner, type Permission, refuseUnpermitted, type Served } from './methods.ts'
 
 export interface DaOptions {
   readonly host: string
@@ -9,107 +12,60 @@ export interface DaOptions {
   readonly blockTimeMs: number
   /** One line for each submission. */
   readonly logFile: string
-  /** While this file exists, every request must have its token. */
+  /**
+   * While this file exists, every request must have one of its tokens. A line is `TOKEN [read|write] [PATH]`. A token
+   * with a path is valid only there, so each path stands for a DA node of its own.
+   */
   readonly tokenFile?: string
 }
 
-export interface Da {
+export interface Da extends DaManner {
   /** The newest height. */
   readonly head: () => number
   readonly port: number
-  /** Holds answers back while true, like an unreachable DA. */
-  silent: boolean
   close(): Promise<void>
 }
 
-interface Blob {
-  readonly namespace: string
-  readonly data: string
-  readonly share_version: number
-  readonly commitment: string
-  readonly index: number
-}
-
 const requestBytesMax = 64 * 1024 * 1024
-/** Ten days of blocks of one second; older ones are dropped. */
-const heightsKept = 864_000
 
-class Refusal extends Error {}
-
-/**
- * A stand-in for DA: JSON-RPC as from the real local one, with a block each blockTimeMs, all in memory (node.md: DA).
- */
+/** A stand-in for DA: JSON-RPC over HTTP and WebSocket, with a block each blockTimeMs (node.md: DA, Celestia). */
 export async function startDa({ host, port, blockTimeMs, logFile, tokenFile }: DaOptions): Promise<Da> {
   const log = createWriteStream(logFile, { flags: 'a', mode: 0o600 })
   const note = (text: string) => log.write(`${new Date().toISOString()} ${text}\n`)
-  const blocks = new Map<number, Blob[]>()
-  let head = 1
-  const ticking = setInterval(() => {
-    head += 1
-    blocks.delete(head - heightsKept)
-  }, blockTimeMs)
-
-  function submit(params: readonly unknown[]): number {
-    const [blobs] = params
-    if (!Array.isArray(blobs) || blobs.length === 0) throw new Refusal('blob: no blobs provided')
-    // The blob is in the next block, which is visible once DA's head reaches it.
-    const height = head + 1
-    const taken = blocks.get(height) ?? []
-    for (const { namespace, data } of blobs as { namespace: string; data: string }[]) {
-      const commitment = createHash('sha256').update(data).digest('base64')
-      taken.push({ namespace, data, share_version: 0, commitment, index: -1 })
-    }
-    blocks.set(height, taken)
-    note(`blob.Submit ${blobs.length} blobs at height ${height}`)
-    return height
+  const ledger = new Ledger()
+  const manner: DaManner = { silent: false, delayMs: 0, window: 0, tail: 0, behind: 0, balance: 1_000_000 }
+  const served = { ledger, manner, note }
+  const ticking = setInterval(() => ledger.makeBlock(), blockTimeMs)
+  const later = (send: () => void) => {
+    if (manner.silent) return
+    if (manner.delayMs === 0) send()
+    else setTimeout(send, manner.delayMs).unref()
   }
 
-  function getAll(params: readonly unknown[]): readonly Blob[] {
-    const height = Number(params[0])
-    const wanted = Array.isArray(params[1]) ? params[1] : []
-    if (!Number.isSafeInteger(height)) throw new Refusal('invalid height')
-    if (height > head) throw new Refusal('given height is from the future')
-    const found = (blocks.get(height) ?? []).filter(({ namespace }) => wanted.includes(namespace))
-    if (found.length === 0) throw new Refusal('blob: not found')
-    return found
-  }
-
-  function call(method: unknown, params: readonly unknown[]): unknown {
-    switch (method) {
-      case 'header.LocalHead':
-      case 'header.NetworkHead':
-        return {
-          header: { chain_id: '', height: 0, time: '0001-01-01T00:00:00Z' },
-          commit: { height: 0 },
-          dah: { row_roots: null, column_roots: null },
-          height: String(head),
-          chain_id: 'local-da',
-          time: new Date().toISOString(),
-        }
-      case 'blob.GetAll':
-        return getAll(params)
-      case 'blob.Submit':
-        return submit(params)
-      default:
-        throw new Refusal(`method '${String(method)}' not found`)
-    }
-  }
-
-  const da = { silent: false }
   const server = createServer((request, response) => {
-    textBody(request, requestBytesMax).then(
-      (text) => {
-        if (da.silent) return
-        const token = tokenIn(tokenFile)
-        const { authorization } = request.headers
-        // As in Celestia's node: a token must be right, and without one nothing is permitted.
-        const isWrong = token !== null && authorization !== undefined && authorization !== `Bearer ${token}`
-        response.writeHead(isWrong ? 401 : 200, { 'content-type': 'application/json' })
-        const isPermitted = token === null || authorization !== undefined
-        response.end(isWrong ? '' : JSON.stringify(answerTo(text, isPermitted ? call : refuse)))
-      },
-      () => response.destroy(),
-    )
+    const answer = async (text: string) => {
+      if (manner.silent) return
+      const permission = permissionOf(request, tokenFile)
+      const body =
+        permission === null
+          ? ''
+          : await answerTo(text, permission, (method, params) => call(served, method, params))
+      later(() =>
+        response.writeHead(permission === null ? 401 : 200, { 'content-type': 'application/json' }).end(body),
+      )
+    }
+    textBody(request, requestBytesMax)
+      .then(answer)
+      .catch(() => response.destroy())
+  })
+  const sockets = new WebSocketServer({ noServer: true, maxPayload: requestBytesMax })
+  server.on('upgrade', (request, socket, rest) => {
+    const permission = permissionOf(request, tokenFile)
+    socket.on('error', () => socket.destroy()).on('end', () => socket.destroy())
+    later(() => {
+      if (permission === null) socket.end('HTTP/1.1 401 Unauthorized\r\n\r\n')
+      else sockets.handleUpgrade(request, socket, rest, (client) => serve(client, served, permission, later))
+    })
   })
   // The client closes idle connections: if the server did, a request on a busy machine could be sent into a closed one.
   server.keepAliveTimeout = 0
@@ -120,34 +76,81 @@ export async function startDa({ host, port, blockTimeMs, logFile, tokenFile }: D
   const address = server.address()
   const bound = typeof address === 'object' && address !== null ? address.port : port
   note(`stand-in for DA on ${host}:${bound}`)
-  return Object.assign(da, {
-    head: () => head,
+  return Object.assign(manner, {
+    head: () => ledger.head,
     port: bound,
     close: async () => {
       clearInterval(ticking)
-      server.closeAllConnections()
-      await new Promise((resolve) => server.close(resolve))
+      for (const client of sockets.clients) client.terminate()
+      server.close().closeAllConnections()
       await new Promise<void>((resolve) => log.end(resolve))
     },
   })
 }
 
-const tokenIn = (file: string | undefined) =>
-  file !== undefined && existsSync(file) ? readFileSync(file, 'utf8').trim() : null
-
-function refuse(method: unknown): never {
-  throw new Refusal(`missing permission to invoke '${String(method)}'`)
+/** One WebSocket. A subscription is a channel of go-jsonrpc: its number is the result, and each block a notification. */
+function serve(
+  client: WebSocket,
+  served: Served,
+  permission: Permission,
+  later: (send: () => void) => void,
+): void {
+  const { ledger, manner } = served
+  const send = (text: string) => later(() => client.send(text))
+  const ends: (() => void)[] = []
+  const subscribe = (namespace: unknown) => {
+    const channel = ends.length + 1
+    const notify = (height: number) => {
+      const params = [channel, { blobs: ledger.blobsAt(height, [namespace]), height }]
+      send(JSON.stringify({ jsonrpc: '2.0', method: 'xrpc.ch.val', params }))
+    }
+    return ends.push(ledger.listen(notify))
+  }
+  client.on('error', () => client.terminate())
+  client.on('close', () => {
+    for (const end of ends) end()
+  })
+  client.on('message', (data) => {
+    const text = String(data)
+    if (manner.silent || text.includes('"xrpc.cancel"')) return
+    answerTo(text, permission, (method, params) =>
+      method === 'blob.Subscribe' ? subscribe(params[0]) : call(served, method, params),
+    ).then(send, () => client.terminate())
+  })
 }
 
-function answerTo(text: string, call: (method: unknown, params: readonly unknown[]) => unknown): unknown {
-  let id: unknown = null
+/** As in Celestia's node: a token must be right (null when it is not), and without one nothing is permitted. */
+function permissionOf(
+  { headers: { authorization }, url }: IncomingMessage,
+  file: string | undefined,
+): Permission | null {
+  if (file === undefined || !existsSync(file)) return 'write'
+  if (authorization === undefined) return 'none'
+  const lines = readFileSync(file, 'utf8').trim().split('\n')
+  const found = lines
+    .map((line) => line.split(' '))
+    .find(([token, , path = url]) => authorization === `Bearer ${token}` && path === url)
+  return found === undefined ? null : found[1] === 'read' ? 'read' : 'write'
+}
+
+async function answerTo(
+  text: string,
+  permission: Permission,
+  result: (method: string, params: readonly unknown[]) => unknown,
+): Promise<string> {
+  const request = objectOr(text)
+  const answer = (rest: object) => JSON.stringify({ id: request?.['id'] ?? null, jsonrpc: '2.0', ...rest })
   try {
-    const request = JSON.parse(text) as Record<string, unknown>
-    id = request['id'] ?? null
-    const params = Array.isArray(request['params']) ? request['params'] : []
-    return { id, jsonrpc: '2.0', result: call(request['method'], params) }
+    if (request === undefined) throw new SyntaxError()
+    const method = String(request['method'])
+    refuseUnpermitted(method, permission)
+    return answer({ result: await result(method, Array.isArray(request['params']) ? request['params'] : []) })
   } catch (thrown) {
-    const message = thrown instanceof Refusal ? thrown.message : 'parse error'
-    return { id, jsonrpc: '2.0', error: { code: thrown instanceof Refusal ? 1 : -32700, message } }
+    return answer({
+      error:
+        thrown instanceof Refusal
+          ? { code: 1, message: thrown.message }
+          : { code: -32700, message: 'parse error' },
+    })
   }
 }

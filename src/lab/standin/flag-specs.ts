@@ -246,8 +246,11 @@ const ofCommand: Readonly<Record<string, readonly FlagSpec[]>> = {
 
 /** The flags of a command, its own first. */
 export function flagSpecs(command: string, app: App): readonly FlagSpec[] {
-  return [...specsOf(command, app), ...globals]
+  return [...specsOf(command, app), ...globals, ...(command === 'start' ? hidden : [])]
 }
+
+/** The help does not list these. */
+const hidden = [flag('evnode.da.start_height', 'uint', '')]
 
 const specsOf = (command: string, app: App) => [...(ofCommand[command] ?? []), ...(ownOf[app][command] ?? [])]
 

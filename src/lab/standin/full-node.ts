@@ -23,7 +23,6 @@ export async function runFullNode(node: Node, stop: AbortSignal): Promise<void> 
   p2p.serve()
   await p2p.dial()
   const rpc = await openRpc(node, p2p, {
-    daHeights: () => ({ header: 0, data: 0 }),
     role: undefined,
     ageMaxMs: settings.config.blockTimeMs * 15,
   })

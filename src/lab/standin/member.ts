@@ -1,5 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { counterKeys } from '../../evnode/rpc/rpc.ts'
 import { checkFirstLeader, checkFollower, checkFollowerElected } from './chain/against-raft.ts'
+import { DaInclusion } from './chain/da-inclusion.ts'
 import { DaSubmitter } from './chain/da-submitter.ts'
 import { readyToFollow } from './chain/executor-start.ts'
 import type { Node } from './chain/node.ts'
@@ -43,6 +45,7 @@ export class Member implements RaftEvents {
   readonly ended: Promise<never>
   readonly #node: Node
   readonly #p2p: P2p
+  readonly #inclusion: DaInclusion
   readonly #submitter: DaSubmitter
   readonly #work = new AbortController()
   #fail: (failure: unknown) => void = () => {}
@@ -64,7 +67,8 @@ export class Member implements RaftEvents {
   constructor(node: Node, p2p: P2p) {
     this.#node = node
     this.#p2p = p2p
-    this.#submitter = new DaSubmitter(node)
+    this.#inclusion = new DaInclusion(node)
+    this.#submitter = new DaSubmitter(node, this.#inclusion)
     this.ended = new Promise((_, reject) => {
       this.#fail = reject
     })
@@ -167,8 +171,8 @@ export class Member implements RaftEvents {
   #learnSubmitted({ header, data }: { header: number; data: number }): void {
     const { store } = this.#node
     if (this.#role === 'leading') return
-    if (header > (store.counter(headersKey) ?? 0)) store.setCounter(headersKey, header)
-    if (data > (store.counter(dataKey) ?? 0)) store.setCounter(dataKey, data)
+    if (header > (store.counter(headersKey) ?? 0)) store.setCounters([[headersKey, header]])
+    if (data > (store.counter(dataKey) ?? 0)) store.setCounters([[dataKey, data]])
   }
 
   async #follow(): Promise<void> {
@@ -195,7 +199,7 @@ export class Member implements RaftEvents {
     const syncer = log.of('syncer')
     syncer.info('initialized syncer state', {
       height: store.head.height,
-      da_height: 0,
+      da_height: this.#inclusion.startHeight,
       chain_id: genesis.chainId,
     })
     await doing(followerEnded, readyToFollow(this.#node, this.#work.signal))
@@ -208,6 +212,7 @@ export class Member implements RaftEvents {
       this.#fail(new NodeFailure(`${followerEnded}: ${failure.message}`)),
     )
     this.#syncer.start()
+    this.#guard(this.#inclusion.read(this.#work.signal))
     for (const block of this.#waiting.splice(0)) this.#syncer.take(block, '')
   }
 
@@ -227,6 +232,7 @@ export class Member implements RaftEvents {
         this.#role = 'leading'
         return this.#stall()
       }
+      this.#inclusion.stopReading()
       await this.#syncer?.stop()
       this.#syncer = undefined
       this.#rpc?.close()
@@ -309,7 +315,7 @@ export class Member implements RaftEvents {
     log.info('restored DA inclusion cache from store', {
       header_entries: 0,
       data_entries: 0,
-      da_height: store.counter('da-height') ?? 0,
+      da_height: store.counter(counterKeys.daHeightOf(store.counter(counterKeys.included) ?? 0)) ?? 0,
     })
   }
 
@@ -317,10 +323,6 @@ export class Member implements RaftEvents {
     if (this.#rpc !== undefined || this.#stopped) return
     const { nodeId } = this.#node.settings.config.raft
     this.#rpc = await openRpc(this.#node, this.#p2p, {
-      daHeights: (height) => ({
-        header: this.#submitter.heightOf(height),
-        data: this.#submitter.heightOf(height),
-      }),
       role: () => ({ isLeader: this.#raft?.isLeader === true, nodeId }),
       ageMaxMs,
     })

@@ -30,6 +30,8 @@ export interface Settings {
   readonly trailingLogs: number
   /** The longest time that a DA batch is held back. */
   readonly daDelayMs: number
+  /** Where a follower begins to read DA; 0 leaves it to the store. */
+  readonly daStartHeight: number
 }
 
 /**
@@ -43,7 +45,6 @@ export function loadSettings(flags: Flags, { names, app }: StandinEnvironment): 
   const document = configDocument(yaml)
   const value = (key: string, absent: string) => flags.config[key] ?? String(valueAt(document, key) ?? absent)
   const delayMs = durationMs(value('da.batch_max_delay', '0s')) ?? 0
-  const daBlockMs = durationMs(value('da.block_time', '6s')) ?? 6_000
   return {
     home,
     config,
@@ -58,7 +59,8 @@ export function loadSettings(flags: Flags, { names, app }: StandinEnvironment): 
     snapCount: Number(value('raft.snap_count', '3')),
     snapshotThreshold: Number(value('raft.snapshot_threshold', '500')),
     trailingLogs: Number(value('raft.trailing_logs', '200')),
-    daDelayMs: delayMs > 0 ? delayMs : daBlockMs,
+    daDelayMs: delayMs > 0 ? delayMs : config.daBlockTimeMs,
+    daStartHeight: Number(value('da.start_height', '0')),
   }
 }
 

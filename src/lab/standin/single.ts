@@ -1,3 +1,5 @@
+import { counterKeys } from '../../evnode/rpc/rpc.ts'
+import { DaInclusion } from './chain/da-inclusion.ts'
 import { DaSubmitter } from './chain/da-submitter.ts'
 import type { Node } from './chain/node.ts'
 import { Producer } from './chain/producer.ts'
@@ -18,15 +20,14 @@ export async function runSingle(node: Node, stop: AbortSignal): Promise<void> {
   log.info('restored DA inclusion cache from store', {
     header_entries: 0,
     data_entries: 0,
-    da_height: store.counter('da-height') ?? 0,
+    da_height: store.counter(counterKeys.daHeightOf(store.counter(counterKeys.included) ?? 0)) ?? 0,
   })
   const p2p = new P2p(node)
   await p2p.listen()
   p2p.serve()
   await p2p.dial()
-  const submitter = new DaSubmitter(node)
+  const submitter = new DaSubmitter(node, new DaInclusion(node))
   const rpc = await openRpc(node, p2p, {
-    daHeights: (height) => ({ header: submitter.heightOf(height), data: submitter.heightOf(height) }),
     role: undefined,
     ageMaxMs: settings.config.blockTimeMs * 5,
   })

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { namespaceHexOf } from '../../evnode/da-namespace.ts'
+import { dialDa } from './chain/da-client.ts'
 import { openNode } from './chain/node.ts'
 import { runCluster } from './cluster.ts'
 import type { StandinEnvironment } from './environment.ts'
@@ -40,7 +41,8 @@ export async function start(flags: Flags, environment: StandinEnvironment): Prom
   process.on('SIGINT', onSignal)
   try {
     const run = config.raft.enable ? runCluster : config.aggregator ? runSingle : runFullNode
-    await run(node, stop.signal)
+    await dialDa(node, stop.signal)
+    if (!stop.signal.aborted) await run(node, stop.signal)
   } catch (thrown) {
     if (thrown instanceof NodePanic) throw thrown
     if (!stop.signal.aborted || !(thrown instanceof NodeFailure)) {

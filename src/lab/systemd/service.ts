@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import { createInterface } from 'node:readline'
 import { unitList, unitValue } from '../../evnode/unit/unit.ts'
+import { kill, processesWith } from '../marked-processes.ts'
 import { spanMs } from '../span.ts'
 import {
   environmentOf,
@@ -256,13 +257,20 @@ export class Service {
     const { unit } = this.loaded
     return {
       cwd: unitValue(unit, 'Service', 'WorkingDirectory')?.replace(/^-/, '') ?? this.#around.cwd,
-      env: environmentOf(unit, { ...this.#around.env, INVOCATION_ID: this.invocation }),
+      env: environmentOf(unit, {
+        ...this.#around.env,
+        INVOCATION_ID: this.invocation,
+        ...(this.mainPid === 0 ? {} : { MAINPID: String(this.mainPid) }),
+      }),
     }
   }
 
   #exited(invocation: string, code: number | null, signal: NodeJS.Signals | null): void {
     if (this.invocation !== invocation || this.#child === undefined) return
     this.#child = undefined
+    // What ExecStartPost= has left in the unit's control group ends with the unit.
+    if (unitList(this.loaded.unit, 'Service', 'ExecStartPost').length > 0)
+      for (const pid of processesWith([`INVOCATION_ID=${invocation}`, `MAINPID=${this.mainPid}`])) kill(pid)
     this.mainPid = 0
     this.exitedAt = new Date().toUTCString()
     this.execCode = signal === null ? 1 : 2

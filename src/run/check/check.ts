@@ -1,5 +1,6 @@
 import { EvhaError } from '../../base/errors.ts'
 import { duration } from '../../base/time-words.ts'
+import { versionInWords } from '../../evnode/version.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
 import type { BootstrapFacts } from '../../steps/bootstrap/facts.ts'
@@ -171,7 +172,7 @@ async function bareHosts(context: StepContext): Promise<InspectedHosts> {
 /** There is nothing to migrate, so the state of the cluster matters. */
 function running(
   { chain }: LoadedRunbook,
-  { producing, state, spare, nodes, findings, rttMaxMs, logReachMs }: Health,
+  { producing, state, spare, nodes, findings, rttMaxMs, logReachMs, versions }: Health,
   reached: readonly Host[],
 ): Preflight {
   const isIn = nodes.filter((node) => node.isIn).length
@@ -191,6 +192,16 @@ function running(
         ['leader', producing.node ?? 'not known'],
         ['nodes in', `${isIn} of ${nodes.length}`],
         ['more may fail', String(spare)],
+        ...nodes
+          .filter(({ included }) => included !== null)
+          .map(
+            ({ node, height, submitted, included }, i) =>
+              [
+                i === 0 ? 'on DA' : '',
+                `${node}: head ${height}, submitted ${submitted}, included ${included}`,
+              ] as const,
+          ),
+        ...versions.map((version) => ['version', version] as const),
         ['Raft log reaches back', logReachMs === null ? 'not known' : duration(logReachMs)],
         ['largest round trip', roundTripInWords(rttMaxMs)],
       ],
@@ -212,6 +223,7 @@ function told(facts: Facts['check']): CheckReport['facts'] {
     ['DA', `${facts.daAddress}, namespace ${facts.daNamespace}`],
     ['largest round trip', roundTripInWords(facts.rttMaxMs)],
     ['binary', `${facts.binarySha256.slice(0, 12)}…${facts.standIn ? ' (stand-in)' : ''}`],
+    ['version', versionInWords(facts.version ?? '')],
   ]
 }
 

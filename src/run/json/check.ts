@@ -38,6 +38,8 @@ export const checkSchema = object({
       isIn: truth("it answers as a member, and the leader's Raft reaches it"),
       leads: truth('it makes the blocks'),
       height: orNull(z.number(), 'its head'),
+      submitted: orNull(z.number(), 'the last block that it knows to be submitted to DA'),
+      included: orNull(z.number(), 'its DA-included height: it has seen every block up to this one on DA'),
     }),
   )
     .exactOptional()

@@ -23,6 +23,7 @@ import {
 } from '../../steps/migrate/rehearse/throwaway-chain.ts'
 import { throwawayClient } from '../../steps/migrate/rehearse/throwaway-clients.ts'
 import { heightOf } from '../../steps/shared/chain/head.ts'
+import { ownDaSettings } from '../../steps/shared/da/route.ts'
 import { readSecretFile } from '../../steps/shared/host/files/files.ts'
 import { enableUnit, reloadUnits, startUnit } from '../../steps/shared/host/systemd/systemd.ts'
 import { configPath, unitPath } from '../../steps/shared/host/systemd/unit-files.ts'
@@ -116,10 +117,10 @@ async function installChain(wishes: StagingOptions): Promise<string> {
       runOk(context, host, installPassphrase(host.spec, user, passphrase)),
     )
     await runOk(context, source, initHome(source.spec, runbook.chain, user))
-    const { text } = mergeConfig(
-      await runOk(context, source, readSecretFile(configPath(source.spec))),
-      singleConfig(place, known?.settings ?? plainSettings),
-    )
+    const { text } = mergeConfig(await runOk(context, source, readSecretFile(configPath(source.spec))), {
+      ...singleConfig(place, known?.settings ?? plainSettings),
+      ...(await ownDaSettings(context, source)),
+    })
     await runOk(context, source, overwrite('write its evnode.yaml', configPath(source.spec), text))
     await runOk(
       context,

@@ -9,6 +9,8 @@ export interface BootstrapFacts {
   check: SeenChain &
     MemberFacts['check'] & {
       readonly rttMaxMs: number | null
+      /** What an answer of the slowest DA node takes; absent in older journals. */
+      readonly daAnswerMs?: number
       /** No host has a passphrase file, so evha makes one. */
       readonly makesPassphrase: boolean
     }

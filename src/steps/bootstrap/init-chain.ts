@@ -1,22 +1,25 @@
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
+import { wordsOf } from '../../evnode/da.ts'
 import { readGenesis } from '../../evnode/genesis.ts'
 import { fileNames, homeFiles, initArgv, signerOfPublicKey } from '../../evnode/home.ts'
 import { readSigner } from '../../evnode/signer.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { daBy, ownRoute } from '../shared/da/route.ts'
 import { digests, readDigests, readFile } from '../shared/host/files/files.ts'
 import { ownDir } from '../shared/host/files/made.ts'
 import { asServiceUser, serviceUser } from '../shared/host/service-user.ts'
 import { genesisPath, signerPath } from '../shared/host/systemd/unit-files.ts'
-import { contradiction, runOk } from '../shared/run-command.ts'
+import { contradiction, runOk, stuck } from '../shared/run-command.ts'
 import { done, fact, notYet, type Step, type StepContext } from '../shared/step.ts'
 import type { BootstrapFacts } from './facts.ts'
+import { routeOfNew } from './inspect.ts'
 
 /** The only place where a key is made: a second key would be a second chain under the same name. */
 export const initChain: Step<'initChain', BootstrapFacts> = {
   name: 'initChain',
   plan: ({ source, facts }) => [
     ...(facts.check?.makesPassphrase === true ? [`make a passphrase on ${source.spec.name}`] : []),
-    `let the node on ${source.spec.name} make the key and the genesis, once; the other hosts get copies`,
+    `let the node on ${source.spec.name} make the key and the genesis, once, with DA's present height as da_start_height; the other hosts get copies`,
   ],
   apply: async (context) => {
     const { source } = context
@@ -24,7 +27,7 @@ export const initChain: Step<'initChain', BootstrapFacts> = {
     await runOk(
       context,
       source,
-      makeChain(source.spec, serviceUser(context, source.spec), context.runbook.chain),
+      makeChain(source.spec, serviceUser(context, source.spec), context.runbook.chain, await daHead(context)),
     )
     return undefined
   },
@@ -51,6 +54,20 @@ export const initChain: Step<'initChain', BootstrapFacts> = {
   },
 }
 
+/** No block of the chain is on DA below this height, so every new node starts to read there. */
+async function daHead(context: StepContext<BootstrapFacts>): Promise<number> {
+  const { source, runbook } = context
+  const head = await daBy(context, source, {
+    ...routeOfNew(runbook),
+    ...(await ownRoute(context, source)),
+  }).head()
+  if (head.kind === 'ok') return Math.max(1, head.value)
+  throw stuck(
+    `${source.spec.name}: DA does not report its height (${wordsOf(head)})`,
+    '`evha check RUNBOOK` says why; then `evha resume`',
+  )
+}
+
 /** Makes the passphrase on the host and links it into place, so that an existing one stays. */
 function makePassphrase(context: StepContext<BootstrapFacts>): Command {
   const { spec } = context.source
@@ -75,7 +92,7 @@ link_once "$new" "$1"`,
  * Runs the node's `init` in a separate directory. Its complete files are linked into the home, the genesis last, so
  * that after a crash the next try continues with the same key. A lock keeps two of them apart.
  */
-export function makeChain(spec: NodeSpec, user: string, chain: string): Command {
+export function makeChain(spec: NodeSpec, user: string, chain: string, daStart: number): Command {
   const scratch = `${spec.home}/evha-init`
   const { nodeKey, signer, config, genesis } = fileNames
   const init = initArgv({
@@ -95,6 +112,7 @@ export function makeChain(spec: NodeSpec, user: string, chain: string): Command 
         user,
         files: [nodeKey, signer, config, genesis].join(' '),
         genesis,
+        start: daStart,
       },
       ...asServiceUser(user, init),
     ),

@@ -1,6 +1,9 @@
+import { defaultDaTimeoutMs } from '../../evnode/config/config.ts'
+import type { DaRoute } from '../../evnode/config/da-route.ts'
 import { namespaceHexOf } from '../../evnode/da-namespace.ts'
 import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
+import { inspectRoutes, slowestMs } from '../shared/da/access.ts'
 import { blocks, type Finding, type RawFinding, toldOf, tried } from '../shared/finding.ts'
 import { isUp } from '../shared/host/systemd/systemd.ts'
 import {
@@ -10,7 +13,6 @@ import {
   resourceFindingsOf,
   takenFindings,
 } from '../shared/preflight/bare-host.ts'
-import { daFindings } from '../shared/preflight/da-findings.ts'
 import { binaryFindings, hostFindings } from '../shared/preflight/findings.ts'
 import { skewOf } from '../shared/preflight/inspect-host.ts'
 import { linkFindings } from '../shared/preflight/links.ts'
@@ -35,6 +37,14 @@ export const daOfNew = ({ da, chain }: Pick<LoadedRunbook, 'da' | 'chain'>) => (
   namespace: da.namespace ?? chain,
 })
 
+/** The route of a node for which the runbook names none of its own. */
+export const routeOfNew = (runbook: LoadedRunbook): DaRoute => ({
+  daAddress: daOfNew(runbook).address,
+  daAuthToken: undefined,
+  daSigningAddresses: [],
+  daTimeoutMs: defaultDaTimeoutMs,
+})
+
 /** Inspects every host at once, read-only; `context` has only the hosts that evha can log in to. */
 export async function inspectBareHosts(context: NodesContext & Pick<StepContext, 'da'>): Promise<BareHosts> {
   const { nodes, source, runbook } = context
@@ -50,7 +60,7 @@ export async function inspectBareHosts(context: NodesContext & Pick<StepContext,
   const here = seen.find(({ host }) => host === source)
   const [links, ofDa, rttMaxMs, execution] = await Promise.all([
     tried(findings, source, () => linkFindings(context, ({ spec }) => p2pPortOf(spec))),
-    tried(findings, source, () => daFindings(context, da.address)),
+    inspectRoutes(context, nodes, () => routeOfNew(runbook)),
     largestRoundTrip(context),
     inspectClients(context, findings),
   ])
@@ -64,7 +74,7 @@ export async function inspectBareHosts(context: NodesContext & Pick<StepContext,
     ]),
     ...somePassphrases(seen),
     ...(links ?? []),
-    ...(ofDa ?? []),
+    ...ofDa.findings,
     ...timingFindings(runbook, source.spec.name, rttMaxMs),
     ...sameHost(seen),
   )
@@ -85,6 +95,7 @@ export async function inspectBareHosts(context: NodesContext & Pick<StepContext,
             passphraseFile: source.spec.passphraseFile ?? '',
             binarySha256: here.survey.binarySha256,
             rttMaxMs,
+            daAnswerMs: slowestMs(ofDa.all),
             ...(execution === null ? {} : { execution }),
             makesPassphrase: seen.every(({ survey }) => !survey.passphraseThere),
           },

@@ -1,11 +1,13 @@
 import { dirname } from 'node:path'
-import { mergeConfig } from '../../evnode/config/config.ts'
+import { mergeConfig, readConfig } from '../../evnode/config/config.ts'
 import { raftChanges } from '../../evnode/config/raft-changes.ts'
 import { plainSettings, singleConfig, singleUnit } from '../../evnode/config/throwaway.ts'
 import { raftUnit } from '../../evnode/unit/raft.ts'
 import { parseUnit } from '../../evnode/unit/unit.ts'
 import { hostPort } from '../../runbook/address.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { ownDaSettings } from '../shared/da/route.ts'
+import { keeperFile } from '../shared/da/start-height.ts'
 import { readSecretFile } from '../shared/host/files/files.ts'
 import { type InstalledFile, installInOrder, notAsInstalled } from '../shared/host/files/install-file.ts'
 import { allMembers, peerIdsOf, timingIn } from '../shared/host/members.ts'
@@ -14,6 +16,7 @@ import { reloadUnits } from '../shared/host/systemd/systemd.ts'
 import { configPath, permitDropInPath, signerPath, unitPath } from '../shared/host/systemd/unit-files.ts'
 import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { installNodeKey, readNodeKeyPublic } from '../shared/member/install-identity.ts'
+import { asInstalled } from '../shared/member/member-unit.ts'
 import { p2pPortOf } from '../shared/preflight/bare-host.ts'
 import { onEach, runOk, stuck } from '../shared/run-command.ts'
 import { done, fact, notYet, type Step, type StepContext } from '../shared/step.ts'
@@ -73,6 +76,7 @@ async function plan(context: Context): Promise<Plan | null> {
   const timing = timingIn(runbook, fact(context, 'check').rttMaxMs)
   const members = allMembers(runbook, peerIds, p2pPortOf)
   const { blockTimeMs, execution } = fact(context, 'check')
+  const ownDa = await onEach(nodes, (host) => ownDaSettings(context, host))
   const filesOf = (spec: NodeSpec): InstalledFile[] => {
     const user = serviceUser(context, spec)
     const { address: daAddress, namespace: daNamespace } = daOfNew(runbook)
@@ -97,11 +101,18 @@ async function plan(context: Context): Promise<Plan | null> {
         signerPath: dirname(signerPath(spec)),
         otherPeers: context.runbook.p2p.fullNodes,
       }),
+      ...ownDa[spec.name],
     }
     const unit = raftUnit(parseUnit(singleUnit(place, user)), { home: spec.home, settings: changes })
     return [
       { path: configPath(spec), text: mergeConfig(`${written}\n`, changes).text, mode: 0o600, owner: user },
-      { path: unitPath(spec), text: unit.text, mode: 0o644, owner: '' },
+      keeperFile(spec),
+      {
+        path: unitPath(spec),
+        text: asInstalled(unit.text, spec, readConfig(written)),
+        mode: 0o644,
+        owner: '',
+      },
     ]
   }
   return {

@@ -1,8 +1,8 @@
 #!/bin/sh
-# Runs the node's `init`, which follows the parameters, in $made and links $files into $config.
+# Runs the node's `init`, which follows the parameters, in $made, gives the genesis the DA height $start, and links $files into $config.
 set -eu
-made=$1 config=$2 lock=$3 user=$4 files=$5 genesis=$6
-shift 6
+made=$1 config=$2 lock=$3 user=$4 files=$5 genesis=$6 start=$7
+shift 7
 exec 9> "$lock"
 flock -w 50 9
 if [ ! -e "$config/$genesis" ]; then
@@ -11,6 +11,7 @@ if [ ! -e "$config/$genesis" ]; then
     mkdir -p "$made"
     if [ -n "$user" ]; then chown "$user" "$made"; fi
     "$@" >/dev/null
+    sed -i "s/\("'"da_start_height": *'"\)0/\1$start/" "$made/config/$genesis"
     for file in $files; do sync "$made/config/$file"; done
     : > "$made/whole"
     sync "$made/whole" "$made"

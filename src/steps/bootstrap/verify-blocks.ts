@@ -38,6 +38,7 @@ export const seeBlocks: Step<'seeBlocks', BootstrapFacts> = {
     if (first === null) throw stuck(`no node has made a block in ${firstBlockTimeoutMs / 1_000} s`)
     const away = await waitUntilConverged(context, context.nodes, {
       ...expectedFrom(context, first, 1),
+      daAnswerMs: fact(context, 'check').daAnswerMs,
       bootstrapAgain: (host) => bootstrapAgain(context, host),
     })
     const [one] = Object.entries(away)

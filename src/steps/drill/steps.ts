@@ -6,6 +6,7 @@ import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { probeMember } from '../shared/cluster/members.ts'
 import { gapSince, turnOf } from '../shared/cluster/turn.ts'
 import { leadsInWords } from '../shared/cluster/who-leads.ts'
+import { beforeLeaderLeaves, daEvidence, mustSubmit, tellingOfDa } from '../shared/da/turns.ts'
 import { raftMembers } from '../shared/host/members.ts'
 import { clusterIn, nodeAtTurn } from '../shared/in-turn.ts'
 import { runOk, stuck, until } from '../shared/run-command.ts'
@@ -57,6 +58,7 @@ const collectDrillEvidence: Step<'weighDrill', DrillFacts> = {
     })
     const { rounds, everyMs, by, node } = askedOf(context)
     const cost = crashCost(context)
+    const da = await daEvidence(context, { members: context.nodes, leader })
     return done({
       notes: [cost],
       digest: boundDigest({
@@ -69,6 +71,7 @@ const collectDrillEvidence: Step<'weighDrill', DrillFacts> = {
           'cluster',
           `${voting.length} of ${context.nodes.length} nodes vote, ${leadsInWords(leader)}, block ${head}`,
         ],
+        ...da.rows,
         ['rounds', `${rounds}, one every ${everyMs / 1_000} s at most`],
         ['fails', node ?? 'the leader of that moment'],
         ['how', ways[by]],
@@ -103,6 +106,7 @@ const chooseNode: Step<'chooseNode', DrillFacts> = {
     if (over >= rounds) return done({ ...(await turnOf(context, null, leader, source)), atMs })
     const next = context.nodes.find(({ spec }) => spec.name === (node ?? leader))
     if (next === undefined) return notYet('the nodes do not say who leads')
+    if (next.spec.name === leader) await beforeLeaderLeaves(context, { members: context.nodes, leader })
     return done({ ...(await turnOf(context, next, leader, source)), atMs })
   },
 }
@@ -112,7 +116,9 @@ const strikeNode: Step<'strikeNode', DrillFacts> = {
   plan: (context) => [`${nodeAtTurn(context).spec.name}: ${ways[askedOf(context).by]}`],
   // The run may have waited since it chose the node.
   precheck: async (context) => {
-    await waitUntilHealthy(context, clusterIn(context), { timeoutMs: wholeTimeoutMs })
+    const { leader } = await waitUntilHealthy(context, clusterIn(context), { timeoutMs: wholeTimeoutMs })
+    if (leader === nodeAtTurn(context).spec.name)
+      await beforeLeaderLeaves(context, { members: context.nodes, leader }, true)
   },
   apply: async (context) => {
     const host = nodeAtTurn(context)
@@ -149,13 +155,19 @@ async function hasFailed(context: StepContext<DrillFacts>): Promise<boolean> {
 
 const verifyHealthy: Step<'seeWhole', DrillFacts> = {
   name: 'seeWhole',
-  plan: () => ['wait until every node votes and has every block; measure the gap'],
+  plan: () => [
+    'wait until every node votes and has every block, and the leader submits to DA; measure the gap',
+  ],
   ...readsOnly,
   verify: async (context) => {
     const { node, by, led, struckAtMs } = fact(context, 'strikeNode')
     await untilRestarted(context)
-    const { head } = await waitUntilHealthy(context, clusterIn(context), { timeoutMs: againTimeoutMs })
+    const { head, leader } = await waitUntilHealthy(context, clusterIn(context), {
+      timeoutMs: againTimeoutMs,
+      beside: tellingOfDa(context),
+    })
     const allVotingMs = context.now() - struckAtMs
+    await mustSubmit(context, { members: context.nodes, leader }, head, '`evha check RUNBOOK`')
     const gapMs = await gapSince(context, nodeAtTurn(context), fact(context, 'chooseNode'), head)
     const round = { node, by, led, gapMs, allVotingMs, ok: true }
     return done({ rounds: [...(context.facts.seeWhole?.rounds ?? []), round], ...(await seenUsers(context)) })

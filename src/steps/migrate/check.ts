@@ -82,16 +82,18 @@ async function heldAgainstRunbook(given: StepContext, { apart }: Serving): Promi
   const hosts = await inspectHosts(context, findings)
   const { seen } = hosts
   const here = seen.find(({ host }) => host === source) ?? null
-  const [connections, rttMaxMs, chain, needs, talkers] = await Promise.all([
+  const [connections, rttMaxMs, chain, needs, talkers, da] = await Promise.all([
     connectionFindings(context, findings, config),
     largestRoundTrip(context),
     live === null ? null : tried(findings, source, () => liveFindings(context, live, config, here)),
     live === null || config === null ? [] : unitFindings(context, findings, seen, live.unit),
     live === null || config === null ? [] : userFindings(context, live, config),
+    live === null || config === null ? [] : daFindings(context, live, config),
   ])
   findings.push(
     ...(chain?.findings ?? []),
     ...connections,
+    ...da,
     ...timingFindings(context.runbook, source.spec.name, rttMaxMs),
     ...needs,
     ...seenFindings(context, hosts, live?.unit ?? null, apart),
@@ -130,7 +132,7 @@ function asItRuns(given: StepContext, live: SourceFiles, isClear: boolean): Step
   return { ...context, nodes, source: now(context.source), peers: context.peers.map(now) }
 }
 
-/** Whether the hosts reach each other and DA. */
+/** Whether the hosts reach each other. */
 async function connectionFindings(
   context: StepContext,
   findings: Finding[],
@@ -141,7 +143,6 @@ async function connectionFindings(
   const p2pPortOf = (host: Host) => (host === source ? p2pPort : (host.spec.p2pPort ?? p2pPort))
   const found = await Promise.all([
     tried(findings, source, () => linkFindings(context, p2pPortOf)),
-    tried(findings, source, () => daFindings(context, config?.daAddress ?? '')),
     tried(findings, source, () => seedingFindings(context)),
     nodes.includes(source) ? answeringPeer(context) : [],
   ])
@@ -178,6 +179,7 @@ function factsOf(files: SourceFiles, config: NodeConfig, here: Survey) {
     ...(config.lazyMode ? { lazyIntervalMs: config.lazyIntervalMs } : {}),
     settingsSha256: settingsDigest(config),
     binarySha256: here.binarySha256,
+    version: here.binaryVersion.slice(0, 200),
     genesisSha256: here.genesisSha256,
     dataBytes: here.dataBytes,
     sourceConfigSha256: sha256(files.configText),

@@ -1,5 +1,6 @@
 import { dirname } from 'node:path'
 import { defaultP2pPort, mergeConfig } from '../../evnode/config/config.ts'
+import { ownDaKeys } from '../../evnode/config/da-route.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { movedListeners, rpcAddressOf } from '../../evnode/config/listeners.ts'
 import { raftChanges } from '../../evnode/config/raft-changes.ts'
@@ -7,6 +8,8 @@ import { raftUnit } from '../../evnode/unit/raft.ts'
 import type { Unit } from '../../evnode/unit/unit.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { isContained, withoutContainer } from '../shared/container/contained.ts'
+import { ownDaSettings } from '../shared/da/route.ts'
+import { keeperFile } from '../shared/da/start-height.ts'
 import { removeDeadMan } from '../shared/dead-man/commands.ts'
 import { deadManUnit, deadManUnitPath, deadManUnitText } from '../shared/dead-man/place.ts'
 import { claimSource } from '../shared/host/fence/claim.ts'
@@ -33,6 +36,7 @@ import { withDryRunKeys, withoutDryRunIds } from '../shared/member/dry-run-keys.
 import { dropInFor, installBase } from '../shared/member/install-base.ts'
 import { installContainer, makeContainer, removeContainer } from '../shared/member/install-container.ts'
 import { installBinary, installNodeKey, readNodeKeyPublic } from '../shared/member/install-identity.ts'
+import { asInstalled } from '../shared/member/member-unit.ts'
 import { readSourceFiles, type SourceFiles, sha256 } from '../shared/member/source-files.ts'
 import { refuseStaleInspection } from '../shared/preflight/other-run.ts'
 import { onEach, runOk, stuck } from '../shared/run-command.ts'
@@ -166,10 +170,11 @@ async function planFiles(context: StepContext, keys: Readonly<Record<string, str
   )
   const files: Record<string, InstalledFile[]> = {}
   const diff: Record<string, readonly string[]> = {}
+  const ownDa = await onEach(context.nodes, (host) => ownDaSettings(context, host))
   for (const { spec } of context.nodes) {
     const isSource = spec.name === source.spec.name
     const address = { source: source.spec.address, own: spec.address }
-    const wanted = raftChanges({
+    const ofRaft = raftChanges({
       node: spec.name,
       members,
       timing,
@@ -181,6 +186,7 @@ async function planFiles(context: StepContext, keys: Readonly<Record<string, str
       ...(isSource ? { p2pListen: config.p2pListen } : {}),
       otherPeers: [...config.p2pPeers, ...context.runbook.p2p.fullNodes],
     })
+    const wanted = { ...ofRaft, ...ownDa[spec.name] }
     const unit = raftUnit(live.unit, {
       home: spec.home,
       binary: spec.binary,
@@ -189,13 +195,14 @@ async function planFiles(context: StepContext, keys: Readonly<Record<string, str
       address,
       ...(spec.execution === undefined ? {} : { execution: spec.execution }),
       settings: wanted,
+      ownDa: ownDaKeys(spec),
     })
     const all = { ...unit.moved, ...movedListeners(live.configText, address), ...wanted }
     const changed = Object.entries(all).filter(([key]) => !unit.stays.includes(key))
     const merged = mergeConfig(live.configText, Object.fromEntries(changed))
     diff[spec.name] = merged.diff
     const text = isSource || isContained(spec, live.unit) ? unit.text : withoutContainer(unit.text)
-    files[spec.name] = filesFor(context, spec, isSource, merged.text, text, live)
+    files[spec.name] = filesFor(context, spec, isSource, merged.text, asInstalled(text, spec, config), live)
   }
   return { unit: live.unit, files, diff, timing: timing.because, peerIds }
 }
@@ -218,6 +225,7 @@ function filesFor(
       { ...dropInFor(spec, 'raft'), path: to.dropIn },
       dropInFor(spec, 'single'),
       deadMan,
+      keeperFile(spec),
     ]
   }
   return [
@@ -226,6 +234,7 @@ function filesFor(
     dropInFor(spec, 'raft'),
     { path: unitPath(spec), text: unit, mode: 0o644, owner: '' },
     deadMan,
+    keeperFile(spec),
   ]
 }
 

@@ -25,6 +25,7 @@ export const verifyElection: Step<'verifyElection'> = {
   apply: async (context) => ({
     notVoting: await waitUntilConverged(context, membersOf(context), {
       ...expectedOf(context),
+      daAnswerMs: context.facts.weighCutover?.daAnswerMs,
       bootstrapAgain: (host) => bootstrapAgain(context, host),
     }),
   }),

@@ -3,6 +3,8 @@ import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { followDropIn } from '../../evnode/unit/full-node.ts'
 import { heightOf } from '../shared/chain/head.ts'
 import { stopForGood } from '../shared/cluster/stop.ts'
+import { holdsContainer } from '../shared/container/contained.ts'
+import { daStartDir } from '../shared/da/start-height.ts'
 import { installHold } from '../shared/host/fence/hold.ts'
 import { readNodeFiles } from '../shared/host/systemd/started-node.ts'
 import { startAgain } from '../shared/host/systemd/systemd.ts'
@@ -29,14 +31,18 @@ export const catchUp: Step<'catchUp', RecoverFacts> = {
     const { spec } = host
     const files = await readNodeFiles(context, host)
     const { p2pListen, p2pPeers } = effectiveConfig(files)
-    const dropIn = followDropIn(files.unit, {
-      home: spec.home,
-      binary: spec.binary,
-      p2pListen,
-      p2pPeers: [...new Set([...p2pPeers, ...context.runbook.p2p.fullNodes])],
-      rpcAddress: hostPort(spec.rpc.host, spec.rpc.port),
-      besideRaft: true,
-    })
+    const dropIn = followDropIn(
+      files.unit,
+      {
+        home: spec.home,
+        binary: spec.binary,
+        p2pListen,
+        p2pPeers: [...new Set([...p2pPeers, ...context.runbook.p2p.fullNodes])],
+        rpcAddress: hostPort(spec.rpc.host, spec.rpc.port),
+        besideRaft: true,
+      },
+      holdsContainer(files.unit) ? null : daStartDir(spec),
+    )
     await runOk(context, host, installHold(spec, 'recover', context.run, dropIn))
     if ((await orNull(context, () => runOk(context, host, startAgain(spec.unit)))) !== null)
       await fetched(context, host)

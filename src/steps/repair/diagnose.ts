@@ -30,6 +30,8 @@ export interface RepairInspection {
   readonly differsAt: number | null
   /** null on a chain without execution clients. */
   readonly client: ClientInspection | null
+  /** DA has pruned blocks that it has not seen there, and another member has seen them. */
+  readonly hasLostDa: boolean
   /** It votes and has every block. */
   readonly isIn: boolean
 }
@@ -102,6 +104,8 @@ function ofStore(look: RepairInspection, { head, blocks, blockTimeMs }: Reach): 
       `its store is older than its execution client, which does not go back so far; it said: ${words}`,
     )
   if (storeIsBroken(words)) return store(`its store cannot be opened; it said: ${words}`)
+  if (look.hasLostDa)
+    return store('its DA-included height cannot rise any more, because DA has pruned the next blocks')
   // Raft updates its log at once but the store block by block; a member elected in between would sign heights again.
   if (height !== null && head - height > blocks)
     return store(

@@ -10,12 +10,14 @@ import { clusterOf } from '../shared/cluster/found.ts'
 import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { probeMember } from '../shared/cluster/members.ts'
 import { membersInRaftState } from '../shared/cluster/raft-state.ts'
+import { highest, progressOf } from '../shared/da/progress.ts'
+import { hasLostItsPlace } from '../shared/da/stalls.ts'
 import { memberFenceFiles } from '../shared/host/fence/member-fence.ts'
 import { lockDir } from '../shared/host/files/tree.ts'
 import { raftMembers } from '../shared/host/members.ts'
 import { highestInRaftLogOf } from '../shared/host/raft-heights.ts'
 import { eventsIn, eventsOfUnit } from '../shared/host/systemd/log.ts'
-import { type NodeFiles, readNodeFiles } from '../shared/host/systemd/started-node.ts'
+import { configOn, type NodeFiles, readNodeFiles } from '../shared/host/systemd/started-node.ts'
 import { configPath, genesisPath, nodeKeyPath, signerPath } from '../shared/host/systemd/unit-files.ts'
 import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { type ConfigDamage, configDamageOf } from '../shared/member/own-config.ts'
@@ -86,8 +88,20 @@ export async function inspectDamage(
     height: running ?? (await lastHeight(context, host, events)),
     differsAt: running === null ? null : await differsAt(context, host, Math.min(running, found.head)),
     client: await inspectClient(context, host, found),
+    hasLostDa: isIn && (await hasLostDa(context, host)),
     isIn,
   }
+}
+
+async function hasLostDa(context: RepairContext, host: Host): Promise<boolean> {
+  const [own, others] = await Promise.all([
+    progressOf(context, [host]),
+    progressOf(context, othersOf(context)),
+  ])
+  return (
+    highest(own, 'included') < highest(others, 'included') &&
+    hasLostItsPlace(context, host, await configOn(context, host))
+  )
 }
 
 /** The log since the node last made or took over a block. */

@@ -2,6 +2,7 @@ import { clusterOf } from '../shared/cluster/found.ts'
 import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { isIn, probeMember, readLastFatalError } from '../shared/cluster/members.ts'
 import { backTimeoutMs, failedStartsMax } from '../shared/cluster/start.ts'
+import { mustSubmit, tellingOfDa } from '../shared/da/turns.ts'
 import { until } from '../shared/run-command.ts'
 import { done, fact, readsOnly, type Step } from '../shared/step.ts'
 import type { RepairFacts } from './facts.ts'
@@ -10,7 +11,9 @@ import { memberOf, othersOf, type RepairContext } from './sides.ts'
 
 export const seeBack: Step<'seeBack', RepairFacts> = {
   name: 'seeBack',
-  plan: (context) => [`wait until ${memberOf(context).spec.name} votes and has every block`],
+  plan: (context) => [
+    `wait until ${memberOf(context).spec.name} votes and has every block, and the leader submits to DA`,
+  ],
   ...readsOnly,
   verify: async (context) => {
     const member = memberOf(context)
@@ -23,9 +26,10 @@ export const seeBack: Step<'seeBack', RepairFacts> = {
     if (why !== '') return notBack(why)
     const nodes = [...othersOf(context), member]
     const cluster = clusterOf({ nodes, quorum: context.quorum }, fact(context, 'check'))
-    const { voting, head } = await waitUntilHealthy(context, cluster, { timeoutMs: backTimeoutMs })
+    const { voting, head, leader } = await waitUntilHealthy(context, cluster, { timeoutMs: backTimeoutMs })
     const left = await whyNotStaying(context)
     if (left !== '') return notBack(left)
+    await mustSubmit(context, { members: nodes, leader }, head)
     return done({ isBack: true, why: '', tried, voting, head })
   },
 }
@@ -47,8 +51,10 @@ async function whyNotStaying(context: RepairContext): Promise<string> {
 async function whyNotUp(context: RepairContext): Promise<string> {
   const member = memberOf(context)
   const begun = new Set<string>()
+  const telling = tellingOfDa(context)
   const why = await until(context, { timeoutMs: backTimeoutMs, everyMs: 250, dryRun: '' }, async () => {
     const seen = await probeMember(context, member)
+    telling([seen])
     if (seen.unit === null) return null
     const { active, invocation } = seen.unit
     if (isIn(seen) && (seen.height ?? 0) > 0) {

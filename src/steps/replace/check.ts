@@ -1,10 +1,12 @@
 import { blocked } from '../../base/errors.ts'
+import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { listKeys } from '../../evnode/config/raft-changes.ts'
 import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
 import { membersIn } from '../shared/checkup/cluster-findings.ts'
 import { dataBytesOf } from '../shared/cluster/data-bytes.ts'
 import { findCluster } from '../shared/cluster/found.ts'
 import { refuseFlags } from '../shared/cluster/refuse-flags.ts'
+import { inspectRoutes, slowestMs } from '../shared/da/access.ts'
 import { blocks, type Finding, refuseBlocked } from '../shared/finding.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
 import { passphraseFileOf } from '../shared/host/service-user.ts'
@@ -49,13 +51,16 @@ export const check: Step<'check', ReplaceFacts> = {
       dataBytes: await dataBytesOf(context, source),
     }
     const coming = nodes.filter(({ spec }) => change.comes.includes(spec.name))
-    const [links, ...findings] = await Promise.all([
+    const [da, links, ...findings] = await Promise.all([
+      inspectRoutes(context, nodes, (host) => effectiveConfig(files[host.spec.name] ?? own)),
       linkFindings(context, ({ spec }) => p2pPortOf(spec)),
       newClientFindings(context, coming, found),
       ...coming.map((host) => inspectNew(context, host, found)),
     ])
-    refuseBlocked([...links, ...findings.flat()], true)
-    return done(found)
+    // A member that stays must not hold up the replacement of the host that had its DA node.
+    const ofNew = da.findings.filter(({ host }) => change.comes.includes(host))
+    refuseBlocked([...links, ...ofNew, ...findings.flat()], true)
+    return done({ ...found, daAnswerMs: slowestMs(da.all) })
   },
 }
 

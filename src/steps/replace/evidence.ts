@@ -1,3 +1,5 @@
+import { duration } from '../../base/time-words.ts'
+import { daTripsToLead, daTripsToStart } from '../../evnode/da.ts'
 import { boundDigest } from '../shared/approval-digest.ts'
 import { clusterOf } from '../shared/cluster/found.ts'
 import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
@@ -42,6 +44,7 @@ export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
         ['come', comes.length === 0 ? 'none' : comes.join(', ')],
         ['leave', leaves.length === 0 ? 'none' : leaves.join(', ')],
         ['the chain', 'stops for some seconds, while the members that stay are started with the new list'],
+        ...daRows(fact(context, 'check').daAnswerMs),
         ...routeRows(context),
         ['if it fails', 'the members start again as they were, also without this workstation'],
         ...(comes.length === 0
@@ -51,3 +54,13 @@ export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
     })
   },
 }
+
+/** The waiting members connect to DA at their start, and then the source does. */
+function daRows(answerMs = 0): (readonly [string, string])[] {
+  const ms = (daTripsToStart + daTripsToLead) * answerMs
+  return ms < noticedMs
+    ? []
+    : [['slow DA', `it answers after ${duration(answerMs)}, which adds about ${duration(ms)} to that`]]
+}
+
+const noticedMs = 5_000

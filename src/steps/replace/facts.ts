@@ -15,7 +15,7 @@ export interface Change {
 /** The results of a replacement's steps. Plain JSON without secrets, because it goes into the journal. */
 export interface ReplaceFacts extends CopyFacts {
   /** The cluster by the members that stay. */
-  check: FoundCluster & CopyFacts['check'] & Change
+  check: FoundCluster & CopyFacts['check'] & Change & { readonly daAnswerMs?: number }
   layNew: { readonly laid: readonly string[] }
   copyStore: { readonly bytes: number }
   stageMembers: { readonly stamp: string }

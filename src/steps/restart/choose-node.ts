@@ -1,5 +1,6 @@
 import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { turnOf } from '../shared/cluster/turn.ts'
+import { beforeLeaderLeaves, mustSubmit } from '../shared/da/turns.ts'
 import { clusterIn } from '../shared/in-turn.ts'
 import { done, readsOnly, type Step } from '../shared/step.ts'
 import type { RestartFacts } from './facts.ts'
@@ -13,10 +14,15 @@ export const chooseNode: Step<'chooseNode', RestartFacts> = {
   plan: () => ['wait until every node votes and has every block; then the next follower, the leader last'],
   ...readsOnly,
   verify: async (context) => {
-    const { leader } = await waitUntilHealthy(context, clusterIn(context), { timeoutMs: wholeTimeoutMs })
+    const { leader, head } = await waitUntilHealthy(context, clusterIn(context), {
+      timeoutMs: wholeTimeoutMs,
+    })
+    const cluster = { members: context.nodes, leader }
+    if (context.facts.seeBack?.nodes.at(-1)?.ok === false) await mustSubmit(context, cluster, head)
     const over = (context.facts.seeBack?.nodes ?? []).map(({ node }) => node)
     const left = context.nodes.filter(({ spec }) => !over.includes(spec.name))
     const next = left.find(({ spec }) => spec.name !== leader) ?? left[0]
+    if (next?.spec.name === leader) await beforeLeaderLeaves(context, cluster)
     return done(await turnOf(context, next ?? null, leader, context.source))
   },
 }

@@ -1,6 +1,7 @@
 import { boundDigest } from '../shared/approval-digest.ts'
 import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { leadsInWords } from '../shared/cluster/who-leads.ts'
+import { daEvidence } from '../shared/da/turns.ts'
 import { raftMembers } from '../shared/host/members.ts'
 import { clusterIn } from '../shared/in-turn.ts'
 import { done, fact, type Step, type StepContext } from '../shared/step.ts'
@@ -20,7 +21,9 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
       timeoutMs: wholeTimeoutMs,
     })
     const names = context.nodes.map(({ spec }) => spec.name)
+    const da = await daEvidence(context, { members: context.nodes, leader })
     return done({
+      daAnswerMs: da.answerMs,
       digest: boundDigest({
         runbook: context.runbook.digest,
         members: raftMembers(context.runbook),
@@ -29,6 +32,7 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
       }),
       evidence: [
         ['cluster', `${voting.length} of ${names.length} nodes vote, ${leadsInWords(leader)}, block ${head}`],
+        ...da.rows,
         ['order', [...names.filter((name) => name !== leader), leader].filter(Boolean).join(', ')],
         ...whatIsNew(context),
         ['meanwhile', 'one node at a time is down; the next follows when all vote again'],

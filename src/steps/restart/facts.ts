@@ -22,6 +22,7 @@ export interface RestartedNode {
   readonly gapMs: number
   /** From the restart until every node voted again; null when another process had restarted it. */
   readonly allVotingMs: number | null
+  /** False when the next leader did not submit its blocks to DA in time. */
   readonly ok: boolean
 }
 
@@ -34,7 +35,8 @@ export interface RestartFacts {
     /** Changed lines of each node's evnode.yaml; absent when nothing changes. */
     readonly diff: Readonly<Record<string, readonly string[]>>
   }
-  weighRestart: GateEvidence
+  /** `daAnswerMs`: what an answer of the slowest DA node takes; absent in older journals. */
+  weighRestart: GateEvidence & { readonly daAnswerMs?: number }
   chooseNode: Turn
   restartNode: { readonly node: string; readonly askedAtMs: number | null }
   seeBack: { readonly nodes: readonly RestartedNode[] } & SeenUsers

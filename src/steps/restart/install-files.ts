@@ -1,10 +1,12 @@
 import { hash } from 'node:crypto'
 import { Secret } from '../../base/secret.ts'
+import type { ConfigChanges } from '../../evnode/config/config.ts'
 import { mergeConfig, readConfig } from '../../evnode/config/config.ts'
 import { flagOverrides, nodeCommand } from '../../evnode/unit/unit.ts'
 import { binaryProblem } from '../../evnode/version.ts'
 import { pointless } from '../shared/cluster/found.ts'
 import { refuseFlags } from '../shared/cluster/refuse-flags.ts'
+import { ownDaSettings } from '../shared/da/route.ts'
 import { type Binary, inspectBinary, readBinary } from '../shared/host/binary.ts'
 import { installInOrder } from '../shared/host/files/install-file.ts'
 import { readNodeFiles } from '../shared/host/systemd/started-node.ts'
@@ -25,6 +27,7 @@ export const installFiles: Step<'layNew', RestartFacts> = {
   name: 'layNew',
   plan: (context) => {
     const { binary, image, config } = askedOf(context)
+    const hasOwnDa = context.nodes.some(({ spec }) => spec.da !== undefined)
     return [
       ...(binary === undefined
         ? []
@@ -37,14 +40,19 @@ export const installFiles: Step<'layNew', RestartFacts> = {
       ...(config === undefined
         ? []
         : [`write ${Object.keys(config).join(', ')} into a copy of each node's evnode.yaml`]),
-      ...(binary === undefined && image === undefined && config === undefined
+      ...(hasOwnDa
+        ? ["write the runbook's way to DA into a copy of evnode.yaml, where a node has another one"]
+        : []),
+      ...(binary === undefined && image === undefined && config === undefined && !hasOwnDa
         ? ['no new files: the nodes are only restarted']
         : []),
     ]
   },
   apply: async (context) => {
     const { binary, image, config } = askedOf(context)
-    if (binary === undefined && image === undefined && config === undefined) return { isNew: false, diff: {} }
+    const isAsked = binary !== undefined || image !== undefined || config !== undefined
+    const da = await onEach(context.nodes, (host) => changedDa(context, host))
+    if (!isAsked && Object.values(da).every(isEmpty)) return { isNew: false, diff: {} }
     const content = binary === undefined ? null : await context.ops.readHere(binary.path)
     if (content !== null && hash('sha256', content) !== binary?.sha256)
       throw pointless(`${binary?.path} has changed since you typed the command`, again('the right file'))
@@ -52,7 +60,8 @@ export const installFiles: Step<'layNew', RestartFacts> = {
       await runOk(context, host, forgetOld(host.spec))
       if (content !== null) await installBinary(context, host, content)
       if (image !== undefined) refuseUnfit(context, host, await installImage(context, host, image), 'image')
-      return config === undefined ? [] : installConfig(context, host, config)
+      const settings = { ...config, ...da[host.spec.name] }
+      return isEmpty(settings) ? [] : installConfig(context, host, settings)
     })
     return { isNew: true, diff }
   },
@@ -62,6 +71,22 @@ export const installFiles: Step<'layNew', RestartFacts> = {
         ? { done: false, why: 'evha did not see whether every host has the new files' }
         : done({ isNew: measured.isNew === true, diff: measured.diff }),
     ),
+}
+
+const isEmpty = (settings: ConfigChanges) => Object.keys(settings).length === 0
+
+/** The runbook's way to DA for a node, where the node has another one: so a restart also changes a token. */
+async function changedDa(context: CommonContext, host: Host): Promise<ConfigChanges> {
+  if (host.spec.da === undefined) return {}
+  const [settings, { configText }] = await Promise.all([
+    ownDaSettings(context, host),
+    readNodeFiles(context, host),
+  ])
+  return Object.fromEntries(
+    Object.entries(settings).filter(
+      ([key, value]) => mergeConfig(configText, { [key]: value }).diff.length > 0,
+    ),
+  )
 }
 
 /** A run keeps what it was asked for, so `evha resume` would only fail again. */
@@ -94,7 +119,7 @@ function refuseUnfit(
 async function installConfig(
   context: CommonContext,
   host: Host,
-  config: Readonly<Record<string, string>>,
+  config: ConfigChanges,
 ): Promise<readonly string[]> {
   const files = await readNodeFiles(context, host)
   refuseFlags(host, files, Object.keys(config))

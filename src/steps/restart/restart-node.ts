@@ -1,4 +1,5 @@
 import { probeMembers } from '../shared/cluster/members.ts'
+import { beforeLeaderLeaves } from '../shared/da/turns.ts'
 import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { nodeAtTurn } from '../shared/in-turn.ts'
 import { runOk, stuck } from '../shared/run-command.ts'
@@ -16,6 +17,8 @@ export const restartNode: Step<'restartNode', RestartFacts> = {
   // The run may have waited since it chose the node, and no other node may be away now.
   precheck: async (context) => {
     const host = nodeAtTurn(context)
+    if (fact(context, 'chooseNode').led)
+      await beforeLeaderLeaves(context, { members: context.nodes, leader: host.spec.name }, true)
     const others = context.nodes.filter((one) => one !== host)
     const away = (await probeMembers(context, others)).find(({ height }) => height === null)
     if (away === undefined) return

@@ -1,8 +1,9 @@
 import { Healer } from '../shared/cluster/heal.ts'
 import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { type MemberStatus, readLastFatalError } from '../shared/cluster/members.ts'
-import { backTimeoutMs, failedStartsMax } from '../shared/cluster/start.ts'
+import { backTimeoutMs, daWaitMs, failedStartsMax } from '../shared/cluster/start.ts'
 import { gapSince } from '../shared/cluster/turn.ts'
+import { tellingOfDa, whyNotSubmitted } from '../shared/da/turns.ts'
 import { clusterIn, nodeAtTurn } from '../shared/in-turn.ts'
 import { stuck } from '../shared/run-command.ts'
 import { done, fact, readsOnly, type Step, type StepContext } from '../shared/step.ts'
@@ -11,23 +12,36 @@ import type { RestartFacts } from './facts.ts'
 
 export const seeBack: Step<'seeBack', RestartFacts> = {
   name: 'seeBack',
-  plan: (context) => [`wait until ${nodeAtTurn(context).spec.name} votes and has every block again`],
+  plan: (context) => [
+    `wait until ${nodeAtTurn(context).spec.name} votes and has every block again; after a leader, until the next one submits to DA`,
+  ],
   ...readsOnly,
   verify: async (context) => {
     const host = nodeAtTurn(context)
     const turn = fact(context, 'chooseNode')
     const cluster = clusterIn(context)
-    const { head } = await waitUntilHealthy(context, cluster, {
-      timeoutMs: backTimeoutMs,
-      beside: fact(context, 'layNew').isNew ? refusing(context) : healing(context),
+    const tending = fact(context, 'layNew').isNew ? refusing(context) : healing(context)
+    const telling = tellingOfDa(context)
+    const { head, leader } = await waitUntilHealthy(context, cluster, {
+      timeoutMs: backTimeoutMs + daWaitMs(context.facts.weighRestart?.daAnswerMs),
+      beside: (seen) => {
+        telling(seen)
+        return tending(seen)
+      },
     })
     const { askedAtMs } = fact(context, 'restartNode')
+    const allVotingMs = askedAtMs === null ? null : context.now() - askedAtMs
+    // The old files of this node would not cure the next leader, so the next step stops the run.
+    const unsubmitted = turn.led
+      ? await whyNotSubmitted(context, { members: context.nodes, leader }, head)
+      : null
+    if (unsubmitted !== null) context.tell(unsubmitted.why)
     const back = {
       node: host.spec.name,
       led: turn.led,
       gapMs: await gapSince(context, host, turn, head),
-      allVotingMs: askedAtMs === null ? null : context.now() - askedAtMs,
-      ok: true,
+      allVotingMs,
+      ok: unsubmitted === null,
     }
     return done({ nodes: [...(context.facts.seeBack?.nodes ?? []), back], ...(await seenUsers(context)) })
   },
@@ -40,6 +54,7 @@ function healing(context: StepContext<RestartFacts>): (seen: readonly MemberStat
     quorum: context.quorum,
     last: noted.height,
     lazyMs: fact(context, 'check').lazyIntervalMs ?? 0,
+    daAnswerMs: context.facts.weighRestart?.daAnswerMs,
     bootstrapAgain: ({ spec }) =>
       Promise.reject(
         stuck(

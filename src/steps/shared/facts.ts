@@ -98,6 +98,8 @@ export interface Facts {
     /** sha256 over the settings that decide how the node behaves, without places, keys and addresses. */
     readonly settingsSha256: string
     readonly binarySha256: string
+    /** The output of its `version`; absent in older journals. */
+    readonly version?: string
     readonly genesisSha256: string
     readonly dataBytes: number
     /** Digests of the files that abort must find unchanged on the source. */
@@ -152,6 +154,8 @@ export interface Facts {
       readonly tried?: UnitTrial
       /** The height of DA; null when it did not answer, absent in older journals. */
       readonly daHeight?: number | null
+      /** What one question to the slowest DA node takes a host; absent in older journals. */
+      readonly daAnswerMs?: number
       /** Absent on a chain without execution clients, and in older journals. */
       readonly mesh?: PoolsFact
     }

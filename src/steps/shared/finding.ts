@@ -17,6 +17,9 @@ export interface Finding {
   readonly fix?: Fix
 }
 
+/** The host of a finding that all members share. */
+export const everyNode = 'every node'
+
 /** A cure that evha can do itself. */
 export interface Fix {
   /** In this order; each is safe to repeat. */

@@ -51,7 +51,7 @@ async function allUp(ground: Ground, places: readonly Place[], height: number): 
   throw new NotReachable(`a member was struck in each of ${attemptsMax} attempts`)
 }
 
-function nodeAt(nodes: readonly RunningNode[], places: readonly Place[], place: Place): RunningNode {
+export function nodeAt(nodes: readonly RunningNode[], places: readonly Place[], place: Place): RunningNode {
   const node = nodes[places.indexOf(place)]
   if (node === undefined) throw new Error(`no process for ${place.name}`)
   return node

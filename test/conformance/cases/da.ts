@@ -52,7 +52,7 @@ async function submitting(ground: Ground) {
 
 async function allHeaders(da: RunningDa) {
   const client = clientOf(da)
-  const head = await client.localHead()
+  const head = await client.head()
   if (head.kind !== 'ok') throw new Error(`DA's head: ${head.kind}`)
   const answers = await Promise.all(
     Array.from({ length: head.value }, (_, k) => client.headerBlobs(k + 1, namespaceHex)),
@@ -123,7 +123,7 @@ export const daCases: readonly Case[] = [
   aCase('DA: head, nothing, the future', 'daClient', async (ground) => {
     const da = await ground.withDa()
     await until('two heights', async () => {
-      const head = await clientOf(da).localHead()
+      const head = await clientOf(da).head()
       return head.kind === 'ok' && head.value > 2 ? true : undefined
     })
     const { result } = await call(da, 'header.LocalHead', [])
@@ -134,13 +134,16 @@ export const daCases: readonly Case[] = [
       isObject(error) ? String(error['message']).replace(/: \d+/g, ': <height>') : 'no error'
     return {
       headAnswer: shapeOf(result),
-      head: (await client.localHead()).kind,
+      head: (await client.head()).kind,
       nothing: message(nothing),
       nothingRead: JSON.stringify(await client.headerBlobs(1, namespaceHex)),
       future: message(future),
       futureRead: (await client.headerBlobs(1_000_000, namespaceHex)).kind,
     }
   }),
+  aCase('DA: a submission without blobs', 'the proof that a token may write', async (ground) => ({
+    maySubmit: (await clientOf(await ground.withDa()).maySubmit()).kind,
+  })),
   aCase('DA does not answer', 'a sequencer goes on without DA', async (ground) => {
     const place = await ground.place(await ground.newHome('node'), 'node')
     const node = ground.single(place, '--evnode.da.block_time', '200ms')

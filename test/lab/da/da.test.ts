@@ -2,7 +2,7 @@ import { generateKeyPairSync, sign } from 'node:crypto'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { daClient } from '../../../src/evnode/da.ts'
+import { daClient, isPruned, isSyncing } from '../../../src/evnode/da.ts'
 import { encodeHeaderBlob } from '../../../src/evnode/da-blob.ts'
 import { namespaceHexOf } from '../../../src/evnode/da-namespace.ts'
 import { type Da, startDa } from '../../../src/lab/da/da.ts'
@@ -30,6 +30,12 @@ const block = signBlock(
 const data = encodeHeaderBlob(block.header, key.publicKey, key.sign).toString('base64')
 const never = new AbortController().signal
 
+const routeTo = ({ port }: Da) => ({
+  daAddress: `http://127.0.0.1:${port}`,
+  daAuthToken: undefined,
+  daTimeoutMs: 10_000,
+})
+
 async function withDa(work: (da: Da, client: ReturnType<typeof daClient>) => Promise<void>): Promise<void> {
   await withDir(async (dir) => {
     const da = await startDa({ host: '127.0.0.1', port: 0, blockTimeMs: 20, logFile: join(dir, 'da.log') })
@@ -48,10 +54,10 @@ async function withDa(work: (da: Da, client: ReturnType<typeof daClient>) => Pro
 
 test('its head moves', () =>
   withDa(async (_, client) => {
-    const first = await client.localHead()
+    const first = await client.head()
     if (first.kind !== 'ok') throw new Error(first.kind)
     await until('a later head', async () => {
-      const now = await client.localHead()
+      const now = await client.head()
       return now.kind === 'ok' && now.value > first.value ? true : undefined
     })
   }))
@@ -62,7 +68,7 @@ test('a submitted header is at the reported height, valid, only in its namespace
       { namespace, data },
       { namespace, data },
     ]
-    const height = await submitBlobs(`http://127.0.0.1:${da.port}`, blobs, never)
+    const height = await submitBlobs(routeTo(da), blobs, never)
     const found = await until('the height', async () => {
       const answer = await client.headerBlobs(height, hex)
       return answer.kind === 'ok' ? answer.value : undefined
@@ -76,9 +82,26 @@ test('a submitted header is at the reported height, valid, only in its namespace
 
 test('refuses an empty submission and a future height', () =>
   withDa(async (da, client) => {
-    await expect(submitBlobs(`http://127.0.0.1:${da.port}`, [], never)).rejects.toThrow('no blobs')
+    await expect(submitBlobs(routeTo(da), [], never)).rejects.toThrow('no blobs')
     expect(await client.headerBlobs(1_000_000, hex)).toMatchObject({
       kind: 'refused',
       message: expect.stringContaining('from the future'),
     })
+  }))
+
+test("with a window it refuses in Celestia's words, and a DA node that still syncs is not taken for the head", () =>
+  withDa(async (da, client) => {
+    await until('ten heights', () => da.head() > 10 || undefined)
+    da.window = 5
+    const old = await client.headerBlobs(1, hex)
+    expect(old).toMatchObject({
+      message: expect.stringMatching(/^requested header \(1\) is below Tail \(\d+\)$/),
+    })
+    expect([
+      isPruned(old),
+      isPruned(await client.headerBlobs(0, hex)),
+      isPruned(await client.headerBlobs(1e9, hex)),
+    ]).toEqual([true, true, false])
+    da.behind = 1_000
+    expect(isSyncing(await client.head())).toBe(true)
   }))

@@ -140,7 +140,7 @@ async function headersOn(port: number): Promise<SignatureWatch> {
     timeoutMs: 10_000,
   })
   const watch = new SignatureWatch()
-  const head = await da.localHead()
+  const head = await da.head()
   for (let height = 1; head.kind === 'ok' && height <= head.value; height += 1) {
     const blobs = await da.headerBlobs(height, namespaceHexOf('test-ns'))
     for (const blob of blobs.kind === 'ok' ? blobs.value : [])

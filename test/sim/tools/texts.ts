@@ -18,6 +18,13 @@ function grep(call: Call, args: readonly string[]): number {
 }
 
 function sed(call: Call, args: readonly string[]): number {
+  const [, start] = /da_start_height.*\\1(\d+)\/$/.exec(args[1] ?? '') ?? []
+  if (args[0] === '-i' && start !== undefined) {
+    const { files } = call.host
+    const genesis = args[2] ?? ''
+    files.write(genesis, (files.read(genesis) ?? '').replace(/(?<="da_start_height": ?)0/, start))
+    return 0
+  }
   const [, expression = '', file = ''] = args
   const lead = /^s\/\^([A-Za-z]+=)\/\/p$/.exec(expression)?.[1]
   if (lead !== undefined && file === '') {

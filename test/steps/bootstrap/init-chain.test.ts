@@ -21,13 +21,14 @@ key=$(head -c 8 /dev/urandom | sha256sum)
 for file in node_key.json signer.json evnode.yaml; do echo "$file $key" > "$file"; done
 if [ -e ../../fails ]; then echo 'no room' >&2; exit 1; fi
 echo "genesis $key" > genesis.json
+echo '  "da_start_height": 0,' >> genesis.json
 `,
   )
   chmodSync(spec.binary, 0o755)
   return spec
 }
 
-const make = (spec: NodeSpec) => locally(makeChain(spec, '', 'demo'))
+const make = (spec: NodeSpec) => locally(makeChain(spec, '', 'demo', 4711))
 const keyIn = (path: string) => readFileSync(path, 'utf8').split(' ')[1]
 
 test('the first key stays, however often the step runs', () => {
@@ -38,6 +39,7 @@ test('the first key stays, however often the step runs', () => {
   expect(keyIn(signerPath(spec))).toBe(key)
   expect(keyIn(genesisPath(spec))).toBe(key)
   expect(readdirSync(spec.home)).toEqual(['config'])
+  expect(readFileSync(genesisPath(spec), 'utf8')).toContain('"da_start_height": 4711,')
 })
 
 test('an init that fails halfway leaves nothing in the home, and the next one is complete', () => {

@@ -21,6 +21,7 @@ const healthy: RepairInspection = {
   height: 9_990,
   differsAt: null,
   client: null,
+  hasLostDa: false,
   isIn: true,
 }
 const others = { head: 10_000, blocks: 6_000, blockTimeMs: 1_000, replayMsPerBlock: 100 }

@@ -110,10 +110,14 @@ export class ChainStore {
     return bytes === undefined ? undefined : Number(bytes.readBigUInt64LE())
   }
 
-  setCounter(key: string, value: number): void {
-    const bytes = Buffer.alloc(8)
-    bytes.writeBigUInt64LE(BigInt(value))
-    this.#database.write([{ key: `m/${key}`, value: bytes }])
+  setCounters(counters: readonly (readonly [key: string, value: number])[]): void {
+    this.#database.write(
+      counters.map(([key, value]) => {
+        const bytes = Buffer.alloc(8)
+        bytes.writeBigUInt64LE(BigInt(value))
+        return { key: `m/${key}`, value: bytes }
+      }),
+    )
   }
 
   close(): void {

@@ -1,9 +1,11 @@
 import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
-import type { Secret } from '../../../base/secret.ts'
-import { daTarget } from '../../../evnode/da.ts'
-import { objectOr } from '../../../evnode/json.ts'
+import type { DaRoute } from '../../../evnode/config/da-route.ts'
+import { type DaClient, daClient, daTarget, daTripsToStart } from '../../../evnode/da.ts'
 import { exchange } from '../../../evnode/rpc/exchange.ts'
+import { jsonRpc } from '../../../evnode/rpc/json-rpc.ts'
+import type { Answer } from '../../../evnode/rpc/rpc.ts'
+import type { Node } from './node.ts'
 
 /** A blob for DA. */
 export interface DaBlob {
@@ -13,35 +15,71 @@ export interface DaBlob {
   readonly data: string
 }
 
-const requestTimeoutMs = 5_000
+type Route = Omit<DaRoute, 'daSigningAddresses'>
+
+/** The limit of a WebSocket's handshake. */
+const handshakeMs = 45_000
+
+export function callDa(
+  route: Route,
+  method: string,
+  params: readonly unknown[],
+  signal: AbortSignal,
+): Promise<Answer<unknown>> {
+  const target = daTarget(route.daAddress)
+  const options = { timeoutMs: route.daTimeoutMs, bearer: route.daAuthToken, signal }
+  return jsonRpc(() => opened(target.host, target.port), target, options, method, params)
+}
+
+export function daOf(
+  { daAddress: address, daAuthToken, daTimeoutMs: timeoutMs }: Route,
+  signal: AbortSignal,
+): DaClient {
+  const { host, port } = daTarget(address)
+  return daClient(() => opened(host, port), {
+    address,
+    timeoutMs,
+    signal,
+    ...(daAuthToken === undefined ? {} : { authToken: daAuthToken }),
+  })
+}
 
 /** Writes blobs and returns their DA height. Rejects when DA refuses or does not answer. */
 export async function submitBlobs(
-  address: string,
+  route: Route,
   blobs: readonly DaBlob[],
   signal: AbortSignal,
-  token?: Secret,
 ): Promise<number> {
-  const { host, port, path } = daTarget(address)
-  const params = [blobs.map((blob) => ({ ...blob, share_version: 0 })), {}]
-  const answer = await exchange(() => opened(host, port), {
-    method: 'POST',
-    path,
-    host: `${host}:${port}`,
-    headers: {
-      'content-type': 'application/json',
-      ...(token === undefined ? {} : { authorization: `Bearer ${token.reveal().toString()}` }),
-    },
-    body: JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'blob.Submit', params }),
-    timeoutMs: requestTimeoutMs,
+  const answer = await callDa(
+    route,
+    'blob.Submit',
+    [blobs.map((blob) => ({ ...blob, share_version: 0 })), {}],
     signal,
-  })
-  if (answer.kind !== 'answer') throw new Error('why' in answer ? answer.why : answer.kind)
-  const said = objectOr(answer.body)
-  const height = said?.['result']
-  if (typeof height !== 'number')
-    throw new Error(JSON.stringify(said?.['error'] ?? `status ${answer.status}`))
-  return height
+  )
+  if (answer.kind !== 'ok') throw new Error(errorOf(answer))
+  return Number(answer.value)
+}
+
+export const errorOf = (answer: Exclude<Answer<unknown>, { kind: 'ok' }>): string =>
+  answer.kind === 'refused'
+    ? answer.message || `status ${answer.status}`
+    : answer.kind === 'timeout'
+      ? 'timeout'
+      : answer.why
+
+/**
+ * Takes as long as the node's WebSockets to DA, with a plain request for each. A client whose first one fails tries no
+ * second (node.md: DA at a start).
+ */
+export async function dialDa({ settings, environment }: Node, signal: AbortSignal): Promise<void> {
+  const { daAddress, aggregator } = settings.config
+  if (environment.privateNetwork || !aggregator) return
+  const { host, port, path } = daTarget(daAddress)
+  for (let trip = 0; trip < daTripsToStart && !signal.aborted; trip += 1) {
+    const asked = { method: 'GET', path, timeoutMs: handshakeMs / environment.speed, signal } as const
+    const answer = await exchange(() => opened(host, port), asked).catch(() => null)
+    if (answer?.kind !== 'answer') trip += 1
+  }
 }
 
 /** A TCP connection after it has opened. */

@@ -3,6 +3,7 @@ import { encodeHeaderBlob } from '../../../evnode/da-blob.ts'
 import { namespaceHexOf } from '../../../evnode/da-namespace.ts'
 import { textOf } from '../failure.ts'
 import { type DaBlob, submitBlobs } from './da-client.ts'
+import type { DaInclusion } from './da-inclusion.ts'
 import type { Node } from './node.ts'
 import { encodeDataBlob, type SignedBlock } from './signed-block.ts'
 
@@ -17,16 +18,12 @@ const pollEveryMs = 250
  */
 export class DaSubmitter {
   readonly #node: Node
-  readonly #ranges: { from: number; to: number; daHeight: number }[] = []
+  readonly #inclusion: DaInclusion
   #waitingSinceMs = performance.now()
 
-  constructor(node: Node) {
+  constructor(node: Node, inclusion: DaInclusion) {
     this.#node = node
-  }
-
-  /** DA height of a block that this process submitted; 0 for all others. */
-  heightOf(height: number): number {
-    return this.#ranges.find(({ from, to }) => from <= height && height <= to)?.daHeight ?? 0
+    this.#inclusion = inclusion
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -58,30 +55,24 @@ export class DaSubmitter {
   }
 
   async #send(item: 'header' | 'data', blocks: readonly SignedBlock[], signal: AbortSignal): Promise<void> {
-    const first = blocks.at(0)
     const last = blocks.at(-1)
-    if (first === undefined || last === undefined) return
+    if (last === undefined) return
     const { log, settings, store } = this.#node
     const blobs = item === 'header' ? blocks.map((block) => this.#headerBlob(block)) : this.#dataBlobs(blocks)
     const submitter = log.of('da_submitter')
     if (blobs.length > 0) {
       submitter.info(`submitting ${item === 'header' ? 'headers' : 'data'} to DA`, { count: blobs.length })
-      const daHeight = await submitBlobs(
-        settings.config.daAddress,
-        blobs,
-        signal,
-        settings.config.daAuthToken,
-      )
+      const daHeight = await submitBlobs(settings.config, blobs, signal)
       submitter.info('successfully submitted items to DA layer', { itemType: item, count: blobs.length })
-      if (item === 'header') {
-        this.#ranges.push({ from: first.header.height, to: last.header.height, daHeight })
-        store.setCounter('da-height', daHeight)
-        store.setCounter('d', last.header.height)
-      }
+      if (item === 'header')
+        this.#inclusion.note(
+          blocks.map(({ header }) => header.height),
+          daHeight,
+        )
     }
     // Followers may have learned of more meanwhile, and a counter never goes back.
     const key = item === 'header' ? headersKey : dataKey
-    store.setCounter(key, Math.max(last.header.height, store.counter(key) ?? 0))
+    store.setCounters([[key, Math.max(last.header.height, store.counter(key) ?? 0)]])
   }
 
   #blocks(from: number, to: number): readonly SignedBlock[] {

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { NodeFailure, textOf } from '../failure.ts'
 import { readyToProduce } from './executor-start.ts'
+import { type Forced, ForcedInclusion } from './forced.ts'
 import type { Node } from './node.ts'
 import { reap } from './reaper.ts'
 import { executableOf, type Parent, type SignedBlock, signBlock } from './signed-block.ts'
@@ -19,6 +20,7 @@ export interface Broadcast {
 export class Producer {
   readonly #node: Node
   readonly #broadcast: Broadcast
+  readonly #forced: ForcedInclusion
   #halted = false
   /**
    * When a lazy chain makes its next block without transactions; the interval starts with the producer, or with the
@@ -29,6 +31,7 @@ export class Producer {
   constructor(node: Node, broadcast: Broadcast) {
     this.#node = node
     this.#broadcast = broadcast
+    this.#forced = new ForcedInclusion(node)
   }
 
   /**
@@ -76,16 +79,18 @@ export class Producer {
       executor.warn('pending limit reached, skipping block production')
       return
     }
+    const forced = await this.#forced.next(signal)
+    if (forced.isCatchingUp && forced.transactions.length === 0) return
     try {
       await this.#broadcast.before()
     } catch (thrown) {
       if (!signal.aborted) executor.error('failed to produce block', { error: textOf(thrown) })
       return
     }
-    if (!signal.aborted) await this.#make()
+    if (!signal.aborted) await this.#make(forced)
   }
 
-  async #make(): Promise<void> {
+  async #make(forced: Forced): Promise<void> {
     const { store, executor: state, key, genesis, queue, witness, log } = this.#node
     const executor = log.of('executor')
     // An unfinished block is made again with the same content; another one at its height would be a second signature.
@@ -99,7 +104,10 @@ export class Producer {
       return
     }
     const parent = this.#parent()
-    const transactions = begun === undefined ? queue.take() : begun.transactions
+    const transactions = begun?.transactions ?? [
+      ...forced.transactions,
+      ...(forced.isCatchingUp ? [] : queue.take()),
+    ]
     if (begun === undefined)
       store.setPending({ height: parent.height + 1, timeNs: timeNs.toString(), transactions })
     else executor.info('using pending block', { height: begun.height })

@@ -3,11 +3,9 @@ import { goErrorText, NodeFailure } from '../failure.ts'
 import type { P2p } from '../p2p/p2p.ts'
 import { hostPortOf } from './http.ts'
 import { unreadyAfter } from './readiness.ts'
-import type { RpcSource } from './rpc-answers.ts'
 import { type RoleOf, type RpcServer, startRpc } from './rpc-server.ts'
 
 export interface OpenRpc {
-  readonly daHeights: RpcSource['daHeights']
   readonly role: RoleOf | undefined
   /** The greatest age of the newest block at which the node is ready. */
   readonly ageMaxMs: number
@@ -20,7 +18,7 @@ export interface OpenRpc {
 export async function openRpc(
   node: Node,
   p2p: P2p,
-  { daHeights, role, ageMaxMs }: OpenRpc,
+  { role, ageMaxMs }: OpenRpc,
 ): Promise<RpcServer | undefined> {
   const { settings, environment, log } = node
   if (environment.privateNetwork) return undefined
@@ -28,7 +26,7 @@ export async function openRpc(
   const addr = `${address.host}:${address.port}`
   const server = await startRpc({
     address,
-    source: { node, peers: () => p2p.peers(), listenAddresses: p2p.listenAddresses, daHeights },
+    source: { node, peers: () => p2p.peers(), listenAddresses: p2p.listenAddresses },
     role,
     unready: unreadyAfter(node, ageMaxMs),
   }).catch((thrown: unknown) => {

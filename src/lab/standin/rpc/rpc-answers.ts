@@ -1,5 +1,7 @@
 import { namespaceHexOf } from '../../../evnode/da-namespace.ts'
+import { counterKeys } from '../../../evnode/rpc/rpc.ts'
 import { proposerAddressOf } from '../../../evnode/signer.ts'
+import { stateDaKey } from '../chain/da-inclusion.ts'
 import type { Node } from '../chain/node.ts'
 import { dataHashOfBlock, type SignedBlock } from '../chain/signed-block.ts'
 import { hashOf } from '../chain/validate.ts'
@@ -15,8 +17,6 @@ export interface RpcSource {
   readonly node: Node
   readonly peers: () => readonly { readonly id: string; readonly address: string }[]
   readonly listenAddresses: readonly string[]
-  /** DA heights of a block, 0 while unknown. */
-  readonly daHeights: (height: number) => { readonly header: number; readonly data: number }
 }
 
 const ok = (body: unknown): RpcAnswer => ({ status: 200, body })
@@ -47,7 +47,7 @@ export const rpcMethods: Readonly<
 function getState({ node }: RpcSource): RpcAnswer {
   const { store, genesis } = node
   const { head } = store
-  const daHeight = store.counter('da-height') ?? 0
+  const daHeight = store.counter(stateDaKey) ?? genesis.daStartHeight
   return ok({
     state: {
       version: {},
@@ -85,7 +85,7 @@ function getP2PStoreInfo({ node }: RpcSource): RpcAnswer {
   return ok({ stores })
 }
 
-function getBlock({ node, daHeights }: RpcSource, body: Record<string, unknown>): RpcAnswer {
+function getBlock({ node }: RpcSource, body: Record<string, unknown>): RpcAnswer {
   const asked = Number(body['height'] ?? 0)
   const height = asked === 0 ? node.store.head.height : asked
   const block = node.store.block(height)
@@ -100,11 +100,10 @@ function getBlock({ node, daHeights }: RpcSource, body: Record<string, unknown>)
       },
     }
   }
-  const { header: headerDaHeight, data: dataDaHeight } = daHeights(height)
+  const daHeight = node.store.counter(counterKeys.daHeightOf(height))
   return ok({
     block: blockJson(block),
-    ...(headerDaHeight === 0 ? {} : { headerDaHeight: String(headerDaHeight) }),
-    ...(dataDaHeight === 0 ? {} : { dataDaHeight: String(dataDaHeight) }),
+    ...(daHeight === undefined ? {} : { headerDaHeight: String(daHeight), dataDaHeight: String(daHeight) }),
   })
 }
 

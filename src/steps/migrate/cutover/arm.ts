@@ -1,4 +1,4 @@
-import { daHead } from '../../shared/chain/da.ts'
+import { includedAt, setStartHeight } from '../../shared/da/start-height.ts'
 import { armDeadMan, extendDeadline, keyOf, readArmed } from '../../shared/dead-man/commands.ts'
 import {
   changeDecision,
@@ -7,7 +7,7 @@ import {
   readyDecision,
 } from '../../shared/host/fence/decision.ts'
 import { bootId } from '../../shared/host/systemd/systemd.ts'
-import { contradiction, onEach, runCommand, runOk, stuck } from '../../shared/run-command.ts'
+import { contradiction, onEach, runCommand, runOk, stuck, until } from '../../shared/run-command.ts'
 import { done, notYet, type Step, type StepContext } from '../../shared/step.ts'
 import { watchScript } from './dead-man.ts'
 
@@ -15,11 +15,13 @@ export const arm: Step<'arm'> = {
   name: 'arm',
   keepsJournal: 'first',
   plan: ({ source, nodes, runbook }) => [
+    "set each member's DA start height to that of the sequencer's last included block",
     `write "open" into the decision file on ${source.spec.name}`,
     `arm the dead-man switches on ${nodes.length} nodes: after ${runbook.window.deadManSeconds} s without a heartbeat of this workstation each goes back by itself`,
   ],
   apply: async (context) => {
     const { source } = context
+    await setStartHeights(context)
     // If this attempt has gone back already, it stays so: the process that did it may still be at work.
     const before = ['absent', 'other:returned']
     const key = keyOf(context)
@@ -52,9 +54,28 @@ export const arm: Step<'arm'> = {
     if (unarmed.length > 0) return notYet(`${unarmed.join(', ')}: the dead-man switch is not armed`)
     const bootIds = await onEach(context.nodes, (host) => runOk(context, host, bootId()))
     // The height from the gate will do: a rollback then reads from further back, and a silent DA costs the window nothing.
-    const daHeight = context.facts.weighCutover?.daHeight ?? (await daHead(context))
+    const daHeight = context.facts.weighCutover?.daHeight ?? null
     return done({ epoch: key.epoch, bootIds, daHeight })
   },
+}
+
+/** A sequencer that was just restarted opens its RPC in this time. */
+const answerMs = 10_000
+
+/**
+ * Lets every member read DA from the sequencer's last included block on. A sequencer that is stopped saves the places of
+ * its later submissions in its store, so the copies skip nothing (node.md: DA-included height).
+ */
+async function setStartHeights(context: StepContext): Promise<void> {
+  const { source } = context
+  const waits = { timeoutMs: answerMs, everyMs: 200, dryRun: 0 }
+  const height = await until(context, waits, () => includedAt(context, source))
+  if (height === null)
+    throw stuck(
+      `${source.spec.name}: its RPC does not report its DA-included height`,
+      'check that the chain runs, then `evha resume`',
+    )
+  await onEach(context.nodes, (host) => runOk(context, host, setStartHeight(host.spec, height)))
 }
 
 /** Hosts whose dead-man is not armed for this attempt, or does not run. */

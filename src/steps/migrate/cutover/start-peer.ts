@@ -20,6 +20,7 @@ export const startingOf = (context: StepContext, peer: Host, options: PeerStart 
   ...options,
   ...(clientOf(context, peer) === null ? {} : { beside: warmUpUnit(peer.spec) }),
   openingMs: context.facts.weighCutover?.opening?.ms ?? 0,
+  daAnswerMs: context.facts.weighCutover?.daAnswerMs ?? 0,
   firstPollMs: Math.min(firstPollMaxMs, (context.facts.smoke?.startMs[peer.spec.name] ?? 0) * firstPollShare),
 })
 

@@ -1,5 +1,6 @@
 import { heightOf } from '../../shared/chain/head.ts'
 import { lazyMs, lazyWords } from '../../shared/chain/lazy.ts'
+import { daWaitMs } from '../../shared/cluster/start.ts'
 import { deadManFiles } from '../../shared/dead-man/place.ts'
 import type { Facts } from '../../shared/facts.ts'
 import { givePermit } from '../../shared/host/fence/permits.ts'
@@ -41,7 +42,13 @@ export const startQuorum: Step<'startQuorum'> = {
     if (lazily !== '') context.tell(lazily)
     const above = await until(
       context,
-      { timeoutMs: waitFor(measured, firstBlockTimeoutMs + lazyMs(context)), everyMs: 100 },
+      {
+        timeoutMs: waitFor(
+          measured,
+          firstBlockTimeoutMs + lazyMs(context) + daWaitMs(context.facts.weighCutover?.daAnswerMs),
+        ),
+        everyMs: 100,
+      },
       async () => {
         const heights = await onEach(candidates, (peer) => heightOf(context, peer))
         const names = Object.keys(heights).filter((name) => (heights[name] ?? 0) > height)

@@ -1,6 +1,5 @@
 import { blocked, type EvhaError } from '../../../base/errors.ts'
 import { boundDigest, planFields } from '../../shared/approval-digest.ts'
-import { daHead } from '../../shared/chain/da.ts'
 import { headOf } from '../../shared/chain/head.ts'
 import { lazyMs, lazyWords } from '../../shared/chain/lazy.ts'
 import { standsInWords } from '../../shared/evm/client-state.ts'
@@ -19,6 +18,7 @@ import type { PredictedPart } from '../../shared/window-figures.ts'
 import { isRecent, measureAll } from '../cutover/round.ts'
 import { notedBefore } from '../cutover/stop-source.ts'
 import { coldClients, coldInWords } from './cold-clients.ts'
+import { inspectDa, slowDaInWords } from './da.ts'
 import { keepCopiesFresh, lastPassOf } from './fresh-copies.ts'
 import { joinPools, poolRows } from './join-pools.ts'
 import {
@@ -46,6 +46,7 @@ export const collectCutoverEvidence: Step<'weighCutover'> = {
       : ['install the proxies, and try that each finds the sequencer and holds a request']),
     'check the disk space of every host, and the ports of every peer',
     "see that every member's unit is the one that was tried, and lately; else try it once more",
+    "ask each member's DA node with the member's token whether it may submit",
     'read the head, predict the window part by part, compare it with the budget',
   ],
   ...readsOnly,
@@ -57,7 +58,8 @@ export const collectCutoverEvidence: Step<'weighCutover'> = {
     // A dry run has no trial and no pass that could be old.
     if (context.dryRun) return { pass: lastPassOf(context), ...warmedUp }
     const mesh = await joinPools(context, context.facts.weighCutover?.mesh)
-    return { ...warmedUp, ...mesh, tried: await keepTried(context), ...(await keepCopiesFresh(context)) }
+    const fresh = { tried: await keepTried(context), ...(await keepCopiesFresh(context)) }
+    return { ...warmedUp, ...mesh, ...fresh }
   },
   verify: async (context, measured) => {
     const { source, runbook, peers } = context
@@ -69,17 +71,25 @@ export const collectCutoverEvidence: Step<'weighCutover'> = {
         `${source.spec.name}: its RPC does not report its head`,
         'check that the chain runs, then `evha resume`',
       )
-    const [roundMs, daHeight] = await Promise.all([roundOf(context), daHead(context)])
+    const roundMs = await roundOf(context)
+    const { height: daHeight, answerMs: daAnswerMs } = await inspectDa(context, roundMs)
     const pass = measured?.pass ?? lastPassOf(context)
     const { opening } = measured ?? context.facts.weighCutover ?? {}
     const opened = opening === undefined ? {} : { opening }
     const clients = hasClients(context) ? await distances(context) : null
     const replay = clients === null ? null : replayLeft(context, clients)
-    const usual = predictWindow(context, { roundMs, pass, ...opened, ...(replay === null ? {} : { replay }) })
+    const usual = predictWindow(context, {
+      roundMs,
+      pass,
+      daAnswerMs,
+      ...opened,
+      ...(replay === null ? {} : { replay }),
+    })
     const cold = await coldClients(context)
     const parts = cold.length === 0 ? usual : withColdClient(usual)
     const delays = [
       ...(opening === undefined ? [] : [['store', openingInWords(opening)] as const]),
+      ...(daAnswerMs === 0 ? [] : [['slow DA', slowDaInWords(daAnswerMs)] as const]),
       ...(cold.length === 0 ? [] : [['just started', coldInWords(cold)] as const]),
     ]
     const p95 = sumP95(parts)
@@ -92,6 +102,7 @@ export const collectCutoverEvidence: Step<'weighCutover'> = {
       pass,
       ...opened,
       daHeight,
+      daAnswerMs,
       notes,
       routeStays: routeNote(context),
       ...meshIn(measured),

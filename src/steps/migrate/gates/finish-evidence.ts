@@ -3,6 +3,7 @@ import { onlyEmptyNotes } from '../../shared/chain/only-empty.ts'
 import { explainStatus, isIn, type MemberStatus, probeMembers } from '../../shared/cluster/members.ts'
 import { markCutOff } from '../../shared/cluster/raft-state.ts'
 import { leadsInWords, whoLeads } from '../../shared/cluster/who-leads.ts'
+import { type NotSubmitted, whyNotSubmitted } from '../../shared/da/turns.ts'
 import { wrongIn } from '../../shared/evm/client-state.ts'
 import type { ClientStands, GateEvidence } from '../../shared/facts.ts'
 import { until } from '../../shared/run-command.ts'
@@ -14,7 +15,9 @@ const backMs = 5_000
 
 export const collectFinishEvidence: Step<'weighFinish'> = {
   name: 'weighFinish',
-  plan: () => ['see which members vote now, and show what the soak saw'],
+  plan: () => [
+    'see which members vote now, wait until a block of the cluster is on DA, and show what the soak saw',
+  ],
   ...readsOnly,
   verify: async (context) => {
     const soak = fact(context, 'soak')
@@ -24,7 +27,13 @@ export const collectFinishEvidence: Step<'weighFinish'> = {
       ...Object.fromEntries(Object.entries(soak.notVoting).filter(([name]) => !voting.includes(name))),
     }
     // The finish would give up the way back and leave a cluster without blocks.
-    const refusal = voting.length < context.quorum ? withoutQuorum : null
+    const hasQuorum = voting.length >= context.quorum
+    const members = membersOf(context).filter(({ spec }) => voting.includes(spec.name))
+    const unsubmitted =
+      hasQuorum && !context.dryRun
+        ? await whyNotSubmitted(context, { members, leader }, soak.firstClusterHeight)
+        : null
+    const refusal = hasQuorum ? null : withoutQuorum
     const lost = out.filter(({ reason }) => reason === 'hostUnreachable').map(({ host }) => host.spec.name)
     const digest = boundDigest({
       ...planFields(context),
@@ -36,7 +45,7 @@ export const collectFinishEvidence: Step<'weighFinish'> = {
       voting,
       ...(lost.length === 0 ? {} : { lost }),
       notes: onlyEmptyNotes(soak),
-      digest: refusal === null ? digest : '',
+      digest: refusal === null && unsubmitted === null ? digest : '',
       evidence: [
         [
           'voting',
@@ -62,6 +71,7 @@ export const collectFinishEvidence: Step<'weighFinish'> = {
         ],
         ...clientRows(soak.clients),
         ...onlyEmptyNotes(soak).map((note) => ['empty blocks', note] as const),
+        ...(hasQuorum ? daRows(unsubmitted, soak.firstClusterHeight) : []),
         ['signed twice', `none on the nodes${soak.daChecked ? ' and on DA' : '; DA did not answer'}`],
         ['finish', 'makes the drop-ins part of the units, and removes the staged files'],
       ],
@@ -85,6 +95,14 @@ async function membersNow(context: StepContext) {
     out: all.filter((one) => !isIn(one)),
   }
 }
+
+const daRows = (not: NotSubmitted | null, first: number): GateEvidence['evidence'] =>
+  not === null
+    ? [['DA', `has block ${first}, the first one of the cluster`]]
+    : [
+        ['DA', not.why],
+        ['next', `${not.cure}; then \`evha resume\`; or go back with \`evha rollback\``],
+      ]
 
 const withoutQuorum = 'bring members back, then `evha resume`; or go back with `evha rollback`'
 

@@ -1,5 +1,6 @@
 import { median } from '../../../base/median.ts'
 import { type WindowPart, windowPartNames } from '../../../base/names.ts'
+import { daTripsToLead, daTripsToStart } from '../../../evnode/da.ts'
 import { firstClientBlock, replayBeginsMs } from '../../../evnode/execution.ts'
 import { lazyMs } from '../../shared/chain/lazy.ts'
 import type { LastPass } from '../../shared/facts.ts'
@@ -27,6 +28,8 @@ export interface JustMeasured {
   /** On a chain with execution clients: the blocks that the client farthest behind has to replay. */
   readonly replay?: Replay
   readonly opening?: Opening
+  /** One answer of the slowest DA node. */
+  readonly daAnswerMs?: number
 }
 
 /**
@@ -52,7 +55,7 @@ function usual(
 /** The window, part by part. The sum is the predicted gap, from the last old block to the first cluster block. */
 export function predictWindow(
   context: Pick<StepContext, 'facts' | 'seen'>,
-  { roundMs, pass, replay, opening }: JustMeasured,
+  { roundMs, pass, replay, opening, daAnswerMs = 0 }: JustMeasured,
 ): readonly PredictedPart[] {
   const smoke = fact(context, 'smoke')
   const defaults = usual(fact(context, 'check').blockTimeMs)
@@ -67,6 +70,7 @@ export function predictWindow(
     // The round itself, the change of the decision file, the permits and the start take about one round each.
     decision: 4 * roundMs,
   }
+  const withWaits = (part: PredictedPart) => withDa(withOpening(part, opening), daAnswerMs)
   return windowPartNames.flatMap((name): PredictedPart | readonly PredictedPart[] => {
     if (name === 'replay') return replay === undefined ? [] : replayPart(replay)
     const fresh = measured[name]
@@ -79,16 +83,13 @@ export function predictWindow(
     // measured.
     if (seen !== undefined && (fresh === undefined || name === 'warm' || name === 'decision')) {
       const part = { name, ...spread(seen.times.flatMap((one) => one[name] ?? [])), source: seen.from }
-      // Only a window of this chain had its tables.
-      return seen.from === 'rehearsal' ? withOpening(part, opening) : part
+      // Only a window of this chain had its tables and its DA.
+      return seen.from === 'rehearsal' ? withWaits(part) : part
     }
     if (fresh !== undefined)
-      return withOpening(
-        { name, p50Ms: fresh, p95Ms: Math.round(fresh * 1.5) + 200, source: 'measured here' },
-        opening,
-      )
+      return withWaits({ name, p50Ms: fresh, p95Ms: Math.round(fresh * 1.5) + 200, source: 'measured here' })
     const [p50Ms, p95Ms] = defaults[name]
-    return withOpening({ name, p50Ms, p95Ms, source: 'default' }, opening)
+    return withWaits({ name, p50Ms, p95Ms, source: 'default' })
   })
 }
 
@@ -102,6 +103,17 @@ const openingsIn: Readonly<Partial<Record<WindowPart, number>>> = { stop: 0.5, w
 function withOpening(part: PredictedPart, opening: Opening | undefined): PredictedPart {
   const ms = (opening?.ms ?? 0) * (openingsIn[part.name] ?? 0)
   return { ...part, p50Ms: part.p50Ms + Math.round(ms), p95Ms: part.p95Ms + Math.round(ms * 1.5) }
+}
+
+/** The warm peers connect to DA before they start Raft, and so does the last one (node.md: DA at a start). */
+const daTripsIn: Readonly<Partial<Record<WindowPart, number>>> = {
+  warm: daTripsToStart,
+  produce: daTripsToLead,
+}
+
+function withDa(part: PredictedPart, answerMs: number): PredictedPart {
+  const ms = answerMs * (daTripsIn[part.name] ?? 0)
+  return { ...part, p50Ms: part.p50Ms + ms, p95Ms: part.p95Ms + Math.round(ms * 1.2) }
 }
 
 /** The parts if the leader's execution client may still have its first block to do. */

@@ -10,6 +10,7 @@ import { runOk, stuck } from '../../shared/run-command.ts'
 import { done, type Host, notYet, type Step, type StepContext, type Verdict } from '../../shared/step.ts'
 import { holdInWords } from '../../shared/traffic/intake.ts'
 import { holdDown } from './hold-down.ts'
+import { sourceReadsDa } from './source-reads-da.ts'
 import { mustAnswer } from './unseen.ts'
 
 const noWayBack =
@@ -22,7 +23,10 @@ export const stopAll: Step<'stopAll'> = {
     ...holdInWords(runbook),
     `stop ${nodes.length} nodes and check that they are gone`,
   ],
-  apply: holdDown,
+  apply: async (context) => {
+    if (context.facts.weighRollback?.da !== undefined) await sourceReadsDa(context, true)
+    return holdDown(context)
+  },
   verify: async (context) => {
     const up: string[] = []
     const reached = await onReachable(context, context.nodes, async (host) => {

@@ -6,6 +6,7 @@ import type { GateEvidence } from '../../shared/facts.ts'
 import { done, readsOnly, type Step, type StepContext } from '../../shared/step.ts'
 import { routeRows } from '../../shared/traffic/keep-route.ts'
 import { inspectAhead, type Ready } from './ready.ts'
+import { sourceReadsDa } from './source-reads-da.ts'
 
 export const collectRollbackEvidence: Step<'weighRollback'> = {
   name: 'weighRollback',
@@ -18,6 +19,8 @@ export const collectRollbackEvidence: Step<'weighRollback'> = {
     const ready = await inspectAhead(context)
     refuseUnready(context, ready)
     const { da, inTheWay, unseen } = ready
+    const { name } = context.source.spec
+    const readsDa = !ready.runs || da === null || (await sourceReadsDa(context))
     const heads = await Promise.all(
       context.nodes.map(async (host) => {
         const head = await orSilent(() => heightOf(context, host))
@@ -32,11 +35,16 @@ export const collectRollbackEvidence: Step<'weighRollback'> = {
         ['heads', heads.join(', ')],
         ...[...inTheWay, ...unseen].map(({ what }) => ['not seen', what] as const),
         ...daRow(ready),
+        ...(readsDa
+          ? []
+          : [
+              [
+                '',
+                `the DA-included height of ${name} does not catch up, and may stay there on the single sequencer`,
+              ] as const,
+            ]),
         ...routeRows(context),
-        [
-          'goes on',
-          `${context.source.spec.name} alone, from the store with the highest height that may have been signed`,
-        ],
+        ['goes on', `${name} alone, from the store with the highest height that may have been signed`],
         ['the others', 'stay stopped; evha moves their Raft directories aside and deletes none'],
       ],
     })

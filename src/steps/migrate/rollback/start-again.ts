@@ -1,6 +1,7 @@
 import { EvhaError } from '../../../base/errors.ts'
 import { dropBest } from '../../shared/alone/best-store.ts'
 import { heightOf } from '../../shared/chain/head.ts'
+import { lazyMs } from '../../shared/chain/lazy.ts'
 import { onReachable } from '../../shared/cluster/reach.ts'
 import { endDeadMan } from '../../shared/dead-man/commands.ts'
 import { putKeyBack } from '../../shared/host/fence/key-aside.ts'
@@ -48,15 +49,35 @@ export const startAgain: Step<'startAgain'> = {
     if (left.length > 0) return notYet(`${left.join(', ')}: the key or the Raft permit is not restored yet`)
     const timeoutMs = measured === undefined ? 2_000 : leadsTimeoutMs
     const open = await until(context, { timeoutMs, everyMs: 500 }, async () => {
-      const members = membersOf(context)
-      const heights = await Promise.all(members.map((host) => heightOf(context, host).catch(() => null)))
-      const names = members.filter((_, i) => heights[i] !== null).map(({ spec }) => spec.name)
-      return names.length >= context.quorum ? names : null
+      const heights = await heightsOf(context)
+      return heights.size >= context.quorum ? heights : null
     })
-    return open === null ? notYet('no quorum of the members follows a leader yet') : done({ started: open })
+    if (open === null) return notYet('no quorum of the members follows a leader yet')
+    if (!(await makesBlock(context, Math.max(...open.values()), timeoutMs)))
+      return notYet('the cluster has a leader, but no new block yet')
+    return done({ started: [...open.keys()] })
   },
   irreversible: 'the cluster produces again',
   keepsJournal: 'first',
+}
+
+/** The heads of the members that answer, by name. */
+async function heightsOf(context: StepContext): Promise<Map<string, number>> {
+  const asked = membersOf(context).map(async (host) => {
+    const height = await heightOf(context, host).catch(() => null)
+    return height === null ? [] : [[host.spec.name, height] as const]
+  })
+  return new Map((await Promise.all(asked)).flat())
+}
+
+/** A new leader waits for a silent DA before its first block (node.md: DA at a start). A lazy chain owes no block. */
+async function makesBlock(context: StepContext, head: number, timeoutMs: number): Promise<boolean> {
+  if (lazyMs(context) > 0) return true
+  const risen = await until(context, { timeoutMs, everyMs: 250, dryRun: true }, async () => {
+    context.passing('waiting for a new block; a leader first asks DA, for up to a minute')
+    return Math.max(...(await heightsOf(context)).values()) > head ? true : null
+  })
+  return risen !== null
 }
 
 /** False for a host that never was a member; the next step lets it join. */

@@ -3,6 +3,7 @@ import { downtimeAfter } from '../../shared/chain/downtime.ts'
 import { heightOf } from '../../shared/chain/head.ts'
 import { lazyMs, lazyWords } from '../../shared/chain/lazy.ts'
 import { onReachable } from '../../shared/cluster/reach.ts'
+import { daWaitMs } from '../../shared/cluster/start.ts'
 import { keyOf, removeDeadMan } from '../../shared/dead-man/commands.ts'
 import { clientsBack } from '../../shared/evm/clients-back.ts'
 import { removeFullNode } from '../../shared/evm/warm-up/end.ts'
@@ -95,7 +96,7 @@ export const seeSingleBlock: Step<'seeSingleBlock'> = {
   },
   verify: async (context) => {
     const before = fact(context, 'startSingle').heightBefore
-    const timeoutMs = newBlockTimeoutMs + lazyMs(context)
+    const timeoutMs = newBlockTimeoutMs + lazyMs(context) + daWaitMs(context.facts.weighCutover?.daAnswerMs)
     if (lazyMs(context) > 0) context.tell(lazyWords(context))
     const height = await until(context, { timeoutMs, everyMs: 100 }, async () => {
       const now = await heightOf(context, context.source)

@@ -1,6 +1,6 @@
 import { EvhaError } from '../../../base/errors.ts'
 import { type Block, verifySignature } from '../../../evnode/block.ts'
-import type { DaClient } from '../../../evnode/da.ts'
+import { type DaClient, isPruned } from '../../../evnode/da.ts'
 import { readBlock } from '../../shared/chain/blocks.ts'
 import { daOf, signedHeaders } from '../../shared/chain/da.ts'
 import { heightOf } from '../../shared/chain/head.ts'
@@ -19,6 +19,8 @@ const overlapBlocks = 4
 const behindMax = 2_000
 const blocksARound = 200
 const daHeightsARound = 400
+/** DA may take a minute to answer; the nodes are read again after this time. */
+const daWaitMs = 3_000
 /**
  * A silent node is asked again in the third round after, because hosts have other work while the chain is down.
  */
@@ -38,16 +40,28 @@ export class ChainInspection {
   /** The index of the node through which DA is asked; without an answer the next node's turn comes. */
   #daThrough = 0
   #daRead = false
+  #daReading: Promise<void> | null = null
 
-  /** True when the last round has read DA up to its head. */
+  /** True when the last reading has read DA up to its head. */
   get daRead(): boolean {
     return this.#daRead
   }
 
   async round(context: StepContext): Promise<void> {
+    this.#daReading ??= this.#readDa(context)
+      .catch((thrown: unknown) => {
+        if (thrown instanceof EvhaError) return false
+        throw thrown
+      })
+      .then((isRead) => {
+        this.#daRead = isRead
+      })
+      .finally(() => {
+        this.#daReading = null
+      })
     await Promise.all([
       ...context.nodes.map((host) => orSilent(() => this.#readNode(context, host))),
-      orSilent(() => this.#readDa(context)),
+      Promise.race([this.#daReading, context.sleep(daWaitMs)]),
     ])
   }
 
@@ -87,28 +101,30 @@ export class ChainInspection {
     this.signatures.note({ height: header.height, hash, signature, signerPubKey }, where)
   }
 
-  async #readDa(context: StepContext): Promise<void> {
-    this.#daRead = false
+  /** True when it got to DA's head. */
+  async #readDa(context: StepContext): Promise<boolean> {
     const through = context.nodes[this.#daThrough % context.nodes.length]
-    if (through === undefined) return
+    if (through === undefined) return false
     const turn = () => {
       this.#da = null
       this.#daThrough += 1
+      return false
     }
     this.#da ??= await daOf(context, through).catch((thrown: unknown) => {
       turn()
       throw thrown
     })
-    const head = await this.#da.localHead()
+    const head = await this.#da.head()
     if (head.kind !== 'ok') return turn()
     const first = this.#daNext ?? context.facts.arm?.daHeight ?? head.value
     const last = Math.min(head.value, first + daHeightsARound - 1)
     for await (const [height, headers] of signedHeaders(context, this.#da, first, last)) {
-      if (headers.kind !== 'ok') return
-      for (const header of headers.value) this.#note(header, `DA at its height ${height}`)
+      if (headers.kind !== 'ok' && !isPruned(headers)) return false
+      for (const header of headers.kind === 'ok' ? headers.value : [])
+        this.#note(header, `DA at its height ${height}`)
       this.#daNext = height + 1
     }
-    this.#daRead = last === head.value
+    return last === head.value
   }
 }
 

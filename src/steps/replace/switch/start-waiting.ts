@@ -30,7 +30,12 @@ export const startWaiting: Step<'startWaiting', ReplaceFacts> = {
       const { spec } = host
       const start = whileArmed(spec, keyOf(context), takeNew(spec, placeOf(spec), true))
       const startedAtMs = Number(await runOk(context, host, start))
-      await seenUp(context, host, { startedAtMs, startedHereMs: context.now() }, {})
+      await seenUp(
+        context,
+        host,
+        { startedAtMs, startedHereMs: context.now() },
+        { daAnswerMs: fact(context, 'check').daAnswerMs ?? 0 },
+      )
     })
     return { waits: waiting.map(({ spec }) => spec.name) }
   },

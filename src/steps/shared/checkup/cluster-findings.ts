@@ -8,16 +8,14 @@ import {
   skewMaxMs,
   timingFor,
 } from '../../../evnode/config/timing.ts'
-import { blocks, type Finding, warns } from '../finding.ts'
+import { knownFaults } from '../../../evnode/version.ts'
+import { blocks, everyNode, type Finding, warns } from '../finding.ts'
 import type { MemberInspection } from './inspect.ts'
 
 /** Each block has two barriers and itself in the Raft log (node.md: Raft log). */
 const entriesPerBlock = 3
 /** A host that reboots and checks its disks may be away for this long. */
 const logMinMs = 600_000
-
-/** The host of a finding that all members share. */
-export const everyNode = 'every node'
 
 /** Settings that should be the same on all members or fit the network between them. */
 export function clusterFindings(
@@ -31,6 +29,7 @@ export function clusterFindings(
     ...otherClocks(members, tookMs),
     ...onceForAll(members, (one) => shortTimeouts(one, links)),
     ...onceForAll(members, shortLog),
+    ...onceForAll(members, oldRelease),
   ]
 }
 
@@ -84,6 +83,15 @@ function otherBinaries(members: readonly MemberInspection[]): Finding[] {
         `sha256 ${binary.sha256.slice(0, 12)}… here, ${sha256.slice(0, 12)}… there`,
       ),
     )
+}
+
+function oldRelease({ host, binary }: MemberInspection): Finding[] {
+  const found = knownFaults(binary.version)
+  if (found === null) return []
+  const cure = '`evha restart RUNBOOK --binary FILE` updates the members one after the other'
+  return [
+    warns(host.spec.name, found.problem, found.why, cure, `its \`version\`: ${binary.version.slice(0, 80)}`),
+  ]
 }
 
 /** The error is the duration of the looks. */

@@ -1,18 +1,20 @@
 import { EvhaError } from '../../../base/errors.ts'
 import { quorumOf } from '../../../base/quorum.ts'
+import { versionInWords } from '../../../evnode/version.ts'
 import { type Producing, whoProduces } from '../chain/producing.ts'
-import { highestHead, isIn } from '../cluster/members.ts'
+import { highestHead, isIn, type MemberStatus } from '../cluster/members.ts'
 import { markCutOff } from '../cluster/raft-state.ts'
 import { type Finding, type RawFinding, toldOf, warns } from '../finding.ts'
 import { dialled, largestOf, roundTrips } from '../preflight/round-trips.ts'
-import { unlessUnread } from '../run-command.ts'
+import { orNull, unlessUnread } from '../run-command.ts'
 import type { Host, StepContext } from '../step.ts'
 import { routeFindings } from '../talkers/route.ts'
 import { clientFindings } from './clients.ts'
 import { clusterFindings, logReachMs } from './cluster-findings.ts'
+import { daHealth } from './da.ts'
 import { forkFindings } from './forks.ts'
 import { inspectOrWhy } from './inspect.ts'
-import { memberFindings } from './member-findings.ts'
+import { memberFindings, proposerFindings } from './member-findings.ts'
 import { membershipFindings, readMembership } from './membership.ts'
 import { notListed } from './not-listed.ts'
 import { goesOn, memberStandings, probeTwice, standsStill } from './standing.ts'
@@ -29,6 +31,8 @@ export interface Health {
   readonly rttMaxMs: number | null
   /** The shortest time that a member's Raft log covers; null when none could be read. */
   readonly logReachMs: number | null
+  /** The versions of the members' binaries, in words. */
+  readonly versions: readonly string[]
 }
 
 /** One member in a line. */
@@ -38,6 +42,9 @@ export interface MemberHealth {
   readonly isIn: boolean
   readonly leads: boolean
   readonly height: number | null
+  /** The last block that it knows to be submitted to DA, and the last one that it has seen there. */
+  readonly submitted: number | null
+  readonly included: number | null
 }
 
 /** Inspects the members of a running cluster and the links between them. `reached`: the hosts that evha is logged in to. */
@@ -63,10 +70,12 @@ export async function healthOf(whole: StepContext, reached: readonly Host[]): Pr
   const members = readable.filter(isMember)
   const withRaft = members.filter(({ damage }) => damage !== 'raft')
   const blockTimeMs = members[0]?.config.blockTimeMs ?? 1_000
-  const [produces, seen, named] = await Promise.all([
+  const [produces, seen, named, da, proposer] = await Promise.all([
     goesOn(context, probed.filter(isIn), members[0]),
     markCutOff(context, probed.filter(isMember)),
     readMembership(context, probed.filter(isMember)),
+    daHealth(context, withRaft, probed),
+    proposerOf(context, probed),
   ])
   const voting = seen.filter(isIn)
   const pace = { head: highestHead(voting), blockTimeMs, nowMs: context.now() }
@@ -87,29 +96,45 @@ export async function healthOf(whole: StepContext, reached: readonly Host[]): Pr
     ...membershipFindings(whole.runbook, named),
     ...forks,
     ...clients,
+    ...da.findings,
     ...inspected.filter(isMember).flatMap(({ host, look }) =>
       // A member that does not answer has a finding already.
       look instanceof EvhaError && look.kind !== 'unreachable' ? [unread(host.spec.name, look)] : [],
     ),
     ...clusterFindings(withRaft, links, tookMs),
-    ...members.flatMap((member) => memberFindings(member, pace)),
+    ...members.flatMap((member) => [...proposerFindings(member, proposer), ...memberFindings(member, pace)]),
     ...route,
   ]
   return {
     producing,
     state: produces ? (voting.length === nodes.length ? 'healthy' : 'degraded') : 'down',
     spare: Math.max(0, voting.length - context.quorum),
-    nodes: probed.map(({ host, height }) => ({
-      node: host.spec.name,
-      isIn: voting.some((one) => one.host === host),
-      leads: host.spec.name === producing.node,
-      height,
-    })),
+    nodes: probed.map(({ host, height }) => {
+      const { submitted = null, included = null } =
+        da.progress.find((one) => one.host.spec.name === host.spec.name) ?? {}
+      return {
+        node: host.spec.name,
+        isIn: voting.some((one) => one.host === host),
+        leads: host.spec.name === producing.node,
+        height,
+        submitted,
+        included,
+      }
+    }),
+    versions: [...new Set(members.map(({ binary }) => versionInWords(binary.version)))],
     // Every node here votes or should vote, so no idle cure is shown.
     findings: findings.map((one) => toldOf(one, new Set())),
     rttMaxMs: links?.length === 0 ? null : largestOf(links),
     logReachMs: withRaft.length === 0 ? null : Math.min(...withRaft.map(logReachMs)),
   }
+}
+
+/** The address that signs the next block, by the member with the newest one; '' when it does not tell. */
+async function proposerOf(context: StepContext, seen: readonly MemberStatus[]): Promise<string> {
+  const members = seen.filter(isIn)
+  const newest = members.find(({ height }) => height === highestHead(members))
+  const state = newest === undefined ? null : await orNull(context, () => context.rpc(newest.host).state())
+  return state?.kind === 'ok' ? state.value.nextProposerAddress : ''
 }
 
 const unread = (name: string, { message, hint }: EvhaError): Finding =>

@@ -1,7 +1,10 @@
+import { reads, script } from '../../../base/command.ts'
 import { EvhaError } from '../../../base/errors.ts'
 import type { NodeConfig } from '../../../evnode/config/config.ts'
-import { effectiveConfig } from '../../../evnode/config/effective.ts'
+import { effectiveConfig, signerFile } from '../../../evnode/config/effective.ts'
+import { hasKeeper } from '../../../evnode/unit/da-start.ts'
 import { nodeCommand, passphraseFileIn } from '../../../evnode/unit/unit.ts'
+import { holdsContainer } from '../container/contained.ts'
 import { executionFact } from '../evm/execution.ts'
 import type { SeenChain } from '../facts.ts'
 import { type Binary, inspectBinary, readBinary } from '../host/binary.ts'
@@ -27,6 +30,11 @@ export interface MemberInspection {
   readonly damage: ConfigDamage | null
   /** The fence of a member. `notYet`: an open run has its permit there, and may need to start a single sequencer. */
   readonly fence: 'installed' | 'notYet' | 'missing'
+  /** Its unit keeps a DA start height. */
+  readonly hasKeeper: boolean
+  readonly isContained: boolean
+  /** The public key in its key file, base64; '' when there is none. */
+  readonly publicKey: string
 }
 
 /** Reads only. Throws EvhaError when the host or its files cannot be read. */
@@ -36,11 +44,12 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberI
   const user = host.spec.user ?? files.unitState.user
   const passphraseFile = passphraseFileOf(host.spec, passphraseFileIn(nodeCommand(files.unit)))
   const spec = { ...host.spec, passphraseFile }
-  const [binary, resources, upkeep, damage] = await Promise.all([
+  const [binary, resources, upkeep, damage, publicKey] = await Promise.all([
     runOk(context, host, inspectBinary(nodeCommand(files.unit).binary)),
     runOk(context, host, surveyResources(spec, user)),
     runOk(context, host, inspectUpkeep(spec)),
     configDamageOf(context, host, files),
+    runOk(context, host, readPublicKey(signerFile(files))),
   ])
   return {
     host: { ...host, spec },
@@ -50,10 +59,19 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberI
     resources: readResources(resources),
     upkeep: readUpkeep(upkeep),
     damage,
+    hasKeeper: hasKeeper(files.unitText),
+    isContained: holdsContainer(files.unit),
+    publicKey,
     fence: fenceAmong(files.unitState.dropIns, spec),
     execution: executionFact(nodeCommand(files.unit)).execution,
   }
 }
+
+const readPublicKey = (path: string) =>
+  reads(
+    'read the public key of signer.json',
+    script('. public-key.sh\nif [ -e "$1" ]; then public_key "$1"; fi', path),
+  )
 
 function fenceAmong(dropIns: readonly string[], spec: Host['spec']): MemberInspection['fence'] {
   if (dropIns.includes(memberFenceFiles(spec).dropIn)) return 'installed'

@@ -2,6 +2,7 @@ import { blocks, type Finding, notes, type RawFinding, warns } from '../finding.
 import { installMemberFence, memberFenceFiles } from '../host/fence/member-fence.ts'
 import { enableUnit } from '../host/systemd/systemd.ts'
 import { damageInWords } from '../member/own-config.ts'
+import { isProposer } from '../preflight/live-chain.ts'
 import { keyFindings, roomFindings, unkeptClock } from '../preflight/resource-findings.ts'
 import type { MemberInspection } from './inspect.ts'
 import type { Upkeep } from './upkeep.ts'
@@ -30,6 +31,22 @@ export function memberFindings(look: MemberInspection, pace: Pace): RawFinding[]
     ...keyFindings(host.spec, resources, user, true),
     ...unkeptClock(host.spec, resources),
     ...openRpc(look),
+  ]
+}
+
+/** The node compares its key with the proposer only when it is elected (node.md: Proposer). `proposer` is '' when unknown. */
+export function proposerFindings({ host, config, publicKey }: MemberInspection, proposer: string): Finding[] {
+  if (config.signerType !== 'file' || publicKey === '' || proposer === '' || isProposer(publicKey, proposer))
+    return []
+  const { name } = host.spec
+  return [
+    blocks(
+      name,
+      'its key is not the one that signs the chain now',
+      'it follows and votes, but it ends each time it is elected',
+      `copy signer.json and its passphrase from the leader to ${name}, with owner and mode; then: evha restart RUNBOOK`,
+      `the address of its public key is not the proposer ${proposer}`,
+    ),
   ]
 }
 

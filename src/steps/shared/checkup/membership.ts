@@ -1,11 +1,10 @@
 import type { MemberStatus } from '../cluster/members.ts'
 import { membersInRaftState } from '../cluster/raft-state.ts'
-import { blocks, type Finding } from '../finding.ts'
+import { blocks, everyNode, type Finding } from '../finding.ts'
 import { raftMembers } from '../host/members.ts'
 import { eventsIn } from '../host/systemd/log.ts'
 import { orNull } from '../run-command.ts'
 import type { StepContext } from '../step.ts'
-import { everyNode } from './cluster-findings.ts'
 
 /** The members that one node's Raft directory names. evnode.yaml only counts for a new directory (node.md: Raft directory). */
 export interface Named {

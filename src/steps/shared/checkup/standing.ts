@@ -9,12 +9,11 @@ import {
   probeMember,
   unreachable,
 } from '../cluster/members.ts'
-import { blocks, type Finding, warns } from '../finding.ts'
+import { blocks, everyNode, type Finding, warns } from '../finding.ts'
 import { raftLinkFindings } from '../preflight/links.ts'
 import { mountFindings } from '../preflight/mounts.ts'
 import { until } from '../run-command.ts'
 import type { Host, StepContext } from '../step.ts'
-import { everyNode } from './cluster-findings.ts'
 import type { MemberInspection } from './inspect.ts'
 
 /** The next block comes within two block times plus this. */

@@ -8,6 +8,7 @@ import type { CommonContext, Host } from '../step.ts'
 import { clientsOfCluster } from './clients.ts'
 import { Healer, type ToHeal } from './heal.ts'
 import { explainStatus, highestHead, isIn, type MemberStatus, probeMembers } from './members.ts'
+import { daWaitMs } from './start.ts'
 import { whoLeads } from './who-leads.ts'
 
 /**
@@ -58,7 +59,11 @@ export async function waitUntilConverged(
   const healer = new Healer(context, expected)
   const areIn = await until(
     context,
-    { timeoutMs: settleTimeoutMs + expected.lazyMs, everyMs: 250, dryRun: true },
+    {
+      timeoutMs: settleTimeoutMs + expected.lazyMs + daWaitMs(expected.daAnswerMs),
+      everyMs: 250,
+      dryRun: true,
+    },
     async () => {
       const seen = await probeMembers(context, members)
       if (typeof (await convergedIn(context, seen, expected)) === 'object') return true

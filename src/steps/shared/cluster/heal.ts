@@ -3,6 +3,7 @@ import { killForGood, startAgain } from '../host/systemd/systemd.ts'
 import { runOk } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
 import { explainStatus, type MemberStatus, readLastFatalError } from './members.ts'
+import { daWaitMs } from './start.ts'
 
 /** After this many restarts a member is left to the operator. */
 const curesMax = 2
@@ -37,6 +38,8 @@ export interface ToHeal {
   readonly last: number
   /** How long a lazy chain without transactions makes no block; 0 for any other chain. */
   readonly lazyMs: number
+  /** What an answer of the slowest DA node takes; a node that waits for DA is not silent. */
+  readonly daAnswerMs?: number | undefined
   /** Moves the Raft directory of a stopped member aside and makes one with which it can join. */
   bootstrapAgain(host: Host): Promise<void>
 }
@@ -132,13 +135,16 @@ export class Healer {
     const { downSinceMs, roseMs } = this.#of(seen)
     if (downSinceMs !== null) return this.#passed(downSinceMs) >= downMs
     // The heads of a lazy chain may rest, but a node that reports no head is silent all the same.
-    return this.#passed(roseMs) >= silentMs + (seen.height === null ? 0 : this.#cluster.lazyMs)
+    return (
+      this.#passed(roseMs) >=
+      silentMs + daWaitMs(this.#cluster.daAnswerMs) + (seen.height === null ? 0 : this.#cluster.lazyMs)
+    )
   }
 
   /** No head rises although a member leads. */
   #isStalled(seen: readonly MemberStatus[]): boolean {
     const roseMs = Math.max(...seen.map((one) => this.#of(one).roseMs))
-    return this.#passed(roseMs) >= stallMs + this.#cluster.lazyMs
+    return this.#passed(roseMs) >= stallMs + (this.#cluster.daAnswerMs ?? 0) + this.#cluster.lazyMs
   }
 
   async #cure(seen: MemberStatus): Promise<void> {

@@ -17,7 +17,7 @@ export interface RunningCluster {
 export interface HealthWaits {
   readonly timeoutMs: number
   /** Hears of each inspection after which the cluster was not whole. */
-  readonly beside?: (seen: readonly MemberStatus[]) => Promise<void>
+  readonly beside?: (seen: readonly MemberStatus[]) => Promise<void> | void
 }
 
 /**

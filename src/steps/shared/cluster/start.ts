@@ -1,3 +1,4 @@
+import { daTripsToLead } from '../../../evnode/da.ts'
 import { fatalErrors, raftStartedText } from '../../../evnode/log/logs.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import type { NodeStart } from '../facts.ts'
@@ -16,6 +17,9 @@ export const backTimeoutMs = 180_000
 /** After this many failed starts a node cannot come up with its present files. */
 export const failedStartsMax = 4
 
+/** How much longer a start may take because of DA; an answer may be twice as slow as the measured one. */
+export const daWaitMs = (answerMs = 0) => 2 * daTripsToLead * answerMs
+
 /**
  * The host itself looks repeatedly, which is faster than asking it each time. Where the log does not reach the journal
  * or has no such line, Raft's port shows it: the node opens that port when it starts Raft.
@@ -32,6 +36,8 @@ export interface Starting extends MemberStart {
   readonly firstPollMs?: number
   /** What its store took to open before; the limit of the start grows with it. */
   readonly openingMs?: number
+  /** What an answer of its DA node took before; the limit grows with that too. */
+  readonly daAnswerMs?: number
 }
 
 /** Starts a member and waits until its Raft part has started from the kept directory. */
@@ -64,13 +70,13 @@ export async function seenUp(
   context: CommonContext,
   host: Host,
   begun: StartTime | undefined,
-  { firstPollMs = 0, openingMs = 0 }: Starting,
+  { firstPollMs = 0, openingMs = 0, daAnswerMs = 0 }: Starting,
 ): Promise<NodeStart> {
   const { name, unit: unitName } = host.spec
   const { startedAtMs = 0, startedHereMs } = begun ?? {}
   const dryRun = { invocation: '', startedAtMs, raftStartedAtMs: startedAtMs }
   if (!context.dryRun) await context.sleep(firstPollMs)
-  const timeoutMs = startTimeoutMs + slowOpening * openingMs
+  const timeoutMs = startTimeoutMs + slowOpening * openingMs + daWaitMs(daAnswerMs)
   let wasDown = false
   const seen = await until(context, { timeoutMs, everyMs: 30, dryRun }, async () => {
     const look = showUnitAndLog(unitName, untilRaftStarts(host.spec))

@@ -1,4 +1,7 @@
+import { quoteAll } from '../../../base/quote.ts'
+import { daStartFile, daStartFlag, daStartVariable } from '../../../evnode/unit/da-start.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
+import { daStartDir } from '../da/start-height.ts'
 import { permitDirs } from '../host/fence/permits.ts'
 import { memberContainer } from './launcher.ts'
 
@@ -53,7 +56,7 @@ services:
     entrypoint:
       - /bin/sh
       - -c
-      - ${quoted(refusing)}
+${entrypointLine(place)}
       - ${quoted(program)}
     environment:
       ${unitVariable}: ${quoted(unit)}
@@ -63,12 +66,20 @@ services:
     labels:
       evha.home: ${quoted(home)}
     volumes:
-${mounted.map((dir) => `      - ${quoted(`${dir}:${dir}`)}\n`).join('')}`
+${mounted.map((dir) => `      - ${quoted(`${dir}:${dir}`)}\n`).join('')}      - ${quoted(`${daStartDir(place)}:${daStartDir(place)}:ro`)}
+`
 }
 
 /** A container that evha started early waits here, and then runs nothing without a permit. */
 const refusing =
-  'trap "exit 0" TERM; if [ -p "$EVHA_WAITS" ]; then cat "$EVHA_WAITS" & wait $!; fi; trap - TERM; if [ ! -e "$EVHA_PERMIT" ] && [ ! -e "$EVHA_PERMIT_UNTIL_REBOOT" ]; then echo "no permit to run as a member: $EVHA_PERMIT is missing" >&2; exit 1; fi; exec "$0" "$@"'
+  'trap "exit 0" TERM; if [ -p "$EVHA_WAITS" ]; then cat "$EVHA_WAITS" & wait $!; fi; trap - TERM; if [ ! -e "$EVHA_PERMIT" ] && [ ! -e "$EVHA_PERMIT_UNTIL_REBOOT" ]; then echo "no permit to run as a member: $EVHA_PERMIT is missing" >&2; exit 1; fi'
+
+/** The script of the entrypoint. It adds the DA start height, so that a new height needs no new container. */
+export function entrypointLine(place: Pick<NodeSpec, 'paths'>): string {
+  const file = quoteAll([daStartFile(daStartDir(place))])
+  const start = `if [ -r ${file} ]; then . ${file}; set -- "$@" "${daStartFlag}=$${daStartVariable}"; fi`
+  return `      - ${quoted(`${refusing}; ${start}; exec "$0" "$@"`)}`
+}
 
 /**
  * Quotes text for YAML, which accepts JSON strings, and for Compose, which would replace a variable after a single

@@ -1,4 +1,6 @@
 import { probeMembers } from '../cluster/members.ts'
+import { highest, progressOf } from '../da/progress.ts'
+import { setStartHeight, startHeightFor } from '../da/start-height.ts'
 import { storeTree } from '../host/files/tree.ts'
 import { dropSnapshot, snapshotTree } from '../host/listing/snapshot.ts'
 import { serviceUser } from '../host/service-user.ts'
@@ -15,10 +17,20 @@ const passesMax = 5
 /** A node catches up by itself with what the chain writes in this time. */
 const shortPassMs = 60_000
 
-/** The member to copy from; a follower if there is one, because the leader has the most to do. */
+/** A member whose DA-included height is further behind the best one may never catch up. */
+const includedBehindMax = 300
+
+/** The member to copy from; a follower that keeps up with DA if there is one, because the leader has the most to do. */
 export async function goodFollower(context: CopyContext, members: readonly Host[]): Promise<Host> {
-  const seen = await probeMembers(context, members)
-  const good = seen.find(({ isLeader, height }) => !isLeader && height !== null) ?? seen[0]
+  const [seen, progress] = await Promise.all([probeMembers(context, members), progressOf(context, members)])
+  const includedOn = (host: Host) => progress.find((one) => one.host === host)?.included ?? 0
+  const current = seen
+    .filter(
+      ({ host, height }) =>
+        height !== null && includedOn(host) >= highest(progress, 'included') - includedBehindMax,
+    )
+    .toSorted((one, other) => includedOn(other.host) - includedOn(one.host))
+  const good = current.find(({ isLeader }) => !isLeader) ?? current[0] ?? seen[0]
   if (good === undefined) throw stuck('no other node answers')
   return good.host
 }
@@ -44,6 +56,9 @@ export async function copyRunning(context: CopyContext, good: Host, to: readonly
     Math.ceil((passTimeoutMs(scene, { source: 'resting', tree }) * passesMax) / 1_000),
   )
   const names = to.map(({ spec }) => spec.name).join(', ')
+  // Read before the copy, so that it is not ahead of the copied store.
+  const start = await startHeightFor(context, good)
+  await onEach(to, (host) => runOk(context, host, setStartHeight(host.spec, start)))
   let bytes = 0
   try {
     for (let pass = 1; pass <= passesMax; pass++) {

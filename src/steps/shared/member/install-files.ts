@@ -1,12 +1,14 @@
 import { dirname } from 'node:path'
 import { Secret } from '../../../base/secret.ts'
 import { defaultP2pPort, mergeConfig } from '../../../evnode/config/config.ts'
+import { type DaRoute, routeSettings } from '../../../evnode/config/da-route.ts'
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
 import { movedListeners, rpcAddressOf } from '../../../evnode/config/listeners.ts'
 import { multiaddress, ownSettings, raftAddress } from '../../../evnode/config/raft-changes.ts'
 import { fileNames, homeFiles } from '../../../evnode/home.ts'
 import { peerIdOfPublicKey } from '../../../evnode/peer-id.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
+import { ownDaSettings } from '../da/route.ts'
 import { digests, makeDirs, readDigests } from '../host/files/files.ts'
 import { installInOrder } from '../host/files/install-file.ts'
 import { raftMembers } from '../host/members.ts'
@@ -79,8 +81,9 @@ async function sendFrom(
   })
 }
 
-/** The configuration of a good node with the member's own values. */
-export async function configFrom(context: Context, good: Host, { spec }: Host): Promise<string> {
+/** The configuration of a good node with the member's own values. `had`: its earlier way to DA, if that is known. */
+export async function configFrom(context: Context, good: Host, member: Host, had?: DaRoute): Promise<string> {
+  const { spec } = member
   const [files, key] = await Promise.all([readNodeFiles(context, good), readNodeKeyPublic(context, good)])
   const { moved } = memberUnit(good, files.unit, spec)
   const config = effectiveConfig(files)
@@ -108,5 +111,8 @@ export async function configFrom(context: Context, good: Host, { spec }: Host): 
     signerPath: dirname(signerPath(spec)),
   })
   const listeners = movedListeners(files.configText, { source: good.spec.address, own: spec.address })
-  return mergeConfig(files.configText, { ...moved, ...listeners, ...own }).text
+  // A DA node that the runbook gives to the good node is not this member's.
+  const kept = had === undefined || good.spec.da === undefined ? {} : routeSettings(had)
+  const da = { ...kept, ...(await ownDaSettings(context, member)) }
+  return mergeConfig(files.configText, { ...moved, ...listeners, ...own, ...da }).text
 }

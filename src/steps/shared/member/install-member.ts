@@ -1,4 +1,6 @@
+import { effectiveConfig } from '../../../evnode/config/effective.ts'
 import { isContained } from '../container/contained.ts'
+import { keeperFile } from '../da/start-height.ts'
 import { installInOrder } from '../host/files/install-file.ts'
 import type { MemberFacts } from '../host/service-user.ts'
 import { readNodeFiles } from '../host/systemd/started-node.ts'
@@ -11,7 +13,7 @@ import { installBase } from './install-base.ts'
 import { installContainer, makeContainer } from './install-container.ts'
 import { installFiles } from './install-files.ts'
 import { installBinary } from './install-identity.ts'
-import { memberUnit } from './member-unit.ts'
+import { asInstalled, memberUnit } from './member-unit.ts'
 
 type Context = StepContext<MemberFacts>
 
@@ -21,14 +23,18 @@ type Context = StepContext<MemberFacts>
  */
 export async function installMember(context: Context, good: Host, host: Host): Promise<void> {
   const scene = { ...context, source: good, peers: [host], nodes: [good, host] }
-  const { unit } = await readNodeFiles(context, good)
+  const files = await readNodeFiles(context, good)
+  const { unit } = files
   const { spec } = host
   await installBase(scene, host)
   await (isContained(spec, unit) ? installContainer(scene, host, unit) : installBinary(scene, host))
   await copyEnvironment(scene, unit)
   await installFiles(scene, good, host)
-  const { text } = memberUnit(good, unit, spec)
-  await installInOrder(context, host, [{ path: unitPath(spec), text, mode: 0o644, owner: '' }])
+  const text = asInstalled(memberUnit(good, unit, spec).text, spec, effectiveConfig(files))
+  await installInOrder(context, host, [
+    keeperFile(spec),
+    { path: unitPath(spec), text, mode: 0o644, owner: '' },
+  ])
   await runOk(context, host, reloadUnits())
   if (isContained(spec, unit)) await makeContainer(context, host, text)
 }

@@ -4,6 +4,7 @@ import { mergeConfig, readConfig } from '../../../evnode/config/config.ts'
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
 import { asSingle } from '../../../evnode/config/raft-changes.ts'
 import { requiresPermit } from '../../../evnode/unit/permit.ts'
+import { keeperFile } from '../da/start-height.ts'
 import { permitDirs } from '../host/fence/permits.ts'
 import { installInOrder } from '../host/files/install-file.ts'
 import { fileExists, putAway } from '../host/files/swap.ts'
@@ -15,7 +16,7 @@ import { runOk } from '../run-command.ts'
 import type { CommonContext, Host, StepContext } from '../step.ts'
 import { dropInFor } from './install-base.ts'
 import { configFrom } from './install-files.ts'
-import { memberUnit } from './member-unit.ts'
+import { asInstalled, memberUnit } from './member-unit.ts'
 
 /** What older files have taken from a member: `raft` is off, or its unit no longer asks for the `permit`. */
 export type ConfigDamage = 'raft' | 'permit'
@@ -48,8 +49,12 @@ export async function restoreConfig(
   keptAt: string,
 ): Promise<void> {
   const { spec } = member
-  const config = readConfig(files.configText).raft.enable ? null : await configFrom(context, good, member)
-  const unit = `${memberUnit(member, files.unit, spec).text}\n${dropInFor(spec, 'raft').text}`
+  const own = effectiveConfig(files)
+  const config = readConfig(files.configText).raft.enable
+    ? null
+    : await configFrom(context, good, member, own)
+  await installInOrder(context, member, [keeperFile(spec)])
+  const unit = `${asInstalled(memberUnit(member, files.unit, spec).text, spec, own)}\n${dropInFor(spec, 'raft').text}`
   await replaceFiles(context, member, files, { config, unit, keptAt })
 }
 

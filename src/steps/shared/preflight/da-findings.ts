@@ -1,34 +1,63 @@
-import { daTarget } from '../../../evnode/da.ts'
-import { hostPort } from '../../../runbook/address.ts'
+import type { Command } from '../../../base/command.ts'
+import type { NodeConfig } from '../../../evnode/config/config.ts'
+import { effectiveConfig } from '../../../evnode/config/effective.ts'
+import { inspectRoutes } from '../da/access.ts'
+import { forcedFindings } from '../da/forced.ts'
+import { inspectStalls } from '../da/stalls.ts'
 import { type Finding, warns } from '../finding.ts'
-import type { StepContext } from '../step.ts'
+import { withVariables } from '../host/systemd/started-node.ts'
+import type { SourceFiles } from '../member/source-files.ts'
+import { runOk } from '../run-command.ts'
+import type { Host, StepContext } from '../step.ts'
 
-const timeoutMs = 3_000
-
-/**
- * Checks that DA answers each host: any of them may lead, and only the leader submits. It asks without the token,
- * because a refusal is an answer too. `address` is the sequencer's.
- */
+/** Whether the sequencer's blocks reach DA, and whether each future member could submit. */
 export async function daFindings(
-  { nodes, da }: Pick<StepContext, 'nodes' | 'da'>,
-  address: string,
+  context: StepContext,
+  live: SourceFiles,
+  config: NodeConfig,
 ): Promise<Finding[]> {
-  if (address === '') return []
-  const { host, port } = daTarget(address)
-  const asked = await Promise.all(
-    nodes.map(async (node) => ({ node, head: await da(node, { address, timeoutMs }).localHead() })),
-  )
-  return asked
-    .filter(({ head: { kind } }) => kind === 'closed' || kind === 'timeout')
-    .map(({ node: { spec } }) =>
+  const { source, nodes, runbook } = context
+  const on = (host: Host) => (command: Command) => runOk(context, host, command)
+  // A peer's own environment file may give it another route than the source's.
+  const routeOn = async (host: Host) =>
+    host === source
+      ? config
+      : effectiveConfig({ ...live, unit: await withVariables(on(host), live.unit, '', on(source)) })
+  const [routes, stalls] = await Promise.all([
+    inspectRoutes(context, nodes, routeOn),
+    stallFindings(context, config),
+  ])
+  return [...routes.findings, ...stalls, ...forcedFindings(source.spec.name, config, runbook)]
+}
+
+/** The members get these heights with the store. */
+async function stallFindings(context: StepContext, config: NodeConfig): Promise<Finding[]> {
+  const { name, unit } = context.source.spec
+  const {
+    submitted,
+    included: [stuck],
+  } = await inspectStalls(context, [context.source], config)
+  const seen = "the node's counters, against the times of its blocks"
+  const found: Finding[] = []
+  if (submitted?.rises === false)
+    found.push(
       warns(
-        spec.name,
-        `it gets no answer from DA on ${hostPort(host, port)}`,
-        'as leader it could not submit blocks; the chain would continue, but DA would not have its blocks',
-        host === 'localhost' || host.startsWith('127.') || host === '::1'
-          ? 'every host needs its own DA node there; or set da.address to an address that all hosts reach'
-          : `open TCP ${port} to ${host} for this host, and check that DA runs`,
-        `header.LocalHead asked from there, for ${timeoutMs / 1_000} s`,
+        name,
+        `no block after ${submitted.height} reaches DA`,
+        'the migration cannot be finished before a block of the cluster is on DA',
+        `read what DA answers: journalctl -u ${unit} | grep 'DA.*submission failed'`,
+        seen,
       ),
     )
+  if (stuck?.rises === false)
+    found.push(
+      warns(
+        name,
+        `its DA-included height stays at ${stuck.height}`,
+        'a sequencer that crashed never includes a block again; as members, the nodes catch up if DA still has those blocks',
+        'if DA has pruned them, name an archival DA node in the runbook: node.da.address',
+        seen,
+      ),
+    )
+  return found
 }

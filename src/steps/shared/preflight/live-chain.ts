@@ -110,7 +110,7 @@ export function chainFindings(
   return found
 }
 
-function isProposer(publicKey: string, proposerAddress: string): boolean {
+export function isProposer(publicKey: string, proposerAddress: string): boolean {
   try {
     return readSigner(signerOfPublicKey(publicKey)).proposerAddress === proposerAddress
   } catch (thrown) {

@@ -40,7 +40,7 @@ export interface Survey {
 
 /** The programs that a host must have besides a POSIX sh. */
 const tools =
-  'tar cmp find grep ls xargs sort stat sha256sum flock setsid fallocate mktemp sync systemctl journalctl systemd-id128'
+  'bash od tar cmp find grep ls xargs sort stat sha256sum flock setsid fallocate mktemp sync systemctl journalctl systemd-id128'
 
 /** One read-only inspection: prints `key value` lines. */
 export function surveyHost(spec: NodeSpec) {

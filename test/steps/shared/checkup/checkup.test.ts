@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest'
 import { readConfig } from '../../../../src/evnode/config/config.ts'
 import type { MeasuredLink } from '../../../../src/evnode/config/timing.ts'
-import { clusterFindings, everyNode } from '../../../../src/steps/shared/checkup/cluster-findings.ts'
+import { clusterFindings } from '../../../../src/steps/shared/checkup/cluster-findings.ts'
 import type { MemberInspection } from '../../../../src/steps/shared/checkup/inspect.ts'
 import { memberFindings } from '../../../../src/steps/shared/checkup/member-findings.ts'
 import { readUpkeep } from '../../../../src/steps/shared/checkup/upkeep.ts'
 import type { Finding } from '../../../../src/steps/shared/finding.ts'
+import { everyNode } from '../../../../src/steps/shared/finding.ts'
 
 const names = ['node-1', 'node-2', 'node-3']
 const voters = names.map((name, i) => `${name}@10.0.0.${i + 1}:5001`)
@@ -49,6 +50,9 @@ function member(
     execution: undefined,
     damage: null,
     fence: 'installed',
+    hasKeeper: true,
+    isContained: false,
+    publicKey: '',
   }
 }
 

@@ -1,5 +1,6 @@
 import { type Command, reads, script } from '../../../../base/command.ts'
 import { effectiveConfig, type StartedNode } from '../../../../evnode/config/effective.ts'
+import { withoutDaStart } from '../../../../evnode/unit/da-start.ts'
 import { environmentFiles, variablesOf } from '../../../../evnode/unit/environment.ts'
 import { isOwnDropIn } from '../../../../evnode/unit/permit.ts'
 import { needsEnvironment, parseUnit, specifiersOf, type Unit } from '../../../../evnode/unit/unit.ts'
@@ -36,12 +37,28 @@ export async function readUnitOf(hear: ReadCommand, place: UnitPlace): Promise<R
     text: `${one}\n`,
   }))
   const specifiers = specifiersOf(place.name)
-  const unit = parseUnit(unitText, named, { specifiers })
-  if (!needsEnvironment(unit)) return { unit, unitText }
+  const unit = parseUnit(withoutDaStart(unitText), named, { specifiers })
+  return { unit: await withVariables(hear, unit, place.user), unitText }
+}
+
+/** The unit with the variables of one host. `orElse` reads the host from which it will get the files that it lacks. */
+export async function withVariables(
+  hear: ReadCommand,
+  unit: Unit,
+  user: string,
+  orElse?: ReadCommand,
+): Promise<Unit> {
+  if (!needsEnvironment(unit)) return unit
   const files = environmentFiles(unit).map(({ path }) => path)
-  const { login, texts } = readSurroundings(await hear(inspectSurroundings(place.user, files)))
-  const variables = variablesOf(unit, login, texts)
-  return { unit: parseUnit(unitText, named, { specifiers, variables }), unitText }
+  const read = async (on: ReadCommand) => readSurroundings(await on(inspectSurroundings(user, files)))
+  const { login, texts } = await read(hear)
+  const others = orElse === undefined ? [] : (await read(orElse)).texts
+  const variables = variablesOf(
+    unit,
+    login,
+    files.map((_, i) => texts[i] || (others[i] ?? '')),
+  )
+  return parseUnit(unit.text, unit.dropIns, { specifiers: unit.surroundings.specifiers, variables })
 }
 
 const inspectSurroundings = (user: string, files: readonly string[]) =>

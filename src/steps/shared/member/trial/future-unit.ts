@@ -1,5 +1,6 @@
 import { type Command, changes, script } from '../../../../base/command.ts'
 import { homeFiles } from '../../../../evnode/home.ts'
+import { withoutKeeper } from '../../../../evnode/unit/da-start.ts'
 import { isOwnDropIn } from '../../../../evnode/unit/permit.ts'
 import { aloneUnit, frameUnit } from '../../../../evnode/unit/trial.ts'
 import { parseUnit, type Unit, unitList } from '../../../../evnode/unit/unit.ts'
@@ -54,12 +55,13 @@ export async function unitOnTrial(context: TrialContext, host: Host): Promise<On
 }
 
 /**
- * The future or present unit of the member with the drop-ins of others. Its permit is left out, because only the member
- * needs it.
+ * The future or present unit of the member with the drop-ins of others. Its permit and the keeper of its DA
+ * start height are left out, because only the member needs them.
  */
 async function futureUnit(context: TrialContext, host: Host): Promise<Unit> {
   const { spec } = host
-  if (isStaged(context, host)) return parseUnit(await runOk(context, host, readFile(staged(spec).unit)))
+  if (isStaged(context, host))
+    return parseUnit(withoutKeeper(await runOk(context, host, readFile(staged(spec).unit))))
   const state = await unitStateOn(context, host)
   // The trial must use what systemd will start in the window.
   if (state.needsReload) await runOk(context, host, reloadUnits())
@@ -68,7 +70,7 @@ async function futureUnit(context: TrialContext, host: Host): Promise<Unit> {
     [unitPath(spec), ...paths].map((path) => runOk(context, host, readFile(path))),
   )
   return parseUnit(
-    text,
+    withoutKeeper(text),
     paths.map((path, i) => ({ name: path.slice(path.lastIndexOf('/') + 1), text: dropIns[i] ?? '' })),
   )
 }

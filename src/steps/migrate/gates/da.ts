@@ -1,0 +1,47 @@
+import { blocked } from '../../../base/errors.ts'
+import { duration } from '../../../base/time-words.ts'
+import { daTripsToLead, daTripsToStart } from '../../../evnode/da.ts'
+import { type Change, type DaAccess, inspectAccess, slowestMs } from '../../shared/da/access.ts'
+import { ownRoute } from '../../shared/da/route.ts'
+import { configOn } from '../../shared/host/systemd/started-node.ts'
+import { configPath, staged } from '../../shared/host/systemd/unit-files.ts'
+import { onEach } from '../../shared/run-command.ts'
+import type { Host, StepContext } from '../../shared/step.ts'
+
+/** DA before the cutover. */
+export interface DaAtGate {
+  /** The lowest head of the members' DA nodes; null in a dry run. */
+  readonly height: number | null
+  /** What one question takes the slowest host. */
+  readonly answerMs: number
+}
+
+/** Below this an answer is as quick as the network. */
+const noticedMs = 250
+
+/**
+ * Asks each member's DA node with the files that the member will start with. Throws when one could not submit.
+ * `roundMs` is a round over SSH, which a member does not have in its way.
+ */
+export async function inspectDa(context: StepContext, roundMs: number): Promise<DaAtGate> {
+  const { source, nodes, dryRun } = context
+  if (dryRun) return { height: null, answerMs: 0 }
+  const change: Change = (spec) =>
+    `write it under \`da\` into ${spec.name === source.spec.name ? staged(spec).config : configPath(spec)} on ${spec.name}`
+  const inspect = async (host: Host): Promise<DaAccess> => {
+    const route = {
+      ...(await configOn(context, host)),
+      ...(host === source ? await ownRoute(context, host) : {}),
+    }
+    return inspectAccess(context, host, route, change)
+  }
+  const all = Object.values(await onEach(nodes, inspect))
+  const blocker = all.flatMap(({ findings }) => findings).find(({ level }) => level === 'blocks')
+  if (blocker !== undefined)
+    throw blocked(`${blocker.host}: ${blocker.what}: ${blocker.why}`, `${blocker.cure}; then \`evha resume\``)
+  const ms = slowestMs(all) - roundMs
+  return { height: Math.min(...all.flatMap(({ head }) => head ?? [])), answerMs: ms < noticedMs ? 0 : ms }
+}
+
+export const slowDaInWords = (answerMs: number) =>
+  `it answers after ${duration(answerMs)}; the nodes wait for ${daTripsToStart + daTripsToLead} answers in a row before the first block`
