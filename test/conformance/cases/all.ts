@@ -1,6 +1,7 @@
 import type { Case } from '../case.ts'
 import { clusterCases } from './cluster.ts'
 import { daCases } from './da.ts'
+import { daMemberCases } from './da-members.ts'
 import { harmCases } from './harms.ts'
 import { homeCases } from './home.ts'
 import { queueCases } from './queue.ts'
@@ -16,7 +17,7 @@ export const groups: Readonly<Record<string, readonly Case[]>> = {
   RPC: rpcCases,
   store: storeCases,
   queue: queueCases,
-  DA: daCases,
+  DA: [...daCases, ...daMemberCases],
   refusals: refusalCases,
   cluster: clusterCases,
   'a replacement of members': replaceCases,

@@ -1,0 +1,109 @@
+import { join } from 'node:path'
+import { namespaceHexOf } from '../../../src/evnode/da-namespace.ts'
+import { startDa } from '../../../src/lab/da/da.ts'
+import { submitBlobs } from '../../../src/lab/standin/chain/da-client.ts'
+import { leaderOf } from '../../lab/standin/leader.ts'
+import { heightOf, type Place, reaches, rpcOf } from '../../lab/standin/place.ts'
+import type { RunningNode } from '../../lab/standin/running-node.ts'
+import { until } from '../../lab/standin/until.ts'
+import { aCase, type Case } from '../case.ts'
+import { at, type Ground } from '../ground.ts'
+import { cluster, nodeAt } from './cluster.ts'
+
+const daBlockMs = 300
+const pace = ['--evnode.da.block_time', `${daBlockMs}ms`]
+
+/** Only the lab's DA has a window, so both kinds of node get that one. */
+const labDa = async (ground: Ground) =>
+  ground.using(
+    await startDa({
+      host: '127.0.0.1',
+      port: 0,
+      blockTimeMs: daBlockMs,
+      logFile: join(ground.dir, 'da.log'),
+    }),
+  )
+
+async function counterOn(place: Place, key: string): Promise<number> {
+  const answer = await rpcOf(place).counter(key)
+  return answer.kind === 'ok' ? answer.value : 0
+}
+
+const includes = (place: Place, height: number) =>
+  until(
+    `block ${height} included on ${place.name}`,
+    async () => (await counterOn(place, 'd')) >= height || undefined,
+  )
+
+const transactionsOf = ({ events }: RunningNode) =>
+  events.reduce((sum, event) => sum + (event.kind === 'produced' ? event.transactions : 0), 0)
+
+/** What members do with DA. */
+export const daMemberCases: readonly Case[] = [
+  aCase('a follower whose first DA height is pruned', 'the DA start height', async (ground) => {
+    const da = await labDa(ground)
+    const { places, nodes } = await cluster(ground, ...pace)
+    const leader = await leaderOf(places)
+    const place = at(
+      places.filter((one) => one !== leader),
+      0,
+    )
+    await includes(place, (await heightOf(leader)) ?? 0)
+    await until('twenty DA heights', () => da.head() > 20 || undefined)
+    const start = await counterOn(place, `rhb/${await counterOn(place, 'd')}/h`)
+    await nodeAt(nodes, places, place).stop()
+    Object.assign(da, { window: 100_000, tail: 5 })
+    const stuck = ground.member(place, places, ...pace)
+    await until(
+      'three refusals',
+      () => stuck.stderr.split('catchup error, backing off').length > 3 || undefined,
+    )
+    const included = await counterOn(place, 'd')
+    await until(
+      'later submissions',
+      async () => (await counterOn(place, 'last-submitted-header-height')) > included + 30 || undefined,
+    )
+    const stays = (await counterOn(place, 'd')) === included
+    await stuck.stop()
+    ground.member(place, places, ...pace, `--evnode.da.start_height=${start}`)
+    return { stays, followsFromStartHeight: await includes(place, (await heightOf(leader)) ?? 0) }
+  }),
+  aCase('a new leader with forced inclusion', 'the downtime that check computes', async (ground) => {
+    const da = await labDa(ground)
+    const { places, last } = await ground.chain(3, 4, { da_start_height: 1, da_epoch_forced_inclusion: 2 })
+    await ground.bootstrap(places)
+    const nodes = places.map((place) =>
+      ground.member(place, places, ...pace, '--evnode.da.forced_inclusion_namespace', 'forced'),
+    )
+    await Promise.all(places.map((place) => reaches(place, last + 3)))
+    const first = await leaderOf(places)
+    const led = nodeAt(nodes, places, first)
+    const blob = {
+      namespace: Buffer.from(namespaceHexOf('forced'), 'hex').toString('base64'),
+      data: btoa('key=forced'),
+    }
+    const route = { daAddress: `http://127.0.0.1:${da.port}`, daAuthToken: undefined, daTimeoutMs: 10_000 }
+    const forcedAt = await submitBlobs(route, [blob], new AbortController().signal)
+    await until(
+      'the forced transaction',
+      () => (transactionsOf(led) > 0 && da.head() > forcedAt + 6) || undefined,
+    )
+    const placeOn = async (place: Place) => {
+      const state = await rpcOf(place).state()
+      return state.kind === 'ok' ? state.value.daHeight : Number.NaN
+    }
+    const others = places.filter((one) => one !== first)
+    const onlyLeaderMoves = (await placeOn(first)) > forcedAt && (await placeOn(at(others, 0))) < forcedAt
+    await led.kill()
+    const next = nodeAt(nodes, places, await leaderOf(others))
+    await until(
+      'five blocks',
+      () => next.events.filter(({ kind }) => kind === 'produced').length >= 5 || undefined,
+    )
+    return {
+      onlyLeaderMoves,
+      catchesUp: next.stderr.includes('entering catch-up mode'),
+      runsAgain: transactionsOf(next),
+    }
+  }),
+]
