@@ -10,7 +10,7 @@ while [ "$#" -gt 0 ]; do
   case $files in
     new)
       [ -e "$next" ] || continue
-      if [ ! -e "$old" ]; then cp -Pp -- "$live" "$old.part"; rename_synced "$old.part" "$old"; fi
+      if [ ! -e "$old" ]; then cp -Pp --remove-destination -- "$live" "$old.part"; rename_synced "$old.part" "$old"; fi
       chown --reference="$live" "$next"
       chmod --reference="$live" "$next"
       rename_synced "$next" "$live" ;;

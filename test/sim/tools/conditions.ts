@@ -20,6 +20,7 @@ function test(call: Call, given: readonly string[]): number {
         return yes(entry?.kind === 'dir')
       case '-s':
         return yes(entry?.kind === 'file' && entry.content !== '')
+      case '-O':
       case '-r':
       case '-w':
       case '-x':

@@ -37,7 +37,7 @@ function oldFilesBack(context: StepContext): Command {
     script(
       `. atomic-write.sh
 while [ "$#" -gt 1 ]; do
-  if [ -e "$1" ]; then mkdir -p "\${2%/*}"; cp -p "$1" "$2.evha-new"; rename_synced "$2.evha-new" "$2"; fi
+  if [ -e "$1" ]; then mkdir -p "\${2%/*}"; cp -p --remove-destination "$1" "$2.evha-new"; rename_synced "$2.evha-new" "$2"; fi
   shift 2
 done`,
       old.config,

@@ -4,7 +4,13 @@
 # `about_binary FILE` prints `key value` lines.
 about_binary() {
   if [ -f "$1" ]; then echo "binary $(program_digest "$1")"; fi
-  if [ -x "$1" ]; then about_program "$1"; fi
+  [ -x "$1" ] || return 0
+  # Root runs no file that its owner could have replaced.
+  if [ ! -O "$1" ] && owner=$(stat -L -c %U -- "$1") && runuser -u "$owner" -- test -x "$1" 2>/dev/null; then
+    about_program runuser -u "$owner" -- "$1"
+  else
+    about_program "$1"
+  fi
 }
 # The same for the program that the arguments run.
 about_program() {

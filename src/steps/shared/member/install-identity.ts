@@ -33,6 +33,7 @@ export async function installBinary(context: StepContext<MemberFacts>, peer: Hos
           script(
             `. atomic-write.sh
 mkdir -p "\${1%/*}"
+rm -f "$1.evha-new"
 cat > "$1.evha-new"
 sum=$(sha256sum < "$1.evha-new")
 if [ "\${sum%% *}" != "$2" ]; then rm -f "$1.evha-new"; exit 1; fi

@@ -10,7 +10,7 @@ mkdir -p "$scratch"
 if [ -n "$user" ]; then chown "$user" "$scratch"; fi
 "$@" >/dev/null
 new=$key.evha-new.$$
-cp -p "$made" "$new"
+cp -p --remove-destination "$made" "$new"
 chmod 600 "$new"
 link_once "$new" "$key"
 rm -rf "$scratch"

@@ -10,7 +10,7 @@ if [ -n "$keep" ] && [ -e "$live" ] && [ ! -e "$keep" ]; then
   rename_synced "$keep.new" "$keep"
 fi
 mkdir -p "${live%/*}"
-cp "$staged" "$live.evha-new"
+cp --remove-destination "$staged" "$live.evha-new"
 if [ -e "$live" ]; then chown --reference="$live" "$live.evha-new"; chmod --reference="$live" "$live.evha-new"; fi
 rename_synced "$live.evha-new" "$live"
 sync "${live%/*}"

@@ -3,7 +3,7 @@
 restore_file() {
   from="$1/${2##*/}"
   if [ -e "$from" ] || [ -L "$from" ]; then
-    cp -dp "$from" "$2.evha-new"
+    cp -dp --remove-destination "$from" "$2.evha-new"
     # Not `rename_synced`: sync fails on a link whose target is missing.
     mv -fT "$2.evha-new" "$2"
     sync "${2%/*}"

@@ -5,6 +5,8 @@ path=$1 sha256=$2 owner=$3 mode=$4 mark=$5
 umask 022
 mkdir -p "${path%/*}" "${mark%/*}"
 umask 077
+# The service user may have put a link there.
+rm -f "$path.evha-new"
 cat > "$path.evha-new"
 sum=$(sha256sum < "$path.evha-new")
 if [ "${sum%% *}" != "$sha256" ]; then rm -f "$path.evha-new"; exit 1; fi

@@ -9,6 +9,7 @@ exec 9< "$lock"
 # storeIsLocked in store.ts
 flock -n -E 75 9
 mkdir -p -- "$(dirname -- "$part")"
+[ ! -L "$part" ] || rm -- "$part"
 # What is there beyond that came to this host alone.
 truncate -s "$1" -- "$part"
 end=0
