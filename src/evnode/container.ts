@@ -1,5 +1,5 @@
 import { blocked } from '../base/errors.ts'
-import { fileNames } from './home.ts'
+import { quote, quoteAll } from '../base/quote.ts'
 import { homeOfStart } from './unit/node-command.ts'
 
 export interface Mount {
@@ -30,6 +30,8 @@ export interface Container {
   /** The program and all arguments of its first process, as the container sees them. */
   readonly program: string
   readonly argv: readonly string[]
+  /** The directories below its user's home that have a genesis; a node without --home uses one of them. */
+  readonly homes: readonly string[]
 }
 
 /** The place of the sequencer's home. */
@@ -46,18 +48,19 @@ export interface HeldHome {
  * The home of a containerised node. Throws EvhaError 'blocked' when the home or its key would be deleted with the
  * container.
  */
-export function homeIn({ name, argv, mounts }: Container): HeldHome {
-  const inside = homeOfStart(argv, '/') ?? ''
+export function homeIn(container: Container): HeldHome {
+  const { name, argv, mounts, homes } = container
+  const inside = homeOfStart(argv, '/') || (homes.length === 1 ? (homes[0] ?? '') : '')
   if (inside === '')
     throw blocked(
-      `${name}: its node is started without --home, so where the chain lies is not said`,
-      'add --home DIR to the command of the service when a restart suits you',
+      `${name}: its node is started without --home, and evha cannot tell where the chain lies`,
+      `first keep everything in it: ${quoteAll(['docker', 'commit', name, savedImage(name)])}; see that the home lies in a volume; only then add --home DIR to the command of the service`,
     )
   const mount = mountOf(inside, mounts)
   if (mount === undefined)
     throw blocked(
       `${name}: ${inside} lies in no volume: chain and key would be gone with the container`,
-      `copy the key out now: docker cp ${name}:${inside}/config/${fileNames.signer} .; then give ${inside} a volume`,
+      `do not type \`docker compose up\` or \`down\` yet; ${intoVolume(container, inside)}; ${recreate(container)}`,
     )
   const within = mounts.find(
     ({ destination }) => destination !== inside && destination.startsWith(`${inside}/`),
@@ -74,3 +77,29 @@ export const mountOf = (path: string, mounts: readonly Mount[]) =>
   mounts
     .filter(({ destination }) => path === destination || path.startsWith(`${destination}/`))
     .sort((one, other) => other.destination.length - one.destination.length)[0]
+
+const savedImage = (name: string) => `${name.toLowerCase().replace(/[^a-z0-9]+/g, '-')}-saved`
+
+/** Compose makes a new container for a changed service, so the data is copied out first. A database is copied at rest. */
+function intoVolume({ name, service, folder }: Container, dir: string): string {
+  const copy = `${folder}/${service}-data`
+  const commands = [
+    ['mkdir', '-m', '700', copy],
+    ['docker', 'stop', '-t', '45', name],
+    ['docker', 'cp', '-a', `${name}:${dir}/.`, copy],
+  ]
+  return `first save ${dir}, which pauses the chain: \`${commands.map(quoteAll).join(' && ')}\`; only then add "${copy}:${dir}" under volumes: of ${service}`
+}
+
+export const recreate = ({ service, folder }: Container): string =>
+  `then type \`cd ${quote(folder)} && docker compose up -d --no-deps ${quote(service)}\``
+
+/** What to do before another container of the project is made again; '' when a volume has its data. */
+export function beforeRecreating(container: Container): string {
+  const { name, argv, mounts } = container
+  const dir = /(?:^|\0)--datadir[=\0](\/[^\0]*)/.exec(argv.join('\0'))?.[1]
+  if (dir !== undefined) return mountOf(dir, mounts) === undefined ? `${intoVolume(container, dir)}; ` : ''
+  return mounts.length > 0
+    ? ''
+    : `${name} has no volume, so first keep its files: \`${quoteAll(['docker', 'commit', name, savedImage(name)])}\`; `
+}

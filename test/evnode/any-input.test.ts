@@ -58,6 +58,7 @@ import { readEnvironmentFile } from '../../src/evnode/unit/environment-file.ts'
 import { execWords, parseExecLine } from '../../src/evnode/unit/exec-start.ts'
 import { parseUnit } from '../../src/evnode/unit/file.ts'
 import { fullNodeUnit } from '../../src/evnode/unit/full-node.ts'
+import { unitMode } from '../../src/evnode/unit/mode.ts'
 import { unitNeeds } from '../../src/evnode/unit/needs.ts'
 import {
   homeOfStart,
@@ -123,6 +124,7 @@ const held: Container = {
   names: ['da'],
   ports: [{ inside: 7980, address: '', port: 7980 }],
   program: '/usr/bin/evm',
+  homes: [],
   argv: [],
 }
 const onHost = { place: '/p', secrets: '/s', address: '10.0.0.1', busy: [] }
@@ -170,6 +172,7 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
     'evm start --home=/root/.evm --evnode.da.address http://da:7980 --evm.jwt-secret-file /root/.evm/jwt.hex',
   ],
   ['execWords', (text) => [execWords(text), parseExecLine(text)], 'a "b c" \'d\' \\x41 %n ${E}'],
+  ['unitMode', unitMode, unit],
   ['durationMs', durationMs, '1h2m3.5s'],
   ['whyNotDiffer', (text) => whyNotDiffer(text) ?? '', 'raft.peers'],
   ['readLog', readLog, log],
@@ -413,6 +416,8 @@ const within: Readonly<Record<string, string>> = {
   dangerousNames: 'unitProblems',
   isObject: 'stateIn',
   mountOf: 'homeIn',
+  recreate: 'homeIn',
+  beforeRecreating: 'seenFromHost',
   objectIn: 'readGenesis',
   objectOr: 'nodeRpc',
   followDropIn: 'fullNodeUnit',

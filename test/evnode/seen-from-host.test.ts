@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { EvhaError } from '../../src/base/errors.ts'
 import { readConfig } from '../../src/evnode/config/config.ts'
 import { type Container, homeIn } from '../../src/evnode/container.ts'
 import { seenFromHost } from '../../src/evnode/rpc/seen-from-host.ts'
@@ -19,6 +20,7 @@ const sequencer: Container = {
   names: ['sequencer', 'ab'],
   ports: [{ inside: 7676, address: '0.0.0.0', port: 7676 }],
   program: '/usr/bin/evm',
+  homes: [],
   argv: [
     'evm',
     'start',
@@ -78,8 +80,8 @@ test('paths, names and addresses of a container become those of its host', () =>
       '--evnode.rpc.address=127.0.0.1:7331',
     ],
     secrets: [
-      { from: '/var/lib/ev-node/jwt.hex', to: '/etc/ev-node/jwt.hex' },
-      { from: '/srv/chain/secrets/passphrase', to: '/etc/ev-node/passphrase' },
+      { from: '/root/.evm/jwt.hex', to: '/etc/ev-node/jwt.hex' },
+      { from: '/secrets/passphrase', to: '/etc/ev-node/passphrase' },
     ],
     inside: '127.0.0.1:7331',
   })
@@ -120,6 +122,46 @@ test('a key that would disappear with its container is refused', () => {
   }
   expect(() => homeIn(apart)).toThrow(/signer.json is a mount of its own/)
   expect(() => homeIn({ ...sequencer, argv: ['evm', 'start'] })).toThrow(/started without --home/)
+})
+
+test("the node's default home and a passphrase outside of every volume need no new container", () => {
+  const argv = ['evm', 'start', '--evnode.signer.passphrase_file=/tmp/pass']
+  const { words, secrets } = view({ ...sequencer, argv, homes: ['/root/.evm'] })
+  expect(words.slice(0, 3)).toEqual([
+    'start',
+    '--home=/var/lib/ev-node',
+    '--evnode.signer.passphrase_file=/etc/ev-node/pass',
+  ])
+  expect(secrets).toEqual([{ from: '/tmp/pass', to: '/etc/ev-node/pass' }])
+})
+
+function cureOf(refused: () => unknown): string {
+  try {
+    refused()
+  } catch (thrown) {
+    if (thrown instanceof EvhaError) return thrown.hint
+  }
+  throw new Error('it was not refused')
+}
+
+test('a cure saves what lives only in a container before it makes a new one', () => {
+  const closed = (more: Partial<Container>) => () =>
+    view(sequencer, { others: [sequencer, { ...service('ev-reth', 8545), ports: [], ...more }] })
+  const stray = { ...sequencer, argv: [...sequencer.argv, '--evm.genesis', '/etc/genesis.json'] }
+  const cases: readonly (readonly [() => unknown, string])[] = [
+    [() => homeIn({ ...sequencer, mounts: [] }), 'docker cp -a chain-sequencer-1:/root/.evm/. /srv/chain/'],
+    [() => view(stray), 'docker cp chain-sequencer-1:/etc/genesis.json /srv/chain'],
+    [closed({ argv: ['reth', '--datadir', '/data'] }), 'docker cp -a chain-ev-reth-1:/data/. /srv/chain/'],
+    [closed({ mounts: [] }), 'docker commit chain-ev-reth-1 '],
+  ]
+  for (const [refused, saving] of cases) {
+    const [before = '', after] = cureOf(refused).split('docker compose up -d')
+    expect(after).toBeDefined()
+    expect(before).toContain(saving)
+  }
+  expect(cureOf(closed({ argv: ['reth', '--datadir=/root/.evm/reth'] }))).toMatch(
+    /^add "127.0.0.1:8545:8545"/,
+  )
 })
 
 test('a member listens where the container published its ports', () => {

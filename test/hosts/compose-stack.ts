@@ -1,4 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs'
+import { expect } from 'vitest'
 import { addressOf, did, type Hosts, hostsDir, realNode, until } from './hosts.ts'
 
 /** A project of Docker Compose as chains use it: DA and one sequencer, made from the stand-in. */
@@ -7,6 +8,7 @@ export const stack = {
   service: 'ev-node',
   container: 'evolve-ev-node-1',
   passphrase: 'a passphrase in the environment',
+  daToken: 'eyJhbGciOi.of-the-stack',
 } as const
 
 /**
@@ -50,7 +52,7 @@ signer="--evnode.node.aggregator=true --evnode.signer.passphrase_file $home/pass
 [ -f "$home/config/signer.json" ] || testapp init --home="$home" --chain_id "$CHAIN_ID" $signer
 shift
 exec testapp start --home="$home" --evnode.node.block_time "$BLOCK_TIME" --evnode.da.address "$DA_ADDRESS" \\
-  --evnode.da.namespace hosts-namespace $signer "$@"
+  --evnode.da.namespace hosts-namespace --evnode.da.auth_token "$DA_AUTH_TOKEN" $signer "$@"
 ENTRY
 chmod 755 "$root/usr/bin/entrypoint.sh"
 tar -C "$root" -c . | docker import -c 'ENV HOME=/root' -c 'ENV PATH=/usr/bin:/bin' ${realNode ? '' : "-c 'ENV NODE_OPTIONS=--import=/app/testapp.js'"} \\
@@ -100,6 +102,7 @@ const composeText = (chain: string) => `services:
       BLOCK_TIME: 1s
       SIGNER_PASSPHRASE: ${stack.passphrase}
       DA_ADDRESS: http://local-da:7980
+      DA_AUTH_TOKEN: ${stack.daToken}
     volumes:
       - node-data:/root/.testapp
     networks:
@@ -174,6 +177,33 @@ export async function writeRunbook(hosts: Hosts): Promise<void> {
     hosts.runbook,
     written.replace('staging: false', 'staging: true').replace(/soakSeconds: \d+/, 'soakSeconds: 3'),
   )
+}
+
+/** Files of a host that have the DA token, and that everybody can read. */
+export async function openTokens(hosts: Hosts, host: string): Promise<string[]> {
+  const places = '/etc/systemd/system /etc/ev-node /opt/ev-node /var/lib/evha /run/evha'
+  const found = await hosts.on(
+    host,
+    `find ${places} -type f -perm /044 -exec grep -l -F ${stack.daToken} {} +`,
+  )
+  return found.stdout.split('\n').filter(Boolean)
+}
+
+/** A member's container writes its home alone, and has a limit for its log. */
+export async function expectConfined(hosts: Hosts, host: string): Promise<void> {
+  const mounts =
+    '{{range .Mounts}}{{.Source}}={{.RW}} {{end}}{{index .HostConfig.LogConfig.Config "max-size"}}'
+  const { stdout } = await did(hosts, host, `docker inspect --format '${mounts}' ev-node-member`)
+  expect(stdout.trim().split(' ').sort(), host).toEqual([
+    '/etc/ev-node=false',
+    '/run/evha/permits=false',
+    '/run/evha/waits=false',
+    '/var/lib/ev-node=true',
+    '/var/lib/evha/da=false',
+    '/var/lib/evha/permits=false',
+    '50m',
+  ])
+  expect(await openTokens(hosts, host)).toEqual([])
 }
 
 const sshOf = (host: string) => `root@${addressOf(host)}`

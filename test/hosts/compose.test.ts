@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
 import { heightOf } from './blocks.ts'
-import { attach, detach, letRunThere, stack, writeRunbook } from './compose-stack.ts'
+import { attach, detach, expectConfined, letRunThere, stack, writeRunbook } from './compose-stack.ts'
 import {
   confirm,
   did,
@@ -108,6 +108,7 @@ composeTest(
           ),
         )
         expect(contained).toEqual([true, true, false])
+        for (const host of ['node-1', 'node-2']) await expectConfined(hosts, host)
         await hosts.on('node-1', inFolder('docker compose up -d'))
         expect(await runs(hosts)).toBe(false)
 
@@ -185,6 +186,9 @@ composeTest(
         for (const host of hosts.names)
           await did(hosts, host, 'docker tag example/ev-node:main example/ev-node:v2')
         const gates = confirm(hosts, 'restart')
+        const asBinary = await hosts.evha('restart', hosts.runbook, '--binary', '/bin/true', ...gates)
+        expect(asBinary.stderr).toContain('its node runs in a container, which takes no --binary')
+        expect((await hosts.evha('abort')).code).toBe(5)
         const image = 'example/ev-node:v2'
         const upgraded = await hosts.evha('restart', hosts.runbook, '--image', image, '--json', ...gates)
         expect(upgraded.code, upgraded.stderr).toBe(0)

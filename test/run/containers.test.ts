@@ -31,7 +31,9 @@ const node = (pid: number, wish?: object) =>
   `container ${inspected(pid, wish)}\nprocess ${pid} /usr/bin/evm\nwords ${pid} ${words('evm', 'start', '--home=/root/.evm', '--note', 'two words')}\n`
 
 test('reads a container with its restart policy, its ports and its command line', () => {
-  expect(sequencerAmong(containersIn(engine() + node(7)), 'a')).toEqual({
+  expect(
+    sequencerAmong(containersIn(`${engine()}${node(7)}home 7 /root/.evm\nhome 70 /other\n`), 'a'),
+  ).toEqual({
     name: 'chain-sequencer-1',
     imageId: 'sha256:ab',
     image: 'example/evm:v1',
@@ -43,6 +45,7 @@ test('reads a container with its restart policy, its ports and its command line'
     mounts: [{ source: '/v/_data', destination: '/root/.evm' }],
     names: ['sequencer', 'ab12'],
     ports: [{ inside: 7676, address: '0.0.0.0', port: 17676 }],
+    homes: ['/root/.evm'],
     program: '/usr/bin/evm',
     argv: ['evm', 'start', '--home=/root/.evm', '--note', 'two words'],
   })

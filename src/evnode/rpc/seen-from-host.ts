@@ -1,10 +1,12 @@
 import { isIP } from 'node:net'
 import { blocked } from '../../base/errors.ts'
 import { hostPort } from '../../base/host-port.ts'
+import { quoteAll } from '../../base/quote.ts'
 import type { NodeConfig } from '../config/config.ts'
 import { isWildcard, namesListener } from '../config/listeners.ts'
-import { type Container, type HeldHome, mountOf } from '../container.ts'
+import { beforeRecreating, type Container, type HeldHome, mountOf, recreate } from '../container.ts'
 import { homeFiles } from '../home.ts'
+import { homeOfStart } from '../unit/node-command.ts'
 
 export interface HostView {
   readonly container: Container
@@ -29,7 +31,7 @@ export interface SeenFromHost {
   readonly rpc: string
   /** The verb and every flag. */
   readonly words: readonly string[]
-  /** Files that move out of the data: their present path on the host and the new one. */
+  /** Secret files: their path in the container, and that of their copy on the host. */
   readonly secrets: readonly { readonly from: string; readonly to: string }[]
   /** The node's own listener as host:port in its container's network. */
   readonly inside: string
@@ -42,18 +44,18 @@ export function seenFromHost(view: HostView): SeenFromHost {
   const { container, home, place, config } = view
   const secrets: { from: string; to: string }[] = []
   const path = (inside: string, flag: string): string => {
+    if (secretFlag.test(flag)) {
+      const to = `${view.secrets}/${inside.slice(inside.lastIndexOf('/') + 1)}`
+      secrets.push({ from: inside, to })
+      return to
+    }
     const mount = mountOf(inside, container.mounts)
     if (mount === undefined)
       throw blocked(
         `${container.name}: ${flag} names ${inside}, which lies in no volume`,
-        'mount the file into the service from the host',
+        `first copy it out: \`${quoteAll(['docker', 'cp', `${container.name}:${inside}`, container.folder])}\`; mount that copy under volumes: of ${container.service}; ${recreate(container)}`,
       )
-    const rest = inside.slice(mount.destination.length)
-    const onHost = mount === home.mount ? `${place}${rest}` : `${mount.source}${rest}`
-    if (!secretFlag.test(flag)) return onHost
-    const to = `${view.secrets}/${onHost.slice(onHost.lastIndexOf('/') + 1)}`
-    secrets.push({ from: onHost, to })
-    return to
+    return `${mount === home.mount ? place : mount.source}${inside.slice(mount.destination.length)}`
   }
   const value = (written: string, flag: string) => {
     if (namesListener(flag.replace(/^--?/, ''))) return publishedAt(written, container) ?? written
@@ -76,6 +78,7 @@ export function seenFromHost(view: HostView): SeenFromHost {
     rpc: rpc.listen,
     words: [
       verb,
+      ...(homeOfStart(container.argv, '/') === '' ? [`--home=${place}${home.rest}`] : []),
       ...words,
       // evnode.yaml has the container's paths and stays unchanged for the way back.
       ...(config.signerType === 'file' && !gives('signer\\.signer_path')
@@ -138,7 +141,7 @@ function onHost(written: string, flag: string, { others, address }: HostView): s
   if (published === undefined)
     throw blocked(
       `the sequencer reaches ${name}:${port} by a name that only Compose knows, and ${other.service} publishes no such port`,
-      `add "${isShared ? '' : '127.0.0.1:'}${port}:${port}" under ports: of ${other.service} in ${other.folder}, then docker compose up -d --no-deps ${other.service}: that restarts it, and the chain waits for it meanwhile`,
+      `${beforeRecreating(other)}add "${isShared ? '' : '127.0.0.1:'}${port}:${port}" under ports: of ${other.service}; ${recreate(other)}: that restarts it, and the chain waits for it meanwhile`,
     )
   const isOpen = ['0.0.0.0', '::', ''].includes(published.address)
   // All members use the same DA, but each its own client.

@@ -19,6 +19,8 @@ export interface TrialInput {
   readonly besideLive: boolean
   /** The program needs time before the node runs, and notifies systemd when it does. */
   readonly tellsWhenUp?: boolean
+  /** For a launcher, whose container sees no directory that it is not given. */
+  readonly raftDir?: string
 }
 
 /** Commands before and after a start may not hold up a stopped chain for longer than this. */
@@ -65,10 +67,11 @@ export function frameUnit(unit: Unit, input: TrialInput): string {
  * config. The commands before the node have already run.
  */
 export function aloneUnit(unit: Unit, input: TrialInput): string {
-  const { address, tellsWhenUp = false } = input
+  const { address, tellsWhenUp = false, raftDir } = input
   const isKept = (key: string) => !neverAlone.test(key) && !(tellsWhenUp && telling.test(key))
   return written(unit, input, isKept, [
     ...(tellsWhenUp ? ['Type=notify', 'NotifyAccess=all'] : []),
+    ...(raftDir === undefined ? [] : [`Environment=${execQuote(`EVHA_RAFT_DIR=${raftDir}`)}`]),
     'PrivateNetwork=yes',
     `ExecStartPre=+/bin/sh -c 'ip link set lo up; ip addr add ${address}/${isIPv6(address) ? 128 : 32} dev lo'`,
     `ExecStart=${execAlone(unit, input)}`,

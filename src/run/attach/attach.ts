@@ -3,6 +3,7 @@ import { type NodeConfig, readConfig } from '../../evnode/config/config.ts'
 import { type Container, homeIn } from '../../evnode/container.ts'
 import { nodeRpc } from '../../evnode/rpc/rpc.ts'
 import { type SeenFromHost, seenFromHost } from '../../evnode/rpc/seen-from-host.ts'
+import { unitMode } from '../../evnode/unit/mode.ts'
 import { flagOverrides, nodeCommand, parseUnit } from '../../evnode/unit/unit.ts'
 import type { FileToSend } from '../../remote/remote.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
@@ -85,7 +86,8 @@ async function prepare(at: NamedHost, name: string): Promise<PreparedAttachment>
   const places = [
     `/var/lib/${name}`,
     `/var/lib/docker/${name}`,
-    `${data.slice(0, data.lastIndexOf('/'))}/.${name}`,
+    // The project's folder may be moved or cleaned, so a place in it comes last.
+    ...[container.folder, data].map((path) => `${path.slice(0, path.lastIndexOf('/'))}/.${name}`),
   ]
   const text = await heard(at, inspectData(data, `${data}${home.rest}`, places))
   const value = labelledLines(text)
@@ -162,6 +164,7 @@ async function doAttach(at: NamedHost, name: string, prepared: PreparedAttachmen
   const files = containerFiles(directoryOf(name))
   const { project, service, folder } = container
   const member = { ...memberPlace(holding, seen.home), raftDir: `${seen.home}/${defaults.raft.dir}` }
+  const unit = heldUnit(holding.binary, seen.words)
   const installed: readonly (readonly [string, string, number])[] = [
     [files.attached, `${JSON.stringify({ ...holding, secrets })}\n`, 0o600],
     [holding.binary, launcherText(), 0o755],
@@ -176,7 +179,7 @@ async function doAttach(at: NamedHost, name: string, prepared: PreparedAttachmen
     ],
     [files.held, `${[project, service, folder, holding.place, seen.rpc, seen.inside].join('\n')}\n`, 0o600],
     [files.heldWords, seen.words.map((word) => `${word}\0`).join(''), 0o600],
-    [`${unitDir}/${holding.unit}`, heldUnit(holding.binary, seen.words), 0o644],
+    [`${unitDir}/${holding.unit}`, unit, unitMode(unit)],
   ]
   await heard(at, {
     argv: ['mkdir', '-p', shown.directory],
@@ -245,8 +248,8 @@ async function refuseInUse(at: NamedHost, { unit, container }: AttachedContainer
   const pid = (await heard(at, pidOf(container))).trim()
   if (pid !== '0') return
   throw blocked(
-    `${at.name}: ${unit} does not run the container ${container}: this host is a member of a cluster, or its node is stopped`,
-    `systemctl status ${unit} shows which of the two; a member goes back with evha rollback`,
+    `${at.name}: ${unit} does not run the container ${container}: this host is a member of a cluster, its node is stopped, or that container cannot start`,
+    `systemctl status ${unit} shows which; a member goes back with evha rollback; a container comes back by restoring its project's folder, then: systemctl restart ${unit}`,
   )
 }
 

@@ -58,6 +58,7 @@ export function containersIn(text: string): readonly Container[] {
           port: Number(HostPort),
         })),
       ),
+      homes: all(`home ${read.pid}`),
       program: programs.get(read.pid)?.trim() ?? '',
       argv: Buffer.from(words.get(read.pid) ?? '', 'base64')
         .toString('utf8')

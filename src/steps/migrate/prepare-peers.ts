@@ -4,6 +4,7 @@ import { ownDaKeys } from '../../evnode/config/da-route.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { movedListeners, rpcAddressOf } from '../../evnode/config/listeners.ts'
 import { raftChanges } from '../../evnode/config/raft-changes.ts'
+import { unitMode } from '../../evnode/unit/mode.ts'
 import { raftUnit } from '../../evnode/unit/raft.ts'
 import type { Unit } from '../../evnode/unit/unit.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
@@ -34,7 +35,12 @@ import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { copyEnvironment, environmentLacking, removeEnvironment } from '../shared/member/copy-environment.ts'
 import { withDryRunKeys, withoutDryRunIds } from '../shared/member/dry-run-keys.ts'
 import { dropInFor, installBase } from '../shared/member/install-base.ts'
-import { installContainer, makeContainer, removeContainer } from '../shared/member/install-container.ts'
+import {
+  endWaitingContainer,
+  installContainer,
+  makeContainer,
+  removeContainer,
+} from '../shared/member/install-container.ts'
 import { installBinary, installNodeKey, readNodeKeyPublic } from '../shared/member/install-identity.ts'
 import { asInstalled } from '../shared/member/member-unit.ts'
 import { readSourceFiles, type SourceFiles, sha256 } from '../shared/member/source-files.ts'
@@ -131,6 +137,7 @@ export async function bringBack(context: StepContext): Promise<void> {
   // The drop-in goes first: without it the unit needs no permit, so removing the permit later blocks no start.
   await runOk(context, source, remove('remove the drop-in', [permitDropInPath(source.spec)]))
   await runOk(context, source, removeDeadMan(source.spec))
+  await runOk(context, source, endWaitingContainer(source.spec))
   await runOk(context, source, reloadUnits())
 }
 
@@ -221,7 +228,7 @@ function filesFor(
     const to = staged(spec)
     return [
       { path: to.config, text: config, mode: 0o600, owner },
-      { path: to.unit, text: unit, mode: 0o644, owner: '' },
+      { path: to.unit, text: unit, mode: unitMode(unit), owner: '' },
       { ...dropInFor(spec, 'raft'), path: to.dropIn },
       dropInFor(spec, 'single'),
       deadMan,
@@ -232,7 +239,7 @@ function filesFor(
     { path: genesisPath(spec), text: live.genesisText, mode: 0o600, owner },
     { path: configPath(spec), text: config, mode: 0o600, owner },
     dropInFor(spec, 'raft'),
-    { path: unitPath(spec), text: unit, mode: 0o644, owner: '' },
+    { path: unitPath(spec), text: unit, mode: unitMode(unit), owner: '' },
     deadMan,
     keeperFile(spec),
   ]

@@ -1,6 +1,7 @@
 import { Secret } from '../../base/secret.ts'
 import { mergeConfig } from '../../evnode/config/config.ts'
 import { memberList, named, raftDirAt } from '../../evnode/config/raft-changes.ts'
+import { unitMode } from '../../evnode/unit/mode.ts'
 import { raftUnit } from '../../evnode/unit/raft.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
@@ -118,7 +119,7 @@ async function installNext(
       mode: 0o600,
       owner,
     },
-    { path: staged(place).unit, text: onTrial.text, mode: 0o644, owner: '' },
+    { path: staged(place).unit, text: onTrial.text, mode: unitMode(onTrial.text), owner: '' },
     {
       path: switchFiles(spec).list,
       text: new Secret(mergeConfig(configText, list).text),

@@ -6,6 +6,7 @@ import { flagOverrides, nodeCommand } from '../../evnode/unit/unit.ts'
 import { binaryProblem } from '../../evnode/version.ts'
 import { pointless } from '../shared/cluster/found.ts'
 import { refuseFlags } from '../shared/cluster/refuse-flags.ts'
+import { holdsContainer } from '../shared/container/contained.ts'
 import { ownDaSettings } from '../shared/da/route.ts'
 import { type Binary, inspectBinary, readBinary } from '../shared/host/binary.ts'
 import { installInOrder } from '../shared/host/files/install-file.ts'
@@ -56,6 +57,7 @@ export const installFiles: Step<'layNew', RestartFacts> = {
     const content = binary === undefined ? null : await context.ops.readHere(binary.path)
     if (content !== null && hash('sha256', content) !== binary?.sha256)
       throw pointless(`${binary?.path} has changed since you typed the command`, again('the right file'))
+    if (content !== null) await onEach(context.nodes, (host) => refuseContainer(context, host))
     const diff = await onEach(context.nodes, async (host) => {
       await runOk(context, host, forgetOld(host.spec))
       if (content !== null) await installBinary(context, host, content)
@@ -92,6 +94,15 @@ async function changedDa(context: CommonContext, host: Host): Promise<ConfigChan
 /** A run keeps what it was asked for, so `evha resume` would only fail again. */
 const again = (right: string) =>
   `no node was restarted; \`evha abort\` ends this restart, then type it again with ${right}`
+
+/** The place of the binary has the launcher there. */
+async function refuseContainer(context: CommonContext, host: Host): Promise<void> {
+  if (holdsContainer((await readNodeFiles(context, host)).unit))
+    throw pointless(
+      `${host.spec.name}: its node runs in a container, which takes no --binary`,
+      again('--image NAME'),
+    )
+}
 
 async function installBinary(context: CommonContext, host: Host, content: Buffer): Promise<void> {
   const { next } = newBinary(host.spec)

@@ -1,5 +1,6 @@
 import { hostSilent, orSilent, type Unseen } from '../../shared/alone/unseen.ts'
 import { whyStoreIsMute } from '../../shared/chain/offline-height.ts'
+import { proveWayBack } from '../../shared/container/way-back.ts'
 import { heldBy } from '../../shared/host/fence/hold.ts'
 import { keyAsidePath } from '../../shared/host/fence/key-aside.ts'
 import { digests, readDigests } from '../../shared/host/files/files.ts'
@@ -22,6 +23,8 @@ export interface Ready {
   readonly da: DaRead | null
   /** A quorum of the members runs. */
   readonly runs: boolean
+  /** The old sequencer's own container would not start as it is. */
+  readonly needsSpare: boolean
 }
 
 interface HostReady {
@@ -34,10 +37,11 @@ interface HostReady {
 /** A log that is written during the reading may look incomplete once. */
 const raftLogReads = 3
 
-/** Asks every host and DA everything that the rollback will need; changes nothing. */
+/** Asks every host and DA everything that the rollback will need; the cluster does not notice it. */
 export async function inspectAhead(context: StepContext): Promise<Ready> {
   const { source, nodes, quorum } = context
   const members = membersOf(context)
+  const container = await orSilent(() => proveWayBack(context, source))
   const [hosts, da, files] = await Promise.all([
     Promise.all(nodes.map((host) => orSilent(() => inspectHost(context, host, members.includes(host))))),
     readDa(context, context.facts.weighRollback?.da ?? null),
@@ -51,6 +55,7 @@ export async function inspectAhead(context: StepContext): Promise<Ready> {
       ...(silent.includes(source) ? [sourceSilent(source)] : []),
       ...answers.flatMap(({ inTheWay }) => inTheWay),
       ...(files?.inTheWay ?? []),
+      ...(container?.inTheWay ?? []),
     ],
     unseen: [
       ...(files?.unseen ?? []),
@@ -62,6 +67,7 @@ export async function inspectAhead(context: StepContext): Promise<Ready> {
       ...('what' in da ? [da] : []),
     ],
     da: 'what' in da ? null : da,
+    needsSpare: container?.needsSpare === true,
     runs: answers.filter(({ up }) => up).length >= quorum,
   }
 }

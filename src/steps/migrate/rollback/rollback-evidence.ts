@@ -45,11 +45,15 @@ export const collectRollbackEvidence: Step<'weighRollback'> = {
             ]),
         ...routeRows(context),
         ['goes on', `${name} alone, from the store with the highest height that may have been signed`],
+        ...(ready.needsSpare ? [['container', spareInWords] as const] : []),
         ['the others', 'stay stopped; evha moves their Raft directories aside and deletes none'],
       ],
     })
   },
 }
+
+const spareInWords =
+  "the old container is gone or lacks a mount. If Compose cannot make it again, the sequencer runs on the host's network, without its name in Compose"
 
 const daRow = ({ da }: Ready): GateEvidence['evidence'] =>
   da === null

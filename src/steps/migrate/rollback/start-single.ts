@@ -19,6 +19,7 @@ import { isUp, reloadUnits, startAgain } from '../../shared/host/systemd/systemd
 import { permitDropInPath } from '../../shared/host/systemd/unit-files.ts'
 import { isUnitUp, unitStateOn } from '../../shared/host/systemd/unit-state.ts'
 import { dropInFor } from '../../shared/member/install-base.ts'
+import { endWaitingContainer } from '../../shared/member/install-container.ts'
 import { runOk, until } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
 import { release } from '../../shared/traffic/intake.ts'
@@ -82,6 +83,7 @@ export const seeSingleBlock: Step<'seeSingleBlock'> = {
     // With its permit and an enabled unit, systemd restarts it after any failure.
     await onReachable(context, context.nodes, async (host) => {
       await runOk(context, host, removeDeadMan(host.spec))
+      await runOk(context, host, endWaitingContainer(host.spec))
     })
     await runOk(context, context.source, reloadUnits())
     if (hasClients(context))

@@ -5,8 +5,10 @@ import { effectiveConfig, signerFile } from '../../../evnode/config/effective.ts
 import { hasKeeper } from '../../../evnode/unit/da-start.ts'
 import { nodeCommand, passphraseFileIn } from '../../../evnode/unit/unit.ts'
 import { holdsContainer } from '../container/contained.ts'
+import { containerFindings } from '../container/container-findings.ts'
 import { executionFact } from '../evm/execution.ts'
 import type { SeenChain } from '../facts.ts'
+import type { Finding } from '../finding.ts'
 import { type Binary, inspectBinary, readBinary } from '../host/binary.ts'
 import { memberFenceFiles } from '../host/fence/member-fence.ts'
 import { type HostResources, readResources, surveyResources } from '../host/resources.ts'
@@ -16,6 +18,7 @@ import { permitDropInPath } from '../host/systemd/unit-files.ts'
 import { type ConfigDamage, configDamageOf } from '../member/own-config.ts'
 import { runOk } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
+import { openUnitFindings } from './open-units.ts'
 import { inspectUpkeep, readUpkeep, type Upkeep } from './upkeep.ts'
 
 /** A member of a running cluster: its settings and the state of its host. */
@@ -35,6 +38,8 @@ export interface MemberInspection {
   readonly isContained: boolean
   /** The public key in its key file, base64; '' when there is none. */
   readonly publicKey: string
+  /** What is wrong with its container, and with the secrets in its units. */
+  readonly exposed: readonly Finding[]
 }
 
 /** Reads only. Throws EvhaError when the host or its files cannot be read. */
@@ -44,12 +49,17 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberI
   const user = host.spec.user ?? files.unitState.user
   const passphraseFile = passphraseFileOf(host.spec, passphraseFileIn(nodeCommand(files.unit)))
   const spec = { ...host.spec, passphraseFile }
-  const [binary, resources, upkeep, damage, publicKey] = await Promise.all([
+  const { execution } = executionFact(nodeCommand(files.unit))
+  const secrets = [passphraseFile, execution?.jwtSecretFile ?? ''].filter(Boolean)
+  const isContained = holdsContainer(files.unit)
+  const [binary, resources, upkeep, damage, publicKey, ...exposed] = await Promise.all([
     runOk(context, host, inspectBinary(nodeCommand(files.unit).binary)),
     runOk(context, host, surveyResources(spec, user)),
     runOk(context, host, inspectUpkeep(spec)),
     configDamageOf(context, host, files),
     runOk(context, host, readPublicKey(signerFile(files))),
+    isContained ? containerFindings(context, host, secrets) : [],
+    openUnitFindings(context, host),
   ])
   return {
     host: { ...host, spec },
@@ -60,10 +70,11 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberI
     upkeep: readUpkeep(upkeep),
     damage,
     hasKeeper: hasKeeper(files.unitText),
-    isContained: holdsContainer(files.unit),
+    isContained,
+    exposed: exposed.flat(),
     publicKey,
     fence: fenceAmong(files.unitState.dropIns, spec),
-    execution: executionFact(nodeCommand(files.unit)).execution,
+    execution,
   }
 }
 

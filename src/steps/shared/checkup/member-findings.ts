@@ -25,6 +25,7 @@ export function memberFindings(look: MemberInspection, pace: Pace): RawFinding[]
   const { host, resources, user } = look
   return [
     ...fenceFindings(look),
+    ...look.exposed,
     ...restartFindings(look),
     ...diskFindings(host.spec.name, look.upkeep, pace),
     ...roomFindings(host.spec, resources),

@@ -1,3 +1,4 @@
+import { type Command, sh } from '../../../base/command.ts'
 import { quoteAll } from '../../../base/quote.ts'
 import { daStartFile, daStartFlag, daStartVariable } from '../../../evnode/unit/da-start.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
@@ -32,18 +33,8 @@ export function composeFile(
   place: MemberPlace,
   files: readonly string[],
 ): string {
-  const { home, unit, paths, raftDir } = place
+  const { home, unit } = place
   const permits = permitDirs(place)
-  const dirs = [
-    ...new Set([
-      home,
-      raftDir,
-      paths.evha,
-      paths.run,
-      ...files.map((file) => file.slice(0, file.lastIndexOf('/'))),
-    ]),
-  ]
-  const mounted = dirs.filter((dir) => !dirs.some((other) => other !== dir && dir.startsWith(`${other}/`)))
   return `# The node of ${unit}, as evha laid it. systemd starts and stops it; follow it with \`docker compose logs -f\`.
 # Its flags stand in the unit: \`systemctl cat ${unit}\`. Another image: change the tag here, then \`systemctl restart ${unit}\`.
 services:
@@ -61,13 +52,52 @@ ${entrypointLine(place)}
     environment:
       ${unitVariable}: ${quoted(unit)}
       EVHA_PERMIT: ${quoted(`${permits.durable}/raft`)}
-      EVHA_WAITS: ${quoted(`${paths.run}/${unit}.waits`)}
+${waitsLine(place)}
       EVHA_PERMIT_UNTIL_REBOOT: ${quoted(`${permits.volatile}/raft`)}
     labels:
       evha.home: ${quoted(home)}
+${logLimit}
     volumes:
-${mounted.map((dir) => `      - ${quoted(`${dir}:${dir}`)}\n`).join('')}      - ${quoted(`${daStartDir(place)}:${daStartDir(place)}:ro`)}
+${volumeLines(place, files).join('\n')}
 `
+}
+
+const logLimit = `    logging:
+      driver: json-file
+      options: { max-size: 50m, max-file: "4" }`
+
+const dirOf = (file: string) => file.slice(0, file.lastIndexOf('/'))
+const waitsDir = ({ paths }: MemberPlace) => `${paths.run}/waits`
+const waitsLine = (place: MemberPlace) => `      EVHA_WAITS: ${quoted(`${waitsDir(place)}/${place.unit}`)}`
+const volumeLine = (dir: string, mode = '') => `      - ${quoted(`${dir}:${dir}${mode}`)}`
+const isIn = (dir: string, other: string) => `${dir}/`.startsWith(`${other}/`)
+
+/** The node writes only its home and Raft's directory. It sees none of the scripts that root runs, nor a run's key. */
+function volumeLines(place: MemberPlace, files: readonly string[]): string[] {
+  const { home, raftDir } = place
+  const written = isIn(raftDir, home) ? [home] : [home, raftDir]
+  const { durable, volatile } = permitDirs(place)
+  const secrets = files.map(dirOf).filter((dir) => !written.some((other) => isIn(dir, other)))
+  const read = new Set([...secrets, durable, volatile, waitsDir(place), daStartDir(place)])
+  return [...written.map((dir) => volumeLine(dir)), ...[...read].map((dir) => volumeLine(dir, ':ro'))]
+}
+
+/** The line with which the released evha let a container write evha's own directory. */
+export const unconfinedLine = ({ paths }: MemberPlace): string => volumeLine(paths.evha)
+
+/** Gives such a compose file today's mounts, entrypoint and limit of the log. The operator's own lines stay. */
+export function confine(compose: string, place: MemberPlace, files: readonly string[]): Command['argv'] {
+  const { home, raftDir, paths } = place
+  const volumes = volumeLines(place, files)
+  const before = [home, raftDir, paths.evha, paths.run, ...files.map(dirOf)].map((dir) => volumeLine(dir))
+  return sh('confine-container.sh', {
+    compose,
+    dropped: [...before, ...volumes].join('\n'),
+    volumes: volumes.join('\n'),
+    entrypoint: entrypointLine(place),
+    waits: waitsLine(place),
+    logging: logLimit,
+  })
 }
 
 /** A container that evha started early waits here, and then runs nothing without a permit. */

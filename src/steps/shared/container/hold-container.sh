@@ -1,5 +1,5 @@
 #!/bin/sh
-# Puts a running container under its unit. Pairs FROM TO of secret files to copy follow the parameters.
+# Puts a running container under its unit. Pairs of a secret file in it and its place on the host follow.
 set -eu
 data=$1 place=$2 door=$3 container=$4 unit=$5
 shift 5
@@ -9,7 +9,9 @@ if [ ! -L "$data" ]; then
   sync "${data%/*}" "${place%/*}"
 fi
 while [ "$#" -gt 1 ]; do
-  install -D -m 600 "$1" "$2"
+  mkdir -p "${2%/*}"
+  # Read inside, so that a link leads to no file of the host.
+  (umask 077 && docker exec "$container" cat -- "$1" > "$2")
   shift 2
 done
 docker update --restart=no "$container" >/dev/null

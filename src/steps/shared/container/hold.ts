@@ -78,9 +78,12 @@ export function hold(attached: AttachedContainer, secrets: readonly { from: stri
   )
 }
 
-/** The first process of a container; a different one means that the container was restarted. */
+/** The first process of a container; 0 without one. A different one means that the container was restarted. */
 export const pidOf = (container: string) =>
-  reads(`see the process of ${container}`, ['docker', 'inspect', '--format', '{{.State.Pid}}', container])
+  reads(
+    `see the process of ${container}`,
+    script(`docker inspect --format '{{.State.Pid}}' "$1" || echo 0`, container),
+  )
 
 /**
  * Gives the container back to Docker: the unit releases it without a stop, the data returns to its place, the restart

@@ -26,7 +26,7 @@ const template = `{${Object.entries(asked)
 
 /**
  * Prints Docker on a host and every running container as lines: `docker VERSION`, `engine JSON`, `container JSON`,
- * `process PID PROGRAM` and `words PID BASE64`, the command line of its first process. Command lines may hold secrets.
+ * `process PID PROGRAM`, `home PID DIR` and `words PID BASE64`, the command line of its first process. Command lines may hold secrets.
  */
 export const findContainers = () =>
   reads('look for containers', sh('list-containers.sh', { template }), {

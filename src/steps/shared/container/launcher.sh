@@ -9,9 +9,12 @@ member=$name-member
 door=/run/$name.door
 # Names a container that was left before Docker had cleared it up.
 clears=/run/$name.clears
+# Exists after Docker has refused to start the operator's own container.
+refused=/run/$name.refused
 
 compose() {
-  if docker compose version >/dev/null 2>&1; then docker compose "$@"; else docker-compose "$@"; fi
+  if docker compose version >/dev/null 2>&1; then set -- docker compose "$@"; else set -- docker-compose "$@"; fi
+  timeout "${limit:-0}" "$@"
 }
 
 # Whether the member's container was made from this compose file with these words for its node.
@@ -117,8 +120,34 @@ cleared() {
   [ "$left" != "$1" ] || timeout 10 docker wait "$1" >/dev/null || :
 }
 
-# What a container of the image's program gets that is no member.
-run="docker run --rm --volumes-from $member"
+# Runs the image in a container that is no member. It also gets the home that it was asked for.
+other() {
+  case $asked/ in / | "$home"/*) ;; *) [ ! -d "$asked" ] || set -- --volume "$asked:$asked" "$@" ;; esac
+  docker run --rm --volumes-from "$member" "$@"
+}
+
+# A container that runs answers in a third of the time, and the window waits for one answer. Returns when the question
+# has died with that container.
+within() {
+  said=$(mktemp -d) code=0
+  docker exec "$member" "$program" "$@" > "$said/out" 2> "$said/err" || code=$?
+  if [ "$code" -gt 124 ] || grep -q '^Error response from daemon\|^Error: No such' "$said/err"; then
+    rm -r "$said"
+    return 0
+  fi
+  cat "$said/out"
+  cat "$said/err" >&2
+  rm -r "$said"
+  exit "$code"
+}
+
+# A node on the host's network under the name $1. A killed launcher leaves its container, so that one ends first.
+beside() {
+  one=$1
+  shift
+  docker rm --force "$one" >/dev/null 2>&1 || :
+  attached "$one" other --name "$one" --log-driver none --network host --entrypoint "$program" "$image" "$@"
+}
 
 # A container cannot join the network of its caller, so it gets the same addresses in an empty one before its node starts.
 alone() {
@@ -138,17 +167,52 @@ alone() {
     : > "$ready"
     systemd-notify --ready
   ) &
-  attached "$one" $run --name "$one" --network none --entrypoint /bin/sh "$image" \
+  raft=${EVHA_RAFT_DIR:-$asked}
+  attached "$one" other --name "$one" --volume "$raft:$raft" --network none --entrypoint /bin/sh "$image" \
     -c 'while [ ! -e "$1" ]; do sleep 0.1; done; shift; exec "$@"' sh "$ready" "$program" "$@"
 }
 
+# Whether the container $1 would run the sequencer: one mount leads to the door, and all others exist.
+isUsable() {
+  [ -n "$1" ] || return 1
+  docker inspect --format '{{.State.Running}}{{range .Mounts}}{{printf "\n%s" .Source}}{{end}}' "$1" | {
+    read -r runs
+    [ "$runs" != true ] || exit 0
+    hasData=
+    while IFS= read -r source; do
+      if [ "$(readlink -- "$source")" = "$door" ]; then hasData=yes; else [ -z "$source" ] || [ -e "$source" ] || exit 1; fi
+    done
+    [ -n "$hasData" ]
+  }
+}
+
+# Makes a pruned container again from the operator's folder. The chain waits, so Compose has a limit.
+remake() {
+  (cd "$folder" && limit=20 compose --project-name "$project" up --no-start --no-deps --no-build "$service" >&2) || :
+  container=$(held)
+  [ -n "$container" ] || return 0
+  if isUsable "$container" && [ "$(docker inspect --format '{{.Image}}' "$container")" = "$image" ]; then return 0; fi
+  # On a new volume it would begin a chain of its own, and a tag that has moved would upgrade the node.
+  docker rm "$container" >/dev/null
+  container=
+}
+
+own() {
+  docker start --attach "$container" && return 0
+  code=$?
+  [ -z "$(docker inspect --format '{{.State.Error}}' "$container" 2>/dev/null)" ] || : > "$refused"
+  return "$code"
+}
+
 # Docker finds the data only while the door stands, so nobody but this can start the old sequencer.
+# Housekeeping may have removed what the operator's container needs; then the sequencer runs as a member would.
 hold() {
   { read -r project; read -r service; read -r folder; read -r data; read -r listen; read -r inside; } < "$here/held"
   container=$(held)
-  if [ -z "$container" ]; then
-    (cd "$folder" && compose --project-name "$project" up --no-start --no-deps "$service" >&2)
-    container=$(held)
+  [ -n "$container" ] || remake
+  if rm "$refused" 2>/dev/null || ! isUsable "$container"; then
+    echo "the container of the service $service cannot start; the sequencer runs in $member-single, on the host's network" >&2
+    beside "$member-single" "$@"
   fi
   docker update --restart=no "$container" >/dev/null
   cleared "$container"
@@ -165,7 +229,7 @@ hold() {
     for proxy in /usr/lib/systemd/systemd-socket-proxyd /lib/systemd/systemd-socket-proxyd; do [ ! -x "$proxy" ] || break; done
     exec systemd-socket-activate --listen "$listen" nsenter --target "$pid" --net "$proxy" "$inside" 2>/dev/null
   ) &
-  kept "$container" docker start --attach "$container"
+  kept "$container" own
 }
 
 [ "$#" -gt 0 ] || set -- --help
@@ -190,7 +254,7 @@ case $verb in
       *)
         # Only the client was killed; the node is Docker's.
         [ ! -e "$here/let-go" ] || exit 0
-        for one in $(held) "$member"; do docker kill "$one" >/dev/null 2>&1 || :; done
+        for one in $(held) "$member" "$member-single"; do docker kill "$one" >/dev/null 2>&1 || :; done
         ;;
     esac
     exit 0
@@ -210,10 +274,17 @@ fi
 read -r image reference program home isUp <<KNOWN
 $known
 KNOWN
+asked=
 bytes() { docker cp --follow-link "$member:$program" - | tar -xO; }
 case $verb in
   evha-about)
     printf '%s\n' "$known"
+    exit 0
+    ;;
+  evha-way-back)
+    other --network none --entrypoint "$program" "$image" start --help >/dev/null
+    container=$(held)
+    [ ! -e "$here/held" ] || isUsable "$container" || echo spare
     exit 0
     ;;
   evha-program)
@@ -231,7 +302,7 @@ case $verb in
     ;;
 esac
 
-isStart= asked= next=
+isStart= next=
 case $verb in start | run | node) isStart=yes ;; esac
 for word in "$@"; do
   case $word in
@@ -244,12 +315,12 @@ for word in "$@"; do
 done
 
 if [ -z "$isStart" ]; then
-  # A container that is there answers in a third of the time, and the window waits for one answer.
-  [ "$isUp" != true ] || exec docker exec "$member" "$program" "$@"
-  exec $run --network none --entrypoint "$program" "$image" "$@"
+  case $asked/ in / | "$home"/*) [ "$isUp" != true ] || within "$@" ;; esac
+  other --network none --entrypoint "$program" "$image" "$@"
+  exit
 fi
 [ "$(readlink /proc/self/ns/net)" = "$(readlink /proc/1/ns/net)" ] || alone "$@"
-[ "$asked" = "$home" ] || attached "$member-$$" $run --name "$member-$$" --network host --entrypoint "$program" "$image" "$@"
-if [ -e "$here/held-words" ] && printf '%s\0' "$@" | cmp -s - "$here/held-words"; then hold; fi
+[ "$asked" = "$home" ] || beside "$member-$(printf %s "$asked" | cksum | cut -d ' ' -f 1)" "$@"
+if [ -e "$here/held-words" ] && printf '%s\0' "$@" | cmp -s - "$here/held-words"; then hold "$@"; fi
 make "$@"
 kept "$member" docker start --attach "$member"

@@ -6,6 +6,8 @@ export const launcherVerbs = {
   about: 'evha-about',
   /** Makes the member's container with the following words and starts it waiting. */
   make: 'evha-make',
+  /** Fails when the image does not run; prints `spare` when the operator's own container would not start. */
+  wayBack: 'evha-way-back',
   end: 'evha-end',
 } as const
 
@@ -35,8 +37,10 @@ export const memberContainer = (dir: string) => `${dir.slice(dir.lastIndexOf('/'
  * it like the node, and it does the same there. So everything that works for a unit (permits, stops, logs, dead-man
  * switches) works for a container.
  * - `start` with the words of `held-words` starts the operator's own container, or attaches to it when it already runs.
+ *   When that container cannot start, the sequencer runs in one like a member's.
  * - `start` on the member's home starts the container of docker-compose.yml, which was made before with the same words.
  * - `start` from a private network is a trial: the container gets no network except these addresses.
+ * - `start` on another home is a full node beside the member, in a container that is named after that home.
  * - Everything else is a question to the program of the image.
  */
 export const launcherText = () => shellFile('launcher.sh')

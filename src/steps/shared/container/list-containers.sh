@@ -18,4 +18,9 @@ for pid in $(docker inspect --format '{{.State.Pid}}' $running); do
   [ -e "/proc/$pid/cmdline" ] || continue
   echo "process $pid $(readlink "/proc/$pid/exe" || :)"
   echo "words $pid $(base64 -w 0 < "/proc/$pid/cmdline")"
+  own=$(tr '\0' '\n' < "/proc/$pid/environ" | sed -n 's/^HOME=//p')
+  for genesis in "/proc/$pid/root${own%/}"/.[!.]*/config/genesis.json; do
+    home=${genesis%/config/genesis.json}
+    [ ! -e "$genesis" ] || echo "home $pid ${home#"/proc/$pid/root"}"
+  done
 done

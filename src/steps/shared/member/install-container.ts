@@ -101,6 +101,21 @@ export async function makeContainer(
   )
 }
 
+/** Ends the container that was started ahead for a member; its entrypoint is its first process only while it waits. */
+export const endWaitingContainer = ({ binary }: Pick<NodeSpec, 'binary'>) =>
+  changes(
+    'end the container that waits for its start as a member',
+    script(
+      `. program-bytes.sh
+if [ -e "$1" ] && launches "$1" && pid=$(docker inspect --format '{{.State.Pid}}' "$2"); then
+  if grep -a -q -s EVHA_WAITS "/proc/$pid/cmdline"; then docker kill "$2" >/dev/null; fi
+fi`,
+      binary,
+      memberContainer(containerDir({ binary })),
+    ),
+    { timeoutMs: 60_000 },
+  )
+
 /**
  * Removes the files of a member's container from a peer; the image stays. Does nothing when the node is a program of
  * the host: then a compose file beside it belongs to the operator.

@@ -1,4 +1,5 @@
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
+import { unitMode } from '../../../evnode/unit/mode.ts'
 import { isContained } from '../container/contained.ts'
 import { keeperFile } from '../da/start-height.ts'
 import { installInOrder } from '../host/files/install-file.ts'
@@ -33,7 +34,7 @@ export async function installMember(context: Context, good: Host, host: Host): P
   const text = asInstalled(memberUnit(good, unit, spec).text, spec, effectiveConfig(files))
   await installInOrder(context, host, [
     keeperFile(spec),
-    { path: unitPath(spec), text, mode: 0o644, owner: '' },
+    { path: unitPath(spec), text, mode: unitMode(text), owner: '' },
   ])
   await runOk(context, host, reloadUnits())
   if (isContained(spec, unit)) await makeContainer(context, host, text)

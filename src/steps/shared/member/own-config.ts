@@ -3,6 +3,7 @@ import { Secret } from '../../../base/secret.ts'
 import { mergeConfig, readConfig } from '../../../evnode/config/config.ts'
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
 import { asSingle } from '../../../evnode/config/raft-changes.ts'
+import { unitMode } from '../../../evnode/unit/mode.ts'
 import { requiresPermit } from '../../../evnode/unit/permit.ts'
 import { keeperFile } from '../da/start-height.ts'
 import { permitDirs } from '../host/fence/permits.ts'
@@ -92,7 +93,7 @@ async function replaceFiles(
   const owner = serviceUser(context, spec)
   await installInOrder(context, member, [
     ...(config === null ? [] : [{ path: configPath(spec), text: new Secret(config), mode: 0o600, owner }]),
-    { path: unitPath(spec), text: unit, mode: 0o644, owner: '' },
+    { path: unitPath(spec), text: unit, mode: unitMode(unit), owner: '' },
   ])
   // Their settings are part of the new unit; left there they would override it.
   for (const path of files.dropIns.filter((one) => one.includes(`/${spec.unit}.d/`)))

@@ -14,7 +14,9 @@ if [ "$(head -c 64 -- "$binary" 2>/dev/null | tr -d '\0' | sed -n 2p)" = '# evha
     container=$(docker ps --quiet --filter "label=com.docker.compose.project=$project" \
       --filter "label=com.docker.compose.service=$service" | head -n 1)
   fi
-  [ -n "$container" ] || container=$(basename -- "$here")-member
+  member=$(basename -- "$here")-member
+  [ -n "$container" ] || container=$(docker ps --quiet --filter "name=^/?$member-single$")
+  [ -n "$container" ] || container=$member
   pid=$(docker inspect --format '{{.State.Pid}}' "$container")
   [ "$pid" != 0 ] || exit 0
   if [ "$(readlink "/proc/$pid/ns/net")" != "$(readlink /proc/self/ns/net)" ]; then

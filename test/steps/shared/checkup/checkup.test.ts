@@ -52,6 +52,7 @@ function member(
     fence: 'installed',
     hasKeeper: true,
     isContained: false,
+    exposed: [],
     publicKey: '',
   }
 }

@@ -1,8 +1,10 @@
-import { type Command, changes, reads, script } from '../../../../base/command.ts'
+import { type Command, changes, reads, script, sh } from '../../../../base/command.ts'
 import { dataDirName } from '../../../../evnode/home.ts'
 import { lastFatalError, readLog } from '../../../../evnode/log/logs.ts'
 import { databaseMark } from '../../../../evnode/store/store.ts'
 import type { NodeSpec } from '../../../../runbook/node-spec.ts'
+import { containerDir } from '../../container/compose-file.ts'
+import { memberContainer } from '../../container/launcher.ts'
 import { lockDir } from '../../host/files/tree.ts'
 import { parts } from '../../host/inspect.ts'
 import { stateOption } from '../../host/systemd/systemd.ts'
@@ -34,16 +36,15 @@ start_unit "$2"`,
 export const endFullNode = (spec: NodeSpec, how: 'kill' | 'stop'): Command =>
   changes(
     `${how} ${warmUpUnit(spec)}`,
-    script(
-      `. unit-control.sh
-rm -f "$2"
-if [ "$3" = kill ]; then kill_unit "$1" 2>/dev/null || true; fi
-end_unit "$1" || true
-systemctl show "$1" '${stateOption}'`,
-      warmUpUnit(spec),
-      warmUpPermit(spec),
+    sh('end-full-node.sh', {
+      unit: warmUpUnit(spec),
+      permit: warmUpPermit(spec),
       how,
-    ),
+      binary: spec.binary,
+      member: memberContainer(containerDir(spec)),
+      home: warmUpHome(spec.home),
+      state: stateOption,
+    }),
     { timeoutMs: 60_000 },
   )
 

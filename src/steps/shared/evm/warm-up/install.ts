@@ -5,6 +5,7 @@ import { multiaddress, withoutRaft } from '../../../../evnode/config/raft-change
 import { homeFiles } from '../../../../evnode/home.ts'
 import { peerIdOfPublicKey } from '../../../../evnode/peer-id.ts'
 import { fullNodeUnit } from '../../../../evnode/unit/full-node.ts'
+import { unitMode } from '../../../../evnode/unit/mode.ts'
 import { hostPort } from '../../../../runbook/address.ts'
 import { digests, makeDirs, readDigests } from '../../host/files/files.ts'
 import { type InstalledFile, installInOrder } from '../../host/files/install-file.ts'
@@ -67,7 +68,7 @@ export async function planFullNodes(context: StepContext): Promise<readonly Full
       files: [
         { path: genesisPath(spec), text: live.genesisText, mode: 0o600, owner },
         { path: configPath(spec), text: configText, mode: 0o600, owner },
-        { path: unitPath(spec), text: unit, mode: 0o644, owner: '' },
+        { path: unitPath(spec), text: unit, mode: unitMode(unit), owner: '' },
       ],
     }
   })

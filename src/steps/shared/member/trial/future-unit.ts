@@ -45,7 +45,7 @@ export async function unitOnTrial(context: TrialContext, host: Host): Promise<On
   const tellsWhenUp = holdsContainer(unit)
   const input = { name: spec.unit, home: scratchOf(spec), address: spec.address, besideLive, tellsWhenUp }
   const frame = besideLive ? null : frameUnit(unit, input)
-  const alone = aloneUnit(unit, input)
+  const alone = aloneUnit(unit, tellsWhenUp ? { ...input, raftDir: spec.raftDir } : input)
   return {
     frame,
     alone,

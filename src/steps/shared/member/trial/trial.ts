@@ -2,6 +2,7 @@ import { changes, reads, script, sh } from '../../../../base/command.ts'
 import { fatalErrors } from '../../../../evnode/log/logs.ts'
 import { raftLogName } from '../../../../evnode/store/raft-heights.ts'
 import { membersInRaftLog } from '../../../../evnode/store/raft-members.ts'
+import { unitMode } from '../../../../evnode/unit/mode.ts'
 import type { NodeSpec } from '../../../../runbook/node-spec.ts'
 import type { Facts } from '../../facts.ts'
 import { installInOrder } from '../../host/files/install-file.ts'
@@ -45,7 +46,7 @@ export async function startTrial(
 ): Promise<void> {
   const { spec } = host
   const unit = trialUnit(spec, which)
-  await installInOrder(context, host, [{ path: pathOf(spec, which), text, mode: 0o644, owner: '' }])
+  await installInOrder(context, host, [{ path: pathOf(spec, which), text, mode: unitMode(text), owner: '' }])
   const start = changes(
     `try ${spec.unit} as ${unit}`,
     script(

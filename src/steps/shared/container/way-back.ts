@@ -1,0 +1,34 @@
+import { reads } from '../../../base/command.ts'
+import type { Unseen } from '../alone/unseen.ts'
+import { installInOrder, notAsInstalled } from '../host/files/install-file.ts'
+import { fileExists } from '../host/files/swap.ts'
+import { runCommand } from '../run-command.ts'
+import type { CommonContext, Host } from '../step.ts'
+import { containerDir } from './compose-file.ts'
+import { containerFiles, launcherText, launcherVerbs } from './launcher.ts'
+
+/** Whether a sequencer that `evha attach` holds could start again. */
+export interface ContainerWayBack {
+  readonly inTheWay: readonly Unseen[]
+  /** The operator's own container would not start as it is. */
+  readonly needsSpare: boolean
+}
+
+/** Starts the image once. The launcher of an earlier evha has no spare container, so it is replaced first. */
+export async function proveWayBack(context: CommonContext, source: Host): Promise<ContainerWayBack> {
+  const { name, binary } = source.spec
+  if (!(await fileExists(context, source, containerFiles(containerDir(source.spec)).held)))
+    return { inTheWay: [], needsSpare: false }
+  const launcher = [{ path: binary, text: launcherText(), mode: 0o755, owner: '' }]
+  if ((await notAsInstalled(context, source, launcher)) !== null)
+    await installInOrder(context, source, launcher)
+  const tried = reads('try the container of the way back', [binary, launcherVerbs.wayBack], {
+    timeoutMs: 120_000,
+  })
+  const { exitCode, stdout, stderr } = await runCommand(context, source, tried)
+  const failed = {
+    what: `${name}: Docker cannot start the node's image (${stderr.trim().split('\n').at(-1)})`,
+    cure: `fix Docker on ${name} until this works: ${binary} ${launcherVerbs.wayBack}`,
+  }
+  return { inTheWay: exitCode === 0 ? [] : [failed], needsSpare: stdout.trim() === 'spare' }
+}

@@ -1,0 +1,184 @@
+// What a chain in containers must survive: evha's own cures and leftovers, and the operator's housekeeping.
+import { expect, test } from 'vitest'
+import { render } from '../../src/remote/render.ts'
+import type { CheckReport, Report } from '../../src/run/api.ts'
+import { loadRunbook } from '../../src/runbook/load.ts'
+import { endFullNode } from '../../src/steps/shared/evm/warm-up/commands.ts'
+import { hasReleased, releasedEvha, releases } from '../embedded/released-evha.ts'
+import { chainOf, makesBlocks } from './blocks.ts'
+import { attach, expectConfined, openTokens, stack, writeRunbook } from './compose-stack.ts'
+import { confirm, did, type Hosts, hostsOf, migrate, signedTwice, until, withHosts } from './hosts.ts'
+import { composeTest } from './hosts-test.ts'
+
+const launcher = '/opt/ev-node/testapp'
+
+const containersOn = async (hosts: Hosts, host: string) =>
+  (await did(hosts, host, 'docker ps --format "{{.Names}}"')).stdout
+    .split('\n')
+    .filter((name) => name.startsWith('ev-node'))
+    .sort()
+
+/** Starts a full node as the warm-up does, and returns the name of its container. */
+async function startFullNode(hosts: Hosts, host: string): Promise<string> {
+  const member = loadRunbook(hosts.runbook).source.home
+  const home = `${member}/warm-up`
+  await did(
+    hosts,
+    host,
+    `set -e
+mkdir -p ${home}
+${launcher} init --home ${home} --chain_id ${hosts.chain} >/dev/null
+cp ${member}/config/genesis.json ${home}/config/
+systemd-run --quiet --unit=evha-warm-up-ev-node.service --property=KillMode=mixed ${launcher} start --home ${home} \\
+  --evnode.rpc.address=127.0.0.1:27331 --evnode.p2p.listen_address=/ip4/127.0.0.1/tcp/27676 --evnode.da.address=http://10.78.0.11:7980`,
+  )
+  await until(
+    'the full node',
+    async () => (await hosts.on(host, 'ss -Hltn | grep -q :27331')).code === 0 || undefined,
+  )
+  return (await containersOn(hosts, host)).find((name) => /-\d+$/.test(name)) ?? ''
+}
+
+/** As in two public stacks: no --home, the passphrase in /tmp, and the only volume where the node does not write. */
+const inNoVolume = (volumes: string) => `services:
+  ${stack.service}:
+    image: example/ev-node:main
+    entrypoint: ["/bin/sh", "-c"]
+    command:
+      - |
+        echo mine > /tmp/pass; f="--evnode.node.aggregator --evnode.signer.passphrase_file /tmp/pass"
+        [ -f /root/.testapp/config/signer.json ] || testapp init --chain_id hosts-chain $$f
+        exec testapp start $$f --evnode.da.address http://10.78.0.20:7980
+    ports: ["7331:7331"]
+    volumes: [${volumes}]
+volumes: { data: {} }
+`
+
+composeTest(
+  'the cure for a home in no volume keeps chain and key; a killed full node leaves no container',
+  { tags: 'shard-5' },
+  () =>
+    withHosts(
+      3,
+      async (hosts) => {
+        const inFolder = (command: string, stdin = '') =>
+          did(hosts, 'node-1', `cd ${stack.folder} && ${command}`, stdin)
+        const produced = () =>
+          until('blocks of the container', async () => {
+            const { stdout } = await inFolder(`docker logs ${stack.container} 2>&1`)
+            const heights = [...stdout.matchAll(/produced block.*?height\W+(?:0m)?(\d+)/g)].map(([, at]) =>
+              Number(at),
+            )
+            return heights.length > 3 ? heights : undefined
+          })
+        const key = async () =>
+          (await inFolder(`docker exec ${stack.container} cat /root/.testapp/config/signer.json`)).stdout
+        await inFolder(
+          'docker compose down -v -t 1 && cat > docker-compose.yml && docker compose up -d',
+          inNoVolume('"data:/data"'),
+        )
+        const [before, keyBefore] = [await produced(), await key()]
+
+        const refused = await attach(hosts, '--yes')
+        const { hint } = (JSON.parse(refused.stdout) as { error: { hint: string } }).error
+        const [, save = '', volume = '', up = ''] =
+          /`(mkdir [^`]+)`; only then add ("[^"]+") .*`(cd [^`]+)`$/.exec(hint) ?? []
+        await did(hosts, 'node-1', save)
+        await inFolder('cat > docker-compose.yml', inNoVolume(`"data:/data", ${volume}`))
+        await did(hosts, 'node-1', up)
+        expect((await produced())[0]).toBeGreaterThan(Math.max(...before))
+        expect(await key()).toBe(keyBefore)
+
+        const put = await attach(hosts, '--yes')
+        expect(put.code, put.stdout + put.stderr).toBe(0)
+        expect(
+          (await did(hosts, 'node-1', 'stat -c %a /etc/ev-node/pass; cat /etc/ev-node/pass')).stdout,
+        ).toBe('600\nmine\n')
+
+        await did(hosts, 'node-1', 'cp /etc/ev-node/pass /etc/ev-node/passphrase.txt')
+        await writeRunbook(hosts)
+        expect(loadRunbook(hosts.runbook).source.home).not.toContain(stack.folder)
+        expect(await startFullNode(hosts, 'node-1')).not.toBe('')
+        await did(hosts, 'node-1', render(endFullNode(loadRunbook(hosts.runbook).source, 'kill')))
+        expect(await containersOn(hosts, 'node-1')).toEqual([])
+      },
+      { compose: true },
+    ),
+)
+
+const releasedTest = hasReleased(releases.second) ? composeTest : test.skip
+
+releasedTest(
+  'check --fix mends containers of the released evha, and they roll back after a prune and a moved folder',
+  { tags: 'shard-5' },
+  () =>
+    withHosts(
+      3,
+      async (hosts) => {
+        const released = await releasedEvha(releases.second)
+        try {
+          const old = hostsOf(3, hosts.stateDir, { compose: true, main: released.main })
+          expect((await attach(old, '--yes')).code).toBe(0)
+          await writeRunbook(old)
+          const gone = await migrate(old, 'cutover', 'commit')
+          expect(gone.report, gone.stderr).toMatchObject({ outcome: 'migrated', nodesVoting: 3 })
+        } finally {
+          released.remove()
+        }
+        const lost = await startFullNode(hosts, 'node-2')
+        const found = async () => {
+          const { findings } = JSON.parse(
+            (await hosts.evha('check', hosts.runbook, '--json')).stdout,
+          ) as CheckReport
+          return findings
+            .filter(({ what }) => /container|secret|launcher/.test(what))
+            .map(({ host, what }) => `${host}: ${what}`)
+            .sort()
+        }
+        const writes = hosts.names.map((host) => `${host}: its container can write /var/lib/evha`)
+        const [unit = ''] = await openTokens(hosts, 'node-1')
+        const open = `node-1: ${unit} holds a secret, and everybody on the host can read it`
+        expect(await found(), 'a unit holds the full node').toEqual([open, ...writes])
+        await did(hosts, 'node-2', 'systemctl kill --signal=SIGKILL evha-warm-up-ev-node.service')
+        expect(await found()).toContain(`node-2: the container ${lost} still runs beside the member`)
+
+        await hosts.evha('check', hosts.runbook, '--fix', '--yes')
+        expect(await found(), 'until the restart').toEqual(writes)
+        const restarted = await hosts.evha('restart', hosts.runbook, '--json', ...confirm(hosts, 'restart'))
+        expect(restarted.code, restarted.stderr).toBe(0)
+        expect(await found()).toEqual([])
+        for (const host of hosts.names) await expectConfined(hosts, host)
+
+        // The member's container ends while it holds a question.
+        const asked = await until('a question that is caught before its answer', async () => {
+          const ended = await hosts.on(
+            'node-3',
+            `${launcher} version & until pid=$(pgrep -f '^/usr/bin/testapp version'); do kill -0 $! || exit 75; done
+kill -STOP $pid || exit 75; docker kill ev-node-member >/dev/null; wait $!`,
+          )
+          return ended.code === 75 ? undefined : ended
+        })
+        expect(asked).toMatchObject({ code: 0, stdout: expect.stringMatching(/v\d+\.\d+/) })
+        await makesBlocks(hosts, 'node-3')
+
+        const first = await chainOf(hosts, 'node-1', 1)
+        await did(hosts, 'node-1', `docker system prune -f && mv ${stack.folder} ${stack.folder}.moved`)
+        const back = await hosts.evha('rollback', '--json', ...confirm(hosts, 'rollback'))
+        expect(back.code, back.stderr).toBe(5)
+        expect((JSON.parse(back.stdout) as Report).outcome).toBe('rolledBack')
+        await makesBlocks(hosts, 'node-1')
+        expect((await chainOf(hosts, 'node-1', 1))?.links.slice(0, 5)).toEqual(first?.links.slice(0, 5))
+        expect(await containersOn(hosts, 'node-1')).toEqual(['ev-node-member-single'])
+        expect(signedTwice(hosts)).toEqual([])
+
+        // The unit is its only fence, so it must not outlive a killed unit.
+        await did(
+          hosts,
+          'node-1',
+          'systemctl kill --signal=SIGKILL ev-node.service; systemctl stop ev-node.service',
+        )
+        expect(await containersOn(hosts, 'node-1')).toEqual([])
+      },
+      { compose: true },
+    ),
+)
