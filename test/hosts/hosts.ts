@@ -10,6 +10,7 @@ import { type Ended, outputOf } from '../output-of.ts'
 import { foundEvmStack } from './compose-evm-stack.ts'
 import { foundStack } from './compose-stack.ts'
 import { foundBare, foundChain, operator } from './found-chain.ts'
+import { holdingToReports } from './left-running.ts'
 
 const project = resolve(import.meta.dirname, '..', '..')
 export const script = join(project, 'script', 'hosts')
@@ -91,6 +92,7 @@ export interface Hosts {
   on(host: string, command: string, stdin?: string): Promise<Ended>
   /** The built evha, in the hosts' network. */
   start(...args: string[]): Started
+  /** The same until its end. What a run leaves on the hosts must be in its report. */
   evha(...args: string[]): Promise<Ended>
   /** The same, but it kills itself with SIGKILL at a named place. */
   killedAt(place: string, ...args: string[]): Promise<Ended>
@@ -186,6 +188,10 @@ export function hostsOf(count: number, stateDir: string, wish: Wish = {}): Hosts
     const ended = await run(script, [what, ...words], { timeoutMs: faultTimeoutMs, env }).ended
     if (ended.code !== 0) throw new Error(`script/hosts ${what} ${words.join(' ')}: ${ended.stderr}`)
   }
+  const on: Hosts['on'] = (host, command, stdin = '') =>
+    run(script, ['exec', host, command], { stdin, env, timeoutMs: onMs }).ended
+  const away = new Set<string>()
+  const holdToReport = holdingToReports(on)
   return {
     chain: 'hosts-chain',
     application: wish.evm === true ? evm : testapp,
@@ -193,16 +199,25 @@ export function hostsOf(count: number, stateDir: string, wish: Wish = {}): Hosts
     stateDir,
     dir,
     names,
-    on: (host, command, stdin = '') =>
-      run(script, ['exec', host, command], { stdin, env, timeoutMs: onMs }).ended,
+    on,
     start,
     evha: async (...args) => {
       const ended = await start(...args).ended
+      if (wish.main !== undefined) return ended
       heldToSchema(args, ended.stdout)
+      await holdToReport(
+        names.filter((name) => !away.has(name)),
+        args,
+        ended,
+      )
       return ended
     },
     killedAt: (place, ...args) => within(args, { EVHA_CRASH_AT: place }).ended,
-    fault: typed,
+    fault: (what, host) => {
+      if (what === 'kill' || what === 'cut') away.add(host)
+      else away.delete(host)
+      return typed(what, host)
+    },
     far: (ms) => typed('far', String(ms), ...names),
     rpcPort: wish.compose === true ? 17_331 : 7331,
     signedLog: wish.compose === true ? '/var/lib/ev-node/signed.log' : '/var/log/ev-node/signed.log',

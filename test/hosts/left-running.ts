@@ -1,0 +1,55 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Report } from '../../src/run/api.ts'
+import type { Ended } from '../output-of.ts'
+import type { Hosts } from './hosts.ts'
+
+const list = readFileSync(join(import.meta.dirname, 'list-running.sh'), 'utf8')
+
+const procedures = [
+  ...['migrate', 'restart', 'drill', 'repair', 'replace', 'bootstrap', 'recover', 'rehearse'],
+  ...['resume', 'adopt', 'abort', 'rollback'],
+]
+/** A run has ended: as it was asked, or taken back. */
+const endCodes = [0, 5]
+/** A job on a host notices within seconds that its run is over. */
+const endsWithinMs = 20_000
+
+/** What a report says stays on the hosts. */
+function toldIn({ stdout, stderr }: Ended): string {
+  if (!stdout.startsWith('{')) return stdout + stderr
+  const { leftBehind = [], notes = [] } = JSON.parse(stdout) as Partial<Report>
+  return [...leftBehind, ...notes].join('\n')
+}
+
+/** A report names the forwarders of a chain with a `*` in the place of their port. */
+const isTold = (told: string, name: string) =>
+  [name.replace(/\.service$/, ''), name.replace(/\d+\.(service|socket)$/, '*')].some((one) =>
+    told.includes(one),
+  )
+
+/**
+ * For each command of one test: after the end of a run it throws when a container, unit, process or port is on a host
+ * that neither this report nor an earlier one names.
+ */
+export function holdingToReports(on: Hosts['on']) {
+  let told = ''
+  const untoldOn = async (host: string) => {
+    const listed = await on(host, 'sh -s', list)
+    if (listed.code !== 0) throw new Error(`${host}: list-running.sh: ${listed.stderr}`)
+    const lines = listed.stdout.split('\n').filter(Boolean)
+    return lines.filter((line) => !isTold(told, line.split(' ')[1] ?? '')).map((line) => `${host}: ${line}`)
+  }
+  return async (names: readonly string[], args: readonly string[], ended: Ended): Promise<void> => {
+    const [verb = ''] = args
+    if (!procedures.includes(verb) || !endCodes.includes(ended.code ?? -1) || args.includes('--dry-run'))
+      return
+    told += `${toldIn(ended)}\n`
+    for (const deadlineMs = Date.now() + endsWithinMs; ; ) {
+      const untold = (await Promise.all(names.map(untoldOn))).flat()
+      if (untold.length === 0) return
+      if (Date.now() > deadlineMs)
+        throw new Error(`evha ${verb} left what it does not name:\n${untold.join('\n')}\nIt names:\n${told}`)
+    }
+  }
+}

@@ -1,0 +1,29 @@
+#!/bin/sh
+# Prints what runs on a host and is neither the member nor the operator's own, a line each: KIND NAME DETAIL.
+set -u
+member=
+if command -v docker >/dev/null && systemctl --quiet is-active docker.service; then
+  for name in $(docker ps --format '{{.Names}}' | grep -v '^evolve[-_]'); do
+    pid=$(docker inspect --format '{{.State.Pid}}' "$name")
+    case $name in ev-node-member | ev-node-member-single) member=$pid ;; *) member= ;; esac
+    if [ -z "$member" ] || ! systemctl --quiet is-active ev-node.service || grep -a -q EVHA_WAITS "/proc/$pid/cmdline"; then
+      echo "container $name"
+    fi
+  done
+fi
+systemctl list-units --plain --no-legend --state=active,activating 'evha-*' | while read -r unit _; do echo "unit $unit"; done
+
+# Containers and evha's units are named above.
+isKnown() { grep -q -E '/(docker|containerd|init\.scope|systemd-|ev-node\.service|ev-reth|haproxy|evha-)' "/proc/$1/cgroup"; }
+for dir in /proc/[0-9]*; do
+  pid=${dir#/proc/}
+  words=$(tr '\0\n' '  ' < "$dir/cmdline" 2>/dev/null | cut -c 1-300)
+  case $words in
+    */var/lib/evha* | */run/evha* | */var/lib/ev-node*) isKnown "$pid" || echo "process $pid $words" ;;
+  esac
+done 2>/dev/null
+ss -H -l -t -n -p | while read -r _ _ _ address _ users; do
+  case $users in *'"sshd"'* | '') continue ;; esac
+  pid=${users#*pid=}
+  isKnown "${pid%%,*}" || echo "port $address $users"
+done
