@@ -1,4 +1,5 @@
 import { connect, createServer, type Server, type Socket } from 'node:net'
+import { networkInterfaces } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Node } from '../chain/node.ts'
 import type { SignedBlock } from '../chain/signed-block.ts'
@@ -36,6 +37,7 @@ export class P2p {
   readonly #listen: PeerAddress
   readonly #ended = new AbortController()
   #serving = false
+  #relayed = 0
   #listener: P2pListener | undefined
 
   constructor(node: Node) {
@@ -45,7 +47,9 @@ export class P2p {
     if (listen === undefined)
       throw new NodeFailure(`error while starting P2P client: failed to parse multiaddr "${p2pListen}"`)
     this.#listen = { ...listen, host: ownAddressFor(listen.host) }
-    this.listenAddresses = [`/ip4/${this.#listen.host}/tcp/${listen.port}/p2p/${node.peerId}`]
+    this.listenAddresses = announced(this.#listen.host).map(
+      (host) => `/ip4/${host}/tcp/${listen.port}/p2p/${node.peerId}`,
+    )
     this.#server = createServer((socket) => this.#incoming(socket))
   }
 
@@ -106,6 +110,16 @@ export class P2p {
   announce(block: SignedBlock): void {
     for (const { link } of this.#peers.values())
       link.ask({ type: 'announce', block }, askTimeoutMs).catch(() => {})
+  }
+
+  /** A peer that this node does not list may know only this node, so it gets the blocks of others, as by gossip. */
+  #relay(block: SignedBlock, from: string): void {
+    if (block.header.height <= this.#relayed) return
+    this.#relayed = block.header.height
+    const listed = this.#node.settings.config.p2pPeers.map((text) => readMultiaddress(text)?.peerId)
+    for (const [id, { link }] of this.#peers)
+      if (id !== from && !listed.includes(id))
+        link.ask({ type: 'announce', block }, askTimeoutMs).catch(() => {})
   }
 
   /**
@@ -202,6 +216,7 @@ export class P2p {
       case 'announce': {
         const from = [...this.#peers].find(([, peer]) => peer.link === link)?.[0]
         this.#listener?.onBlock(question['block'] as SignedBlock, from ?? '')
+        this.#relay(question['block'] as SignedBlock, from ?? '')
         return {}
       }
       case 'blocks': {
@@ -223,4 +238,14 @@ export class P2p {
         throw new Error('protocols not supported')
     }
   }
+}
+
+/** On a wildcard the node announces every address of its host, loopback last. */
+function announced(host: string): readonly string[] {
+  if (host !== '0.0.0.0') return [host]
+  return Object.values(networkInterfaces())
+    .flatMap((all) => all ?? [])
+    .filter(({ family }) => family === 'IPv4')
+    .toSorted((one, other) => Number(one.internal) - Number(other.internal))
+    .map(({ address }) => address)
 }

@@ -17,7 +17,7 @@ export function listening(
 
 /**
  * The host's own address (EVHA_STANDIN_ADDRESS, else 127.0.0.1) for those that mean every interface. The hosts of a lab
- * share one network and use the same ports, so a real wildcard would also take the port from all the others.
+ * share one network and use the same ports, so a real wildcard would also take the port from all the others. A container sets 0.0.0.0.
  */
 export function ownAddressFor(host: string): string {
   if (!['', '0.0.0.0', '::', '[::]'].includes(host)) return host
