@@ -141,6 +141,9 @@ copy:
   # May evha copy the binary to hosts that lack it?
   binary: false
 
+  # The same for the passphrase of the key. It goes through a pipe, and reaches no disk of this workstation.
+  passphrase: false
+
   # A limit for seeding while the chain runs, in KiB a second. Left out: none.
   # It is what leaves the source: a copy from host to host leaves it once for each peer.
   # bandwidthKiBps: 20480

@@ -57,6 +57,8 @@ export interface LoadedRunbook {
   }
   readonly copy: {
     readonly binary: boolean
+    /** evha may copy the passphrase to a host that lacks it. */
+    readonly passphrase?: boolean
     /** The limit for data from the source while the chain runs. */
     readonly bandwidthKiBps?: number
     /** The way of the data: from host to host, through the workstation, or chosen by its size. */

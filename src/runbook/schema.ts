@@ -171,6 +171,7 @@ const copyVia = z.enum(['auto', 'direct', 'relay'], {
 
 const copy = z.strictObject({
   binary: flag.exactOptional(),
+  passphrase: flag.exactOptional(),
   bandwidthKiBps: amount(1, 1_000_000_000).exactOptional(),
   via: copyVia.exactOptional(),
 })

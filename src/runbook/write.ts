@@ -96,6 +96,8 @@ ${trafficText(draft.traffic)}
 copy:
   # assumed: evha may copy the binary of node-1 to hosts that lack it
   binary: true
+  # assumed: the same for the key's passphrase, through a pipe
+  passphrase: true
 
 window:
   # assumed: how long the chain may stand still before everything goes back to node-1 by itself

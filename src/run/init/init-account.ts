@@ -76,6 +76,7 @@ function talkerRows(
 
 /** Assumptions without evidence, as sentences. */
 export function assumptions({ wishes, found, peers, rttMaxMs }: InitFindings, draft: RunbookDraft): string[] {
+  const noPass = peers.filter(({ passphraseThere }) => found.passphraseFile !== '' && !passphraseThere)
   return [
     ...(wishes.raftPort === undefined
       ? [`port ${draft.raftPort} is free for Raft on every host, and open between them`]
@@ -86,6 +87,9 @@ export function assumptions({ wishes, found, peers, rttMaxMs }: InitFindings, dr
           `evha may copy the binary to ${names(peers.filter(({ binarySha256 }) => binarySha256 === ''))} (copy.binary), where it is not`,
         ]
       : []),
+    ...(noPass.length === 0
+      ? []
+      : [`evha may copy the passphrase to ${names(noPass)} (copy.passphrase), where it is not`]),
     ...(found.config.p2pPort === undefined ? [`P2P is on its default port ${defaultP2pPort}`] : []),
     ...draft.nodes.map(
       ({ name, address, note }) =>
@@ -105,7 +109,6 @@ export function warningsIn({ found, peers, source }: InitFindings): string[] {
   const others = peers.filter(
     ({ binarySha256 }) => binarySha256 !== '' && binarySha256 !== found.node.binarySha256,
   )
-  const noPass = peers.filter(({ passphraseThere }) => found.passphraseFile !== '' && !passphraseThere)
   const withData = peers.filter(({ dataThere }) => dataThere)
   return [
     ...(found.ethUrl === null
@@ -121,9 +124,6 @@ export function warningsIn({ found, peers, source }: InitFindings): string[] {
       ? ['evnode.yaml names no DA namespace, so the node takes a new one at each start']
       : []),
     ...(others.length === 0 ? [] : [`${names(others)}: the binary differs from the one on ${source.name}`]),
-    ...(noPass.length === 0
-      ? []
-      : [`${names(noPass)}: the passphrase file is missing; copy it there yourself`]),
     ...(withData.length === 0 ? [] : [`${names(withData)}: there is already data below the home`]),
   ]
 }

@@ -32,7 +32,12 @@ import {
   unitPath,
 } from '../shared/host/systemd/unit-files.ts'
 import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
-import { copyEnvironment, environmentLacking, removeEnvironment } from '../shared/member/copy-environment.ts'
+import {
+  copyEnvironment,
+  copyPassphrase,
+  environmentLacking,
+  removeEnvironment,
+} from '../shared/member/copy-environment.ts'
 import { withDryRunKeys, withoutDryRunIds } from '../shared/member/dry-run-keys.ts'
 import { dropInFor, installBase } from '../shared/member/install-base.ts'
 import {
@@ -64,8 +69,9 @@ export const preparePeers: Step<'preparePeers'> = {
       await (isContained(peer.spec, unit)
         ? installContainer(context, peer, unit)
         : installBinary(context, peer))
-      await installNodeKey(context, peer)
     })
+    await copyPassphrase(context)
+    await onEach(context.peers, (peer) => installNodeKey(context, peer))
     await copyEnvironment(context, unit)
     const found = await nodeKeys(context)
     const keys = context.dryRun ? withDryRunKeys(found) : found

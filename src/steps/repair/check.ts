@@ -82,17 +82,17 @@ async function ownUnit(context: RepairContext): Promise<OwnUnit> {
   }
 }
 
-/** A machine without a node gets the same as the others, except their passphrase, which evha does not copy. */
+/** A machine without a node gets the same as the others; their passphrase only when the runbook allows it. */
 async function asOthersHave(context: RepairContext): Promise<OwnUnit> {
   const member = memberOf(context)
   const { unit, unitState } = await readNodeFiles(context, withoutMember(context).source)
   const passphraseFile = passphraseFileIn(nodeCommand(unit))
   const path = passphraseFileOf(member.spec, passphraseFile)
-  if (path === '' || (await fileExists(context, member, path)))
+  if (path === '' || context.runbook.copy.passphrase === true || (await fileExists(context, member, path)))
     return { user: unitState.user, passphraseFile }
   throw blocked(
     `${member.spec.name} is a new machine, and ${path} is missing there`,
-    `copy the passphrase file of another node there, mode 0600; then type the command again`,
+    `copy the passphrase file of another node there, mode 0600, or set copy.passphrase: true in the runbook; then type the command again`,
   )
 }
 

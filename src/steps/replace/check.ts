@@ -86,14 +86,15 @@ async function inspectNew(
   const { spec } = host
   const path = passphraseFileOf(spec, passphraseFile)
   const found = await bareHostFindings(context, host, user)
-  if (path === '' || (await fileExists(context, host, path))) return found
+  if (path === '' || context.runbook.copy.passphrase === true || (await fileExists(context, host, path)))
+    return found
   return [
     ...found,
     blocks(
       spec.name,
       `the passphrase file ${path} is missing`,
       'all nodes sign with one key, and need its passphrase',
-      `lay the one of ${context.source.spec.name} there, mode 0600`,
+      `lay the one of ${context.source.spec.name} there, mode 0600, or set copy.passphrase: true in the runbook`,
       `test -e ${path} fails`,
     ),
   ]

@@ -3,10 +3,11 @@ import { environmentFiles } from '../../../evnode/unit/environment.ts'
 import type { Unit } from '../../../evnode/unit/unit.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { digests, readDigests } from '../host/files/files.ts'
-import type { MemberFacts } from '../host/service-user.ts'
-import { sendFile } from '../host/transfer/send-file.ts'
+import { fileExists } from '../host/files/swap.ts'
+import { type MemberFacts, passphraseFileOf, serviceUser } from '../host/service-user.ts'
+import { digestInStream, sendFile } from '../host/transfer/send-file.ts'
 import { onEach, runOk } from '../run-command.ts'
-import type { Host, StepContext } from '../step.ts'
+import { fact, type Host, type StepContext } from '../step.ts'
 
 /** A file of the unit's environment that the source has and a peer lacks. */
 interface MissingFile {
@@ -52,6 +53,28 @@ export async function copyEnvironment(context: StepContext<MemberFacts>, unit: U
       },
     )
   }
+}
+
+/** Copies the source's passphrase to each peer that lacks it, when the runbook allows that. */
+export async function copyPassphrase(context: StepContext<MemberFacts>): Promise<void> {
+  if (context.runbook.copy.passphrase !== true) return
+  const { source, peers } = context
+  const pathOn = (spec: NodeSpec) => passphraseFileOf(spec, fact(context, 'check').passphraseFile)
+  if (pathOn(source.spec) === '') return
+  const isThere = await onEach(peers, (host) => fileExists(context, host, pathOn(host.spec)))
+  const lacking = peers.filter(({ spec }) => isThere[spec.name] !== true)
+  if (lacking.length === 0) return
+  await sendFile(context, source, lacking, {
+    name: 'the passphrase',
+    path: pathOn(source.spec),
+    sha256: digestInStream,
+    to: (spec) => ({
+      path: pathOn(spec),
+      owner: serviceUser(context, spec),
+      mode: '600',
+      mark: `${copied(spec)}${pathOn(spec)}`,
+    }),
+  })
 }
 
 /** Has an empty file for each that evha brought, under its full path. */

@@ -9,7 +9,7 @@ import { reloadUnits } from '../host/systemd/systemd.ts'
 import { unitPath } from '../host/systemd/unit-files.ts'
 import { runOk } from '../run-command.ts'
 import type { Host, StepContext } from '../step.ts'
-import { copyEnvironment } from './copy-environment.ts'
+import { copyEnvironment, copyPassphrase } from './copy-environment.ts'
 import { installBase } from './install-base.ts'
 import { installContainer, makeContainer } from './install-container.ts'
 import { installFiles } from './install-files.ts'
@@ -30,6 +30,7 @@ export async function installMember(context: Context, good: Host, host: Host): P
   await installBase(scene, host)
   await (isContained(spec, unit) ? installContainer(scene, host, unit) : installBinary(scene, host))
   await copyEnvironment(scene, unit)
+  await copyPassphrase(scene)
   await installFiles(scene, good, host)
   const text = asInstalled(memberUnit(good, unit, spec).text, spec, effectiveConfig(files))
   await installInOrder(context, host, [

@@ -41,7 +41,7 @@ export function hostFindings(spec: NodeSpec, survey: Survey, skewMs: number): Ra
         spec.name,
         `the passphrase file ${spec.passphraseFile} is missing or empty`,
         'the node cannot decrypt its key without it',
-        `copy the source's passphrase there, mode 0600, owned by the service user`,
+        `copy the source's passphrase there, mode 0600, owned by the service user; or set copy.passphrase: true in the runbook`,
         `test -s ${spec.passphraseFile} fails`,
       ),
     )

@@ -68,10 +68,11 @@ export function seenFindings(
       .flatMap((one) => {
         const { survey, unit, resources, starters } = one
         const { spec } = one.host
+        const passphraseThere = survey.passphraseThere || (one !== here && runbook.copy.passphrase === true)
         return [
           ...resourceFindings(spec, resources, spec.user ?? '', one === here),
           ...starterFindings(spec, starters, unit, homes),
-          ...hostFindings(spec, survey, skewOf(one, here, tookMs)),
+          ...hostFindings(spec, { ...survey, passphraseThere }, skewOf(one, here, tookMs)),
           ...(one === here || here === undefined
             ? []
             : peerFindings(spec, survey, unit, here.survey, runbook, isEvm)),

@@ -2,6 +2,8 @@
 # Writes stdin to $path if it has the digest $sha256. The mark reaches the disk before the file gets its name.
 set -eu
 path=$1 sha256=$2 owner=$3 mode=$4 mark=$5
+# digestInStream in send-file.ts
+if [ "$sha256" = - ]; then read -r sha256; fi
 umask 022
 mkdir -p "${path%/*}" "${mark%/*}"
 umask 077

@@ -1,4 +1,4 @@
-import { reads } from '../../../../base/command.ts'
+import { type Command, reads, script } from '../../../../base/command.ts'
 import type { NodeSpec } from '../../../../runbook/node-spec.ts'
 import { stuck } from '../../run-command.ts'
 import type { Host, StepContext } from '../../step.ts'
@@ -11,6 +11,9 @@ export interface SentFile extends Pick<ReceivedFile, 'name' | 'sha256'> {
   readonly to: (spec: NodeSpec) => Omit<ReceivedFile, 'name' | 'sha256'>
 }
 
+/** In the place of a digest from which a secret could be guessed: it leads the stream, and is in no command or log. */
+export const digestInStream = '-'
+
 /** Sends it through a pipe to all of them at once. Throws when it did not arrive whole. */
 export async function sendFile(
   { ops, signal }: Pick<StepContext, 'ops' | 'signal'>,
@@ -18,8 +21,12 @@ export async function sendFile(
   hosts: readonly Host[],
   { name, sha256, path, to }: SentFile,
 ): Promise<void> {
+  const read: Command['argv'] =
+    sha256 === digestInStream
+      ? script('sha256sum < "$1" | cut -d " " -f 1\nexec cat -- "$1"', path)
+      : ['cat', '--', path]
   const relayed = await ops.relay(
-    { remote: from.remote, command: reads(`read ${name}`, ['cat', '--', path], { sensitive: true }) },
+    { remote: from.remote, command: reads(`read ${name}`, read, { sensitive: true }) },
     hosts.map(({ spec, remote }) => ({
       remote,
       command: receiveFile({ name, sha256, ...to(spec) }),
