@@ -1,3 +1,4 @@
+import { isMap, parseDocument } from 'yaml'
 import { blocked } from '../base/errors.ts'
 import { quote, quoteAll } from '../base/quote.ts'
 import { homeOfStart } from './unit/node-command.ts'
@@ -24,8 +25,8 @@ export interface Container {
   readonly service: string
   readonly folder: string
   readonly mounts: readonly Mount[]
-  /** Its names for other containers on its networks. */
-  readonly names: readonly string[]
+  /** Its names for other containers, by network; none on the host's network. */
+  readonly names: Readonly<Record<string, readonly string[]>>
   readonly ports: readonly { readonly inside: number; readonly address: string; readonly port: number }[]
   /** The program and all arguments of its first process, as the container sees them. */
   readonly program: string
@@ -94,12 +95,24 @@ function intoVolume({ name, service, folder }: Container, dir: string): string {
 export const recreate = ({ service, folder }: Container): string =>
   `then type \`cd ${quote(folder)} && docker compose up -d --no-deps ${quote(service)}\``
 
-/** What to do before another container of the project is made again; '' when a volume has its data. */
-export function beforeRecreating(container: Container): string {
-  const { name, argv, mounts } = container
-  const dir = /(?:^|\0)--datadir[=\0](\/[^\0]*)/.exec(argv.join('\0'))?.[1]
-  if (dir !== undefined) return mountOf(dir, mounts) === undefined ? `${intoVolume(container, dir)}; ` : ''
-  return mounts.length > 0
-    ? ''
-    : `${name} has no volume, so first keep its files: \`${quoteAll(['docker', 'commit', name, savedImage(name)])}\`; `
+/** Keys of a service of Compose that a member has as the sequencer had them; a dollar sign is doubled. */
+export type KeptSettings = Readonly<Record<string, unknown>>
+
+const keptKeys = [
+  'environment',
+  'logging',
+  'ulimits',
+  'mem_limit',
+  'memswap_limit',
+  'cpus',
+  'pids_limit',
+  'extra_hosts',
+  'dns',
+]
+
+/** Those of a member's compose file, with the operator's later edits. */
+export function keptIn(composeText: string): KeptSettings {
+  const service = parseDocument(composeText).getIn(['services', 'node'])
+  const settings: Record<string, unknown> = isMap(service) ? service.toJSON() : {}
+  return Object.fromEntries(Object.entries(settings).filter(([key]) => keptKeys.includes(key)))
 }

@@ -27,7 +27,7 @@ import {
 } from '../../src/evnode/config/listeners.ts'
 import { whyNotDiffer } from '../../src/evnode/config/may-differ.ts'
 import { configProblems } from '../../src/evnode/config/problems.ts'
-import { type Container, homeIn } from '../../src/evnode/container.ts'
+import { type Container, homeIn, keptIn } from '../../src/evnode/container.ts'
 import { daClient, daTarget } from '../../src/evnode/da.ts'
 import { decodeHeaderBlob } from '../../src/evnode/da-blob.ts'
 import { executionClientOf, executionFlagProblems } from '../../src/evnode/execution.ts'
@@ -121,7 +121,7 @@ const held: Container = {
   service: 's',
   folder: '/f',
   mounts: [{ source: '/v', destination: '/root/.evm' }],
-  names: ['da'],
+  names: { net: ['da'] },
   ports: [{ inside: 7980, address: '', port: 7980 }],
   program: '/usr/bin/evm',
   homes: [],
@@ -172,6 +172,7 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
     'evm start --home=/root/.evm --evnode.da.address http://da:7980 --evm.jwt-secret-file /root/.evm/jwt.hex',
   ],
   ['execWords', (text) => [execWords(text), parseExecLine(text)], 'a "b c" \'d\' \\x41 %n ${E}'],
+  ['keptIn', keptIn, 'services:\n  node:\n    cpus: 1\n    environment: { A: b }\n'],
   ['unitMode', unitMode, unit],
   ['durationMs', durationMs, '1h2m3.5s'],
   ['whyNotDiffer', (text) => whyNotDiffer(text) ?? '', 'raft.peers'],
@@ -417,7 +418,9 @@ const within: Readonly<Record<string, string>> = {
   isObject: 'stateIn',
   mountOf: 'homeIn',
   recreate: 'homeIn',
-  beforeRecreating: 'seenFromHost',
+  HostPorts: 'seenFromHost',
+  isPrivate: 'seenFromHost',
+  portOf: 'seenFromHost',
   objectIn: 'readGenesis',
   objectOr: 'nodeRpc',
   followDropIn: 'fullNodeUnit',

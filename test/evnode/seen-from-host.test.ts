@@ -17,7 +17,7 @@ const sequencer: Container = {
   service: 'sequencer',
   folder: '/srv/chain',
   mounts: [volume, { source: '/srv/chain/secrets', destination: '/secrets' }],
-  names: ['sequencer', 'ab'],
+  names: { chain: ['sequencer'] },
   ports: [{ inside: 7676, address: '0.0.0.0', port: 7676 }],
   program: '/usr/bin/evm',
   homes: [],
@@ -39,7 +39,7 @@ const service = (name: string, port: number, address = '0.0.0.0'): Container => 
   ...sequencer,
   name: `chain-${name}-1`,
   service: name,
-  names: [name],
+  names: { chain: [name] },
   ports: [{ inside: port, address, port }],
   argv: [name],
 })
@@ -47,7 +47,7 @@ const others = [sequencer, service('ev-reth', 8545), service('local-da', 7980)]
 
 const view = (
   container: Container,
-  wish: { others?: readonly Container[]; yaml?: string; busy?: number[] } = {},
+  wish: { others?: readonly Container[]; yaml?: string; busy?: number[]; address?: string } = {},
 ) =>
   seenFromHost({
     container,
@@ -56,7 +56,7 @@ const view = (
     place: '/var/lib/ev-node',
     secrets: '/etc/ev-node',
     config: readConfig(wish.yaml ?? 'da:\n  address: http://local-da:7980\n'),
-    address: '192.0.2.11',
+    address: wish.address ?? '192.0.2.11',
     busy: wish.busy ?? [7676],
   })
 
@@ -84,6 +84,7 @@ test('paths, names and addresses of a container become those of its host', () =>
       { from: '/secrets/passphrase', to: '/etc/ev-node/passphrase' },
     ],
     inside: '127.0.0.1:7331',
+    ports: { reached: [], forwarded: [], named: [{ port: 7676, target: '127.0.0.1:7676' }] },
   })
 })
 
@@ -105,9 +106,9 @@ test('an address that is only in evnode.yaml becomes a flag, so that the file st
 
 test('a setting without an equivalent on a host is refused with its cure', () => {
   expect(() => view(sequencer, { others: [sequencer] }).words).not.toThrow()
-  const closed = { ...service('ev-reth', 8545), ports: [] }
-  expect(() => view(sequencer, { others: [sequencer, closed] })).toThrow(
-    /reaches ev-reth:8545 by a name that only Compose knows/,
+  const closed = { ...service('local-da', 7980), ports: [] }
+  expect(() => view(sequencer, { others: [closed] })).toThrow(
+    /opens it on no public address such as 192.0.2.11/,
   )
   const stray = { ...sequencer, argv: [...sequencer.argv, '--evm.genesis', '/etc/genesis.json'] }
   expect(() => view(stray)).toThrow(/names \/etc\/genesis.json, which lies in no volume/)
@@ -145,23 +146,16 @@ function cureOf(refused: () => unknown): string {
 }
 
 test('a cure saves what lives only in a container before it makes a new one', () => {
-  const closed = (more: Partial<Container>) => () =>
-    view(sequencer, { others: [sequencer, { ...service('ev-reth', 8545), ports: [], ...more }] })
   const stray = { ...sequencer, argv: [...sequencer.argv, '--evm.genesis', '/etc/genesis.json'] }
   const cases: readonly (readonly [() => unknown, string])[] = [
     [() => homeIn({ ...sequencer, mounts: [] }), 'docker cp -a chain-sequencer-1:/root/.evm/. /srv/chain/'],
     [() => view(stray), 'docker cp chain-sequencer-1:/etc/genesis.json /srv/chain'],
-    [closed({ argv: ['reth', '--datadir', '/data'] }), 'docker cp -a chain-ev-reth-1:/data/. /srv/chain/'],
-    [closed({ mounts: [] }), 'docker commit chain-ev-reth-1 '],
   ]
   for (const [refused, saving] of cases) {
     const [before = '', after] = cureOf(refused).split('docker compose up -d')
     expect(after).toBeDefined()
     expect(before).toContain(saving)
   }
-  expect(cureOf(closed({ argv: ['reth', '--datadir=/root/.evm/reth'] }))).toMatch(
-    /^add "127.0.0.1:8545:8545"/,
-  )
 })
 
 test('a member listens where the container published its ports', () => {
@@ -177,7 +171,51 @@ test('a member listens where the container published its ports', () => {
   expect(words).toContain('--evnode.rpc.address=0.0.0.0:7331')
   expect(words).toContain('--evnode.instrumentation.prometheus_listen_addr=127.0.0.1:9100')
   expect(words.join(' ')).toContain('--kv-endpoint 192.0.2.11:80')
-  expect(view({ ...open, user: '1000' }).words.join(' ')).toContain('--kv-endpoint :9090')
   // Docker does not forward to loopback, so this RPC was never public.
   expect(view(open, { busy: [7331] }).words).toContain('--evnode.rpc.address=127.0.0.1:17331')
+})
+
+test('ports that only Compose knows get a free port on loopback, or on the private address where members need them', () => {
+  const flags = [
+    '--evm.engine-url=http://ev-reth:8551',
+    '--evnode.rpc.address=0.0.0.0:7331',
+    '--evnode.instrumentation.prometheus_listen_addr=:26660',
+  ]
+  const closed = { ...sequencer, ports: [], argv: [...sequencer.argv, ...flags] }
+  const ofAnotherNetwork = { ...service('local-da', 7980), names: { other: ['local-da'] } }
+  const { words, ports, rpc } = view(closed, {
+    others: [ofAnotherNetwork, ...others.slice(1).map((one) => ({ ...one, ports: [] }))],
+    yaml: 'rpc: { address: "0.0.0.0:7331" }\nda: { address: "http://local-da:7980" }',
+    busy: [7331, 8545],
+    address: '10.0.0.1',
+  })
+  expect(rpc).toBe('127.0.0.1:17331')
+  expect(words).toEqual(
+    expect.arrayContaining([
+      'http://127.0.0.1:18545',
+      '--evm.engine-url=http://127.0.0.1:8551',
+      '--evnode.da.address=http://10.0.0.1:7980',
+      '--evnode.instrumentation.prometheus_listen_addr=10.0.0.1:26660',
+    ]),
+  )
+  expect(words.filter((word) => word.includes('p2p'))).toEqual([
+    '--evnode.p2p.listen_address=/ip4/10.0.0.1/tcp/7676',
+  ])
+  expect(ports).toEqual({
+    reached: [
+      { listen: '127.0.0.1:18545', container: 'chain-ev-reth-1', port: 8545 },
+      { listen: '10.0.0.1:7980', container: 'chain-local-da-1', port: 7980 },
+      { listen: '10.0.0.1:30303', container: 'chain-ev-reth-1', port: 30303 },
+      { listen: '127.0.0.1:8551', container: 'chain-ev-reth-1', port: 8551 },
+    ],
+    forwarded: [
+      { listen: '10.0.0.1:7676', inside: '127.0.0.1:7676' },
+      { listen: '10.0.0.1:26660', inside: '127.0.0.1:26660' },
+    ],
+    named: [
+      { port: 7331, target: '127.0.0.1:17331' },
+      { port: 7676, target: '10.0.0.1:7676' },
+      { port: 26660, target: '10.0.0.1:26660' },
+    ],
+  })
 })

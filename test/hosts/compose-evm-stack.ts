@@ -52,20 +52,18 @@ const composeText = (chain: string, genesisHash: string) => `services:
     restart: unless-stopped
     entrypoint: /bin/sh
     command: ["-c", ${JSON.stringify(client)}]
-    ports: ["8545:8545", "8551:8551"]
     volumes: ["./chain:/chain:ro", "./reth:/data", "/opt/evha:/opt/evha:ro"]
     networks: { evolve: { ipv4_address: 172.30.0.10 } }
   local-da:
     image: example/evm:main
     entrypoint: ["/usr/bin/local-da", "-listen-all"]
-    ports: ["7980:7980"]
     networks: [evolve]
   ${stack.service}:
     image: example/evm:main
     depends_on: [ev-reth, local-da]
     restart: always
     command: start
-    ports: ["7676:7676", "7331:7331"]
+    ports: ["7331:7331"]
     environment: { CHAIN_ID: ${chain}, PASSPHRASE: secret, JWT_SECRET: ${secret}, GENESIS_HASH: "${genesisHash}" }
     volumes: ["node-data:/root/.evm"]
     networks: [evolve]

@@ -6,7 +6,14 @@ import { loadRunbook } from '../../src/runbook/load.ts'
 import { endFullNode } from '../../src/steps/shared/evm/warm-up/commands.ts'
 import { hasReleased, releasedEvha, releases } from '../embedded/released-evha.ts'
 import { chainOf, makesBlocks } from './blocks.ts'
-import { attach, expectConfined, openTokens, stack, writeRunbook } from './compose-stack.ts'
+import {
+  attach,
+  expectConfined,
+  installPassphrase,
+  openTokens,
+  stack,
+  writeRunbook,
+} from './compose-stack.ts'
 import { confirm, did, type Hosts, hostsOf, migrate, signedTwice, until, withHosts } from './hosts.ts'
 import { composeTest } from './hosts-test.ts'
 
@@ -15,7 +22,7 @@ const launcher = '/opt/ev-node/testapp'
 const containersOn = async (hosts: Hosts, host: string) =>
   (await did(hosts, host, 'docker ps --format "{{.Names}}"')).stdout
     .split('\n')
-    .filter((name) => name.startsWith('ev-node'))
+    .filter((name) => name.startsWith('ev-node-member'))
     .sort()
 
 /** Starts a full node as the warm-up does, and returns the name of its container. */
@@ -95,7 +102,6 @@ composeTest(
           (await did(hosts, 'node-1', 'stat -c %a /etc/ev-node/pass; cat /etc/ev-node/pass')).stdout,
         ).toBe('600\nmine\n')
 
-        await did(hosts, 'node-1', 'cp /etc/ev-node/pass /etc/ev-node/passphrase.txt')
         await writeRunbook(hosts)
         expect(loadRunbook(hosts.runbook).source.home).not.toContain(stack.folder)
         expect(await startFullNode(hosts, 'node-1')).not.toBe('')
@@ -119,6 +125,7 @@ releasedTest(
         try {
           const old = hostsOf(3, hosts.stateDir, { compose: true, main: released.main })
           expect((await attach(old, '--yes')).code).toBe(0)
+          await installPassphrase(hosts)
           await writeRunbook(old)
           const gone = await migrate(old, 'cutover', 'commit')
           expect(gone.report, gone.stderr).toMatchObject({ outcome: 'migrated', nodesVoting: 3 })

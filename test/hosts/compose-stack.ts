@@ -21,10 +21,6 @@ const program = () =>
 cp /usr/local/bin/testapp /usr/local/bin/local-da "$root/usr/bin/"`
     : `cp /usr/bin/flock "$root/usr/bin/"
 cp /opt/evha/node "$root/usr/bin/testapp"
-for lib in $(ldd /opt/evha/node /usr/bin/flock | grep -o '/[^ ]*\\.so[^ ]*' | sort -u); do
-  mkdir -p "$root\${lib%/*}"
-  [ -e "$root$lib" ] || cp -L "$lib" "$root$lib"
-done
 cp -r /opt/evha/dist "$root/app/dist"
 echo '{ "type": "module" }' > "$root/app/package.json"
 cat > "$root/app/testapp.js"
@@ -39,6 +35,10 @@ mkdir -p "$root/bin" "$root/usr/bin" "$root/app" "$root/root" "$root/tmp"
 cp /bin/busybox "$root/bin/"
 for tool in sh sleep mkdir chmod cat ls env id rm touch; do ln -s busybox "$root/bin/$tool"; done
 ${program()}
+for lib in $(ldd "$root"/usr/bin/* | grep -o '/[^ ]*\\.so[^ ]*' | sort -u); do
+  mkdir -p "$root\${lib%/*}"
+  [ -e "$root$lib" ] || cp -L "$lib" "$root$lib"
+done
 cat > "$root/usr/bin/entrypoint.sh" <<'ENTRY'
 #!/bin/sh
 # As images for operators have it: it waits, writes the secret of the environment into a file, and makes a key where there is none.
@@ -73,7 +73,7 @@ if (basename(process.execPath) === 'testapp') {
 }
 `
 
-const da = () =>
+export const da = () =>
   realNode ? ['/usr/bin/local-da', '-listen-all', '-block-time', '1s'] : ['/usr/bin/testapp', '/app/da.js']
 
 const composeText = (chain: string) => `services:
@@ -146,8 +146,8 @@ export async function letRunThere(hosts: Hosts, host: string): Promise<void> {
   )
 }
 
-/** Puts the passphrase on the new hosts, as docs/docker-compose.md says. */
-async function installPassphrase(hosts: Hosts): Promise<void> {
+/** Puts the passphrase on the new hosts, as the released evha needs it. */
+export async function installPassphrase(hosts: Hosts): Promise<void> {
   const { stdout } = await did(hosts, 'node-1', 'cat /etc/ev-node/passphrase.txt')
   for (const host of hosts.names.slice(1))
     await did(hosts, host, 'install -D -m 600 /dev/stdin /etc/ev-node/passphrase.txt', stdout)
@@ -166,11 +166,19 @@ export const detach = (hosts: Hosts) => hosts.evha('attach', sshOf('node-1'), '-
  * Makes a runbook from the running project, like the next steps of docs/docker-compose.md; the hosts have nothing of
  * value.
  */
-export async function writeRunbook(hosts: Hosts): Promise<void> {
-  await installPassphrase(hosts)
+export async function writeRunbook(hosts: Hosts, ...options: readonly string[]): Promise<void> {
   const [source = '', ...peers] = hosts.names.map(sshOf)
   const named = peers.flatMap((peer) => ['--peer', peer])
-  const init = await hosts.evha('init', '--source', source, ...named, '--out', hosts.runbook, ...login())
+  const init = await hosts.evha(
+    'init',
+    '--source',
+    source,
+    ...named,
+    '--out',
+    hosts.runbook,
+    ...login(),
+    ...options,
+  )
   if (init.code !== 0) throw new Error(init.stderr)
   const written = readFileSync(hosts.runbook, 'utf8')
   writeFileSync(

@@ -183,17 +183,29 @@ composeTest(
         const gone = await migrate(hosts, 'cutover', 'commit', 'finish')
         expect(gone.report, gone.stderr).toMatchObject({ outcome: 'migrated', nodesVoting: 3 })
         expect(gone.stderr).toContain(`the service ${stack.service} in the compose file in ${stack.folder}`)
-        for (const host of hosts.names)
-          await did(hosts, host, 'docker tag example/ev-node:main example/ev-node:v2')
         const gates = confirm(hosts, 'restart')
         const asBinary = await hosts.evha('restart', hosts.runbook, '--binary', '/bin/true', ...gates)
         expect(asBinary.stderr).toContain('its node runs in a container, which takes no --binary')
         expect((await hosts.evha('abort')).code).toBe(5)
-        const image = 'example/ev-node:v2'
-        const upgraded = await hosts.evha('restart', hosts.runbook, '--image', image, '--json', ...gates)
+
+        // The tag moves, at first on one host alone.
+        const image = 'example/ev-node:main'
+        const move = `docker commit --change 'ENV RELEASE=2' "$(docker create "$(docker inspect --format '{{.Image}}' ev-node-member)" x)" ${image}`
+        const upgrade = () => hosts.evha('restart', hosts.runbook, '--image', image, '--json', ...gates)
+        await did(hosts, 'node-1', move)
+        for (const host of hosts.names.slice(1))
+          await did(
+            hosts,
+            host,
+            `docker tag "$(docker inspect --format '{{.Image}}' ev-node-member)" ${image}`,
+          )
+        expect((await upgrade()).stderr).toContain(`${image} is not the same on every host`)
+        expect((await hosts.evha('abort')).code).toBe(5)
+        for (const host of hosts.names.slice(1)) await did(hosts, host, move)
+        const upgraded = await upgrade()
         expect(upgraded.code, upgraded.stderr).toBe(0)
         for (const host of hosts.names)
-          expect((await did(hosts, host, 'docker ps --format "{{.Image}}"')).stdout).toContain(image)
+          expect((await did(hosts, host, 'docker exec ev-node-member env')).stdout).toContain('RELEASE=2')
         expect(signedTwice(hosts)).toEqual([])
       },
       { compose: true },

@@ -3,7 +3,7 @@
 set -u
 member=
 if command -v docker >/dev/null && systemctl --quiet is-active docker.service; then
-  for name in $(docker ps --format '{{.Names}}' | grep -v '^evolve[-_]'); do
+  for name in $(docker ps --format '{{.Names}}' | grep -v -e '^evolve[-_]' -e '^ev-node-names$'); do
     pid=$(docker inspect --format '{{.State.Pid}}' "$name")
     case $name in ev-node-member | ev-node-member-single) member=$pid ;; *) member= ;; esac
     if [ -z "$member" ] || ! systemctl --quiet is-active ev-node.service || grep -a -q EVHA_WAITS "/proc/$pid/cmdline"; then
@@ -11,10 +11,14 @@ if command -v docker >/dev/null && systemctl --quiet is-active docker.service; t
     fi
   done
 fi
+# The old sequencer's names lead to a member, or to the sequencer in its spare container.
+if systemctl --quiet is-active ev-node-names.service && [ -n "$(docker ps --quiet --filter label=com.docker.compose.service=ev-node)" ]; then
+  echo 'unit ev-node-names.service'
+fi
 systemctl list-units --plain --no-legend --state=active,activating 'evha-*' | while read -r unit _; do echo "unit $unit"; done
 
 # Containers and evha's units are named above.
-isKnown() { grep -q -E '/(docker|containerd|init\.scope|systemd-|ev-node\.service|ev-reth|haproxy|evha-)' "/proc/$1/cgroup"; }
+isKnown() { grep -q -E '/(docker|containerd|init\.scope|systemd-|ev-node(-names|-reach-[0-9]+)?\.service|ev-reth|haproxy|evha-)' "/proc/$1/cgroup"; }
 for dir in /proc/[0-9]*; do
   pid=${dir#/proc/}
   words=$(tr '\0\n' '  ' < "$dir/cmdline" 2>/dev/null | cut -c 1-300)

@@ -8,11 +8,11 @@ import { composeTest, hostsTest } from './hosts-test.ts'
 
 const loseDisk = 'systemctl stop ev-node.service; rm -rf /var/lib/ev-node/*'
 
-/** Removes everything except Docker and the passphrase that the operator has copied there. */
+/** Removes everything except Docker. */
 const becomeNew = `systemctl disable --now ev-node.service
 docker rm --force ev-node-member
-docker image rm example/ev-node:main
-rm -rf /opt/ev-node /var/lib/ev-node /var/lib/evha /etc/systemd/system/ev-node.service*
+docker image prune --all --force
+rm -rf /etc/ev-node /opt/ev-node /var/lib/ev-node /var/lib/evha /etc/systemd/system/ev-node.service*
 systemctl daemon-reload`
 
 async function migrated(hosts: Hosts): Promise<void> {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { containersIn, sequencerAmong } from '../../src/run/attach/containers.ts'
+import { neededFlags } from '../../src/evnode/version.ts'
+import { containersIn, declaredIn, refuseOld, sequencerAmong } from '../../src/run/attach/containers.ts'
 
 const words = (...argv: string[]) => Buffer.from(argv.map((word) => `${word}\0`).join('')).toString('base64')
 
@@ -43,12 +44,34 @@ test('reads a container with its restart policy, its ports and its command line'
     service: 'sequencer',
     folder: '/srv/chain',
     mounts: [{ source: '/v/_data', destination: '/root/.evm' }],
-    names: ['sequencer', 'ab12'],
+    names: { chain_default: ['chain-sequencer-1', 'sequencer'] },
     ports: [{ inside: 7676, address: '0.0.0.0', port: 17676 }],
     homes: ['/root/.evm'],
     program: '/usr/bin/evm',
     argv: ['evm', 'start', '--home=/root/.evm', '--note', 'two words'],
   })
+})
+
+test('among several nodes the one that signs is the sequencer', () => {
+  const started = (pid: number, name: string, ...flags: string[]) =>
+    `container ${inspected(pid, { name })}\nwords ${pid} ${words('evm', 'start', '--home=/h', ...flags)}\n`
+  const others = started(7, '/full') + started(8, '/off', '--evnode.node.aggregator=false')
+  for (const flag of ['--evnode.node.aggregator', '--evnode.signer.passphrase_file=/p'])
+    expect(sequencerAmong(containersIn(engine() + others + started(9, '/signs', flag)), 'a').name).toBe(
+      'signs',
+    )
+})
+
+test("a node without Raft's flags is refused, and one that only hides its version is not", () => {
+  const sequencer = sequencerAmong(containersIn(engine() + node(7)), 'a')
+  const asked = (knownFlags: readonly string[]) => () =>
+    refuseOld(sequencer, { sha256: '', version: 'git SHA not set', knownFlags }, 'a')
+  expect(asked([])).toThrow('a: the node in example/evm:v1 is too old for a Raft cluster')
+  expect(asked(neededFlags)).not.toThrow()
+})
+
+test('declared ports may be ranges', () => {
+  expect(declaredIn('declared 7331\ndeclared \ndeclared 8000-8002\n')).toEqual([7331, 8000, 8001, 8002])
 })
 
 test.each([
@@ -70,7 +93,7 @@ test.each([
   [
     'two of them',
     engine() + node(7) + node(8, { name: '/old' }),
-    /2 containers run a node: chain-sequencer-1, old/,
+    /2 containers may run a sequencer: chain-sequencer-1, old/,
   ],
   ['one that Compose did not make', engine() + node(7, { labels: null }), /was not made by Docker Compose/],
   ['one of another user', engine() + node(7, { user: '1000' }), /runs as the user 1000/],

@@ -6,7 +6,7 @@ import { type ConfigChanges, configDocument, valueAt } from './text.ts'
 /** The P2P port of an execution client whose command line names none. */
 export const defaultClientP2pPort = 30303
 
-const portOf = (address: string): number | undefined => {
+export const portOf = (address: string): number | undefined => {
   const [, port] = /:(\d+)$/.exec(address) ?? []
   return port === undefined ? undefined : Number(port)
 }
@@ -30,6 +30,12 @@ export const isWildcard = (address: string): boolean => ['', '0.0.0.0', '::'].in
 
 /** The address under which every host knows itself. */
 export const isLocalhost = (host: string): boolean => ['127.0.0.1', '::1', 'localhost'].includes(host)
+
+/** An address that the internet does not route. */
+export const isPrivate = (ip: string) =>
+  /^(10\.|172\.(1[6-9]|2\d|3[01])\.|192\.168\.|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7])\.|f[cd][\da-f]{2}:)/.test(
+    ip,
+  )
 
 /** The addresses of the node whose settings are copied, and of the node that gets them. */
 export interface Move {

@@ -3,10 +3,11 @@ import { blocked } from '../../base/errors.ts'
 import { hostPort } from '../../base/host-port.ts'
 import { quoteAll } from '../../base/quote.ts'
 import type { NodeConfig } from '../config/config.ts'
-import { isWildcard, namesListener } from '../config/listeners.ts'
-import { beforeRecreating, type Container, type HeldHome, mountOf, recreate } from '../container.ts'
+import { defaultClientP2pPort, isWildcard, namesListener } from '../config/listeners.ts'
+import { type Container, type HeldHome, mountOf, recreate } from '../container.ts'
 import { homeFiles } from '../home.ts'
 import { homeOfStart } from '../unit/node-command.ts'
+import { HostPorts } from './host-ports.ts'
 
 export interface HostView {
   readonly container: Container
@@ -20,7 +21,7 @@ export interface HostView {
   readonly config: NodeConfig
   /** An address at which other hosts reach this one. */
   readonly address: string
-  /** Ports of the host on which something listens. */
+  /** Ports of the host on which something listens, or that a service declares. */
   readonly busy: readonly number[]
 }
 
@@ -33,8 +34,9 @@ export interface SeenFromHost {
   readonly words: readonly string[]
   /** Secret files: their path in the container, and that of their copy on the host. */
   readonly secrets: readonly { readonly from: string; readonly to: string }[]
-  /** The node's own listener as host:port in its container's network. */
+  /** The RPC's listener as host:port in its container's network. */
   readonly inside: string
+  readonly ports: Pick<HostPorts, 'reached' | 'forwarded' | 'named'>
 }
 
 const secretFlag = /^--?(evnode|rollkit)\.signer\.passphrase_file$|^--?evm\.jwt-secret-file$/
@@ -57,25 +59,37 @@ export function seenFromHost(view: HostView): SeenFromHost {
       )
     return `${mount === home.mount ? place : mount.source}${inside.slice(mount.destination.length)}`
   }
+  const ports = new HostPorts(container, view.address, view.busy)
   const value = (written: string, flag: string) => {
-    if (namesListener(flag.replace(/^--?/, ''))) return publishedAt(written, container) ?? written
+    if (namesListener(flag.replace(/^--?/, ''))) return ports.own(written, ports.privateAddress)
     return written.startsWith('/') && !/^\/(ip4|ip6|dns\w*)\//.test(written)
       ? path(written, flag)
-      : onHost(written, flag, view)
+      : onHost(written, flag, view, ports)
   }
-  const rpc = rpcOf(view)
+  const rpc = rpcOf(view, ports)
+  const p2p = p2pOf(view, ports)
   const [verb = 'start', ...args] = container.argv.slice(1)
-  const words = withoutFlag(args, /^--?(evnode|rollkit)\.rpc\.address$/).map((word, at, all) => {
+  const replaced = p2p === config.p2pListen ? 'rpc\\.address' : '(rpc\\.address|p2p\\.listen_address)'
+  const words = withoutFlag(args, new RegExp(`^--?(evnode|rollkit)\\.${replaced}$`)).map((word, at, all) => {
     const [, flag = '', written] = /^(--?[^=]+)=([\s\S]*)$/.exec(word) ?? []
     if (written !== undefined) return `${flag}=${value(written, flag)}`
     return word.startsWith('-') ? word : value(word, all[at - 1] ?? '')
   })
-  const daAddress = onHost(config.daAddress, 'da.address', view)
+  const daAddress = onHost(config.daAddress, 'da.address', view, ports)
   const gives = (key: string) =>
     words.some((word) => new RegExp(`^--?(evnode|rollkit)\\.${key}(=|$)`).test(word))
+  const instruments = Object.entries({
+    prometheus: config.prometheusListen,
+    pprof: config.pprofListen,
+  }).flatMap(([name, inside]) => {
+    if (gives(`instrumentation\\.${name}_listen_addr`)) return []
+    const outside = ports.own(inside, ports.privateAddress)
+    return outside === inside ? [] : [`--evnode.instrumentation.${name}_listen_addr=${outside}`]
+  })
+  const { reached, forwarded, named } = ports
   return {
     home: `${place}${home.rest}`,
-    rpc: rpc.listen,
+    rpc: rpc.reached,
     words: [
       verb,
       ...(homeOfStart(container.argv, '/') === '' ? [`--home=${place}${home.rest}`] : []),
@@ -87,66 +101,49 @@ export function seenFromHost(view: HostView): SeenFromHost {
       ...(daAddress !== config.daAddress && !gives('da\\.address')
         ? [`--evnode.da.address=${daAddress}`]
         : []),
-      ...Object.entries({ prometheus: config.prometheusListen, pprof: config.pprofListen }).flatMap(
-        ([name, inside]) => {
-          const outside = publishedAt(inside, container)
-          return outside === undefined || gives(`instrumentation\\.${name}_listen_addr`)
-            ? []
-            : [`--evnode.instrumentation.${name}_listen_addr=${outside}`]
-        },
-      ),
-      `--evnode.rpc.address=${publishedAt(config.rpcListen, container) ?? rpc.listen}`,
+      ...instruments,
+      ...(p2p === config.p2pListen ? [] : [`--evnode.p2p.listen_address=${p2p}`]),
+      `--evnode.rpc.address=${rpc.listen}`,
     ],
     secrets,
-    inside: rpc.inside,
+    inside: hostPort(config.rpc.host, config.rpc.port),
+    ports: { reached, forwarded: forwarded.filter(({ listen }) => listen !== rpc.listen), named },
   }
 }
 
-/**
- * Where the host publishes a listener of the container. A member uses the host's network, so it must listen there
- * itself. undefined when Docker does not forward to the listener, or the container's user could not bind that port.
- */
-function publishedAt(listener: string, { ports, user }: Container): string | undefined {
-  const published = ports.find(({ inside }) => listener.endsWith(`:${inside}`))
-  if (published === undefined || !isWildcard(listener)) return undefined
-  if (published.port < 1024 && !/^(|root|0)(:|$)/.test(user)) return undefined
-  return hostPort(published.address || '0.0.0.0', published.port)
+/** evha reaches the RPC on the host also when it listens on the container's loopback. */
+function rpcOf(
+  { config }: HostView,
+  ports: HostPorts,
+): { readonly listen: string; readonly reached: string } {
+  const listen = isWildcard(config.rpcListen)
+    ? ports.own(config.rpcListen, '127.0.0.1')
+    : ports.forward(hostPort(config.rpc.host, config.rpc.port), '127.0.0.1')
+  return { listen, reached: listen.replace(/^(0\.0\.0\.0|\[::\])?:/, '127.0.0.1:') }
 }
 
-/**
- * An RPC that is not published can only be reached within its network, so the host gets a port that leads there: the
- * same number or one nearby. At a published one Docker holds the port, and the launcher's forwarder ends at once.
- */
-function rpcOf({ config, busy, container }: HostView): { readonly listen: string; readonly inside: string } {
-  const { host, port } = config.rpc
-  const published = publishedAt(config.rpcListen, container)
-  if (published !== undefined)
-    return { listen: published.replace(/^(0\.0\.0\.0|\[::\]):/, '127.0.0.1:'), inside: hostPort(host, port) }
-  const free = [port, ...Array.from({ length: 10 }, (_, k) => port + 10_000 + k)].find(
-    (one) => !busy.includes(one),
-  )
-  if (free === undefined)
-    throw blocked(`no port near ${port} is free for the node's RPC`, 'ss -ltnp shows who listens on the host')
-  return { listen: hostPort('127.0.0.1', free), inside: hostPort(host, port) }
+/** On one address the node announces just that one, as it did in its container; entrypoints of full nodes rely on that. */
+function p2pOf({ config, address }: HostView, ports: HostPorts): string {
+  const [, port] = /^\/ip4\/0\.0\.0\.0\/tcp\/(\d+)$/.exec(config.p2pListen) ?? []
+  if (port === undefined) return config.p2pListen
+  const [, host = '', outside = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(ports.own(`0.0.0.0:${port}`, address)) ?? []
+  return `/ip${isIP(host)}/${host}/tcp/${outside}`
 }
 
-/** Replaces the name of a Compose service in an address by the port that it publishes on the host. */
-function onHost(written: string, flag: string, { others, address }: HostView): string {
+/** Replaces the name of a Compose service in an address by its port on the host. */
+function onHost(written: string, flag: string, { container, others }: HostView, ports: HostPorts): string {
   const [, scheme = '', name = '', port = '', rest = ''] =
     /^(\w+:\/\/)([^/:@]+):(\d+)(.*)$/s.exec(written) ?? []
-  const other = name === '' || isIP(name) !== 0 ? undefined : others.find(({ names }) => names.includes(name))
+  const other = others.find(({ names }) =>
+    Object.keys(container.names).some((network) => names[network]?.includes(name)),
+  )
   if (other === undefined) return written
-  const published = other.ports.find(({ inside }) => inside === Number(port))
-  const isShared = flag.endsWith('da.address')
-  if (published === undefined)
-    throw blocked(
-      `the sequencer reaches ${name}:${port} by a name that only Compose knows, and ${other.service} publishes no such port`,
-      `${beforeRecreating(other)}add "${isShared ? '' : '127.0.0.1:'}${port}:${port}" under ports: of ${other.service}; ${recreate(other)}: that restarts it, and the chain waits for it meanwhile`,
-    )
-  const isOpen = ['0.0.0.0', '::', ''].includes(published.address)
+  if (flag.endsWith('evm.engine-url')) {
+    const [, p2pPort = defaultClientP2pPort] = /\s--port[ =](\d+)/.exec(other.argv.join(' ')) ?? []
+    ports.peering(other, Number(p2pPort))
+  }
   // All members use the same DA, but each its own client.
-  const at = isOpen ? (isShared ? address : '127.0.0.1') : published.address
-  return `${scheme}${hostPort(at, published.port)}${rest}`
+  return `${scheme}${ports.other(other, Number(port), flag.endsWith('da.address'))}${rest}`
 }
 
 /** The words without a flag, with its value in the same word or in the next. */

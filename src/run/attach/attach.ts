@@ -1,6 +1,6 @@
 import { blocked, EvhaError } from '../../base/errors.ts'
 import { type NodeConfig, readConfig } from '../../evnode/config/config.ts'
-import { type Container, homeIn } from '../../evnode/container.ts'
+import { type Container, homeIn, type KeptSettings } from '../../evnode/container.ts'
 import { nodeRpc } from '../../evnode/rpc/rpc.ts'
 import { type SeenFromHost, seenFromHost } from '../../evnode/rpc/seen-from-host.ts'
 import { unitMode } from '../../evnode/unit/mode.ts'
@@ -8,18 +8,22 @@ import { flagOverrides, nodeCommand, parseUnit } from '../../evnode/unit/unit.ts
 import type { FileToSend } from '../../remote/remote.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { defaults } from '../../runbook/defaults.ts'
-import { composeFile } from '../../steps/shared/container/compose-file.ts'
+import { composeFile, composeMode } from '../../steps/shared/container/compose-file.ts'
 import {
   type AttachedContainer,
+  askProgram,
   heldUnit,
   hold,
   letGo,
   makeMember,
   pidOf,
+  pinImage,
+  reachUnits,
   seeFree,
 } from '../../steps/shared/container/hold.ts'
 import { findContainers, inspectData } from '../../steps/shared/container/inspect.ts'
 import { containerFiles, launcherText } from '../../steps/shared/container/launcher.ts'
+import { readBinary } from '../../steps/shared/host/binary.ts'
 import { readClaim } from '../../steps/shared/host/fence/claim.ts'
 import { labelledLines } from '../../steps/shared/host/labelled-lines.ts'
 import { realClock } from '../clock.ts'
@@ -27,7 +31,8 @@ import { heard, type Keys, type NamedHost, openNamed } from '../init/init-hosts.
 import type { Described } from '../json/fields.ts'
 import type { attachedSchema } from '../json/hold.ts'
 import { readAttached } from './attached.ts'
-import { containersIn, sequencerAmong } from './containers.ts'
+import { containersIn, declaredIn, refuseOld, sequencerAmong } from './containers.ts'
+import { inspectSettings, settingsIn } from './settings.ts'
 
 export interface AttachOptions extends Keys {
   /** `[user@]host[:port]`, followed by `=ADDRESS` when the nodes reach the host under another address. */
@@ -45,6 +50,7 @@ interface PreparedAttachment {
   readonly holding: AttachedContainer
   readonly seen: SeenFromHost
   readonly secrets: string
+  readonly kept: KeptSettings
 }
 
 const unitDir = '/etc/systemd/system'
@@ -78,9 +84,12 @@ export async function attach(
 }
 
 async function prepare(at: NamedHost, name: string): Promise<PreparedAttachment> {
-  const containers = containersIn(await heard(at, findContainers()))
+  const listed = await heard(at, findContainers())
+  const containers = containersIn(listed)
   const container = sequencerAmong(containers, at.name)
   const home = homeIn(container)
+  refuseOld(container, readBinary(await heard(at, askProgram(container.name, container.program))), at.name)
+  const { kept, dropped } = settingsIn(await heard(at, inspectSettings(container.name, container.imageId)))
   const unit = `${name}.service`
   const data = home.mount.source
   const places = [
@@ -101,15 +110,19 @@ async function prepare(at: NamedHost, name: string): Promise<PreparedAttachment>
     secrets: secretsOf(name),
     config,
     address: at.address?.ip ?? '127.0.0.1',
-    busy: value('busy')
-      .split(' ')
-      .map((port) => Number.parseInt(port, 16)),
+    busy: [
+      ...declaredIn(listed),
+      ...value('busy')
+        .split(' ')
+        .map((port) => Number.parseInt(port, 16)),
+    ],
   }
   const seen = seenFromHost(view)
   const binary = `${directoryOf(name)}/${container.program.slice(container.program.lastIndexOf('/') + 1)}`
   return {
     container,
     seen,
+    kept,
     secrets: secretsOf(name),
     holding: { unit, binary, data, place, container: container.name, restart: container.restart },
     shown: {
@@ -123,6 +136,13 @@ async function prepare(at: NamedHost, name: string): Promise<PreparedAttachment>
       place,
       rpc: seen.rpc,
       directory: directoryOf(name),
+      opened: [
+        ...seen.ports.reached.map(({ listen, container, port }) => `${listen} to ${container}:${port}`),
+        ...seen.ports.forwarded.map(
+          ({ listen, inside }) => `${listen} to ${container.name}:${inside.split(':').at(-1)}`,
+        ),
+      ],
+      notKept: [...dropped],
     },
   }
 }
@@ -160,23 +180,36 @@ function configOf({ argv }: Container, configText: string): NodeConfig {
 }
 
 async function doAttach(at: NamedHost, name: string, prepared: PreparedAttachment): Promise<void> {
-  const { container, holding, seen, secrets, shown } = prepared
+  const { container, holding, seen, secrets, shown, kept } = prepared
   const files = containerFiles(directoryOf(name))
   const { project, service, folder } = container
   const member = { ...memberPlace(holding, seen.home), raftDir: `${seen.home}/${defaults.raft.dir}` }
   const unit = heldUnit(holding.binary, seen.words)
+  const image = (await heard(at, pinImage(container.imageId, container.image))).trim()
+  const { reached, forwarded, named } = seen.ports
+  const networks = Object.entries(container.names).filter(([, aliases]) => aliases.length > 0)
+  const names = [
+    ...networks.map(([network, aliases]) => `network ${network} ${aliases.join(' ')}\n`),
+    ...named.map(({ port, target }) => `port ${port} ${target}\n`),
+  ]
   const installed: readonly (readonly [string, string, number])[] = [
     [files.attached, `${JSON.stringify({ ...holding, secrets })}\n`, 0o600],
     [holding.binary, launcherText(), 0o755],
     [
       files.compose,
       composeFile(
-        container,
+        { ...container, image },
         member,
         seen.secrets.map(({ to }) => to),
+        kept,
       ),
-      0o644,
+      composeMode(kept),
     ],
+    [files.forwards, forwarded.map(({ listen, inside }) => `${listen} ${inside}\n`).join(''), 0o644],
+    ...(networks.length === 0 ? [] : [[files.names, names.join(''), 0o644] as const]),
+    ...reached.flatMap((one) =>
+      Object.entries(reachUnits(holding, one)).map(([path, text]) => [path, text, 0o644] as const),
+    ),
     [files.held, `${[project, service, folder, holding.place, seen.rpc, seen.inside].join('\n')}\n`, 0o600],
     [files.heldWords, seen.words.map((word) => `${word}\0`).join(''), 0o600],
     [`${unitDir}/${holding.unit}`, unit, unitMode(unit)],

@@ -1,7 +1,9 @@
 import * as z from 'zod'
 import { blocked } from '../../base/errors.ts'
-import type { Container } from '../../evnode/container.ts'
+import { type Container, recreate } from '../../evnode/container.ts'
 import { isNodeStart } from '../../evnode/unit/unit.ts'
+import { binaryProblem } from '../../evnode/version.ts'
+import type { Binary } from '../../steps/shared/host/binary.ts'
 import { labelledLines } from '../../steps/shared/host/labelled-lines.ts'
 
 const mount = z.object({ Source: z.string(), Destination: z.string() })
@@ -50,7 +52,7 @@ export function containersIn(text: string): readonly Container[] {
         source: Source,
         destination: Destination.replace(/\/+$/, ''),
       })),
-      names: Object.values(read.networks ?? {}).flatMap(({ Aliases }) => Aliases ?? []),
+      names: namesOf(read),
       ports: Object.entries(read.ports ?? {}).flatMap(([inside, hosts]) =>
         (hosts ?? []).map(({ HostIp, HostPort }) => ({
           inside: Number.parseInt(inside, 10),
@@ -68,9 +70,36 @@ export function containersIn(text: string): readonly Container[] {
   })
 }
 
+/** Docker's own networks have no names. The short id is among the aliases, and changes with the container. */
+function namesOf({ id, name, networks }: z.infer<typeof container>): Container['names'] {
+  return Object.fromEntries(
+    Object.entries(networks ?? {})
+      .filter(([network]) => !['host', 'none'].includes(network))
+      .map(([network, { Aliases }]) => {
+        const all = new Set([name.replace(/^\//, ''), ...(Aliases ?? [])])
+        return [network, network === 'bridge' ? [] : [...all].filter((one) => one !== id.slice(0, 12))]
+      }),
+  )
+}
+
+/** Ports of the host that a container or a service of Compose declares, running or not. */
+export function declaredIn(text: string): number[] {
+  return [...text.matchAll(/^declared (\d+)(?:-(\d+))?$/gm)].flatMap(([, first = '', last = first]) =>
+    Array.from({ length: Math.min(65_536, Number(last) - Number(first) + 1) }, (_, k) => Number(first) + k),
+  )
+}
+
+const isAggregator = ({ argv }: Container) =>
+  /^--?(evnode|rollkit)\.node\.aggregator(=(true|1))?$/.test(
+    argv.findLast((word) => /^--?\w+\.node\.aggregator(=|$)/.test(word)) ?? '',
+  ) || argv.some((word) => /^--?\w+\.signer\.passphrase/.test(word))
+
 /** The container that runs the sequencer. Throws EvhaError 'blocked' unless there is exactly one. */
 export function sequencerAmong(containers: readonly Container[], host: string): Container {
-  const [one, ...more] = containers.filter(({ argv }) => isNodeStart(argv))
+  const nodes = containers.filter(({ argv }) => isNodeStart(argv))
+  // evnode.yaml may make a node the aggregator, but only a flag gives it its passphrase.
+  const signers = nodes.filter(isAggregator)
+  const [one, ...more] = signers.length === 0 ? nodes : signers
   if (one === undefined)
     throw blocked(
       `${host}: no running container runs a node`,
@@ -78,7 +107,7 @@ export function sequencerAmong(containers: readonly Container[], host: string): 
     )
   if (more.length > 0)
     throw blocked(
-      `${host}: ${1 + more.length} containers run a node: ${[one, ...more].map(({ name }) => name).join(', ')}`,
+      `${host}: ${1 + more.length} containers may run a sequencer: ${[one, ...more].map(({ name }) => name).join(', ')}`,
       'stop those that are not the sequencer: docker compose stop SERVICE',
     )
   if (one.service === '')
@@ -92,6 +121,16 @@ export function sequencerAmong(containers: readonly Container[], host: string): 
       'docs/leaving-docker-compose.md shows how to continue without the container',
     )
   return one
+}
+
+/** For a container whose home lies in a volume, so that the new container of the cure loses nothing. */
+export function refuseOld(container: Container, { version, knownFlags }: Binary, host: string): void {
+  const problem = binaryProblem(version, knownFlags)
+  if (problem?.blocks === true)
+    throw blocked(
+      `${host}: the node in ${container.image} is too old for a Raft cluster: ${problem.problem}`,
+      `${problem.cure}: read ev-node's changelog for flags that have changed, set image: of ${container.service} to that release; ${recreate(container)}`,
+    )
 }
 
 function refuseEngine(value: (label: string) => string): void {

@@ -168,7 +168,8 @@ export function withoutUnit(name: string, processes: readonly HostProcess[]): Ev
       `${none}, and no process runs one`,
       'give the host on which the sequencer runs: --source SSH',
     )
-  if (more.length > 0)
+  // Among containers `attach` finds the one that signs.
+  if (more.length > 0 && !processes.every(isInContainer))
     return blocked(
       `${none}; ${1 + more.length} processes run one: ${[one, ...more].map(({ pid }) => pid).join(', ')}`,
       'only one may run this node: find out which one signs, and let a unit run it',

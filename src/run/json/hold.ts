@@ -73,4 +73,6 @@ export const attachedSchema = object({
   place: text('where it lies while the unit holds the container'),
   rpc: text('host:port at which the node answers on its host'),
   directory: text('files of the unit and of a later member'),
+  opened: list(text('a port of the host, and the port of a container that only Compose knew')),
+  notKept: list(text('a variable of the service that members do not get')),
 })

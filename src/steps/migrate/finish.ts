@@ -107,7 +107,7 @@ async function oldService(context: StepContext): Promise<string[]> {
   const [, service, folder] = (await runOk(context, context.source, read)).split('\n')
   if (service === undefined || folder === undefined) return []
   return [
-    `${spec.name}: the service ${service} in the compose file in ${folder}: delete its block, and its name under each depends_on. Until then no \`docker compose down -v\` there: the next \`up\` would begin a chain of its own`,
+    `${spec.name}: the service ${service} in the compose file in ${folder}: delete its block, and its name under each depends_on. Until then no \`docker compose down -v\` there: the next \`up\` would begin a chain of its own. Keep its networks: the member answers to its name there`,
   ]
 }
 

@@ -61,10 +61,10 @@ export const installFiles: Step<'layNew', RestartFacts> = {
     const diff = await onEach(context.nodes, async (host) => {
       await runOk(context, host, forgetOld(host.spec))
       if (content !== null) await installBinary(context, host, content)
-      if (image !== undefined) refuseUnfit(context, host, await installImage(context, host, image), 'image')
       const settings = { ...config, ...da[host.spec.name] }
       return isEmpty(settings) ? [] : installConfig(context, host, settings)
     })
+    if (image !== undefined) await installImages(context, image)
     return { isNew: true, diff }
   },
   verify: (_context, measured) =>
@@ -94,6 +94,24 @@ async function changedDa(context: CommonContext, host: Host): Promise<ConfigChan
 /** A run keeps what it was asked for, so `evha resume` would only fail again. */
 const again = (right: string) =>
   `no node was restarted; \`evha abort\` ends this restart, then type it again with ${right}`
+
+/** A tag may name another content on each host. */
+async function installImages(context: StepContext<RestartFacts>, image: string): Promise<void> {
+  const images = await onEach(context.nodes, async (host) => {
+    const installed = await installImage(context, host, image)
+    refuseUnfit(context, host, installed, 'image')
+    return installed
+  })
+  if (context.dryRun) return
+  const all = Object.entries(images)
+  if (new Set(all.map(([, { sha256 }]) => sha256)).size > 1)
+    throw pointless(
+      `${image} is not the same on every host: ${all.map(([name, { sha256 }]) => `${name} ${sha256.slice(0, 12)}`).join(', ')}`,
+      again('an image that every host has with the same content, or with its @sha256: digest'),
+    )
+  if (all.every(([, { isRunning }]) => isRunning))
+    context.tell(`every member runs the content of ${image} already`)
+}
 
 /** The place of the binary has the launcher there. */
 async function refuseContainer(context: CommonContext, host: Host): Promise<void> {

@@ -10,6 +10,10 @@ export function attachLines(shown: Attachment): string[] {
     `evha puts this container under ${unit}. The chain keeps running: evha stops and restarts nothing.`,
     `  data       moves by one rename from ${data} to ${place}`,
     `  starts     only ${unit} can start the container; docker start and docker compose up are refused`,
+    ...shown.opened.map((one) => `  opens      ${one}`),
+    ...(shown.notKept.length === 0
+      ? []
+      : [`  members    keep the service's log, limits and variables, except ${shown.notKept.join(', ')}`]),
     `  back with  evha attach ${host} --undo`,
   ].map(printable)
 }

@@ -2,6 +2,7 @@ import { blocked, type EvhaError } from '../../../base/errors.ts'
 import { boundDigest, planFields } from '../../shared/approval-digest.ts'
 import { headOf } from '../../shared/chain/head.ts'
 import { lazyMs, lazyWords } from '../../shared/chain/lazy.ts'
+import { neighbourRows } from '../../shared/container/neighbours.ts'
 import { standsInWords } from '../../shared/evm/client-state.ts'
 import { meshIn, meshPlan } from '../../shared/evm/mesh/mesh.ts'
 import { distances, distancesInWords, replayLeft } from '../../shared/evm/warm-up/distances.ts'
@@ -130,6 +131,7 @@ export const collectCutoverEvidence: Step<'weighCutover'> = {
           : [['lazy chain', `${lazyWords(context)}. That wait is not in the prediction`] as const]),
         ...routeRows(context),
         ...notes.map((one) => ['no route', one] as const),
+        ...(await neighbourRows(context, source)),
         ...poolRows(measured?.mesh),
         [
           'until commit',

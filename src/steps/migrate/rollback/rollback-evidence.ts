@@ -53,7 +53,7 @@ export const collectRollbackEvidence: Step<'weighRollback'> = {
 }
 
 const spareInWords =
-  "the old container is gone or lacks a mount. If Compose cannot make it again, the sequencer runs on the host's network, without its name in Compose"
+  "the old container is gone or lacks a mount. If Compose cannot make it again, the sequencer runs in a container like a member's"
 
 const daRow = ({ da }: Ready): GateEvidence['evidence'] =>
   da === null

@@ -1,5 +1,6 @@
 import { type Command, sh } from '../../../base/command.ts'
 import { quoteAll } from '../../../base/quote.ts'
+import type { KeptSettings } from '../../../evnode/container.ts'
 import { daStartFile, daStartFlag, daStartVariable } from '../../../evnode/unit/da-start.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { daStartDir } from '../da/start-height.ts'
@@ -32,8 +33,10 @@ export function composeFile(
   { image, program }: ImageProgram,
   place: MemberPlace,
   files: readonly string[],
+  { environment, logging = limitedLog, ...limits }: KeptSettings,
 ): string {
   const { home, unit } = place
+  const variables = Object.entries(environment ?? {}).filter(([name]) => !name.startsWith('EVHA_'))
   const permits = permitDirs(place)
   return `# The node of ${unit}, as evha laid it. systemd starts and stops it; follow it with \`docker compose logs -f\`.
 # Its flags stand in the unit: \`systemctl cat ${unit}\`. Another image: change the tag here, then \`systemctl restart ${unit}\`.
@@ -54,17 +57,27 @@ ${entrypointLine(place)}
       EVHA_PERMIT: ${quoted(`${permits.durable}/raft`)}
 ${waitsLine(place)}
       EVHA_PERMIT_UNTIL_REBOOT: ${quoted(`${permits.volatile}/raft`)}
-    labels:
+${settingLines(variables, 6)}    labels:
       evha.home: ${quoted(home)}
-${logLimit}
-    volumes:
+${settingLines(Object.entries({ logging, ...limits }), 4)}    volumes:
 ${volumeLines(place, files).join('\n')}
 `
 }
 
-const logLimit = `    logging:
-      driver: json-file
-      options: { max-size: 50m, max-file: "4" }`
+/** Docker keeps these logs without a limit by default. */
+export const limitedLog = { driver: 'json-file', options: { 'max-size': '50m', 'max-file': '4' } }
+
+const settingLines = (settings: readonly (readonly [string, unknown])[], indent: number) =>
+  settings
+    .map(
+      ([key, value]) =>
+        `${' '.repeat(indent)}${/^\w+$/.test(key) ? key : JSON.stringify(key)}: ${JSON.stringify(value)}\n`,
+    )
+    .join('')
+
+/** A variable or an option of the log may hold a login. */
+export const composeMode = ({ environment, logging }: KeptSettings): number =>
+  /:\/\/[^/"]*@|token|password/i.test(JSON.stringify([environment, logging])) ? 0o600 : 0o644
 
 const dirOf = (file: string) => file.slice(0, file.lastIndexOf('/'))
 const waitsDir = ({ paths }: MemberPlace) => `${paths.run}/waits`
@@ -96,7 +109,7 @@ export function confine(compose: string, place: MemberPlace, files: readonly str
     volumes: volumes.join('\n'),
     entrypoint: entrypointLine(place),
     waits: waitsLine(place),
-    logging: logLimit,
+    logging: settingLines([['logging', limitedLog]], 4).trimEnd(),
   })
 }
 

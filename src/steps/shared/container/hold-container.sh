@@ -1,8 +1,8 @@
 #!/bin/sh
 # Puts a running container under its unit. Pairs of a secret file in it and its place on the host follow.
 set -eu
-data=$1 place=$2 door=$3 container=$4 unit=$5
-shift 5
+data=$1 place=$2 door=$3 container=$4 unit=$5 reach=$6
+shift 6
 if [ ! -L "$data" ]; then
   mv -T "$data" "$place"
   ln -s "$door" "$data"
@@ -16,5 +16,6 @@ while [ "$#" -gt 1 ]; do
 done
 docker update --restart=no "$container" >/dev/null
 systemctl daemon-reload
+for socket in "$reach"*.socket; do [ ! -e "$socket" ] || systemctl enable --now "${socket##*/}"; done
 systemctl enable "$unit"
 systemctl start "$unit"

@@ -1,4 +1,5 @@
 import { changes, reads, script, sh } from '../../../base/command.ts'
+import type { ReachedPort } from '../../../evnode/rpc/host-ports.ts'
 import { execQuote } from '../../../evnode/unit/exec-start.ts'
 import { killsClientLast } from './contained.ts'
 import { containerFiles, doorOf, launcherVerbs, memberContainer } from './launcher.ts'
@@ -55,6 +56,48 @@ export const seeFree = ({ unit, binary, place }: Pick<AttachedContainer, 'unit' 
     ),
   )
 
+/** Prints a name for the image `id` that no pull moves. */
+export const pinImage = (id: string, name: string) =>
+  changes(`pin the image ${name}`, script('. image-content.sh\npin_image "$1" "$2"', id, name))
+
+/** What the program of a running container says of itself. */
+export const askProgram = (container: string, program: string) =>
+  reads(
+    `ask the program of ${container}`,
+    script('. about-binary.sh\nabout_program docker exec "$1" "$2"', container, program),
+    {
+      timeoutMs: 60_000,
+    },
+  )
+
+const reachPrefix = (unit: string) => `${unit.replace(/\.service$/, '')}-reach-`
+
+/** The socket and its service through which the host reaches a port of another container, by path. */
+export function reachUnits({ unit, binary }: AttachedContainer, { listen, container, port }: ReachedPort) {
+  const name = `${unitDir}/${reachPrefix(unit)}${listen.slice(listen.lastIndexOf(':') + 1)}`
+  const about = `# Written by \`evha attach\`: members use the host's network, and Docker does not publish this port.
+[Unit]
+Description=port ${port} of the container ${container}`
+  return {
+    [`${name}.socket`]: `${about}
+
+[Socket]
+ListenStream=${listen}
+FreeBind=yes
+TriggerLimitIntervalSec=0
+
+[Install]
+WantedBy=sockets.target
+`,
+    [`${name}.service`]: `${about}
+StartLimitIntervalSec=0
+
+[Service]
+ExecStart=${[binary, launcherVerbs.reach, container, String(port)].map(execQuote).join(' ')}
+`,
+  }
+}
+
 /** Makes the container of a later member from its compose file, without starting it. */
 export const makeMember = (binary: string) =>
   changes(`make the container ${memberContainer(dirOf(binary))}`, [binary, launcherVerbs.about], {
@@ -71,7 +114,7 @@ export function hold(attached: AttachedContainer, secrets: readonly { from: stri
     `put the container ${container} under ${unit}`,
     sh(
       'hold-container.sh',
-      { data, place, door: doorOf(dirOf(binary)), container, unit },
+      { data, place, door: doorOf(dirOf(binary)), container, unit, reach: `${unitDir}/${reachPrefix(unit)}` },
       ...secrets.flatMap(({ from, to }) => [from, to]),
     ),
     { timeoutMs: 60_000 },
@@ -106,6 +149,7 @@ export function letGo(attached: AttachedContainer, secrets: string) {
       member: memberContainer(dir),
       secrets,
       door: doorOf(dir),
+      reach: `${unitDir}/${reachPrefix(unit)}`,
     }),
     { timeoutMs: 60_000 },
   )

@@ -25,7 +25,7 @@ const template = `{${Object.entries(asked)
   .join(',')}}`
 
 /**
- * Prints Docker on a host and every running container as lines: `docker VERSION`, `engine JSON`, `container JSON`,
+ * Prints Docker on a host and every running container as lines: `docker VERSION`, `engine JSON`, `declared PORT`, `container JSON`,
  * `process PID PROGRAM`, `home PID DIR` and `words PID BASE64`, the command line of its first process. Command lines may hold secrets.
  */
 export const findContainers = () =>

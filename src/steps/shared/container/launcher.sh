@@ -172,6 +172,57 @@ alone() {
     -c 'while [ ! -e "$1" ]; do sleep 0.1; done; shift; exec "$@"' sh "$ready" "$program" "$@"
 }
 
+for proxy in /usr/lib/systemd/systemd-socket-proxyd /lib/systemd/systemd-socket-proxyd; do [ ! -x "$proxy" ] || break; done
+
+# Listens at $2 in the network of the process $1, and passes connections to $4 in the network of the process $3.
+pass() {
+  exec nsenter --target "$1" --net systemd-socket-activate --listen "$2" \
+    nsenter --target "$3" --net "$proxy" --connections-max=4096 "$4" 2>/dev/null
+}
+
+# While a node runs on the host's network in the place of the operator's container, that container's names lead to it.
+# The unit outlasts a restart of the node, so that the address behind the names stays.
+keepNames() {
+  [ -e "$here/names" ] || return 0
+  (sleep 1 && systemd-run --quiet --collect --unit="$name-names" --property=Restart=always --property=RestartSec=5 \
+    --property="ExecStopPost=-$(command -v docker) rm --force $name-names" "$0" evha-names) >/dev/null 2>&1 &
+}
+
+# A container that does nothing has the names; the host listens in its network.
+names() {
+  holder=$name-names first=yes
+  docker rm --force "$holder" >/dev/null 2>&1 || :
+  while read -r kind network aliases; do
+    [ "$kind" = network ] || continue
+    set --
+    for alias in $aliases; do set -- "$@" "--${first:+network-}alias=$alias"; done
+    if [ -n "$first" ]; then
+      docker create --name "$holder" --interactive --read-only --cap-drop ALL --log-driver none --no-healthcheck \
+        --network "$network" "$@" --entrypoint /bin/sh "$image" -c 'read -r never' >/dev/null
+    else
+      docker network connect "$@" "$network" "$holder"
+    fi
+    first=
+  done < "$here/names"
+  docker start "$holder" >/dev/null
+  pid=$(docker inspect --format '{{.State.Pid}}' "$holder")
+  while read -r kind port target; do
+    [ "$kind" != port ] || pass "$pid" "0.0.0.0:$port" 1 "$target" &
+  done < "$here/names"
+  docker wait "$holder"
+}
+
+# Passes the connections of a socket to the port $2 of the container $1. Its address may change with each of its starts,
+# so this ends then, and the socket starts it again. A container that is down refuses.
+reach() {
+  since=$(date +%s.%N)
+  at=$(docker inspect --format '{{range .NetworkSettings.Networks}}{{.IPAddress}} {{end}}' "$1" 2>/dev/null | awk '{ print $1 }')
+  docker events --since "$since" --filter "container=$1" --filter event=start --filter event=die 2>/dev/null |
+    { read -r line || sleep 1; kill $$; } &
+  [ -n "$at" ] || exec "$proxy" 127.0.0.1:1
+  exec "$proxy" --connections-max=4096 "$at:$2"
+}
+
 # Whether the container $1 would run the sequencer: one mount leads to the door, and all others exist.
 isUsable() {
   [ -n "$1" ] || return 1
@@ -212,8 +263,10 @@ hold() {
   [ -n "$container" ] || remake
   if rm "$refused" 2>/dev/null || ! isUsable "$container"; then
     echo "the container of the service $service cannot start; the sequencer runs in $member-single, on the host's network" >&2
+    keepNames
     beside "$member-single" "$@"
   fi
+  if [ -e "$here/names" ] && systemctl --quiet is-active "$name-names"; then systemctl stop "$name-names"; fi
   docker update --restart=no "$container" >/dev/null
   cleared "$container"
   if [ "$(docker inspect --format '{{.State.Running}}' "$container")" != true ]; then ln -sfn "$data" "$door"; fi
@@ -226,8 +279,9 @@ hold() {
     done
     rm -f "$door"
     [ "$pid" != 0 ] || exit 0
-    for proxy in /usr/lib/systemd/systemd-socket-proxyd /lib/systemd/systemd-socket-proxyd; do [ ! -x "$proxy" ] || break; done
-    exec systemd-socket-activate --listen "$listen" nsenter --target "$pid" --net "$proxy" "$inside" 2>/dev/null
+    { echo "$listen $inside"; cat "$here/forwards" 2>/dev/null || :; } | while read -r outer inner; do
+      pass 1 "$outer" "$pid" "$inner" &
+    done
   ) &
   kept "$container" own
 }
@@ -245,6 +299,7 @@ case $verb in
     docker start "$member" >/dev/null
     exit 0
     ;;
+  evha-reach) reach "$2" "$3" ;;
   evha-end)
     rm -f "$door"
     # A stop waits for this.
@@ -263,6 +318,7 @@ esac
 
 # What a member's start costs, the window costs: nothing is asked of Docker before it. A container that is gone is made by the next start.
 if [ "$verb" = start ] && isMade "$@" && [ "$(readlink /proc/self/ns/net)" = "$(readlink /proc/1/ns/net)" ]; then
+  keepNames
   if release; then kept "$member" follow; fi
   kept "$member" docker start --attach "$member"
 fi
@@ -280,6 +336,10 @@ case $verb in
   evha-about)
     printf '%s\n' "$known"
     exit 0
+    ;;
+  evha-names)
+    names
+    exit 1
     ;;
   evha-way-back)
     other --network none --entrypoint "$program" "$image" start --help >/dev/null
@@ -323,4 +383,5 @@ fi
 [ "$asked" = "$home" ] || beside "$member-$(printf %s "$asked" | cksum | cut -d ' ' -f 1)" "$@"
 if [ -e "$here/held-words" ] && printf '%s\0' "$@" | cmp -s - "$here/held-words"; then hold "$@"; fi
 make "$@"
+keepNames
 kept "$member" docker start --attach "$member"

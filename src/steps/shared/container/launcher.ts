@@ -8,6 +8,8 @@ export const launcherVerbs = {
   make: 'evha-make',
   /** Fails when the image does not run; prints `spare` when the operator's own container would not start. */
   wayBack: 'evha-way-back',
+  /** The service of a socket: passes its connections to a port of another container. */
+  reach: 'evha-reach',
   end: 'evha-end',
 } as const
 
@@ -19,6 +21,10 @@ export const containerFiles = (dir: string) => ({
    * and its present one.
    */
   held: `${dir}/held`,
+  /** Lines `LISTEN INSIDE`: more ports of the host that lead into the operator's own container. */
+  forwards: `${dir}/forwards`,
+  /** Lines `network NAME ALIAS…` and `port PORT TARGET`: how other containers reached it, and where a member answers. */
+  names: `${dir}/names`,
   /** The data for `evha attach --undo`, as JSON. */
   attached: `${dir}/attached.json`,
   /** The command line of the operator's own container, with a NUL after each word. */

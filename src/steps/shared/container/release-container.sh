@@ -1,7 +1,14 @@
 #!/bin/sh
 # Gives a container back to Docker without stopping it, and removes the files of evha.
 set -eu
-unit=$1 file=$2 dir=$3 mark=$4 data=$5 place=$6 container=$7 restart=$8 member=$9 secrets=${10} door=${11}
+unit=$1 file=$2 dir=$3 mark=$4 data=$5 place=$6 container=$7 restart=$8 member=$9 secrets=${10} door=${11} reach=${12}
+for socket in "$reach"*.socket; do
+  [ -e "$socket" ] || continue
+  systemctl disable --now "${socket##*/}" 2>/dev/null || :
+  systemctl stop "$(basename -- "$socket" .socket).service" 2>/dev/null || :
+  rm -f "${socket%.socket}.service" "$socket"
+  systemctl daemon-reload
+done
 if [ -e "$file" ]; then
   [ ! -d "$dir" ] || : > "$mark"
   # Without this systemd would start the client again, and the client the container.

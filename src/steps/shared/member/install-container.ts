@@ -1,9 +1,12 @@
 import { changes, reads, script } from '../../../base/command.ts'
+import { keptIn } from '../../../evnode/container.ts'
 import { executionClientOf } from '../../../evnode/execution.ts'
 import { nodeCommand, parseUnit, type Unit } from '../../../evnode/unit/unit.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { composeFile, containerDir, type ImageProgram } from '../container/compose-file.ts'
+import { composeFile, composeMode, containerDir, type ImageProgram } from '../container/compose-file.ts'
+import { pinImage } from '../container/hold.ts'
 import { containerFiles, launcherText, launcherVerbs, memberContainer } from '../container/launcher.ts'
+import { readSecretFile } from '../host/files/files.ts'
 import { installInOrder } from '../host/files/install-file.ts'
 import { type MemberFacts, passphraseFileOf } from '../host/service-user.ts'
 import { runCommand, runOk, stuck } from '../run-command.ts'
@@ -13,8 +16,8 @@ import { fact, type Host, type StepContext } from '../step.ts'
 const copyTimeoutMs = 1_800_000
 
 interface Image extends ImageProgram {
-  /** `sha256:…`, the same on every host. */
-  readonly id: string
+  /** A digest of its content, the same on every host. */
+  readonly content: string
 }
 
 /** Installs what the member's container needs on a peer: the source's image, the launcher and a compose file. */
@@ -25,32 +28,37 @@ export async function installContainer(
 ): Promise<void> {
   const { spec } = peer
   const image = await imageOf(context, context.source)
-  const known = await runCommand(
-    context,
-    peer,
-    reads('look for the image', ['docker', 'image', 'inspect', '--format', '{{.Id}}', image.image]),
-  )
-  if (known.stdout.trim() !== image.id) await copyImage(context, peer, image)
+  const known = await runCommand(context, peer, contentOf(image.image))
+  if (known.stdout.trim() !== image.content) await copyImage(context, peer, image)
   const files = [
     passphraseFileOf(spec, fact(context, 'check').passphraseFile),
     spec.execution?.jwtSecretFile ?? executionClientOf(nodeCommand(unit))?.jwtSecretFile ?? '',
   ]
-  const text = composeFile(image, spec, files.filter(Boolean))
+  const compose = containerFiles(containerDir(context.source.spec)).compose
+  const kept = keptIn(await runOk(context, context.source, readSecretFile(compose)))
+  const text = composeFile(image, spec, files.filter(Boolean), kept)
   await installInOrder(context, peer, [
     { path: spec.binary, text: launcherText(), mode: 0o755, owner: '' },
-    { path: containerFiles(containerDir(spec)).compose, text, mode: 0o644, owner: '' },
+    { path: containerFiles(containerDir(spec)).compose, text, mode: composeMode(kept), owner: '' },
   ])
 }
 
-async function imageOf(context: StepContext<MemberFacts>, { spec, remote }: Host): Promise<Image> {
-  const about = reads('see which image the node runs', [spec.binary, launcherVerbs.about])
-  const [id = '', image = '', program = ''] = (await runOk(context, { spec, remote }, about))
-    .trim()
-    .split(' ')
-  return { id, image, program }
+const contentOf = (image: string) =>
+  reads('look for the image', script('. image-content.sh\nimage_content "$1"', image))
+
+/** The image that the source's container has, under a name that no pull moves. */
+async function imageOf(context: StepContext<MemberFacts>, source: Host): Promise<Image> {
+  const about = reads('see which image the node runs', [source.spec.binary, launcherVerbs.about])
+  const [id = '', name = '', program = ''] = (await runOk(context, source, about)).trim().split(' ')
+  const image = (await runOk(context, source, pinImage(id, name))).trim() || name
+  return { image, program, content: (await runOk(context, source, contentOf(id))).trim() }
 }
 
-async function copyImage(context: StepContext<MemberFacts>, peer: Host, { image, id }: Image): Promise<void> {
+async function copyImage(
+  context: StepContext<MemberFacts>,
+  peer: Host,
+  { image, content }: Image,
+): Promise<void> {
   context.tell(`${peer.spec.name}: receiving the image ${image}`)
   const { source } = context
   const relayed = await context.ops.relay(
@@ -64,9 +72,9 @@ async function copyImage(context: StepContext<MemberFacts>, peer: Host, { image,
         command: changes(
           'receive the image',
           script(
-            'docker load --quiet >/dev/null\n[ "$(docker image inspect --format "{{.Id}}" "$1")" = "$2" ]',
+            '. image-content.sh\ndocker load --quiet >/dev/null\n[ "$(image_content "$1")" = "$2" ]',
             image,
-            id,
+            content,
           ),
           { timeoutMs: copyTimeoutMs },
         ),

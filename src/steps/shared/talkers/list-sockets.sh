@@ -22,6 +22,9 @@ if [ "$(head -c 64 -- "$binary" 2>/dev/null | tr -d '\0' | sed -n 2p)" = '# evha
   if [ "$(readlink "/proc/$pid/ns/net")" != "$(readlink /proc/self/ns/net)" ]; then
     echo container
     docker port "$container" | sed 's/^/published /'
+    # The launcher passes these ports of the host on.
+    { sed -n '5h; 6{H; x; s/\n/ /p}' "$here/held"; cat "$here/forwards"; } 2>/dev/null |
+      while read -r outer inner; do echo "published ${inner##*:}/tcp -> $outer"; done
   fi
 fi
 

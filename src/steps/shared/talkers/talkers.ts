@@ -1,6 +1,6 @@
 import { hostPort } from '../../../base/host-port.ts'
 import type { NodeConfig } from '../../../evnode/config/config.ts'
-import { isLocalhost, namedPorts } from '../../../evnode/config/listeners.ts'
+import { isLocalhost, isPrivate, namedPorts } from '../../../evnode/config/listeners.ts'
 import { hasPort, type OpenPort } from './ports.ts'
 
 /** An open port with its purpose; the application's ports have none. */
@@ -53,11 +53,6 @@ export interface SortedPeers {
   readonly own: readonly string[]
   readonly others: readonly string[]
 }
-
-const isPrivate = (ip: string) =>
-  /^(10\.|172\.(1[6-9]|2\d|3[01])\.|192\.168\.|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7])\.|f[cd][\da-f]{2}:)/.test(
-    ip,
-  )
 
 /** A runbook takes no more. */
 const peersMax = 50

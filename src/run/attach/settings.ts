@@ -1,0 +1,75 @@
+import * as z from 'zod'
+import { reads, script } from '../../base/command.ts'
+import type { KeptSettings } from '../../evnode/container.ts'
+import { dangerousNames } from '../../evnode/unit/environment.ts'
+import { limitedLog } from '../../steps/shared/container/compose-file.ts'
+
+const strings = z.array(z.string()).nullable()
+const limit = z.number().nullable()
+const inspected = z.tuple([
+  strings,
+  z.object({
+    LogConfig: z.object({ Type: z.string(), Config: z.record(z.string(), z.string()).nullable() }),
+    Ulimits: z.array(z.object({ Name: z.string(), Soft: z.number(), Hard: z.number() })).nullable(),
+    Memory: limit,
+    MemorySwap: limit,
+    NanoCpus: limit,
+    PidsLimit: limit,
+    ExtraHosts: strings,
+    Dns: strings,
+  }),
+  strings,
+])
+
+/** Prints a container's environment and limits, and its image's environment. The environment may have secrets. */
+export const inspectSettings = (container: string, imageId: string) =>
+  reads(
+    `read the settings of ${container}`,
+    script(
+      `printf '[%s,%s]' "$(docker inspect --format '{{json .Config.Env}},{{json .HostConfig}}' "$1")" \\
+  "$(docker image inspect --format '{{json .Config.Env}}' "$2")"`,
+      container,
+      imageId,
+    ),
+    { sensitive: true },
+  )
+
+/** The entrypoint has turned these into files and flags, and evha sets a member's own. */
+const isDropped = (name: string) =>
+  /PASS|SECRET|TOKEN|KEY|JWT|^(EVNODE|ROLLKIT|EVHA)_/i.test(name) || dangerousNames([name]).length > 0
+
+/** What members keep of the operator's service, and the names of the variables that they do not get. */
+export function settingsIn(printed: string): {
+  readonly kept: KeptSettings
+  readonly dropped: readonly string[]
+} {
+  const [env, host, ofImage] = inspected.parse(JSON.parse(printed.replaceAll('$', () => '$$')))
+  const own = (env ?? []).filter((one) => ofImage?.includes(one) !== true && one.includes('='))
+  const variables = own.map(
+    (one) => [one.slice(0, one.indexOf('=')), one.slice(one.indexOf('=') + 1)] as const,
+  )
+  const { Type: driver, Config: options } = host.LogConfig
+  const all = {
+    environment: Object.fromEntries(variables.filter(([name]) => !isDropped(name))),
+    // Without a log evha could not see what the node does.
+    logging:
+      driver === 'json-file' || driver === 'none'
+        ? { ...limitedLog, options: { ...limitedLog.options, ...options } }
+        : { driver, options: options ?? {} },
+    ulimits: Object.fromEntries(
+      (host.Ulimits ?? []).map(({ Name, Soft, Hard }) => [Name, { soft: Soft, hard: Hard }]),
+    ),
+    mem_limit: host.Memory,
+    memswap_limit: host.MemorySwap,
+    cpus: (host.NanoCpus ?? 0) / 1e9,
+    pids_limit: host.PidsLimit,
+    extra_hosts: host.ExtraHosts,
+    dns: host.Dns,
+  }
+  const isSet = (value: unknown) =>
+    typeof value === 'object' ? Object.keys(value ?? {}).length > 0 : value !== 0
+  return {
+    kept: Object.fromEntries(Object.entries(all).filter(([, value]) => isSet(value))),
+    dropped: variables.map(([name]) => name).filter(isDropped),
+  }
+}
