@@ -84,14 +84,15 @@ async function armKeepers(context: StepContext, enough: number): Promise<readonl
  */
 const mayKeep = ({ facts }: StepContext) => facts.stopWriters === undefined && facts.weighUnseen === undefined
 
-/** Whether this rollback has taken the commit back: from then on the chain is that of node-1 alone. */
-export async function isTakenBack(context: StepContext): Promise<boolean> {
-  const { source, facts } = context
-  const said = await orSilent(() => runOk(context, source, readDecisionFile(source.spec)))
-  // It is not taken back before the best store is there.
-  if (said === null) return facts.restoreBest !== undefined
+/** Whether this rollback has taken the commit back: from then on the chain is that of node-1 alone. Throws when it is silent. */
+export async function isSeenTakenBack(context: StepContext): Promise<boolean> {
+  const said = await runOk(context, context.source, readDecisionFile(context.source.spec))
   return parseDecision(said)?.decision === 'returned'
 }
+
+/** The same, or it may have: nothing is taken back before the best store is there. */
+export const isTakenBack = async (context: StepContext): Promise<boolean> =>
+  (await orSilent(() => isSeenTakenBack(context))) ?? context.facts.restoreBest !== undefined
 
 async function stop(
   context: StepContext,

@@ -5,7 +5,7 @@ import { moveRaftDirAside } from '../../shared/host/files/stamp.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
 import { runOk, stuck } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
-import { isTakenBack } from './hold-down.ts'
+import { isSeenTakenBack, isTakenBack } from './hold-down.ts'
 import { freeStores } from './rank-stores.ts'
 import { endPeers, takeBack } from './take-back.ts'
 import { askOperator, mustAnswer } from './unseen.ts'
@@ -79,7 +79,8 @@ export const moveRaftDirs: Step<'moveRaftDirs'> = {
     `move the Raft directories of ${nodes.length} nodes aside; nothing is deleted`,
   ],
   apply: async (context) => {
-    if (!(await isTakenBack(context))) await takeBack(context)
+    // A silent source may start the cluster again, which needs the peers' Raft directories.
+    if (!(await isSeenTakenBack(context))) await takeBack(context)
     await endPeers(context)
     // A member that does not answer is forbidden to run, or too few of them are left for a quorum.
     await onReachable(context, context.nodes, async (host) => {
