@@ -8,7 +8,7 @@ import { flagOverrides, nodeCommand, parseUnit } from '../../evnode/unit/unit.ts
 import type { FileToSend } from '../../remote/remote.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { defaults } from '../../runbook/defaults.ts'
-import { composeFile, composeMode } from '../../steps/shared/container/compose-file.ts'
+import { composeFile, composeMode, dirOf } from '../../steps/shared/container/compose-file.ts'
 import {
   type AttachedContainer,
   askProgram,
@@ -25,7 +25,7 @@ import { findContainers, inspectData } from '../../steps/shared/container/inspec
 import { containerFiles, launcherText } from '../../steps/shared/container/launcher.ts'
 import { readBinary } from '../../steps/shared/host/binary.ts'
 import { readClaim } from '../../steps/shared/host/fence/claim.ts'
-import { labelledLines } from '../../steps/shared/host/labelled-lines.ts'
+import { everyLabelled, labelledLines } from '../../steps/shared/host/labelled-lines.ts'
 import { realClock } from '../clock.ts'
 import { heard, type Keys, type NamedHost, openNamed } from '../init/init-hosts.ts'
 import type { Described } from '../json/fields.ts'
@@ -96,7 +96,7 @@ async function prepare(at: NamedHost, name: string): Promise<PreparedAttachment>
     `/var/lib/${name}`,
     `/var/lib/docker/${name}`,
     // The project's folder may be moved or cleaned, so a place in it comes last.
-    ...[container.folder, data].map((path) => `${path.slice(0, path.lastIndexOf('/'))}/.${name}`),
+    ...[container.folder, data].map((path) => `${dirOf(path)}/.${name}`),
   ]
   const text = await heard(at, inspectData(data, `${data}${home.rest}`, places))
   const value = labelledLines(text)
@@ -153,10 +153,7 @@ function placeFor(at: NamedHost, value: (label: string) => string, text: string,
       `${at.name}: the data of ${data} already belongs to a unit`,
       `evha attach ${at.name} --undo gives it back to Docker`,
     )
-  const missing = text
-    .split('\n')
-    .filter((line) => line.startsWith('missing '))
-    .map((line) => line.slice(8))
+  const missing = everyLabelled(text)('missing')
   if (missing.length > 0)
     throw blocked(
       `${at.name}: ${missing.join(', ')} missing`,

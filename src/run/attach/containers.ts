@@ -4,7 +4,7 @@ import { type Container, recreate } from '../../evnode/container.ts'
 import { isNodeStart } from '../../evnode/unit/unit.ts'
 import { binaryProblem } from '../../evnode/version.ts'
 import type { Binary } from '../../steps/shared/host/binary.ts'
-import { labelledLines } from '../../steps/shared/host/labelled-lines.ts'
+import { everyLabelled, labelledLines } from '../../steps/shared/host/labelled-lines.ts'
 
 const mount = z.object({ Source: z.string(), Destination: z.string() })
 const published = z.object({ HostIp: z.string(), HostPort: z.string() })
@@ -28,9 +28,7 @@ const container = z.object({
 export function containersIn(text: string): readonly Container[] {
   const value = labelledLines(text)
   refuseEngine(value)
-  const lines = text.split('\n')
-  const all = (label: string) =>
-    lines.filter((line) => line.startsWith(`${label} `)).map((line) => line.slice(label.length + 1))
+  const all = everyLabelled(text)
   const byPid = (label: string) =>
     new Map(
       all(label).map((line) => [Number(line.split(' ')[0]), line.slice(line.indexOf(' ') + 1)] as const),

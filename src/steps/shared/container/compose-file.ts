@@ -21,8 +21,10 @@ export const unitVariable = 'EVHA_UNIT'
 /** The values for the container's files. */
 export type MemberPlace = Pick<NodeSpec, 'binary' | 'home' | 'unit' | 'paths' | 'raftDir'>
 
+export const dirOf = (path: string) => path.slice(0, path.lastIndexOf('/'))
+
 /** The directory of a launcher; Compose uses its name as the project's. */
-export const containerDir = ({ binary }: Pick<NodeSpec, 'binary'>) => binary.slice(0, binary.lastIndexOf('/'))
+export const containerDir = ({ binary }: Pick<NodeSpec, 'binary'>) => dirOf(binary)
 
 /**
  * A member as one service of Compose. Paths are the same inside and outside, and it uses the host's network, because
@@ -79,7 +81,6 @@ const settingLines = (settings: readonly (readonly [string, unknown])[], indent:
 export const composeMode = ({ environment, logging }: KeptSettings): number =>
   /:\/\/[^/"]*@|token|password/i.test(JSON.stringify([environment, logging])) ? 0o600 : 0o644
 
-const dirOf = (file: string) => file.slice(0, file.lastIndexOf('/'))
 const waitsDir = ({ paths }: MemberPlace) => `${paths.run}/waits`
 const waitsLine = (place: MemberPlace) => `      EVHA_WAITS: ${quoted(`${waitsDir(place)}/${place.unit}`)}`
 const volumeLine = (dir: string, mode = '') => `      - ${quoted(`${dir}:${dir}${mode}`)}`

@@ -3,7 +3,7 @@ import { reads, script, sh } from '../../../base/command.ts'
 import { quoteAll } from '../../../base/quote.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { blocks, type Finding, warns } from '../finding.ts'
-import { labelledLines } from '../host/labelled-lines.ts'
+import { everyLabelled, labelledLines } from '../host/labelled-lines.ts'
 import { runOk } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
 import { confine, containerDir, unconfinedLine } from './compose-file.ts'
@@ -27,8 +27,7 @@ export async function containerFindings(
     unconfined: unconfinedLine(spec),
   })
   const said = await runOk(context, host, reads(`inspect ${member}`, inspect))
-  const all = (label: string) =>
-    said.split('\n').flatMap((line) => (line.startsWith(`${label} `) ? line.slice(label.length + 1) : []))
+  const all = everyLabelled(said)
   const value = labelledLines(said)
   const writes = all('writes').filter((path) => [spec.paths.evha, spec.paths.run].includes(path))
   const isCurrent = value('launcher') === hash('sha256', launcherText())

@@ -1,6 +1,7 @@
 import { changes, reads, script, sh } from '../../../base/command.ts'
 import type { ReachedPort } from '../../../evnode/rpc/host-ports.ts'
 import { execQuote } from '../../../evnode/unit/exec-start.ts'
+import { dirOf } from './compose-file.ts'
 import { killsClientLast } from './contained.ts'
 import { containerFiles, doorOf, launcherVerbs, memberContainer } from './launcher.ts'
 
@@ -20,7 +21,6 @@ export interface AttachedContainer {
 }
 
 const unitDir = '/etc/systemd/system'
-const dirOf = (path: string) => path.slice(0, path.lastIndexOf('/'))
 
 /** The unit that holds the container; its command line is the node's own, with the host's paths and addresses. */
 export function heldUnit(binary: string, words: readonly string[]): string {

@@ -1,6 +1,6 @@
 import { reads, sh } from '../../../base/command.ts'
 import type { GateEvidence } from '../facts.ts'
-import { labelledLines } from '../host/labelled-lines.ts'
+import { everyLabelled, labelledLines } from '../host/labelled-lines.ts'
 import { runOk } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
 import { containerDir } from './compose-file.ts'
@@ -18,8 +18,7 @@ export async function neighbourRows(context: CommonContext, source: Host): Promi
 
 export function neighboursIn(printed: string): string[] {
   const value = labelledLines(printed)
-  const all = (label: string) =>
-    printed.split('\n').flatMap((line) => (line.startsWith(`${label} `) ? line.slice(label.length + 1) : []))
+  const all = everyLabelled(printed)
   const [service, own] = [value('service'), value('id')]
   const containers = all('container').map((line) => {
     const [id = '', name = '', mode = '', dependsOn = '', networks = ''] = line.split('|')

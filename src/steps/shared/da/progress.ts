@@ -15,12 +15,15 @@ export interface DaProgress {
 
 export type DaPace = Pick<NodeConfig, 'daBlockTimeMs' | 'daBatchMs'>
 
+/** A counter of a node's store; 0 when it has none, null when the node does not answer. */
+export async function counterOf(context: CommonContext, host: Host, key: string): Promise<number | null> {
+  const answer = await orNull(context, () => context.rpc(host).counter(key))
+  return answer?.kind === 'ok' ? answer.value : answer?.kind === 'missing' ? 0 : null
+}
+
 /** null when the node does not answer. */
 export async function readProgress(context: CommonContext, host: Host): Promise<DaProgress | null> {
-  const read = async (key: string) => {
-    const answer = await orNull(context, () => context.rpc(host).counter(key))
-    return answer?.kind === 'ok' ? answer.value : answer?.kind === 'missing' ? 0 : null
-  }
+  const read = (key: string) => counterOf(context, host, key)
   const [submitted, included] = await Promise.all([read(counterKeys.submitted), read(counterKeys.included)])
   return submitted === null || included === null ? null : { host, submitted, included }
 }

@@ -6,8 +6,9 @@ import { type DaStartPlace, daStartFile, daStartVariable, keeperName } from '../
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import type { InstalledFile } from '../host/files/install-file.ts'
 import { lockDir } from '../host/files/tree.ts'
-import { orNull, runOk } from '../run-command.ts'
+import { runOk } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
+import { counterOf } from './progress.ts'
 
 // A member reads DA from the height in a file of its host. The height belongs to the store: keep-da-start.sh renews it
 // while the node runs, and whoever copies a store sets it (docs/decisions/0012).
@@ -50,10 +51,10 @@ export async function keptStartHeight(context: CommonContext, host: Host): Promi
 
 /** The DA height of the last block that a running node has included; 0 without one, null when the node does not answer. */
 export async function includedAt(context: CommonContext, host: Host): Promise<number | null> {
-  const counter = (key: string) => orNull(context, () => context.rpc(host).counter(key))
-  const included = await counter(counterKeys.included)
-  const at = included?.kind === 'ok' ? await counter(counterKeys.daHeightOf(included.value)) : included
-  return at?.kind === 'ok' ? at.value : at?.kind === 'missing' ? 0 : null
+  const included = await counterOf(context, host, counterKeys.included)
+  return included === null || included === 0
+    ? included
+    : counterOf(context, host, counterKeys.daHeightOf(included))
 }
 
 /** Headers and data are submitted side by side, so a later block's data may lie some DA heights lower. */

@@ -1,9 +1,12 @@
-/** Reads the output of a script as lines of a label and a value; '' for a missing label. */
-export function labelledLines(text: string): (label: string) => string {
+/** Reads the output of a script as lines of a label and a value; gives the values of all lines with a label. */
+export function everyLabelled(text: string): (label: string) => string[] {
   const lines = text.split('\n')
   return (label) =>
-    lines
-      .find((line) => line.startsWith(`${label} `))
-      ?.slice(label.length + 1)
-      .trim() ?? ''
+    lines.filter((line) => line.startsWith(`${label} `)).map((line) => line.slice(label.length + 1))
+}
+
+/** The first value of a label; '' for a missing label. */
+export function labelledLines(text: string): (label: string) => string {
+  const all = everyLabelled(text)
+  return (label) => all(label)[0]?.trim() ?? ''
 }
