@@ -10,8 +10,10 @@ import { type Binary, inspectBinary, readBinary } from '../host/binary.ts'
 import { refuseClaimedCluster } from '../host/fence/claim.ts'
 import { readFile } from '../host/files/files.ts'
 import { type NodeFiles, readNodeFiles } from '../host/systemd/started-node.ts'
+import { isUp } from '../host/systemd/systemd.ts'
 import { genesisPath } from '../host/systemd/unit-files.ts'
-import { runOk } from '../run-command.ts'
+import { unitStateOn } from '../host/systemd/unit-state.ts'
+import { runOk, until } from '../run-command.ts'
 import type { CommonContext, Host, NodesContext } from '../step.ts'
 import { type RunningCluster, waitUntilHealthy } from './healthy.ts'
 
@@ -129,16 +131,19 @@ function clientsIn(inspections: readonly NodeInspection[]): Pick<FoundCluster, '
 /** What the chain reports of itself; where a node names no proposer, the genesis does. */
 async function chainOf(context: NodesContext, source: Host) {
   const rpc = context.rpc(source)
-  const [state, namespace, genesis] = await Promise.all([
-    rpc.state(),
-    rpc.namespace(),
-    runOk(context, source, readFile(genesisPath(source.spec))),
-  ])
-  if (state.kind !== 'ok' || namespace.kind !== 'ok')
+  const genesis = await runOk(context, source, readFile(genesisPath(source.spec)))
+  // A node closes its RPC for a moment when it is elected.
+  const said = await until(context, { timeoutMs: wholeTimeoutMs, everyMs: 250 }, async () => {
+    const [state, namespace] = await Promise.all([rpc.state(), rpc.namespace()])
+    if (state.kind === 'ok' && namespace.kind === 'ok') return { state, namespace }
+    return isUp(await unitStateOn(context, source)) ? null : 'stopped'
+  })
+  if (said === null || said === 'stopped')
     throw blocked(
       `${source.spec.name}: its node does not answer RPC`,
       `check that ${source.spec.unit} runs there, and that node.rpc in the runbook is right`,
     )
+  const { state, namespace } = said
   return {
     chainId: state.value.chainId,
     proposerAddress: state.value.nextProposerAddress || readGenesis(genesis).proposerAddress,

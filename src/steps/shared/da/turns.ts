@@ -4,7 +4,7 @@ import type { MemberStatus } from '../cluster/members.ts'
 import type { GateEvidence } from '../facts.ts'
 import type { Finding } from '../finding.ts'
 import { configOn } from '../host/systemd/started-node.ts'
-import { orNull, stuck } from '../run-command.ts'
+import { orNull, stuck, until } from '../run-command.ts'
 import type { Host } from '../step.ts'
 import { byRestart, type DaAccess, inspectAccess, placeOf, slowestMs } from './access.ts'
 import { downtimesInWords, forcedDowntimes } from './forced.ts'
@@ -72,6 +72,29 @@ export async function beforeLeaderLeaves(context: DaContext, cluster: Led, again
     context.tell(
       `the DA-included height of ${behind.join(', ')} does not catch up; \`evha check RUNBOOK\` says why`,
     )
+}
+
+/** A node counts its included blocks once in each DA block. */
+const countsWithinDaBlocks = 3
+
+/**
+ * Whether the leader was elected before it had read DA. Its DA-included height then stays until it follows again.
+ * Returns when any follower can lead.
+ */
+export async function leaderMissesDa(context: DaContext, cluster: Led): Promise<boolean> {
+  if (cluster.leader === '' || context.dryRun) return false
+  await beforeLeaderLeaves(context, cluster)
+  const leader = leaderIn(cluster)
+  const followers = await progressOf(
+    context,
+    cluster.members.filter((host) => host !== leader),
+  )
+  const read = highest(followers, 'included')
+  const timeoutMs = countsWithinDaBlocks * (await configOn(context, leader)).daBlockTimeMs
+  const follows = await until(context, { timeoutMs, everyMs: 250 }, async () =>
+    highest(await progressOf(context, [leader]), 'included') >= read ? true : null,
+  )
+  return follows === null
 }
 
 /** Why blocks do not reach DA, and what to do. */
