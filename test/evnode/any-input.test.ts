@@ -16,6 +16,7 @@ import {
   libp2pPublicKey,
   verifySignature,
 } from '../../src/evnode/block.ts'
+import { clientNeeds, ownClientWords } from '../../src/evnode/client-command.ts'
 import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
 import { durationMs } from '../../src/evnode/config/go-duration.ts'
 import {
@@ -66,6 +67,7 @@ import {
   needsEnvironment,
   nodeCommand,
 } from '../../src/evnode/unit/node-command.ts'
+import { isOwnVariable } from '../../src/evnode/unit/of-process.ts'
 import { isOwnDropIn, requiresPermit } from '../../src/evnode/unit/permit.ts'
 import { unitProblems } from '../../src/evnode/unit/problems.ts'
 import { raftUnit, withoutReplaced } from '../../src/evnode/unit/raft.ts'
@@ -127,12 +129,28 @@ const held: Container = {
   homes: [],
   argv: [],
 }
+const listener = { host: 'localhost', port: 1 }
+const newClient = {
+  dataDir: '/d',
+  genesisFile: '',
+  jwtSecretFile: '/j',
+  eth: listener,
+  engine: listener,
+  address: own,
+  isContained: false,
+}
 const onHost = { place: '/p', secrets: '/s', address: '10.0.0.1', busy: [] }
 
 const parsers: readonly (readonly [name: string, parse: (text: string) => unknown, good: string])[] = [
   ['readConfig', (text) => configProblems(readConfig(text)), yaml],
   ['mergeConfig', (text) => mergeConfig(text, { 'raft.enable': true, 'p2p.peers': 'a' }), yaml],
   ['readGenesis', readGenesis, genesis],
+  ['isOwnVariable', isOwnVariable, 'RUST_LOG'],
+  [
+    'ownClientWords',
+    (text) => [clientNeeds(text.split(' ')), ownClientWords(text.split(' '), newClient)],
+    'node --chain /g.json --metrics 0.0.0.0:9001 --ws.addr=10.0.0.1 --nat extip:1.2.3.4',
+  ],
   ['versionInWords', versionInWords, 'evolve version: v1.1.3'],
   ['counterIn', (text) => counterIn({ value: text }), 'AQAAAAAAAAA='],
   ['daStartEnvironment', daStartEnvironment, '/var/lib/evha/da'],

@@ -63,15 +63,16 @@ rm -rf "$root"`
  * Node.js would take the node's verb for a script of that name. That script first imports the stand-in, with the
  * original words.
  */
-const standIn = `import { basename } from 'node:path'
-if (basename(process.execPath) === 'testapp') {
+export const standInAs = (name: string, main: string) => `import { basename } from 'node:path'
+if (basename(process.execPath) === '${name}') {
   const [program, verb, ...words] = process.argv
   const home = /--home[= ](\\S+)/.exec(words.join(' '))?.[1]
   if (home !== undefined) process.env.EVHA_STANDIN_SIGNED = home + '/signed.log'
-  process.argv = [program, 'testapp', ...(verb === undefined ? [] : [basename(verb)]), ...words]
-  await import('./dist/lab/standin/main.js')
+  process.argv = [program, '${name}', ...(verb === undefined ? [] : [basename(verb)]), ...words]
+  await import('./dist/lab/standin/${main}')
 }
 `
+const standIn = standInAs('testapp', 'main.js')
 
 export const da = () =>
   realNode ? ['/usr/bin/local-da', '-listen-all', '-block-time', '1s'] : ['/usr/bin/testapp', '/app/da.js']

@@ -1,20 +1,10 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
 import { heightOf } from './blocks.ts'
 import { attach, detach, expectConfined, letRunThere, stack, writeRunbook } from './compose-stack.ts'
-import {
-  confirm,
-  did,
-  ethUrlOf,
-  type Hosts,
-  migrate,
-  realEvm,
-  signedTwice,
-  until,
-  withHosts,
-} from './hosts.ts'
+import { confirm, did, type Hosts, migrate, signedTwice, until, withHosts } from './hosts.ts'
 import { composeTest } from './hosts-test.ts'
 
 const inFolder = (command: string) => `cd ${stack.folder} && ${command}`
@@ -210,29 +200,6 @@ composeTest(
       },
       { compose: true },
     ),
-)
-
-// The stand-in listens for its peers only on its own host, so full nodes cannot follow one in a container.
-const evmTest = realEvm ? composeTest : test.skip
-
-evmTest('an EVM chain goes to members in containers, each beside its own client', { tags: 'shard-3' }, () =>
-  withHosts(
-    3,
-    async (hosts) => {
-      await attached(hosts)
-      await writeRunbook(hosts)
-      const written = readFileSync(hosts.runbook, 'utf8')
-      const named = written.replaceAll(
-        /- name: (node-[23])/g,
-        (line, host: string) => `${line}\n    execution: { ethUrl: "${ethUrlOf(host)}" }`,
-      )
-      writeFileSync(hosts.runbook, named)
-      const { report, stderr } = await migrate(hosts, 'cutover', 'commit', 'finish')
-      expect(report, stderr).toMatchObject({ outcome: 'migrated', nodesVoting: 3, hashContinuity: true })
-      expect(report.clients?.map(({ why }) => why)).toEqual([null, null, null])
-    },
-    { compose: true, evm: true, evhaMs: 400_000 },
-  ),
 )
 
 async function attached(hosts: Hosts): Promise<void> {

@@ -3,7 +3,7 @@
 set -u
 member=
 if command -v docker >/dev/null && systemctl --quiet is-active docker.service; then
-  for name in $(docker ps --format '{{.Names}}' | grep -v -e '^evolve[-_]' -e '^ev-node-names$'); do
+  for name in $(docker ps --format '{{.Names}}' | grep -v -e '^evolve[-_]' -e '^ev-node-names$' -e '^ev-node-client$'); do
     pid=$(docker inspect --format '{{.State.Pid}}' "$name")
     case $name in ev-node-member | ev-node-member-single) member=$pid ;; *) member= ;; esac
     if [ -z "$member" ] || ! systemctl --quiet is-active ev-node.service || grep -a -q EVHA_WAITS "/proc/$pid/cmdline"; then
@@ -18,7 +18,7 @@ fi
 systemctl list-units --plain --no-legend --state=active,activating 'evha-*' | while read -r unit _; do echo "unit $unit"; done
 
 # Containers and evha's units are named above.
-isKnown() { grep -q -E '/(docker|containerd|init\.scope|systemd-|ev-node(-names|-reach-[0-9]+)?\.service|ev-reth|haproxy|evha-)' "/proc/$1/cgroup"; }
+isKnown() { grep -q -E '/(docker|containerd|init\.scope|systemd-|ev-node(-names|-client|-reach-[0-9]+)?\.service|ev-reth|haproxy|evha-)' "/proc/$1/cgroup"; }
 for dir in /proc/[0-9]*; do
   pid=${dir#/proc/}
   words=$(tr '\0\n' '  ' < "$dir/cmdline" 2>/dev/null | cut -c 1-300)

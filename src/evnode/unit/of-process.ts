@@ -18,9 +18,16 @@ const usual = new Set(
   ),
 )
 
+/** Those that systemd or Docker set. */
+const ofStarter =
+  /^(LC_.*|HOSTNAME|INVOCATION_ID|JOURNAL_STREAM|SYSTEMD_.*|MEMORY_PRESSURE_.*|NOTIFY_SOCKET|LISTEN_.*|[A-Z]+_DIRECTORY)$/
+
+/** Whether somebody has set a variable for this process. */
+export const isOwnVariable = (name: string): boolean => !usual.has(name) && !ofStarter.test(name)
+
 /** A unit that starts the same command as the same user; the operator reads it before using it. */
 export function unitOfProcess(node: RunningNode): string {
-  const own = node.variables.filter((name) => !usual.has(name) && !name.startsWith('LC_'))
+  const own = node.variables.filter(isOwnVariable)
   const command = [node.program, ...node.argv.slice(1)].map(execQuote).join(' ')
   return `# Written by evha from the running process. Read it before you lay it.
 ${own.length === 0 ? '' : `# The process also has these variables; add an Environment= for each the node needs: ${own.join(' ')}\n`}[Unit]

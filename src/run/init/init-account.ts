@@ -90,6 +90,11 @@ export function assumptions({ wishes, found, peers, rttMaxMs }: InitFindings, dr
     ...(noPass.length === 0
       ? []
       : [`evha may copy the passphrase to ${names(noPass)} (copy.passphrase), where it is not`]),
+    ...(found.ethUrl === null
+      ? []
+      : [
+          `each new node has an execution client at ${withoutLogin(found.ethUrl)}, or gets a copy of the sequencer's from evha`,
+        ]),
     ...(found.config.p2pPort === undefined ? [`P2P is on its default port ${defaultP2pPort}`] : []),
     ...draft.nodes.map(
       ({ name, address, note }) =>
@@ -111,11 +116,6 @@ export function warningsIn({ found, peers, source }: InitFindings): string[] {
   )
   const withData = peers.filter(({ dataThere }) => dataThere)
   return [
-    ...(found.ethUrl === null
-      ? []
-      : [
-          `${source.name} is an EVM node (execution client ${withoutLogin(found.ethUrl)}): each peer needs a client of its own, at the same addresses unless \`execution\` in the runbook says otherwise; \`evha check\` says how they stand`,
-        ]),
     ...executionFlagProblems(found.command).map(({ problem, cure }) => `${source.name}: ${problem}; ${cure}`),
     ...(found.head === null
       ? [`${source.name}: its RPC does not answer, so the chain was not seen running`]

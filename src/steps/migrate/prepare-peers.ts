@@ -13,6 +13,7 @@ import { ownDaSettings } from '../shared/da/route.ts'
 import { keeperFile } from '../shared/da/start-height.ts'
 import { removeDeadMan } from '../shared/dead-man/commands.ts'
 import { deadManUnit, deadManUnitPath, deadManUnitText } from '../shared/dead-man/place.ts'
+import { installClient, removeClient } from '../shared/evm/install/install.ts'
 import { claimSource } from '../shared/host/fence/claim.ts'
 import { givePermit } from '../shared/host/fence/permits.ts'
 import { bringBefore } from '../shared/host/files/before.ts'
@@ -69,6 +70,7 @@ export const preparePeers: Step<'preparePeers'> = {
       await (isContained(peer.spec, unit)
         ? installContainer(context, peer, unit)
         : installBinary(context, peer))
+      await installClient(context, source, peer, unit)
     })
     await copyPassphrase(context)
     await onEach(context.peers, (peer) => installNodeKey(context, peer))
@@ -138,6 +140,8 @@ export async function bringBack(context: StepContext): Promise<void> {
     await runOk(context, host, removeDeadMan(spec))
     await runOk(context, host, removeEnvironment(spec))
     await runOk(context, host, removeContainer(spec))
+    if (context.facts.check?.execution !== undefined)
+      await runOk(context, host, removeClient(spec, context.run))
     await runOk(context, host, reloadUnits())
   })
   // The drop-in goes first: without it the unit needs no permit, so removing the permit later blocks no start.

@@ -6,6 +6,7 @@ import { dataBytesOf } from '../shared/cluster/data-bytes.ts'
 import { findCluster, pointless } from '../shared/cluster/found.ts'
 import { isIn, probeMember, probeMembers } from '../shared/cluster/members.ts'
 import { executionFact } from '../shared/evm/execution.ts'
+import { installedClient } from '../shared/evm/install/plan.ts'
 import { refuseClaimedCluster } from '../shared/host/fence/claim.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
 import { raftMembers } from '../shared/host/members.ts'
@@ -35,8 +36,10 @@ export const check: Step<'check', RepairFacts> = {
     const good = withoutMember(context)
     const cluster = await findCluster(good)
     await refuseOtherMembers(context, othersOf(context)[0])
+    const installed = cluster.execution === undefined ? null : await installedClient(context, member)
     const found = {
       ...cluster,
+      ...(installed === null ? {} : { installedClient: installed }),
       ...own,
       ...(client === undefined ? {} : { clients: { ...cluster.clients, [name]: client } }),
       binarySha256: cluster.binaries[good.source.spec.name] ?? '',

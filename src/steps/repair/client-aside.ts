@@ -3,13 +3,17 @@ import { ownOfClient } from '../../evnode/execution-data.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import type { CopiedClient } from '../shared/evm/client-copy/place.ts'
 import { warmUpUnit } from '../shared/evm/warm-up/place.ts'
+import type { RepairFacts } from './facts.ts'
 
-/**
- * The client's unit and directory from the runbook, with which evha can stop it and replace its data; null when one is
- * missing.
- */
-export function clientPlace({ execution }: NodeSpec): CopiedClient | null {
-  const { unit, dataDir } = execution ?? {}
+/** The client's unit and directory, by the runbook or as evha has installed it. */
+export const knownOfClient = (
+  { execution }: NodeSpec,
+  found: RepairFacts['check'] | undefined,
+): Partial<CopiedClient> => ({ ...found?.installedClient, ...execution })
+
+/** With both evha can stop the client and replace its data; null when one is unknown. */
+export function clientPlace(spec: NodeSpec, found: RepairFacts['check'] | undefined): CopiedClient | null {
+  const { unit, dataDir } = knownOfClient(spec, found)
   return unit === undefined || dataDir === undefined ? null : { unit, dataDir }
 }
 

@@ -8,6 +8,8 @@ export interface ClientInspection {
   readonly height: number | null
   /** The first block that differs from a good member's client; null if absent. */
   readonly differsAt: number | null
+  /** Its host is a new machine, and gets a client with its node. */
+  readonly isMissing?: true
 }
 
 /**
@@ -34,6 +36,7 @@ const takenBackMax = 2
 export function ofClient(look: ClientInspection, to: number, msPerBlock: number): ClientDiagnosis | null {
   const { silent, height, differsAt } = look
   if (silent !== '' || height === null) return { says: `its execution client ${silent}`, need: 'start' }
+  if (look.isMissing) return { says: 'it has no execution client, and evha installs one', need: 'lead' }
   if (differsAt !== null && height - differsAt >= takenBackMax)
     return {
       says: `block ${differsAt} of its execution client is another one than that of the other nodes`,

@@ -120,7 +120,7 @@ function clientRows(
 
 function setAsideIn(context: RepairContext, { client }: Next): string {
   const { spec } = memberOf(context)
-  const place = client === 'fromStart' || client === 'copy' ? clientPlace(spec) : null
+  const place = client === 'fromStart' || client === 'copy' ? clientPlace(spec, context.facts.check) : null
   const own =
     place === null ? '' : `, the data of its execution client in ${clientKeptAt(place, context.run)}`
   return `in ${spec.paths.evha}/old on ${spec.name}${own}`

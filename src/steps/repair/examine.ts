@@ -30,6 +30,6 @@ export async function examine(
     blockTimeMs,
     replayMsPerBlock: replayMsIn(context),
   })
-  if (diagnosis !== null) refuseUnhealable(memberOf(context), diagnosis)
+  if (diagnosis !== null) refuseUnhealable(memberOf(context), diagnosis, found)
   return diagnosis
 }

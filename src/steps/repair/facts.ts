@@ -1,5 +1,6 @@
 import type { FoundCluster } from '../shared/cluster/found.ts'
 import type { CopyFacts } from '../shared/copy/store-list.ts'
+import type { CopiedClient } from '../shared/evm/client-copy/place.ts'
 import type { MeshFact } from '../shared/evm/mesh/facts.ts'
 import type { GateEvidence } from '../shared/facts.ts'
 import type { Notes } from '../shared/traffic/facts.ts'
@@ -31,7 +32,7 @@ export interface Diagnosis {
 /** The results of a repair's steps. Plain JSON without secrets, because it goes into the journal. */
 export interface RepairFacts extends CopyFacts {
   /** The cluster by the good members; user and passphrase file are from the member's own unit. */
-  check: FoundCluster & CopyFacts['check']
+  check: FoundCluster & CopyFacts['check'] & { readonly installedClient?: CopiedClient }
   /** `copyOn`: the node whose host has the data for its execution client. */
   weighRepair: GateEvidence & Diagnosis & { readonly copyOn?: string }
   /** `lacks`: the smallest cure for its missing files. */

@@ -48,7 +48,7 @@ export const healClient: Step<'healClient', RepairFacts> = {
 
 /** Where the client's old data lies; '' when it kept it. */
 function keptAt(context: RepairContext): string {
-  const place = clientPlace(memberOf(context).spec)
+  const place = clientPlace(memberOf(context).spec, context.facts.check)
   const { client = 'lead' } = fact(context, 'weighRepair')
   return place === null || client === 'lead' ? '' : clientKeptAt(place, context.run)
 }

@@ -3,10 +3,13 @@ import { partingBelow } from '../shared/chain/first-other.ts'
 import { clusterOf } from '../shared/cluster/found.ts'
 import { askClient, silence } from '../shared/evm/client-state.ts'
 import { clientOn, executionOn } from '../shared/evm/execution.ts'
+import { refuseBlocked } from '../shared/finding.ts'
+import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
+import { missingClients } from '../shared/preflight/clients/missing-clients.ts'
 import type { Host } from '../shared/step.ts'
 import type { ClientInspection } from './client-diagnosis.ts'
 import type { RepairFacts } from './facts.ts'
-import { othersOf, type RepairContext } from './sides.ts'
+import { othersOf, type RepairContext, withoutMember } from './sides.ts'
 
 /** For one question to a client on its own host. */
 const timeoutMs = 3_000
@@ -20,6 +23,11 @@ export async function inspectClient(
   const rpc = clientIn(context, host, found)
   if (found.execution === undefined) return null
   const { latest } = await askClient(context, rpc, 0)
+  if (latest.kind !== 'ok' && (await unitStateOn(context, host)).load === 'not-found') {
+    const missing = await missingClients(withoutMember(context), [host], found.execution)
+    refuseBlocked(missing.findings, true)
+    if (missing.names.size > 0) return { silent: '', height: 0, differsAt: null, isMissing: true }
+  }
   if (latest.kind !== 'ok') return { silent: silence(latest), height: null, differsAt: null }
   const height = latest.value.number
   for (const other of othersOf(context)) {

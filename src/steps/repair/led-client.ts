@@ -8,7 +8,7 @@ import type { Facts } from '../shared/facts.ts'
 import { startAgain } from '../shared/host/systemd/systemd.ts'
 import { runOk, stuck, until } from '../shared/run-command.ts'
 import { fact, type Host, type StepContext } from '../shared/step.ts'
-import { clientPlace, setClientAside } from './client-aside.ts'
+import { clientPlace, knownOfClient, setClientAside } from './client-aside.ts'
 import type { ClientNeed } from './client-diagnosis.ts'
 import type { RepairFacts } from './facts.ts'
 import { clientIn } from './inspect-client.ts'
@@ -51,7 +51,7 @@ export async function leadClient(
   const member = memberOf(context)
   const { spec } = member
   const led = scene(context, found, good)
-  const place = clientPlace(spec)
+  const place = clientPlace(spec, found)
   if (need !== 'lead' && place !== null) {
     await runOk(context, member, setClientAside(spec, place, context.run))
     await clientAnswers(context, found)
@@ -79,10 +79,10 @@ export async function endFullNodeOf(context: RepairContext): Promise<void> {
   await runOk(context, member, endFullNode(member.spec, 'stop'))
 }
 
-/** Starts the client through its unit in the runbook and waits until it answers. */
+/** Starts the client through its unit and waits until it answers. */
 export async function startClient(context: RepairContext, found: RepairFacts['check']): Promise<void> {
   const member = memberOf(context)
-  const { unit } = member.spec.execution ?? {}
+  const { unit } = knownOfClient(member.spec, found)
   if (unit === undefined) return
   await runOk(context, member, startAgain(unit))
   await clientAnswers(context, found)
@@ -90,7 +90,7 @@ export async function startClient(context: RepairContext, found: RepairFacts['ch
 
 async function clientAnswers(context: RepairContext, found: RepairFacts['check']): Promise<void> {
   const member = memberOf(context)
-  const { name, execution } = member.spec
+  const { name } = member.spec
   const waits = { timeoutMs: upTimeoutMs, everyMs: 500, dryRun: true }
   const answers = await until(context, waits, async () =>
     (await clientIn(context, member, found)?.head())?.kind === 'ok' ? true : null,
@@ -98,6 +98,6 @@ async function clientAnswers(context: RepairContext, found: RepairFacts['check']
   if (answers === null)
     throw stuck(
       `${name}: its execution client was started and does not answer`,
-      `read its log on ${name}: journalctl -u ${execution?.unit ?? 'UNIT'}; then \`evha resume\``,
+      `read its log on ${name}: journalctl -u ${knownOfClient(member.spec, found).unit ?? 'UNIT'}; then \`evha resume\``,
     )
 }

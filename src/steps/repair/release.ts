@@ -50,7 +50,7 @@ async function leftOn(context: RepairContext): Promise<string[]> {
   const member = memberOf(context)
   const { spec } = member
   const { keptAt } = markIn(await runOk(context, member, readMark(spec, context.run)), 'store', context.run)
-  const client = clientPlace(spec)
+  const client = clientPlace(spec, context.facts.check)
   const isClientHeld = client !== null && (await fileExists(context, member, clientHoldPath(spec, client)))
   const clientAt = context.facts.healClient?.keptAt ?? ''
   return [

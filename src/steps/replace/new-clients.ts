@@ -7,6 +7,7 @@ import { clientCopyFindings } from '../shared/preflight/clients/client-copy-find
 import { clientFindings } from '../shared/preflight/clients/client-findings.ts'
 import { copiedOver } from '../shared/preflight/clients/execution-findings.ts'
 import { inspectExecution } from '../shared/preflight/clients/inspect-execution.ts'
+import { missingClients } from '../shared/preflight/clients/missing-clients.ts'
 import { fact, type Host, type StepContext } from '../shared/step.ts'
 import { hostsThat, type ReplaceContext } from './switch/sides.ts'
 
@@ -21,11 +22,16 @@ export async function newClientFindings(
   const chain = { sourceClient: clientOn(source, execution), head }
   const look = (host: Host) =>
     inspectExecution(context, host, clientOn(host, execution), chain, host.spec.user ?? user)
-  const [here, ...inspections] = await Promise.all([source, ...coming].map(look))
+  const missing = await missingClients(context, coming, execution)
+  const having = coming.filter(({ spec }) => !missing.names.has(spec.name))
+  const [here, ...inspections] = await Promise.all([source, ...having].map(look))
   const scene = { ...context, peers: coming }
   const found = [
     ...inspections.flatMap((one) => clientFindings(copiedOver(scene, one), here ?? null, head)),
-    ...(await clientCopyFindings(scene, (_, inspectRemotely) => inspectRemotely())),
+    ...missing.findings,
+    ...(await clientCopyFindings(scene, (_, inspectRemotely) => inspectRemotely())).filter(
+      ({ host }) => !missing.names.has(host),
+    ),
     ...(await meshObstacles(context, execution)),
   ]
   const idle = new Set(coming.map(({ spec }) => spec.name))

@@ -1,5 +1,6 @@
 import { removeDeadMan } from '../shared/dead-man/commands.ts'
 import { clientCopy } from '../shared/evm/client-copy/copy.ts'
+import { removeClient } from '../shared/evm/install/install.ts'
 import { warmUp } from '../shared/evm/warm-up/warm-up.ts'
 import { endClaim, mayClean } from '../shared/host/fence/claim.ts'
 import { remove } from '../shared/host/files/files.ts'
@@ -33,6 +34,7 @@ export const takeAway: Step<'takeAway', ReplaceFacts> = {
     if (warming !== null) {
       await warmUp.undo(warming)
       await clientCopy.undo(warming)
+      await onEach(warming.peers, (host) => runOk(context, host, removeClient(host.spec, context.run)))
     }
     await bareAgain(context, hostsThat(context, 'comes'))
     await endClaim(context)

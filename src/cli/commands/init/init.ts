@@ -126,6 +126,7 @@ async function init(options: Options, shared: SharedOptions): Promise<Result> {
   const wishes = await optionsOf(options, terminal)
   const file = options.out ?? (await askOut(terminal))
   const path = newFile(file)
+  let isAttached = false
   const result = await inspectedHosts(
     wishes,
     file,
@@ -133,7 +134,8 @@ async function init(options: Options, shared: SharedOptions): Promise<Result> {
     (asked) => initRunbook(asked, chooseOn(terminal), terminalPassphrase(terminal)),
     async ({ source, unit = usualName, ...keys }) => {
       const name = unit.replace(/\.service$/, '')
-      return (await attachAsked({ ...keys, host: source, name }, shared)) !== null
+      isAttached = (await attachAsked({ ...keys, host: source, name }, shared)) !== null
+      return isAttached
     },
   )
   writeNew(path, result.text)
@@ -148,7 +150,7 @@ async function init(options: Options, shared: SharedOptions): Promise<Result> {
     }),
     text: initText(result, widthOf(stdout), paletteOf(wantsColour(stdout, env, shared.color))),
     last: [
-      `written: ${path}; nothing was changed on any host`,
+      `written: ${path}; ${isAttached ? "a unit now holds the sequencer's container" : 'nothing was changed on any host'}`,
       'read it, then continue with:',
       `  evha check ${quote(path)}`,
     ],

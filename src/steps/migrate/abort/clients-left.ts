@@ -1,5 +1,7 @@
 import { askClient, silence } from '../../shared/evm/client-state.ts'
 import { clientOf, executionOf } from '../../shared/evm/execution.ts'
+import { fileExists } from '../../shared/host/files/swap.ts'
+import { orNull } from '../../shared/run-command.ts'
 import type { Host, StepContext } from '../../shared/step.ts'
 
 const timeoutMs = 3_000
@@ -10,9 +12,15 @@ const timeoutMs = 3_000
  */
 export async function clientsLeft(context: StepContext): Promise<readonly string[]> {
   if (context.dryRun || clientOf(context, context.source) === null) return []
-  return Promise.all(
-    context.peers.map(async (peer) => `${peer.spec.name}: its execution client ${await left(context, peer)}`),
+  const told = await Promise.all(
+    context.peers.map(async (peer) => {
+      // A client that this run has installed is gone, and its secret too.
+      const secret = clientOf(context, peer)?.jwtSecretFile ?? ''
+      if ((await orNull(context, () => fileExists(context, peer, secret))) === false) return []
+      return [`${peer.spec.name}: its execution client ${await left(context, peer)}`]
+    }),
   )
+  return told.flat()
 }
 
 async function left(context: StepContext, peer: Host): Promise<string> {

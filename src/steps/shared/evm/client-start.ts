@@ -51,11 +51,20 @@ function valuesIn(lines: string): Printed {
 /** The processes that may have this Engine API. */
 function candidates(printed: string, { engineUrl }: Engine): Printed[] {
   const engine = urlTarget(engineUrl)
-  const onPort = printed
+  const all = printed
     .split(/^client$/m)
     .slice(1)
     .map(valuesIn)
-    .filter((value) => Number(value.get('--authrpc.port') ?? usualEnginePort) === engine?.port)
+  const portOf = (value: Printed) => Number(value.get('--authrpc.port') ?? usualEnginePort)
+  // The clients of several containers have the same flags.
+  const led = all.filter((value) =>
+    value
+      .get('leads')
+      ?.split(',')
+      .includes(`${engine?.port}:${portOf(value)}`),
+  )
+  if (led.length > 0) return led
+  const onPort = all.filter((value) => portOf(value) === engine?.port)
   // Clients that share a machine may differ by their address alone.
   const exact = onPort.filter((value) => value.get('--authrpc.addr') === engine?.host)
   if (exact.length > 0) return exact

@@ -1,7 +1,8 @@
 #!/bin/sh
 # Prints `client`, `pid=`, `program=`, `started=SECONDS`, then `FLAG=VALUE` and `SWITCH`, for each process with an Engine API.
 # Prints only the named flags, because a command line may hold a key. The names come without dashes, because the search
-# would otherwise find this shell.
+# would otherwise find this shell. For a client in Docker it adds `container=NAME`, and `leads=HOSTPORT:PORT` for each
+# port of the host that leads into it.
 set -eu
 flags=$1 switches=$2
 # shellcheck disable=SC2013 # The paths have no spaces.
@@ -14,5 +15,13 @@ for cmdline in $(grep -lza -e '^--authrpc[.]' /proc/[0-9]*/cmdline 2>/dev/null);
     name !~ /^--/ { next }
     index(plain, word) { print name }
     index(valued, word) { if (!at) { getline; $0 = name "=" $0 }; print }'
+  id=$(grep -s -o '[0-9a-f]\{64\}' "$process/cgroup" | head -n 1)
+  [ -n "$id" ] || continue
+  # shellcheck disable=SC2016 # Docker's own variables.
+  about=$(timeout 5 docker inspect --format '{{.Name}}{{range $port, $all := .NetworkSettings.Ports}}{{range $all}} {{.HostPort}}:{{$port}}{{end}}{{end}}' "$id" 2>/dev/null) || continue
+  name=${about%% *}
+  echo "container=${name#/}"
+  for one in ${about#"$name"}; do echo "leads=${one%/*}"; done
+  grep -s -H -F " evha-reach ${name#/} " /etc/systemd/system/*-reach-*.service | sed 's/^[^:]*-\([0-9]*\)[.]service:.* /leads=\1:/'
 done
 true

@@ -4,21 +4,13 @@ import { executionClientOf } from '../../../evnode/execution.ts'
 import { nodeCommand, parseUnit, type Unit } from '../../../evnode/unit/unit.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { composeFile, composeMode, containerDir, type ImageProgram } from '../container/compose-file.ts'
-import { pinImage } from '../container/hold.ts'
+import { bringImage, type PinnedImage, pinnedImage } from '../container/image.ts'
 import { containerFiles, launcherText, launcherVerbs, memberContainer } from '../container/launcher.ts'
 import { readSecretFile } from '../host/files/files.ts'
 import { installInOrder } from '../host/files/install-file.ts'
 import { type MemberFacts, passphraseFileOf } from '../host/service-user.ts'
-import { runCommand, runOk, stuck } from '../run-command.ts'
+import { runOk } from '../run-command.ts'
 import { fact, type Host, type StepContext } from '../step.ts'
-
-/** An image has some GB at most; the slowest link that is worth a migration carries it in this time. */
-const copyTimeoutMs = 1_800_000
-
-interface Image extends ImageProgram {
-  /** A digest of its content, the same on every host. */
-  readonly content: string
-}
 
 /** Installs what the member's container needs on a peer: the source's image, the launcher and a compose file. */
 export async function installContainer(
@@ -28,8 +20,7 @@ export async function installContainer(
 ): Promise<void> {
   const { spec } = peer
   const image = await imageOf(context, context.source)
-  const known = await runCommand(context, peer, contentOf(image.image))
-  if (known.stdout.trim() !== image.content) await copyImage(context, peer, image)
+  await bringImage(context, context.source, peer, image)
   const files = [
     passphraseFileOf(spec, fact(context, 'check').passphraseFile),
     spec.execution?.jwtSecretFile ?? executionClientOf(nodeCommand(unit))?.jwtSecretFile ?? '',
@@ -43,48 +34,11 @@ export async function installContainer(
   ])
 }
 
-const contentOf = (image: string) =>
-  reads('look for the image', script('. image-content.sh\nimage_content "$1"', image))
-
-/** The image that the source's container has, under a name that no pull moves. */
-async function imageOf(context: StepContext<MemberFacts>, source: Host): Promise<Image> {
+/** The image that the source's container has. */
+async function imageOf(context: StepContext<MemberFacts>, source: Host): Promise<PinnedImage & ImageProgram> {
   const about = reads('see which image the node runs', [source.spec.binary, launcherVerbs.about])
   const [id = '', name = '', program = ''] = (await runOk(context, source, about)).trim().split(' ')
-  const image = (await runOk(context, source, pinImage(id, name))).trim() || name
-  return { image, program, content: (await runOk(context, source, contentOf(id))).trim() }
-}
-
-async function copyImage(
-  context: StepContext<MemberFacts>,
-  peer: Host,
-  { image, content }: Image,
-): Promise<void> {
-  context.tell(`${peer.spec.name}: receiving the image ${image}`)
-  const { source } = context
-  const relayed = await context.ops.relay(
-    {
-      remote: source.remote,
-      command: reads('read the image', ['docker', 'save', image], { timeoutMs: copyTimeoutMs }),
-    },
-    [
-      {
-        remote: peer.remote,
-        command: changes(
-          'receive the image',
-          script(
-            '. image-content.sh\ndocker load --quiet >/dev/null\n[ "$(image_content "$1")" = "$2" ]',
-            image,
-            content,
-          ),
-          { timeoutMs: copyTimeoutMs },
-        ),
-      },
-    ],
-    context.signal,
-  )
-  const [end] = relayed.to
-  if (end?.kind !== 'finished' || end.exitCode !== 0)
-    throw stuck(`${peer.spec.name}: the image ${image} did not arrive whole`)
+  return { ...(await pinnedImage(context, source, id, name)), program }
 }
 
 /** Makes the container of a member from its unit, so that the window only has to start it. */

@@ -2,6 +2,7 @@ import { effectiveConfig } from '../../../evnode/config/effective.ts'
 import { unitMode } from '../../../evnode/unit/mode.ts'
 import { isContained } from '../container/contained.ts'
 import { keeperFile } from '../da/start-height.ts'
+import { installClient } from '../evm/install/install.ts'
 import { installInOrder } from '../host/files/install-file.ts'
 import type { MemberFacts } from '../host/service-user.ts'
 import { readNodeFiles } from '../host/systemd/started-node.ts'
@@ -29,6 +30,7 @@ export async function installMember(context: Context, good: Host, host: Host): P
   const { spec } = host
   await installBase(scene, host)
   await (isContained(spec, unit) ? installContainer(scene, host, unit) : installBinary(scene, host))
+  await installClient(scene, good, host, unit)
   await copyEnvironment(scene, unit)
   await copyPassphrase(scene)
   await installFiles(scene, good, host)

@@ -1,10 +1,12 @@
 import { reads, sh } from '../../../base/command.ts'
+import { executionClientOf } from '../../../evnode/execution.ts'
 import { homeFiles } from '../../../evnode/home.ts'
 import { type NeedKind, type UnitNeed, unitNeeds } from '../../../evnode/unit/needs.ts'
 import { raftUnit } from '../../../evnode/unit/raft.ts'
-import { parseUnit, type Unit, unitList } from '../../../evnode/unit/unit.ts'
+import { nodeCommand, parseUnit, type Unit, unitList } from '../../../evnode/unit/unit.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { endsContainer } from '../container/contained.ts'
+import { planClient } from '../evm/install/plan.ts'
 import { blocks, type Finding, warns } from '../finding.ts'
 import { runOk } from '../run-command.ts'
 import type { Host, StepContext } from '../step.ts'
@@ -99,7 +101,14 @@ export async function inspectNeeds(
   const needed = unitNeeds(unit).filter(({ name }) => spec.name === source.name || !installed.includes(name))
   if (needed.length === 0) return []
   const missing = readMissing(needed, await runOk(context, host, findNeeds(needed)))
-  return needFindings(spec, missing, source, user)
+  const flags = missing.some(({ kind }) => kind === 'unit') ? executionClientOf(nodeCommand(live)) : null
+  const client = flags === null ? null : await planClient(context, { from: context.source, host }, flags)
+  return needFindings(
+    spec,
+    missing.filter(({ name }) => name !== client?.unit),
+    source,
+    user,
+  )
 }
 
 /** The unit's other commands may do harm when several hosts run them. */

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process'
 import { expect, onTestFinished, test } from 'vitest'
 import {
+  clientProcess,
   clientStart,
   clientStartedMs,
   findClients,
@@ -81,5 +82,20 @@ test('each client that lacks a setting gets one note, and an unseen client gets 
     ['notes', 'node-1', 'an execution client that is killed comes back some blocks short (node-1, node-2)'],
     ['notes', 'node-2', 'an execution client that is ahead of its node makes no next block (node-2)'],
     ['notes', 'node-2', expect.stringMatching(/misses the transactions that wait at its peers \(node-2\)/)],
+  ])
+})
+
+test('of two containers with the same flags, the client is the one to which the port of the host leads', () => {
+  const printed = [1, 2]
+    .map(
+      (k) =>
+        `client\npid=${k}\nprogram=ev-reth\n--authrpc.addr=0.0.0.0\nleads=900${k}:9001\nleads=${k}8551:8551\n`,
+    )
+    .join('')
+  expect([18551, 28551, 8551, 9001].map((port) => clientProcess(printed, at(port))?.pid)).toEqual([
+    1,
+    2,
+    undefined,
+    undefined,
   ])
 })

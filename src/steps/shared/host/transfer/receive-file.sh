@@ -12,7 +12,8 @@ rm -f "$path.evha-new"
 cat > "$path.evha-new"
 sum=$(sha256sum < "$path.evha-new")
 if [ "${sum%% *}" != "$sha256" ]; then rm -f "$path.evha-new"; exit 1; fi
-if [ -n "$owner" ] && id -u "${owner%%:*}" >/dev/null 2>&1; then chown "$owner" "$path.evha-new" || chown "${owner%%:*}" "$path.evha-new"; fi
+# A container's user is a number that the host need not know.
+if [ -n "$owner" ] && { [ -z "${owner##[0-9]*}" ] || id -u "${owner%%:*}" >/dev/null 2>&1; }; then chown "$owner" "$path.evha-new" || chown "${owner%%:*}" "$path.evha-new"; fi
 chmod "$mode" "$path.evha-new"
 sync "$path.evha-new"
 : > "$mark"

@@ -6,7 +6,9 @@ import { type ReceivedFile, receiveFile } from './receive-file.ts'
 
 /** A file of one host that others get unchanged. */
 export interface SentFile extends Pick<ReceivedFile, 'name' | 'sha256'> {
-  readonly path: string
+  /** Or a command that prints it. */
+  readonly path: string | Command['argv']
+  readonly timeoutMs?: number
   /** Where it goes on a host, and who owns it there. */
   readonly to: (spec: NodeSpec) => Omit<ReceivedFile, 'name' | 'sha256'>
 }
@@ -19,17 +21,19 @@ export async function sendFile(
   { ops, signal }: Pick<StepContext, 'ops' | 'signal'>,
   from: Host,
   hosts: readonly Host[],
-  { name, sha256, path, to }: SentFile,
+  { name, sha256, path, to, ...limit }: SentFile,
 ): Promise<void> {
   const read: Command['argv'] =
-    sha256 === digestInStream
-      ? script('sha256sum < "$1" | cut -d " " -f 1\nexec cat -- "$1"', path)
-      : ['cat', '--', path]
+    typeof path !== 'string'
+      ? path
+      : sha256 === digestInStream
+        ? script('sha256sum < "$1" | cut -d " " -f 1\nexec cat -- "$1"', path)
+        : ['cat', '--', path]
   const relayed = await ops.relay(
-    { remote: from.remote, command: reads(`read ${name}`, read, { sensitive: true }) },
+    { remote: from.remote, command: reads(`read ${name}`, read, { sensitive: true, ...limit }) },
     hosts.map(({ spec, remote }) => ({
       remote,
-      command: receiveFile({ name, sha256, ...to(spec) }),
+      command: { ...receiveFile({ name, sha256, ...to(spec) }), ...limit },
     })),
     signal,
   )

@@ -165,7 +165,10 @@ function ownFeeFindings({ host, client, shared }: ExecutionInspection): RawFindi
 }
 
 /** A node replays its client's missing blocks from the source's store; it cannot replay a pruned block. */
-function lostFindings({ host, lost }: ExecutionInspection, here: ExecutionInspection | null): RawFinding[] {
+export function lostFindings(
+  { host, lost }: Pick<ExecutionInspection, 'host' | 'lost'>,
+  here: ExecutionInspection | null,
+): RawFinding[] {
   if (lost === null) return []
   const source = here?.host ?? 'the sequencer'
   return [

@@ -18,6 +18,7 @@ import { clientFindings, unnamedDisks } from './client-findings.ts'
 import { placeFindings } from './client-place-findings.ts'
 import { fullNodeFindings } from './full-node-findings.ts'
 import { type ExecutionInspection, inspectExecution } from './inspect-execution.ts'
+import { missingClients } from './missing-clients.ts'
 
 /** Inspects one host; returns null and adds a finding when that fails. */
 export type TryOn = <T>(host: Host, look: () => Promise<T>) => Promise<T | null>
@@ -38,10 +39,15 @@ export async function executionFindings(
   if (command === null || client === null)
     return nodes.filter(({ spec }) => spec.execution !== undefined).map(notEvm(source))
   const chain = { sourceClient: clientOn(source, client), head }
+  const missing = await missingClients(context, context.peers, client)
   const inspections = await Promise.all(
-    nodes.map((host) =>
-      tryOn(host, () => inspectExecution(context, host, clientOn(host, client), chain, host.spec.user ?? '')),
-    ),
+    nodes
+      .filter(({ spec }) => !missing.names.has(spec.name))
+      .map((host) =>
+        tryOn(host, () =>
+          inspectExecution(context, host, clientOn(host, client), chain, host.spec.user ?? ''),
+        ),
+      ),
   )
   const fullNodes = await Promise.all(
     context.peers.map((peer) => tryOn(peer, () => fullNodeFindings(context, peer, p2pPort))),
@@ -55,6 +61,7 @@ export async function executionFindings(
     ),
     ...(here === undefined ? [] : ownClient(source, here, head)),
     ...seen.flatMap((look) => clientFindings(look, here ?? null, head)),
+    ...missing.findings,
     ...placeFindings(nodes, client),
     ...fullNodes.flatMap((found) => found ?? []),
     ...unnamedDisks(seen),
@@ -63,7 +70,7 @@ export async function executionFindings(
       { ...context, nodes: [source, ...nodes.filter((host) => host !== source)] },
       client,
     )),
-    ...(await clientCopyFindings(context, tryOn)),
+    ...(await clientCopyFindings(context, tryOn)).filter(({ host }) => !missing.names.has(host)),
   ]
 }
 

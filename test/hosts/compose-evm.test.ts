@@ -1,0 +1,88 @@
+import { expect } from 'vitest'
+import type { CheckReport, Report } from '../../src/run/api.ts'
+import { fullNode, jwtSecret, post } from './compose-evm-stack.ts'
+import { stack, writeRunbook } from './compose-stack.ts'
+import { confirm, did, ethUrlOf, type Hosts, migrate, signedTwice, until, withHosts } from './hosts.ts'
+import { composeTest } from './hosts-test.ts'
+import { transfersTo } from './transfers.ts'
+
+const inFolder = (hosts: Hosts, command: string) => did(hosts, 'node-1', `cd ${stack.folder} && ${command}`)
+
+async function fullNodeFollows(hosts: Hosts): Promise<void> {
+  const height = async () => {
+    const ask = post('http://127.0.0.1:7331/evnode.v1.StoreService/GetState')
+    const { stdout } = await hosts.on('node-1', `docker exec ${fullNode} ${ask}`)
+    return Number(/"lastBlockHeight": *"(\d+)"/.exec(stdout)?.[1] ?? 0)
+  }
+  const from = await until('the full node', async () => (await height()) || undefined)
+  await until('new blocks of the full node', async () => (await height()) > from + 1 || undefined)
+}
+
+async function check(hosts: Hosts): Promise<CheckReport> {
+  const { code, stdout } = await hosts.evha('check', hosts.runbook, '--json')
+  expect(code, stdout).toBe(0)
+  return JSON.parse(stdout) as CheckReport
+}
+
+composeTest(
+  'an EVM stack moves to hosts that have only Docker; its full node follows after a restart, and its users keep their address',
+  { tags: 'shard-3', timeout: 720_000 },
+  () =>
+    withHosts(
+      3,
+      async (hosts) => {
+        await fullNodeFollows(hosts)
+        const started = async () =>
+          (
+            await inFolder(
+              hosts,
+              "docker inspect --format '{{.Name}} {{.State.StartedAt}}' $(docker compose ps -q)",
+            )
+          ).stdout
+        const before = await started()
+        const allIncluded = transfersTo([ethUrlOf('node-1')])
+
+        await writeRunbook(hosts, '--yes')
+        const { findings } = await check(hosts)
+        expect(findings.filter(({ what }) => what.includes('evha installs example/evm:main'))).toHaveLength(2)
+        const waiting = await migrate(hosts)
+        expect(waiting.code, waiting.stderr).toBe(4)
+        expect(await started()).toBe(before)
+        const made = await hosts.evha('resume', '--json', ...confirm(hosts, 'cutover', 'commit', 'finish'))
+        const report = JSON.parse(made.stdout) as Report
+        expect(report, made.stderr).toMatchObject({
+          outcome: 'migrated',
+          nodesVoting: 3,
+          hashContinuity: true,
+        })
+        expect(report.clients?.map(({ why }) => why)).toEqual([null, null, null])
+
+        const { stdout } = await did(
+          hosts,
+          'node-2',
+          `docker inspect --format '{{.Config.Env}} {{json .HostConfig.Ulimits}}' ev-node-client; cat /etc/ev-node/jwt.hex
+           ss -Hltn | awk '{ print $4 }' | grep -E ':1?(8545|8551|30303)$' | sort | xargs`,
+        )
+        expect(stdout).toMatch(
+          /RUST_LOG=info.*"Hard":4002.*\n[0-9a-f]{64}\n10.78.0.12:30303 127.0.0.1:18545 127.0.0.1:8551\n$/,
+        )
+        expect(stdout).not.toContain(jwtSecret)
+
+        await inFolder(hosts, 'docker compose restart -t 1 fullnode')
+        await fullNodeFollows(hosts)
+        const leader = async () => (await check(hosts)).nodes?.find(({ leads }) => leads)?.node
+        if ((await leader()) === 'node-1')
+          await hosts.evha('drill', hosts.runbook, '--rounds', '1', ...confirm(hosts, 'drill'))
+        expect(await leader()).toMatch(/^node-[23]$/)
+        await fullNodeFollows(hosts)
+        await allIncluded()
+
+        // A client that evha has installed comes back with its host.
+        await hosts.fault('kill', 'node-3')
+        await hosts.fault('boot', 'node-3')
+        await until('node-3', async () => (await hosts.evha('check', hosts.runbook)).code === 0 || undefined)
+        expect(signedTwice(hosts)).toEqual([])
+      },
+      { compose: true, evm: true, evhaMs: 400_000 },
+    ),
+)
