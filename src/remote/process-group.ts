@@ -11,20 +11,20 @@ export interface ProcessGroup {
   readonly startTicks: string
 }
 
-/** Text for the host's login shell that runs `argv` in its own process group. */
-export function launchText(argv: readonly string[], nonce: string, asRoot: boolean): string {
+/** Runs `argv` in its own process group. */
+export function launchArgv(argv: readonly string[], nonce: string): string[] {
   const text = withLibraries('nonce=$0\n. announce-group.sh\n[ "$g" = "$$" ] || exec setsid "$@"\nexec "$@"')
-  return loginText(['sh', '-c', text, nonce, ...argv], asRoot)
+  return ['sh', '-c', text, nonce, ...argv]
 }
 
 /**
  * Text for the host's login shell that becomes `argv`. It is base64, because a login shell may be fish or csh, and all
  * shells read one word without newlines and quotes alike. The umask is set, because with a login's 027 or 077 the
- * node's user could not read new files.
+ * node's user could not read new files. `sudo` has sudo's options; without them the login's user runs it.
  */
-export function loginText(argv: readonly string[], asRoot: boolean): string {
+export function loginText(argv: readonly string[], sudo?: string): string {
   const packed = Buffer.from(`exec ${quoteAll(argv)}`).toString('base64')
-  return `exec ${asRoot ? 'sudo -n -- ' : ''}sh -c 'umask 022; eval "$(echo "$0" | base64 -d)"' ${packed}`
+  return `exec ${sudo === undefined ? '' : `sudo ${sudo} -- `}sh -c 'umask 022; eval "$(echo "$0" | base64 -d)"' ${packed}`
 }
 
 export const waitingShellArgv: readonly [string, ...string[]] = [

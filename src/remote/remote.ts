@@ -62,6 +62,15 @@ export interface Remote {
   /** Logs in ahead for this many short commands at once, because logins through sudo would delay them. Never fails. */
   ready(commands: number): Promise<void>
   close(): Promise<void>
+  /** Absent on a host without a login, such as a simulated one. */
+  readonly login?: OperatorLogin | undefined
+}
+
+export interface OperatorLogin {
+  /** While the chain is stopped, no new connection asks the operator for anything. */
+  quiet(is: boolean): void
+  /** When its certificate expires, epoch ms; null without one. */
+  endsMs(): Promise<number | null>
 }
 
 /** What another host needs to reach an sshd and to verify it. */

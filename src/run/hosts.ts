@@ -1,4 +1,3 @@
-import type { Secret } from '../base/secret.ts'
 import { type AuditEntry, audited } from '../remote/audit.ts'
 import { retrying } from '../remote/retry.ts'
 import { sshRoute } from '../remote/ssh/route.ts'
@@ -11,9 +10,8 @@ import type { Host } from '../steps/shared/step.ts'
 export async function openHosts(
   runbook: LoadedRunbook,
   note: (entry: AuditEntry) => void,
-  ask?: PassphraseOf,
+  passphraseOf?: PassphraseOf,
 ): Promise<Host[]> {
-  const passphraseOf = ask === undefined ? undefined : askedOnce(ask)
   return Promise.all(
     runbook.nodes.map(async (spec) => {
       const route = { name: spec.name, ...(passphraseOf === undefined ? {} : { passphraseOf }) }
@@ -30,19 +28,4 @@ export const withOtherHosts = (runbook: LoadedRunbook): LoadedRunbook => ({
 
 export async function closeHosts(hosts: readonly Host[]): Promise<void> {
   await Promise.all(hosts.map((host) => host.remote.close()))
-}
-
-/** One key may open many hosts, so its passphrase is asked for once, kept in memory and never written. */
-function askedOnce(ask: PassphraseOf): PassphraseOf {
-  const answers = new Map<string, Promise<Secret | null>>()
-  let last: Promise<unknown> = Promise.resolve()
-  return (file, fits) => {
-    const known = answers.get(file)
-    if (known !== undefined) return known
-    // Hosts connect at the same time, but questions come one by one.
-    const asked = last.then(() => ask(file, fits))
-    last = asked.catch(() => null)
-    answers.set(file, asked)
-    return asked
-  }
 }

@@ -66,6 +66,8 @@ interface Wish extends Partial<Patience> {
   readonly set?: string
   /** The program of another evha than the built one. */
   readonly main?: string
+  /** More variables for evha. */
+  readonly env?: Readonly<Record<string, string>>
 }
 
 /** Docker's own files on the hosts, installed by `script/hosts able`. */
@@ -180,7 +182,7 @@ export function hostsOf(count: number, stateDir: string, wish: Wish = {}): Hosts
   const [dir, env] = [dirOf(wish), envOf(wish)]
   const within = (args: readonly string[], more = {}) =>
     run(script, ['within', process.execPath, wish.main ?? main, ...args, '--state-dir', stateDir], {
-      env: { ...env, ...more },
+      env: { ...env, ...wish.env, ...more },
       timeoutMs: evhaMs,
     })
   const start = (...args: string[]) => within(args)

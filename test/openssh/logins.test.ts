@@ -1,10 +1,10 @@
-// Logins as operators have them, with real sshds: jumps by their own ssh configuration, and the limits of ssh2.
-import { execFileSync } from 'node:child_process'
+// Logins as operators have them, with real sshds: jumps by their own ssh configuration, and what only their own ssh can do.
+import { execFileSync, spawnSync } from 'node:child_process'
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { reads } from '../../src/base/command.ts'
+import { changes, reads, script } from '../../src/base/command.ts'
 import { sshRoute } from '../../src/remote/ssh/route.ts'
 import { openSsh, type SshTarget } from '../../src/remote/ssh/ssh.ts'
 import { makeKey, noSshd, type OpenSsh, startOpenSsh } from './openssh.ts'
@@ -24,40 +24,45 @@ function door(target: SshTarget) {
 }
 
 /** `ssh-keygen -s`: makes a certificate for the key, for the test's user. */
-function certify(ca: string, key: string): void {
+function certify(ca: string, key: string, ...options: string[]): void {
   const principal = userInfo().username
-  execFileSync('ssh-keygen', ['-q', '-s', ca, '-I', 'operator', '-n', principal, `${key}.pub`])
+  execFileSync('ssh-keygen', ['-q', '-s', ca, '-I', 'operator', '-n', principal, ...options, `${key}.pub`])
 }
 
-/** A key of a FIDO token in the form of `ssh-keygen -t ed25519-sk` (PROTOCOL.key, PROTOCOL.u2f). */
-function fidoKey(file: string): string {
-  const type = 'sk-ssh-ed25519@openssh.com'
-  const number = (value: number) => {
-    const bytes = Buffer.alloc(4)
-    bytes.writeUInt32BE(value)
-    return bytes
-  }
-  const text = (value: string | Buffer) => Buffer.concat([number(value.length), Buffer.from(value)])
-  const point = text(Buffer.alloc(32, 7))
-  const own = [
-    number(1),
-    number(1),
-    text(type),
-    point,
-    text('ssh:'),
-    Buffer.from([1]),
-    text('handle'),
-    text(''),
+/** The login `node` by a configuration with these lines. */
+function configured({ dir, target }: OpenSsh, ...lines: string[]): Promise<SshTarget> {
+  const configFile = join(dir, 'config')
+  const usual = [
+    `UserKnownHostsFile ${dir}/known_hosts`,
+    'IdentityAgent none',
+    `Port ${target.port}`,
+    'HostName 127.0.0.1',
   ]
-  let secret = Buffer.concat([...own, text('token')])
-  for (let pad = 1; secret.length % 8 !== 0; pad += 1) secret = Buffer.concat([secret, Buffer.from([pad])])
-  const head = [Buffer.from('openssh-key-v1\0'), text('none'), text('none'), text(''), number(1)]
-  const whole = Buffer.concat([...head, text(Buffer.concat([text(type), point, text('ssh:')])), text(secret)])
-  const lines = whole.toString('base64').replace(/.{70}/g, '$&\n')
-  writeFileSync(file, `-----BEGIN OPENSSH PRIVATE KEY-----\n${lines}\n-----END OPENSSH PRIVATE KEY-----\n`, {
-    mode: 0o600,
+  writeFileSync(configFile, `Host node\n${[...lines, ...usual].join('\n')}\n`)
+  return sshRoute({ host: 'node' }, { name: 'node-1', configFile })
+}
+
+const keyOf = ({ target }: OpenSsh) => `IdentityFile ${target.identityFiles?.[0]}`
+
+async function certifying(): Promise<{ sshd: OpenSsh; ca: string; key: string }> {
+  const ca = makeKey(join((await server()).dir, 'ca'))
+  const sshd = await server(`TrustedUserCAKeys ${ca}.pub`)
+  return { sshd, ca, key: makeKey(join(sshd.dir, 'certified')) }
+}
+
+/** An ssh-agent with this key. */
+function agentWith(dir: string, key: string, env = {}, ...options: string[]): string {
+  const agent = join(dir, 'agent')
+  const started = execFileSync('ssh-agent', ['-s', '-a', agent], {
+    encoding: 'utf8',
+    env: { ...process.env, ...env },
   })
-  return file
+  onTestFinished(() => void process.kill(Number(/SSH_AGENT_PID=(\d+)/.exec(started)?.[1])))
+  execFileSync('ssh-add', ['-q', ...options, key], {
+    env: { ...process.env, SSH_AUTH_SOCK: agent },
+    stdio: 'ignore',
+  })
+  return agent
 }
 
 describe.skipIf(noSshd !== undefined)(`logins${noSshd === undefined ? '' : ` (${noSshd})`}`, () => {
@@ -90,61 +95,101 @@ describe.skipIf(noSshd !== undefined)(`logins${noSshd === undefined ? '' : ` (${
     })
   })
 
-  test('a server that accepts only certificates: evha names the certificate, and an alternative', async () => {
-    const ca = makeKey(join((await server()).dir, 'ca'))
-    const sshd = await server(`TrustedUserCAKeys ${ca}.pub`)
-    const key = makeKey(join(sshd.dir, 'certified'))
+  test('a certificate beside its key logs in, and evha knows when it expires, also after a renewal', async () => {
+    const { sshd, ca, key } = await certifying()
+    certify(ca, key, '-V', '-1m:+1h')
+    const remote = door(await configured(sshd, `IdentityFile ${key}`))
+    expect(await remote.run(hello)).toMatchObject({ stdout: 'hello\n' })
+    const hoursLeft = async () => Math.round((((await remote.login?.endsMs()) ?? 0) - Date.now()) / 3_600_000)
+    expect(await hoursLeft()).toBe(1)
+    certify(ca, key, '-V', '-1m:+8h')
+    expect(await hoursLeft()).toBe(8)
     certify(ca, key)
-    const says = (what: RegExp) => ({
-      kind: 'refused',
-      message: expect.stringMatching(what),
-      hint: expect.stringContaining('make a plain key for the migration: ssh-keygen -t ed25519'),
-    })
-    await expect(door({ ...sshd.target, identityFiles: [key] }).run(hello)).rejects.toMatchObject(
-      says(/the certificate \S+certified-cert\.pub \(not usable by evha\)/),
-    )
-
-    const agent = join(sshd.dir, 'agent')
-    const pid = /SSH_AGENT_PID=(\d+)/.exec(
-      execFileSync('ssh-agent', ['-a', agent], { encoding: 'utf8' }),
-    )?.[1]
-    onTestFinished(() => void process.kill(Number(pid)))
-    execFileSync('ssh-add', ['-q', key], { env: { ...process.env, SSH_AUTH_SOCK: agent }, stdio: 'ignore' })
-    await expect(door({ ...sshd.target, identityFiles: [], agent }).run(hello)).rejects.toMatchObject(
-      says(/an SSH certificate in ssh-agent \(not usable by evha\)/),
-    )
+    expect(await remote.login?.endsMs()).toBeNull()
   })
 
-  test('a FIDO key is named, with an alternative', async () => {
+  test('a certificate that only the agent has logs in', async () => {
+    const { sshd, ca, key } = await certifying()
+    certify(ca, key, '-V', '-1m:+1h')
+    const remote = door(
+      await configured(sshd, `IdentityAgent ${agentWith(sshd.dir, key)}`, 'IdentityFile none'),
+    )
+    expect(await remote.run(hello)).toMatchObject({ stdout: 'hello\n' })
+    expect(await remote.login?.endsMs()).toBeGreaterThan(Date.now())
+  })
+
+  test('an agent that waits for the operator longer than a connection may take logs in', async () => {
     const sshd = await server()
-    const key = fidoKey(join(sshd.dir, 'id_ed25519_sk'))
-    // ssh itself accepts the file as such a key.
-    expect(execFileSync('ssh-keygen', ['-y', '-f', key], { encoding: 'utf8' })).toMatch(/^sk-ssh-ed25519/)
-    await expect(door({ ...sshd.target, identityFiles: [key] }).run(hello)).rejects.toMatchObject({
-      kind: 'refused',
-      message: expect.stringContaining(`a FIDO key in ${key} (not usable by evha)`),
-      hint: expect.stringContaining('make a plain key for the migration'),
+    const touch = join(sshd.dir, 'touch')
+    writeFileSync(touch, '#!/bin/sh\nsleep 3\n', { mode: 0o755 })
+    const env = { SSH_ASKPASS: touch, SSH_ASKPASS_REQUIRE: 'force' }
+    const agent = agentWith(sshd.dir, sshd.target.identityFiles?.[0] ?? '', env, '-c')
+    const remote = openSsh(await configured(sshd, `IdentityAgent ${agent}`, 'IdentityFile none'), {
+      connectTimeoutMs: 2_000,
     })
+    onTestFinished(() => remote.close())
+    expect(await remote.run(hello)).toMatchObject({ stdout: 'hello\n' })
+
+    // The connection is lost while the chain is stopped, and later.
+    const lose = async () => {
+      await remote.run(
+        changes('end the connection', script('kill "$(ps -o ppid= -p $PPID | xargs)"; sleep 5')),
+      )
+    }
+    remote.login?.quiet(true)
+    await lose()
+    await expect(remote.run(hello)).rejects.toMatchObject({
+      message: expect.stringContaining('asks for nothing'),
+    })
+    remote.login?.quiet(false)
+    expect(await remote.run(hello)).toMatchObject({ stdout: 'hello\n' })
   })
 
-  test('a server with only post-quantum key exchange is named, with an alternative', async () => {
+  test('a server with only post-quantum key exchange is reached', async () => {
     const sshd = await server('KexAlgorithms sntrup761x25519-sha512@openssh.com')
-    await expect(door(sshd.target).run(hello)).rejects.toMatchObject({
-      kind: 'refused',
-      message: expect.stringContaining('no common algorithm'),
-      hint: expect.stringMatching(/post-quantum key exchange.*add curve25519-sha256 to KexAlgorithms/),
-    })
+    expect(await door(await configured(sshd, keyOf(sshd))).run(hello)).toMatchObject({ stdout: 'hello\n' })
   })
 
-  test('a server known only by its certificate authority: evha prints the line that makes its own key known', async () => {
+  test('a host is known by its certificate authority, in a file with a space in its path; by another authority it is not', async () => {
+    const { dir } = await server()
+    const [ca, other, hostKey] = ['ca', 'other', 'host'].map((name) => makeKey(join(dir, name)))
+    execFileSync('ssh-keygen', ['-q', '-s', `${ca}`, '-h', '-I', 'node', '-n', '127.0.0.1', `${hostKey}.pub`])
+    const sshd = await server(`HostKey ${hostKey}`, `HostCertificate ${hostKey}-cert.pub`)
+    const known = join(dir, 'known hosts')
+    const run = async (authority = '') => {
+      writeFileSync(known, `@cert-authority * ${readFileSync(`${authority}.pub`, 'utf8')}`)
+      return door(
+        await configured(sshd, keyOf(sshd), `UserKnownHostsFile "${known}"`, 'StrictHostKeyChecking no'),
+      ).run(hello)
+    }
+    expect(await run(ca)).toMatchObject({ stdout: 'hello\n' })
+    await expect(run(other)).rejects.toMatchObject({ kind: 'hostKey' })
+  })
+
+  test('a ProxyCommand is run once and ends with the connection; a failing one is quoted', async () => {
     const sshd = await server()
-    const ca = makeKey(join(sshd.dir, 'ca'))
-    const known = join(sshd.dir, 'ca_known_hosts')
-    writeFileSync(known, `@cert-authority * ${readFileSync(`${ca}.pub`, 'utf8')}`)
-    await expect(door({ ...sshd.target, knownHostsFiles: [known] }).run(hello)).rejects.toMatchObject({
-      kind: 'hostKey',
-      message: expect.stringContaining('evha cannot check @cert-authority lines'),
-      hint: expect.stringContaining(`then add to ${known}: [127.0.0.1]:${sshd.target.port} ssh-ed25519 `),
+    const proxy = join(sshd.dir, 'proxy')
+    writeFileSync(
+      proxy,
+      `#!/bin/bash\necho $$ >> "$0.pids"\nexec 3<> "/dev/tcp/$1/$2"\ncat <&3 &\ncat >&3\nkill $!\n`,
+      { mode: 0o755 },
+    )
+    const remote = door(await configured(sshd, keyOf(sshd), `ProxyCommand ${proxy} %h %p`))
+    expect(await Promise.all([remote.run(hello), remote.run(hello)])).toMatchObject([
+      { stdout: 'hello\n' },
+      { stdout: 'hello\n' },
+    ])
+    const pid = Number(readFileSync(`${proxy}.pids`, 'utf8'))
+    const runs = () =>
+      spawnSync('ps', ['-o', 'stat=', '-p', String(pid)], { encoding: 'utf8' }).stdout.startsWith('S')
+    expect(runs()).toBe(true)
+    await remote.close()
+    await expect.poll(runs).toBe(false)
+
+    const failing = await configured(sshd, "ProxyCommand sh -c 'echo your session has expired >&2'")
+    await expect(door(failing).run(hello)).rejects.toMatchObject({
+      kind: 'unreachable',
+      message: expect.stringContaining('your session has expired'),
     })
   })
 })

@@ -16,6 +16,7 @@ export interface OpenSsh {
   readonly target: SshTarget
   readonly dir: string
   readonly hostKeyFile: string
+  said(): string
   stop(): Promise<void>
 }
 
@@ -97,6 +98,7 @@ export async function startOpenSsh(extra: readonly string[] = []): Promise<OpenS
   writeFileSync(join(dir, 'known_hosts'), sshd.knownHostsLine)
   return {
     dir,
+    said: sshd.said,
     hostKeyFile: sshd.hostKeyFile,
     target: {
       name: 'node-1',
@@ -125,4 +127,15 @@ async function listening(child: ChildProcess): Promise<() => string> {
     child.once('exit', () => reject(new Error(`sshd did not start: ${said}`)))
   })
   return () => said
+}
+
+/** The same login as the operator's own ssh would make it, without any configuration of this machine. */
+export function byOwnSsh(target: SshTarget): SshTarget {
+  const { identityFiles = [], knownHostsFiles, host, port, user } = target
+  const words = [
+    ...['-F', '/dev/null', '-o', 'IdentityAgent=none', '-o', `UserKnownHostsFile=${knownHostsFiles[0]}`],
+    ...identityFiles.flatMap((file) => ['-i', file]),
+    ...['-p', String(port), '-l', user, host],
+  ]
+  return { ...target, own: { words, isNeeded: true } }
 }

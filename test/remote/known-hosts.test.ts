@@ -67,10 +67,9 @@ test('a revoked key is refused, even if it is also known', () => {
   expect(hosts.verify('node-1', 22, other.blob).kind).toBe('changed')
 })
 
-test('a certificate authority does not count here, and evha says so', () => {
+test('a certificate authority does not count here', () => {
   const hosts = known(`@cert-authority *.example.com ${ed.text}`)
-  expect(hosts.verify('a.example.com', 22, ed.blob)).toMatchObject({ kind: 'unknown', certAuthority: true })
-  expect(hosts.verify('elsewhere', 22, ed.blob)).toMatchObject({ kind: 'unknown', certAuthority: false })
+  expect(hosts.verify('a.example.com', 22, ed.blob)).toMatchObject({ kind: 'unknown' })
   expect(hosts.keyTypes('a.example.com', 22)).toEqual([])
 })
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { groupFinder, launchText, stopGroupArgv } from '../../src/remote/process-group.ts'
+import { groupFinder, launchArgv, loginText, stopGroupArgv } from '../../src/remote/process-group.ts'
 
 /** Login shells, POSIX or not: always dash and bash, and the others if they are installed. */
 const here = (shell: string) => spawnSync(shell, ['-c', 'true']).status === 0
@@ -17,7 +17,7 @@ describe.each(shells)('launched by %s', (shell) => {
       fc.property(fc.array(word, { minLength: 1, maxLength: 4 }), (raw) => {
         const words = raw.map((one) => one.replaceAll('\0', ''))
         const argv = ['sh', '-c', 'cat; printf "%s\\0" "$@"; echo err >&2; exit 7', 'x', ...words]
-        const done = spawnSync(shell, ['-c', launchText(argv, 'n0', false)], {
+        const done = spawnSync(shell, ['-c', loginText(launchArgv(argv, 'n0'))], {
           input: 'in',
           encoding: 'utf8',
         })
@@ -32,7 +32,7 @@ describe.each(shells)('launched by %s', (shell) => {
   test.each([true, false])('it leads its own group (shell leads one already: %s)', (detached) => {
     const argv = ['sh', '-c', 'ps -o pgid= -p $$']
     const script = `require('child_process').spawn(process.argv[1], ['-c', process.argv[2]], {detached: ${detached}, stdio: 'inherit'})`
-    const done = spawnSync(process.execPath, ['-e', script, shell, launchText(argv, 'n0', false)], {
+    const done = spawnSync(process.execPath, ['-e', script, shell, loginText(launchArgv(argv, 'n0'))], {
       encoding: 'utf8',
     })
     const finder = groupFinder('n0')
@@ -42,7 +42,7 @@ describe.each(shells)('launched by %s', (shell) => {
 })
 
 test('if stderr cannot be written the command never runs', () => {
-  const text = launchText(['echo', 'ran'], 'n0', false)
+  const text = loginText(launchArgv(['echo', 'ran'], 'n0'))
   const done = spawnSync('dash', ['-c', `exec 2>/dev/full; ${text}`], { encoding: 'utf8' })
   expect(done.stdout).toBe('')
   expect(done.status).not.toBe(0)

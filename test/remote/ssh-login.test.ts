@@ -38,9 +38,9 @@ test('the passphrase of an encrypted key is requested once for all its hosts, an
   const asked = openSsh({
     ...target,
     identityFiles: [locked],
-    async passphraseOf(file, fits) {
-      expect(file).toBe(locked)
-      tried.push(fits(new Secret('wrong')), fits(new Secret('a passphrase')))
+    async passphraseOf(question, fits) {
+      expect(question).toBe(`passphrase of ${locked}`)
+      tried.push(await fits(new Secret('wrong')), await fits(new Secret('a passphrase')))
       return new Secret('a passphrase')
     },
   })

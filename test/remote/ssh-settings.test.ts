@@ -103,11 +103,10 @@ describe.skipIf(noSsh)("the operator's own ssh", () => {
     })
   })
 
-  test('a ProxyCommand is refused, with an alternative', async () => {
-    await expect(sshSettings({ host: 'commanded' }, configFile)).rejects.toMatchObject({
-      kind: 'usage',
-      hint: expect.stringContaining('ProxyJump'),
-    })
+  test("a ProxyCommand needs the operator's own ssh, and a plain login does not", async () => {
+    const needs = async (host: string) =>
+      (await sshRoute({ host }, { name: 'node-1', configFile })).own?.isNeeded
+    expect([await needs('commanded'), await needs('192.0.2.1')]).toEqual([true, false])
   })
 
   test("a configuration that ssh cannot read is reported in ssh's words", async () => {

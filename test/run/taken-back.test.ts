@@ -43,6 +43,7 @@ async function atCommit(confirms: Map<'commit', string>, meanwhile: () => void =
     view,
     gate: 'commit',
     window: { deadlineMs: null, isSpent: false } as unknown as WindowBudget,
+    hosts: [],
     gone: [],
     // Old enough for a second look.
     weighedAtMs: () => 0,

@@ -17,7 +17,7 @@ interface Asked {
 async function approved({ hooks: commands = {}, by, isStopped = false }: Asked): Promise<string[]> {
   const did: string[] = []
   const run = {
-    runbook: { chain: 'demo', hooks: { commands } },
+    runbook: { chain: 'demo', hooks: { commands }, window: { budgetSeconds: 60 } },
     journal: { appendWithNext: () => undefined },
   } as unknown as OpenRun
   const options = {
@@ -39,6 +39,7 @@ async function approved({ hooks: commands = {}, by, isStopped = false }: Asked):
       context: { evidence: { cutover: 'digest' }, facts: { weighCutover: { evidence: [] } } },
     },
     window: { deadlineMs: 0 },
+    hosts: [],
     gone: [],
     weighedAtMs: () => Date.now(),
     refreshEvidence: () => {

@@ -1,11 +1,10 @@
 import type { Readable } from 'node:stream'
-import type { ClientChannel } from 'ssh2'
 import type { Command } from '../../base/command.ts'
 import { limits } from '../../base/limits.ts'
 import { Secret } from '../../base/secret.ts'
 import { type Captured, capture, drain } from '../capture.ts'
 import type { Outcome, Running, Unknown } from '../remote.ts'
-import type { Exit } from './link.ts'
+import type { Channel, Exit } from './link.ts'
 import { commandRefused } from './refusals.ts'
 import { type KillableSession, launch, type WatchedSession } from './session.ts'
 import { type KillPlace, stop } from './stop.ts'
@@ -76,7 +75,7 @@ export async function outcomeOf(
   const exit = going.exit()
   if (exit === undefined) return { ...linkLost(place, command), durationMs }
   const { out, err } = going
-  if (going.finder.group === undefined) throw commandRefused(place.target, place.asRoot, err.text())
+  if (going.finder.group === undefined) throw commandRefused(place.target, place.asRoot !== false, err.text())
   return {
     kind: 'finished',
     exitCode: exit.code,
@@ -88,7 +87,7 @@ export async function outcomeOf(
   }
 }
 
-function feed(channel: ClientChannel, stdin: Command['stdin'], close: boolean): void {
+function feed(channel: Channel, stdin: Command['stdin'], close: boolean): void {
   if (stdin !== undefined) channel.end(stdin instanceof Secret ? stdin.reveal() : stdin)
   else if (close) channel.end()
 }

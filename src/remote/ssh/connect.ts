@@ -1,27 +1,79 @@
-import type { Duplex } from 'node:stream'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { EvhaError, failureOf } from '../../base/errors.ts'
-import { dial } from './dial.ts'
+import type { Secret } from '../../base/secret.ts'
+import { dial, slowAgent } from './dial.ts'
 import { ChannelRefused, type Link } from './link.ts'
+import { dialOwn, type OwnLogin } from './own/own-ssh.ts'
 import { commandRefused, refused, unreachable } from './refusals.ts'
-import { plainExec } from './session.ts'
+import { type AsRoot, outputOf } from './session.ts'
+import { severalLinks } from './several-links.ts'
+import { sudoPassword } from './sudo.ts'
 import type { SshLimits, SshTarget } from './target.ts'
+import { openTunnel, tunnelSessionsMax } from './tunnel.ts'
 
 /** A link, and whether its commands need sudo. */
 export interface Connected {
   readonly link: Link
-  readonly asRoot: boolean
+  readonly asRoot: AsRoot
+  /** Present when the operator's own ssh holds the connection. */
+  readonly own?: Omit<OwnLogin, 'link'>
+}
+
+/** Sessions for killing commands, beside those of ordinary commands. */
+export const killersMax = 2
+
+export interface Dialling {
+  /** The last connection to this host; the new one is made in the same way. */
+  readonly before: Connected | undefined
+  /** Whether the operator may be asked for anything now. */
+  mayAsk(): boolean
 }
 
 /** Logs in through any jump hosts, and finds out whether commands need sudo. */
-export async function connect(target: SshTarget, limits: SshLimits): Promise<Connected> {
-  const link = await dialThrough(target, limits)
+export async function connect(target: SshTarget, limits: SshLimits, dialling: Dialling): Promise<Connected> {
+  const first = await logIn(target, limits, dialling.before, dialling.mayAsk)
+  const another = async () => (await logIn(target, limits, first, dialling.mayAsk)).link
+  const link = severalLinks(first.link, limits.sessionsPerHostMax + killersMax + tunnelSessionsMax, another)
   try {
-    const asRoot = await needsSudo(target, limits, link)
-    return { link, asRoot }
+    return { ...first, link, asRoot: await needsSudo(target, limits, link, dialling.before?.asRoot) }
   } catch (error) {
     link.destroy()
     throw error
+  }
+}
+
+type LoggedIn = Omit<Connected, 'asRoot'>
+
+/** With ssh2, and with the operator's own ssh where ssh2 cannot. */
+async function logIn(
+  target: SshTarget,
+  limits: SshLimits,
+  before: LoggedIn | undefined,
+  mayAsk: () => boolean,
+): Promise<LoggedIn> {
+  const withOwn = async (waitsForTouch = false): Promise<LoggedIn> => {
+    const asks = before === undefined || (before.own?.needsPerson === true && mayAsk())
+    if (!asks && before?.own?.needsPerson === true)
+      throw unreachable(target, 'its login needs you, and evha asks for nothing while the chain is stopped')
+    const { link, ...own } = await dialOwn(target, limits, asks)
+    return {
+      link,
+      own: { ...own, needsPerson: own.needsPerson || waitsForTouch || before?.own?.needsPerson === true },
+    }
+  }
+  if (target.own?.isNeeded === true || before?.own !== undefined) return withOwn()
+  try {
+    return { link: await dialThrough(target, limits) }
+  } catch (error) {
+    const isRefusal = error instanceof EvhaError && ['refused', 'hostKey'].includes(error.kind)
+    if (!isRefusal || target.own === undefined || before !== undefined) throw error
+    return withOwn(error.message.includes(slowAgent)).catch((second: unknown) => {
+      // ssh2's error names each key and the line for known_hosts, so it stays unless ssh got further.
+      const gotFurther =
+        second instanceof EvhaError &&
+        second.kind !== 'unreachable' &&
+        (second.kind !== error.kind || /no common algorithm/.test(error.message))
+      throw gotFurther ? second : error
+    })
   }
 }
 
@@ -45,65 +97,30 @@ async function dialThrough(target: SshTarget, limits: SshLimits): Promise<Link> 
   }
 }
 
-async function needsSudo(target: SshTarget, limits: SshLimits, link: Link): Promise<boolean> {
+async function needsSudo(
+  target: SshTarget,
+  limits: SshLimits,
+  link: Link,
+  before?: AsRoot,
+): Promise<boolean | Secret> {
   if (target.sudo !== undefined) return target.sudo
-  let answer: { stdout: string; stderr: string } | undefined
   try {
-    const late = sleep(limits.connectTimeoutMs, undefined, { ref: false })
-    answer = await Promise.race([plainExec(link, 'id -u'), late])
-  } catch (error) {
-    if (error instanceof ChannelRefused) throw commandRefused(target, false, error.message)
-    throw unreachable(target, 'the link was lost right after the login', error)
-  }
-  if (answer === undefined) throw unreachable(target, 'its login shell does not answer')
-  const uid = /^(\d+)\n$/.exec(answer.stdout)?.[1]
-  if (uid !== undefined) return uid !== '0'
-  if (/\d+\n$/.test(answer.stdout)) {
+    const answer = await outputOf(await link.exec('id -u'), limits.connectTimeoutMs)
+    if (answer === undefined) throw unreachable(target, 'its login shell does not answer')
+    const uid = /^(\d+)\n$/.exec(answer.stdout)?.[1]
+    if (uid !== undefined)
+      return uid !== '0' && (before || (await sudoPassword(target, link, limits.connectTimeoutMs)))
+    if (!/\d+\n$/.test(answer.stdout))
+      throw commandRefused(target, false, `${answer.stdout}\n${answer.stderr}`)
     throw refused(
       target,
       `its login shell prints text before every command (${JSON.stringify(answer.stdout.slice(0, 80))})`,
       `on the host, make the shell start-up files of ${target.user} silent for shells without a terminal`,
     )
-  }
-  throw commandRefused(target, false, `${answer.stdout}\n${answer.stderr}`)
-}
-
-/**
- * A byte stream to an address as seen from the host. Throws EvhaError: `failed` when the port refuses, `unreachable`
- * when the link is lost.
- */
-export async function openTunnel(
-  target: SshTarget,
-  link: Link,
-  to: { readonly host: string; readonly port: number },
-  limits: SshLimits,
-): Promise<Duplex> {
-  const failed = (why: string, cause?: unknown): EvhaError =>
-    new EvhaError(
-      {
-        // A closed port is no fault of the host; a lost link is.
-        kind: link.alive ? 'failed' : 'unreachable',
-        message: `${target.name} cannot connect to ${to.host}:${to.port}: ${why}`,
-        changedAnything: 'no',
-        retryable: true,
-        hint: `check on ${target.name} that a process listens there (ss -ltn) and that its sshd_config has AllowTcpForwarding yes`,
-      },
-      { cause },
-    )
-  let timer: NodeJS.Timeout | undefined
-  const late = new Promise<never>((_resolve, reject) => {
-    timer = setTimeout(() => reject(failed('no answer in time')), limits.connectTimeoutMs)
-  })
-  const opening = link.forward(to.host, to.port)
-  try {
-    const channel = await Promise.race([opening, late])
-    channel.on('error', () => {})
-    return channel
   } catch (error) {
-    void opening.then((channel) => channel.destroy()).catch(() => {})
-    throw error instanceof EvhaError ? error : failed(error instanceof Error ? error.message : '', error)
-  } finally {
-    clearTimeout(timer)
+    if (error instanceof EvhaError) throw error
+    if (error instanceof ChannelRefused) throw commandRefused(target, false, error.message)
+    throw unreachable(target, 'the link was lost right after the login', error)
   }
 }
 

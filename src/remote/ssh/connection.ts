@@ -1,6 +1,8 @@
 import { EvhaError } from '../../base/errors.ts'
+import type { OperatorLogin } from '../remote.ts'
 import { type Connected, connect, endLink } from './connect.ts'
 import type { Link } from './link.ts'
+import { certificateEndsMs } from './own/certificates.ts'
 import { unreachable } from './refusals.ts'
 import type { SshLimits, SshTarget } from './target.ts'
 
@@ -11,13 +13,17 @@ export interface Connection {
   /** Running commands stay on the link, and new ones get another. */
   retire(link: Link): void
   close(): Promise<void>
+  readonly login: OperatorLogin
 }
 
 export function connectionTo(target: SshTarget, limits: SshLimits): Connection {
   let making: Promise<Connected> | undefined
   let current: Connected | undefined
   let closed = false
-  let wasUp = false
+  let before: Connected | undefined
+  /** A ProxyCommand may need seconds for each connection. */
+  let loginMs = 0
+  let isQuiet = false
   let silence: { readonly error: EvhaError; readonly until: number } | undefined
   const old = new Set<Link>()
 
@@ -29,10 +35,18 @@ export function connectionTo(target: SshTarget, limits: SshLimits): Connection {
   const dial = async (): Promise<Connected> => {
     const { connectTimeoutMs, redialTimeoutMs, silentMs } = limits
     const startedAt = performance.now()
-    const timeoutMs = wasUp ? Math.min(connectTimeoutMs, redialTimeoutMs) : connectTimeoutMs
+    const timeoutMs =
+      before === undefined
+        ? connectTimeoutMs
+        : Math.min(connectTimeoutMs, Math.max(redialTimeoutMs, 2 * loginMs))
     try {
-      current = await connect(target, { ...limits, connectTimeoutMs: timeoutMs })
-      wasUp = true
+      current = await connect(
+        target,
+        { ...limits, connectTimeoutMs: timeoutMs },
+        { before, mayAsk: () => !isQuiet },
+      )
+      if (current.own !== undefined) loginMs = performance.now() - startedAt
+      before = current
       return current
     } catch (error) {
       forget()
@@ -46,6 +60,13 @@ export function connectionTo(target: SshTarget, limits: SshLimits): Connection {
   }
 
   return {
+    login: {
+      quiet(is) {
+        isQuiet = is
+      },
+      endsMs: async () =>
+        before?.own?.certificate ? certificateEndsMs(target, before.own.certificate) : null,
+    },
     async use() {
       if (closed) throw unreachable(target, 'evha has closed its connection')
       if (silence !== undefined && performance.now() < silence.until) throw silence.error

@@ -4,8 +4,8 @@ import ssh2 from 'ssh2'
 import { EvhaError } from '../../base/errors.ts'
 import { fingerprint, type HostKeyVerdict, type KnownHosts, keyText, readKnownHosts } from './known-hosts.ts'
 import { type Link, linkOf } from './link.ts'
-import { expandHome, type Login, loginFor, unusableIn } from './login.ts'
-import { hostKeyRefused, type LoginAttempt, loginRefused, refused, unreachable } from './refusals.ts'
+import { expandHome, type Login, loginFor } from './login.ts'
+import { hostKeyRefused, loginRefused, refused, unreachable } from './refusals.ts'
 import type { SshLimits, SshTarget } from './target.ts'
 
 /** Host key types by their names in known_hosts, each with its signature algorithms. */
@@ -16,6 +16,8 @@ const algorithmsOfType: Readonly<Record<string, readonly ServerHostKeyAlgorithm[
   'ecdsa-sha2-nistp521': ['ecdsa-sha2-nistp521'],
   'ssh-rsa': ['rsa-sha2-512', 'rsa-sha2-256', 'ssh-rsa'],
 }
+
+export const slowAgent = 'ssh-agent did not sign in time'
 
 /** What happened during the connection, which decides the kind of failure. */
 interface DialProgress {
@@ -31,20 +33,7 @@ export async function dial(target: SshTarget, limits: SshLimits, sock?: Duplex):
     loginFor(target),
   ])
   if (login.methods.length === 0) throw loginRefused(target, login.tried)
-  return logIn(target, limits, sock, known, login).catch(async (error: unknown) => {
-    if (!(error instanceof LoginFailed)) throw error
-    throw loginRefused(target, [...error.tried, ...(await unusableIn(target.agent))], error.cause)
-  })
-}
-
-/** The host accepted none of the logins. */
-class LoginFailed extends Error {
-  readonly tried: readonly LoginAttempt[]
-
-  constructor(tried: readonly LoginAttempt[], cause: unknown) {
-    super('the login was refused', { cause })
-    this.tried = tried
-  }
+  return logIn(target, limits, sock, known, login)
 }
 
 async function logIn(
@@ -126,7 +115,7 @@ function failureOfDial(
   course: DialProgress,
   known: KnownHosts,
   error: Error & { level?: string; code?: unknown },
-): EvhaError | LoginFailed {
+): EvhaError {
   const seen = course.verdict
   if (seen !== undefined && seen.verdict.kind !== 'matched') {
     return hostKeyRefused(target, seen.verdict, seen.fingerprint)
@@ -142,7 +131,7 @@ function failureOfDial(
     })
   }
   if (error.level === 'handshake') {
-    return refused(target, `no common algorithm (${error.message})`, algorithmHint(error.message), error)
+    return refused(target, `no common algorithm (${error.message})`, algorithmHint, error)
   }
   // A numeric code without a level is the server's own goodbye, for example after too many failed keys.
   const goodbye = error.level === undefined && typeof error.code === 'number'
@@ -150,15 +139,12 @@ function failureOfDial(
     const tried = course.agentFailed
       ? [...login.tried, { what: 'ssh-agent did not answer or would not sign' }]
       : login.tried
-    return new LoginFailed(tried, error)
+    return loginRefused(target, tried, error)
   }
+  // The host has answered, so the time went to an agent that waits for a touch.
+  if (course.handshaken && error.level === 'client-timeout' && target.agent !== undefined)
+    return loginRefused(target, [...login.tried, { what: slowAgent }], error)
   return unreachable(target, error.message, error)
 }
 
-/** What to allow on the host, by the kind of algorithm that had no match. */
-function algorithmHint(message: string): string {
-  const reload = 'in its sshd_config for the migration, then: systemctl reload ssh'
-  return message.includes('key exchange')
-    ? `evha cannot speak post-quantum key exchange, and the host offers nothing else: add curve25519-sha256 to KexAlgorithms ${reload}`
-    : `evha speaks AES-GCM, AES-CTR and hmac-sha2: add aes256-gcm@openssh.com to Ciphers, or hmac-sha2-256 to MACs, ${reload}`
-}
+const algorithmHint = 'install OpenSSH on this workstation: evha uses its ssh for such a host'

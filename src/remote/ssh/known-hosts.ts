@@ -6,7 +6,7 @@ import { usage } from '../../base/errors.ts'
 export type HostKeyVerdict =
   | { readonly kind: 'matched' }
   /** No line names the host. `line` is the one to add after a check of the fingerprint. */
-  | { readonly kind: 'unknown'; readonly line: string; readonly certAuthority: boolean }
+  | { readonly kind: 'unknown'; readonly line: string }
   /** The host is known by another key. `at` is that key's `file:line`; `remove` is the command that removes it. */
   | { readonly kind: 'changed'; readonly at: string; readonly remove: string; readonly line: string }
   | { readonly kind: 'revoked'; readonly at: string }
@@ -142,9 +142,7 @@ function verdict(entries: readonly Entry[], host: string, port: number, key: Buf
   // As in OpenSSH, a bare name vouches for a host on another port only with the same key.
   const own = known.filter(({ names }) => matches(names, name))
   const old = own.find((entry) => entry.type === type) ?? own[0]
-  if (old === undefined) {
-    return { kind: 'unknown', line, certAuthority: marked('@cert-authority').length > 0 }
-  }
+  if (old === undefined) return { kind: 'unknown', line }
   const remove = `ssh-keygen -f '${old.file}' -R '${name}'`
   return { kind: 'changed', at: `${old.file}:${old.line}`, remove, line }
 }

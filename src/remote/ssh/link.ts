@@ -1,16 +1,20 @@
+import type { Duplex, Readable } from 'node:stream'
 import type { Client, ClientChannel } from 'ssh2'
+
+/** The streams of a command. It emits `exit` with code and signal, and `close` when its output has been read. */
+export type Channel = Duplex & { readonly stderr: Readable }
 
 /** An open SSH connection, until `lost`. */
 export interface Link {
   readonly alive: boolean
-  /** The verified host key as known_hosts writes it. */
+  /** The verified host key as known_hosts writes it; '' when the operator's own ssh has checked it. */
   readonly hostKey: string
   /** Resolves when the connection is gone for any reason. Never rejects. */
   readonly lost: Promise<void>
   /** Runs `text` in the login shell. Throws ChannelRefused, or LinkGone. */
   exec(text: string): Promise<Session>
   /** A byte stream to an address as seen from the host. Throws the same. */
-  forward(host: string, port: number): Promise<ClientChannel>
+  forward(host: string, port: number): Promise<Duplex>
   end(): void
   destroy(): void
 }
@@ -24,7 +28,7 @@ export interface Exit {
 
 /** A channel to a command. */
 export interface Session {
-  readonly channel: ClientChannel
+  readonly channel: Channel
   /** undefined until the end was seen; stays so when the link is lost. */
   exit(): Exit | undefined
   /** Resolves when the channel is closed, which needs a reader. Never rejects. */
@@ -32,7 +36,17 @@ export interface Session {
 }
 
 /** The host answered but refused one more channel. */
-export class ChannelRefused extends Error {}
+export class ChannelRefused extends Error {
+  /** Its configuration forbids this kind of channel. */
+  readonly isProhibited: boolean
+
+  /** `reason` is a code of RFC 4254, 5.1. */
+  constructor(message: string, reason?: unknown) {
+    super(message)
+    this.isProhibited = reason === 1
+  }
+}
+
 /** The connection was lost before the channel was open. */
 export class LinkGone extends Error {
   /** False when the connection was gone before the request was sent. */
@@ -69,9 +83,9 @@ export function linkOf(client: Client, openTimeoutMs: number, hostKey: () => str
       const fail = (error: unknown): void => {
         clearTimeout(timer)
         const message = error instanceof Error ? error.message : String(error)
-        const answered = error instanceof Error && 'reason' in error && typeof error.reason === 'number'
-        const denied = answered || (alive && message === 'Unable to exec')
-        reject(denied ? new ChannelRefused(message) : new LinkGone(message, true))
+        const reason = error instanceof Error && 'reason' in error ? error.reason : undefined
+        const denied = typeof reason === 'number' || (alive && message === 'Unable to exec')
+        reject(denied ? new ChannelRefused(message, reason) : new LinkGone(message, true))
       }
       void lost.then(() => fail(new Error('the connection was lost')))
       try {
@@ -109,7 +123,7 @@ export function linkOf(client: Client, openTimeoutMs: number, hostKey: () => str
 }
 
 /** Listens at once, because the end of a short command may be in the same packet that opened its channel. */
-function sessionOf(channel: ClientChannel): Session {
+export function sessionOf(channel: Channel): Session {
   let exit: Exit | undefined
   channel.on('exit', (code: number | null, signal?: string) => {
     exit = { code, signal }

@@ -1,11 +1,9 @@
-import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import type { AnyAuthMethod, ParsedKey } from 'ssh2'
 import ssh2 from 'ssh2'
 import type { Secret } from '../../base/secret.ts'
-import { agentKeyTypes } from './agent-keys.ts'
 import type { LoginAttempt } from './refusals.ts'
 import type { PassphraseOf, SshTarget } from './target.ts'
 
@@ -37,30 +35,7 @@ export async function loginFor(target: SshTarget): Promise<Login> {
     tried.push({ what: `the keys of ssh-agent (${target.agent})` })
     methods.push({ type: 'agent', username: target.user, agent: target.agent })
   }
-  return { methods, tried: [...tried, ...certificatesOf(target)] }
-}
-
-/** Keys that ssh could use and evha cannot; the operator sees them only when no login works. Never rejects. */
-export async function unusableIn(agent: string | undefined): Promise<readonly LoginAttempt[]> {
-  const types = agent === undefined ? [] : await agentKeyTypes(agent)
-  return types.flatMap((type) => {
-    const kind = unusableKind(type)
-    return kind === undefined ? [] : [{ what: `${kind} in ssh-agent (not usable by evha)`, isUnusable: true }]
-  })
-}
-
-/** The key types that ssh2 1.17 does not support, in a file or in an agent. */
-function unusableKind(type: string): string | undefined {
-  if (type.includes('-cert-v0')) return 'an SSH certificate'
-  return type.startsWith('sk-') ? 'a FIDO key' : undefined
-}
-
-/** Certificates beside a key, where ssh looks for them, and those that its configuration names. */
-function certificatesOf({ identityFiles = [], certificateFiles = [] }: SshTarget): readonly LoginAttempt[] {
-  const files = [...identityFiles.map((file) => `${file}-cert.pub`), ...certificateFiles].map(expandHome)
-  return [...new Set(files)]
-    .filter((file) => existsSync(file))
-    .map((file) => ({ what: `the certificate ${file} (not usable by evha)`, isUnusable: true }))
+  return { methods, tried }
 }
 
 interface KeyFile {
@@ -78,7 +53,10 @@ async function keyFile(file: string, passphraseOf?: PassphraseOf): Promise<KeyFi
   }
   const read = parsed(content, file)
   if (!read.encrypted || passphraseOf === undefined) return read
-  const passphrase = await passphraseOf(file, (secret) => !parsed(content, file, secret).encrypted)
+  const passphrase = await passphraseOf(
+    `passphrase of ${file}`,
+    (secret) => !parsed(content, file, secret).encrypted,
+  )
   return passphrase === null ? read : parsed(content, file, passphrase)
 }
 
@@ -99,11 +77,5 @@ function parsed(
     const what = `key ${file} (encrypted, so not usable without its passphrase or ssh-agent)`
     return { tried: [{ what, encryptedFile: file }], encrypted: true }
   }
-  const kind = unusableKind(/key type: (\S+)$/.exec(key.message)?.[1] ?? '')
-  if (kind !== undefined)
-    return {
-      tried: [{ what: `${kind} in ${file} (not usable by evha)`, isUnusable: true }],
-      encrypted: false,
-    }
   return { tried: [{ what: `key ${file} (not a key evha can read: ${key.message})` }], encrypted: false }
 }

@@ -1,6 +1,6 @@
 import { isAbsolute } from 'node:path'
 import { EvhaError } from '../../base/errors.ts'
-import { quote } from '../../base/quote.ts'
+import { quote, quoteAll } from '../../base/quote.ts'
 import type { HostKeyVerdict } from './known-hosts.ts'
 import type { SshTarget } from './target.ts'
 
@@ -10,6 +10,7 @@ function loginOf(target: SshTarget): string {
 }
 
 function trial(target: SshTarget): string {
+  if (target.own?.isNeeded === true) return quoteAll(['ssh', ...target.own.words, 'true'])
   const [key = '', ...others] = target.identityFiles ?? []
   // ssh finds the usual keys by itself, but not the one that only the runbook names.
   const named = isAbsolute(key) && others.length === 0 ? `-i ${quote(key)} ` : ''
@@ -49,8 +50,6 @@ export interface LoginAttempt {
   readonly what: string
   /** The key file is encrypted and could not be used. */
   readonly encryptedFile?: string
-  /** ssh could log in with it, evha cannot: a certificate, a FIDO key. */
-  readonly isUnusable?: boolean
 }
 
 /** The host refused every available login. */
@@ -61,9 +60,7 @@ export function loginRefused(target: SshTarget, tried: readonly LoginAttempt[], 
   const hint =
     encrypted.length > 0
       ? `start ssh-agent, type \`ssh-add ${encrypted[0]}\`, and type the command again; on a terminal evha asks for its passphrase`
-      : tried.some((one) => one.isUnusable === true)
-        ? `make a plain key for the migration: ssh-keygen -t ed25519 -f ~/.ssh/evha; add ~/.ssh/evha.pub to ~${target.user}/.ssh/authorized_keys on the host; name it: ssh.identityFile in the runbook, or --identity of evha init`
-        : `add the public key to ~${target.user}/.ssh/authorized_keys on the host, or name the right key; then try: ${trial(target)}`
+      : `add the public key to ~${target.user}/.ssh/authorized_keys on the host, or name the right key; then try: ${trial(target)}`
   return refused(target, why, hint, cause)
 }
 
@@ -75,7 +72,7 @@ export function commandRefused(target: SshTarget, asRoot: boolean, said: string)
     ? refused(
         target,
         `sudo does not run commands for ${target.user} without a password (${quoted})`,
-        `on the host, as root: echo '${target.user} ALL=(root) NOPASSWD: ALL' > /etc/sudoers.d/evha && chmod 440 /etc/sudoers.d/evha`,
+        `type the command at a terminal, or with SUDO_ASKPASS=PROGRAM, to give the password; or on the host, as root: echo '${target.user} ALL=(root) NOPASSWD: ALL' > /etc/sudoers.d/evha && chmod 440 /etc/sudoers.d/evha`,
       )
     : refused(
         target,
@@ -110,9 +107,8 @@ function hostKeyWords(
         hint: 'do not connect: this key is marked as stolen or retired; give the host a new key',
       }
     case 'unknown': {
-      const note = verdict.certAuthority ? ' (evha cannot check @cert-authority lines)' : ''
       return {
-        message: `the host key of ${who} is not known${note}: ${shown}`,
+        message: `the host key of ${who} is not known: ${shown}`,
         hint: `compare it with \`ssh-keygen -lf\` on the host, then add to ${file}: ${verdict.line}`,
       }
     }

@@ -1,7 +1,9 @@
 import { existsSync } from 'node:fs'
 import { usage } from '../../base/errors.ts'
+import { askedOnce } from './asked-once.ts'
 import { expandHome } from './login.ts'
-import { type AskedLogin, sshSettings } from './settings.ts'
+import { certificatesOf } from './own/certificates.ts'
+import { type AskedLogin, loginWords, sshSettings } from './settings.ts'
 import type { PassphraseOf, SshTarget } from './target.ts'
 
 /** The login from the runbook, which overrides the operator's ssh configuration. */
@@ -38,7 +40,7 @@ async function targetOf(login: WrittenLogin, route: Route, hopsLeft: number): Pr
   const { identityFile, knownHostsFile } = login
   const through = await throughHops(settings.jumps, route, hopsLeft)
   const { agent, hostKeyAlias } = settings
-  return {
+  const target: SshTarget = {
     name: route.name,
     host: settings.host,
     port: settings.port,
@@ -49,9 +51,31 @@ async function targetOf(login: WrittenLogin, route: Route, hopsLeft: number): Pr
     identitiesOnly: identityFile !== undefined || settings.identitiesOnly,
     ...(agent === undefined ? {} : { agent }),
     ...(hostKeyAlias === undefined ? {} : { hostKeyAlias }),
-    ...(route.passphraseOf === undefined ? {} : { passphraseOf: route.passphraseOf }),
+    ...(route.passphraseOf === undefined ? {} : { passphraseOf: askedOnce(route.passphraseOf) }),
     ...(through === undefined ? {} : { through }),
   }
+  const isNeeded =
+    settings.hasProxyCommand || certificatesOf(target).length > 0 || through?.own?.isNeeded === true
+  return {
+    ...target,
+    own: { words: [...fileWords(login), ...loginWords(login, route.configFile)], isNeeded },
+  }
+}
+
+/** The runbook's files take the place of the configuration's. */
+function fileWords({ identityFile, knownHostsFile }: WrittenLogin): string[] {
+  const option = (key: string, path: string) => [
+    '-o',
+    `${key}="${expandHome(path).replace(/["\\]/g, '\\$&').replaceAll('%', '%%')}"`,
+  ]
+  return [
+    ...(identityFile === undefined
+      ? []
+      : [...option('IdentityFile', identityFile), '-o', 'IdentitiesOnly=yes']),
+    ...(knownHostsFile === undefined
+      ? []
+      : [...option('UserKnownHostsFile', knownHostsFile), '-o', 'GlobalKnownHostsFile=/dev/null']),
+  ]
 }
 
 /** The last jump host with the ones before it. Only the first may have jumps of its own, as in ssh. */

@@ -1,7 +1,13 @@
 import { randomBytes } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { limits } from '../../base/limits.ts'
+import { Secret } from '../../base/secret.ts'
 import { type Captured, capture, drain } from '../capture.ts'
-import { type GroupFinder, groupFinder, launchText } from '../process-group.ts'
-import type { Link, Session } from './link.ts'
+import { type GroupFinder, groupFinder, launchArgv, loginText } from '../process-group.ts'
+import { type Link, LinkGone, type Session } from './link.ts'
+
+/** Whether commands go through sudo; a secret is the password that it wants. */
+export type AsRoot = boolean | Secret
 
 /** What the end or the killer of a command needs to know of it. */
 export interface KillableSession extends Pick<Session, 'exit' | 'closed'> {
@@ -19,9 +25,46 @@ export interface WatchedSession extends Session, KillableSession {
 }
 
 /** Opens a session that runs `argv` in its own process group. Throws ChannelRefused, LinkGone. */
-export async function launch(link: Link, argv: readonly string[], asRoot: boolean): Promise<WatchedSession> {
+export async function launch(link: Link, argv: readonly string[], asRoot: AsRoot): Promise<WatchedSession> {
   const nonce = newNonce()
-  return prepare(await link.exec(launchText(argv, nonce, asRoot)), nonce)
+  return prepare(await execAs(link, launchArgv(argv, nonce), asRoot), nonce)
+}
+
+/**
+ * Opens a session for `argv`. A password is sent only in answer to sudo's prompt, and the session is handed over only
+ * after sudo, so neither can take the other's input. Throws ChannelRefused, LinkGone.
+ */
+export async function execAs(link: Link, argv: readonly string[], asRoot: AsRoot): Promise<Session> {
+  if (!(asRoot instanceof Secret)) return link.exec(loginText(argv, asRoot ? '-n' : undefined))
+  const [prompt, passed] = [`evha${newNonce()}`, newNonce()]
+  const announcing = ['sh', '-c', 'echo "$0" >&2; exec "$@"', passed, ...argv]
+  const session = await link.exec(loginText(announcing, `-S -k -p ${prompt}`))
+  const { channel } = session
+  await new Promise<void>((resolve, reject) => {
+    let [said, prompts] = ['', 0]
+    const handOver = (rest: string) => {
+      clearTimeout(timer)
+      channel.stderr.off('readable', read)
+      if (rest !== '') channel.stderr.unshift(Buffer.from(rest, 'latin1'))
+      resolve()
+    }
+    const read = () => {
+      said += (channel.stderr.read() as Buffer | null)?.toString('latin1') ?? ''
+      const [, rest] = said.split(`${passed}\n`)
+      if (rest !== undefined) return handOver(rest)
+      if (said.split(prompt).length - 1 === prompts) return
+      prompts += 1
+      // A second prompt means a wrong password. Without input sudo ends.
+      if (prompts === 1) channel.write(Buffer.concat([asRoot.reveal(), Buffer.from('\n')]))
+      else channel.end()
+    }
+    const timer = setTimeout(() => {
+      channel.destroy().resume()
+      reject(new LinkGone('sudo does not answer', true))
+    }, limits.commandTimeoutMs)
+    channel.stderr.on('readable', read).once('end', () => handOver(''))
+  })
+  return session
 }
 
 /** A random word that no output contains. */
@@ -47,10 +90,12 @@ function prepare(session: Session, nonce: string): WatchedSession {
     if (finder.group !== undefined) tell(true)
   })
   // Waits for the end of stderr, not for the close: a channel with unread stdout does not close.
-  stderr.once('end', () => {
+  const ended = () => {
     keep(finder.rest())
     tell(finder.group !== undefined)
-  })
+  }
+  if (stderr.readableEnded) ended()
+  else stderr.once('end', ended)
   return {
     ...session,
     finder,
@@ -67,16 +112,12 @@ function prepare(session: Session, nonce: string): WatchedSession {
   }
 }
 
-/** A short internal command: its exit code and its first output. */
-export async function plainExec(
-  link: Link,
-  text: string,
-): Promise<{ code: number | null | undefined; stdout: string; stderr: string }> {
-  const { channel, exit, closed } = await link.exec(text)
+/** The exit code and the first output of a short internal command; undefined when it has not ended in time. */
+export async function outputOf({ channel, exit, closed }: Session, timeoutMs: number) {
   const [out, err] = [capture(64 * 1024), capture(64 * 1024)]
   drain(channel, out)
   drain(channel.stderr, err)
   channel.end()
-  await closed
-  return { code: exit()?.code, stdout: out.text(), stderr: err.text() }
+  const ended = closed.then(() => ({ code: exit()?.code, stdout: out.text(), stderr: err.text() }))
+  return Promise.race([ended, sleep(timeoutMs, undefined, { ref: false })])
 }

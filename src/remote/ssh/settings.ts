@@ -26,6 +26,7 @@ export interface SshSettings {
   readonly knownHostsFiles: readonly string[]
   /** The name under which the host's key is kept, if it differs from the host's. */
   readonly hostKeyAlias: string | undefined
+  readonly hasProxyCommand: boolean
   /** Jump hosts, the nearest first. */
   readonly jumps: readonly AskedLogin[]
 }
@@ -35,24 +36,13 @@ const askTimeoutMs = 10_000
 
 /**
  * Asks the operator's own ssh (`ssh -G`), so that aliases, Include and Match have the same meaning here. `configFile`
- * replaces the usual files. Throws EvhaError `usage` for a configuration that ssh cannot read, or that asks for
- * something evha cannot do.
+ * replaces the usual files. Throws EvhaError `usage` for a configuration that ssh cannot read.
  */
 export async function sshSettings(login: AskedLogin, configFile?: string): Promise<SshSettings> {
   const asked = await runLocal(
-    reads(
-      'ask ssh for its settings',
-      [
-        'ssh',
-        '-G',
-        ...(configFile === undefined ? [] : ['-F', configFile]),
-        ...(login.port === undefined ? [] : ['-p', String(login.port)]),
-        ...(login.user === undefined ? [] : ['-l', login.user]),
-        '--',
-        login.host,
-      ],
-      { timeoutMs: askTimeoutMs },
-    ),
+    reads('ask ssh for its settings', ['ssh', '-G', ...loginWords(login, configFile)], {
+      timeoutMs: askTimeoutMs,
+    }),
   )
   if (asked.kind === 'finished' && asked.exitCode === 127) return withoutSsh(login)
   if (asked.kind !== 'finished' || asked.exitCode !== 0) {
@@ -64,6 +54,15 @@ export async function sshSettings(login: AskedLogin, configFile?: string): Promi
   }
   return readSettings(asked.stdout, login)
 }
+
+/** The words that name a login for ssh. */
+export const loginWords = (login: AskedLogin, configFile?: string): string[] => [
+  ...(configFile === undefined ? [] : ['-F', configFile]),
+  ...(login.port === undefined ? [] : ['-p', String(login.port)]),
+  ...(login.user === undefined ? [] : ['-l', login.user]),
+  '--',
+  login.host,
+]
 
 /** Reads the output of `ssh -G`: one `keyword value` a line, with lower-case keywords, some of them repeated. */
 export function readSettings(text: string, login: AskedLogin): SshSettings {
@@ -77,11 +76,6 @@ export function readSettings(text: string, login: AskedLogin): SshSettings {
   const port = Number(one('port')) || 22
   const user = one('user') || userInfo().username
   const path = (written: string) => expandTokens(written, { host, port, user, name: login.host })
-  if (isSet(one('proxycommand')))
-    throw usage(
-      `the ssh configuration of ${login.host} has a ProxyCommand, which evha does not run`,
-      `name the host in between instead: ProxyJump USER@HOST, under Host ${login.host}`,
-    )
   return {
     host,
     port,
@@ -95,6 +89,7 @@ export function readSettings(text: string, login: AskedLogin): SshSettings {
       .filter(isSet)
       .map(path),
     hostKeyAlias: one('hostkeyalias') || undefined,
+    hasProxyCommand: isSet(one('proxycommand')),
     jumps: isSet(one('proxyjump')) ? one('proxyjump').split(',').map(jumpOf) : [],
   }
 }
@@ -148,6 +143,7 @@ function withoutSsh(login: AskedLogin): SshSettings {
     agent: process.env['SSH_AUTH_SOCK'],
     knownHostsFiles: ['~/.ssh/known_hosts', '/etc/ssh/ssh_known_hosts'],
     hostKeyAlias: undefined,
+    hasProxyCommand: false,
     jumps: [],
   }
 }

@@ -7,7 +7,7 @@ import { type Captured, capture } from '../capture.ts'
 import { groupFinder, type StdinMode, waitingShellArgv, waitingShellLine } from '../process-group.ts'
 import type { RunningCommand } from './command.ts'
 import type { Exit, Link } from './link.ts'
-import { launch, newNonce, type WatchedSession } from './session.ts'
+import { type AsRoot, launch, newNonce, type WatchedSession } from './session.ts'
 
 /**
  * A shell on the host that runs short commands one after the other, without a channel, a login and start-up files for
@@ -52,7 +52,7 @@ export function fitsBecoming({ argv }: Command): boolean {
 }
 
 /** Opens a waiting shell; undefined when the host did not run it. Throws ChannelRefused, LinkGone. */
-export async function openShell(link: Link, asRoot: boolean): Promise<WaitingShell | undefined> {
+export async function openShell(link: Link, asRoot: AsRoot): Promise<WaitingShell | undefined> {
   const session = await launch(link, waitingShellArgv, asRoot)
   const { channel, closed } = session
   let turn: ShellTurn | undefined

@@ -1,4 +1,5 @@
 import type { Link } from './link.ts'
+import type { AsRoot } from './session.ts'
 import type { Sessions } from './sessions.ts'
 import { openShell, type WaitingShell } from './shell.ts'
 
@@ -11,11 +12,11 @@ export interface ReservedShell {
 /** The waiting shells of one host. A command without a free shell opens one, which lasts as long as its link. */
 export interface Shells {
   /** undefined when no shell becomes free soon and no more may be opened, or the host refuses. Never throws. */
-  take(link: Link, asRoot: boolean): Promise<ReservedShell | undefined>
+  take(link: Link, asRoot: AsRoot): Promise<ReservedShell | undefined>
   /** Opens shells until this many are free, or no more may be opened. Never throws. */
-  ready(link: Link, asRoot: boolean, count: number): Promise<void>
+  ready(link: Link, asRoot: AsRoot, count: number): Promise<void>
   /** Opens another shell in the background, in place of one that became a command. */
-  replace(link: Link, asRoot: boolean): void
+  replace(link: Link, asRoot: AsRoot): void
   /** Ends them all. */
   drop(): void
 }
@@ -54,7 +55,7 @@ export function shells(max: number, slots: Sessions): Shells {
 
   const mayOpen = (): boolean => kept.length + opening < max && slots.taken + slotsLeftMin < slots.max
 
-  const open = async (link: Link, asRoot: boolean): Promise<PooledShell | undefined> => {
+  const open = async (link: Link, asRoot: AsRoot): Promise<PooledShell | undefined> => {
     opening += 1
     try {
       const slot = await slots.take(0)

@@ -1,19 +1,21 @@
 import type { Duplex } from 'node:stream'
-import type { Command } from '../../base/command.ts'
+import { type Command, reads, script } from '../../base/command.ts'
 import { EvhaError, usage } from '../../base/errors.ts'
 import { inOnePiece } from '../guarded.ts'
 import type { FileToSend, Outcome, Remote, Running, Unknown } from '../remote.ts'
 import { render } from '../render.ts'
 import { sendCommand } from '../send.ts'
 import { type CommandChannel, outcomeOf, type StartedCommand, start, startIn } from './command.ts'
-import { openTunnel } from './connect.ts'
+import { killersMax } from './connect.ts'
 import { connectionTo } from './connection.ts'
 import { ChannelRefused, type Link, LinkGone } from './link.ts'
 import { refused } from './refusals.ts'
+import type { AsRoot } from './session.ts'
 import { sessions } from './sessions.ts'
 import { fitsBecoming, fitsShell } from './shell.ts'
 import { shells } from './shells.ts'
 import { type SshLimits, type SshTarget, sshLimits } from './target.ts'
+import { tunnels } from './tunnel.ts'
 
 export type { SshLimits, SshTarget } from './target.ts'
 
@@ -22,26 +24,24 @@ const commandBytesMax = 24_000
 
 /**
  * A host over SSH. It connects at the first use and again after a lost link, and checks the host key every time.
- * Commands run as root: directly when the login is root, else through `sudo -n`.
+ * Commands run as root: directly when the login is root, else through sudo.
  */
 export function openSsh(target: SshTarget, adjusted: Partial<SshLimits> = {}): Remote {
   const limits = { ...sshLimits, ...adjusted }
   const slots = sessions(limits.sessionsPerHostMax)
-  const killers = sessions(2)
+  const killers = sessions(killersMax)
   const waiting = shells(limits.shellsMax, slots)
   const connection = connectionTo(target, limits)
 
-  const placeOn = ({ link, asRoot }: { link: Link; asRoot: boolean }): CommandChannel => ({
+  const tunnel = tunnels(target, limits)
+
+  const placeOn = ({ link, asRoot }: { link: Link; asRoot: AsRoot }): CommandChannel => ({
     target,
     limits,
     link,
     asRoot,
     killers,
     retire: () => connection.retire(link),
-    async fresh() {
-      connection.retire(link)
-      return (await connection.use()).link
-    },
   })
 
   /** Reserves a waiting shell; undefined if none waits, or after an abort. */
@@ -130,6 +130,7 @@ export function openSsh(target: SshTarget, adjusted: Partial<SshLimits> = {}): R
 
   return {
     name: target.name,
+    login: connection.login,
     run,
     async stream(given: Command, signal?: AbortSignal): Promise<Running> {
       const command = inOnePiece(given)
@@ -154,11 +155,22 @@ export function openSsh(target: SshTarget, adjusted: Partial<SshLimits> = {}): R
     send: (file: FileToSend, path: string, signal?: AbortSignal) => run(sendCommand(file, path), signal),
     async tunnel(to: { host: string; port: number }): Promise<Duplex> {
       const { link } = await connection.use()
-      return openTunnel(target, link, to, limits)
+      return tunnel(link, to)
     },
     async sshd() {
       const { link } = await connection.use()
-      return { port: target.port, hostKey: link.hostKey }
+      if (link.hostKey !== '') return { port: target.port, hostKey: link.hostKey }
+      // What a verified host says of itself is as good as what it shows.
+      const keys = await run(
+        reads(
+          'read the host key',
+          script('cat /etc/ssh/ssh_host_ed25519_key.pub /etc/ssh/ssh_host_*_key.pub'),
+        ),
+      )
+      return {
+        port: target.port,
+        hostKey: /^\S+ \S+/.exec(keys.kind === 'finished' ? keys.stdout : '')?.[0] ?? '',
+      }
     },
     async ready(commands: number): Promise<void> {
       const connected = await connection.use().catch(() => undefined)
@@ -194,7 +206,7 @@ function noSession(target: SshTarget, cause: Error): EvhaError {
   return refused(
     target,
     `it opens no further session (${cause.message})`,
-    'set MaxSessions to 10 or more in its sshd_config, and check who else is logged in as this user',
+    'set MaxSessions to 2 or more in its sshd_config, and check who else is logged in as this user',
     cause,
   )
 }

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { loginText, stopGroupArgv } from '../process-group.ts'
-import { ChannelRefused, type Link } from './link.ts'
-import { type KillableSession, plainExec } from './session.ts'
+import { stopGroupArgv } from '../process-group.ts'
+import type { Link } from './link.ts'
+import { type AsRoot, execAs, type KillableSession, outputOf } from './session.ts'
 import type { Sessions } from './sessions.ts'
 import type { SshLimits } from './target.ts'
 
@@ -9,11 +9,9 @@ import type { SshLimits } from './target.ts'
 export interface KillPlace {
   readonly limits: SshLimits
   readonly link: Link
-  readonly asRoot: boolean
+  readonly asRoot: AsRoot
   /** Sessions for killing commands: two beside those of ordinary commands. */
   readonly killers: Sessions
-  /** Another link in place of this one. Throws as dialling does. */
-  readonly fresh: () => Promise<Link>
 }
 
 /** How long to wait for the group's number of a command that must stop. */
@@ -27,31 +25,23 @@ export async function stop(place: KillPlace, watched: KillableSession): Promise<
   }
   const { group } = watched.finder
   if (group === undefined) return watched.exit() !== undefined
-  const text = loginText(stopGroupArgv(group, place.limits), place.asRoot)
-  const killed = await kill(place, text).catch(() => undefined)
+  const killed = await kill(place, stopGroupArgv(group, place.limits)).catch(() => undefined)
   // The channel's own end arrives at about the same time as the killer's.
   await Promise.race([watched.closed, sleep(500)])
   return killed === 0
 }
 
 /** The killer's exit code; undefined when its end was not seen in time. */
-async function kill(place: KillPlace, text: string): Promise<number | null | undefined> {
+async function kill(place: KillPlace, argv: readonly string[]): Promise<number | null | undefined> {
   const { limits, killers } = place
   const boundMs = limits.termMs + limits.killMs + 6_000
   // Earlier killers need their time first, because hanging commands often come together.
   const roundsBefore = 1 + Math.floor(killers.waiting / killers.max)
   const slot = await killers.take(roundsBefore * boundMs)
   if (slot === undefined) return undefined
-  const ended = killNow(place, text).finally(slot)
-  return Promise.race([ended, sleep(boundMs, undefined, { ref: false })])
-}
-
-/** When the host accepts no more sessions, the killer gets a new link. */
-async function killNow(place: KillPlace, text: string): Promise<number | null | undefined> {
   try {
-    return (await plainExec(place.link, text)).code
-  } catch (error) {
-    if (!(error instanceof ChannelRefused)) return undefined
-    return (await plainExec(await place.fresh(), text)).code
+    return (await outputOf(await execAs(place.link, argv, place.asRoot), boundMs))?.code
+  } finally {
+    slot()
   }
 }

@@ -1,8 +1,11 @@
 import { limits } from '../../base/limits.ts'
 import type { Secret } from '../../base/secret.ts'
 
-/** Asks for the passphrase of an encrypted key file until it fits; null when nobody can answer or knows it. */
-export type PassphraseOf = (file: string, fits: (passphrase: Secret) => boolean) => Promise<Secret | null>
+/** Asks for a secret, such as `passphrase of FILE`, until it fits; null when nobody can answer or knows it. */
+export type PassphraseOf = (
+  question: string,
+  fits: (answer: Secret) => boolean | Promise<boolean>,
+) => Promise<Secret | null>
 
 /** How to log in to a host. Paths may start with `~/`. */
 export interface SshTarget {
@@ -13,7 +16,7 @@ export interface SshTarget {
   readonly user: string
   /** In this order, before the agent. */
   readonly identityFiles?: readonly string[]
-  /** Certificates that ssh would use; evha only names them in errors. */
+  /** Certificates that the configuration names. */
   readonly certificateFiles?: readonly string[]
   /** Path of the ssh-agent's socket. */
   readonly agent?: string
@@ -27,6 +30,8 @@ export interface SshTarget {
   readonly sudo?: boolean
   /** The jump host, whose key is checked as well. */
   readonly through?: SshTarget
+  /** The same login for the operator's own ssh. `isNeeded`: the configuration asks for what ssh2 cannot do. */
+  readonly own?: { readonly words: readonly string[]; readonly isNeeded: boolean }
 }
 
 /** The time limits of one connection; tests shorten them. */

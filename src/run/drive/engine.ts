@@ -144,6 +144,7 @@ export class Engine {
         continue
       }
       this.#runLease.quiet(standsStill(view))
+      for (const { remote } of this.#hosts) remote.login?.quiet(view.tags.has('chain-stopped'))
       await this.#deadMen.follow(view)
       this.#watch.follow(view)
       if (this.#isPreempted(view, this.#preemptions.back)) continue
@@ -369,6 +370,7 @@ export class Engine {
       view,
       gate,
       window: this.#window,
+      hosts: this.#hosts,
       gone: this.#preemptions.signals,
       weighedAtMs: () => this.#weighedAtMs,
       refreshEvidence: async () => {

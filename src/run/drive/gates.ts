@@ -1,7 +1,9 @@
 import type { Failure } from '../../base/errors.ts'
+import { duration } from '../../base/time-words.ts'
 import type { Approval, Question } from '../../machine/context.ts'
 import type { StateView } from '../../machine/decider.ts'
 import type { GateEvidence } from '../../steps/shared/facts.ts'
+import type { Host } from '../../steps/shared/step.ts'
 import type { DriveOptions } from '../api.ts'
 import type { Clock } from '../clock.ts'
 import type { Hooks } from '../hooks/hooks.ts'
@@ -15,6 +17,8 @@ import { mayConfirm } from './unanswered.ts'
 
 /** Older evidence is weighed again before an approval counts. */
 const freshMs = 10_000
+/** A login must last for the window's budget, and this much more for the way back. */
+const loginSpareMs = 120_000
 
 /** The run at a gate, as the engine provides it. */
 export interface AtGate {
@@ -22,6 +26,7 @@ export interface AtGate {
   readonly view: StateView
   readonly gate: string
   readonly window: WindowBudget
+  readonly hosts: readonly Host[]
   /**
    * Abort when the question and its answer become void, by a host that went back by itself or a height that was signed
    * twice.
@@ -71,7 +76,7 @@ export class Gates {
     if (answered.isPreempted()) return null
     if (answered.answer !== 'approved') return this.#turn(at, answered.answer)
     if (digest === '') return this.#nothingToApprove(at, gateEvidence, answered)
-    const refused = await this.#lastHook(at)
+    const refused = (await this.#expiringLogin(at)) ?? (await this.#lastHook(at))
     if (refused !== null) return refused
     if (this.#mayHaveChanged(at, answered)) {
       const again = await at.refreshEvidence()
@@ -142,6 +147,22 @@ export class Gates {
       for (const [name, text] of evidence) this.#options.observer.progress(`${name}: ${text}`)
     this.#options.observer.progress('you cannot approve this yet: the evidence above names the reason')
     return { why: 'waiting', gate }
+  }
+
+  /** A lost connection could not be made again, and some servers end it with its certificate. */
+  async #expiringLogin({ view, gate, hosts }: AtGate): Promise<Stop | null> {
+    if (view.tags.has('chain-stopped')) return null
+    const neededMs = this.#run.runbook.window.budgetSeconds * 1_000 + loginSpareMs
+    for (const { spec, remote } of hosts) {
+      const endsMs = remote.login === undefined ? null : await remote.login.endsMs()
+      const leftMs = (endsMs ?? Number.POSITIVE_INFINITY) - this.#clock.now()
+      if (leftMs >= neededMs) continue
+      this.#options.observer.progress(
+        `your SSH certificate for ${spec.name} ${leftMs > 0 ? `expires in ${duration(leftMs)}` : 'has expired'}, and this step needs it for ${duration(neededMs)}; nothing was changed: renew it, then \`evha resume\``,
+      )
+      return { why: 'waiting', gate }
+    }
+    return null
   }
 
   /** The last hook that can stop the run: the chain still runs, and the budget has not begun. */

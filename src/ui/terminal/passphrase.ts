@@ -8,17 +8,17 @@ import { askLine, discardTypeAhead } from './prompt.ts'
 /** A typing error must not cost the whole command. */
 const triesMax = 3
 
-/** Asks at a terminal for the passphrase of a key file, without showing it. Without a terminal it does not ask. */
+/** Asks at a terminal for the passphrase of a key file or sudo's password, without showing it. Without a terminal it does not ask. */
 export function terminalPassphrase(settings: TerminalSettings): PassphraseOf {
   const { stdin, stderr } = settings
   const colour = wantsColour(stderr, settings.env, settings.color)
-  return async (file, fits) => {
+  return async (question, fits) => {
     if (whyNotAsked(settings) !== null) return null
     try {
       if (!(await discardTypeAhead(stdin))) return null
       for (let tries = 1; tries <= triesMax; tries += 1) {
         const line = await askLine({
-          message: () => `passphrase of ${printable(file)}`,
+          message: () => printable(question),
           stdin,
           output: stderr,
           colour,
@@ -27,9 +27,9 @@ export function terminalPassphrase(settings: TerminalSettings): PassphraseOf {
         })
         if (line.kind !== 'typed' || line.text === '') return null
         const passphrase = new Secret(line.text)
-        if (fits(passphrase)) return passphrase
+        if (await fits(passphrase)) return passphrase
         stderr.write(
-          `  ${paletteOf(colour).bad('that is not its passphrase')} (${triesMax - tries} tries left)\n`,
+          `  ${paletteOf(colour).bad(`that is not its ${/pass\w+/.exec(question)?.[0]}`)} (${triesMax - tries} tries left)\n`,
         )
       }
       return null

@@ -27,9 +27,7 @@ export async function linkFindings(
         }),
       ),
   )
-  const found = (await Promise.all(tried)).filter((one) => one !== null)
-  // An sshd that forbids forwarding says so for each of its links; once is enough.
-  return [...new Map(found.map((one) => [`${one.host} ${one.what}`, one])).values()]
+  return (await Promise.all(tried)).filter((one) => one !== null)
 }
 
 /** Whether the other members reach the Raft port of this one. */
@@ -43,7 +41,7 @@ export async function raftLinkFindings(
   const whys = await Promise.all(
     others.map((from) => whyNoLink(from, { host: address, port }, late, 'refused')),
   )
-  const barred = others.filter((_, i) => whys[i] !== null && whys[i] !== 'prohibited').map(({ spec }) => spec)
+  const barred = others.filter((_, i) => whys[i] !== null).map(({ spec }) => spec)
   if (barred.length === 0) return []
   return [
     blocks(
@@ -71,8 +69,7 @@ export async function seedingFindings(context: StepContext): Promise<Finding[]> 
         const { port } = await to.remote.sshd()
         const { address } = to.spec
         const why = await whyNoLink(source, { host: address, port }, late, 'refused')
-        // The findings of the links already say so.
-        if (why === null || /prohibited/.test(why)) return []
+        if (why === null) return []
         return warns(
           source.spec.name,
           `it cannot reach the sshd of ${to.spec.name} on ${hostPort(address, port)} (${why})`,
@@ -87,21 +84,13 @@ export async function seedingFindings(context: StepContext): Promise<Finding[]> 
 
 function finding(from: Host, to: Host, what: string, port: number, why: string): Finding {
   const { address } = to.spec
-  return /prohibited/i.test(why)
-    ? blocks(
-        from.spec.name,
-        'its sshd forwards no connections',
-        'evha talks to the node through them',
-        'sshd_config: AllowTcpForwarding yes (or local) for this login, then systemctl reload ssh',
-        `it refused to open a connection to ${hostPort(address, port)}: ${why}`,
-      )
-    : blocks(
-        from.spec.name,
-        `it cannot reach ${to.spec.name} on ${hostPort(address, port)} (${why})`,
-        `members talk ${what} to each other in both directions`,
-        `open TCP ${port} from ${from.spec.address} to ${address} in the firewalls between them`,
-        `a connection from there to ${hostPort(address, port)}: ${why}`,
-      )
+  return blocks(
+    from.spec.name,
+    `it cannot reach ${to.spec.name} on ${hostPort(address, port)} (${why})`,
+    `members talk ${what} to each other in both directions`,
+    `open TCP ${port} from ${from.spec.address} to ${address} in the firewalls between them`,
+    `a connection from there to ${hostPort(address, port)}: ${why}`,
+  )
 }
 
 /** null when the link works, else the reason in a few words. `refusal` is the result for a port that refuses. */
@@ -155,8 +144,10 @@ export const isOpen = async (
  * at once, by a route or a firewall, sshd only says "open failed"; on loopback that is a closed port.
  */
 function refusedIn(message: string, host: string): string | null {
-  const known = /prohibited|timed out|no route to host|unreachable|no answer/i.exec(message)
+  const known = /timed out|no route to host|unreachable|no answer/i.exec(message)
   if (known !== null) return known[0].toLowerCase()
   const loopback = host.startsWith('127.') || host === '::1'
-  return !loopback && /open failed/i.test(message) ? 'refused by its own routes or firewall' : null
+  return !loopback && /open failed|not permitted|permission denied/i.test(message)
+    ? 'refused by its own routes or firewall'
+    : null
 }

@@ -69,19 +69,6 @@ test('an immediate refusal by the own kernel does not prove a link, except for a
   expect(await linkFindings({ ...context, nodes: near } as StepContext, () => 7676)).toEqual([])
 })
 
-test('an sshd that forwards nothing is reported once', async () => {
-  const prohibited = 'open failed: administratively prohibited'
-  const found = await look(
-    Object.fromEntries(
-      ['192.0.2.1', '192.0.2.3'].flatMap((address) =>
-        [5001, 7676].map((port) => [`node-2>${address}:${port}`, prohibited]),
-      ),
-    ),
-  )
-  expect(found).toHaveLength(1)
-  expect(found[0]?.cure).toContain('AllowTcpForwarding')
-})
-
 test('a peer whose sshd the source cannot reach is seeded through the workstation, with a warning', async () => {
   const context = contextWith({
     'node-1>192.0.2.2:22': 'open',
