@@ -58,6 +58,7 @@ test('five hosts and their twenty links, 10 ms away, are checked within 15 s, th
 test('all findings come at once: for reachable hosts, an unreachable one, and a sequencer that does not answer', async () => {
   const store = join(lab.root, 'node-2', 'var/lib/ev-node/data/testapp')
   mkdirSync(store, { recursive: true })
+  writeFileSync(join(store, 'MANIFEST'), 'of another chain')
   const runbook = join(lab.stateDir, 'sick.yaml')
   const text = readFileSync(lab.runbook, 'utf8')
   writeFileSync(

@@ -65,7 +65,7 @@ test('each wrong input gives one sentence, and nothing is written', async () => 
   await refused(2, /--peer is not given/, '--source', ssh('node-1'))
   await refused(2, /2 nodes; a cluster has 3, 5 or 7/, '--source', ssh('node-1'), '--peer', ssh('node-2'))
   await refused(2, /is not a host to log in to/, '--source', 'a b c', ...peers())
-  await refused(2, /is not an IP address/, '--source', `${ssh('node-1')}=here`, ...peers())
+  await refused(2, /neither an IP address nor a host name/, '--source', `${ssh('node-1')}=10.0.0`, ...peers())
   await refused(3, /node-1 .*can ?not be reached/, '--source', 'root@127.0.0.11:9', ...peers())
   await refused(
     3,

@@ -95,7 +95,7 @@ test('a clock 30 s off blocks, one without NTP is reported; after the cure, noth
   const date = join(ahead ?? '', 'date')
   const timedatectl = join(unkept ?? '', 'timedatectl')
   const kept = readFileSync(timedatectl)
-  writeFileSync(date, '#!/bin/sh\necho $(($(/bin/date +%s%3N) + 30000))\n', { mode: 0o755 })
+  writeFileSync(date, '#!/bin/sh\nexec /bin/date -d "+30 seconds" "$@"\n', { mode: 0o755 })
   writeFileSync(timedatectl, '#!/bin/sh\necho no\n')
   const ended = await lab.evha('check', lab.runbook, '--json')
   rmSync(date)

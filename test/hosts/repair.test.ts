@@ -59,6 +59,16 @@ composeTest(
         expect(put.code, put.stderr).toBe(0)
         await writeRunbook(hosts)
         await migrated(hosts)
+        // The container's root can make a link to the host's files.
+        await did(
+          hosts,
+          'node-3',
+          'mkdir /srv/own && touch /srv/own/file && systemctl stop ev-node && cd /var/lib/ev-node && ln -s /srv/own data/own && rm config/genesis.json',
+        )
+        const refused = await hosts.evha('repair', hosts.runbook, 'node-3', ...confirm(hosts, 'repair'))
+        expect(refused.stderr).toContain('may have been made in a container')
+        expect((await did(hosts, 'node-3', 'ls /srv/own')).stdout).toBe('file\n')
+        await hosts.evha('abort', '--yes')
         await repairedAfter(hosts, loseDisk)
         await repairedAfter(hosts, becomeNew)
       },

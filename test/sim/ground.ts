@@ -76,6 +76,8 @@ export class HostGround implements Ground {
   }
 
   native(name: string, args: readonly string[], io: Io): number | null {
+    // Every host has one disk, which forgets nothing that was written.
+    if (name === 'sync_store') return 0
     if (name === 'room') io.out.write(room(args))
     else if (name === 'list_files') io.out.write(listFiles(this.host, args))
     else if (name === 'list_changes') {

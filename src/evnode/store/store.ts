@@ -2,9 +2,9 @@
 
 /**
  * Names in a database directory that are never copied. LOCK only has a pid; the lock itself is a flock on the
- * directory.
+ * directory. evha-old holds what a repair has set aside on a volume.
  */
-export const neverCopied = ['LOCK'] as const
+export const neverCopied = ['LOCK', 'evha-old'] as const
 
 /** Suffix of the database's tables, which it writes once and never changes. */
 export const immutableSuffix = 'sst'

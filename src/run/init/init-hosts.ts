@@ -1,6 +1,6 @@
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
-import type { Command } from '../../base/command.ts'
+import { type Command, reads, script } from '../../base/command.ts'
 import { EvhaError, usage } from '../../base/errors.ts'
 import { audited } from '../../remote/audit.ts'
 import type { Remote } from '../../remote/remote.ts'
@@ -8,6 +8,7 @@ import { retrying } from '../../remote/retry.ts'
 import { sshRoute } from '../../remote/ssh/route.ts'
 import { openSsh } from '../../remote/ssh/ssh.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
+import { parseAddress } from '../../runbook/address.ts'
 import { type SshLogin, sshLogin } from '../../runbook/ssh-login.ts'
 import { memberAddress } from '../../runbook/words.ts'
 
@@ -32,9 +33,9 @@ export function parseTarget(typed: string, keys: Keys): { written: SshLogin; add
   const read = sshLogin.safeParse(ssh)
   if (!read.success)
     throw usage(`${JSON.stringify(ssh)} is not a host to log in to`, 'write user@host or user@host:port')
-  if (address !== null && !memberAddress.safeParse(address).success)
+  if (address !== null && typeof parseAddress(address) === 'string')
     throw usage(
-      `${JSON.stringify(address)} is not an IP address`,
+      `${JSON.stringify(address)} is neither an IP address nor a host name`,
       `write ${ssh}=10.0.0.12, an address that the other nodes can reach`,
     )
   return { written: { ...read.data, ...keys }, address }
@@ -59,7 +60,28 @@ export async function openNamed(
   ask: PassphraseOf | undefined,
 ): Promise<NamedHost> {
   const { written, route, address } = await placeOf(name, typed, keys, ask)
-  return { name, written, remote: retrying(audited(openSsh(route), () => undefined)), address }
+  const at = { name, written, remote: retrying(audited(openSsh(route), () => undefined)), address }
+  if (address === null || memberAddress.safeParse(address.ip).success) return at
+  try {
+    return { ...at, address: { ip: await addressBehind(at, address.ip), from: address.from } }
+  } catch (thrown) {
+    await at.remote.close()
+    throw thrown
+  }
+}
+
+/** A name of the hosts' own network need not resolve on the workstation. Raft stores addresses, so the runbook gets one. */
+async function addressBehind(at: NamedHost, hostName: string): Promise<string> {
+  const printed = await heard(at, reads(`resolve ${hostName}`, script('getent ahosts "$1" || :', hostName)))
+  const all = printed.split('\n').map((line) => line.split(' ')[0] ?? '')
+  const [ip] = all
+    .filter((one) => isIP(one) !== 0 && !/^(127\.|::1$|fe80:)/.test(one))
+    .sort((one, other) => isIP(one) - isIP(other))
+  if (ip !== undefined) return ip
+  throw usage(
+    `${at.name}: ${hostName} resolves there to no address that other hosts could reach`,
+    `write ${at.written.host}=10.0.0.12, an address that the other nodes can reach`,
+  )
 }
 
 async function resolved(host: string): Promise<NamedHost['address']> {

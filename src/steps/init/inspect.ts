@@ -138,7 +138,7 @@ export const inspectNode = (node: {
       `. program-bytes.sh
 data=$1 binary=$2 pass=$3 mark=$4
 if [ -d "$data" ]; then
-  echo "bytes $(du -s --block-size=1 "$data" 2>/dev/null | cut -f 1)"
+  echo "bytes $(du -s -L --block-size=1 "$data" 2>/dev/null | cut -f 1)"
   for dir in "$data"/*/; do if [ -e "$dir$mark" ]; then dir=\${dir%/}; echo "database \${dir##*/}"; fi; done
 fi
 if [ -x "$binary" ]; then echo "binary $(program_digest "$binary")"; fi

@@ -20,5 +20,6 @@ export function expectedOf(context: StepContext): Expected {
     blockTimeMs,
     lazyMs: lazyMs(context),
     client: execution ?? null,
+    ...(context.facts.verifyElection === undefined ? {} : { proved: context.facts.verifyElection }),
   }
 }

@@ -1,6 +1,7 @@
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { everyLabelled } from '../shared/host/labelled-lines.ts'
 
 /** Exists while the member's store is incomplete or older than its execution client; names the run at work. */
 export const markPath = (spec: Pick<NodeSpec, 'paths'>) => `${spec.paths.evha}/repair.half`
@@ -59,7 +60,7 @@ export const unmark = (spec: NodeSpec, what: ReplacedPart, run: string): Command
 
 /** Removes notes that only a running repair needs. */
 export const forgetThrough = (spec: NodeSpec): Command =>
-  changes('forget what the repair has noted', script('rm -f "$1"', throughPath(spec)))
+  changes('forget what the repair has noted', script('rm -f "$1" "$2".*', throughPath(spec), markPath(spec)))
 
 /**
  * Prints `half` while the store is incomplete, `through WHAT RUN` for each finished part, and `kept DIR` for the
@@ -71,10 +72,12 @@ export const readMark = (spec: NodeSpec, run: string): Command =>
     script(
       `if [ -e "$1" ]; then echo half; fi
 if [ -e "$2" ]; then cat "$2"; fi
-shift 2
+[ ! -d "$3" ] || find -L "$3" -path "*/evha-old/\${4##*/}" -prune -printf 'kept %p\\n'
+shift 3
 for place in "$@"; do if [ -d "$place" ]; then echo "kept $place"; fi; done`,
       markPath(spec),
       throughPath(spec),
+      homeFiles(spec.home).data,
       ...places(spec, run),
     ),
   )
@@ -89,7 +92,7 @@ export interface StoreMark {
 /** Whether the run has finished this part. */
 export function markIn(printed: string, what: ReplacedPart, run: string): StoreMark {
   const lines = printed.split('\n')
-  const keptAt = lines.find((line) => line.startsWith('kept '))?.slice(5) ?? ''
+  const keptAt = everyLabelled(printed)('kept').join(', ')
   if (lines.includes('half')) return { lacks: 'the copy of the store is not whole', keptAt }
   const isThrough = lines.includes(throughLine(what, run))
   return { lacks: isThrough ? '' : `its ${what} was not replaced yet`, keptAt }

@@ -1,8 +1,9 @@
 #!/bin/sh
-# Moves $data to the first place on its own file system, once in a run. The places follow the parameters.
+# Moves $data to the first place on its own file system, or else its files into evha-old; once in a run. The places follow the parameters.
 set -eu
 data=$1 mark=$2 user=$3 run=$4
 shift 4
+. store-links.sh
 by= kept=
 if [ -e "$mark" ]; then read -r by < "$mark" || :; fi
 if [ "$by" = "$run" ]; then exit 0; fi
@@ -10,18 +11,25 @@ mkdir -p "${mark%/*}"
 : > "$mark"
 sync "$mark" "${mark%/*}"
 # The old store lies there already, so the present one is a copy, and the next pass continues it.
-for place in "$@"; do if [ -d "$place" ]; then kept=yes; fi; done
-if [ -z "$kept" ]; then
+for place in "$@" "$mark.$run"; do if [ -e "$place" ]; then kept=yes; fi; done
+if [ -z "$kept" ] && { [ -d "$data" ] || [ -L "$data" ]; }; then
+  linked=$(linked_dirs "$data")
+  mounts=$(at=$(readlink -f "$data")/ awk '{ gsub(/\\040/, " ", $5) } index($5 "/", ENVIRON["at"]) == 1' /proc/self/mountinfo)
   for place in "$@"; do
-    if [ ! -d "$data" ]; then break; fi
+    if [ ! -d "$data" ] || [ -n "$linked$mounts" ]; then break; fi
     mkdir -p "${place%/*}"
     # Only a rename is done at once, and it ends at the border of a file system.
     if [ "$(stat -c %d "${place%/*}")" = "$(stat -c %d "$data")" ]; then mv -T "$data" "$place" || :; fi
   done
-  for file in "$data"/*; do
-    case $file in */lost+found) continue ;; esac
-    if [ -e "$file" ]; then echo "$data is a disk of its own: move what is in it aside" >&2; exit 1; fi
-  done
+  # The operator's links and mounts stay, so the files of each directory are set aside within it.
+  if [ -d "$data" ]; then
+    find -L "$data" '(' -name evha-old -o -name lost+found ')' -prune -o -type d -print | while IFS= read -r dir; do
+      [ -n "$(find -L "$dir" -maxdepth 1 -type f -print -quit)" ] || continue
+      mkdir -p "$dir/evha-old/${1##*/}"
+      find -L "$dir" -maxdepth 1 -type f -exec mv -t "$dir/evha-old/${1##*/}" -- {} +
+    done
+    : > "$mark.$run"
+  fi
 fi
 mkdir -p "$data"
 if [ -n "$user" ]; then chown "$user" "$data"; fi

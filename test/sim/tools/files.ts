@@ -1,5 +1,6 @@
 import { bytesOf } from '../files.ts'
 import { absolute, type Call, complain, split, type Tools } from './call.ts'
+import { find } from './find.ts'
 
 function move(call: Call, args: readonly string[]): number {
   const { files } = call.host
@@ -114,7 +115,8 @@ export const fileTools: Tools = {
       },
       (path) => call.host.files.at(path)?.owner ?? '',
     ),
-  stat: (call, args) => {
+  stat: (call, given) => {
+    const args = given.filter((arg) => arg !== '-L')
     // Every host has one disk.
     if (args[1] === '%d') {
       call.io.out.write('1\n')
@@ -132,30 +134,11 @@ export const fileTools: Tools = {
       ? 0
       : complain(call, `sync: error opening '${missing}': No such file or directory`)
   },
-  find: (call, args) => {
-    const [dir = ''] = args
-    if (args.slice(1).join(' ') === '-type f') {
-      const here = `${call.shell.cwd ?? ''}/`
-      const { files } = call.host
-      for (const path of files.below(`${here}${dir}`).filter((one) => files.at(one)?.kind === 'file'))
-        call.io.out.write(`${path.slice(here.length)}\n`)
-      return 0
-    }
-    if (args[0] === '-H' && args[2] === '-newercm') {
-      const { files } = call.host
-      const [, path = '', , reference = ''] = args
-      const below = (root: string) => [root, ...files.below(root)]
-      const versionOf = (one: string) => files.at(one)?.version ?? 0
-      // A directory has the time of its last entry.
-      const since = Math.max(...below(reference).map(versionOf))
-      for (const one of below(path)) if (versionOf(one) > since) call.io.out.write(`${one}\n`)
-      return 0
-    }
-    // No file here has holes.
-    if (args.includes('fallocate')) return 0
-    const file = args.indexOf('-type')
-    if (args[file + 1] !== 'f' || args.at(-1) !== '+' || !args.includes('sync'))
-      throw new Error(`nobody has modelled find ${args.join(' ')}`)
-    return call.host.files.exists(args[0] ?? '') ? 0 : 1
+  readlink: (call, args) => {
+    // No directory here is a link.
+    if (args[0] !== '-f') throw new Error(`nobody has modelled readlink ${args.join(' ')}`)
+    for (const name of split(args).names) call.io.out.write(`${absolute(call, name)}\n`)
+    return 0
   },
+  find,
 }

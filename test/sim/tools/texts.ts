@@ -25,6 +25,12 @@ function sed(call: Call, args: readonly string[]): number {
     files.write(genesis, (files.read(genesis) ?? '').replace(/(?<="da_start_height": ?)0/, start))
     return 0
   }
+  if (args[0]?.includes('RequiresMountsFor') === true) {
+    const paths = call.io.stdin.text.split('\n').filter(Boolean)
+    if (paths.length > 0) call.io.out.write('\n[Unit]\n')
+    for (const path of paths) call.io.out.write(`RequiresMountsFor="${path}"\n`)
+    return 0
+  }
   const [, expression = '', file = ''] = args
   const lead = /^s\/\^([A-Za-z]+=)\/\/p$/.exec(expression)?.[1]
   if (lead !== undefined && file === '') {
@@ -88,6 +94,11 @@ export const textTools: Tools = {
   },
   grep,
   sed,
+  awk: (_call, args) => {
+    // Every host has one disk, so nothing is mounted below a store.
+    if (args.at(-1) === '/proc/self/mountinfo') return 0
+    throw new Error(`nobody has modelled awk ${args.join(' ')}`)
+  },
   base64: (call) => {
     call.io.out.write(Buffer.from(call.io.stdin.text).toString('base64'))
     call.io.stdin.text = ''

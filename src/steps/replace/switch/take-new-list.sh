@@ -3,6 +3,7 @@
 set -eu
 unit=$1 raft=$2 before=$3 config=$4 list=$5 oldConfig=$6 newRaft=$7 newStamp=$8 stamp=$9 armed=${10} disarmed=${11} deadManDir=${12}
 . unit-control.sh
+. now.sh
 . move-into-place.sh
 if [ ! -e "$before" ]; then echo 'its old Raft directory was not set aside' >&2; exit 1; fi
 if [ -d "$newRaft" ]; then
@@ -22,4 +23,4 @@ if [ -n "$armed" ]; then
   sync "$deadManDir"
 fi
 systemctl --quiet is-active "$unit" >/dev/null 2>&1 || start_unit "$unit"
-date +%s%3N
+now_ms

@@ -107,7 +107,7 @@ function otherClocks(members: readonly MemberInspection[], tookMs: number): Find
         `its clock is ${duration(Math.abs(offMs))} ${offMs > 0 ? 'ahead of' : 'behind'} that of ${first.host.spec.name}`,
         'a leader whose clock is behind makes no block, and followers refuse blocks from the future',
         'let NTP set the clock in small steps: timedatectl set-ntp true',
-        'date +%s%3N on both hosts at once',
+        'date on both hosts at once',
       ),
     ]
   })

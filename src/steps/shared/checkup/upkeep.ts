@@ -27,9 +27,10 @@ export const inspectUpkeep = (spec: NodeSpec) =>
   reads(
     `look at restarts, disk and clock of ${spec.unit}`,
     script(
-      `echo "clock=$(date +%s%3N)"
+      `. now.sh
+echo "clock=$(now_ms)"
 systemctl show "$1" --property=Restart,UnitFileState,NRestarts,StartLimitIntervalUSec,StartLimitBurst
-echo "data=$(du -s --block-size=1 "$2" | cut -f 1)"
+echo "data=$(du -s -L --block-size=1 "$2" | cut -f 1)"
 echo "free=$(df -P -B 1 "$2" | tail -n 1 | awk '{print $4}')"`,
       spec.unit,
       homeFiles(spec.home).data,

@@ -31,7 +31,11 @@ export interface Expected {
   readonly lazyMs: number
   /** null on a chain whose nodes drive no execution client. */
   readonly client: ExecutionClient | null
+  /** What an earlier inspection has read of the blocks around N, which the nodes may have pruned since. */
+  readonly proved?: BlockTimes
 }
+
+type BlockTimes = Pick<ConvergedCluster, 'lastBlockTimeMs' | 'firstBlockTimeMs'>
 
 /** A cluster whose members are all in, serve the same chain and make new blocks. */
 export interface ConvergedCluster {
@@ -134,22 +138,27 @@ async function goesOn(
 /**
  * Checks that every member has the same blocks, each linked to the one before, from the head noted before the stop up
  * to two past N. Heights alone prove nothing: a follower can splice a forked block onto its own
- * (node.md: Fork on a follower).
+ * (node.md: Fork on a follower). Once those blocks were proved and are pruned, the newest ones must be the same.
  */
 async function continuity(
   context: CommonContext,
   members: readonly Host[],
-  { last, noted }: Expected,
+  { last, noted, proved }: Expected,
   head: number,
-): Promise<{ lastBlockTimeMs: number; firstBlockTimeMs: number } | string> {
+): Promise<BlockTimes | string> {
   const from = Math.min(noted.height, last)
   const to = Math.min(head, last + 2)
-  const chains = await Promise.all(members.map((host) => blocksBetween(context, host, from, to)))
+  const read = (low: number, high: number) =>
+    Promise.all(members.map((host) => blocksBetween(context, host, low, high)))
+  const first = await read(from, to)
+  const isPruned = proved !== undefined && first.includes(null)
+  const chains = isPruned ? await read(head - 1, head) : first
   const missing = members.find((_, i) => chains[i] === null)
   if (missing !== undefined)
     return `${missing.spec.name}: its RPC does not give the blocks ${from} to ${to} yet`
   for (const [i, chain] of chains.entries())
     checkChain(members[i]?.spec.name ?? '', chain ?? [], chains[0] ?? [], noted)
+  if (isPruned) return { lastBlockTimeMs: proved.lastBlockTimeMs, firstBlockTimeMs: proved.firstBlockTimeMs }
   const at = (height: number) => chains[0]?.find((block) => block.header.height === height)
   const before = at(last)
   const after = at(last + 1)

@@ -7,7 +7,7 @@ import type { CommonContext, Host } from '../step.ts'
 export const inspectSize = ({ home }: Pick<NodeSpec, 'home'>) =>
   reads(
     'see how large its data is',
-    script('du -s --block-size=1 -- "$1" | cut -f 1', homeFiles(home).data),
+    script('du -s -L --exclude=evha-old --block-size=1 -- "$1" | cut -f 1', homeFiles(home).data),
     // A store of hundreds of GB has thousands of files.
     { timeoutMs: 60_000 },
   )

@@ -32,7 +32,7 @@ export function dataThere({ name, home }: NodeSpec, survey: Survey): RawFinding[
         `there is already data below ${data}`,
         'evha overwrites only data that it copied itself',
         'name another home for this node in the runbook: node.home',
-        `ls -A ${data} names something`,
+        `find -L ${data} -type f names a file`,
       ),
     ),
   ]

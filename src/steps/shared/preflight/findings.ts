@@ -58,6 +58,16 @@ export function hostFindings(spec: NodeSpec, survey: Survey, skewMs: number): Ra
         ),
       ),
     )
+  if (survey.badLink !== undefined)
+    found.push(
+      blocks(
+        spec.name,
+        survey.badLink,
+        'evha copies what the links of a store lead to, but only if root has made the link, or its owner owns that too',
+        'mount its volume; or, if the link is right, give it to root: chown -h root LINK. In a container, use a mount in its place',
+        `find ${homeFiles(spec.home).data} -type l -ls`,
+      ),
+    )
   if (Math.abs(skewMs) > skewMaxMs)
     found.push(
       blocks(
@@ -65,7 +75,7 @@ export function hostFindings(spec: NodeSpec, survey: Survey, skewMs: number): Ra
         `its clock is ${Math.round(skewMs)} ms off the source's`,
         'a leader whose clock is behind makes no block',
         'let NTP set the clock: timedatectl set-ntp true',
-        'date +%s%3N on both hosts at once; a round trip is the error',
+        'date on both hosts at once; a round trip is the error',
       ),
     )
   return found

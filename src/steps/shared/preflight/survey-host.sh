@@ -5,6 +5,8 @@ tools=$1 binary=$2 unit=$3 genesis=$4 signer=$5 identity=$6 passphrase=$7 store=
 . public-key.sh
 . about-binary.sh
 . left-behind.sh
+. now.sh
+. store-links.sh
 sum() { if [ -f "$1" ]; then sha256sum < "$1" | cut -d ' ' -f 1; fi; }
 for tool in $tools; do command -v "$tool" >/dev/null 2>&1 || echo "missing $tool"; done
 if tar --version 2>/dev/null | grep -q 'GNU tar'; then echo 'tar gnu'; fi
@@ -22,15 +24,15 @@ fi
 if [ -f "$identity" ]; then echo "nodekey $(public_key "$identity")"; fi
 if [ -z "$passphrase" ] || [ -s "$passphrase" ]; then echo 'passphrase there'; fi
 if [ -d "$store" ]; then echo 'store there'; fi
-# shellcheck disable=SC2010 # Only whether there is another name counts.
-if ls -A "$data" 2>/dev/null | grep -qvx 'lost+found'; then echo 'any-data there'; fi
+if [ -n "$(find -L "$data" -name lost+found -prune -o -type f -print -quit 2>/dev/null)" ]; then echo 'any-data there'; fi
+if [ -d "$data" ] || [ -L "$data" ]; then linked_dirs "$data" 2>&1 >/dev/null | sed -n 's/^the link /bad-link &/p'; fi
 # shellcheck disable=SC2031 # The function has its own variables of these names.
 left_behind "$dropin" "$old" "$unit" "$config" "$data"
 if [ -d "$data" ]; then
-  echo "data $(du -s --block-size=1 "$data" 2>/dev/null | cut -f 1)"
-  echo "files $(du -s --inodes "$data" 2>/dev/null | cut -f 1)"
+  echo "data $(du -s -L --exclude=evha-old --block-size=1 "$data" 2>/dev/null | cut -f 1)"
+  echo "files $(du -s -L --exclude=evha-old --inodes "$data" 2>/dev/null | cut -f 1)"
 fi
 at=$data
 while [ ! -d "$at" ]; do at=$(dirname "$at"); done
 echo "free $(df -P -B 1 "$at" | tail -n 1 | awk '{print $4}')"
-echo "clock $(date +%s%3N)"
+echo "clock $(now_ms)"

@@ -33,6 +33,8 @@ export interface Survey {
   readonly dataBytes: number
   /** Files and directories of the data. */
   readonly dataFiles: number
+  /** A sentence on a link in the data that evha does not follow. */
+  readonly badLink?: string
   readonly freeBytes: number
   /** The host's clock, epoch ms. */
   readonly clockMs: number
@@ -93,6 +95,7 @@ export function readSurvey(text: string): Survey {
     leftBehind: lines.filter(([name]) => name === 'left').map(([, path]) => path),
     dataBytes: Number(value('data')) || 0,
     dataFiles: Number(value('files')) || 0,
+    ...(value('bad-link') === '' ? {} : { badLink: value('bad-link') }),
     freeBytes: Number(value('free')) || 0,
     clockMs: Number(value('clock')) || 0,
   }

@@ -15,6 +15,8 @@ interface Member {
   readonly active?: 'failed'
   /** Its blocks differ from this one on. */
   readonly forksAt?: number
+  /** It has pruned the blocks below this one. */
+  readonly tail?: number
 }
 
 const expected: Expected = {
@@ -48,6 +50,7 @@ function clusterOf(...members: readonly Member[]) {
       const {
         height,
         leads = false,
+        tail = 0,
         forksAt = Number.POSITIVE_INFINITY,
       } = members[hosts.indexOf(host)] as Member
       const hashOf = (at: number) => (at < forksAt ? `hash ${at}` : `fork ${at}`)
@@ -58,7 +61,8 @@ function clusterOf(...members: readonly Member[]) {
       return {
         state: async () => ({ kind: 'ok', value: { lastBlockHeight: height } }),
         raftNode: async () => ({ kind: 'ok', value: { isLeader: leads, nodeId: '' } }),
-        block: async (at: number) => (at > height ? { kind: 'missing' } : { kind: 'ok', value: blockAt(at) }),
+        block: async (at: number) =>
+          at > height || at < tail ? { kind: 'missing' } : { kind: 'ok', value: blockAt(at) },
       } as unknown as NodeRpc
     },
   }
@@ -109,4 +113,18 @@ test('a missing member is awaited, and named in the end', async () => {
   expect(await waitUntilConverged(context, hosts, { ...expected, bootstrapAgain })).toMatchObject({
     'node-3': expect.stringMatching(/^ev-node.service is failed; restarted 2 times/),
   })
+})
+
+test('pruned blocks need an earlier proof, and then the newest blocks must be the same', async () => {
+  const pruning = { height: 200, tail: 180 }
+  const proved = { lastBlockTimeMs: 1, firstBlockTimeMs: 2 }
+  const again = (third: Member) => {
+    const { context, hosts } = clusterOf({ ...pruning, leads: true }, pruning, third)
+    return inspectCluster(context, hosts, { ...expected, proved })
+  }
+  expect(await look({ ...pruning, leads: true }, pruning, pruning)).toMatch(
+    /does not give the blocks 99 to 102/,
+  )
+  expect(await again(pruning)).toMatchObject({ head: 200, ...proved })
+  await expect(again({ ...pruning, forksAt: 150 })).rejects.toMatchObject({ kind: 'contradiction' })
 })

@@ -71,11 +71,13 @@ export const installFromSeed = (spec: NodeSpec): Command =>
     'lay a copy of the seed as the store of the full node',
     script(
       `home=$1 seed=$2 dir=$3 half=$4
+. store-links.sh
+[ ! -d "$seed/$dir" ] || linked_dirs "$seed/$dir" > /dev/null
 if [ -e "$half" ]; then exit 0; fi
 : > "$half"
 sync "$half"
 rm -rf -- "\${home:?}/$dir"
-if [ -d "$seed/$dir" ]; then cp -a --reflink=auto --sparse=auto -- "$seed/$dir" "$home/$dir"
+if [ -d "$seed/$dir" ]; then cp -a -L --reflink=auto --sparse=auto -- "$seed/$dir" "$home/$dir"
 else mkdir -p "$home/$dir"; fi`,
       warmUpHome(spec.home),
       spec.home,

@@ -1,5 +1,6 @@
 import { type Command, changes, script } from '../../../../base/command.ts'
 import { shellFile } from '../../../../base/shell-files.ts'
+import { homeFiles } from '../../../../evnode/home.ts'
 import { memberDropIn, memberDropInName } from '../../../../evnode/unit/permit.ts'
 import type { NodeSpec } from '../../../../runbook/node-spec.ts'
 import { remove } from '../files/files.ts'
@@ -17,7 +18,7 @@ export const removeMemberFence = (spec: NodeSpec): Command =>
 
 /**
  * From now on the unit starts only with a member's configuration, also after configuration management has written the
- * old unit and evnode.yaml back.
+ * old unit and evnode.yaml back. It also waits for the volumes of its store, to which links may lead.
  */
 export function installMemberFence(spec: NodeSpec): Command {
   const { dropIn, program } = memberFenceFiles(spec)
@@ -27,13 +28,14 @@ export function installMemberFence(spec: NodeSpec): Command {
       `. atomic-write.sh
 mkdir -p "\${1%/*}"
 write_atomic "$1" "$2"
-write_atomic "$3" "$4"
+write_atomic "$3" "$4$(find -L "$5" -maxdepth 2 -name evha-old -prune -o -type d -exec readlink -f -- {} + | sed '1s/^/\\n[Unit]\\n/; s/%/%%/g; s|/.*|RequiresMountsFor="&"|')"
 sync "\${1%/*}"
 systemctl daemon-reload`,
       program,
       shellFile('member-fence.sh').trimEnd(),
       dropIn,
       memberDropIn(program, spec.unit, configPath(spec)),
+      homeFiles(spec.home).data,
     ),
   )
 }

@@ -7,6 +7,6 @@ left_behind() (
   shift 2
   if [ ! -e "$dropin" ] || [ ! -d "$old" ]; then exit 0; fi
   for path in "$@"; do
-    if [ -e "$path" ] && [ -z "$(find -H "$path" -newercm "$old" -print -quit 2>&1)" ]; then echo "left $path"; fi
+    if [ -e "$path" ] && [ -z "$(find -L "$path" -newercm "$old" -print -quit 2>&1)" ]; then echo "left $path"; fi
   done
 )

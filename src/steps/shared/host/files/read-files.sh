@@ -15,7 +15,7 @@ read_piece() (
   shift
   case $kind in
     full) sum "$@" ;;
-    holes) said=$(tar --format=gnu --sparse --mtime=@0 --owner=0 --group=0 --numeric-owner --mode=0600 -cf - -- "$1" | sum)
+    holes) said=$(tar --format=gnu --dereference --sparse --mtime=@0 --owner=0 --group=0 --numeric-owner --mode=0600 -cf - -- "$1" | sum)
       printf "%s\tholes\t%s\n" "${said%% *}" "$1" ;;
     part) said=$(sum_part "$2" "$1")
       printf "%s\t%s\t%s\n" "${said%% *}" "$1" "$2"
@@ -33,7 +33,7 @@ read_files() (
   read -r boot < /proc/sys/kernel/random/boot_id
   eval "$piece_functions"
   export LC_ALL=C scratch boot scope marks file_format with
-  xargs -d '\n' -r sh -c 'exec find "$@" -maxdepth 0 -type f -printf "$file_format"' sh > "$scratch/list" || [ "$state" = running ]
+  xargs -d '\n' -r sh -c 'exec find -L "$@" -maxdepth 0 -type f -printf "$file_format"' sh > "$scratch/list" || [ "$state" = running ]
   parts=/dev/null
   if [ -n "$marks" ] && [ -e "$marks.parts" ]; then parts=$marks.parts; fi
   awk -F '\t' -v valueLog="[.]$log_suffix\$" -v partBytes="$part_bytes" '

@@ -1,6 +1,7 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2016,SC2086 # The shell that xargs starts expands its text, and $new splits into paths at newlines.
 . kept-list.sh
+. store-links.sh
 
 # `differing LIST` prints `< LINE` for each file of the list that may have changed or is gone, and `> PATH` for each name that
 # is neither a table nor a directory of the list. It reads both side by side and holds only what has no partner yet.
@@ -27,7 +28,7 @@ differing() {
 
 # `listChanges` in list-changes.ts describes the output.
 list_changes() (
-  root=$1 _dir=$2 out=$3 marks=$4 since=$5
+  root=$1 dir=$2 out=$3 marks=$4 since=$5
   cd "$root" || exit
   set -f -- -name ''
   for name in $out; do set -- "$@" -o -name "$name"; done
@@ -35,12 +36,13 @@ list_changes() (
   export LC_ALL=C since file_format
   as_now() {
     echo "# $since"
-    cut -s -f 3- "$marks.rest" | xargs -d '\n' -r sh -c 'exec find "$@" -maxdepth 0 -printf "$file_format"' sh 2> /dev/null
+    cut -s -f 3- "$marks.rest" | xargs -d '\n' -r sh -c 'exec find -L "$@" -maxdepth 0 -printf "$file_format"' sh 2> /dev/null
   }
   if [ -s "$marks.rest" ] && as_now | cmp -s - "$marks.rest"; then
     echo "= $since"
     exit 0
   fi
+  linked_dirs "$dir" > /dev/null || exit
   read -r id < "$marks.told" && [ "$id" = "# $since" ] && lines=$(differing "$marks.told") || exit 1
   set -f
   IFS='
@@ -48,7 +50,7 @@ list_changes() (
   { for line in $lines; do
       case $line in '> '*) new=$new$IFS${line#> } ;; *) printf '%s\n' "$line" ;; esac
     done
-    { [ -z "$new" ] || find $new '(' "$@" ')' -prune -o -type f -printf "$file_format"; } && echo end
+    { [ -z "$new" ] || find -L $new '(' "$@" ')' -prune -o -type f -printf "$file_format"; } && echo end
   } |
   awk -F '\t' "$data_bytes_awk"'
     $0 == "end" { isWhole = 1; next }

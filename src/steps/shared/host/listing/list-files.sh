@@ -1,6 +1,8 @@
 # shellcheck shell=sh
 . kept-list.sh
 . node-facts.sh
+. now.sh
+. store-links.sh
 
 # `in_order LIST` prints a list with its tables in the order of `names`, which makes the comparison quick.
 in_order() {
@@ -27,16 +29,17 @@ list_files() (
   fi
   read -r boot < /proc/sys/kernel/random/boot_id
   read -r id < /proc/sys/kernel/random/uuid
-  began=$(date +%s.%N)
-  if [ "$state" = running ]; then now=${began%.*}; fi
+  began=$(now_ms)
+  if [ "$state" = running ]; then now=${began%???}; fi
+  linked_dirs "$dir" > /dev/null || exit
   export LC_ALL=C boot scope id told rest now began
-  { find "$dir" '(' "$@" ')' -prune -o -type f -printf "$file_format" -o -type d -printf "d$file_format" || [ "$state" = running ]; echo end; } |
+  { find -L "$dir" '(' "$@" ')' -prune -o -type f -printf "$file_format" -o -type d -printf "d$file_format" || [ "$state" = running ]; echo end; } |
   awk -F '\t' -v table="[.]$table_suffix\$" "$data_bytes_awk"'
     part == 1 && $0 == "end" { isWhole = 1; next }
     part == 1 && /^d/ {
       resting[++r] = substr($0, 2); dirs[++d] = $3; split($1, at, ":")
       # Two changes within one tick of the clock get the same time. Some file systems count whole seconds.
-      if (ENVIRON["began"] - at[2] < (at[2] ~ /[.]0*$/ ? 2 : 0.05)) isStirring = 1
+      if (ENVIRON["began"] / 1000 - at[2] < (at[2] ~ /[.]0*$/ ? 2 : 0.05)) isStirring = 1
       next
     }
     part == 1 && $3 !~ table { resting[++r] = $0 }

@@ -43,7 +43,7 @@ export const emptiedIn = (spec: NodeSpec): Command =>
   reads(
     'see whether the snapshot is still whole',
     script(
-      `find "$1" -type f '(' -name '*.${immutableSuffix}' -o -name '*.${valueLogSuffix}' ')' -size 0 -print -quit`,
+      `find -L "$1" '(' -name '*.${immutableSuffix}' -o -name '*.${valueLogSuffix}' ')' '(' -type l -o -size 0 ')' -print -quit`,
       snapshotDir(spec),
     ),
   )

@@ -3,6 +3,7 @@
 set -eu
 root=$1 dir=$2 stage=$3 out=$4
 . node-facts.sh
+. store-links.sh
 # A node writes up to ten times a second, and a look takes some hundredths between two writes.
 looks=400
 # The database only appends to the log of its memtable, and writes far less than this 1 MiB during a look.
@@ -13,7 +14,20 @@ trap 'rm -rf -- "$scratch"' EXIT
 trap 'exit 143' HUP INT TERM
 mkdir -p "$stage/$dir"
 cd "$root"
-listed() { (cd "$1" && find "$dir" -type f ! -name "$out" | sort); }
+linked_dirs "$dir" > /dev/null
+left_out="-name $(echo "$out" | sed 's/ / -o -name /g')"
+# shellcheck disable=SC2086 # The names have no spaces.
+listed() { (cd "$1" && find -L "$dir" '(' $left_out ')' -prune -o -type f -print | sort); }
+# A hard link cannot leave its file system, so a table on another disk gets a symbolic one.
+linked() {
+  comm -23 "$scratch/done" "$scratch/there" | xargs -d '\n' -r cp --link --parents -t "$stage" -- 2>/dev/null && return
+  listed "$stage" | comm -23 "$scratch/done" - > "$scratch/far"
+  sed 's|/[^/]*$||' "$scratch/far" | sort -u | while IFS= read -r at; do
+    mkdir -p "$stage/$at"
+    at=$at root=$root awk '{ dir = $0; sub("/[^/]*$", "", dir) } dir == ENVIRON["at"] { print ENVIRON["root"] "/" $0 }' "$scratch/far" |
+      xargs -d '\n' ln -s -f -t "$stage/$at" --
+  done
+}
 # tables and older logs | the newest log | logs of memtables | the rest
 sorted() {
   awk -v to="$scratch" -v valueLog="[.]$log_suffix\$" -v table="[.]$table_suffix\$" -v memtable="[.]$memtable_suffix\$" '
@@ -22,13 +36,18 @@ sorted() {
     { print > (to (isLog ? (name == newest[dir] ? "/last" : "/done") : (name ~ table ? "/done" : (name ~ memtable ? "/grows" : "/live")))) }
   ' "$scratch/names" "$scratch/names"
 }
-copied() { xargs -d '\n' -r -a "$1" cp -p --parents --remove-destination --sparse=always -t "$stage" -- 2>/dev/null; }
+# Only a file that has vanished is worth another look.
+copied() {
+  xargs -d '\n' -r -a "$1" cp -p --parents --remove-destination --sparse=always -t "$stage" -- 2> "$scratch/said" && return
+  ! grep -E 'No space|quota|Read-only|Permission denied|Input/output' "$scratch/said" >&2 || exit 1
+  return 1
+}
 # copies the logs of memtables, and notes where each ends: what the node has written since begins there
 grown() {
   copied "$scratch/grows" || return 1
   while IFS= read -r path; do
     at=$(cmp "$stage/$path" "$path" 2>/dev/null | awk '{ at = $(NF - 2); sub(",", "", at); print at }')
-    from=$((at == 0 ? $(du -k "$path" | cut -f 1) * 1024 / block - end_blocks / 2 : (at - 1) / block))
+    from=$((at == 0 ? $(du -L -k "$path" | cut -f 1) * 1024 / block - end_blocks / 2 : (at - 1) / block))
     echo "$((from < 0 ? 0 : from)) $path"
   done < "$scratch/grows" > "$scratch/ends"
 }
@@ -54,9 +73,10 @@ while [ "$looks" -gt 0 ]; do
   listed . > "$scratch/names"
   for kind in 'done' last live grows ends; do : > "$scratch/$kind"; done
   sorted
+  find -L "$stage" -type l -delete
   listed "$stage" > "$scratch/there"
   comm -13 "$scratch/names" "$scratch/there" | (cd "$stage" && tr '\n' '\0' | xargs -0 -r rm -f --)
-  comm -23 "$scratch/done" "$scratch/there" | tr '\n' '\0' | xargs -0 -r cp --link --parents -t "$stage" -- 2>/dev/null || continue
+  linked
   grown || continue
   copied "$scratch/live" || continue
   copy_ends || continue

@@ -4,6 +4,7 @@ set -eu
 unit=$1 permits=$2 lasting=$3 file=$4 stamp=$5 beside=$6
 . refuse-beside.sh
 . unit-control.sh
+. now.sh
 if [ -n "$beside" ]; then beside "$beside"; fi
 if [ -n "$stamp" ]; then
   stands=
@@ -18,4 +19,4 @@ if [ -n "$permits" ]; then
   [ "$lasting" = volatile ] || sync "$permits/raft" "$permits"
 fi
 start_unit "$unit"
-date +%s%3N
+now_ms

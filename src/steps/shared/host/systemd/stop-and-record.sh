@@ -3,12 +3,13 @@
 set -eu
 file=$1 unit=$2 asks=$3
 shift 3
+. now.sh
 [ -d "${file%/*}" ] || mkdir -p "${file%/*}"
-[ -s "$file.asked" ] || date +%s%N > "$file.asked"
+[ -s "$file.asked" ] || now_ns > "$file.asked"
 sh -c "$asks"
 systemctl stop "$unit"
 if [ ! -s "$file" ]; then
-  gone=$(date +%s%N) said=
+  gone=$(now_ns) said=
   # An answer is a refusal, with an exit code of its own.
   if [ $# -gt 0 ]; then said=$("$@" 2>&1) || :; fi
   read -r asked < "$file.asked"

@@ -29,7 +29,8 @@ export function inspectStopped(spec: NodeSpec, run: string, attempt: number, inv
   return reads(
     `look at the stopped ${spec.unit}`,
     script(
-      `date +%s%N
+      `. now.sh
+now_ns
 echo --
 systemctl show "$2" --property=${unitProperties}
 echo --

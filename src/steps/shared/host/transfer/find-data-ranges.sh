@@ -3,11 +3,11 @@
 set -eu
 root=$1 path=$2
 cd "$root"
-stat -c %a -- "$path"
+stat -L -c %a -- "$path"
 head=$(mktemp /tmp/evha-head.XXXXXX)
 trap 'rm -f -- "$head"' EXIT
 trap 'exit 143' HUP INT TERM
-tar --format=posix --sparse --sparse-version=1.0 -cf - -- "$path" 2> /dev/null | head -c 1048576 > "$head"
+tar --format=posix --dereference --sparse --sparse-version=1.0 -cf - -- "$path" 2> /dev/null | head -c 1048576 > "$head"
 field() { dd if="$head" bs=1 skip="$1" count="$2" status=none | tr -d '\0 '; }
 [ "$(field 156 1)" = x ] || exit 0
 more=$((0$(field 124 11)))

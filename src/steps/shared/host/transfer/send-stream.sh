@@ -4,15 +4,16 @@ set -eu
 dir=$1 bind=$2 limit=$3 count=$4
 shift 4
 . reach-peer.sh
+. now.sh
 export LC_ALL=C
 umask 077
 pace() {
-  blocks=$(((limit / 4 + 16383) / 16384)) sent=0 start=$(date +%s%3N)
+  blocks=$(((limit / 4 + 16383) / 16384)) sent=0 start=$(now_ms)
   exec 6>&1
   while said=$(dd bs=16384 count="$blocks" iflag=fullblock 2>&1 >&6); do
     case $said in 0+0*) break ;; esac
     sent=$((sent + blocks * 16384))
-    early=$((start + sent * 1000 / limit - $(date +%s%3N)))
+    early=$((start + sent * 1000 / limit - $(now_ms)))
     if [ "$early" -gt 0 ]; then sleep "$((early / 1000)).$(printf %03d "$((early % 1000))")"; fi
   done
 }

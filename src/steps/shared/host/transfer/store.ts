@@ -14,7 +14,7 @@ export function packStore(tree: Tree, paths: readonly string[], still: boolean, 
       `. gently.sh
 cd "$1"
 if [ "$2" = hot ]; then gently; fi
-tar --format=gnu --sparse --warning=no-file-changed --ignore-failed-read -cf - --null --verbatim-files-from -T - || [ "$? $2" = '1 hot' ]`,
+tar --format=gnu --dereference --sparse --warning=no-file-changed --ignore-failed-read -cf - --null --verbatim-files-from -T - || [ "$? $2" = '1 hot' ]`,
       tree.root,
       still ? 'still' : 'hot',
     ),
@@ -85,7 +85,7 @@ export const digHoles = (tree: Tree, timeoutMs: number) =>
   changes(
     `dig holes in ${tree.what}`,
     script(
-      'cd "$1"\nfind "$2" -type f -size +2048 -exec fallocate --dig-holes -- {} \\;',
+      'cd "$1"\nfind -L "$2" -type f -size +2048 -exec fallocate --dig-holes -- {} \\;',
       tree.root,
       tree.dir,
     ),
@@ -96,7 +96,7 @@ export const digHoles = (tree: Tree, timeoutMs: number) =>
 export const syncStore = (tree: Tree, timeoutMs = 120_000) =>
   changes(
     `bring ${tree.what} to the disk`,
-    script('if [ -d "$1" ]; then sync -f "$1"; fi', `${tree.root}/${tree.dir}`),
+    script('. sync-store.sh\nsync_store "$1"', `${tree.root}/${tree.dir}`),
     { timeoutMs },
   )
 

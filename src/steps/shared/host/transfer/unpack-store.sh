@@ -6,6 +6,7 @@ root=$1 dir=$2 lock=$3 owner=$4 told=$5 out=$6 marks=$7 scope=$8 since=$9
 shift 9
 . read-files.sh
 . list-changes.sh
+. store-links.sh
 cd "$root"
 [ -d "$lock" ] || mkdir -p "$lock"
 exec 9< "$lock"
@@ -14,14 +15,18 @@ flock -n -E 75 9
 if [ -n "$told" ]; then
   # Before anything is written, while the directories still have their times.
   list_changes "$root" "$dir" "$out" "$marks" "$since"
-fi
+else linked=$(linked_dirs "$dir"); fi
 if [ $# -gt 0 ]; then
   rm -f -- "$@"
   for path in "$@"; do printf '%s\t%s\n' - "$path"; done
 fi
 written=$(tar --format=gnu --sparse --overwrite --quoting-style=literal -xvpf -)
 if [ -z "$told" ]; then
-  if [ -n "$owner" ]; then find "$dir" ! -user "$owner" -exec chown -h "$owner" {} +; fi
+  if [ -n "$owner" ]; then
+    printf '%s\n' "$dir" "$linked" | while IFS= read -r one; do
+      [ -z "$one" ] || find "$one" ! -type l ! -user "$owner" -exec chown -h "$owner" {} +
+    done
+  fi
   exit 0
 fi
 # The passes before this one have seen to all other files.

@@ -32,7 +32,7 @@ function listedAfter(seconds: number, running = false) {
   for (const name of ['1.sst', '2.sst', 'a log']) writeFileSync(`${db}/${name}`, 'blocks')
   const tool = (name: string, text: string) =>
     writeFileSync(`${bin}/${name}`, `#!/bin/sh\n${text}\n`, { mode: 0o755 })
-  tool('date', `echo ${(statSync(db).ctimeMs / 1_000 + seconds).toFixed(3)}`)
+  tool('date', `echo ${Math.round(statSync(db).ctimeMs + seconds * 1_000)}000000`)
   tool('find', `echo "$*" > ${dir}/last-find\nexec /usr/bin/find "$@"`)
   const marks = { file: `${dir}/evha/marks`, scope: 'one' }
   const { id } = listedHere(tree, { marks, running }, bin)
