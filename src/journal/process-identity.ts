@@ -8,7 +8,7 @@ export interface ProcessIdentity {
   /** Its start time as the system writes it; only good for comparison. */
   readonly startTime: string
   readonly host: string
-  /** Changes with every boot; absent on systems without one (macOS). */
+  /** Changes with every boot; absent on systems without one. */
   readonly bootId?: string
   /** A pid is only valid within its pid namespace (containers); absent on systems without them. */
   readonly pidNamespace?: string
@@ -27,7 +27,7 @@ export function ownIdentity(): ProcessIdentity {
 let unchanging: Omit<ProcessIdentity, 'host'> | undefined
 
 function readUnchanging(): Omit<ProcessIdentity, 'host'> {
-  const bootId = quiet(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim())
+  const bootId = quiet(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()) ?? macBootId()
   const pidNamespace = quiet(() => readlinkSync('/proc/self/ns/pid'))
   return {
     pid: process.pid,
@@ -36,6 +36,16 @@ function readUnchanging(): Omit<ProcessIdentity, 'host'> {
     ...(pidNamespace === undefined ? {} : { pidNamespace }),
   }
 }
+
+/** A Mac changes its host name with its network, so the name cannot tell whether a lock is its own. */
+const macBootId = () =>
+  quiet(() =>
+    execFileSync('sysctl', ['-n', 'kern.bootsessionuuid'], {
+      encoding: 'utf8',
+      stdio: ['ignore', 'pipe', 'ignore'],
+      timeout: 5_000,
+    }).trim(),
+  ) || undefined
 
 /** Whether the process still runs, as far as this one can see. In doubt it does not count as dead. */
 export function livenessOf(process: ProcessIdentity, self: ProcessIdentity = ownIdentity()): Liveness {

@@ -30,6 +30,7 @@ import { beginRun, closeRun, type OpenRun, reopenRun } from './open-run.ts'
 import { currentRun, putOthersAway, refuseBehindNewer } from './other-runs.ts'
 import { budgetNote, inputOf, snapshotOf, unsettled, withRaisedBudget } from './rebuild.ts'
 import { refuseUnproved } from './refuse-unproved.ts'
+import { stayAwake } from './stay-awake.ts'
 import type { Driven } from './step-contexts.ts'
 import { type Stop, tooLate } from './stop.ts'
 import { tellUnanswered } from './unanswered.ts'
@@ -224,6 +225,7 @@ async function withHosts(
   let hosts: readonly GuardedHost[] = []
   let others: readonly Host[] = []
   let runLease: RunLease | null = null
+  const maySleep = stayAwake()
   try {
     const world = options.world ?? realWorld
     refuseUnknownHosts(run.runbook, options)
@@ -251,6 +253,7 @@ async function withHosts(
     if (!(error instanceof EvhaError) || error.kind !== 'unreachable') throw error
     throw new EvhaError(await orWayOut(failureOf(error), run, hosts))
   } finally {
+    maySleep()
     await runLease?.end()
     await closeHosts([...hosts, ...others])
     closeRun(run)
