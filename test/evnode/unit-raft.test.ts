@@ -261,3 +261,12 @@ ExecStart=/b start --home /var/lib/ev-node
     beside.text.split('ExecStart')[0],
   )
 })
+
+test('a member can be enabled although the sequencer could not, and keeps a target that it has', () => {
+  const targets = (install: string) => {
+    const unit = parseUnit(`[Service]\nExecStart=/bin/node start --home /h\n${install}`)
+    return unitList(parseUnit(raftUnit(unit, { home: '/h' }).text), 'Install', 'WantedBy')
+  }
+  expect(targets('')).toEqual(['multi-user.target'])
+  expect(targets('[Install]\nWantedBy=chain.target\n')).toEqual(['chain.target'])
+})

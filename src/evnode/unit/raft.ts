@@ -3,7 +3,7 @@ import type { ConfigChanges, FlagValues } from '../config/config.ts'
 import { type Move, movedListener, namesListener } from '../config/listeners.ts'
 import { type ExecutionPlaces, executionFlags } from '../execution.ts'
 import { execQuote } from './exec-start.ts'
-import { type Unit, unitEntries, unitValue } from './file.ts'
+import { type Unit, unitEntries, unitList, unitValue } from './file.ts'
 import { flagOverrides, type NodeCommand, type NodeFlag, nodeCommand, writtenWords } from './node-command.ts'
 
 /** This node's own values for the unit that it shares with the sequencer. */
@@ -77,6 +77,10 @@ export function raftUnit(source: Unit, input: RaftUnitInput): RaftUnit {
   ].map((text) => withHome(text, command.home, input.home))
   const own = [
     '# Set by evha: a member is started again without end.',
+    // Without a target the unit cannot be enabled, and no reboot would start the member.
+    ...(['WantedBy', 'RequiredBy'].some((key) => unitList(source, 'Install', key).length > 0)
+      ? []
+      : ['[Install]', 'WantedBy=multi-user.target']),
     '[Unit]',
     'StartLimitIntervalSec=0',
     '[Service]',
