@@ -67,7 +67,12 @@ import {
   needsEnvironment,
   nodeCommand,
 } from '../../src/evnode/unit/node-command.ts'
-import { isOwnVariable } from '../../src/evnode/unit/of-process.ts'
+import {
+  absoluteWords,
+  environmentLine,
+  isOwnVariable,
+  startLines,
+} from '../../src/evnode/unit/of-process.ts'
 import { isOwnDropIn, requiresPermit } from '../../src/evnode/unit/permit.ts'
 import { unitProblems } from '../../src/evnode/unit/problems.ts'
 import { raftUnit, withoutReplaced } from '../../src/evnode/unit/raft.ts'
@@ -145,6 +150,11 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
   ['readConfig', (text) => configProblems(readConfig(text)), yaml],
   ['mergeConfig', (text) => mergeConfig(text, { 'raft.enable': true, 'p2p.peers': 'a' }), yaml],
   ['readGenesis', readGenesis, genesis],
+  [
+    'startLines',
+    (text) => startLines(absoluteWords(text.split(' '), '/a', '/h'), text, text, [environmentLine(text)]),
+    'start --home ../b',
+  ],
   ['isOwnVariable', isOwnVariable, 'RUST_LOG'],
   [
     'ownClientWords',

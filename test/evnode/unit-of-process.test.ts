@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { unitOfProcess } from '../../src/evnode/unit/of-process.ts'
+import { absoluteWords, unitOfProcess } from '../../src/evnode/unit/of-process.ts'
 import { homeOfStart, nodeCommand, parseUnit, unitValue } from '../../src/evnode/unit/unit.ts'
 
 const node = {
@@ -34,4 +34,16 @@ test.each([
   [[], null],
 ])('the home of %j is %j', (argv, home) => {
   expect(homeOfStart(argv, '/cwd')).toBe(home)
+})
+
+test('relative paths become absolute, except that of the database, and a default home is named', () => {
+  const moved = (line: string) => absoluteWords(line.split(' '), '/home/a/bin', '/home/a/.app').join(' ')
+  expect(
+    moved('start --evnode.signer.passphrase_file ../pass --evnode.db_path=data --evnode.log.level info'),
+  ).toBe(
+    'start --evnode.signer.passphrase_file /home/a/pass --evnode.db_path=data --evnode.log.level info --home=/home/a/.app',
+  )
+  expect(moved('start --home=chain --evm.jwt-secret-file=jwt')).toBe(
+    'start --home=/home/a/bin/chain --evm.jwt-secret-file=/home/a/bin/jwt',
+  )
 })

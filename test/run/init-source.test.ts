@@ -14,7 +14,12 @@ const node = {
 
 test.each([
   ['nothing that runs', [], /and no process runs one/, /--source SSH/],
-  ['one process', [node], /process 77 of ops runs \/usr\/local\/bin\/testapp without one/, /--unit-file/],
+  [
+    'one process',
+    [node],
+    /process 77 of ops runs \/usr\/local\/bin\/testapp without one/,
+    /^evha init --yes gives it a unit/,
+  ],
   [
     'one in a container',
     [{ ...node, cgroup: '0::/docker/ab' }],

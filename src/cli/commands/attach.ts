@@ -64,12 +64,16 @@ const optionsOf = (host: string, { name, identity, knownHosts }: Options): Attac
 
 /** Shows the plan, asks, and carries it out; null when the operator declined or could not be asked. */
 export function attachAsked(wishes: AttachOptions, shared: SharedOptions): Promise<Attachment | null> {
-  const terminal = terminalOf(shared)
-  const consent = async (shown: Attachment) => {
-    talk([...attachLines(shown), ''])
-    return shared.yes || (await askPlainly(terminal, 'type yes to do it')) === 'yes'
-  }
-  return attach(wishes, consent, terminalPassphrase(terminal))
+  return attach(
+    wishes,
+    (shown) => consentTo(attachLines(shown), shared),
+    terminalPassphrase(terminalOf(shared)),
+  )
+}
+
+export async function consentTo(plan: readonly string[], shared: SharedOptions): Promise<boolean> {
+  talk([...plan, ''])
+  return shared.yes || (await askPlainly(terminalOf(shared), 'type yes to do it')) === 'yes'
 }
 
 async function begin(host: string, options: Options, shared: SharedOptions): Promise<Result> {

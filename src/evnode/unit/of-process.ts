@@ -1,4 +1,6 @@
+import { posix } from 'node:path'
 import { execQuote } from './exec-start.ts'
+import { homeOfStart } from './node-command.ts'
 
 /** A node that runs without a unit. */
 export interface RunningNode {
@@ -18,9 +20,9 @@ const usual = new Set(
   ),
 )
 
-/** Those that systemd or Docker set. */
+/** Those that a login, systemd or Docker set. */
 const ofStarter =
-  /^(LC_.*|HOSTNAME|INVOCATION_ID|JOURNAL_STREAM|SYSTEMD_.*|MEMORY_PRESSURE_.*|NOTIFY_SOCKET|LISTEN_.*|[A-Z]+_DIRECTORY)$/
+  /^((LC|SSH|XDG|TERM)_.*|MANAGERPID|MOTD_SHOWN|HOSTNAME|INVOCATION_ID|JOURNAL_STREAM|SYSTEMD_.*|MEMORY_PRESSURE_.*|NOTIFY_SOCKET|LISTEN_.*|[A-Z]+_DIRECTORY)$/
 
 /** Whether somebody has set a variable for this process. */
 export const isOwnVariable = (name: string): boolean => !usual.has(name) && !ofStarter.test(name)
@@ -47,3 +49,46 @@ TimeoutStopSec=40s
 WantedBy=multi-user.target
 `
 }
+
+const namesPath = /^--?(home|.*[._-](file|dir|path))$/
+
+/**
+ * The arguments of a running node that mean the same in any directory and for any user. `words` follow its program;
+ * `home` is the one that it uses.
+ */
+export function absoluteWords(words: readonly string[], workingDirectory: string, home: string): string[] {
+  // The database's path is relative to the home.
+  const value = (flag: string, written: string) =>
+    namesPath.test(flag) && !flag.endsWith('db_path') && written !== ''
+      ? posix.resolve(workingDirectory, written)
+      : written
+  const absolute = words.map((word, at) => {
+    const [, flag, written = ''] = /^(--?[^=]+)=(.*)$/s.exec(word) ?? []
+    if (flag !== undefined) return `${flag}=${value(flag, written)}`
+    return word.startsWith('-') ? word : value(words[at - 1] ?? '', word)
+  })
+  return homeOfStart(['', ...words], '/') === '' ? [...absolute, `--home=${home}`] : absolute
+}
+
+/** The first line of a file that starts what a process runs. */
+export const takenFrom = (pid: number): string => `# Written by evha from the running process ${pid}.`
+
+/** The settings that start a command as a process runs it. `variables` are `NAME=VALUE`. */
+export const startLines = (
+  command: readonly string[],
+  user: string,
+  workingDirectory: string,
+  variables: readonly string[],
+): string[] => [
+  'Type=simple',
+  ...(user === 'root' ? [] : [`User=${user}`]),
+  // Another host need not have that directory.
+  `WorkingDirectory=-${workingDirectory.replaceAll('%', '%%')}`,
+  ...variables.map(environmentLine),
+  'ExecStart=',
+  `ExecStart=${command.map(execQuote).join(' ')}`,
+]
+
+/** A dollar sign has no meaning in this setting. */
+export const environmentLine = (variable: string): string =>
+  `Environment=${execQuote(variable).replaceAll('$$', '$')}`

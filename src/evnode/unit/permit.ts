@@ -78,3 +78,6 @@ function assertedPath(dir: string): string {
   // systemd expands specifiers here.
   return dir.replace(/\/+$/, '').replaceAll('%', '%%')
 }
+
+/** On the unit that started the sequencer before evha gave it one of its own. */
+export const replacedDropInName = '80-evha-replaced.conf'

@@ -1,11 +1,10 @@
-import { blocked, EvhaError } from '../../base/errors.ts'
+import { blocked } from '../../base/errors.ts'
 import { type NodeConfig, readConfig } from '../../evnode/config/config.ts'
 import { type Container, homeIn, type KeptSettings } from '../../evnode/container.ts'
 import { nodeRpc } from '../../evnode/rpc/rpc.ts'
 import { type SeenFromHost, seenFromHost } from '../../evnode/rpc/seen-from-host.ts'
 import { unitMode } from '../../evnode/unit/mode.ts'
 import { flagOverrides, nodeCommand, parseUnit } from '../../evnode/unit/unit.ts'
-import type { FileToSend } from '../../remote/remote.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { defaults } from '../../runbook/defaults.ts'
 import { composeFile, composeMode, dirOf } from '../../steps/shared/container/compose-file.ts'
@@ -27,7 +26,7 @@ import { readBinary } from '../../steps/shared/host/binary.ts'
 import { readClaim } from '../../steps/shared/host/fence/claim.ts'
 import { everyLabelled, labelledLines } from '../../steps/shared/host/labelled-lines.ts'
 import { realClock } from '../clock.ts'
-import { heard, type Keys, type NamedHost, openNamed } from '../init/init-hosts.ts'
+import { heard, type Keys, type NamedHost, openNamed, undone, writeOn } from '../init/init-hosts.ts'
 import type { Described } from '../json/fields.ts'
 import type { attachedSchema } from '../json/hold.ts'
 import { readAttached } from './attached.ts'
@@ -217,12 +216,12 @@ async function doAttach(at: NamedHost, name: string, prepared: PreparedAttachmen
     mutates: true,
     timeoutMs: 10_000,
   })
-  for (const [path, content, mode] of installed) await install(at, { content, mode }, path)
+  for (const [path, content, mode] of installed) await writeOn(at, { content, mode }, path)
   await heard(at, makeMember(holding.binary))
   const before = (await heard(at, pidOf(container.name))).trim()
   await heard(at, hold(holding, seen.secrets))
   const after = (await heard(at, pidOf(container.name))).trim()
-  if (after !== before) throw failed(`${at.name}: the container ${container.name} restarted meanwhile`)
+  if (after !== before) throw undone(`${at.name}: the container ${container.name} restarted meanwhile`)
   await seeAnswer(at, shown)
 }
 
@@ -233,14 +232,6 @@ const memberPlace = ({ binary, unit }: AttachedContainer, home: string) => ({
   paths: defaults.paths,
 })
 
-async function install(at: NamedHost, file: FileToSend, path: string): Promise<void> {
-  const sent = await at.remote.send(file, path)
-  if (sent.kind === 'finished' && sent.exitCode === 0) return
-  throw failed(
-    `${at.name}: ${path} could not be written: ${sent.kind === 'finished' ? sent.stderr.trim() : sent.message}`,
-  )
-}
-
 /** Checks that the node answers at the address that evha will use from now on. */
 async function seeAnswer(at: NamedHost, { rpc }: Attachment): Promise<void> {
   const colon = rpc.lastIndexOf(':')
@@ -250,7 +241,7 @@ async function seeAnswer(at: NamedHost, { rpc }: Attachment): Promise<void> {
     if ((await node.state()).kind === 'ok') return
     await realClock.sleep(500)
   }
-  throw failed(`${at.name}: the node does not answer at ${rpc}`)
+  throw undone(`${at.name}: the node does not answer at ${rpc}`)
 }
 
 /**
@@ -282,12 +273,3 @@ async function refuseInUse(at: NamedHost, { unit, container }: AttachedContainer
     `systemctl status ${unit} shows which; a member goes back with evha rollback; a container comes back by restoring its project's folder, then: systemctl restart ${unit}`,
   )
 }
-
-const failed = (message: string) =>
-  new EvhaError({
-    kind: 'failed',
-    message,
-    changedAnything: 'no',
-    retryable: true,
-    hint: 'evha has undone its changes, and the container keeps running; fix what the host reports, then type the same command again',
-  })

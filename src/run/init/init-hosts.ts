@@ -3,7 +3,7 @@ import { isIP } from 'node:net'
 import { type Command, reads, script } from '../../base/command.ts'
 import { EvhaError, usage } from '../../base/errors.ts'
 import { audited } from '../../remote/audit.ts'
-import type { Remote } from '../../remote/remote.ts'
+import type { FileToSend, Remote } from '../../remote/remote.ts'
 import { retrying } from '../../remote/retry.ts'
 import { sshRoute } from '../../remote/ssh/route.ts'
 import { openSsh } from '../../remote/ssh/ssh.ts'
@@ -110,3 +110,21 @@ export async function heard(
     hint: 'fix what the host reports, then type the same command again',
   })
 }
+
+/** For an attachment, which undoes its changes after a failure. */
+export async function writeOn(at: NamedHost, file: FileToSend, path: string): Promise<void> {
+  const sent = await at.remote.send(file, path)
+  if (sent.kind === 'finished' && sent.exitCode === 0) return
+  throw undone(
+    `${at.name}: ${path} could not be written: ${sent.kind === 'finished' ? sent.stderr.trim() : sent.message}`,
+  )
+}
+
+export const undone = (message: string) =>
+  new EvhaError({
+    kind: 'failed',
+    message,
+    changedAnything: 'no',
+    retryable: true,
+    hint: 'evha has undone its changes, and the sequencer keeps running; fix what the host reports, then type the same command again',
+  })

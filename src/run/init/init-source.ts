@@ -1,4 +1,4 @@
-import { blocked, EvhaError } from '../../base/errors.ts'
+import { blocked, EvhaError, failureOf } from '../../base/errors.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import { effectiveConfig, signerFile } from '../../evnode/config/effective.ts'
 import { isLocalhost } from '../../evnode/config/listeners.ts'
@@ -8,7 +8,7 @@ import { homeFiles } from '../../evnode/home.ts'
 import { urlTarget } from '../../evnode/rpc/json-rpc.ts'
 import { nodeRpc } from '../../evnode/rpc/rpc.ts'
 import { storeAmong } from '../../evnode/store/store.ts'
-import { type NodeCommand, nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
+import { type NodeCommand, nodeCommand, passphraseFileIn, type Unit } from '../../evnode/unit/unit.ts'
 import {
   findProcesses,
   findUnits,
@@ -38,6 +38,16 @@ import { heard, type NamedHost } from './init-hosts.ts'
 
 /** The sequencer runs in a container without a unit. */
 export class InContainer extends EvhaError {}
+
+/** No unit names the sequencer's program, home and flags, but its process does. */
+export class StartedOtherwise extends EvhaError {
+  readonly process: HostProcess
+
+  constructor(failure: EvhaError, process: HostProcess) {
+    super(failureOf(failure))
+    this.process = process
+  }
+}
 
 /** The live sequencer as evha found it. */
 export interface FoundSource {
@@ -76,13 +86,7 @@ export async function inspectSource(
   const host = readHost(await heard(at, inspectHostForInit()))
   const unit = await oneUnit(at, wantedUnit, choose)
   const read = await readUnitOf((look) => heard(at, look), unit)
-  const command = nodeCommand(read.unit)
-  const { home } = command
-  if (home === undefined || !home.startsWith('/'))
-    throw blocked(
-      `${at.name}: ExecStart of ${unit.name} has no absolute --home, so evha cannot find the chain's files`,
-      'add --home DIR to ExecStart, then reload systemd and restart the node',
-    )
+  const { command, home } = await plainCommand(at, unit, read.unit)
   const [configText, genesisText] = await Promise.all([
     heard(at, readSecretFile(homeFiles(home).config)),
     heard(at, readFile(homeFiles(home).genesis)),
@@ -118,6 +122,26 @@ export async function inspectSource(
   }
 }
 
+/** The unit's command, if it runs the node itself with absolute paths. */
+async function plainCommand(at: NamedHost, { name, mainPid }: LoadedUnit, unit: Unit) {
+  try {
+    const command = nodeCommand(unit)
+    const { home = '' } = command
+    if (home.startsWith('/') && /^(\/|$)/.test(passphraseFileIn(command))) return { command, home }
+    throw blocked(
+      `${at.name}: ExecStart of ${name} has no absolute ${home.startsWith('/') ? 'passphrase file' : '--home'}, so evha cannot find the chain's files`,
+      'while the node runs, evha init --yes takes the paths from its process; or write them into ExecStart',
+    )
+  } catch (thrown) {
+    if (!(thrown instanceof EvhaError) || thrown.kind !== 'blocked') throw thrown
+    const processes = nodeProcessesIn(await heard(at, findProcesses()))
+    const process = processes.find(
+      ({ pid, cgroup }) => pid === mainPid || cgroup.split(/[\s/]/).includes(name),
+    )
+    throw process === undefined ? thrown : new StartedOtherwise(thrown, process)
+  }
+}
+
 /** None for a client on another host. */
 async function clientPeersOn(
   at: NamedHost,
@@ -134,7 +158,14 @@ async function clientPeersOn(
 async function oneUnit(at: NamedHost, wanted: string | undefined, choose: ChooseUnit): Promise<LoadedUnit> {
   const units = nodeUnits(await heard(at, findUnits()))
   const full = wanted === undefined || wanted.endsWith('.service') ? wanted : `${wanted}.service`
-  if (full !== undefined) return named(at, units, full)
+  if (full !== undefined && units.some(({ name }) => name === full)) return named(at, units, full)
+  if (full !== undefined) {
+    const wrapped = nodeProcessesIn(await heard(at, findProcesses())).filter(({ cgroup }) =>
+      cgroup.split(/[\s/]/).includes(full),
+    )
+    if (wrapped.length > 0) throw withoutUnit(at.name, wrapped)
+    return named(at, units, full)
+  }
   const [first, ...more] = units
   if (first === undefined) throw withoutUnit(at.name, nodeProcessesIn(await heard(at, findProcesses())))
   if (more.length === 0) return first
@@ -187,8 +218,9 @@ export function withoutUnit(name: string, processes: readonly HostProcess[]): Ev
       retryable: true,
       hint: 'evha attach SSH puts a container of Docker Compose under a unit, while the chain runs: docs/docker-compose.md',
     })
-  return blocked(
+  const failure = blocked(
     `${none}; process ${one.pid} of ${one.user} runs ${one.program} without one`,
-    `let a unit run it: write a runbook with evha init --example, name this host in it, and evha check RUNBOOK --unit-file ev-node.service writes the unit`,
+    'evha init --yes gives it a unit, while the chain runs',
   )
+  return new StartedOtherwise(failure, one)
 }

@@ -1,4 +1,5 @@
 import type { Attachment } from '../../run/attach/attach.ts'
+import type { ProcessAttachment } from '../../run/attach/process.ts'
 import { printable } from '../printable.ts'
 
 /** The plan of `evha attach`, shown before the question. */
@@ -25,4 +26,29 @@ export function attachedText({ unit, container, rpc, directory }: Attachment): s
   RPC      ${printable(rpc)}
   files    ${printable(directory)}
 `
+}
+
+/** The same for a sequencer that a wrapper, a user's unit or a terminal has started. */
+export function processLines({
+  host,
+  pid,
+  unit,
+  isOwn,
+  program,
+  home,
+  variables,
+  oldStarter,
+  undo,
+}: ProcessAttachment): string[] {
+  return [
+    `${host}: the sequencer is process ${pid}, and no unit names its command`,
+    '',
+    `evha ${isOwn ? `writes that command into a drop-in of ${unit}` : `puts this process under a new unit, ${unit}`}. The chain keeps running: evha stops and restarts nothing.`,
+    `  program    ${program}`,
+    `  home       ${home}`,
+    ...(variables.length === 0 ? [] : [`  variables  ${variables.join(', ')}`]),
+    '  starts     from now on systemd starts the node itself. What a script did before that, it does not do',
+    ...(oldStarter === '' ? [] : [`  fenced     ${oldStarter} cannot start it again`]),
+    `  back with  ${undo}`,
+  ].map(printable)
 }

@@ -4,7 +4,7 @@ import { EvhaError, failureOf } from '../../../base/errors.ts'
 import { quoteAll } from '../../../base/quote.ts'
 import type { InitResult } from '../../../run/init/init.ts'
 import type { InitOptions } from '../../../run/init/init-draft.ts'
-import { InContainer } from '../../../run/init/init-source.ts'
+import { InContainer, StartedOtherwise } from '../../../run/init/init-source.ts'
 import type { TerminalSettings } from '../../../ui/terminal/approver.ts'
 import { askPlainly } from '../../../ui/terminal/line.ts'
 import { talk } from '../../output.ts'
@@ -19,15 +19,20 @@ export async function inspectedHosts(
   out: string,
   terminal: TerminalSettings,
   look: (wishes: InitOptions) => Promise<InitResult>,
-  attach: (wishes: InitOptions) => Promise<boolean>,
+  attach: (wishes: InitOptions, why: InContainer | StartedOtherwise) => Promise<string | null>,
 ): Promise<InitResult> {
-  let asked = wishes
+  let [asked, isAttached] = [wishes, false]
   for (;;) {
     try {
       return await look(asked)
     } catch (thrown) {
       if (!(thrown instanceof EvhaError)) throw thrown
-      if (thrown instanceof InContainer && (await attach(asked))) continue
+      const mayAttach = !isAttached && (thrown instanceof InContainer || thrown instanceof StartedOtherwise)
+      const unit = mayAttach ? await attach(asked, thrown) : null
+      if (unit !== null) {
+        ;[asked, isAttached] = [{ ...asked, unit }, true]
+        continue
+      }
       const key = thrown.kind === 'refused' ? await anotherKey(thrown, terminal) : null
       if (key === null) throw withCommand(thrown, commandOf(asked, out))
       asked = { ...asked, identityFile: key }

@@ -3,21 +3,24 @@ import { resolve } from 'node:path'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { EvhaError, usage } from '../../../base/errors.ts'
 import { quote } from '../../../base/quote.ts'
+import { attachProcess } from '../../../run/attach/process.ts'
 import { initRunbook } from '../../../run/init/init.ts'
 import type { InitOptions } from '../../../run/init/init-draft.ts'
 import type { ChooseUnit } from '../../../run/init/init-source.ts'
+import { StartedOtherwise } from '../../../run/init/init-source.ts'
 import { widthOf } from '../../../ui/columns.ts'
 import { paletteOf, wantsColour } from '../../../ui/style.ts'
 import { type TerminalSettings, whyNotAsked } from '../../../ui/terminal/approver.ts'
 import { askPlainly } from '../../../ui/terminal/line.ts'
 import { terminalPassphrase } from '../../../ui/terminal/passphrase.ts'
+import { processLines } from '../../../ui/text/attach.ts'
 import { initText } from '../../../ui/text/init.ts'
 import { explain } from '../../help.ts'
 import { jsonOf } from '../../json/schema.ts'
 import { talk } from '../../output.ts'
 import type { Act, Result } from '../../result.ts'
 import type { SharedOptions } from '../../shared-options.ts'
-import { attachAsked, usualName } from '../attach.ts'
+import { attachAsked, consentTo, usualName } from '../attach.ts'
 import { inspectedHosts } from './again.ts'
 import { writeExample } from './example.ts'
 import { newFile, writeNew } from './file.ts'
@@ -126,16 +129,25 @@ async function init(options: Options, shared: SharedOptions): Promise<Result> {
   const wishes = await optionsOf(options, terminal)
   const file = options.out ?? (await askOut(terminal))
   const path = newFile(file)
-  let isAttached = false
+  const passphraseOf = terminalPassphrase(terminal)
+  let holder: string | null = null
   const result = await inspectedHosts(
     wishes,
     file,
     terminal,
-    (asked) => initRunbook(asked, chooseOn(terminal), terminalPassphrase(terminal)),
-    async ({ source, unit = usualName, ...keys }) => {
-      const name = unit.replace(/\.service$/, '')
-      isAttached = (await attachAsked({ ...keys, host: source, name }, shared)) !== null
-      return isAttached
+    (asked) => initRunbook(asked, chooseOn(terminal), passphraseOf),
+    async ({ source, unit = usualName, ...keys }, why) => {
+      const asked = { ...keys, host: source, name: unit.replace(/\.service$/, '') }
+      holder =
+        why instanceof StartedOtherwise
+          ? await attachProcess(
+              asked,
+              why.process,
+              (shown) => consentTo(processLines(shown), shared),
+              passphraseOf,
+            )
+          : ((await attachAsked(asked, shared))?.unit ?? null)
+      return holder
     },
   )
   writeNew(path, result.text)
@@ -150,7 +162,7 @@ async function init(options: Options, shared: SharedOptions): Promise<Result> {
     }),
     text: initText(result, widthOf(stdout), paletteOf(wantsColour(stdout, env, shared.color))),
     last: [
-      `written: ${path}; ${isAttached ? "a unit now holds the sequencer's container" : 'nothing was changed on any host'}`,
+      `written: ${path}; ${holder === null ? 'nothing was changed on any host' : `${holder} now holds the sequencer`}`,
       'read it, then continue with:',
       `  evha check ${quote(path)}`,
     ],

@@ -1,4 +1,5 @@
 import { defaultP2pPort, type NodeConfig } from '../../../evnode/config/config.ts'
+import { takenFrom } from '../../../evnode/unit/of-process.ts'
 import { unitProblems } from '../../../evnode/unit/problems.ts'
 import { nodeCommand } from '../../../evnode/unit/unit.ts'
 import { blocks, tried } from '../finding.ts'
@@ -39,7 +40,10 @@ export async function liveFindings(
     findings.push(
       ...sourceFindings(spec, here.survey, files.unitState, config),
       ...commandFindings(spec, files.unit),
-      ...startedOtherwise(spec, here.starters, files.unitState, nodeCommand(files.unit)),
+      // A command that evha took from this process differs from it only by absolute paths.
+      ...(files.unit.dropIns.some(({ text }) => text.startsWith(takenFrom(files.unitState.mainPid)))
+        ? []
+        : startedOtherwise(spec, here.starters, files.unitState, nodeCommand(files.unit))),
     )
   const chain = await tried(findings, source, () => readChain(context, files))
   if (chain === null) return { findings, facts: null }

@@ -6,6 +6,10 @@ unit=$1 binary=$2
 pid=$(systemctl show "$unit" --property=MainPID | sed -n 's/^MainPID=//p')
 [ "${pid:-0}" != 0 ] || exit 0
 
+# hold-process.sh: the main process only waits for the node.
+held=$(tr '\0' '\n' < "/proc/$pid/cmdline" | sed -n 's/^--pid=//p')
+pid=${held:-$pid}
+
 # The node in a container is Docker's child, not the unit's. Its launcher knows the container's name.
 if [ "$(head -c 64 -- "$binary" 2>/dev/null | tr -d '\0' | sed -n 2p)" = '# evha: a node in a container' ]; then
   here=$(dirname -- "$(readlink -f -- "$binary")") container=

@@ -1,4 +1,5 @@
 import { execQuote } from '../../../../evnode/unit/exec-start.ts'
+import { environmentLine } from '../../../../evnode/unit/of-process.ts'
 import type { ClientPlan } from './plan.ts'
 import type { InContainer, OnHost } from './running-client.ts'
 
@@ -36,10 +37,7 @@ const onHost = ({ running, dataDir }: ClientPlan, runs: OnHost, start: readonly 
   `WorkingDirectory=${dataDir}`,
   'PrivateTmp=yes',
   `LimitNOFILE=${runs.openFiles.replaceAll('unlimited', 'infinity')}`,
-  // A dollar sign has no meaning in this setting.
-  ...[`HOME=${dataDir}`, ...running.variables].map(
-    (one) => `Environment=${execQuote(one).replaceAll('$$', '$')}`,
-  ),
+  ...[`HOME=${dataDir}`, ...running.variables].map(environmentLine),
   `ExecStart=${line(start)}`,
 ]
 

@@ -69,6 +69,19 @@ export const restartUnit = (unit: string) =>
 export const rebootHost = () => changes('reboot the host', ['systemctl', 'reboot'])
 export const reloadUnits = () => changes('reload the unit files', ['systemctl', 'daemon-reload'])
 export const enableUnit = (unit: string) => changes(`enable ${unit}`, ['systemctl', 'enable', unit])
+export const reloadUserUnits = (user: string, uid: string) =>
+  changes(`reload the unit files of ${user}`, [
+    'runuser',
+    '-u',
+    user,
+    '--',
+    'env',
+    `XDG_RUNTIME_DIR=/run/user/${uid}`,
+    'systemctl',
+    '--user',
+    'daemon-reload',
+  ])
+
 export const disableUnit = (unit: string) => changes(`disable ${unit}`, ['systemctl', 'disable', unit])
 export const resetFailed = (unit: string) =>
   changes(`forget failed starts of ${unit}`, ['systemctl', 'reset-failed', unit])

@@ -2,6 +2,8 @@
 # Prints processes that may be the node, units that trigger its unit, and lines of cron or other units that name it.
 set -eu
 home=$1 binary=$2 unit=$3 file=$4
+# replacedDropInName in permit.ts
+replaced=80-evha-replaced.conf
 # What is not there is nothing found.
 set +e
 tab=$(printf '\t')
@@ -23,7 +25,7 @@ for trigger in $(systemctl show "$unit" --property=TriggeredBy --value 2>/dev/nu
   grep -sHF -e "${unit%.service}" -e "$binary" /etc/crontab /etc/anacrontab /etc/cron.d/* /etc/cron.hourly/* \
     /etc/cron.daily/* /etc/cron.weekly/* /etc/cron.monthly/* /var/spool/cron/* /var/spool/cron/crontabs/*
   for other in "${file%/*}"/*.service; do
-    if [ "$other" != "$file" ]; then grep -sHE '^[[:space:]]*Exec[A-Za-z]*=' "$other" | grep -F -e "${unit%.service}" -e "$binary"; fi
+    if [ "$other" != "$file" ] && [ ! -e "$other.d/$replaced" ]; then grep -sHE '^[[:space:]]*Exec[A-Za-z]*=' "$other" | grep -F -e "${unit%.service}" -e "$binary"; fi
   done
 } | grep -v '^[^:]*:[[:space:]]*#' | head -n 20 | cut -c 1-300 | while IFS= read -r found; do
   printf 'line\t%s\t%s\n' "${found%%:*}" "$(printf %s "${found#*:}" | tr "$tab" ' ')"
