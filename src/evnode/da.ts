@@ -32,7 +32,7 @@ export interface DaOptions {
 
 /** A dropped packet gets no answer, but even a slow DA node accepts a connection at once. */
 const connectMs = 4_000
-/** The two heads are read at different moments, and a new header is verified before it is stored. */
+/** A new header is verified before it is stored. */
 const behindMax = 3
 
 /** Round trips to DA before a node starts Raft: two clients with two WebSockets each (node.md: DA at a start). */
@@ -88,12 +88,15 @@ export function daClient(open: Open, options: DaOptions): DaClient {
   }
   return {
     head: async () => {
-      const [local, network] = await Promise.all([
+      const [first, network] = await Promise.all([
         heightBy('header.LocalHead'),
         heightBy('header.NetworkHead'),
       ])
-      if (local.kind !== 'ok' || network.kind !== 'ok' || network.value - local.value <= behindMax)
-        return local
+      if (first.kind !== 'ok' || network.kind !== 'ok' || network.value - first.value <= behindMax)
+        return first
+      // DA may have grown between the two answers. Only a later local head shows that the DA node is behind.
+      const local = await heightBy('header.LocalHead')
+      if (local.kind !== 'ok' || network.value - local.value <= behindMax) return local
       return {
         kind: 'refused',
         status: 200,

@@ -87,3 +87,14 @@ test.each([
 test('an invalid address is refused as usage', () => {
   expect(() => daTarget('http://:x')).toThrow(/is no address/)
 })
+
+test.each([
+  ['has grown between two answers is at its head', 17, { kind: 'ok', value: 17 }],
+  ['stays behind its network still syncs', 11, { message: 'syncing in progress: at height 11 of 16' }],
+])('a DA node that %s', async (_name, later, answer) => {
+  const local = [10, later]
+  const { open } = await player((socket, request) =>
+    socket.end(http(200, `{"result":{"height":${request.includes('NetworkHead') ? 16 : local.shift()}}}`)),
+  )
+  expect(await daClient(open, options).head()).toMatchObject(answer)
+})
