@@ -116,6 +116,15 @@ const ground: readonly World[] = [
     cure: /copy the binary of node-1 there \(sha256/,
   },
   {
+    world: 'an xargs without the options of GNU',
+    host: 'node-3',
+    breaks: `printf '#!/bin/sh\\n[ "$1" != -d ] && exec /usr/bin/xargs "$@"\\n' > /usr/local/bin/xargs && chmod 755 /usr/local/bin/xargs`,
+    mends: 'rm /usr/local/bin/xargs',
+    level: 'blocks',
+    says: /^xargs lacks options that evha needs$/,
+    cure: /install GNU findutils/,
+  },
+  {
     world: 'a tar that is not GNU tar',
     host: 'node-3',
     breaks: 'printf "#!/bin/sh\\necho bsdtar 3.7\\n" > /usr/local/bin/tar && chmod 755 /usr/local/bin/tar',

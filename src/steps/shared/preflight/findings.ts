@@ -25,6 +25,16 @@ export function hostFindings(spec: NodeSpec, survey: Survey, skewMs: number): Ra
         `command -v ${tool} finds nothing`,
       ),
     )
+  for (const tool of survey.limitedTools)
+    found.push(
+      blocks(
+        spec.name,
+        `${tool} lacks options that evha needs`,
+        'evha lists and measures the store with it',
+        `install GNU ${['find', 'xargs'].includes(tool) ? 'findutils' : 'coreutils'}`,
+        `${tool} refuses an option of its GNU version`,
+      ),
+    )
   if (!survey.missingTools.includes('tar') && !survey.gnuTar)
     found.push(
       blocks(

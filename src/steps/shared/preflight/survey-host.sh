@@ -9,6 +9,11 @@ tools=$1 binary=$2 unit=$3 genesis=$4 signer=$5 identity=$6 passphrase=$7 store=
 . store-links.sh
 sum() { if [ -f "$1" ]; then sha256sum < "$1" | cut -d ' ' -f 1; fi; }
 for tool in $tools; do command -v "$tool" >/dev/null 2>&1 || echo "missing $tool"; done
+takes() { ! command -v "$1" >/dev/null 2>&1 || "$@" </dev/null >/dev/null 2>&1 || echo "limited $1"; }
+takes find /dev/null -maxdepth 0 -printf '%D'
+takes xargs -d '\n' -r true
+takes du -s --inodes /dev/null
+takes df -P -B 1 /dev/null
 if tar --version 2>/dev/null | grep -q 'GNU tar'; then echo 'tar gnu'; fi
 about_binary "$binary"
 if [ -e "$unit" ]; then echo 'unit there'; fi

@@ -9,6 +9,8 @@ import { configPath, genesisPath, nodeKeyPath, signerPath, unitPath } from '../h
 /** The result of one inspection of a host. Empty text: the thing does not exist. */
 export interface Survey {
   readonly missingTools: readonly string[]
+  /** Programs that lack options of their GNU versions, as those of BusyBox do. */
+  readonly limitedTools: readonly string[]
   readonly gnuTar: boolean
   readonly binarySha256: string
   readonly binaryVersion: string
@@ -42,7 +44,7 @@ export interface Survey {
 
 /** The programs that a host must have besides a POSIX sh. */
 const tools =
-  'bash od tar cmp find grep ls xargs sort stat sha256sum flock setsid fallocate mktemp sync systemctl journalctl systemd-id128'
+  'awk base64 bash cmp comm cp cut date dd df du fallocate find flock grep head journalctl ls mktemp nproc od readlink sed setsid sha256sum sort stat sync systemctl systemd-id128 tail tar timeout tr xargs'
 
 /** One read-only inspection: prints `key value` lines. */
 export function surveyHost(spec: NodeSpec) {
@@ -77,6 +79,7 @@ export function readSurvey(text: string): Survey {
   const binary = readBinary(text)
   return {
     missingTools: lines.filter(([name]) => name === 'missing').map(([, tool]) => tool),
+    limitedTools: lines.filter(([name]) => name === 'limited').map(([, tool]) => tool),
     gnuTar: value('tar') === 'gnu',
     binarySha256: binary.sha256,
     binaryVersion: binary.version,

@@ -20,6 +20,7 @@ const runbook = runbookFromText(
 const spec = runbook.source
 const healthy: Survey = {
   missingTools: [],
+  limitedTools: [],
   gnuTar: true,
   binarySha256: 'aa',
   binaryVersion: 'evolve version: v1.2.3 evolve git sha: 74eccba',
