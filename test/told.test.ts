@@ -74,7 +74,7 @@ async function refusalOf(command: string): Promise<string | null> {
     return null
   } catch (thrown) {
     if (!(thrown instanceof CommanderError)) throw thrown
-    return leftOut.includes(thrown.code) ? null : thrown.message
+    return thrown.code === 'commander.version' || leftOut.includes(thrown.code) ? null : thrown.message
   }
 }
 

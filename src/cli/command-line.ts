@@ -64,6 +64,13 @@ function typedCommand(program: Command, argv: readonly string[]): Command {
   )
 }
 
+/** Commands that people expect, and what does that job here. */
+const otherWords = new Map([
+  ['upgrade', '`evha restart RUNBOOK --binary FILE` upgrades a cluster; use --image NAME for containers'],
+  ['finish', '`evha resume` continues a migration to its finish gate'],
+  ['version', '`evha --version` prints the version'],
+])
+
 /**
  * commander's error in evha's form: its sentence with its suggestion as the cure, or else an example of the command.
  */
@@ -71,6 +78,8 @@ function usageOf(error: CommanderError, command: Command): EvhaError {
   const words = isMissingCommand(error) ? 'no command is given' : error.message
   const [first = '', suggestion = ''] = words.replace(/^error: /, '').split('\n')
   const meant = /^\((.*)\)$/.exec(suggestion)?.[1]
+  const known = otherWords.get(/^unknown command '(.*)'$/.exec(first)?.[1] ?? '')
+  if (known !== undefined && command.parent === null) return usage(first, known)
   return usage(first, meant === undefined ? howToType(command) : lowerFirst(meant))
 }
 

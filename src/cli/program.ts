@@ -33,12 +33,31 @@ import { addMan } from './commands/tools/man.ts'
 import { addPeerId } from './commands/tools/peer-id.ts'
 import { addProve } from './commands/tools/prove.ts'
 import { addTiming } from './commands/tools/timing.ts'
-import { explain } from './help.ts'
+import { describe, overview } from './help.ts'
 import type { Act } from './result.ts'
+import { acceptRunNames } from './run-names.ts'
 import { addSharedOptions } from './shared-options.ts'
 
 const sentence = 'migrates a live ev-node single sequencer to a Raft cluster over SSH'
 const helpColumns = 80
+
+const groups = {
+  Migrate: [addInit, addAttach, addCheck, addPlan, addRehearse, addMigrate, addRollback],
+  'Operate a cluster': [addBootstrap, addRestart, addDrill, addRepair, addReplace, addRecover],
+  Runs: [
+    addStatus,
+    addExplain,
+    addResume,
+    addPause,
+    addAbort,
+    addAdopt,
+    addLock,
+    addPutAway,
+    addRuns,
+    addReport,
+  ],
+  Tools: [addLab, addExplainLog, addPeerId, addTiming, addGraph, addProve, addCompletion, addMan],
+}
 
 /** The whole command line with every command and its help. It throws CommanderError and never exits the process. */
 export function buildProgram(act: (program: Command) => Act): Command {
@@ -53,7 +72,7 @@ export function buildProgram(act: (program: Command) => Act): Command {
     .configureHelp({ showGlobalOptions: true })
     .version(evhaVersion, '--version', 'print the version')
     .helpOption('-h, --help', 'print this')
-  explain(program, sentence, [
+  describe(program, sentence, [
     ['evha lab up', 'a chain on this machine, to try evha'],
     ['evha init', 'write a runbook for your chain'],
     ['evha check runbook.yaml', 'what blocks a migration, and how to fix it'],
@@ -61,42 +80,13 @@ export function buildProgram(act: (program: Command) => Act): Command {
     ['evha migrate runbook.yaml', 'migrate, guided'],
     ['evha resume', 'continue after an interruption'],
   ])
-  program.addHelpText('after', `\nThe manual: ${join(installedIn, 'README.md')}`)
   addSharedOptions(program)
+  acceptRunNames(program)
   const acting = act(program)
-  for (const add of [
-    addAttach,
-    addInit,
-    addCheck,
-    addPlan,
-    addRehearse,
-    addMigrate,
-    addBootstrap,
-    addRestart,
-    addDrill,
-    addRepair,
-    addReplace,
-    addRecover,
-    addResume,
-    addAdopt,
-    addAbort,
-    addRollback,
-    addPutAway,
-    addLock,
-    addPause,
-    addRuns,
-    addStatus,
-    addExplain,
-    addReport,
-    addLab,
-    addPeerId,
-    addTiming,
-    addExplainLog,
-    addGraph,
-    addProve,
-    addCompletion,
-    addMan,
-  ])
-    add(program, acting)
+  for (const [heading, commands] of Object.entries(groups)) {
+    program.commandsGroup(heading)
+    for (const add of commands) add(program, acting)
+  }
+  program.helpInformation = () => overview(program, join(installedIn, 'README.md'))
   return program
 }

@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -33,6 +33,15 @@ async function closedPort(): Promise<number> {
 
 test.each([
   ['a mistyped command', ['migrat', 'x'], "unknown command 'migrat'", 'did you mean migrate?'],
+  ['upgrade', ['upgrade', 'x'], "unknown command 'upgrade'", 'evha restart RUNBOOK --binary FILE'],
+  ['finish', ['finish'], "unknown command 'finish'", 'evha resume'],
+  ['version', ['version'], "unknown command 'version'", 'evha --version'],
+  [
+    'the runbook of a chain without runs',
+    ['status', runbook],
+    'there is no run of lab-chain',
+    'evha check RUNBOOK',
+  ],
   ['a mistyped option', ['status', '--jsn'], "unknown option '--jsn'", 'did you mean --json?'],
   [
     'no runbook',
@@ -137,7 +146,33 @@ test('help shows examples first and the exit codes last', async () => {
 test('without a command evha prints its help, and does nothing', async () => {
   const { exitCode, stdout, stderr } = await evha([])
   expect({ exitCode, stdout }).toEqual({ exitCode: 2, stdout: '' })
-  expect(stderr).toContain('Commands:')
+  expect(stderr).toBe((await evha(['--help'])).stdout)
+})
+
+test('the overview fits two screens, in groups', async () => {
+  const lines = (await evha(['--help'])).stdout.trimEnd().split('\n')
+  expect(lines.filter((line) => line.endsWith(':'))).toEqual([
+    'Migrate:',
+    'Operate a cluster:',
+    'Runs:',
+    'Tools:',
+  ])
+  expect(lines.length).toBeLessThanOrEqual(48)
+  expect(lines.filter((line) => line.length > 80 && !line.startsWith('The manual: '))).toEqual([])
+})
+
+test('the end of its id names a run; its runbook does so only for a command that changes nothing', async () => {
+  const own = ['--state-dir', join(dir, 'names'), '--json']
+  const said = async (...args: string[]) => JSON.parse((await evha([...args, ...own])).stdout)
+  const { run } = await said('migrate', runbook)
+  expect(await said('status', run.slice(-4))).toMatchObject({ run })
+  expect(await said('status', runbook)).toMatchObject({ run })
+  expect(await said('status', run.slice(-3))).toMatchObject({ error: { kind: 'usage' } })
+  expect((await said('abort', runbook)).error.hint).toContain(`evha abort ${run} --state-dir`)
+  const runs = join(dir, 'names', 'runs')
+  cpSync(join(runs, run), join(runs, `other-${run}`), { recursive: true })
+  expect((await said('abort', run.slice(-4))).error.message).toBe(`2 runs end with ${run.slice(-4)}`)
+  expect(await said('status', run)).toMatchObject({ run })
 })
 
 test('unreachable hosts block the check, with nothing changed', async () => {

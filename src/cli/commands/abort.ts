@@ -7,11 +7,9 @@ import type { Act } from '../result.ts'
 
 /** `evha abort [RUN]` */
 export function addAbort(program: Command, act: Act): void {
-  explain(
-    program.command('abort'),
-    'end a run and undo its preparations; a migration goes back to the single sequencer',
-    [['evha abort', 'the newest run, also if it runs in another terminal']],
-  )
+  explain(program.command('abort'), 'end a run and undo it; a migration goes back to one sequencer', [
+    ['evha abort', 'the newest run, also if it runs in another terminal'],
+  ])
     .argument('[run]', 'the id of a run (default: the newest)')
     .addOption(lostOption('only a migration needs their names'))
     .action((run: string | undefined, { lost = [] }: LostOption) =>

@@ -6,14 +6,10 @@ import type { Act } from '../result.ts'
 
 /** `evha adopt RUNBOOK [RUN]` */
 export function addAdopt(program: Command, act: Act): void {
-  explain(
-    program.command('adopt'),
-    'continue a run of another workstation; its journal comes from the hosts',
-    [
-      ['evha adopt runbook.yaml', 'the newest run'],
-      ['evha adopt runbook.yaml my-chain-20260131T120000-a1b2', 'that run'],
-    ],
-  )
+  explain(program.command('adopt'), "continue a run of another workstation, from the hosts' journal", [
+    ['evha adopt runbook.yaml', 'the newest run'],
+    ['evha adopt runbook.yaml my-chain-20260131T120000-a1b2', 'that run'],
+  ])
     .argument('<runbook>', 'the runbook of the run; its logins and hooks may differ')
     .argument('[run]', 'the id of a run (default: the newest)')
     .action((runbook: string, run: string | undefined) =>

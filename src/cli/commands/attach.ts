@@ -25,14 +25,10 @@ interface Options {
 
 /** `evha attach SSH` */
 export function addAttach(program: Command, act: Act): void {
-  explain(
-    program.command('attach'),
-    'put a sequencer in Docker Compose under a systemd unit, while it runs',
-    [
-      ['evha attach root@a', 'shows what it will do, then asks; the chain is not stopped'],
-      ['evha attach root@a --undo', 'gives the container back to Docker, without stopping it'],
-    ],
-  )
+  explain(program.command('attach'), 'put a running Docker Compose sequencer under a systemd unit', [
+    ['evha attach root@a', 'shows what it will do, then asks; the chain is not stopped'],
+    ['evha attach root@a --undo', 'gives the container back to Docker, without stopping it'],
+  ])
     .argument(
       '<ssh>',
       'where the sequencer runs: [user@]host[:port]; append =ADDRESS if the other nodes use another address',

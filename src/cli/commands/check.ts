@@ -27,7 +27,7 @@ interface Options {
 
 /** `evha check RUNBOOK` */
 export function addCheck(program: Command, act: Act): void {
-  explain(program.command('check'), 'check every host, change nothing, and print a cure for each problem', [
+  explain(program.command('check'), 'check every host, and print a fix for each problem', [
     ['evha check runbook.yaml', 'exit code 3 when something blocks, 6 when a cluster makes no block'],
     ['evha check runbook.yaml --watch', 'look again every 30 s, and print what is new and what is gone'],
     ['evha check runbook.yaml --fix', 'list the safe fixes, ask, then apply them'],

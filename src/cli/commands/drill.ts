@@ -20,18 +20,14 @@ const roundsMax = 1_000
 
 /** `evha drill RUNBOOK` */
 export function addDrill(program: Command, act: Act): void {
-  explain(
-    program.command('drill'),
-    'make nodes of a running cluster fail, round by round, and measure the pauses',
+  explain(program.command('drill'), 'make nodes fail, round by round, and measure the downtime', [
+    ['evha drill runbook.yaml --by kill', 'kills the leader once'],
     [
-      ['evha drill runbook.yaml --by kill', 'kills the leader once'],
-      [
-        'evha drill runbook.yaml --rounds 20 --every 5m --by cut',
-        'twenty rounds, the network of the leader cut',
-      ],
-      ['evha drill runbook.yaml --node node-3 --by reboot', 'always this node'],
+      'evha drill runbook.yaml --rounds 20 --every 5m --by cut',
+      'twenty rounds, the network of the leader cut',
     ],
-  )
+    ['evha drill runbook.yaml --node node-3 --by reboot', 'always this node'],
+  ])
     .argument('<runbook>', 'the runbook file')
     .option('--rounds <n>', 'how many nodes fail, one after the other', roundsIn, 1)
     .option(

@@ -11,15 +11,11 @@ import type { Act } from '../result.ts'
 
 /** `evha explain [RUN]` */
 export function addExplain(program: Command, act: Act): void {
-  explain(
-    program.command('explain'),
-    'who produces now, what happens if a machine is lost, and what you can type',
-    [
-      ['evha explain', 'the newest run, in its present state'],
-      ['evha explain --state gate.commit', 'any state; `evha graph` lists them'],
-      ['evha explain --json', 'the same for a program'],
-    ],
-  )
+  explain(program.command('explain'), 'who produces now, what a lost machine would do, what to type', [
+    ['evha explain', 'the newest run, in its present state'],
+    ['evha explain --state gate.commit', 'any state; `evha graph` lists them'],
+    ['evha explain --json', 'the same for a program'],
+  ])
     .argument('[run]', 'the id of a run (default: the newest)')
     .addOption(new Option('--state <state>', 'explain this state of a migration instead of a run'))
     .action((run: string | undefined, { state }: { state?: string }) =>

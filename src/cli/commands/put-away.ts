@@ -12,14 +12,10 @@ import { terminalOf, typedName } from '../typed-name.ts'
 
 /** `evha put-away RUN` */
 export function addPutAway(program: Command, act: Act): void {
-  explain(
-    program.command('put-away'),
-    'set an unfinished run aside whose hosts are gone; nothing is deleted',
-    [
-      ['evha put-away my-chain-20260131T120000-a1b2', 'asks the hosts first, then for the chain id'],
-      ['evha put-away my-chain-20260131T120000-a1b2 --chain my-chain', 'the same without a terminal'],
-    ],
-  )
+  explain(program.command('put-away'), 'set aside a run whose hosts are gone; nothing is deleted', [
+    ['evha put-away my-chain-20260131T120000-a1b2', 'asks the hosts first, then for the chain id'],
+    ['evha put-away my-chain-20260131T120000-a1b2 --chain my-chain', 'the same without a terminal'],
+  ])
     .argument('<run>', 'the id of the run')
     .option('--chain <chain-id>', 'the chain id of the run, instead of typing it')
     .action((run: string, { chain }: { chain?: string }) =>

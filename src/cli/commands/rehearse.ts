@@ -33,19 +33,15 @@ interface Options {
 
 /** `evha rehearse [RUNBOOK]` */
 export function addRehearse(program: Command, act: Act): void {
-  explain(
-    program.command('rehearse'),
-    'the whole migration on a throwaway chain: overrun, return, cutover, failover, rollback',
+  explain(program.command('rehearse'), 'try the migration and each way back on a throwaway chain', [
+    ['evha rehearse --on lab', 'on an embedded lab, with stand-in nodes'],
+    ['evha rehearse staging.yaml --production runbook.yaml', 'on hosts marked `staging: true`'],
     [
-      ['evha rehearse --on lab', 'on an embedded lab, with stand-in nodes'],
-      ['evha rehearse staging.yaml --production runbook.yaml', 'on hosts marked `staging: true`'],
-      [
-        'evha rehearse staging.yaml --production runbook.yaml --data 40GiB',
-        'with files of the real size to copy',
-      ],
-      ['evha rehearse staging.yaml --clean', 'remove the files of an unfinished rehearsal'],
+      'evha rehearse staging.yaml --production runbook.yaml --data 40GiB',
+      'with files of the real size to copy',
     ],
-  )
+    ['evha rehearse staging.yaml --clean', 'remove the files of an unfinished rehearsal'],
+  ])
     .argument(
       '[runbook]',
       'a runbook with `staging: true`; with --on lab the runbook whose number of nodes counts',

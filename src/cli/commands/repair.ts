@@ -16,11 +16,9 @@ const collect = (value: string, before: readonly string[] = []) => [...before, v
 
 /** `evha repair RUNBOOK NODE` */
 export function addRepair(program: Command, act: Act): void {
-  explain(
-    program.command('repair'),
-    'find out what keeps a node out of a running cluster, and bring it back',
-    [['evha repair runbook.yaml node-3', 'says what is wrong, asks once, then repairs it']],
-  )
+  explain(program.command('repair'), 'find out what keeps a node out of the cluster, and bring it back', [
+    ['evha repair runbook.yaml node-3', 'says what is wrong, asks once, then repairs it'],
+  ])
     .argument('<runbook>', 'the runbook file')
     .argument('<node>', 'the node that is out, by its name in the runbook')
     .option('--without <name>', 'another node that is away for long; repeatable', collect)

@@ -16,16 +16,12 @@ interface Options {
 
 /** `evha report [RUN]` */
 export function addReport(program: Command, act: Act): void {
-  explain(
-    program.command('report'),
-    'what happened in a run, as Markdown or one HTML page; contacts no host',
-    [
-      ['evha report', 'the newest run on one screen, as Markdown'],
-      ['evha report --commands', 'with heights, steps, approvals, evidence and every command'],
-      ['evha report --html report.html', 'one page to send; it needs no network'],
-      ['evha report --json', 'the figures for a program'],
-    ],
-  )
+  explain(program.command('report'), 'what happened in a run, as Markdown or HTML; contacts no host', [
+    ['evha report', 'the newest run on one screen, as Markdown'],
+    ['evha report --commands', 'with heights, steps, approvals, evidence and every command'],
+    ['evha report --html report.html', 'one page to send; it needs no network'],
+    ['evha report --json', 'the figures for a program'],
+  ])
     .argument('[run]', 'the id of a run (default: the newest)')
     .option('--html <file>', 'write the report as one self-contained HTML page')
     .option('--markdown <file>', 'write the whole report as Markdown into a file')

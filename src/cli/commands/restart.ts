@@ -24,22 +24,18 @@ const collect = (value: string, before: readonly string[] = []) => [...before, v
 
 /** `evha restart RUNBOOK` */
 export function addRestart(program: Command, act: Act): void {
-  explain(
-    program.command('restart'),
-    'restart every node of a running cluster, one after the other, the leader last',
+  explain(program.command('restart'), 'restart or upgrade the nodes one by one, the leader last', [
+    ['evha restart runbook.yaml', 'asks once, then goes from node to node'],
     [
-      ['evha restart runbook.yaml', 'asks once, then goes from node to node'],
-      [
-        'evha restart runbook.yaml --binary ./new-build',
-        'with a new binary; a node that fails gets the old one back',
-      ],
-      ['evha restart runbook.yaml --image example/ev-node:v2', 'the same for nodes in containers'],
-      [
-        'evha restart runbook.yaml --config raft.heartbeat_timeout=500ms',
-        'with a changed setting of evnode.yaml',
-      ],
+      'evha restart runbook.yaml --binary ./new-build',
+      'with a new binary; a node that fails gets the old one back',
     ],
-  )
+    ['evha restart runbook.yaml --image example/ev-node:v2', 'the same for nodes in containers'],
+    [
+      'evha restart runbook.yaml --config raft.heartbeat_timeout=500ms',
+      'with a changed setting of evnode.yaml',
+    ],
+  ])
     .argument('<runbook>', 'the runbook file')
     .option('--binary <file>', 'a new build of the node for every host')
     .addOption(

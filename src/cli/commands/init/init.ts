@@ -45,16 +45,12 @@ interface Options {
 /** `evha init` */
 export function addInit(program: Command, act: Act): void {
   const collect = (value: string, before: readonly string[] = []) => [...before, value]
-  explain(
-    program.command('init'),
-    'look at the live sequencer and its peers, and write a commented runbook',
-    [
-      ['evha init', 'asks on a terminal'],
-      ['evha init --source root@a --peer root@b --peer root@c --out my-chain.yaml', 'asks nothing'],
-      ['evha init --new', 'asks for the settings of a new chain, for `evha bootstrap`; contacts no host'],
-      ['evha init --example', 'writes runbook.yaml with every key explained; contacts no host'],
-    ],
-  )
+  explain(program.command('init'), 'inspect the live sequencer and its peers, and write a runbook', [
+    ['evha init', 'asks on a terminal'],
+    ['evha init --source root@a --peer root@b --peer root@c --out my-chain.yaml', 'asks nothing'],
+    ['evha init --new', 'asks for the settings of a new chain, for `evha bootstrap`; contacts no host'],
+    ['evha init --example', 'writes runbook.yaml with every key explained; contacts no host'],
+  ])
     .option(
       '--source <ssh>',
       'where the live sequencer runs: [user@]host[:port]; append =ADDRESS if the other nodes use another address',

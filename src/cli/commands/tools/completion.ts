@@ -15,15 +15,11 @@ type Shell = keyof typeof shells
 
 /** `evha completion SHELL` */
 export function addCompletion(program: Command, act: Act): void {
-  explain(
-    program.command('completion'),
-    'a script that lets your shell complete commands, options and runs',
-    [
-      ['source <(evha completion bash)', 'in ~/.bashrc'],
-      ['evha completion zsh > ~/.zfunc/_evha', 'a directory of $fpath'],
-      ['evha completion fish > ~/.config/fish/completions/evha.fish', ''],
-    ],
-  )
+  explain(program.command('completion'), 'a script for your shell that completes commands and runs', [
+    ['source <(evha completion bash)', 'in ~/.bashrc'],
+    ['evha completion zsh > ~/.zfunc/_evha', 'a directory of $fpath'],
+    ['evha completion fish > ~/.config/fish/completions/evha.fish', ''],
+  ])
     .addArgument(new Argument('<shell>', 'which shell').choices(Object.keys(shells)))
     .action((shell: Shell) =>
       act(() => {

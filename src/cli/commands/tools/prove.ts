@@ -9,15 +9,11 @@ import type { Act, Result } from '../../result.ts'
 
 /** `evha prove` */
 export function addProve(program: Command, act: Act): void {
-  explain(
-    program.command('prove'),
-    'search all possible paths of a run for an unsafe one; contacts no host',
-    [
-      ['evha prove', 'exit code 3 and the steps, if there is an unsafe path'],
-      ['evha prove migrate', 'only the migration'],
-      ['evha prove --json', 'the same for a program'],
-    ],
-  )
+  explain(program.command('prove'), 'search all paths of a run for an unsafe one; contacts no host', [
+    ['evha prove', 'exit code 3 and the steps, if there is an unsafe path'],
+    ['evha prove migrate', 'only the migration'],
+    ['evha prove --json', 'the same for a program'],
+  ])
     .addArgument(
       new Argument('[procedure]', 'search only this one').choices(procedures.map(({ name }) => name)),
     )

@@ -1,0 +1,56 @@
+import { statSync } from 'node:fs'
+import type { Command } from 'commander'
+import { usage } from '../base/errors.ts'
+import { listRuns } from '../journal/runs.ts'
+import { commandOn, verbs } from '../run/drive/command-on.ts'
+import { loadRunbook } from '../runbook/load.ts'
+import { sharedOf } from './shared-options.ts'
+
+/** The random part of a run id has this length; a shorter end would match by chance. */
+const shortestEnd = 4
+
+/** Two runbooks may have the same chain id, so only a command that changes nothing takes a runbook for a run. */
+const readOnly = ['status', 'explain', 'report']
+
+/** Lets every command whose first argument is a run take the end of the run's id, or the runbook. */
+export function acceptRunNames(program: Command): void {
+  program.hook('preAction', (_program, command) => {
+    const [typed] = command.processedArgs
+    if (command.registeredArguments[0]?.name() !== 'run' || typeof typed !== 'string') return
+    command.processedArgs[0] = runMeant(sharedOf(program, process.env).stateDir, typed, command.name())
+  })
+}
+
+/** Returns an unknown name unchanged: the command reports it. */
+function runMeant(stateDir: string, typed: string, command: string): string {
+  const runs = listRuns(stateDir)
+  if (runs.some(({ run }) => run === typed)) return typed
+  const ending = runs
+    .map(({ run }) => run)
+    .filter((run) => typed.length >= shortestEnd && run.endsWith(typed))
+  if (ending.length > 1)
+    throw usage(`${ending.length} runs end with ${typed}`, `name one: ${ending.slice(0, 5).join(', ')}`)
+  if (ending[0] !== undefined) return ending[0]
+  if (!isFile(typed)) return typed
+  const { chain } = loadRunbook(typed)
+  const newest = runs.find((one) => one.chain === chain)
+  if (newest === undefined)
+    throw usage(
+      `there is no run of ${chain} in ${stateDir}`,
+      '`evha check RUNBOOK` inspects the chain itself',
+    )
+  if (readOnly.includes(command)) return newest.run
+  const verb = verbs.find((one) => one === command) ?? 'status'
+  throw usage(
+    `${command} takes a run, not a runbook`,
+    `for the newest run of ${chain}: ${commandOn(verb, newest.run, stateDir)}`,
+  )
+}
+
+function isFile(path: string): boolean {
+  try {
+    return statSync(path).isFile()
+  } catch {
+    return false
+  }
+}
