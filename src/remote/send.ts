@@ -1,5 +1,5 @@
 import { hash, randomBytes } from 'node:crypto'
-import { basename, dirname, join } from 'node:path'
+import { basename } from 'node:path'
 import { type Command, changes, sh } from '../base/command.ts'
 import { limits } from '../base/limits.ts'
 import { Secret } from '../base/secret.ts'
@@ -12,14 +12,13 @@ const bytesPerSecondMin = 64 * 1024
 export function sendCommand(file: FileToSend, path: string): Command {
   const bytes = file.content instanceof Secret ? file.content.reveal() : Buffer.from(file.content)
   const digest = hash('sha256', bytes)
-  const temporary = join(dirname(path), `.${basename(path)}.evha-${randomBytes(6).toString('hex')}`)
+  const temporary = `.${basename(path)}.evha-${randomBytes(6).toString('hex')}`
   const mode = file.mode.toString(8).padStart(4, '0')
   return changes(
     `lay ${path} (${bytes.length} bytes, mode ${mode})`,
     sh('receive-sent-file.sh', {
       path,
       temporary,
-      dir: dirname(path),
       digest,
       mode,
       owner: file.owner ?? '',

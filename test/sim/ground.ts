@@ -17,6 +17,14 @@ const listeners = (host: SimHost): string =>
     .map(() => `0:${listenerText(host.spec.address, host.spec.raftPort)}\n`)
     .join('')
 
+/** The functions of no-links.sh, and the variable that each sets. */
+const namedBy = new Map([
+  ['resolve', 'real'],
+  ['pin', 'pinned'],
+  ['open_file', 'opened'],
+  ['create_file', 'opened'],
+])
+
 /** A simulated host as a shell on it sees it. */
 export class HostGround implements Ground {
   readonly host: SimHost
@@ -75,9 +83,18 @@ export class HostGround implements Ground {
     return job
   }
 
-  native(name: string, args: readonly string[], io: Io): number | null {
+  native(shell: Shell, name: string, args: readonly string[], io: Io): number | null {
     // Every host has one disk, which forgets nothing that was written.
     if (name === 'sync_store') return 0
+    // No simulated user makes a link, so every path is what it names.
+    const variable = namedBy.get(name)
+    if (variable !== undefined) {
+      const [path = ''] = args
+      shell.set(variable, path)
+      if (name !== 'create_file') return 0
+      this.host.files.remove(path)
+      return this.writeText(path, '', false) ? 0 : 1
+    }
     if (name === 'room') io.out.write(room(args))
     else if (name === 'list_files') io.out.write(listFiles(this.host, args))
     else if (name === 'list_changes') {

@@ -119,8 +119,8 @@ const survey: Model = (
 export const room = (dirs: readonly string[]): string =>
   dirs.map((dir) => `free 1000000000000 ${dir}\n`).join('')
 
-/** $1 user, $2 passphrase, $3 signer, then the directories. */
-const ground: Model = (host, [, pass = '', signer = '', ...dirs]) => {
+/** $1 user, $2 passphrase, $3 signer, $4 config, then the directories. */
+const ground: Model = (host, [, pass = '', signer = '', , ...dirs]) => {
   const modes = [pass, signer].flatMap((file) => {
     const entry = file === '' ? undefined : host.files.at(file)
     return entry === undefined

@@ -1,18 +1,21 @@
 #!/bin/sh
-# Puts the `new` or the `old` files in place and restarts the unit. LIVE NEXT OLD of each file follow the parameters.
+# Puts the `new` or the `old` files in place and restarts the unit. LIVE NEXT OLD of each file, in one directory, follow the parameters.
 set -eu
 unit=$1 files=$2
 shift 2
 . atomic-write.sh
+. no-links.sh
 while [ "$#" -gt 0 ]; do
-  live=$1 next=$2 old=$3
+  pin "$1"
+  live=$pinned next=${pinned%/*}/${2##*/} old=${pinned%/*}/${3##*/}
   shift 3
   case $files in
     new)
       [ -e "$next" ] || continue
       if [ ! -e "$old" ]; then cp -Pp --remove-destination -- "$live" "$old.part"; rename_synced "$old.part" "$old"; fi
-      chown --reference="$live" "$next"
-      chmod --reference="$live" "$next"
+      open_file "$next"
+      chown --reference="$live" "$opened"
+      chmod --reference="$live" "$opened"
       rename_synced "$next" "$live" ;;
     old)
       rm -f -- "$next"

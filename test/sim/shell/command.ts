@@ -98,7 +98,7 @@ function named(
 function call(shell: Shell, name: string, args: readonly string[], io: Io, judged: boolean): Soon<number> {
   const body = shell.functions.all.get(name)
   if (body !== undefined)
-    return shell.ground.native(name, args, io) ?? inFunction(shell, body, args, io, judged)
+    return shell.ground.native(shell, name, args, io) ?? inFunction(shell, body, args, io, judged)
   const builtin = builtins.get(name)
   if (builtin !== undefined) return builtin(shell, args, io, name)
   if (name !== 'exec') return outside(shell, [name, ...args], io)

@@ -49,7 +49,7 @@ export interface Ground {
   /** A descriptor was closed, so its lock is released. */
   closedFile(shell: Shell, path: string): void
   /** A function of a script with a model of its own; null for all others. */
-  native(name: string, args: readonly string[], io: Io): number | null
+  native(shell: Shell, name: string, args: readonly string[], io: Io): number | null
   /** The process has ended, so its locks are released. */
   closed(shell: Shell): void
 }

@@ -1,15 +1,19 @@
 #!/bin/sh
 # Prints `key value` lines about user, key files, boot and clock, and about the directories that follow the parameters.
 set -eu
-user=$1 pass=$2 signer=$3
-shift 3
+user=$1 pass=$2 signer=$3 config=$4
+shift 4
 . room.sh
+. no-links.sh
 room "$@"
+# Prints why root must not follow the path, and fails then.
+followed() { why=$(resolve "$1" 2>&1) || { echo "bad-link $why"; return 1; }; }
+for file in "$config" "${config%/*}"/*.json "$@"; do followed "$file" || :; done
 if [ -z "$user" ] || id -u "$user" >/dev/null 2>&1; then echo 'user there'; fi
 for file in "$pass" "$signer"; do
-  if [ -z "$file" ] || [ ! -e "$file" ]; then continue; fi
-  echo "mode $(stat -c %a "$file") $file"
-  echo "owner $(stat -c %U "$file") $file"
+  if [ -z "$file" ] || [ ! -e "$file" ] || ! followed "$file"; then continue; fi
+  echo "mode $(stat -L -c %a "$file") $file"
+  echo "owner $(stat -L -c %U "$file") $file"
   if [ -n "$user" ] && id -u "$user" >/dev/null 2>&1; then
     runuser -u "$user" -- test -r "$file" || echo "unreadable $file"
   fi

@@ -3,7 +3,7 @@ import { reads, sh } from '../../../base/command.ts'
 import { hostPort } from '../../../base/host-port.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { socketOf } from './sockets.ts'
-import { signerPath } from './systemd/unit-files.ts'
+import { configPath, signerPath } from './systemd/unit-files.ts'
 
 /** What a host offers to a node: room, rights, ports, clock. */
 export interface HostResources {
@@ -18,6 +18,8 @@ export interface HostResources {
   readonly modes: Readonly<Record<string, string>>
   /** Their owners. */
   readonly owners: Readonly<Record<string, string>>
+  /** Sentences on links among the node's files that root must not follow. */
+  readonly badLinks: readonly string[]
   /** TCP sockets that listen, as `address:port`; `*` for every address. */
   readonly listening: readonly string[]
   readonly bootId: string
@@ -31,7 +33,7 @@ export function surveyResources(spec: NodeSpec, user: string) {
     'look at room, rights and ports',
     sh(
       'inspect-resources.sh',
-      { user, pass: spec.passphraseFile ?? '', signer: signerPath(spec) },
+      { user, pass: spec.passphraseFile ?? '', signer: signerPath(spec), config: configPath(spec) },
       ...resourceDirs(spec),
     ),
   )
@@ -55,6 +57,7 @@ export function readResources(text: string): HostResources {
     unreadable: all('unreadable').map((words) => words.join(' ')),
     modes: Object.fromEntries(all('mode').map(([mode = '', ...file]) => [file.join(' '), mode])),
     owners: Object.fromEntries(all('owner').map(([owner = '', ...file]) => [file.join(' '), owner])),
+    badLinks: [...new Set(all('bad-link').map((words) => words.join(' ')))],
     listening: all('listen')
       .flatMap(([hex = '']) => socketOf(hex) ?? [])
       .map(({ host, port }) => hostPort(host, port)),

@@ -21,9 +21,18 @@ export function resourceFindings(
   ]
 }
 
-/** Directories that cannot be written, or have no room. */
+/** Directories that cannot be written, have no room, or lie behind a link that root must not follow. */
 export function roomFindings(spec: NodeSpec, resources: HostResources): RawFinding[] {
   return [
+    ...resources.badLinks.map((link) =>
+      blocks(
+        spec.name,
+        link,
+        "evha works there as root, and the node's user could lead it to any file of the host",
+        'find out who made the link, and put the file itself in its place. If the link is right, give it to root: chown -h root LINK. In a container, use a mount in its place',
+        `find ${spec.home} -maxdepth 2 -type l -ls`,
+      ),
+    ),
     ...resources.readOnly.map((dir) =>
       blocks(
         spec.name,

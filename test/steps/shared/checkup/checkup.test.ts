@@ -38,6 +38,7 @@ function member(
       free: {},
       userThere: true,
       unreadable: [],
+      badLinks: [],
       modes: {},
       owners: {},
       listening,

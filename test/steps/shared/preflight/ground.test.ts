@@ -21,6 +21,7 @@ const healthy: HostResources = {
   owners: { '/etc/ev-node/passphrase': 'root' },
   listening: ['*:22', '127.0.0.1:631'],
   bootId: 'one',
+  badLinks: [],
   ntp: 'yes',
 }
 const whats = (findings: readonly { level: string; what: string }[]) =>

@@ -6,7 +6,7 @@ dir=$1
 shift
 while [ $# -gt 0 ]; do
   if [ -f "$dir/$1" ] && [ ! -L "$dir/$1" ]; then
-    size=$(stat -L -c %s "$dir/$1")
+    size=$(stat -c %s "$dir/$1")
     printf '%s ' "$size"
     tail -c "$2" "$dir/$1" | head -c "$3" | base64 -w 0
     echo

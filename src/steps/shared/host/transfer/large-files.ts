@@ -1,8 +1,7 @@
-import { type Command, changes, reads, script, sh } from '../../../../base/command.ts'
+import { type Command, changes, reads, sh } from '../../../../base/command.ts'
 import type { Tree } from '../files/tree.ts'
 import type { ManifestEntry } from '../listing/manifest.ts'
 import { partOf } from './read-parts.ts'
-import { storeIsLocked } from './store.ts'
 
 // A large file is copied in ranges into a file beside its place. The length of that file says how far the copy has come, so an
 // interrupted one continues there. It gets its name when it is whole.
@@ -88,22 +87,14 @@ export const putPartInPlace = (
 ): Command =>
   changes(
     `put ${path} in place`,
-    script(
-      `cd "$1"
-exec 9< "$2"
-flock -n -E ${storeIsLocked} 9
-truncate -s "$5" -- "$3"
-chmod "$6" -- "$3"
-if [ -n "$7" ]; then chown "$7" -- "$3"; fi
-touch -d "@$8" -- "$3"
-mv -f -- "$3" "$4"`,
-      tree.root,
-      tree.lock,
-      partOf(path, entry),
+    sh('complete-part.sh', {
+      root: tree.root,
+      lock: tree.lock,
+      part: partOf(path, entry),
       path,
-      String(entry.size),
+      size: entry.size,
       mode,
       owner,
-      entry.touched,
-    ),
+      touched: entry.touched,
+    }),
   )

@@ -26,9 +26,10 @@ export async function sendFile(
   const read: Command['argv'] =
     typeof path !== 'string'
       ? path
-      : sha256 === digestInStream
-        ? script('sha256sum < "$1" | cut -d " " -f 1\nexec cat -- "$1"', path)
-        : ['cat', '--', path]
+      : script(
+          `. no-links.sh\nopen_file "$1"\n${sha256 === digestInStream ? 'sha256sum < "$opened" | cut -d " " -f 1\n' : ''}exec cat -- "$opened"`,
+          path,
+        )
   const relayed = await ops.relay(
     { remote: from.remote, command: reads(`read ${name}`, read, { sensitive: true, ...limit }) },
     hosts.map(({ spec, remote }) => ({
@@ -37,6 +38,8 @@ export async function sendFile(
     })),
     signal,
   )
+  if (relayed.from.kind === 'finished' && relayed.from.exitCode !== 0 && relayed.from.stderr.trim() !== '')
+    throw stuck(`${from.spec.name}: ${name} could not be read: ${relayed.from.stderr.trim()}`)
   const failed = relayed.to.findIndex((end) => end.kind !== 'finished' || end.exitCode !== 0)
   if (failed !== -1) throw stuck(`${hosts[failed]?.spec.name}: ${name} did not arrive whole`)
 }
