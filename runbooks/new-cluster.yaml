@@ -19,6 +19,8 @@ newChain:
   # blockTimeMs: 1000
   # An EVM chain alone: who gets the fees of every block. Left out: nobody.
   # feeRecipient: "0x00000000000000000000000000000000000000fe"
+  # A KMS that holds the key. Left out: the node makes a key file. With gcp: key and credentialsFile.
+  # kms: { provider: aws, key: "arn:aws:kms:eu-west-1:111122223333:key/example", region: eu-west-1 }
 
 # Where blocks are published. A node without DA does not start. Tokens go under `node` or a single node: docs/da.md.
 da:

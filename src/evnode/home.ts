@@ -30,10 +30,18 @@ export interface InitNode {
   readonly home: string
   readonly chain: string
   readonly passphraseFile?: string
+  /** The settings of a KMS that holds the key. */
+  readonly signsByKms?: Readonly<Record<string, string>>
 }
 
-/** The node's own `init`, which makes new files in a home, with a node key. */
-export function initArgv({ binary, home, chain, passphraseFile }: InitNode): readonly [string, ...string[]] {
+/** The node's own `init`, which makes new files in a home, with a node key. Without a passphrase or a KMS it makes no signer. */
+export function initArgv({
+  binary,
+  home,
+  chain,
+  passphraseFile,
+  signsByKms,
+}: InitNode): readonly [string, ...string[]] {
   return [
     binary,
     'init',
@@ -41,7 +49,8 @@ export function initArgv({ binary, home, chain, passphraseFile }: InitNode): rea
     home,
     '--chain_id',
     chain,
-    '--evnode.node.aggregator=true',
+    `--evnode.node.aggregator=${(passphraseFile ?? signsByKms) !== undefined}`,
+    ...Object.entries(signsByKms ?? {}).map(([key, value]) => `--evnode.${key}=${value}`),
     ...(passphraseFile === undefined ? [] : ['--evnode.signer.passphrase_file', passphraseFile]),
   ]
 }

@@ -47,7 +47,7 @@ export interface LoadedRunbook {
   readonly p2p: { readonly port?: number; readonly fullNodes: readonly string[] }
   readonly traffic: Traffic
   /** The settings of a new chain; null when a live sequencer has them. */
-  readonly newChain: { readonly blockTimeMs: number; readonly feeRecipient?: string } | null
+  readonly newChain: (NonNullable<WrittenRunbook['newChain']> & { readonly blockTimeMs: number }) | null
   readonly da: {
     /** For a new chain and a rehearsal; a live chain has its own. */
     readonly address?: string
@@ -158,7 +158,10 @@ function resolveNode(written: WrittenCluster, node: WrittenNode): NodeSpec {
   const p2pPort = node.p2pPort ?? written.p2p?.port
   const da = { ...written.node?.da, ...node.da }
   const passphraseFile =
-    common.passphraseFile ?? (written.newChain === undefined ? undefined : defaults.passphraseFile)
+    common.passphraseFile ??
+    (written.newChain === undefined || written.newChain.kms !== undefined
+      ? undefined
+      : defaults.passphraseFile)
   return {
     name: node.name,
     ssh: withHome(node.ssh),

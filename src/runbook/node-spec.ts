@@ -29,6 +29,8 @@ export interface NodeSpec {
   readonly passphraseFile?: string
   /** The file of the live node's key; absent: the usual place in `home`. */
   readonly signerFile?: string
+  /** The provider of the KMS that holds the chain's key, as a run has found it; absent for a key file. */
+  readonly kms?: string
   /** For connections on the node's own host. */
   readonly rpc: HostPort
   readonly raftDir: string

@@ -150,9 +150,20 @@ const traffic = z.strictObject({
   fullNodes: z.array(fullNodeHost).max(fullNodesMax).exactOptional(),
 })
 
+const kmsWord = (what: string) => text(what).regex(/^[\w:/.@+=-]{1,512}$/, { error: `must be ${what}` })
+
+const kms = z.strictObject({
+  provider: z.enum(['aws', 'gcp'], { error: 'must be aws or gcp' }),
+  key: kmsWord('the ARN or the resource name of the key'),
+  region: kmsWord('a region').exactOptional(),
+  profile: kmsWord('the name of a profile').exactOptional(),
+  credentialsFile: absolutePath.exactOptional(),
+})
+
 /** Settings that a new chain cannot take from a live sequencer. */
 const newChain = z.strictObject({
   blockTimeMs: amount(10, 3_600_000).exactOptional(),
+  kms: kms.exactOptional(),
   feeRecipient: z
     .string()
     .regex(/^0x[0-9a-fA-F]{40}$/, { error: 'must be an address: 0x and 40 hex digits' })
@@ -256,6 +267,7 @@ const knownKeys: Readonly<Record<string, readonly string[]>> = {
   'traffic.fullNodes.ssh': sshKeys,
   'traffic.fullNodes.execution': ['ethUrl', 'engineUrl'],
   newChain: Object.keys(newChain.shape),
+  'newChain.kms': Object.keys(kms.shape),
   da: Object.keys(da.shape),
   copy: Object.keys(copy.shape),
   window: Object.keys(window.shape),

@@ -76,6 +76,7 @@ import {
 import { isOwnDropIn, requiresPermit } from '../../src/evnode/unit/permit.ts'
 import { unitProblems } from '../../src/evnode/unit/problems.ts'
 import { raftUnit, withoutReplaced } from '../../src/evnode/unit/raft.ts'
+import { refusedSignatureIn, signingUnit } from '../../src/evnode/unit/signing-trial.ts'
 import { specifiersOf, withSpecifiers } from '../../src/evnode/unit/surroundings.ts'
 import { aloneUnit, frameUnit } from '../../src/evnode/unit/trial.ts'
 import { binaryProblem, versionInWords, versionProblem } from '../../src/evnode/version.ts'
@@ -254,6 +255,12 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
   ['environmentFiles', (text) => environmentFiles(parseUnit(text)), unit],
   ['unitNeeds', (text) => unitNeeds(parseUnit(text)), unit],
   ['frameUnit', (text) => frameUnit(parseUnit(text), onTrial), unit],
+  [
+    'signingUnit',
+    (text) => signingUnit(parseUnit(text), { ...onTrial, kms: {}, executor: 'evm', engine: '/e' }),
+    unit,
+  ],
+  ['refusedSignatureIn', refusedSignatureIn, 'failed to sign header: denied'],
   ['aloneUnit', (text) => aloneUnit(parseUnit(text), onTrial), unit],
   [
     'readEnvironmentFile',
@@ -456,6 +463,9 @@ const within: Readonly<Record<string, string>> = {
   readVarint: 'fieldsOf',
   readVersion: 'versionProblem',
   signedBy: 'verifySignature',
+  kmsSigner: 'readConfig',
+  trialUnitText: 'aloneUnit',
+  isMapped: 'isTable',
   textField: 'readGenesis',
   unitEntries: 'parseUnit',
   unitEnvironment: 'unitProblems',

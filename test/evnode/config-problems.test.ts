@@ -19,7 +19,6 @@ test.each([
   ['node.light', 'true'],
   ['da.address', ''],
   ['da.namespace', ''],
-  ['signer.signer_type', 'kms'],
   ['signer.signer_type', 'abacus'],
   ['node.block_time', 'soon'],
 ])('%s = %j blocks, with a reason and a cure', (key, value) => {

@@ -12,7 +12,7 @@ test('the files of a home are where the node puts them', () => {
   })
 })
 
-test('init makes an aggregator of the chain, with the passphrase if there is one', () => {
+test('init makes a signer only with a passphrase or a KMS', () => {
   const node = { binary: '/b', home: '/h', chain: 'c' }
   expect(initArgv(node)).toEqual([
     '/b',
@@ -21,9 +21,14 @@ test('init makes an aggregator of the chain, with the passphrase if there is one
     '/h',
     '--chain_id',
     'c',
-    '--evnode.node.aggregator=true',
+    '--evnode.node.aggregator=false',
   ])
-  expect(initArgv({ ...node, passphraseFile: '/p' }).slice(-2)).toEqual([
+  expect(initArgv({ ...node, signsByKms: { 'signer.signer_type': 'kms' } }).slice(-2)).toEqual([
+    '--evnode.node.aggregator=true',
+    '--evnode.signer.signer_type=kms',
+  ])
+  expect(initArgv({ ...node, passphraseFile: '/p' }).slice(-3)).toEqual([
+    '--evnode.node.aggregator=true',
     '--evnode.signer.passphrase_file',
     '/p',
   ])

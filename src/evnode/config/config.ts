@@ -2,6 +2,7 @@ import { type Document, isSeq } from 'yaml'
 import { Secret } from '../../base/secret.ts'
 import { remembering } from '../rpc/remembering.ts'
 import { durationMs } from './go-duration.ts'
+import { type KmsSigner, kmsSigner } from './kms.ts'
 import { configDocument, valueAt } from './text.ts'
 
 export { type ConfigChanges, type ConfigValue, mergeConfig } from './text.ts'
@@ -72,6 +73,8 @@ export interface NodeConfig {
   readonly signerType: string
   /** As written, relative to the node's working directory. */
   readonly signerPath: string
+  /** null unless a KMS holds the key. */
+  readonly kms: KmsSigner | null
   readonly pruningMode: string
   readonly logFormat: string
   readonly raft: RaftConfig
@@ -126,6 +129,10 @@ export const readConfig = remembering((yaml: string, flags: FlagValues = {}): No
     maxPending: Number(text('node.max_pending_headers_and_data', '0')),
     signerType: text('signer.signer_type', 'file'),
     signerPath: text('signer.signer_path', 'config'),
+    kms:
+      text('signer.signer_type', '') === 'kms'
+        ? kmsSigner(text('signer.kms.provider', ''), (key) => text(key, ''))
+        : null,
     pruningMode: text('pruning.pruning_mode', 'disabled'),
     logFormat: text('log.format', 'text'),
     raft: raftIn(values),

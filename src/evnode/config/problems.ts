@@ -14,7 +14,7 @@ type Rule = readonly [holds: (config: NodeConfig) => boolean, problem: Problem]
 
 const then = 'in evnode.yaml of the sequencer, and restart it once when a moment without blocks suits you'
 
-/** Settings that the node refuses or handles wrongly (node.md: Configuration and flags, Clocks, KMS). */
+/** Settings that the node refuses or handles wrongly (node.md: Configuration and flags, Clocks). */
 const blockers: readonly Rule[] = [
   [
     ({ raft }) => raft.enable,
@@ -78,14 +78,6 @@ const blockers: readonly Rule[] = [
       problem: 'da.namespace is absent',
       why: 'without it every start of every node picks another random namespace, and the chain scatters over DA',
       cure: `set da.namespace to the one the chain writes to ${then}`,
-    },
-  ],
-  [
-    ({ signerType }) => signerType === 'kms',
-    {
-      problem: 'the key lies in a KMS (signer.signer_type: kms)',
-      why: 'there is no signer.json to copy: every host must reach the key by itself, and a node finds out that it may not sign only when it leads; the trial start has no network to show that',
-      cure: 'this version migrates file signers only. By hand, prove on every host: credentials, region and network reach the KMS; GetPublicKey and Sign are permitted; the key is Ed25519 and its address is the proposer; key_id is the full ARN',
     },
   ],
   [

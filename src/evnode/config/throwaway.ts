@@ -80,7 +80,7 @@ After=network-online.target
 
 [Service]
 ${user === '' ? '' : `User=${user}\n`}ExecStart=${binary} start --home ${home} --evnode.node.aggregator=true \\
-  --evnode.signer.passphrase_file ${passphraseFile} --evnode.log.format json${execution === undefined ? '' : clientWords(execution)}
+  ${passphraseFile === '' ? '' : `--evnode.signer.passphrase_file ${passphraseFile} `}--evnode.log.format json${execution === undefined ? '' : clientWords(execution)}
 Restart=on-failure
 RestartSec=1s
 TimeoutStopSec=40s

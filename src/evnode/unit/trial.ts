@@ -21,6 +21,8 @@ export interface TrialInput {
   readonly tellsWhenUp?: boolean
   /** For a launcher, whose container sees no directory that it is not given. */
   readonly raftDir?: string
+  /** A key file in place of a KMS, which a private network does not reach. */
+  readonly key?: { readonly dir: string; readonly passphraseFile: string }
 }
 
 /** Commands before and after a start may not hold up a stopped chain for longer than this. */
@@ -55,7 +57,7 @@ const keepsRuntimeDirectory = 'RuntimeDirectoryPreserve=yes'
  * up and does nothing.
  */
 export function frameUnit(unit: Unit, input: TrialInput): string {
-  return written(unit, input, (key) => !neverInFrame.test(key), [
+  return trialUnitText(unit, input, (key) => !neverInFrame.test(key), [
     'Type=oneshot',
     'RemainAfterExit=yes',
     'ExecStart=/bin/sh -c :',
@@ -69,7 +71,7 @@ export function frameUnit(unit: Unit, input: TrialInput): string {
 export function aloneUnit(unit: Unit, input: TrialInput): string {
   const { address, tellsWhenUp = false, raftDir } = input
   const isKept = (key: string) => !neverAlone.test(key) && !(tellsWhenUp && telling.test(key))
-  return written(unit, input, isKept, [
+  return trialUnitText(unit, input, isKept, [
     ...(tellsWhenUp ? ['Type=notify', 'NotifyAccess=all'] : []),
     ...(raftDir === undefined ? [] : [`Environment=${execQuote(`EVHA_RAFT_DIR=${raftDir}`)}`]),
     'PrivateNetwork=yes',
@@ -81,9 +83,10 @@ export function aloneUnit(unit: Unit, input: TrialInput): string {
   ])
 }
 
-function written(
+/** The lines of `unit` that `isKept` chooses and a trial may have, then `own`. */
+export function trialUnitText(
   unit: Unit,
-  { name, besideLive }: TrialInput,
+  { name, besideLive }: Pick<TrialInput, 'name' | 'besideLive'>,
   isKept: (key: string) => boolean,
   own: readonly string[],
 ): string {
@@ -110,7 +113,7 @@ function written(
 }
 
 /** The written command line with the trial's home in place of the real one. */
-function execAlone(unit: Unit, { home }: TrialInput): string {
+function execAlone(unit: Unit, { home, key }: TrialInput): string {
   const { exec, flags } = nodeCommand(unit)
   const [program, ...args] = exec.words
   const ofHome = flags.filter(({ name }) => name === 'home').flatMap(({ words }) => words)
@@ -118,6 +121,11 @@ function execAlone(unit: Unit, { home }: TrialInput): string {
     ...args.filter((word) => !ofHome.includes(word)).map(({ raw }) => raw),
     '--home',
     execQuote(home),
+    ...(key === undefined
+      ? []
+      : ['signer_type=file', `signer_path=${key.dir}`, `passphrase_file=${key.passphraseFile}`].map((one) =>
+          execQuote(`--evnode.signer.${one}`),
+        )),
   ]
   const displayed = exec.displayed === undefined ? [] : [exec.displayed.raw]
   return [`${exec.prefixes.replaceAll('-', '')}${program.raw}`, ...displayed, ...words].join(' ')

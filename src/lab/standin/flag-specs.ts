@@ -1,3 +1,4 @@
+import { kmsKeys } from '../../evnode/config/kms.ts'
 import type { App } from './app.ts'
 
 /** A flag of the command line, as the node's help lists it. */
@@ -199,6 +200,9 @@ const settings = [
     'evnode.rpc.enable_da_visualization',
     'bool',
     'enable DA visualization endpoints for monitoring blob submissions',
+  ),
+  ...['signer.kms.provider', ...kmsKeys].map((key) =>
+    flag(`evnode.${key}`, 'string', 'a setting of the KMS'),
   ),
   flag('evnode.signer.passphrase_file', 'string', 'path to file containing the signer passphrase'),
   flag('evnode.signer.signer_path', 'string', 'path to the signer file or address (default "config")'),

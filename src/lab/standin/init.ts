@@ -1,13 +1,14 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { mergeConfig } from '../../evnode/config/config.ts'
+import { mergeConfig, readConfig } from '../../evnode/config/config.ts'
+import { configDocument } from '../../evnode/config/text.ts'
 import { proposerAddressOf, readSigner } from '../../evnode/signer.ts'
 import type { App } from './app.ts'
 import { defaultConfig } from './default-config.ts'
 import { NodeFailure } from './failure.ts'
 import type { Flags } from './flags.ts'
-import { newNodeKeyJson, newSignerJson, readPassphrase } from './keys.ts'
+import { newNodeKeyJson, newSignerJson, openKms, readPassphrase } from './keys.ts'
 
 /** Keys of evnode.yaml that init sets from its flags. */
 const taken = /^(raft|node|da)\.|^(p2p\.listen_address|p2p\.peers|rpc\.address|signer\.signer_path)$/
@@ -22,33 +23,37 @@ export function init(flags: Flags, app: App): void {
   const config = join(home, 'config')
   const aggregator = /^(true|1|t)$/i.test(flags.config['node.aggregator'] ?? 'false')
   const passphraseFile = flags.given.get('evnode.signer.passphrase_file')
-  if (aggregator && !passphraseFile)
-    throw new NodeFailure(
-      'failed to initialize signer via factory: passphrase is required when using local file signer',
-    )
-  const passphrase = aggregator ? readPassphrase(passphraseFile) : undefined
-  mkdirSync(config, { recursive: true, mode: 0o750 })
-  const changes = Object.entries(flags.config).filter(([key]) => taken.test(key))
   const yaml = join(config, 'evnode.yaml')
   const before = existsSync(yaml)
     ? readFileSync(yaml, 'utf8')
     : defaultConfig(home, join(homedir(), '.evnode', 'raft'))
+  const { kms } = readConfig(before, flags.config)
+  const ofKms = aggregator && kms !== null ? proposerAddressOf(openKms(kms, true).publicKey) : ''
+  if (aggregator && kms === null && !passphraseFile)
+    throw new NodeFailure(
+      'failed to initialize signer via factory: passphrase is required when using local file signer',
+    )
+  const passphrase = aggregator && kms === null ? readPassphrase(passphraseFile) : undefined
+  mkdirSync(config, { recursive: true, mode: 0o750 })
+  const changes = Object.entries(flags.config).filter(([key]) => taken.test(key))
   const forced = {
     'node.aggregator': String(aggregator),
     ...(app === 'testapp' ? { 'node.block_time': '100ms' } : {}),
   }
   const { text } = mergeConfig(before, { ...Object.fromEntries(changes), ...forced })
-  write(yaml, text)
+  const document = configDocument(text)
+  for (const [key, value] of Object.entries(kms?.settings ?? {})) document.setIn(key.split('.'), value)
+  write(yaml, kms === null ? text : String(document))
   writeNew(join(config, 'node_key.json'), newNodeKeyJson)
   if (passphrase !== undefined) writeNew(join(config, 'signer.json'), () => newSignerJson(passphrase).json)
   writeNew(join(config, 'genesis.json'), () =>
-    genesisJson(flags.given.get('chain_id') ?? 'evolve-test', config),
+    genesisJson(flags.given.get('chain_id') ?? 'evolve-test', config, ofKms),
   )
 }
 
-function genesisJson(chainId: string, config: string): string {
+function genesisJson(chainId: string, config: string, ofKms: string): string {
   const signer = join(config, 'signer.json')
-  const proposer = existsSync(signer) ? readSigner(readFileSync(signer, 'utf8')).proposerAddress : ''
+  const proposer = existsSync(signer) ? readSigner(readFileSync(signer, 'utf8')).proposerAddress : ofKms
   const genesis = {
     chain_id: chainId,
     start_time: new Date().toISOString(),

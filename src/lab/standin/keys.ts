@@ -8,8 +8,9 @@ import {
   scryptSync,
   sign,
 } from 'node:crypto'
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { KmsSigner } from '../../evnode/config/kms.ts'
 import { objectOr } from '../../evnode/json.ts'
 import { publicKeyOfSeed } from '../../evnode/peer-id.ts'
 import { goErrorText, NodeFailure } from './failure.ts'
@@ -88,7 +89,7 @@ export function readPassphrase(file: string | undefined): string {
  * Opens `signer.json` in a directory and trusts its `pub_key` without a check (node.md: Signer file). Throws
  * NodeFailure.
  */
-export function openSigner(dir: string, passphrase: string): SigningKey {
+export function openSigner(dir: string, passphrase: string): SigningKey & { readonly seed: Buffer } {
   const path = join(dir, 'signer.json')
   const failed = (why: string) => new NodeFailure(`initialize signer via factory: ${why}`)
   let text: string
@@ -111,10 +112,36 @@ export function openSigner(dir: string, passphrase: string): SigningKey {
   } catch {
     throw failed('failed to decrypt private key (wrong passphrase?): cipher: message authentication failed')
   }
-  const key = privateKeyOf(opened.subarray(0, 32))
-  return { publicKey, sign: (data) => sign(null, data, key) }
+  const seed = opened.subarray(0, 32)
+  const key = privateKeyOf(seed)
+  return { publicKey, seed, sign: (data) => sign(null, data, key) }
 }
 
-function privateKeyOf(seed: Buffer): KeyObject {
+/**
+ * A KMS is played by the file of its credentials, which has the key's `seed`, and `denied` for a caller who may not
+ * sign. The real node asks for the public key at its start, and for a signature only when it leads (node.md: KMS).
+ */
+export function openKms({ provider, settings }: KmsSigner, hasNetwork: boolean): SigningKey {
+  const path =
+    provider === 'gcp'
+      ? settings['signer.kms.gcp.credentials_file']
+      : process.env['AWS_SHARED_CREDENTIALS_FILE']
+  const file =
+    hasNetwork && path !== undefined && existsSync(path) ? objectOr(readFileSync(path, 'utf8')) : undefined
+  if (typeof file?.['seed'] !== 'string')
+    throw new NodeFailure(
+      `initialize signer via factory: failed to fetch public key from KMS: ${hasNetwork ? 'no credentials' : 'network is unreachable'}`,
+    )
+  const seed = Buffer.from(file['seed'], 'hex')
+  return {
+    publicKey: publicKeyOfSeed(seed),
+    sign: (data) => {
+      if (file['denied'] === true) throw new NodeFailure('failed to sign header: AccessDeniedException')
+      return sign(null, data, privateKeyOf(seed))
+    },
+  }
+}
+
+export function privateKeyOf(seed: Buffer): KeyObject {
   return createPrivateKey({ key: Buffer.concat([pkcs8Ed25519, seed]), format: 'der', type: 'pkcs8' })
 }

@@ -1,7 +1,7 @@
 import type { RunContext } from '../../machine/context.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { Facts } from '../../steps/shared/facts.ts'
-import { withKeyAt } from '../../steps/shared/host/transfer/key-place.ts'
+import { withKeyAt, withKms } from '../../steps/shared/host/transfer/key-place.ts'
 import type { Fresh, Host, StepContext, WatchResult } from '../../steps/shared/step.ts'
 import type { SeenWindows } from '../../steps/shared/window-figures.ts'
 import { watched as heard } from '../report/heights.ts'
@@ -70,7 +70,7 @@ export function stepContext({
   const others = hosts.filter(({ spec }) => runbook.traffic.hosts.some(({ name }) => name === spec.name))
   const nodes = hosts.filter((host) => !others.includes(host))
   const peers = nodes.filter((host) => host !== source)
-  const keyed = withKeyAt({ nodes, source, peers }, facts.check?.signerFile)
+  const keyed = withKms(withKeyAt({ nodes, source, peers }, facts.check?.signerFile), facts.check?.kms)
   return {
     run,
     attempt: machine.attempt,

@@ -22,7 +22,7 @@ function evidence({
         : [
             ['proposer', initChain.proposerAddress],
             ['genesis, sha256', initChain.genesisSha256],
-            ['signer.json, sha256', initChain.signerSha256],
+            ['signer.json, sha256', initChain.signerSha256 || 'none: a KMS holds the key'],
           ],
     ],
     ['the members', installMembers === undefined ? [] : [['Raft timing', installMembers.timing]]],

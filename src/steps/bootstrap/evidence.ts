@@ -4,6 +4,7 @@ import { readStamp } from '../shared/host/files/stamp.ts'
 import { raftMembers } from '../shared/host/members.ts'
 import { isUp, readUnit, showUnit } from '../shared/host/systemd/systemd.ts'
 import { configPath, genesisPath, signerPath, unitPath } from '../shared/host/systemd/unit-files.ts'
+import { kmsInWords } from '../shared/member/trial/signing.ts'
 import { stampOf } from '../shared/member/trial/smoke.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
 import { done, fact, type Host, notYet, readsOnly, type Step, type StepContext } from '../shared/step.ts'
@@ -29,7 +30,10 @@ export const collectBootstrapEvidence: Step<'weighBootstrap', BootstrapFacts> = 
       evidence: [
         ['chain', `${runbook.chain}, a block every ${blockTimeMs} ms`],
         ['nodes', nodes.map(({ spec }) => spec.name).join(', ')],
-        ['key', `made on ${source.spec.name}, the same on all nodes; proposer ${proposerAddress}`],
+        [
+          'key',
+          `${kmsInWords(context) ?? `made on ${source.spec.name}, the same on all nodes`}; proposer ${proposerAddress}`,
+        ],
         ['DA', `${fact(context, 'check').daAddress || address}, namespace ${namespace}`],
         ...(execution === undefined
           ? []

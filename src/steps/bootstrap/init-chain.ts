@@ -1,4 +1,5 @@
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
+import { kmsNamed, type NamedKms } from '../../evnode/config/kms.ts'
 import { wordsOf } from '../../evnode/da.ts'
 import { readGenesis } from '../../evnode/genesis.ts'
 import { fileNames, homeFiles, initArgv, signerOfPublicKey } from '../../evnode/home.ts'
@@ -27,7 +28,13 @@ export const initChain: Step<'initChain', BootstrapFacts> = {
     await runOk(
       context,
       source,
-      makeChain(source.spec, serviceUser(context, source.spec), context.runbook.chain, await daHead(context)),
+      makeChain(
+        source.spec,
+        serviceUser(context, source.spec),
+        context.runbook.chain,
+        await daHead(context),
+        context.runbook.newChain?.kms,
+      ),
     )
     return undefined
   },
@@ -35,20 +42,21 @@ export const initChain: Step<'initChain', BootstrapFacts> = {
     const { source, runbook } = context
     const { name } = source.spec
     const [genesis, signer] = [genesisPath(source.spec), signerPath(source.spec)]
+    const hasFile = source.spec.kms === undefined
     const found = readDigests(await runOk(context, source, digests([genesis, signer])))
-    const [genesisSha256, signerSha256] = [found.get(genesis), found.get(signer)]
+    const [genesisSha256, signerSha256] = [found.get(genesis), hasFile ? found.get(signer) : '']
     if (genesisSha256 === undefined || signerSha256 === undefined)
       return notYet(`${name}: key and genesis are not there yet`)
     const { chainId, proposerAddress } = readGenesis(await runOk(context, source, readFile(genesis)))
-    const publicKey = await runOk(
-      context,
-      source,
-      reads('read the public key of signer.json', script('. public-key.sh\npublic_key "$1"', signer)),
+    const readKey = reads(
+      'read the public key of signer.json',
+      script('. public-key.sh\npublic_key "$1"', signer),
     )
-    if (
-      chainId !== runbook.chain ||
-      readSigner(signerOfPublicKey(publicKey)).proposerAddress !== proposerAddress
-    )
+    // The trial start compares the key of a KMS with this genesis.
+    const ofKey = hasFile
+      ? readSigner(signerOfPublicKey(await runOk(context, source, readKey))).proposerAddress
+      : proposerAddress
+    if (chainId !== runbook.chain || ofKey !== proposerAddress)
       throw contradiction(`${name}: ${genesis} does not belong to ${runbook.chain} and the key beside it`)
     return done({ proposerAddress, genesisSha256, signerSha256 })
   },
@@ -92,13 +100,20 @@ link_once "$new" "$1"`,
  * Runs the node's `init` in a separate directory. Its complete files are linked into the home, the genesis last, so
  * that after a crash the next try continues with the same key. A lock keeps two of them apart.
  */
-export function makeChain(spec: NodeSpec, user: string, chain: string, daStart: number): Command {
+export function makeChain(
+  spec: NodeSpec,
+  user: string,
+  chain: string,
+  daStart: number,
+  kms?: NamedKms,
+): Command {
   const scratch = `${spec.home}/evha-init`
   const { nodeKey, signer, config, genesis } = fileNames
   const init = initArgv({
     binary: spec.binary,
     home: scratch,
     chain,
+    ...(kms === undefined ? {} : { signsByKms: kmsNamed(kms).settings }),
     ...(spec.passphraseFile === undefined ? {} : { passphraseFile: spec.passphraseFile }),
   })
   return changes(
@@ -110,7 +125,7 @@ export function makeChain(spec: NodeSpec, user: string, chain: string, daStart: 
         config: homeFiles(spec.home).configDir,
         lock: `${ownDir(spec)}/init.lock`,
         user,
-        files: [nodeKey, signer, config, genesis].join(' '),
+        files: [nodeKey, ...(kms === undefined ? [signer] : []), config, genesis].join(' '),
         genesis,
         start: daStart,
       },

@@ -1,5 +1,6 @@
 import { defaultDaTimeoutMs } from '../../evnode/config/config.ts'
 import type { DaRoute } from '../../evnode/config/da-route.ts'
+import { kmsFact } from '../../evnode/config/kms.ts'
 import { namespaceHexOf } from '../../evnode/da-namespace.ts'
 import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
@@ -97,6 +98,7 @@ export async function inspectBareHosts(context: NodesContext & Pick<StepContext,
             rttMaxMs,
             daAnswerMs: slowestMs(ofDa.all),
             ...(execution === null ? {} : { execution }),
+            ...kmsFact(newChain.kms),
             makesPassphrase: seen.every(({ survey }) => !survey.passphraseThere),
           },
   }

@@ -51,7 +51,7 @@ const shared = (context: Context): readonly SharedFile[] => [
   ...(fact(context, 'check').makesPassphrase
     ? [{ name: 'the passphrase', pathOn: ({ passphraseFile = '' }: NodeSpec) => passphraseFile }]
     : []),
-  { name: fileNames.signer, pathOn: signerPath },
+  ...(context.source.spec.kms === undefined ? [{ name: fileNames.signer, pathOn: signerPath }] : []),
   { name: fileNames.genesis, pathOn: genesisPath },
 ]
 

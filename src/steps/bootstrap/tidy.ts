@@ -50,7 +50,7 @@ export const tidy: Step<'tidy', BootstrapFacts> = {
       ...measured,
       leftBehind: context.nodes.map(
         ({ spec }) =>
-          `${spec.name}: the unit ${unitPath(spec)} (enabled), the key ${signerPath(spec)}, its passphrase ${spec.passphraseFile ?? ''}, the Raft permit in ${spec.paths.evha}`,
+          `${spec.name}: the unit ${unitPath(spec)} (enabled), ${spec.kms === undefined ? `the key ${signerPath(spec)}, its passphrase ${spec.passphraseFile ?? ''}, ` : ''}the Raft permit in ${spec.paths.evha}`,
       ),
     })
   },

@@ -1,6 +1,7 @@
 import { EvhaError } from '../../base/errors.ts'
 import { defaultP2pPort, type NodeConfig } from '../../evnode/config/config.ts'
 import { effectiveConfig, signerFile } from '../../evnode/config/effective.ts'
+import { kmsFact } from '../../evnode/config/kms.ts'
 import { settingsDigest } from '../../evnode/config/throwaway.ts'
 import { executionClientOf } from '../../evnode/execution.ts'
 import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
@@ -177,6 +178,7 @@ function factsOf(files: SourceFiles, config: NodeConfig, here: Survey) {
     blockTimeMs: config.blockTimeMs,
     scrapeIntervalMs: config.scrapeIntervalMs,
     ...(config.lazyMode ? { lazyIntervalMs: config.lazyIntervalMs } : {}),
+    ...kmsFact(config.kms),
     settingsSha256: settingsDigest(config),
     binarySha256: here.binarySha256,
     version: here.binaryVersion.slice(0, 200),

@@ -16,10 +16,13 @@ import { done, fact, type Host, notYet, type Step, type StepContext } from '../s
 export const copySigner: Step<'copySigner'> = {
   name: 'copySigner',
   plan: ({ source, peers }) => [
-    `stream signer.json from ${source.spec.name} to ${peers.map((peer) => peer.spec.name).join(', ')} and compare digests`,
+    source.spec.kms !== undefined
+      ? 'copy nothing: the KMS holds the key'
+      : `stream signer.json from ${source.spec.name} to ${peers.map((peer) => peer.spec.name).join(', ')} and compare digests`,
   ],
   precheck: async (context) => {
     const { source } = context
+    if (source.spec.kms !== undefined) return
     const { proposerAddress } = readSigner(
       signerOfPublicKey(await runOk(context, source, readPublicKey(source.spec))),
     )
@@ -28,6 +31,7 @@ export const copySigner: Step<'copySigner'> = {
   },
   apply: async (context) => {
     const { source } = context
+    if (source.spec.kms !== undefined) return undefined
     const wanted = await digestOn(context, source)
     if (wanted === undefined) throw stuck(`${source.spec.name}: ${signerPath(source.spec)} is not there`)
     const lacking = await peersWithout(context, wanted)
@@ -35,6 +39,7 @@ export const copySigner: Step<'copySigner'> = {
     return undefined
   },
   verify: async (context) => {
+    if (context.source.spec.kms !== undefined) return done({ sha256: '', copiedTo: [] })
     const wanted = await digestOn(context, context.source)
     if (wanted === undefined) return notYet(`${context.source.spec.name}: signer.json is not there`)
     const lacking = await peersWithout(context, wanted)

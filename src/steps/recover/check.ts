@@ -7,10 +7,9 @@ import { dataBytesOf } from '../shared/cluster/data-bytes.ts'
 import { pointless, settingsOf } from '../shared/cluster/found.ts'
 import { inspectBinary, readBinary } from '../shared/host/binary.ts'
 import { readClaim, refuseClaimed } from '../shared/host/fence/claim.ts'
-import { readFile } from '../shared/host/files/files.ts'
+import { readFencedGenesis } from '../shared/host/fence/key-aside.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
 import { readNodeFiles } from '../shared/host/systemd/started-node.ts'
-import { genesisPath } from '../shared/host/systemd/unit-files.ts'
 import { isUnitUp } from '../shared/host/systemd/unit-state.ts'
 import { orNull, runOk } from '../shared/run-command.ts'
 import { done, type Host, readsOnly, type Step } from '../shared/step.ts'
@@ -30,7 +29,7 @@ export const check: Step<'check', RecoverFacts> = {
     const { spec } = first
     const [files, genesisText, about, state, dataBytes] = await Promise.all([
       readNodeFiles(context, first),
-      runOk(context, first, readFile(genesisPath(spec))),
+      runOk(context, first, readFencedGenesis(spec)),
       runOk(context, first, inspectBinary(spec.binary)),
       context.rpc(first).state(),
       orNull(context, () => dataBytesOf(context, first)),

@@ -18,7 +18,7 @@ import { raftMembers } from '../shared/host/members.ts'
 import { highestInRaftLogOf } from '../shared/host/raft-heights.ts'
 import { eventsIn, eventsOfUnit } from '../shared/host/systemd/log.ts'
 import { configOn, type NodeFiles, readNodeFiles } from '../shared/host/systemd/started-node.ts'
-import { configPath, genesisPath, nodeKeyPath, signerPath } from '../shared/host/systemd/unit-files.ts'
+import { configPath, genesisPath, nodeKeyPath, signerFiles } from '../shared/host/systemd/unit-files.ts'
 import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { type ConfigDamage, configDamageOf } from '../shared/member/own-config.ts'
 import { runOk } from '../shared/run-command.ts'
@@ -45,7 +45,8 @@ export const findFiles = (spec: NodeSpec) =>
         led: clientMarkPath(spec),
       },
       ...[fileNames.config, configPath(spec), fileNames.genesis, genesisPath(spec)],
-      ...[fileNames.signer, signerPath(spec), fileNames.nodeKey, nodeKeyPath(spec)],
+      ...signerFiles(spec).flatMap((path) => [fileNames.signer, path]),
+      ...[fileNames.nodeKey, nodeKeyPath(spec)],
     ),
   )
 
@@ -64,7 +65,15 @@ export async function inspectDamage(
   found: RepairFacts['check'],
 ): Promise<RepairInspection> {
   const unit = await unitStateOn(context, host)
-  const absent = (await runOk(context, host, findFiles(host.spec))).split('\n').filter(Boolean)
+  const absent = (
+    await runOk(
+      context,
+      host,
+      findFiles({ ...host.spec, ...(found.kms === undefined ? {} : { kms: found.kms }) }),
+    )
+  )
+    .split('\n')
+    .filter(Boolean)
   const events = sinceWorking(await eventsOfUnit(context, host))
   const words = lastFatalError(events)
   const damage = (await damagedConfig(context, host))?.damage ?? null

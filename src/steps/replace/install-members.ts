@@ -2,7 +2,7 @@ import { claimSource } from '../shared/host/fence/claim.ts'
 import { digests, readDigests } from '../shared/host/files/files.ts'
 import { noteAbsent } from '../shared/host/files/made.ts'
 import { serviceUser } from '../shared/host/service-user.ts'
-import { configPath, genesisPath, signerPath, unitPath } from '../shared/host/systemd/unit-files.ts'
+import { configPath, genesisPath, signerFiles, unitPath } from '../shared/host/systemd/unit-files.ts'
 import { installMember } from '../shared/member/install-member.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
 import { done, notYet, type Step } from '../shared/step.ts'
@@ -27,7 +27,7 @@ export const installMembers: Step<'layNew', ReplaceFacts> = {
     const coming = hostsThat(context, 'comes')
     for (const host of coming) {
       const { spec } = host
-      const paths = [unitPath(spec), signerPath(spec), genesisPath(spec), configPath(spec)]
+      const paths = [unitPath(spec), ...signerFiles(spec), genesisPath(spec), configPath(spec)]
       const there = readDigests(await runOk(context, host, digests(paths)))
       const absent = paths.find((path) => !there.has(path))
       if (absent !== undefined) return notYet(`${spec.name}: ${absent} is not there yet`)

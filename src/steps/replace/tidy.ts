@@ -48,11 +48,11 @@ export const tidy: Step<'tidy', ReplaceFacts> = {
     for (const host of hostsThat(context, 'comes'))
       if (await fileExists(context, host, permitDropInPath(host.spec)))
         return notYet(`${host.spec.name}: the drop-in is still there`)
-    const { leaves } = fact(context, 'check')
+    const { leaves, kms } = fact(context, 'check')
     return done({
       leftBehind: leaves.map(
         (one) =>
-          `${one} is no member any more: stop and disable its unit there, and delete its signer.json: the chain's key is in it`,
+          `${one} is no member any more: stop and disable its unit there, and ${kms === undefined ? "delete its signer.json: the chain's key is in it" : 'take away its access to the KMS'}`,
       ),
     })
   },

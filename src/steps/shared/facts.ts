@@ -88,6 +88,8 @@ export interface SeenChain {
   readonly standIn: boolean
   /** The client of the source by the flags of its unit, URLs without a login; absent on a chain without clients. */
   readonly execution?: ExecutionClient
+  /** The provider of the KMS that holds the key; absent for a key file. */
+  readonly kms?: string
 }
 
 /** The results of every step. Plain JSON without secrets, because it goes into the journal. */
@@ -140,6 +142,8 @@ export interface Facts {
     readonly startMs: Readonly<Record<string, number>>
     /** Absent in older journals. */
     readonly tried?: UnitTrial
+    /** The nodes that have signed with the KMS. */
+    readonly signed?: readonly string[]
   }
   weighCutover: GateEvidence &
     Notes & {

@@ -3,13 +3,14 @@ import { join } from 'node:path'
 import { type Genesis, readGenesis } from '../../../evnode/genesis.ts'
 import { peerIdOf } from '../../../evnode/peer-id.ts'
 import { proposerAddressOf } from '../../../evnode/signer.ts'
+import { trialChain } from '../../../evnode/unit/signing-trial.ts'
 import type { StandinEnvironment } from '../environment.ts'
 import { ClientExecutor } from '../execution/client-executor.ts'
 import { clientFlags } from '../execution/client-flags.ts'
 import type { Executor } from '../execution/executor.ts'
 import { NodeFailure } from '../failure.ts'
 import type { Flags } from '../flags.ts'
-import { noKey, openSigner, readPassphrase, type SigningKey } from '../keys.ts'
+import { noKey, openKms, openSigner, readPassphrase, type SigningKey } from '../keys.ts'
 import type { Logger } from '../logger.ts'
 import { type Settings, validate } from '../settings.ts'
 import { Witness } from '../witness.ts'
@@ -50,11 +51,11 @@ export function openNode(
     const { aggregator, daAddress } = settings.config
     if (aggregator && daAddress === '')
       throw new NodeFailure('DA address is required when aggregator or promotable mode is enabled')
-    const key = aggregator ? openSigner(settings.signerDir, readPassphrase(settings.passphraseFile)) : noKey
+    const key = aggregator ? signerOf(settings, environment) : noKey
     const genesis = genesisOf(settings.home)
     const peerId = peerIdOf(readFileSync(join(settings.home, 'config', 'node_key.json'), 'utf8'))
     const nodeId = settings.config.raft.enable ? settings.config.raft.nodeId : ''
-    const witness = new Witness(environment.signedFile, nodeId)
+    const witness = new Witness(genesis.chainId === trialChain ? undefined : environment.signedFile, nodeId)
     return {
       settings,
       environment,
@@ -73,6 +74,11 @@ export function openNode(
     throw thrown
   }
 }
+
+const signerOf = ({ config, signerDir, passphraseFile }: Settings, { privateNetwork }: StandinEnvironment) =>
+  config.kms === null
+    ? openSigner(signerDir, readPassphrase(passphraseFile))
+    : openKms(config.kms, !privateNetwork)
 
 function genesisOf(home: string): Genesis {
   const path = join(home, 'config', 'genesis.json')

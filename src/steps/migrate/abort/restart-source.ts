@@ -5,12 +5,12 @@ import { onReachable } from '../../shared/cluster/reach.ts'
 import { endDeadMan } from '../../shared/dead-man/commands.ts'
 import { deadManFiles } from '../../shared/dead-man/place.ts'
 import { clientsBack } from '../../shared/evm/clients-back.ts'
-import { putKeyBack } from '../../shared/host/fence/key-aside.ts'
+import { fencedFile, putKeyBack } from '../../shared/host/fence/key-aside.ts'
 import { givePermit, listPermits } from '../../shared/host/fence/permits.ts'
 import { digests, readDigests } from '../../shared/host/files/files.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
 import { isUp, killUnit, resetFailed, startUnit, type UnitState } from '../../shared/host/systemd/systemd.ts'
-import { signerPath, sourceFilesSeen } from '../../shared/host/systemd/unit-files.ts'
+import { sourceFilesSeen } from '../../shared/host/systemd/unit-files.ts'
 import { unitStateOn } from '../../shared/host/systemd/unit-state.ts'
 import { runOk, stuck, until } from '../../shared/run-command.ts'
 import { done, fact, notYet, type Step, type StepContext } from '../../shared/step.ts'
@@ -56,7 +56,7 @@ export const unfence: Step<'unfence'> = {
     const { source } = context
     const permits = await runOk(context, source, listPermits(source.spec))
     if (!permits.includes('single durable')) return notYet(`${source.spec.name}: the permit is not back yet`)
-    return (await fileExists(context, source, signerPath(source.spec)))
+    return (await fileExists(context, source, fencedFile(source.spec)))
       ? done({})
       : notYet(`${source.spec.name}: the key is not back yet`)
   },

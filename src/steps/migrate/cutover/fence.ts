@@ -1,10 +1,10 @@
 import { headOf } from '../../shared/chain/head.ts'
 import { keyOf, whileArmed } from '../../shared/dead-man/commands.ts'
-import { setKeyAside } from '../../shared/host/fence/key-aside.ts'
+import { fencedFile, setKeyAside } from '../../shared/host/fence/key-aside.ts'
 import { takePermit } from '../../shared/host/fence/permits.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
 import { inspectHostState } from '../../shared/host/inspect.ts'
-import { permitDropInPath, signerPath } from '../../shared/host/systemd/unit-files.ts'
+import { permitDropInPath } from '../../shared/host/systemd/unit-files.ts'
 import { unitStateOn } from '../../shared/host/systemd/unit-state.ts'
 import { runOk, stuck, until } from '../../shared/run-command.ts'
 import { done, notYet, type Step } from '../../shared/step.ts'
@@ -33,7 +33,7 @@ export const fence: Step<'fence'> = {
   },
   verify: async (context) => {
     const { source } = context
-    const key = signerPath(source.spec)
+    const key = fencedFile(source.spec)
     const [inspected, isInPlace] = await Promise.all([
       inspectHostState(context, source),
       fileExists(context, source, key),

@@ -9,6 +9,7 @@ import { distances, distancesInWords, replayLeft } from '../../shared/evm/warm-u
 import { hasClients, keepWarm } from '../../shared/evm/warm-up/warm-up.ts'
 import type { GateEvidence } from '../../shared/facts.ts'
 import { inspectResources } from '../../shared/host/inspect.ts'
+import { kmsInWords } from '../../shared/member/trial/signing.ts'
 import { keepTried } from '../../shared/member/trial/try-again.ts'
 import { onEach, stuck, until } from '../../shared/run-command.ts'
 import { done, fact, notYet, readsOnly, type Step, type StepContext } from '../../shared/step.ts'
@@ -129,6 +130,7 @@ export const collectCutoverEvidence: Step<'weighCutover'> = {
         ...(lazyMs(context) === 0
           ? []
           : [['lazy chain', `${lazyWords(context)}. That wait is not in the prediction`] as const]),
+        ...kmsRows(context),
         ...routeRows(context),
         ...notes.map((one) => ['no route', one] as const),
         ...(await neighbourRows(context, source)),
@@ -141,6 +143,16 @@ export const collectCutoverEvidence: Step<'weighCutover'> = {
       ],
     })
   },
+}
+
+function kmsRows(context: StepContext): GateEvidence['evidence'] {
+  const words = kmsInWords(context)
+  if (words === null) return []
+  const weaker = `evha sets genesis.json aside in place of a key. A process with another home and the credentials of ${context.source.spec.name} can still sign`
+  return [
+    ['key', words],
+    ['weaker fence', weaker],
+  ]
 }
 
 /** The duration of one inspection of all hosts, ms, of which the decision consists. Throws when a peer could not start. */

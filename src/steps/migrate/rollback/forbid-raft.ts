@@ -1,10 +1,10 @@
 import { onReachable } from '../../shared/cluster/reach.ts'
 import { deadManFiles } from '../../shared/dead-man/place.ts'
 import type { Facts } from '../../shared/facts.ts'
+import { fencedFile } from '../../shared/host/fence/key-aside.ts'
 import { listPermits } from '../../shared/host/fence/permits.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
 import { isUp } from '../../shared/host/systemd/systemd.ts'
-import { signerPath } from '../../shared/host/systemd/unit-files.ts'
 import { isUnitUp, unitStateOn } from '../../shared/host/systemd/unit-state.ts'
 import { runOk, stuck } from '../../shared/run-command.ts'
 import { done, type Host, notYet, type Step, type StepContext, type Verdict } from '../../shared/step.ts'
@@ -58,7 +58,7 @@ export const forbidRaft: Step<'forbidRaft'> = {
     const inspected = await inspectForbidden(context, 'keepers may stand')
     if (!inspected.done) return inspected
     const { source } = context
-    if (await fileExists(context, source, signerPath(source.spec)))
+    if (await fileExists(context, source, fencedFile(source.spec)))
       return notYet(`${source.spec.name}: its key is not set aside yet`)
     const permits = await runOk(context, source, listPermits(source.spec))
     return permits.includes('single')

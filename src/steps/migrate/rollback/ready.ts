@@ -2,12 +2,12 @@ import { hostSilent, orSilent, type Unseen } from '../../shared/alone/unseen.ts'
 import { whyStoreIsMute } from '../../shared/chain/offline-height.ts'
 import { proveWayBack } from '../../shared/container/way-back.ts'
 import { heldBy } from '../../shared/host/fence/hold.ts'
-import { keyAsidePath } from '../../shared/host/fence/key-aside.ts'
+import { fencedFile, keyAsidePath } from '../../shared/host/fence/key-aside.ts'
 import { digests, readDigests } from '../../shared/host/files/files.ts'
 import { inspectResources } from '../../shared/host/inspect.ts'
 import { highestInRaftLogOf } from '../../shared/host/raft-heights.ts'
 import { isUp } from '../../shared/host/systemd/systemd.ts'
-import { configPath, kept, signerPath, unitPath } from '../../shared/host/systemd/unit-files.ts'
+import { configPath, kept, unitPath } from '../../shared/host/systemd/unit-files.ts'
 import { roomFindings } from '../../shared/preflight/resource-findings.ts'
 import { runOk } from '../../shared/run-command.ts'
 import { fact, type Host, type StepContext } from '../../shared/step.ts'
@@ -132,7 +132,7 @@ async function oldFiles(context: StepContext): Promise<Pick<Ready, 'inTheWay' | 
   const wanted = [
     ['config', old.config, configPath(spec), sourceConfigSha256],
     ['unit', old.unit, unitPath(spec), sourceUnitSha256],
-    ['key', keyAsidePath(spec), signerPath(spec), null],
+    ['key', keyAsidePath(spec), fencedFile(spec), null],
   ] as const
   const paths = wanted.flatMap(([, aside, live]) => [aside, live])
   const seen = readDigests(await runOk(context, source, digests(paths)))

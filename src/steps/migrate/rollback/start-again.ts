@@ -4,10 +4,10 @@ import { heightOf } from '../../shared/chain/head.ts'
 import { lazyMs } from '../../shared/chain/lazy.ts'
 import { onReachable } from '../../shared/cluster/reach.ts'
 import { endDeadMan } from '../../shared/dead-man/commands.ts'
-import { putKeyBack } from '../../shared/host/fence/key-aside.ts'
+import { fencedFile, putKeyBack } from '../../shared/host/fence/key-aside.ts'
 import { allowRaft, listPermits } from '../../shared/host/fence/permits.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
-import { signerPath, staged } from '../../shared/host/systemd/unit-files.ts'
+import { staged } from '../../shared/host/systemd/unit-files.ts'
 import { runOk, stuck, until } from '../../shared/run-command.ts'
 import { done, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
 import { release } from '../../shared/traffic/intake.ts'
@@ -102,7 +102,7 @@ async function notGivenBack(context: StepContext): Promise<string[]> {
   await onReachable(context, membersOf(context), async (host) => {
     if (!(await wasMember(context, host))) return
     const permits = await runOk(context, host, listPermits(host.spec))
-    const hasKey = host !== context.source || (await fileExists(context, host, signerPath(host.spec)))
+    const hasKey = host !== context.source || (await fileExists(context, host, fencedFile(host.spec)))
     if (!permits.includes('raft') || !hasKey) left.push(host.spec.name)
   })
   return left.sort()

@@ -2,12 +2,11 @@ import { type Command, changes, script } from '../../../base/command.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { onReachable } from '../../shared/cluster/reach.ts'
 import { endDeadMan } from '../../shared/dead-man/commands.ts'
-import { setKeyAside } from '../../shared/host/fence/key-aside.ts'
+import { fencedFile, setKeyAside } from '../../shared/host/fence/key-aside.ts'
 import { permitDirs } from '../../shared/host/fence/permits.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
 import { inspectHostState } from '../../shared/host/inspect.ts'
 import { isUp } from '../../shared/host/systemd/systemd.ts'
-import { signerPath } from '../../shared/host/systemd/unit-files.ts'
 import { runOk, stuck } from '../../shared/run-command.ts'
 import { done, notYet, type Step, type StepContext } from '../../shared/step.ts'
 
@@ -39,7 +38,7 @@ export const stopWriters: Step<'stopWriters'> = {
     const reached = await onReachable(context, context.nodes, async (host) => {
       const { permits, unit } = await inspectHostState(context, host)
       if (permits !== '') left.push(`${host.spec.name}: a permit is still there`)
-      if (host === context.source && (await fileExists(context, host, signerPath(host.spec))))
+      if (host === context.source && (await fileExists(context, host, fencedFile(host.spec))))
         left.push(`${host.spec.name}: its key is not set aside yet`)
       if (isUp(unit)) left.push(`${host.spec.name}: ${host.spec.unit} is ${unit.active}`)
     })

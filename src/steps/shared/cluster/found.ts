@@ -1,5 +1,6 @@
 import { blocked, EvhaError } from '../../../base/errors.ts'
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
+import { kmsFact } from '../../../evnode/config/kms.ts'
 import type { ExecutionClient } from '../../../evnode/execution.ts'
 import { readGenesis } from '../../../evnode/genesis.ts'
 import { withoutLogin } from '../../../evnode/rpc/json-rpc.ts'
@@ -110,8 +111,9 @@ async function inspectNode(context: CommonContext, host: Host): Promise<NodeInsp
 }
 
 export function settingsOf(files: NodeFiles) {
-  const { daAddress, blockTimeMs, scrapeIntervalMs, lazyMode, lazyIntervalMs } = effectiveConfig(files)
+  const { daAddress, blockTimeMs, scrapeIntervalMs, lazyMode, lazyIntervalMs, kms } = effectiveConfig(files)
   return {
+    ...kmsFact(kms),
     daAddress: withoutLogin(daAddress),
     blockTimeMs,
     scrapeIntervalMs,

@@ -14,7 +14,7 @@ import { installInOrder } from '../host/files/install-file.ts'
 import { raftMembers } from '../host/members.ts'
 import { type MemberFacts, serviceUser } from '../host/service-user.ts'
 import { readNodeFiles } from '../host/systemd/started-node.ts'
-import { configPath, genesisPath, nodeKeyPath, signerPath } from '../host/systemd/unit-files.ts'
+import { configPath, genesisPath, nodeKeyPath, signerFiles, signerPath } from '../host/systemd/unit-files.ts'
 import { sendFile } from '../host/transfer/send-file.ts'
 import { runOk, stuck } from '../run-command.ts'
 import type { Host, StepContext } from '../step.ts'
@@ -42,11 +42,8 @@ export async function installFiles(context: Context, good: Host, member: Host): 
   )
   const isGone = (path: string) => (there.get(path) ?? ofNothing) === ofNothing
   await runOk(context, member, makeDirs('0750', owner, [spec.home, homeFiles(spec.home).configDir]))
-  for (const [name, pathOn] of [
-    [fileNames.genesis, genesisPath],
-    [fileNames.signer, signerPath],
-  ] as const)
-    if (isGone(pathOn(spec))) await sendFrom(context, good, member, name, pathOn)
+  if (isGone(genesisPath(spec))) await sendFrom(context, good, member, fileNames.genesis, genesisPath)
+  if (signerFiles(spec).some(isGone)) await sendFrom(context, good, member, fileNames.signer, signerPath)
   if (isGone(nodeKeyPath(spec))) {
     await installNodeKey(context, member)
     context.tell(`${spec.name} has a new node key: the others find it by the connections that it makes`)

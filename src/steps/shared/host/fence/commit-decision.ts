@@ -1,8 +1,8 @@
 import { type Command, changes, script } from '../../../../base/command.ts'
 import type { NodeSpec } from '../../../../runbook/node-spec.ts'
 import { lockDir } from '../files/tree.ts'
-import { signerPath } from '../systemd/unit-files.ts'
 import { changeDecision, type DecisionKey } from './decision.ts'
+import { fencedFile } from './key-aside.ts'
 import { permitDirs } from './permits.ts'
 
 /** Exit code of `commitDecision` when the source has changed: no decision was written. */
@@ -30,7 +30,7 @@ if flock -n "$lock" true; then echo 'the guard of the store is gone'; exit ${sou
       `${dirs.volatile}/single`,
       bootId,
       lockDir(spec),
-      signerPath(spec),
+      fencedFile(spec),
       ...decided.argv,
     ),
   )

@@ -1,11 +1,12 @@
 #!/bin/sh
-# Moves the sequencer's key aside or back.
+# Moves the sequencer's key, or the genesis of a sequencer with a KMS, aside or back.
 set -eu
-key=$1 aside=$2 to=$3
+key=$1 aside=$2 to=$3 by=$4
 . public-key.sh
 # A program that starts without its key may make a new one in the same place, as the entrypoints of some images do.
 # That key is moved away, so that it is never taken for the chain's.
-if [ -e "$key" ] && [ -e "$aside" ] && [ "$(public_key "$key")" != "$(public_key "$aside")" ]; then
+identity() { if [ "$by" = content ]; then sha256sum < "$1"; else public_key "$1"; fi; }
+if [ -e "$key" ] && [ -e "$aside" ] && [ "$(identity "$key")" != "$(identity "$aside")" ]; then
   mv -f "$key" "$key.of-another-key"
 fi
 case $to in

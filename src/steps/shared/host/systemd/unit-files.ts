@@ -9,6 +9,8 @@ export const permitDropInPath = (spec: NodeSpec) => `${spec.paths.units}/${spec.
 export const configPath = (spec: NodeSpec) => homeFiles(spec.home).config
 export const genesisPath = (spec: NodeSpec) => homeFiles(spec.home).genesis
 export const signerPath = (spec: NodeSpec) => spec.signerFile ?? homeFiles(spec.home).signer
+/** The key's file, or none with a KMS. */
+export const signerFiles = (spec: NodeSpec) => (spec.kms === undefined ? [signerPath(spec)] : [])
 export const nodeKeyPath = (spec: NodeSpec) => homeFiles(spec.home).nodeKey
 
 /** Staged beside the live files of the source and swapped in only after commit. */

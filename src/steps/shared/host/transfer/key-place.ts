@@ -13,3 +13,11 @@ export function withKeyAt<T extends Hosts>(context: T, signerFile: string | unde
   const keyed: Host = { ...source, spec: { ...source.spec, signerFile } }
   return { ...context, source: keyed, nodes: nodes.map((host) => (host === source ? keyed : host)) }
 }
+
+/** The same hosts on a chain whose key a KMS holds. */
+export function withKms<T extends Hosts>(context: T, kms: string | undefined): T {
+  if (kms === undefined) return context
+  const nodes = context.nodes.map((host) => ({ ...host, spec: { ...host.spec, kms } }))
+  const now = (host: Host) => nodes[context.nodes.indexOf(host)] ?? host
+  return { ...context, nodes, source: now(context.source), peers: context.peers.map(now) }
+}

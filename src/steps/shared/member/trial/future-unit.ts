@@ -21,6 +21,7 @@ import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { runOk } from '../../run-command.ts'
 import type { Host } from '../../step.ts'
 import { sha256 } from '../source-files.ts'
+import { throwawayKey } from './signing.ts'
 import { scratchOf, type TrialContext } from './trial.ts'
 
 /** The unit of a member in the two parts in which it is tried. */
@@ -28,6 +29,8 @@ export interface OnTrial {
   /** The unit without the node; null beside the live sequencer, which runs with the same lines. */
   readonly frame: string | null
   readonly alone: string
+  /** The member's unit itself. */
+  readonly unit: Unit
   /** Commands that run before each start of the node; they also take time in the window. */
   readonly hasCommandsBefore: boolean
   /** sha256 over both parts; another digest means another unit. */
@@ -43,12 +46,21 @@ export async function unitOnTrial(context: TrialContext, host: Host): Promise<On
   const unit = await futureUnit(context, host)
   const besideLive = isStaged(context, host)
   const tellsWhenUp = holdsContainer(unit)
-  const input = { name: spec.unit, home: scratchOf(spec), address: spec.address, besideLive, tellsWhenUp }
+  const key = spec.kms === undefined ? {} : { key: throwawayKey(spec) }
+  const input = {
+    name: spec.unit,
+    home: scratchOf(spec),
+    address: spec.address,
+    besideLive,
+    tellsWhenUp,
+    ...key,
+  }
   const frame = besideLive ? null : frameUnit(unit, input)
   const alone = aloneUnit(unit, tellsWhenUp ? { ...input, raftDir: spec.raftDir } : input)
   return {
     frame,
     alone,
+    unit,
     digest: sha256(`${frame ?? ''}\n${alone}`),
     hasCommandsBefore: !besideLive && unitList(unit, 'Service', 'ExecStartPre').length > 0,
   }
@@ -75,6 +87,9 @@ async function futureUnit(context: TrialContext, host: Host): Promise<Unit> {
   )
 }
 
+export const futureConfigPath = (context: TrialContext, spec: NodeSpec) =>
+  isStaged(context, { spec }) ? staged(spec).config : configPath(spec)
+
 /** The config as the cluster will read it; key, genesis and node key are links, not copies. */
 export function installScratch(context: TrialContext, spec: NodeSpec): Command {
   const there = homeFiles(scratchOf(spec))
@@ -91,7 +106,7 @@ if [ -n "$user" ]; then chown -R "$user" "$scratch" "$raft"; fi`,
       scratchOf(spec),
       spec.raftDir,
       serviceUser(context, spec),
-      isStaged(context, { spec }) ? staged(spec).config : configPath(spec),
+      futureConfigPath(context, spec),
       there.config,
       ...[genesisPath(spec), there.genesis, nodeKeyPath(spec), there.nodeKey, signerPath(spec), there.signer],
     ),

@@ -1,10 +1,16 @@
 import { createHash } from 'node:crypto'
+import { effectiveConfig } from '../../../../evnode/config/effective.ts'
+import { parseUnit, specifiersOf } from '../../../../evnode/unit/unit.ts'
+import { readSecretFile } from '../../host/files/files.ts'
 import { moveRaftDirAside, readStamp, writeStamp } from '../../host/files/stamp.ts'
 import { raftMembers } from '../../host/members.ts'
+import { serviceUser } from '../../host/service-user.ts'
+import { withVariables } from '../../host/systemd/started-node.ts'
 import { endUnit } from '../../host/systemd/systemd.ts'
 import { onEach, runOk, stuck } from '../../run-command.ts'
 import { done, type Host, notYet, type Step } from '../../step.ts'
-import { installScratch, unitOnTrial } from './future-unit.ts'
+import { futureConfigPath, installScratch, type OnTrial, unitOnTrial } from './future-unit.ts'
+import { makeThrowawayKey, trySigning } from './signing.ts'
 import {
   endTrials,
   seenBootstrapped,
@@ -31,14 +37,23 @@ export const smoke: Step<'smoke', TrialFacts> = {
   apply: async (context) => {
     const at = new Date(context.now()).toISOString()
     const tried = await onEach(context.nodes, async (host): Promise<Start> => {
-      if ((await runOk(context, host, readStamp(host.spec))) !== stampOf(context))
+      // Nobody knows what an interrupted trial has proved of a KMS.
+      if (
+        host.spec.kms !== undefined ||
+        (await runOk(context, host, readStamp(host.spec))) !== stampOf(context)
+      )
         return bootstrap(context, host)
       // The gate tries it once more, because nobody knows which unit bootstrapped it.
       return { ms: context.facts.smoke?.startMs[host.spec.name] ?? 0, unit: '' }
     })
     const of = <T>(pick: (start: Start) => T) =>
       Object.fromEntries(Object.entries(tried).map(([name, start]) => [name, pick(start)]))
-    return { startMs: of(({ ms }) => ms), tried: { at, units: of(({ unit }) => unit) } }
+    const signed = Object.keys(tried).filter((name) => tried[name]?.signs === true)
+    return {
+      ...(signed.length === 0 ? {} : { signed }),
+      startMs: of(({ ms }) => ms),
+      tried: { at, units: of(({ unit }) => unit) },
+    }
   },
   verify: async (context, measured) => {
     const stamp = stampOf(context)
@@ -80,6 +95,7 @@ export async function tryKept(context: TrialContext, host: Host): Promise<void> 
     const unit = await unitOnTrial(context, host)
     await runOk(context, host, installScratch(context, host.spec))
     if (unit.frame !== null) await startTrial(context, host, 'frame', unit.frame)
+    await tryKms(context, host, unit)
     await startTrial(context, host, 'smoke', unit.alone)
     await seenRunning(context, host)
   })
@@ -91,6 +107,8 @@ interface Start {
   readonly ms: number
   /** sha256 of the unit; '' when it was not tried now. */
   readonly unit: string
+  /** It has signed with the KMS. */
+  readonly signs?: boolean
 }
 
 async function bootstrap(context: TrialContext, host: Host): Promise<Start> {
@@ -123,6 +141,8 @@ async function tryFresh(context: TrialContext, host: Host): Promise<Start> {
   await runOk(context, host, installScratch(context, host.spec))
   const beganMs = context.now()
   if (unit.frame !== null) await startTrial(context, host, 'frame', unit.frame)
+  const beforeMs = unit.hasCommandsBefore ? context.now() - beganMs : 0
+  const signs = await tryKms(context, host, unit)
   const framedMs = context.now()
   await startTrial(context, host, 'smoke', unit.alone)
   refuseOthers(context, host, await seenBootstrapped(context, host))
@@ -130,7 +150,23 @@ async function tryFresh(context: TrialContext, host: Host): Promise<Start> {
   await runOk(context, host, endUnit(trialUnit(host.spec, 'smoke')))
   await startTrial(context, host, 'smoke', unit.alone)
   await seenRunning(context, host)
-  return { ms: upMs - (unit.hasCommandsBefore ? beganMs : framedMs), unit: unit.digest }
+  return { ms: beforeMs + upMs - framedMs, unit: unit.digest, signs }
+}
+
+/** With a KMS: proves it, and makes the key for the private network. True when the host has signed. */
+async function tryKms(context: TrialContext, host: Host, { unit }: OnTrial): Promise<boolean> {
+  const { spec } = host
+  if (spec.kms === undefined) return false
+  const user = serviceUser(context, spec)
+  await runOk(context, host, makeThrowawayKey(spec, user))
+  if (context.dryRun) return false
+  const configText = await runOk(context, host, readSecretFile(futureConfigPath(context, spec)))
+  const named = parseUnit(unit.text, unit.dropIns, { specifiers: specifiersOf(spec.unit) })
+  const filled = await withVariables((command) => runOk(context, host, command), named, user)
+  const { kms } = effectiveConfig({ unit: filled, configText })
+  if (kms === null)
+    throw stuck(`${spec.name}: its signer.signer_type is not kms, as that of the other nodes is`)
+  return trySigning(context, host, filled, kms)
 }
 
 function refuseOthers(context: TrialContext, host: Host, found: readonly string[]): void {

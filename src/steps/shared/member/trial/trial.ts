@@ -17,7 +17,8 @@ import { runCommand, runOk, stuck, until } from '../../run-command.ts'
 import type { Host, StepContext } from '../../step.ts'
 
 /** The facts that a trial needs, in every procedure. */
-export interface TrialFacts extends MemberFacts, Pick<Facts, 'smoke'> {
+export interface TrialFacts extends Pick<Facts, 'smoke'> {
+  check: MemberFacts['check'] & { readonly proposerAddress?: string }
   startRest: unknown
 }
 export type TrialContext = StepContext<TrialFacts>

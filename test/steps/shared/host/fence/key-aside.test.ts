@@ -31,6 +31,18 @@ test('the key is set aside and put back unchanged, each as often as requested', 
   expect(statSync(key)).toMatchObject({ ino, mode })
 })
 
+test('with a KMS the genesis is set aside, and one that `init` has made meanwhile does not stay', () => {
+  const { spec: ofFile, key } = withKey()
+  const spec = { ...ofFile, kms: 'aws' }
+  const genesis = key.replace('signer', 'genesis')
+  writeFileSync(genesis, 'of the chain')
+  locally(setKeyAside(spec))
+  expect(existsSync(genesis)).toBe(false)
+  writeFileSync(genesis, 'of another chain')
+  expect(locally(putKeyBack(spec)).code).toBe(0)
+  expect(readFileSync(genesis, 'utf8')).toBe('of the chain')
+})
+
 test('a key that a person has put in its place meanwhile stays there', () => {
   const { spec, key, aside } = withKey()
   locally(setKeyAside(spec))

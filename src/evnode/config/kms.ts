@@ -1,0 +1,49 @@
+/** The keys of `signer.kms`, besides `provider` (node.md: KMS). */
+export const kmsKeys = [
+  'aws.key_id',
+  'aws.region',
+  'aws.profile',
+  'aws.timeout',
+  'aws.max_retries',
+  'gcp.key_name',
+  'gcp.credentials_file',
+  'gcp.timeout',
+  'gcp.max_retries',
+].map((key) => `signer.kms.${key}`)
+
+/** A key that a KMS holds. */
+export interface KmsSigner {
+  readonly provider: string
+  /** Everything that makes a node sign with it, by dotted key. */
+  readonly settings: Readonly<Record<string, string>>
+}
+
+/** `given` has the value of each key of evnode.yaml; an empty one is left to the node. */
+export function kmsSigner(provider: string, given: (key: string) => string | undefined): KmsSigner {
+  const set = kmsKeys.map((key) => [key, given(key) ?? ''] as const).filter(([, value]) => value !== '')
+  return {
+    provider,
+    settings: { 'signer.signer_type': 'kms', 'signer.kms.provider': provider, ...Object.fromEntries(set) },
+  }
+}
+
+/** A key as a runbook names it. */
+export interface NamedKms {
+  readonly provider: 'aws' | 'gcp'
+  readonly key: string
+  readonly region?: string
+  readonly profile?: string
+  readonly credentialsFile?: string
+}
+
+export function kmsNamed({ provider, key, region, profile, credentialsFile }: NamedKms): KmsSigner {
+  const values: Readonly<Record<string, string | undefined>> =
+    provider === 'aws'
+      ? { 'aws.key_id': key, 'aws.region': region, 'aws.profile': profile }
+      : { 'gcp.key_name': key, 'gcp.credentials_file': credentialsFile }
+  return kmsSigner(provider, (name) => values[name.replace('signer.kms.', '')])
+}
+
+/** What a journal keeps of it. */
+export const kmsFact = (kms: Pick<KmsSigner, 'provider'> | null | undefined) =>
+  kms ? { kms: kms.provider } : {}

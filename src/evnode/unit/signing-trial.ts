@@ -1,0 +1,62 @@
+import { quoteAll } from '../../base/quote.ts'
+import { initArgv } from '../home.ts'
+import { execQuote } from './exec-start.ts'
+import type { Unit } from './file.ts'
+import { nodeCommand } from './node-command.ts'
+import { trialUnitText } from './trial.ts'
+
+/** A signature covers the chain id, so a block of this chain is valid on no other. */
+export const trialChain = 'evha-signing-trial'
+
+/** The test application executes blocks itself. Any other may reach its executor at an address that evha does not know. */
+export const hasOwnExecutor = ({ db }: { readonly db: string }) => db === 'testapp'
+
+export interface SigningInput {
+  /** The unit's real name. */
+  readonly name: string
+  /** Does not exist yet. */
+  readonly home: string
+  /** The settings of the KMS. */
+  readonly kms: Readonly<Record<string, string>>
+  /** `own`: inside the node. `evm`: the script `engine` plays it. null: unknown, so the node is not started. */
+  readonly executes: 'own' | 'evm' | null
+  readonly engine: string
+}
+
+/** The node has the host's network, so it must find no DA, no peer and no client there, and take no port. */
+const apart = [
+  '--evnode.node.aggregator=true',
+  '--evnode.node.block_time=500ms',
+  '--evnode.da.address=http://127.0.0.1:1',
+  '--evnode.p2p.listen_address=/ip4/127.0.0.1/tcp/0',
+  '--evnode.rpc.address=127.0.0.1:0',
+  '--evnode.log.format=json',
+]
+const keptFlags = ['evm.jwt-secret-file', 'evm.genesis-hash', 'evm.fee-recipient']
+const ofTheMember = /^(Exec\w+|Type|NotifyAccess|Standard(Input|Output|Error)\w*)$/
+
+/**
+ * A unit with a member's user and environment, and so with its credentials. The node's `init` asks the KMS for the key
+ * and makes a genesis for it; then the node signs blocks of that chain (node.md: KMS).
+ */
+export function signingUnit(unit: Unit, { name, home, kms, executes, engine }: SigningInput): string {
+  const { binary, flags } = nodeCommand(unit)
+  const init = initArgv({ binary, home, chain: trialChain, signsByKms: kms })
+  const start = [...(executes === 'evm' ? ['sh', engine] : []), binary, 'start', '--home', home, ...apart]
+  const ofClient = flags
+    .filter((flag) => keptFlags.includes(flag.name))
+    .map((flag) => `--${flag.name}=${flag.value}`)
+  // One process, so that the reason of either failure is in the log of the running unit.
+  const both = ['/bin/sh', '-c', `${quoteAll(init)} && exec "$@"`, 'evha', ...start, ...ofClient]
+  const command = executes === null ? init : both
+  return trialUnitText(unit, { name, besideLive: true }, (key) => !ofTheMember.test(key), [
+    `ExecStart=${command.map(execQuote).join(' ')}`,
+    executes === null ? 'RemainAfterExit=yes' : 'RuntimeMaxSec=30',
+    'StandardOutput=journal',
+    'StandardError=journal',
+  ])
+}
+
+/** Why the KMS refused a signature, by the node's log. */
+export const refusedSignatureIn = (log: string): string | undefined =>
+  /failed to sign header: ((?:[^"\\\n]|\\.){1,400})/.exec(log)?.[1]
