@@ -12,7 +12,7 @@ const kinds = ['first', ...laterKinds] as const
 export type Kind = (typeof kinds)[number]
 
 /** These stores are held against the first of them. */
-export const comparedSizes = ['4M', '20000', '10G'] as const
+export const comparedSizes = ['4M', '20000', 'others', '10G'] as const
 
 export interface ScaleRound extends WholeRound {
   readonly size: SizeName
@@ -31,6 +31,8 @@ export interface ScaleRound extends WholeRound {
 type Figure = 'gapMs' | 'ownMs' | 'predictedMs' | 'seedMs' | 'memoryMb' | 'longestBeforeMs'
 
 const ratioMax = 1.1
+/** A file that is no table may change in place, so the window compares the times of each. */
+const othersRatioMax = 1.5
 const memoryMaxMb = 200
 const remainingMaxPercent = 33
 const sentAfterKillMaxPercent = 45
@@ -116,7 +118,15 @@ function goals(rounds: readonly ScaleRound[]): Goal[] {
   const sent = rounds.flatMap(({ sentAfterKill }) => sentAfterKill ?? [])
   const whole = rounds.filter(({ voting, forks }) => voting === 3 && forks === 0).length
   return [
-    ...laterKinds.flatMap((kind) => large.flatMap((size) => ratios(rounds, size, kind))),
+    ...laterKinds.flatMap((kind) =>
+      large.filter((size) => size !== 'others').flatMap((size) => ratios(rounds, size, kind)),
+    ),
+    atMost(
+      `own part: ${nameOf('others', 'first')} / ${nameOf(small, 'first')}`,
+      middle(ofKind(rounds, 'others', 'first'), 'ownMs') / middle(ofKind(rounds, small, 'first'), 'ownMs'),
+      othersRatioMax,
+      'x',
+    ),
     atMost('memory', highest(rounds, 'memoryMb'), memoryMaxMb, 'MB'),
     atMost(
       'part of the 5 GB that was sent after the kill',

@@ -8,7 +8,7 @@ const gib = 1024 ** 3
 export const ballastDir = `${data}/ballast`
 export const killedFileBytes = 5 * gib
 
-export const sizeNames = ['4M', '1G', '10G', '10Gx1', 'killed', '20000', 'tables'] as const
+export const sizeNames = ['4M', '1G', '10G', '10Gx1', 'killed', '20000', 'others', 'tables'] as const
 export type SizeName = (typeof sizeNames)[number]
 
 interface Size {
@@ -16,16 +16,18 @@ interface Size {
   grow(hosts: Hosts): Promise<unknown>
 }
 
-/** Files that evha takes for tables and that the node never opens. Their bytes cannot be compressed. */
-const ballast = (files: number, fileBytes: number) => (hosts: Hosts) =>
-  did(
-    hosts,
-    'node-1',
-    `mkdir -p ${ballastDir} && cd ${ballastDir} &&
+/** Files that the node never opens; evha takes them for tables unless they have another suffix. Their bytes cannot be compressed. */
+const ballast =
+  (files: number, fileBytes: number, suffix = 'sst') =>
+  (hosts: Hosts) =>
+    did(
+      hosts,
+      'node-1',
+      `mkdir -p ${ballastDir} && cd ${ballastDir} &&
      openssl enc -aes-128-ctr -nosalt -K 00112233445566778899aabbccddeeff -iv 00 < /dev/zero 2> /dev/null |
-       head -c ${files * fileBytes} | split -b ${fileBytes} -a 6 --numeric-suffixes=1 --additional-suffix=.sst - '' &&
-     touch -d '1 hour ago' *.sst && chown -R ev-node: .`,
-  )
+       head -c ${files * fileBytes} | split -b ${fileBytes} -a 6 --numeric-suffixes=1 --additional-suffix=.${suffix} - '' &&
+     touch -d '1 hour ago' *.${suffix} && chown -R ev-node: .`,
+    )
 
 /** Tables of the real node's own database. */
 const tables = (count: number) => async (hosts: Hosts) => {
@@ -45,5 +47,6 @@ export const sizes: Readonly<Record<SizeName, Size>> = {
   '10Gx1': { says: '10 GB in one file', grow: ballast(1, 10 * gib) },
   killed: { says: '5 GB in one file, evha killed at 60 %', grow: ballast(1, killedFileBytes) },
   '20000': { says: '20,000 files', grow: ballast(20_000, 4_096) },
+  others: { says: '20,000 files that are no tables', grow: ballast(20_000, 4_096, 'ldb') },
   tables: { says: '10,000 tables that the node opens', grow: tables(10_000) },
 }

@@ -47,6 +47,9 @@ export function doneWith(paths: Iterable<string>): (path: string) => boolean {
   }
 }
 
+/** Files that a database writes through a memory map for as long as it is open, whatever their time says. */
+export const isMapped = (path: string) => /(\.(mem|vlog)|\/DISCARD)$/.test(path)
+
 /**
  * The databases in `db_path`, by the one that holds the store. The test application keeps its state in a second one,
  * which must be from the same moment (node.md: Copying a store).

@@ -1,4 +1,4 @@
-import { doneWith } from '../../../evnode/store/store.ts'
+import { doneWith, isMapped } from '../../../evnode/store/store.ts'
 import { readFiles } from '../host/files/read-files.ts'
 import {
   type Listed,
@@ -30,13 +30,17 @@ const secondsAtOnce = 10
 /** A younger file may still be written to: a node needs well below a second for a table. */
 const restedSeconds = 10
 
-/** Tells whether the content of a file is final: under a running node only if the node has finished writing it. */
+/** Tells whether a file is worth its digest: under a running node only if it has rested. A later change voids the digest. */
 export function settledIn({ manifest, seconds }: Listed): (path: string) => boolean {
   if (seconds === 0) return (path) => manifest.has(path)
   const isDone = doneWith(manifest.keys())
   return (path) => {
     const entry = manifest.get(path)
-    return entry !== undefined && isDone(path) && seconds - Number(entry.touched) >= restedSeconds
+    return (
+      entry !== undefined &&
+      (isDone(path) || !isMapped(path)) &&
+      seconds - Number(entry.touched) >= restedSeconds
+    )
   }
 }
 

@@ -25,15 +25,20 @@ read_piece() (
 
 # Reads paths from stdin, one a line. One program reads a little; for much it uses all cores, and openssl if the host has it.
 read_files() (
-  root=$1 marks=$2 scope=$3 state=$4 with= tab=$(printf '\t')
+  root=$1 marks=$2 scope=$3 state=$4 pace=${5:-} began=0 with= tab=$(printf '\t')
   cd "$root" || exit
   scratch=$(mktemp -d /tmp/evha-read.XXXXXX)
   trap 'rm -rf -- "$scratch"' EXIT
   trap 'exit 143' HUP INT TERM
   read -r boot < /proc/sys/kernel/random/boot_id
   eval "$piece_functions"
-  export LC_ALL=C scratch boot scope marks file_format with
+  if [ "$pace" = gently ]; then began=$(date +%s); fi
+  export LC_ALL=C scratch boot scope marks file_format with began
   xargs -d '\n' -r sh -c 'exec find -L "$@" -maxdepth 0 -type f -printf "$file_format"' sh > "$scratch/list" || [ "$state" = running ]
+  # A write to a mapped page changes the file's time only if the page is clean, so these are synced before they are read.
+  if [ "$pace" = gently ]; then
+    cut -f 3- "$scratch/list" | grep -v -e "[.]$table_suffix\$" -e "[.]$log_suffix\$" | xargs -d '\n' -r sync -d -- || :
+  fi
   parts=/dev/null
   if [ -n "$marks" ] && [ -e "$marks.parts" ]; then parts=$marks.parts; fi
   awk -F '\t' -v valueLog="[.]$log_suffix\$" -v partBytes="$part_bytes" '
@@ -94,6 +99,8 @@ read_files() (
     !($3 in digest) { missing = 1; next }
     { split($1, at, ":"); print at[4] "\t" dataBytes($2, at[4]) "\t" digest[$3] "\t" at[3] "\t" $3 }
     marks != "" && isDoneWith($3) { print "w" at[1] ":" at[3] ":" at[4] "\t" digest[$3] "\t" boot >> marks; next }
+    # A second change within one tick of the clock would get the same time.
+    ENVIRON["began"] + 0 > 0 && at[2] + 2 > ENVIRON["began"] + 0 { next }
     marks != "" { print "c" at[1] ":" at[2] ":" at[4] "\t" digest[$3] "\t" scope >> marks }
     END { if (missing) exit 3 }
   ' part=1 "$logs" part=2 "$scratch/sums" part=3 "$scratch/list" || [ "$state" = running ]

@@ -34,8 +34,8 @@ export interface Listed {
 /**
  * Where the host notes digests, so that no content is read twice. A digest holds while the file has the same inode, size and time.
  * For a finished file of a database that is the time of the last write, until the host reboots: a power cut may lose what never came to
- * the disk. For all others it is the time of any change, and only within one scope: a node writes through memory maps, and a second write
- * to a page does not change the time.
+ * the disk. For all others it is the time of any change, and only within one scope: a node writes through memory maps, and only the first write
+ * to a page after a sync changes the time.
  */
 export interface DigestCache {
   /** Absolute. */

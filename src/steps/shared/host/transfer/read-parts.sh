@@ -5,7 +5,8 @@ root=$1 file=$2 name=$3 sums=$4 scope=$5 pace=$6 first=$7 last=$8 which=$9
 . gently.sh
 . digest.sh
 cd "$root"
-if [ "$pace" = gently ]; then gently; fi
+# As in read-files.sh: only after a sync does each write change the time.
+if [ "$pace" = gently ]; then gently; sync -d -- "$file"; fi
 [ -d "${sums%/*}" ] || mkdir -p "${sums%/*}"
 read -r boot < /proc/sys/kernel/random/boot_id
 with=$(fastest)
