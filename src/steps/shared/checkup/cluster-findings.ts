@@ -96,7 +96,7 @@ function oldRelease({ host, binary }: MemberInspection): Finding[] {
 
 /** The error is the duration of the looks. */
 function otherClocks(members: readonly MemberInspection[], tookMs: number): Finding[] {
-  const [first, ...others] = members
+  const [first, ...others] = members.filter(({ upkeep }) => !Number.isNaN(upkeep.clockMs))
   if (first === undefined) return []
   return others.flatMap(({ host, upkeep }) => {
     const offMs = upkeep.clockMs - first.upkeep.clockMs

@@ -1,5 +1,6 @@
 import { blocks, type Finding, notes, type RawFinding, warns } from '../finding.ts'
 import { installMemberFence, memberFenceFiles } from '../host/fence/member-fence.ts'
+import { unmeasuredFindings } from '../host/measured.ts'
 import { enableUnit } from '../host/systemd/systemd.ts'
 import { damageInWords } from '../member/own-config.ts'
 import { isProposer } from '../preflight/live-chain.ts'
@@ -27,6 +28,11 @@ export function memberFindings(look: MemberInspection, pace: Pace): RawFinding[]
     ...fenceFindings(look),
     ...look.exposed,
     ...restartFindings(look),
+    // Nothing waits for these numbers, so the cluster does not need the operator now.
+    ...unmeasuredFindings(host.spec.name, look.upkeep.unmeasured).map((one) => ({
+      ...one,
+      level: 'warns' as const,
+    })),
     ...diskFindings(host.spec.name, look.upkeep, pace),
     ...roomFindings(host.spec, resources),
     ...keyFindings(host.spec, resources, user, true),
@@ -148,7 +154,7 @@ function diskFindings(name: string, { dataBytes, freeBytes }: Upkeep, pace: Pace
   if (ageDays < 1 || dataBytes === 0) return []
   const bytesPerDay = dataBytes / ageDays
   const days = freeBytes / bytesPerDay
-  if (days >= roomDaysMin) return []
+  if (!(days < roomDaysMin)) return []
   const full = new Date(pace.nowMs + days * dayMs).toISOString().slice(0, 10)
   return [
     warns(

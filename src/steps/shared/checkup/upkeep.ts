@@ -1,6 +1,7 @@
 import { reads, script } from '../../../base/command.ts'
 import { homeFiles } from '../../../evnode/home.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
+import { measurements, type Unmeasured } from '../host/measured.ts'
 
 /** What a member needs to keep running for months: its unit's restarts, its disk, its clock. */
 export interface Upkeep {
@@ -21,17 +22,20 @@ export interface Upkeep {
   readonly freeBytes: number
   /** Epoch ms by the host's clock. */
   readonly clockMs: number
+  /** Why a number above is NaN. */
+  readonly unmeasured?: readonly Unmeasured[]
 }
 
 export const inspectUpkeep = (spec: NodeSpec) =>
   reads(
     `look at restarts, disk and clock of ${spec.unit}`,
     script(
-      `. now.sh
-echo "clock=$(now_ms)"
+      `. measure.sh
+. now.sh
+echo "clock=$(now_ms 2>&1 | head -n 1)"
 systemctl show "$1" --property=Restart,UnitFileState,NRestarts,StartLimitIntervalUSec,StartLimitBurst
-echo "data=$(du -s -L --block-size=1 "$2" | cut -f 1)"
-echo "free=$(df -P -B 1 "$2" | tail -n 1 | awk '{print $4}')"`,
+echo "data=$(used --block-size=1 "$2")"
+echo "free=$(free_bytes "$2")"`,
       spec.unit,
       homeFiles(spec.home).data,
     ),
@@ -42,14 +46,16 @@ echo "free=$(df -P -B 1 "$2" | tail -n 1 | awk '{print $4}')"`,
 export function readUpkeep(text: string): Upkeep {
   const values = new Map(text.split('\n').map((line) => [line.split('=', 1)[0], line.replace(/^[^=]*=/, '')]))
   const value = (key: string) => values.get(key) ?? ''
+  const { number, unmeasured } = measurements()
   return {
     restart: value('Restart'),
     unitFileState: value('UnitFileState'),
     restarts: Number(value('NRestarts')) || 0,
     limitInterval: value('StartLimitIntervalUSec'),
     limitBurst: value('StartLimitBurst'),
-    dataBytes: Number(value('data')) || 0,
-    freeBytes: Number(value('free')) || 0,
-    clockMs: Number(value('clock')) || 0,
+    dataBytes: number('the size of its data', value('data')),
+    freeBytes: number('the free space for its data', value('free')),
+    clockMs: number('its clock', value('clock')),
+    unmeasured,
   }
 }

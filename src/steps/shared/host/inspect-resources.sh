@@ -15,7 +15,10 @@ for file in "$pass" "$signer"; do
   echo "mode $(stat -L -c %a "$file") $file"
   echo "owner $(stat -L -c %U "$file") $file"
   if [ -n "$user" ] && id -u "$user" >/dev/null 2>&1; then
-    runuser -u "$user" -- test -r "$file" || echo "unreadable $file"
+    # test says nothing, so any output is of runuser.
+    if ! why=$(runuser -u "$user" -- test -r "$file" 2>&1); then
+      if [ -z "$why" ]; then echo "unreadable $file"; else echo "untried $why" | head -n 1; fi
+    fi
   fi
 done
 echo "boot $(systemd-id128 boot-id)"

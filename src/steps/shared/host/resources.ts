@@ -2,6 +2,7 @@ import { dirname } from 'node:path'
 import { reads, sh } from '../../../base/command.ts'
 import { hostPort } from '../../../base/host-port.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
+import type { Unmeasured } from './measured.ts'
 import { socketOf } from './sockets.ts'
 import { configPath, signerPath } from './systemd/unit-files.ts'
 
@@ -20,6 +21,7 @@ export interface HostResources {
   readonly owners: Readonly<Record<string, string>>
   /** Sentences on links among the node's files that root must not follow. */
   readonly badLinks: readonly string[]
+  readonly unmeasured?: readonly Unmeasured[]
   /** TCP sockets that listen, as `address:port`; `*` for every address. */
   readonly listening: readonly string[]
   readonly bootId: string
@@ -58,6 +60,9 @@ export function readResources(text: string): HostResources {
     modes: Object.fromEntries(all('mode').map(([mode = '', ...file]) => [file.join(' '), mode])),
     owners: Object.fromEntries(all('owner').map(([owner = '', ...file]) => [file.join(' '), owner])),
     badLinks: [...new Set(all('bad-link').map((words) => words.join(' ')))],
+    unmeasured: all('untried')
+      .slice(0, 1)
+      .map((words) => ({ what: "whether the node's user can read its key", why: words.join(' ') })),
     listening: all('listen')
       .flatMap(([hex = '']) => socketOf(hex) ?? [])
       .map(({ host, port }) => hostPort(host, port)),

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # `room DIRS` prints room and rights of each directory, and what listens. It runs one df and leaves the rest to the shell,
-# because every host runs this during the downtime. A row that df leaves out counts as no room.
+# because every host runs this during the downtime.
 room() (
   words=$#
   for dir in "$@"; do
@@ -10,9 +10,9 @@ room() (
     set -- "$@" "$at"
   done
   (shift "$words"; exec df -P -B 1 -- "$@") | {
-    read -r _
+    read -r _ || :
     while [ "$words" -gt 0 ]; do
-      read -r _ _ _ free _ || free=0
+      read -r _ _ _ free _ || free=unknown
       echo "free $free $1"
       shift
       words=$((words - 1))

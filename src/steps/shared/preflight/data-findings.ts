@@ -52,7 +52,7 @@ export function dataRoom(
   const growth = growthBytes(source.dataBytes)
   const taken = isLeftBehind(homeFiles(home).data, survey) ? Math.min(survey.dataBytes, source.dataBytes) : 0
   const needed = source.dataBytes * (isEvm ? 2 : 1) + growth - taken
-  if (survey.freeBytes >= needed) return []
+  if (!(survey.freeBytes < needed)) return []
   const copy = sizeInWords(source.dataBytes)
   return [
     blocks(

@@ -4,6 +4,7 @@ import type { LoadedRunbook } from '../../../runbook/load.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { blocks, type RawFinding, warns, whereIdle } from '../finding.ts'
 import { beforeDir } from '../host/files/before.ts'
+import { unmeasuredFindings } from '../host/measured.ts'
 import { disableUnit, isUp, type UnitState } from '../host/systemd/systemd.ts'
 import { configPath, unitPath } from '../host/systemd/unit-files.ts'
 import { dataRoom, dataThere } from './data-findings.ts'
@@ -14,7 +15,7 @@ const sums = (here: string, source: string) =>
 
 /** What can be wrong on any host, whatever its role. */
 export function hostFindings(spec: NodeSpec, survey: Survey, skewMs: number): RawFinding[] {
-  const found: RawFinding[] = []
+  const found: RawFinding[] = unmeasuredFindings(spec.name, survey.unmeasured)
   for (const tool of survey.missingTools)
     found.push(
       blocks(

@@ -1,6 +1,7 @@
 import { hostPort } from '../../../runbook/address.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { blocks, type Finding, type RawFinding, warns, whereIdle } from '../finding.ts'
+import { unmeasuredFindings } from '../host/measured.ts'
 import type { HostResources } from '../host/resources.ts'
 
 /** Room for the journal of the run, staged files, old Raft directories, and a Raft directory with its snapshots. */
@@ -32,6 +33,12 @@ export function roomFindings(spec: NodeSpec, resources: HostResources): RawFindi
         'find out who made the link, and put the file itself in its place. If the link is right, give it to root: chown -h root LINK. In a container, use a mount in its place',
         `find ${spec.home} -maxdepth 2 -type l -ls`,
       ),
+    ),
+    ...unmeasuredFindings(
+      spec.name,
+      Object.keys(resources.free)
+        .filter((dir) => Number.isNaN(resources.free[dir]))
+        .map((dir) => ({ what: `the free space at ${dir}`, why: `df -P -B 1 ${dir} fails` })),
     ),
     ...resources.readOnly.map((dir) =>
       blocks(
@@ -80,6 +87,7 @@ export function keyFindings(
   isSource: boolean,
 ): RawFinding[] {
   return [
+    ...unmeasuredFindings(spec.name, resources.unmeasured),
     ...openKeys(spec, resources, user),
     ...passphraseWithoutUser(spec, resources, user),
     ...resources.unreadable.map((file) => closedKey(spec, resources, user, file, isSource)),

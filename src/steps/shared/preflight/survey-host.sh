@@ -5,6 +5,7 @@ tools=$1 binary=$2 unit=$3 genesis=$4 signer=$5 identity=$6 passphrase=$7 store=
 . public-key.sh
 . about-binary.sh
 . left-behind.sh
+. measure.sh
 . now.sh
 . store-links.sh
 sum() { if [ -f "$1" ]; then sha256sum < "$1" | cut -d ' ' -f 1; fi; }
@@ -34,10 +35,12 @@ if [ -d "$data" ] || [ -L "$data" ]; then linked_dirs "$data" 2>&1 >/dev/null | 
 # shellcheck disable=SC2031 # The function has its own variables of these names.
 left_behind "$dropin" "$old" "$unit" "$config" "$data"
 if [ -d "$data" ]; then
-  echo "data $(du -s -L --exclude=evha-old --block-size=1 "$data" 2>/dev/null | cut -f 1)"
-  echo "files $(du -s -L --exclude=evha-old --inodes "$data" 2>/dev/null | cut -f 1)"
+  echo "data $(used --block-size=1 "$data")"
+  echo "files $(used --inodes "$data")"
+else
+  printf '%s 0\n' data files
 fi
 at=$data
 while [ ! -d "$at" ]; do at=$(dirname "$at"); done
-echo "free $(df -P -B 1 "$at" | tail -n 1 | awk '{print $4}')"
-echo "clock $(now_ms)"
+echo "free $(free_bytes "$at")"
+echo "clock $(now_ms 2>&1 | head -n 1)"

@@ -4,6 +4,7 @@ import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { type Binary, readBinary } from '../host/binary.ts'
 import { leftBehindWords } from '../host/files/left-behind.ts'
 import { lockDir } from '../host/files/tree.ts'
+import { measurements, type Unmeasured } from '../host/measured.ts'
 import { configPath, genesisPath, nodeKeyPath, signerPath, unitPath } from '../host/systemd/unit-files.ts'
 
 /** The result of one inspection of a host. Empty text: the thing does not exist. */
@@ -40,6 +41,8 @@ export interface Survey {
   readonly freeBytes: number
   /** The host's clock, epoch ms. */
   readonly clockMs: number
+  /** Why a number above is NaN. */
+  readonly unmeasured?: readonly Unmeasured[]
 }
 
 /** The programs that a host must have besides a POSIX sh. */
@@ -77,6 +80,7 @@ export function readSurvey(text: string): Survey {
   })
   const value = (key: string) => lines.find(([name]) => name === key)?.[1] ?? ''
   const binary = readBinary(text)
+  const { number, unmeasured } = measurements()
   return {
     missingTools: lines.filter(([name]) => name === 'missing').map(([, tool]) => tool),
     limitedTools: lines.filter(([name]) => name === 'limited').map(([, tool]) => tool),
@@ -96,10 +100,11 @@ export function readSurvey(text: string): Survey {
     storeThere: value('store') !== '',
     anyDataThere: value('any-data') !== '',
     leftBehind: lines.filter(([name]) => name === 'left').map(([, path]) => path),
-    dataBytes: Number(value('data')) || 0,
-    dataFiles: Number(value('files')) || 0,
+    dataBytes: number('the size of its data', value('data')),
+    dataFiles: number('the number of its files', value('files')),
     ...(value('bad-link') === '' ? {} : { badLink: value('bad-link') }),
-    freeBytes: Number(value('free')) || 0,
-    clockMs: Number(value('clock')) || 0,
+    freeBytes: number('the free space for its data', value('free')),
+    clockMs: number('its clock', value('clock')),
+    unmeasured,
   }
 }

@@ -164,7 +164,7 @@ test('evha only cures what can be undone and what disturbs no present reader of 
   expect(resourceFindings(spec, closed, 'ev-node', true)[0]?.fix).toBeUndefined()
 })
 
-test('a place without an answer from df counts as one without room', () => {
+test('a place without an answer from df has no figure', () => {
   const bin = scratch()
   writeFileSync(`${bin}/df`, '#!/bin/sh\nprintf "titles\\n/dev/a 9 1 8000000000 1%% /\\n"\n', { mode: 0o755 })
   const path = process.env['PATH']
@@ -173,5 +173,5 @@ test('a place without an answer from df counts as one without room', () => {
   })
   process.env['PATH'] = `${bin}:${path}`
   const { free } = readResources(locally(surveyResources(nodeIn(scratch()), '')).stdout)
-  expect(Object.values(free)).toEqual([8e9, 0, 0, 0])
+  expect(Object.values(free)).toEqual([8e9, Number.NaN, Number.NaN, Number.NaN])
 })

@@ -57,7 +57,7 @@ async function inspectHost(context: CommonContext, host: Host, secret: string) {
     hasSecret: value('secret') !== '',
     ports: everyLabelled(printed)('port').map((hex) => Number.parseInt(hex, 16)),
     hasDocker: value('docker') !== '',
-    freeBytes: 1024 * Number(value('kib')),
+    freeBytes: 1024 * Number.parseInt(value('kib'), 10),
   }
 }
 

@@ -36,11 +36,11 @@ sorted() {
     { print > (to (isLog ? (name == newest[dir] ? "/last" : "/done") : (name ~ table ? "/done" : (name ~ memtable ? "/grows" : "/live")))) }
   ' "$scratch/names" "$scratch/names"
 }
-# Only a file that has vanished is worth another look.
+# Only a file that has vanished or changed is worth another look.
+vanished() { ! grep -v -E 'No such file|replaced while|cannot lseek|cannot skip' "$scratch/said" >&2 || exit 1; return 1; }
 copied() {
   xargs -d '\n' -r -a "$1" cp -p --parents --remove-destination --sparse=always -t "$stage" -- 2> "$scratch/said" && return
-  ! grep -E 'No space|quota|Read-only|Permission denied|Input/output' "$scratch/said" >&2 || exit 1
-  return 1
+  vanished
 }
 # copies the logs of memtables, and notes where each ends: what the node has written since begins there
 grown() {
@@ -53,7 +53,7 @@ grown() {
 }
 copy_ends() {
   while read -r from path; do
-    dd "if=$path" "of=$stage/$path" "bs=$block" "skip=$from" "seek=$from" "count=$end_blocks" conv=notrunc status=none || return 1
+    dd "if=$path" "of=$stage/$path" "bs=$block" "skip=$from" "seek=$from" "count=$end_blocks" conv=notrunc status=none 2> "$scratch/said" || vanished || return 1
   done < "$scratch/ends"
 }
 sum() {

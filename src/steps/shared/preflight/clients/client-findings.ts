@@ -198,7 +198,7 @@ function diskFindings({ host, disk }: ExecutionInspection): RawFinding[] {
         `test -d ${disk.dir} fails`,
       ),
     ]
-  if (disk.freeBytes >= roomWarnsBytes) return []
+  if (!(disk.freeBytes < roomWarnsBytes)) return []
   return [
     (disk.freeBytes < roomBlocksBytes ? blocks : warns)(
       host,

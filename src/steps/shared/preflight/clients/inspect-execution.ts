@@ -133,7 +133,7 @@ async function inspectDisk(context: NodesContext, host: Host): Promise<DiskInspe
 export const readClientRoom = (dir: string) =>
   reads(
     "look at the room for the execution client's data",
-    script(`if [ -d "$1" ]; then echo "free $(df -P -B 1 "$1" | awk 'NR == 2 { print $4 }')"; fi`, dir),
+    script('. measure.sh\nif [ -d "$1" ]; then echo "free $(free_bytes "$1")"; fi', dir),
   )
 
 async function inspectJwt(
