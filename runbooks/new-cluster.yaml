@@ -49,7 +49,7 @@ node:
 # An even number survives no more failures than one node fewer.
 nodes:
   # name     the Raft node id, and how every message calls the host
-  # ssh      user@host or user@host:port; not root: then `sudo -n` must work. Its host key must be known.
+  # ssh      user@host or user@host:port; a login that is not root uses sudo. Its host key must be known.
   # address  where the other nodes reach this one: a concrete address, never 0.0.0.0
   - name: node-1
     ssh: root@192.0.2.11

@@ -3,7 +3,8 @@
 # Copy this file, put your own hosts in, then:
 #
 #   evha check my-chain.yaml      looks, changes nothing
-#   evha migrate my-chain.yaml    asks before the chain stops, and before there is no way back
+#   evha migrate my-chain.yaml --waive-rehearsal YOUR_NAME
+#                                 asks before the chain stops, and before there is no way back; or rehearse first
 #
 # Keys that are commented out show their default. An unknown key is refused. Relative paths do not exist here,
 # except raft.dir.
@@ -53,7 +54,7 @@ node:
 # 3, 5 or 7 nodes. An even number survives no more failures than one node fewer.
 nodes:
   # name     the Raft node id, and how every message calls the host
-  # ssh      user@host or user@host:port; not root: then `sudo -n` must work. The long form has the keys
+  # ssh      user@host or user@host:port; a login that is not root uses sudo. The long form has the keys
   #          host, port, user, identityFile (else the agent) and knownHostsFile (else ~/.ssh/known_hosts).
   #          The host's key must be known: nothing is accepted on first sight.
   # address  where the other nodes reach this one: a concrete address, never 0.0.0.0
@@ -165,7 +166,7 @@ window:
 
 # Your own programs on this workstation, called at points of the run: to page, to drain clients, to move a load balancer.
 # An absolute path, or a list of the path and its arguments; no shell reads it. `started`, `prepared` and `beforeCutover`
-# stop the run when they fail, the chain runs on; all others only tell. docs/hooks.md lists every point and the
+# stop the run when they fail, the chain runs on; all others only tell. docs/automation.md lists every point and the
 # variables of a hook.
 # hooks:
 #   timeoutSeconds: 30

@@ -1,10 +1,10 @@
-// docs/error-lines.md is made from the table in src/evnode; `EVHA_WRITE_DOCS=1 npx vitest run test/docs-error-lines.test.ts` writes it.
+// docs/dev/error-lines.md is made from the table in src/evnode; `EVHA_WRITE_DOCS=1 npx vitest run test/docs-error-lines.test.ts` writes it.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { knownErrors } from '../src/evnode/log/errors.ts'
 
-const page = join(import.meta.dirname, '..', 'docs', 'error-lines.md')
+const page = join(import.meta.dirname, '..', 'docs', 'dev', 'error-lines.md')
 
 /** A pattern in readable form: the words of a matching line. */
 const readable = (pattern: string) =>

@@ -1,9 +1,9 @@
-// docs/faults.md names the tests for each row, and they must exist.
+// docs/dev/faults.md names the tests for each row, and they must exist.
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 
-const page = readFileSync(join(import.meta.dirname, '..', 'docs', 'faults.md'), 'utf8')
+const page = readFileSync(join(import.meta.dirname, '..', 'docs', 'dev', 'faults.md'), 'utf8')
 
 /** A name in the last column: a file of test/embedded, or of another directory of test that the name contains. */
 const fileOf = (name: string) =>

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { alone, rounds } from './hosts/worlds.ts'
 
-const page = readFileSync(join(import.meta.dirname, '..', 'docs', 'findings.md'), 'utf8')
+const page = readFileSync(join(import.meta.dirname, '..', 'docs', 'dev', 'findings.md'), 'utf8')
 const [ofCheck = ''] = page.split('## ')
 const rows = ofCheck
   .split('\n')
@@ -11,7 +11,7 @@ const rows = ofCheck
   .map((line) => line.split(' | ').map((cell) => cell.replace(/^\| | \|$/g, '').replace(/^`|`$/g, '')))
 const code = { blocks: 3, warns: 0 } as const
 
-test('docs/findings.md has exactly the worlds of the host tier', () => {
+test('docs/dev/findings.md has exactly the worlds of the host tier', () => {
   const worlds = [
     ...Object.values(rounds)
       .flat()

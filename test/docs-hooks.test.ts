@@ -1,4 +1,4 @@
-// docs/hooks.md is made from the code; `EVHA_WRITE_DOCS=1 npx vitest run test/docs-hooks.test.ts` writes it.
+// The last section of docs/automation.md is made from the code; `EVHA_WRITE_DOCS=1 npx vitest run test/docs-hooks.test.ts` writes it.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -7,7 +7,7 @@ import { hookVariables } from '../src/run/hooks/hook-environment.ts'
 import { hookPoints } from '../src/run/hooks/hook-points.ts'
 import { defaults } from '../src/runbook/defaults.ts'
 
-const page = join(import.meta.dirname, '..', 'docs', 'hooks.md')
+const page = join(import.meta.dirname, '..', 'docs', 'automation.md')
 
 const failing = {
   stops: 'the run stops; the chain runs on',
@@ -19,7 +19,7 @@ const points = hookNames.map(
 )
 const variables = Object.entries(hookVariables).map(([name, what]) => `| \`${name}\` | ${what} |`)
 
-const text = `# Hooks
+const text = `## Hooks
 
 evha calls your own programs at fixed points of a run. Name them under \`hooks\` in the runbook:
 
@@ -43,7 +43,7 @@ ${points.join('\n')}
   with \`EVHA_HOOK_TIMES\` above 1. \`beforeCutover\` is called for each approval, \`ended\` for each process.
 - **evha waits for \`nodeBack\`** before the next node leaves. If evha is killed right after it, a resumed run calls it once more.
 
-## Environment
+### Environment
 
 A hook gets evha's own environment and these variables. A variable without a value yet is not set. None is secret.
 
@@ -60,6 +60,7 @@ itself is killed.
 `
 
 test('the page on hooks matches the code', () => {
-  if (process.env['EVHA_WRITE_DOCS'] === '1') writeFileSync(page, text)
-  expect(readFileSync(page, 'utf8')).toBe(text)
+  const [before = ''] = readFileSync(page, 'utf8').split('## Hooks')
+  if (process.env['EVHA_WRITE_DOCS'] === '1') writeFileSync(page, before + text)
+  expect(readFileSync(page, 'utf8')).toBe(before + text)
 })

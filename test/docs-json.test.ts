@@ -1,4 +1,4 @@
-// docs/json.md is made from the schemas; `EVHA_WRITE_DOCS=1 npx vitest run test/docs-json.test.ts` writes it.
+// docs/dev/json.md is made from the schemas; `EVHA_WRITE_DOCS=1 npx vitest run test/docs-json.test.ts` writes it.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -9,7 +9,7 @@ import { jsonForms } from './json-forms.ts'
 import { heldToSchema, printsOf } from './json-held.ts'
 import { jsonPage } from './json-page.ts'
 
-const page = join(import.meta.dirname, '..', 'docs', 'json.md')
+const page = join(import.meta.dirname, '..', 'docs', 'dev', 'json.md')
 const tree = treeOf(buildProgram(() => async () => undefined))
 
 test('the page on --json matches the schemas', () => {

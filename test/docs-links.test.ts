@@ -48,3 +48,12 @@ test('every heading of docs/dev/node.md that a comment names exists', () => {
   expect(named.length).toBeGreaterThan(100)
   expect(named.filter(({ heading }) => !headings.includes(heading))).toEqual([])
 })
+
+test('every page that evha prints, or that a comment names, exists', () => {
+  const files = [...filesBelow('src', '.ts'), ...filesBelow('test', '.ts'), ...filesBelow('runbooks', '.yaml')]
+  const named = files.flatMap((file) => [...readFileSync(join(root, file), 'utf8').matchAll(/(docs\/[a-z/-]+\.md)(?:#([\w-]+))?/g)])
+  expect(named.length).toBeGreaterThan(30)
+  const isThere = ([, page = '', anchor]: RegExpMatchArray) =>
+    existsSync(join(root, page)) && (anchor === undefined || anchorsIn(join(root, page)).includes(anchor))
+  expect(named.filter((one) => !isThere(one)).map(([link]) => link)).toEqual([])
+})

@@ -1,4 +1,4 @@
-// docs/states.md is made from the state machine; `EVHA_WRITE_DOCS=1 npx vitest run test/docs-states.test.ts` writes it.
+// docs/dev/states.md is made from the state machine; `EVHA_WRITE_DOCS=1 npx vitest run test/docs-states.test.ts` writes it.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,7 +7,7 @@ import { edges, stateFacts, states } from '../src/machine/graph.ts'
 import { migrateMachine } from '../src/machine/migrate/table.ts'
 import { graphPage } from '../src/ui/text/graph.ts'
 
-const page = join(import.meta.dirname, '..', 'docs', 'states.md')
+const page = join(import.meta.dirname, '..', 'docs', 'dev', 'states.md')
 const text = graphPage({ states: stateFacts(migrateMachine), edges: edges(migrateMachine) })
 
 test('the page on states matches the machine', () => {

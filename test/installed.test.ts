@@ -42,7 +42,7 @@ function isWhole(evha: string, name: string): void {
   )
   expect(() => typed(here, evha, 'init', '--example')).toThrow('exists already')
   const manual = /^The manual: (.*)$/m.exec(typed(here, evha, '--help'))?.[1] ?? ''
-  expect(readdirSync(join(manual, '..', 'docs'))).toContain('faq.md')
+  expect(readdirSync(join(manual, '..', 'docs'))).toContain('troubleshooting.md')
   // The lab starts its own programs from the installed package.
   const lab = ['--state-dir', join(here, 'state')]
   expect(typed(here, evha, 'lab', 'up', '--nodes', '3', ...lab)).toContain('runbook.yaml')

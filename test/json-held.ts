@@ -12,7 +12,7 @@ export function printsOf(args: readonly string[]): readonly JsonName[] | null {
   return best?.prints ?? null
 }
 
-/** Throws when evha's output with --json does not match docs/json.md; does nothing without --json. */
+/** Throws when evha's output with --json does not match docs/dev/json.md; does nothing without --json. */
 export function heldToSchema(args: readonly string[], stdout: string): void {
   if (!args.includes('--json') || stdout.trim() === '') return
   const names = printsOf(args)
@@ -23,6 +23,6 @@ export function heldToSchema(args: readonly string[], stdout: string): void {
     const why = tried.map(
       ({ error }, k) => `${names?.[k] ?? 'error'}: ${error ? z.prettifyError(error) : ''}`,
     )
-    throw new Error(`evha ${args.join(' ')} printed what docs/json.md does not say:\n${why.join('\n')}`)
+    throw new Error(`evha ${args.join(' ')} printed what docs/dev/json.md does not say:\n${why.join('\n')}`)
   }
 }

@@ -67,11 +67,11 @@ function section(name: JsonName): string {
 
 const names = (Object.keys(jsonSchemas) as JsonName[]).filter((name) => name !== 'error')
 
-/** The text of docs/json.md. */
+/** The text of docs/dev/json.md. */
 export const jsonPage = `# JSON output
 
 With \`--json\` a command prints one object on stdout, asks nothing, and writes everything else to stderr. The exit code is the
-same as without it ([exit-codes.md](exit-codes.md)). \`evha status --watch\` prints an object a line, one for each change.
+same as without it ([exit codes](../automation.md#exit-codes)). \`evha status --watch\` prints an object a line, one for each change.
 
 - Every object begins with \`version\`, now ${jsonVersion}. It rises when a field is removed, renamed or gets another meaning. New fields do not
   raise it, so ignore fields that you do not know.

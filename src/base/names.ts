@@ -69,7 +69,7 @@ export const windowPartNames = [
 ] as const
 export type WindowPart = (typeof windowPartNames)[number]
 
-/** The points of a run at which an operator's own program may run; docs/hooks.md explains them. */
+/** The points of a run at which an operator's own program may run; docs/automation.md explains them. */
 export const hookNames = [
   'started',
   'prepared',

@@ -232,9 +232,8 @@ test('an EVM chain: the clients of all hosts are checked, a fault is reported, a
   }
 })
 
-test('evha accepts every command of docs/check.md, and does what the page says', async () => {
-  // A watch runs until Ctrl-C; restart.test.ts tests it on a cluster.
-  const commands = documented('check.md').filter((words) => !words.includes('--watch'))
+test('evha accepts every check of docs/migrate.md, and does what the page says', async () => {
+  const commands = documented('migrate.md').filter(([command]) => command === 'check')
   expect(commands.length).toBeGreaterThan(2)
   for (const words of commands) {
     const ended = await lab.evha(...words.map((word) => (word === 'RUNBOOK' ? lab.runbook : word)))

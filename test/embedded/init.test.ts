@@ -181,7 +181,7 @@ test('the commands that a lab prints for a first try work as printed', async () 
 
 test('the runbook that it writes has comments, passes the check, and migrates the chain', async () => {
   const out = join(lab.stateDir, 'written.yaml')
-  const [command] = documented('init.md')
+  const [command] = documented('migrate.md')
   expect(command?.[0]).toBe('init')
   const before = worldOf(lab)
   const words = (command ?? []).flatMap((word) => {

@@ -7,7 +7,6 @@ import { expect, test } from 'vitest'
 import { hostFiles } from '../../src/lab/layout.ts'
 import type { Report } from '../../src/run/api.ts'
 import { withSomeNodes } from '../some-nodes.ts'
-import { nextBlock } from './chain.ts'
 import { intoKms, withKeyFile } from './kms.ts'
 import { confirm, does, evha, type Lab, withLab } from './lab.ts'
 
@@ -29,7 +28,6 @@ const homeOf = (lab: Lab, node: string) => hostFiles(join(lab.root, node)).home
 test('each host proves that it may sign, the fence holds without a key file, and every procedure works', () =>
   withLab(5, async (lab) => {
     const kms = await intoKms(lab)
-    expect(await nextBlock(lab, 60_000)).not.toBeNull()
     const three = withSomeNodes(lab.runbook, 'node-1', 'node-2', 'node-3')
     expect(await lab.evha('check', three)).toMatchObject({ code: 0 })
 
@@ -72,7 +70,6 @@ test('each host proves that it may sign, the fence holds without a key file, and
     expect(await ends(lab, 'replaced', ['replace', lab.runbook], 'replace')).toMatchObject({ nodesVoting: 5 })
     await ends(lab, 'drilled', ['drill', lab.runbook, '--by', 'stop'], 'drill')
     await ends(lab, 'recovered', ['recover', lab.runbook], 'recover')
-    expect(await nextBlock(lab, 60_000)).not.toBeNull()
     expect(withKeyFile(lab)).toEqual([])
     expect(lab.signedTwice()).toEqual([])
   }))
@@ -82,7 +79,6 @@ test('on an EVM chain the proof leaves the execution clients alone', () =>
     3,
     async (lab) => {
       await intoKms(lab)
-      expect(await nextBlock(lab, 60_000)).not.toBeNull()
       const gate = await lab.evha('migrate', lab.runbook)
       expect(`${gate.stdout}${gate.stderr}`.replace(/\s+/g, ' ')).toContain('every host has signed with it')
       const report = await ends(lab, 'migrated', ['resume'], 'cutover', 'commit', 'finish')

@@ -5,7 +5,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { onTestFinished } from 'vitest'
+import { expect, onTestFinished } from 'vitest'
 import { trialChain } from '../../src/evnode/unit/signing-trial.ts'
 import { hostFiles } from '../../src/lab/layout.ts'
 import { openSigner, privateKeyOf } from '../../src/lab/standin/keys.ts'
@@ -62,6 +62,12 @@ export async function intoKms(lab: Lab): Promise<TestKms> {
   rmSync(join(home, 'config', 'signer.json'))
   for (const { dir } of lab.hosts) rmSync(hostFiles(dir).passphrase)
   await does(lab, 'node-1', 'systemctl daemon-reload && systemctl restart ev-node.service')
+  const answers = () =>
+    fetch(`http://${lab.hosts[0]?.rpc}/health/live`).then(
+      ({ ok }) => ok,
+      () => false,
+    )
+  await expect.poll(answers).toBe(true)
   return { becomes }
 }
 

@@ -110,7 +110,7 @@ test('a plan changes nothing, and names exactly what the migration after it does
   const done = [...purposes(run, commands)].filter(
     (one) =>
       !/: (dig holes|remove \d+ files the source)/.test(one) &&
-      // Besides the steps, every drive keeps its lease and journal on the hosts; docs/plan.md says so.
+      // Besides the steps, every drive keeps its lease and journal on the hosts; docs/migrate.md says so.
       !/: (take|renew|give) the lease|: (keep|lay) the journal/.test(one),
   )
   expect(dryRun.size).toBeGreaterThan(50)

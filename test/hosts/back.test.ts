@@ -26,7 +26,7 @@ hostsTest(
       expect(waiting.code, waiting.stderr).toBe(4)
       const aborted = await hosts.evha('abort', '--json')
       expect(aborted.code, aborted.stderr).toBe(5)
-      // Promised in docs/what-evha-does-on-your-hosts.md.
+      // Promised in docs/dev/files-on-hosts.md.
       const stays = ['', '/config', '/config/genesis.json', '/config/node_key.json']
       const promised = hosts.names
         .slice(1)
@@ -55,7 +55,7 @@ hostsTest(
       const ended = await going.ended
       expect(ended.code, ended.stderr).toBe(5)
       expect(JSON.parse(ended.stdout)).toMatchObject({ outcome: 'returned' })
-      // Promised in docs/what-evha-does-on-your-hosts.md: the sequencer's own files are unchanged.
+      // Promised in docs/dev/files-on-hosts.md: the sequencer's own files are unchanged.
       expect(changesOf(files, filesOf(hosts))).toEqual(preparedOn(hosts))
       await makesBlocks(hosts, 'node-1')
 
@@ -90,7 +90,7 @@ hostsTest(
       expect(back.code, back.stderr).toBe(5)
       expect((JSON.parse(back.stdout) as Report).outcome).toBe('rolledBack')
       await makesBlocks(hosts, 'node-1')
-      // Promised in docs/what-evha-does-on-your-hosts.md.
+      // Promised in docs/dev/files-on-hosts.md.
       const promised = [
         `node-1 ${permitDropIn}`,
         'node-1 /var/lib/evha',
@@ -149,7 +149,7 @@ hostsTest(
         (await shown(hosts, 'node-2', 'ActiveState')) === 'ActiveState=active\n' ? undefined : true,
       )
       expect((await hosts.on('node-2', 'systemctl start ev-node.service')).code).not.toBe(0)
-      // Promised in docs/what-evha-does-on-your-hosts.md: the source's own files are unchanged, and the preparations
+      // Promised in docs/dev/files-on-hosts.md: the source's own files are unchanged, and the preparations
       // stay.
       expect(changesOf(files, filesOf(hosts))).toEqual(preparedOn(hosts))
 

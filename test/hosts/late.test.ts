@@ -25,7 +25,7 @@ hostsTest(
       await did(hosts, 'node-3', `rm ${home}/fill`)
       const aborted = await hosts.evha('abort', '--json')
       expect(aborted.code, aborted.stderr).toBe(5)
-      // Promised in docs/what-evha-does-on-your-hosts.md; node-3's home is on a tmpfs here, so its disk has no file of
+      // Promised in docs/dev/files-on-hosts.md; node-3's home is on a tmpfs here, so its disk has no file of
       // it.
       const stays = ['', '/config', '/config/genesis.json', '/config/node_key.json']
       expect(changesOf(files, filesOf(hosts))).toEqual(

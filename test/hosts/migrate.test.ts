@@ -72,7 +72,7 @@ async function planned(hosts: Hosts): Promise<string> {
   return file
 }
 
-/** By docs/what-evha-does-on-your-hosts.md: nothing else changed, and the source's old files are kept. */
+/** By docs/dev/files-on-hosts.md: nothing else changed, and the source's old files are kept. */
 async function finishedAsPromised(hosts: Hosts, before: ReadonlyMap<string, string>): Promise<void> {
   const after = filesOf(hosts)
   const laid = ['evnode.yaml', 'genesis.json', 'node_key.json', 'signer.json'].map((one) => `/config/${one}`)

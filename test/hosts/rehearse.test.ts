@@ -56,7 +56,7 @@ staging: true
   return { production, staging }
 }
 
-/** Rehearses, and compares hosts and record with docs/rehearse.md. */
+/** Rehearses, and compares hosts and record with docs/migrate.md. */
 async function rehearsedOn(
   hosts: Hosts,
   nodes: readonly Staged[],

@@ -221,7 +221,7 @@ const others: readonly World[] = [
     mends: 'systemctl stop libpod-4711',
     level: 'blocks',
     says: /^process \d+ runs this node in a container$/,
-    cure: /^let a systemd unit run it: docs\/leaving-docker-compose\.md/,
+    cure: /^let a systemd unit run it: docs\/docker-compose\.md#leave-the-container/,
   },
   {
     world: 'a cron line that starts the node past its unit',

@@ -30,7 +30,7 @@ test.each([
     'one in Kubernetes',
     [{ ...node, cgroup: '0::/kubepods.slice/pod1/cri-containerd-ab.scope' }],
     /process 77 runs one in Kubernetes/,
-    /docs\/leaving-docker-compose\.md/,
+    /docs\/docker-compose\.md#leave-the-container/,
   ],
   ['several', [node, { ...node, pid: 78 }], /2 processes run one: 77, 78/, /find out which one signs/],
 ])('without a unit and with %s there is one sentence and a cure', (_what, processes, says, cure) => {

@@ -6,7 +6,7 @@ import * as run from './run.ts'
 import { names } from './run-parts.ts'
 import { jsonVersion, printed } from './shape.ts'
 
-/** Every object that `--json` can print. docs/json.md is made from it, and the tests compare evha's output with it. */
+/** Every object that `--json` can print. docs/dev/json.md is made from it, and the tests compare evha's output with it. */
 export const jsonSchemas = { report: printed(reportSchema(names).shape), ...run, ...hosts, ...here }
 export type JsonName = keyof typeof jsonSchemas
 

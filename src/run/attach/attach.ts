@@ -162,7 +162,7 @@ function placeFor(at: NamedHost, value: (label: string) => string, text: string,
   if (place === '')
     throw blocked(
       `${at.name}: the data at ${data} cannot be moved by a rename: every possible place is taken or on another file system`,
-      'docs/leaving-docker-compose.md shows how to make a place on the same disk',
+      'docs/docker-compose.md#leave-the-container shows how to make a place on the same disk',
     )
   return place
 }

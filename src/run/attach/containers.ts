@@ -111,12 +111,12 @@ export function sequencerAmong(containers: readonly Container[], host: string): 
   if (one.service === '')
     throw blocked(
       `${host}: the container ${one.name} was not made by Docker Compose`,
-      'docs/leaving-docker-compose.md shows how to move its data and program to a systemd unit',
+      'docs/docker-compose.md#leave-the-container shows how to move its data and program to a systemd unit',
     )
   if (!['', 'root', '0', '0:0', 'root:root'].includes(one.user))
     throw blocked(
       `${host}: the container ${one.name} runs as the user ${one.user}, but evha supports only containers that run as root`,
-      'docs/leaving-docker-compose.md shows how to continue without the container',
+      'docs/docker-compose.md#leave-the-container shows how to continue without the container',
     )
   return one
 }
@@ -133,7 +133,7 @@ export function refuseOld(container: Container, { version, knownFlags }: Binary,
 
 function refuseEngine(value: (label: string) => string): void {
   const version = value('docker')
-  const other = 'docs/leaving-docker-compose.md shows how to continue without the container'
+  const other = 'docs/docker-compose.md#leave-the-container shows how to continue without the container'
   if (version === 'none')
     throw blocked('Docker is not installed on the host', 'give the host on which the sequencer runs')
   if (/podman/i.test(version))

@@ -13,7 +13,7 @@ export const hookVariables = {
   EVHA_RUN_DIR: 'the directory of the run: journal, log, runbook; also the working directory of the hook',
   EVHA_STATE_DIR: 'the state directory, for `evha status --state-dir`',
   EVHA_ATTEMPT: 'the number of the attempt at the window, from 1',
-  EVHA_STATE: 'the state of the run, as in docs/states.md',
+  EVHA_STATE: 'the state of the run, as in docs/dev/states.md',
   EVHA_PHASE: 'its phase: prepare, gate, window, commit, after, abort, rollback or end',
   EVHA_SAYS: 'the sentence of the state',
   EVHA_CHAIN_STOPPED: '`yes` while no sequencer produces, else `no`',
@@ -28,7 +28,7 @@ export const hookVariables = {
   EVHA_FAILURE: 'the last failure, or the reason why the run went back',
   EVHA_OUTCOME:
     'only at `ended`: migrated, aborted, returned, rolledBack, waiting, interrupted, failed or needsHuman',
-  EVHA_EXIT_CODE: 'only at `ended`: the exit code of the process, see docs/exit-codes.md',
+  EVHA_EXIT_CODE: 'only at `ended`: the exit code of the process, see docs/automation.md',
   EVHA_NEXT: 'only at `ended`: the command that continues the run, if there is one',
 } as const
 

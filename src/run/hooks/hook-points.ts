@@ -2,7 +2,7 @@ import type { HookName } from '../../base/names.ts'
 
 /** A point at which a hook may run. */
 export interface HookPoint {
-  /** When the hook runs, for docs/hooks.md. */
+  /** When the hook runs, for docs/automation.md. */
   readonly when: string
   /**
    * `stops`: the run waits for the hook, and a failure stops the run while the chain still runs. `told`: the run does

@@ -208,7 +208,7 @@ export function withoutUnit(name: string, processes: readonly HostProcess[]): Ev
   if (one.cgroup.includes('kubepods'))
     return blocked(
       `${none}; process ${one.pid} runs one in Kubernetes, which may start it on another host`,
-      'let a systemd unit run the node: docs/leaving-docker-compose.md shows how to leave the container',
+      'let a systemd unit run the node: docs/docker-compose.md#leave-the-container shows how to leave the container',
     )
   if (isInContainer(one))
     return new InContainer({

@@ -41,7 +41,7 @@ export function forcedFindings(name: string, chain: Chain, { da }: Pick<LoadedRu
           name,
           `the chain has forced inclusion; ${by} has waived that`,
           why,
-          'none with this node: see docs/known-problems.md',
+          'none with this node: see docs/dev/known-problems.md',
           seen,
         ),
       ]

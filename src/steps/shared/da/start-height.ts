@@ -11,7 +11,7 @@ import type { CommonContext, Host } from '../step.ts'
 import { counterOf } from './progress.ts'
 
 // A member reads DA from the height in a file of its host. The height belongs to the store: keep-da-start.sh renews it
-// while the node runs, and whoever copies a store sets it (docs/decisions/0012).
+// while the node runs, and whoever copies a store sets it (docs/dev/decisions/0012).
 
 export const daStartDir = ({ paths }: Pick<NodeSpec, 'paths'>) => `${paths.evha}/da`
 

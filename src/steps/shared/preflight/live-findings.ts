@@ -43,7 +43,7 @@ export async function liveFindings(
         spec.name,
         'its node runs in a container and signs with a KMS',
         "a member's container gets neither the variables nor the files that hold credentials",
-        'let a systemd unit run it: docs/leaving-docker-compose.md has the commands, and the way back',
+        'let a systemd unit run it: docs/docker-compose.md#leave-the-container has the commands, and the way back',
         `systemctl cat ${spec.unit}; signer.signer_type is kms`,
       ),
     )

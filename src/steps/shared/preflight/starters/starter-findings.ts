@@ -87,7 +87,7 @@ export const isInContainer = ({ cgroup }: HostProcess) => containerGroups.test(c
 
 /** The cure for a node in a container, for `init` and `check`. */
 export const leaveContainer =
-  'let a systemd unit run it: docs/leaving-docker-compose.md has the commands, and the way back'
+  'let a systemd unit run it: docs/docker-compose.md#leave-the-container has the commands, and the way back'
 
 function besideUnit(spec: NodeSpec, one: HostProcess): Finding {
   const { pid, user } = one
