@@ -39,7 +39,7 @@ node:
   # The service user. evha makes one that does not exist. Left out: root.
   user: ev-node
 
-  # The file with the key's passphrase. Lay it on every host, or on none: then evha makes one and brings it to all of them.
+  # The file with the key's passphrase. Put it on every host, or on none: then evha makes one and brings it to all of them.
   # passphraseFile: /etc/ev-node/passphrase
 
   # home: /var/lib/ev-node

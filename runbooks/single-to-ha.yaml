@@ -38,7 +38,7 @@ node:
   # source does.
   # runs: systemd
 
-  # The file with the signer's passphrase, on each host; readable for the service user. You lay it; evha checks that
+  # The file with the signer's passphrase, on each host; readable for the service user. You put it there; evha checks that
   # it is there and, at the trial start, that it opens the key. Left out: the one the source's unit names.
   # passphraseFile: /etc/ev-node/passphrase
 
@@ -102,7 +102,7 @@ p2p:
   # The P2P port of the new nodes. Left out: the port in the source's configuration. The source keeps its own
   # in any case, because full nodes out there know it.
   # port: 7676
-  # Full nodes of the chain that run on, as their log names them. With one of them the chain stands still a second less: the
+  # Full nodes of the chain that run on, as their log names them. With one of them the chain is down a second less: the
   # first leader asks its peers for the last block before it makes one. And they have a peer while the source is down.
   # fullNodes: [/ip4/192.0.2.40/tcp/7676/p2p/12D3KooWLqKXq6LMCqoZhkfvTNbqxHg3YB9QTKMtCLrE4oXbkbQa]
 
@@ -154,7 +154,7 @@ copy:
   via: auto
 
 window:
-  # How long the chain may stand still before everything goes back to the source by itself.
+  # How long the chain may be down before everything goes back to the source by itself.
   budgetSeconds: 30
 
   # How long the finished cluster is watched before the migration counts as done.
@@ -171,7 +171,7 @@ window:
 # hooks:
 #   timeoutSeconds: 30
 #   beforeCutover: /etc/evha/hooks/drain
-#   chainStopped: [/etc/evha/hooks/page, "the chain stands still"]
+#   chainStopped: [/etc/evha/hooks/page, "the chain is down"]
 #   ended: /etc/evha/hooks/page
 
 # Where evha may write on the hosts; may also stand under `node` or at a single node.

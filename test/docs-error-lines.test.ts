@@ -22,7 +22,7 @@ const text = `# Error lines of a node
 
 \`evha explain-log FILE\` finds these lines in a log. This page is made from the table that it uses.
 
-| a line with | cause | cure | prevented in a migration by evha |
+| a line with | cause | fix | prevented in a migration by evha |
 |---|---|---|---|
 ${knownErrors
   .map(

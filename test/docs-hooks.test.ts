@@ -26,7 +26,7 @@ evha calls your own programs at fixed points of a run. Name them under \`hooks\`
     hooks:
       timeoutSeconds: ${defaults.hooks.timeoutSeconds}
       beforeCutover: /etc/evha/hooks/drain
-      chainStopped: [/etc/evha/hooks/page, "the chain stands still"]
+      chainStopped: [/etc/evha/hooks/page, "the chain is down"]
 
 A hook is a program on this workstation: an absolute path, or one below \`~/\`, alone or in a list with its arguments. No
 shell reads it. If one is missing or not executable, \`evha check\` says so, and \`evha migrate\` does not begin.

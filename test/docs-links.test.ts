@@ -50,8 +50,14 @@ test('every heading of docs/dev/node.md that a comment names exists', () => {
 })
 
 test('every page that evha prints, or that a comment names, exists', () => {
-  const files = [...filesBelow('src', '.ts'), ...filesBelow('test', '.ts'), ...filesBelow('runbooks', '.yaml')]
-  const named = files.flatMap((file) => [...readFileSync(join(root, file), 'utf8').matchAll(/(docs\/[a-z/-]+\.md)(?:#([\w-]+))?/g)])
+  const files = [
+    ...filesBelow('src', '.ts'),
+    ...filesBelow('test', '.ts'),
+    ...filesBelow('runbooks', '.yaml'),
+  ]
+  const named = files.flatMap((file) => [
+    ...readFileSync(join(root, file), 'utf8').matchAll(/(docs\/[a-z/-]+\.md)(?:#([\w-]+))?/g),
+  ])
   expect(named.length).toBeGreaterThan(30)
   const isThere = ([, page = '', anchor]: RegExpMatchArray) =>
     existsSync(join(root, page)) && (anchor === undefined || anchorsIn(join(root, page)).includes(anchor))

@@ -28,23 +28,34 @@ const rows: Readonly<Record<string, readonly [meaning: string, absent?: string |
   'node.da.tokenFile': ["a file on the node's host with its DA token", "the source's token"],
   'node.da.signingAddresses': ['the accounts that pay for its submissions', asSource],
   'nodes.name': ["the node's Raft id, and its name in messages", required],
-  'nodes.ssh': ['`user@host:port`, or the keys `host`, `port`, `user`, `identityFile` and `knownHostsFile`', required],
+  'nodes.ssh': [
+    '`user@host:port`, or the keys `host`, `port`, `user`, `identityFile` and `knownHostsFile`',
+    required,
+  ],
   'nodes.address': ['the IP address at which the other nodes reach it', required],
   'nodes.raftPort': ['for nodes that share an address', '`raft.port`'],
   'nodes.p2pPort': ['the same', '`p2p.port`'],
   source: ['the name of the single sequencer', 'required, except with `newChain`'],
   'newChain.blockTimeMs': ['the block time of a [new chain](bootstrap.md)', defaults.newChain.blockTimeMs],
-  'newChain.kms': ['`provider` (`aws` or `gcp`) and `key`; for AWS `region` and `profile`, for GCP `credentialsFile`', 'a key file'],
+  'newChain.kms': [
+    '`provider` (`aws` or `gcp`) and `key`; for AWS `region` and `profile`, for GCP `credentialsFile`',
+    'a key file',
+  ],
   'newChain.feeRecipient': ['who gets the fees of an EVM chain', 'nobody'],
   'raft.port': ['the port of Raft', defaults.raft.port],
   'raft.dir': ['the Raft directory, below the home or absolute', defaults.raft.dir],
-  'raft.timing': ['`auto` measures the round trips; or `heartbeatMs`, `electionMs`, `leaseMs` and `sendMs`', defaults.raft.timing],
+  'raft.timing': [
+    '`auto` measures the round trips; or `heartbeatMs`, `electionMs`, `leaseMs` and `sendMs`',
+    defaults.raft.timing,
+  ],
   'p2p.port': ['the P2P port of new nodes', asSource],
   'p2p.fullNodes': ['multiaddresses of full nodes to which the members connect'],
   'traffic.port': ['where the application takes [transactions](users.md)'],
   'traffic.listen': ['where the proxies listen: a port, or `host:port`', '`traffic.port`'],
   'traffic.proxies': ["hosts for HAProxy: `name`, and `ssh` and `paths` unless it is a node's host"],
-  'traffic.fullNodes': ['hosts whose execution clients join [the pool](evm.md#one-pool): `name`, `ssh`, `address`, `execution`'],
+  'traffic.fullNodes': [
+    'hosts whose execution clients join [the pool](evm.md#one-pool): `name`, `ssh`, `address`, `execution`',
+  ],
   'da.address': ['the DA node of a new chain or a rehearsal'],
   'da.namespace': ['its namespace', 'the chain id of a new chain'],
   'da.waiveForcedInclusion': ['your name, to [accept long failovers](da.md#forced-inclusion)'],
@@ -58,9 +69,18 @@ const rows: Readonly<Record<string, readonly [meaning: string, absent?: string |
   'copy.binary': ['copy the binary to hosts that lack it', defaults.copy.binary],
   'copy.passphrase': ['the same for the passphrase', false],
   'copy.bandwidthKiBps': ['a limit on what leaves the source while the chain runs', 'none'],
-  'copy.via': ['`direct` from host to host, `relay` through the workstation, or `auto`: direct from 64 MiB on', defaults.copy.via],
-  'window.budgetSeconds': [`the longest downtime, at most ${runbookLimits.budgetSecondsMax}`, defaults.window.budgetSeconds],
-  'window.soakSeconds': ['how long evha watches the new cluster before the finish gate', defaults.window.soakSeconds],
+  'copy.via': [
+    '`direct` from host to host, `relay` through the workstation, or `auto`: direct from 64 MiB on',
+    defaults.copy.via,
+  ],
+  'window.budgetSeconds': [
+    `the longest downtime, at most ${runbookLimits.budgetSecondsMax}`,
+    defaults.window.budgetSeconds,
+  ],
+  'window.soakSeconds': [
+    'how long evha watches the new cluster before the finish gate',
+    defaults.window.soakSeconds,
+  ],
   'window.deadManSeconds': [
     `how long the hosts wait for a silent workstation, ${runbookLimits.deadManSecondsMin} to ${runbookLimits.deadManSecondsMax}`,
     defaults.window.deadManSeconds,
@@ -70,7 +90,10 @@ const rows: Readonly<Record<string, readonly [meaning: string, absent?: string |
   'paths.units': ["systemd's directory for units", defaults.paths.units],
   'paths.evha': ["evha's files on a host", defaults.paths.evha],
   'paths.run': ['those that a reboot removes', defaults.paths.run],
-  staging: ['the hosts carry nothing of value: `migrate` asks for no rehearsal, and `rehearse` may use them', defaults.staging],
+  staging: [
+    'the hosts carry nothing of value: `migrate` asks for no rehearsal, and `rehearse` may use them',
+    defaults.staging,
+  ],
   rehearsal: ['the digest of a [rehearsal](migrate.md#4-rehearse)'],
 }
 

@@ -69,7 +69,7 @@ const states = table('drill', {
         'waiting until every node votes and has every block',
         runs('seeWhole', to('#round.rest'), [contradiction(), turnsBack('#notWhole')]),
       ),
-      rest: allIn('every node is in; waiting for the next round', tries('rest', '#round.next')),
+      rest: allIn('every node votes; waiting for the next round', tries('rest', '#round.next')),
     },
   },
   done: ends('finished', 'cluster', 'reversible', {

@@ -118,7 +118,7 @@ const states = table('replace', {
         { tags: ['reversible'] },
       ),
       stop: switches(
-        'stopping the members right after a block: the chain stands still from here',
+        'stopping the members right after a block: the chain is down from here',
         orReturns('stopMembers', '#switch.wait'),
         { hook: 'nodeLeaves' },
       ),

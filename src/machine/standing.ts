@@ -58,13 +58,13 @@ export const standings = {
     workstation:
       'the cluster produces: if that node was not started yet, {source} joins in its place a few seconds after the last heartbeat',
     source: 'the cluster starts without it; {source} cannot come back as a single sequencer',
-    peer: 'evha starts another peer with the same content, or {source} joins; if too few are left, the chain stands still until that host is back',
+    peer: 'evha starts another peer with the same content, or {source} joins; if too few are left, the chain is down until that host is back',
   },
   joining: {
     runs: 'the cluster produces; the remaining nodes are joining',
     workstation: `the cluster keeps running with its nodes, and the others stay out ${untilResumed}`,
     source: 'the cluster keeps running; {source} cannot come back as a single sequencer',
-    peer: 'if only a quorum is up, the chain stands still until that host is back or another node has joined',
+    peer: 'if only a quorum is up, the chain is down until that host is back or another node has joined',
   },
   cluster: {
     runs: 'the cluster produces; {source} is one of its members',
@@ -105,13 +105,13 @@ export const standings = {
       'a few seconds after the last heartbeat the dead-man switch of {source} follows the decision file. If it says "open", {source} starts as it was; if it says "committed", with the new list. Those that wait vote for it, and the cluster produces',
     source:
       'nobody produces until the host of {source} is up again; its dead-man switch then follows the decision file',
-    peer: 'before the decision the run goes back by itself; after it the chain stands still until that host is back',
+    peer: 'before the decision the run goes back by itself; after it the chain is down until that host is back',
   },
   startingNew: {
     runs: 'a quorum of the members starts with the new list; the cluster may produce at any moment',
     workstation: `the cluster produces with the members that were started; the others stay out ${untilResumed}`,
-    source: 'the chain stands still until its host is back',
-    peer: 'if only a quorum was started, the chain stands still until that host is back',
+    source: 'the chain is down until its host is back',
+    peer: 'if only a quorum was started, the chain is down until that host is back',
   },
   goingBack: {
     runs: '{source} produces alone if it was not stopped yet, otherwise nobody does; evha is stopping the Raft processes',
@@ -135,12 +135,12 @@ export const standings = {
     runs: 'nobody produces once the cluster is stopped; each host can start its member again by itself until the decision file on {source} says "returned"',
     workstation:
       'a few seconds after the last heartbeat the hosts start the cluster again as it was; if the file says "returned" by then, {source} continues alone instead',
-    source: 'the chain stands still until its host is up again; after a minute evha asks you how to continue',
+    source: 'the chain is down until its host is up again; after a minute evha asks you how to continue',
     peer: 'if that host could hold a higher block than the others, evha waits for it, and after a minute asks you how to continue',
   },
   halfSeen: {
     runs: 'nobody produces: the members are stopped, and evha cannot see everything that could hold a higher block',
-    workstation: `the chain stands still ${untilResumed}; evha then reads everything once more and asks again`,
+    workstation: `the chain is down ${untilResumed}; evha then reads everything once more and asks again`,
     source: 'the cluster can be started again without it; a rollback needs its host',
     peer: 'one more host that may hold a higher block; the gate names it when it asks again',
   },
@@ -178,21 +178,21 @@ export const standings = {
   },
   held: {
     runs: 'nobody produces: the members that answer are stopped, and their units cannot start',
-    workstation: `the chain stands still ${untilResumed}`,
+    workstation: `the chain is down ${untilResumed}`,
     source: '`evha resume` asks again, and names that host as lost',
     peer: '`evha resume` asks again, and names that host as lost',
   },
   retiring: {
     runs: 'nobody produces until one node is started as the single sequencer; no member that answers can run Raft again',
-    workstation: `the chain stands still ${untilResumed}, unless that node was started`,
+    workstation: `the chain is down ${untilResumed}, unless that node was started`,
     source: 'another `evha recover RUNBOOK` continues without that host',
     peer: 'another `evha recover RUNBOOK` continues without that host',
   },
   recovered: {
     runs: 'one node was started as the single sequencer; the members that answered are fenced',
     workstation: chainGoesOn,
-    source: 'if that node is the sequencer, the chain stands still until its host is up again',
-    peer: 'if that node is the sequencer, the chain stands still until its host is up again',
+    source: 'if that node is the sequencer, the chain is down until its host is up again',
+    peer: 'if that node is the sequencer, the chain is down until its host is up again',
   },
   unknown: {
     runs: 'the evidence contradicts itself, so evha claims nothing here; `evha report` shows what is known',

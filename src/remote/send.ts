@@ -15,7 +15,7 @@ export function sendCommand(file: FileToSend, path: string): Command {
   const temporary = `.${basename(path)}.evha-${randomBytes(6).toString('hex')}`
   const mode = file.mode.toString(8).padStart(4, '0')
   return changes(
-    `lay ${path} (${bytes.length} bytes, mode ${mode})`,
+    `install ${path} (${bytes.length} bytes, mode ${mode})`,
     sh('receive-sent-file.sh', {
       path,
       temporary,

@@ -69,7 +69,7 @@ node:
 ${draft.user === '' ? '  # found: no User=, so the node runs as root' : `  # found: its User=\n  user: ${yaml(draft.user)}`}
   # found: ${note(notes.db)}; ${note(notes.data)}
   db: ${yaml(draft.db)}
-${draft.passphraseFile === '' ? '' : `  # found: --evnode.signer.passphrase_file. The one secret you lay on the new hosts yourself.\n  passphraseFile: ${yaml(draft.passphraseFile)}\n`}${draft.rpc === null ? '' : `  # found: rpc.address${wildcard}\n  rpc: ${yaml(draft.rpc)}\n`}
+${draft.passphraseFile === '' ? '' : `  # found: --evnode.signer.passphrase_file. The one secret you put on the new hosts yourself.\n  passphraseFile: ${yaml(draft.passphraseFile)}\n`}${draft.rpc === null ? '' : `  # found: rpc.address${wildcard}\n  rpc: ${yaml(draft.rpc)}\n`}
 # assumed: the new nodes have the layout of node-1
 nodes:
 ${draft.nodes.map(nodeText).join('')}
@@ -100,7 +100,7 @@ copy:
   passphrase: true
 
 window:
-  # assumed: how long the chain may stand still before everything goes back to node-1 by itself
+  # assumed: how long the chain may be down before everything goes back to node-1 by itself
   budgetSeconds: ${defaults.window.budgetSeconds}
   # assumed: how long the finished cluster is watched
   soakSeconds: ${defaults.window.soakSeconds}

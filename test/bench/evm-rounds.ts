@@ -32,7 +32,7 @@ export interface EvmRound {
   readonly failed?: string
 }
 
-/** What was left to replay when the chain stood still: evha's prediction, and what the nodes then did. */
+/** What was left to replay when the chain was down: evha's prediction, and what the nodes then did. */
 export interface ReplayRound {
   readonly predicted: Replay
   /** By node name, from its own log; without nodes whose client was at N. */

@@ -9,7 +9,7 @@ const quorum = 3
 /** A node takes part when it has this many blocks after the gap within this time. */
 const blocksAfter = 5
 const patienceMs = 20_000
-/** Without a block for this long after the cutover, the chain stands still. */
+/** Without a block for this long after the cutover, the chain is down. */
 const stallMs = 120_000
 const pollMs = 500
 const errorMax = 160

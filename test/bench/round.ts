@@ -29,7 +29,7 @@ export interface Round {
   readonly failed?: string
 }
 
-/** False when the chain stands still or the old sequencer continued, because then there is no gap to count. */
+/** False when the chain is down or the old sequencer continued, because then there is no gap to count. */
 export function cameOver({ verdict }: Round): boolean {
   return verdict !== undefined && verdict.gapMs !== null && verdict.voting >= quorum
 }

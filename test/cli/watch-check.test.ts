@@ -22,8 +22,8 @@ const finding = (level: Finding['level'], what: string): Finding => ({
 test('a look prints new findings with their cures, and finished ones, and whether something blocks now', () => {
   const [away, behind] = [finding('blocks', 'it is away'), finding('warns', 'it is 40 blocks behind')]
   expect(changesBetween(report(), report(away, behind))).toEqual([
-    'blocks  node-2: it is away; cure: cure it',
-    'warns   node-2: it is 40 blocks behind; cure: cure it',
+    'blocks  node-2: it is away; fix: cure it',
+    'warns   node-2: it is 40 blocks behind; fix: cure it',
     '1 problem to fix now',
   ])
   expect(changesBetween(report(away, behind), report(behind))).toEqual([

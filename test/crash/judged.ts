@@ -42,7 +42,7 @@ export async function wrongAtEnd(lab: Lab, goal: Goal, ended: Standing | null): 
   const wrong: string[] = []
   const late = isAbort(goal) && afterCommit.test(state)
   if (state !== goneWell[goal] && state !== 'done' && !late) wrong.push(`it ends in ${state}`)
-  if ((await nextBlock(lab, nextBlockMs)) === null) wrong.push(`the chain stands still, in ${state}`)
+  if ((await nextBlock(lab, nextBlockMs)) === null) wrong.push(`the chain is down, in ${state}`)
   else if (state === 'done' && goal !== 'recover') {
     const behind = await notFollowing(lab)
     if (behind.length > 0)

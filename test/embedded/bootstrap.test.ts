@@ -113,7 +113,7 @@ test('a home that has a chain, or a runbook of another kind: one sentence and th
     const running = await lab.evha('bootstrap', asNew, ...confirm(lab, 'bootstrap'))
     expect(running.code, running.stderr).toBe(3)
     expect(running.stderr).toMatch(
-      /node-1: ev-node.service runs already: evha lays a node only where none runs/,
+      /node-1: ev-node.service runs already: evha installs a node only where none runs/,
     )
     await lab.on('node-1', `systemctl stop ${unit}`)
     const held = await lab.evha('bootstrap', asNew, ...confirm(lab, 'bootstrap'))

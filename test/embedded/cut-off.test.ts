@@ -216,7 +216,7 @@ test(
 )
 
 test(
-  'cut off in every state of a rollback: the chain stands still until a resume, and ends with the single sequencer',
+  'cut off in every state of a rollback: the chain is down until a resume, and ends with the single sequencer',
   { tags: 'shard-5', timeout: 60 * 60_000 },
   () =>
     withLab(3, async (lab) => {

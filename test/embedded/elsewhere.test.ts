@@ -56,7 +56,7 @@ test('pause and abort from another terminal work at an open gate and in the midd
     expect(idle.code).toBe(2)
     expect(idle.stderr).toContain('no evha process works on the run')
 
-    // At the commit gate the chain stands still: a pause waits, and an abort restores the old sequencer.
+    // At the commit gate the chain is down: a pause waits, and an abort restores the old sequencer.
     gate = nextGate()
     const second = openGates(lab, new Map([['cutover', lab.chain]]), () => opened())
     const resumed = resumeRun(undefined, second.options)

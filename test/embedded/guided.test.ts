@@ -52,7 +52,7 @@ test('guided from the first look to finish: wrong names approve nothing, the cha
     run.type(`yes${enter}`)
     await run.shows('"yes" is not the chain id')
     run.type(`${lab.chain}${enter}`)
-    await run.shows('stands still')
+    await run.shows('is down')
     await run.shows('Point of no return')
     // Enter alone is no answer here, and the question counts down.
     await run.shows('s left)')
@@ -108,7 +108,7 @@ test(
       await watch.shows('evha abort')
       watch.resize(50)
       second.type(`${lab.chain}${enter}`)
-      await watch.shows('stands still')
+      await watch.shows('is down')
       await watch.shows('left, then back to')
       await second.shows('Point of no return')
       await second.shows('s left)')
@@ -116,7 +116,7 @@ test(
       second.type(`back${enter}`)
       expect(await second.ended(), second.screen()).toBe(5)
       expect(await watch.ended(), watch.screen()).toBe(0)
-      expect(tooWide(watch.screen(), 'stands still', 50)).toEqual([])
+      expect(tooWide(watch.screen(), 'is down', 50)).toEqual([])
       expect(watch.screen()).toMatch(/continue with:\s+evha resume \S+ --state-dir/)
       expect(await reportOf(lab)).toMatchObject({ outcome: 'returned' })
       expect(lab.signedTwice()).toEqual([])
@@ -241,7 +241,7 @@ test(
     withLab(3, async (lab) => {
       const approved = ['--confirm', `cutover=${lab.chain}`, '--confirm', `commit=${lab.chain}`]
       const pressed = guided(lab, 'migrate', lab.runbook, ...approved)
-      await pressed.shows('stands still from here')
+      await pressed.shows('is down from here')
       pressed.type(ctrlC)
       expect(await pressed.ended(), pressed.screen()).toBe(5)
       expect(pressed.screen()).toContain('turning back now')
@@ -250,7 +250,7 @@ test(
       expect(steps.filter(({ state, ok }) => ok && state === 'window.warm')).toEqual([])
       await isBack(lab)
       const twice = guided(lab, 'resume', ...approved)
-      await twice.shows('stands still from here')
+      await twice.shows('is down from here')
       twice.type(ctrlC)
       await twice.shows('turning back now')
       twice.type(ctrlC)
@@ -263,7 +263,7 @@ test(
       expect(learnt.code, learnt.stderr).toBe(5)
       await isBack(lab)
       const closed = guided(lab, 'resume', ...approved)
-      await closed.shows('stands still from here')
+      await closed.shows('is down from here')
       await closed.hangUp()
       // The run continued to the first blocks of the cluster; the steps that only look at them wait for the operator.
       expect(await statusOf(lab)).toMatchObject({ phase: 'after', running: false, failure: null })

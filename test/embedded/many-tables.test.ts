@@ -1,4 +1,4 @@
-// The node opens every table of its store at a start, and the chain stands still meanwhile.
+// The node opens every table of its store at a start, and the chain is down meanwhile.
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'

@@ -1,4 +1,4 @@
-// A peer is out of reach while the chain stands still. Its started node must not outlive the return to the old
+// A peer is out of reach while the chain is down. Its started node must not outlive the return to the old
 // sequencer.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -157,7 +157,7 @@ test(
 )
 
 test(
-  'without that the member keeps running with nothing left to stop it, and the chain stands still',
+  'without that the member keeps running with nothing left to stop it, and the chain is down',
   { tags: 'shard-2' },
   () =>
     withLab(3, async (lab) => {

@@ -51,8 +51,8 @@ test('check reports the state of the cluster, and watches it: it names a node th
   const systemctl = (verb: string) => labControl(lab.stateDir, 'systemctl', away, [verb, 'ev-node.service'])
   // The test's action after the watch has printed a line.
   const then = [
-    ['runs as a cluster, and every node is in', () => systemctl('stop')],
-    [`blocks  ${away}: it is not in the cluster now; cure: `, () => systemctl('start')],
+    ['runs as a cluster, and every node votes', () => systemctl('stop')],
+    [`blocks  ${away}: it is not in the cluster now; fix: `, () => systemctl('start')],
     ['no blockers any more', (kill: () => void) => kill()],
   ] as const
   let [printed, next] = ['', 0]

@@ -6,7 +6,7 @@ import type { CheckReport } from '../../src/run/api.ts'
 import { killedAt, nextBlockOf, setWindow } from './chain.ts'
 import { confirm, type Lab, migrate, withLab } from './lab.ts'
 
-test('an abort of a refused run says who produces: nobody, when the sequencer stands still', () =>
+test('an abort of a refused run says who produces: nobody, when the sequencer is down', () =>
   withLab(3, async (lab) => {
     await lab.on('node-1', 'systemctl stop ev-node.service')
     expect((await migrate(lab)).code).toBe(3)

@@ -1,5 +1,5 @@
 // @module-tag shard-1
-// A rollback that cannot see everything: refused while the cluster produces, and a choice after it stands still.
+// A rollback that cannot see everything: refused while the cluster produces, and a choice after it is down.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { labControl } from '../../src/lab/control.ts'

@@ -55,7 +55,7 @@ async function raftPortIsDropped(hosts: Hosts): Promise<void> {
     await repair(hosts, node),
   ]
   expect(restarted.code, restarted.stderr).toBe(3)
-  expect(restarted.stderr).toContain(`not every node is in: ${node}`)
+  expect(restarted.stderr).toContain(`not every node votes: ${node}`)
   expect(repaired.code, repaired.stderr).toBe(3)
   expect(repaired.stderr).toContain('open TCP 5001')
   await firewall('del')

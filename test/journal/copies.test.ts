@@ -47,7 +47,7 @@ test('after a write a majority has the journal byte for byte, and all hosts have
       .toBe(readFileSync(journal.path, 'utf8'))
   for (const host of hosts) expect(readFileSync(join(dirOn(host), 'runbook.yaml'), 'utf8')).toBe(runbook)
   // The file is written once and then only appended to; lines without a wait were sent together.
-  for (const host of hosts) expect(host.says.filter((says) => says === 'lay the journal')).toHaveLength(1)
+  for (const host of hosts) expect(host.says.filter((says) => says === 'install the journal')).toHaveLength(1)
   const read = await readCopies(header.run, placesOf(hosts))
   expect(read.map((copy) => copy.kind === 'whole' && copy.content.lines.length)).toEqual([5, 5, 5])
 })

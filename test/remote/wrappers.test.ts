@@ -163,7 +163,7 @@ test('a dry run really looks, and only prints its changes', async () => {
   expect(JSON.stringify(printed)).not.toContain(secret)
 })
 
-test('on paper a host is asked once, and a file that would have been sent can be read', async () => {
+test('in a dry run a host is asked once, and a file that would have been sent can be read', async () => {
   let asked = 0
   const host = recording('node-1', () => ({ stdout: `answer ${++asked}` }))
   const paper = printing(host, () => undefined)

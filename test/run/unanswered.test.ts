@@ -1,4 +1,4 @@
-// Without a terminal nobody can answer at the commit gate, while the chain stands still.
+// Without a terminal nobody can answer at the commit gate, while the chain is down.
 import { expect, test } from 'vitest'
 import { stateRow } from '../../src/machine/graph.ts'
 import type { DriveOptions } from '../../src/run/api.ts'

@@ -45,7 +45,7 @@ export async function judgeEnd(sim: Sim, workstation: Workstation): Promise<void
   if (procedure === 'bootstrap' && path === 'aborted') return
   judgeKeys(sim, path)
   if (writers.length !== 1) sim.judge.say(`at the end ${writers.length} processes write, in ${path}`)
-  if (highest(sim) <= before) sim.judge.say(`at the end the chain stands still at ${before}, in ${path}`)
+  if (highest(sim) <= before) sim.judge.say(`at the end the chain is down at ${before}, in ${path}`)
   const [writer] = writers
   if (writer !== undefined) judgeBlocks(sim, writer.store)
   if (

@@ -45,7 +45,7 @@ const lastOf = async (way: LostMembersScene, state: string): Promise<LoggedPoint
   return log.findLast((point) => point.state === state) as LoggedPoint
 }
 
-test('without dead-man switches the chain stands still, before and after the decision', async () => {
+test('without dead-man switches the chain is down, before and after the decision', async () => {
   const way = ways.grows
   const { log } = await loseInReplace(way)
   for (const state of ['switch.wait', 'switch.over']) {

@@ -10,7 +10,7 @@ import { struckPoints } from './struck-points.ts'
 /** The dead-man's 10 s, a reboot of at most 20 s, and the node's start and election. */
 const backMaxMs = 45_000
 
-/** Only in these states can the chain stand still for longer than a moment. */
+/** Only in these states can the chain be down for longer than a moment. */
 const isCritical = ({ state }: LoggedPoint) =>
   /^(window|gate\.commit|commit|abort|verifyElection)/.test(state)
 
@@ -64,7 +64,7 @@ test('lost at any point of a rollback, with any host rebooting: a chain produces
   expect(wrong).toEqual([])
 }, 3_600_000)
 
-test('without the dead-man of node-1 the chain stands still, before and after the commit, and the judge notices it', async () => {
+test('without the dead-man of node-1 the chain is down, before and after the commit, and the judge notices it', async () => {
   for (const state of ['window.prove', 'commit.decide']) {
     const { log } = await lose({ nodes: 3 })
     const at = log.findLast((point) => point.state === state) as LoggedPoint

@@ -72,7 +72,7 @@ export async function followPrinted({ verb, at, lost }: PrintedScene): Promise<F
     const before = highest()
     await sim.timeline.wait(watchedMs / 4)
     const hasChain = verb !== 'bootstrap' || path !== 'aborted'
-    if (hasChain && highest() === before) sim.judge.say(`the chain stands still after ${path}`)
+    if (hasChain && highest() === before) sim.judge.say(`the chain is down after ${path}`)
   }
   await toItsEnd(sim, work()).catch((thrown: unknown) => sim.judge.say(String(thrown)))
   operator.leave()

@@ -42,16 +42,16 @@ node-2
   blocks  port 5001 is taken
           seen  /proc/net/tcp
           why   Raft needs it
-          cure  ss -ltnp | grep 5001
+          fix   ss -ltnp | grep 5001
   notes   no ping
-          why   round trips are not measured
-          cure  none
+          why  round trips are not measured
+          fix  none
 
 node-3
   warns   slow disk
           seen  dd: 3 MB/s
           why   the window grows
-          cure  look at it
+          fix   look at it
 
 lab-chain cannot be migrated yet: 1 problem to fix; 1 warning
 `)
@@ -63,7 +63,7 @@ test('the text says so when there are no findings', () => {
   ).toBe('No blockers: lab-chain can be migrated\n')
 })
 
-test('a running cluster is reported as one: whether every node is in, and how many findings need somebody now', () => {
+test('a running cluster is reported as one: whether every node votes, and how many findings need somebody now', () => {
   const finding = { level: 'blocks', host: 'node-1', what: 'a', evidence: '', why: 'b', cure: 'c' } as const
   const report = {
     version: 1,
@@ -76,6 +76,6 @@ test('a running cluster is reported as one: whether every node is in, and how ma
   expect(checkText(report, 80)).toContain('\nlab-chain runs as a cluster, 1 problem to fix now\n')
   const warned = { ...finding, level: 'warns' } as const
   expect(checkText({ ...report, ok: true, findings: [warned] }, 80)).toContain(
-    '\nlab-chain runs as a cluster, and every node is in; 1 warning\n',
+    '\nlab-chain runs as a cluster, and every node votes; 1 warning\n',
   )
 })

@@ -215,5 +215,5 @@ export const checkState: StateView = viewOf(
 
 export const stoppedState: StateView = {
   ...viewIn('window.stop'),
-  says: 'stopping node-1: the chain stands still from here',
+  says: 'stopping node-1: the chain is down from here',
 }

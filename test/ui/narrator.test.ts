@@ -46,7 +46,7 @@ journal and log: /var/evha/r
 prepare   looking at every host; nothing is changed
           asking node-2
           ok 1.2 s
-window    stopping node-1: the chain stands still from here
+window    stopping node-1: the chain is down from here
           node-3 did not answer within 20 s
 `)
 })
@@ -91,5 +91,5 @@ test('colours come only from the palette', () => {
     paletteOf(true),
   )
   narrator.entered(stoppedState, null)
-  expect(told).toBe('\u001b[33mwindow    \u001b[39mstopping node-1: the chain stands still from here\n')
+  expect(told).toBe('\u001b[33mwindow    \u001b[39mstopping node-1: the chain is down from here\n')
 })

@@ -40,7 +40,7 @@ test('hostile text is shown as text', () => {
 
 test("every node has its lane, and the gap is marked at the blocks' times", () => {
   const page = reportPage(full)
-  expect(page).toContain('The chain stood still for 5.1 s (marked).')
+  expect(page).toContain('The chain was down for 5.1 s (marked).')
   const lanes = page.split('<div class="lane">').slice(1)
   expect(lanes).toHaveLength(3)
   const gaps = lanes.map((lane) =>
@@ -90,22 +90,22 @@ test.each<[string, Partial<Report>, string]>([
   [
     'migrated',
     {},
-    'The chain lab-chain went from one sequencer to a cluster of 5 nodes; it stood still for 5.1 s.',
+    'The chain lab-chain went from one sequencer to a cluster of 5 nodes; it was down for 5.1 s.',
   ],
   [
     'migrated but for one node',
     { nodesVoting: 4 },
-    'The chain lab-chain went from one sequencer to a cluster of 5 nodes, of which 4 vote; it stood still for 5.1 s.',
+    'The chain lab-chain went from one sequencer to a cluster of 5 nodes, of which 4 vote; it was down for 5.1 s.',
   ],
   [
     'rolled back',
     { ...back, outcome: 'rolledBack' },
-    'The chain lab-chain was rolled back and stood still for 5.1 s: node-1 produces alone again.',
+    'The chain lab-chain was rolled back and was down for 5.1 s: node-1 produces alone again.',
   ],
   [
     'returned',
     { ...back, outcome: 'returned' },
-    'The chain lab-chain was not migrated yet; it stood still for 5.1 s, and node-1 produces alone again.',
+    'The chain lab-chain was not migrated yet; it was down for 5.1 s, and node-1 produces alone again.',
   ],
   [
     'aborted in time',
@@ -115,7 +115,7 @@ test.each<[string, Partial<Report>, string]>([
   [
     'signed twice',
     { forks: [48_214] },
-    'The chain lab-chain went from one sequencer to a cluster of 5 nodes; it stood still for 5.1 s. Blocks were signed twice, at 48214: this must be investigated.',
+    'The chain lab-chain went from one sequencer to a cluster of 5 nodes; it was down for 5.1 s. Blocks were signed twice, at 48214: this must be investigated.',
   ],
   [
     'a drill',
@@ -168,7 +168,7 @@ test('an unfinished run shows its state, and the command to type', () => {
   expect(reportPage(full)).not.toContain('not finished')
 })
 
-test('a page is readable on a phone, in the dark and on paper', () => {
+test('a page is readable on a phone, in the dark and in a dry run', () => {
   const page = reportPage(full)
   expect(page).toContain('name="viewport" content="width=device-width, initial-scale=1"')
   for (const rule of ['@media print', '@media (max-width: 40rem)', '(prefers-color-scheme: dark)'])

@@ -84,7 +84,7 @@ async function printed(page: PageIn, name: string, [width, height]: readonly [nu
 }
 
 test.skipIf(chromium === undefined)(
-  'on paper nothing is cut off at the side, and folded parts are printed too',
+  'in a dry run nothing is cut off at the side, and folded parts are printed too',
   () =>
     withPage(chromium ?? '', async (page) => {
       for (const [paper, mm] of Object.entries(papers)) {

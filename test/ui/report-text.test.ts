@@ -32,11 +32,11 @@ lab-chain was migrated from a single sequencer to a cluster. Seen 2026-01-31 12:
 | copied while the chain ran | 1.4 GiB (1503238553 bytes) |
 | copied in the window | 912 bytes |
 
-## When the chain stood still
+## When the chain was down
 
 | when | how long |
 | --- | --- |
-| stood still, attempt 1 | 5.1 s from 2026-01-31 12:02:00 UTC, after block 48213; then the cluster produced |
+| downtime, attempt 1 | 5.1 s from 2026-01-31 12:02:00 UTC, after block 48213; then the cluster produced |
 
 ## Block heights
 
@@ -125,7 +125,7 @@ test.each([
         hint: 'make room',
       },
     },
-    '- what failed: node-3: disk full\n- changed: yes\n- cure: make room',
+    '- what failed: node-3: disk full\n- changed: yes\n- fix: make room',
   ],
   ['nothing to do', { next: null }, '## Next\n\nNothing: the run is finished.'],
 ])('%s is reported', (_name, change, line) => {

@@ -25,17 +25,17 @@ test('running work is below finished work, and disappears at its end', () => {
   narrator.end()
 })
 
-test('in the window the seconds count: how long the chain has stood still, and the rest of the budget', () => {
+test('in the window the seconds count: how long the chain has been down, and the rest of the budget', () => {
   const screen = new Screen()
   const narrator = narrate(screen)
   const deadlineMs = 1_030_000
   narrator.entered(stoppedState, { stoppedSinceMs: null, deadlineMs })
   vi.advanceTimersByTime(1_200)
-  expect(screen.text).toContain('stands still  for 1.2 s')
-  expect(screen.text).toContain('budget        28.8 s left, then back to the old sequencer')
+  expect(screen.text).toContain('chain is down  for 1.2 s')
+  expect(screen.text).toContain('budget         28.8 s left, then back to the old sequencer')
   narrator.entered({ ...stoppedState, path: 'window.sync' }, { stoppedSinceMs: 1_000_000, deadlineMs })
   vi.advanceTimersByTime(1_000)
-  expect(screen.text).toContain('stands still  for 2.2 s')
+  expect(screen.text).toContain('chain is down  for 2.2 s')
   narrator.end()
 })
 
@@ -52,7 +52,7 @@ test('while another program uses the terminal nothing is drawn', async () => {
   })
   expect(before).toBe('answered')
   narrator.entered({ ...stoppedState, path: 'commit.start' }, { stoppedSinceMs: 1_000_000, deadlineMs: null })
-  expect(screen.text).toContain('stands still  for 5.0 s')
+  expect(screen.text).toContain('chain is down  for 5.0 s')
   narrator.end()
 })
 

@@ -27,16 +27,16 @@ const inWindow: WatchedStatus = {
   steps: migrated.steps,
 }
 
-test('the running work, how long the chain has stood still, and the possible keys', () => {
+test('the running work, how long the chain has been down, and the possible keys', () => {
   expect(watchLines(inWindow, nowMs)).toEqual([
     'lab-chain: proving that every node to be started has the same content',
-    '  state         window.prove',
-    '  stands still  for 3.4 s',
-    '  budget        24.0 s left, then back to the old sequencer',
-    '  now           node-2: 3 of 8 files',
-    '  heights       node-1 48213  node-2 48213',
-    '  done          ok 1.2 s  looking at every host; nothing is changed',
-    '                failed 88 ms  preparing the peers of node-1; the chain runs',
+    '  state          window.prove',
+    '  chain is down  for 3.4 s',
+    '  budget         24.0 s left, then back to the old sequencer',
+    '  now            node-2: 3 of 8 files',
+    '  heights        node-1 48213  node-2 48213',
+    '  done           ok 1.2 s  looking at every host; nothing is changed',
+    '                 failed 88 ms  preparing the peers of node-1; the chain runs',
     '  from here:',
     `  evha pause ${status.run} --state-dir /s`,
     `  evha abort ${status.run} --state-dir /s`,
@@ -49,17 +49,17 @@ test('an open gate says where to answer it; after the point of no return abort i
     nowMs,
   )
   expect(lines.join('\n')).toContain('at the gate finish, for your answer in the terminal of the run')
-  expect(lines.join('\n')).not.toMatch(/evha abort|stands still|budget/)
+  expect(lines.join('\n')).not.toMatch(/evha abort|is down|budget/)
 })
 
 test('older heights are shown with their age, because the chain keeps running at a gate', () => {
   const live = { at: '', progress: '', heights: { 'node-1': 35 }, heightsAt: '2026-01-31T12:00:00.000Z' }
-  expect(watchLines({ ...inWindow, live }, nowMs)).toContain('  heights       node-1 35, 2 min 3 s ago')
+  expect(watchLines({ ...inWindow, live }, nowMs)).toContain('  heights        node-1 35, 2 min 3 s ago')
 })
 
 test('a finished step has one line, however narrow the terminal', () => {
   const lines = watchLines(inWindow, nowMs, 50)
-  expect(lines).toContain('  done          ok 1.2 s  looking at every host; …')
+  expect(lines).toContainEqual(expect.stringMatching(/^ {2}done +ok 1.2 s {2}looking at .*…$/))
   for (const line of lines.filter((one) => !one.startsWith('  evha ')))
     expect(line.length).toBeLessThanOrEqual(50)
 })

@@ -44,7 +44,7 @@ export function changesBetween(before: CheckReport, now: CheckReport): string[] 
   const isNew = now.findings.filter((one) => known?.has(keyOf(one)) !== true)
   const gone = before.findings.filter((one) => standing?.has(keyOf(one)) !== true)
   const lines = [
-    ...isNew.map(({ level, host, what, cure }) => `${level.padEnd(6)}  ${host}: ${what}; cure: ${cure}`),
+    ...isNew.map(({ level, host, what, cure }) => `${level.padEnd(6)}  ${host}: ${what}; fix: ${cure}`),
     ...gone.map(({ host, what }) => `gone    ${host}: ${what}`),
   ]
   const left = now.findings.filter(({ level }) => level === 'blocks').length

@@ -24,7 +24,7 @@ export const check = printed(checked)
 
 const fix = {
   host: text('node'),
-  what: text('the finding it cures'),
+  what: text('the finding it fixes'),
   commands: texts('what is run on the host, ready to be typed there'),
   undo: text('the command that takes it back'),
 }

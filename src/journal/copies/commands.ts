@@ -57,7 +57,7 @@ ${isWord ? asWord : onStdin}`,
 export function installCopy(dir: string, lines: readonly string[], runbookText: string): Command {
   const journal = bytesOf(lines)
   return changes(
-    'lay the journal',
+    'install the journal',
     sh('install-journal-copy.sh', {
       dir,
       file: `${dir}/${journalName}`,

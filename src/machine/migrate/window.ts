@@ -20,11 +20,9 @@ export const window = rules.createStateConfig({
       orReturns('fence', '#window.stop'),
       { spends: [] },
     ),
-    stop: stopped(
-      'stopping {source}: the chain stands still from here',
-      orReturns('stopSource', '#window.sync'),
-      { spends: ['block', 'stop', 'height'] },
-    ),
+    stop: stopped('stopping {source}: the chain is down from here', orReturns('stopSource', '#window.sync'), {
+      spends: ['block', 'stop', 'height'],
+    }),
     sync: stopped('copying what changed since the last pass', orReturns('finalSync', '#window.prove'), {
       hook: 'chainStopped',
       spends: ['sync'],

@@ -47,7 +47,7 @@ export function noWayBack<W>({ moments }: Searched<W>): NoWay[] {
  * rollback that cannot see everything.
  */
 export function standstills<W>({ moments, unasked, hosts }: Searched<W>): NoWay[] {
-  const says = 'with the workstation lost here, the chain stands still until somebody types a command'
+  const says = 'with the workstation lost here, the chain is down until somebody types a command'
   return perState(moments, (at) => at < unasked && !hosts.recovers(moments.worldAt(at)), says)
 }
 

@@ -6,7 +6,7 @@ import type { OpenRun } from './open-run.ts'
 type ApprovalOptions = Pick<DriveOptions, 'confirms' | 'approver' | 'observer'>
 
 /**
- * The gate at which the chain would stand still without anybody to answer if this one were approved; null when there is
+ * The gate at which the chain would be down without anybody to answer if this one were approved; null when there is
  * none.
  */
 function unansweredAfter(

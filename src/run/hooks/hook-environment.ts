@@ -20,7 +20,7 @@ export const hookVariables = {
   EVHA_SOURCE: 'the node that was the single sequencer',
   EVHA_NODES: 'the names of all nodes, separated by spaces',
   EVHA_NODE: 'the node whose turn it is, in a restart or a drill; in a repair, the node under repair',
-  EVHA_BUDGET_SECONDS: 'how long the chain may stand still',
+  EVHA_BUDGET_SECONDS: 'how long the chain may be down',
   EVHA_PREDICTED_MS: 'the gap as predicted at the cutover gate',
   EVHA_LAST_OLD_HEIGHT: 'the last block of the single sequencer, once it is stopped',
   EVHA_FIRST_CLUSTER_HEIGHT: 'the first block of the cluster, once it was seen',

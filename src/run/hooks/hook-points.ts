@@ -28,7 +28,7 @@ export const hookPoints: Readonly<Record<HookName, HookPoint>> = {
     times: 'each',
   },
   windowOpened: told('the window is open: the sequencer is about to be fenced and stopped'),
-  chainStopped: told('the sequencer is stopped: the chain stands still'),
+  chainStopped: told('the sequencer is stopped: the chain is down'),
   committed: told('the decision is made: the cluster starts, and the only way back is a rollback'),
   producing: told('the cluster has produced its first block'),
   migrated: told('all nodes vote and the watch is over; the finish gate comes next'),

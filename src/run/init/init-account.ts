@@ -103,7 +103,7 @@ export function assumptions({ wishes, found, peers, rttMaxMs }: InitFindings, dr
     ...(rttMaxMs === null
       ? ['the hosts are near each other, because evha could not measure a round trip']
       : []),
-    `${defaults.window.budgetSeconds} s is the longest time the chain may stand still, and evha watches the new cluster for ${defaults.window.soakSeconds} s`,
+    `${defaults.window.budgetSeconds} s is the longest time the chain may be down, and evha watches the new cluster for ${defaults.window.soakSeconds} s`,
   ]
 }
 

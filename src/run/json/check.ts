@@ -2,12 +2,12 @@ import * as z from 'zod'
 import { chain, list, object, orNull, pairs, text, truth } from './fields.ts'
 
 const finding = object({
-  level: z.enum(['blocks', 'warns', 'notes']).describe('`blocks`: no migration until it is cured'),
+  level: z.enum(['blocks', 'warns', 'notes']).describe('`blocks`: no migration until it is fixed'),
   host: text('the node, or what else it is about'),
   what: text('what is wrong'),
   evidence: text('what was looked at, and what it gave'),
   why: text('why it matters'),
-  cure: text('the command or edit that cures it'),
+  cure: text('the command or edit that fixes it'),
   fix: object({
     commands: list(z.tuple([z.string()], z.string()).readonly()).describe(
       'argument lists, run in this order',

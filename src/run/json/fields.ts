@@ -47,7 +47,7 @@ export const failure = object({
   changedAnything: z.enum(['no', 'yes', 'unknown']).describe('whether anything was changed on a host'),
   retryable: truth('the same command, typed again, may succeed'),
   hint: text('what to type or look at next'),
-  also: texts('what else is wrong, a sentence each with its cure').exactOptional(),
+  also: texts('what else is wrong, a sentence each with its fix').exactOptional(),
 })
 
 /** The spread of a measured time. */

@@ -59,7 +59,7 @@ export const pausedSchema = object({
   run,
   state,
   says,
-  later: truth('the chain stands still: the run first continues until it produces again'),
+  later: truth('the chain is down: the run first continues until it produces again'),
 })
 
 export const attachedSchema = object({

@@ -156,7 +156,7 @@ export const reportSchema = ({ procedure, outcome, gate }: Names) =>
         firstBlockAt: orNull(z.string(), "ISO time: the next block's own time"),
         durationMs: ms('from the one to the other'),
       }),
-    ).describe('every time the chain stood still for this run; null: not measured'),
+    ).describe('every time the chain was down for this run; null: not measured'),
     producing,
     steps: list(step).describe('each step, in order'),
     leftBehind: list(z.string()).describe('what stays on the hosts, as sentences'),

@@ -9,7 +9,7 @@ import type { StepContext } from '../../steps/shared/step.ts'
 export type Assumed = { readonly [K in StepName]?: Partial<Facts[K]> }
 
 const noPass = { lastPassBytes: 0, lastPassMs: 0, manifestMs: 0, at: '' }
-const gateEvidence = { digest: 'on paper', evidence: [] }
+const gateEvidence = { digest: 'in a dry run', evidence: [] }
 
 /** For the attempt in `context`; no step in a dry run inspects heights or times. */
 export function assumed({ peers, nodes, source, quorum }: StepContext): Assumed {

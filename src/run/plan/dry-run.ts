@@ -69,7 +69,7 @@ async function applied(step: AnyStep, context: StepContext): Promise<object | un
     return await step.apply(context)
   } catch (thrown) {
     const { message, hint } = failureOf(thrown)
-    throw notPlanned(`${message} (${step.name}, on paper)`, hint)
+    throw notPlanned(`${message} (${step.name}, in a dry run)`, hint)
   }
 }
 
@@ -79,7 +79,7 @@ function passed(snapshot: Snapshot, step: string, output: object): Snapshot {
   const { gate, context } = viewOf(after)
   if (gate === null || context.evidence[gate] === undefined) return after
   const digest = context.evidence[gate]
-  return advance(after, { type: 'APPROVE', gate, chain: context.chain, digest, by: 'on paper' })
+  return advance(after, { type: 'APPROVE', gate, chain: context.chain, digest, by: 'in a dry run' })
 }
 
 export function notPlanned(message: string, hint = 'see `evha check`; nothing was changed'): EvhaError {

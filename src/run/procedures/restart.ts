@@ -16,7 +16,7 @@ const row = ({ node, led, gapMs, allVotingMs }: RestartedNode): EvidenceRow => [
 function found(step: string, facts: Partial<RestartFacts>): object | undefined {
   const { check, chooseNode, seeBack } = facts
   const over = seeBack?.nodes ?? []
-  if (step === 'weighRestart') return { digest: 'on paper', evidence: [] }
+  if (step === 'weighRestart') return { digest: 'in a dry run', evidence: [] }
   if (step === 'seeBack')
     return { nodes: [...over, { node: chooseNode?.next, led: false, gapMs: 0, allVotingMs: null, ok: true }] }
   if (step !== 'chooseNode') return undefined

@@ -126,7 +126,7 @@ async function installChain(wishes: StagingOptions): Promise<string> {
       context,
       source,
       overwrite(
-        'lay its unit',
+        'install its unit',
         unitPath(source.spec),
         singleUnit({ ...place, ...(execution === null ? {} : { execution }) }, user),
       ),

@@ -49,7 +49,7 @@ const members = (context: StepContext): Host[] =>
   membersOf(context).filter(({ spec }) => fact(context, 'verifyElection').notVoting[spec.name] === undefined)
 
 /**
- * Leaves out silent members, which must answer at the end: with a 0 here, a chain that stands still would seem to grow.
+ * Leaves out silent members, which must answer at the end: with a 0 here, a chain that is down would seem to grow.
  */
 async function lowestThatAnswers(context: StepContext): Promise<number> {
   const answered = (await heights(context)).filter((height) => height !== null)

@@ -122,7 +122,7 @@ export const collectUnseenEvidence: Step<'weighUnseen', RecoverFacts> = {
         evidence: [
           ...unseen.map(({ what }) => ['not seen', what] as const),
           ['best store', `on ${best}, ends at block ${target}`],
-          ['to wait', `${cures}; then \`evha resume\`. No risk; the chain stands still until then`],
+          ['to wait', `${cures}; then \`evha resume\`. No risk; the chain is down until then`],
           ['to go back', '`evha abort` starts the members again as they were'],
           [
             'to continue',

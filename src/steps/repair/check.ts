@@ -130,7 +130,7 @@ async function othersMustBeIn(context: RepairContext): Promise<void> {
   const up = seen.filter(({ unit }) => unit?.active === 'active').length
   if (Math.min(up, others.length) < context.quorum)
     throw blocked(
-      `${up} of ${context.nodes.length} nodes run, and ${context.quorum} have to vote: the chain stands still, and no node can be repaired beside it`,
+      `${up} of ${context.nodes.length} nodes run, and ${context.quorum} have to vote: the chain is down, and no node can be repaired beside it`,
       [
         `first start what is only stopped: \`systemctl start ${memberOf(context).spec.unit}\` on each node`,
         'then bring back the hosts that do not answer, with their disks',

@@ -14,7 +14,7 @@ export const copyStore: Step<'copyStore', RepairFacts> = {
   plan: (context) => {
     const { name, paths } = memberOf(context).spec
     return [
-      `${name}: set its store aside in ${paths.evha}/old, lay what it lacks of key, genesis and configuration`,
+      `${name}: set its store aside in ${paths.evha}/old, install what it lacks of key, genesis and configuration`,
       `copy the store of a follower to ${name}, from a snapshot that is taken while it runs, then again what changed meanwhile`,
     ]
   },

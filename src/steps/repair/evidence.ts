@@ -89,7 +89,7 @@ function notTried(context: RepairContext, diagnosis: Diagnosis): Diagnosis {
   const said = why || diagnosis.says
   const cure =
     explainError(said)?.cure ??
-    `read why: \`journalctl -u ${unit} > FILE\` on ${name}, then \`evha explain-log FILE\`; cure that`
+    `read why: \`journalctl -u ${unit} > FILE\` on ${name}, then \`evha explain-log FILE\`; fix that`
   throw stuck(`${name} was repaired and does not come in: ${said}`, `${cure}; then \`evha resume\``)
 }
 

@@ -10,7 +10,7 @@ import { memberOf, othersOf, type RepairContext } from './sides.ts'
 
 /**
  * A node without a vote leads the client to the head, because a replaying member may be elected, and the chain would
- * stand still. The client is then ahead of the member's store and cannot go back (node.md: ev-reth), so the store gets
+ * be down. The client is then ahead of the member's store and cannot go back (node.md: ev-reth), so the store gets
  * the missing blocks last.
  */
 export const healClient: Step<'healClient', RepairFacts> = {

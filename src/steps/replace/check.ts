@@ -94,7 +94,7 @@ async function inspectNew(
       spec.name,
       `the passphrase file ${path} is missing`,
       'all nodes sign with one key, and need its passphrase',
-      `lay the one of ${context.source.spec.name} there, mode 0600, or set copy.passphrase: true in the runbook`,
+      `copy the one of ${context.source.spec.name} there, mode 0600, or set copy.passphrase: true in the runbook`,
       `test -e ${path} fails`,
     ),
   ]

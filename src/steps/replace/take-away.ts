@@ -20,14 +20,14 @@ export const takeAway: Step<'takeAway', ReplaceFacts> = {
   name: 'takeAway',
   withoutLost: 'any',
   plan: () => [
-    'on each new node: remove what was laid, and bring back what was there before; on the others: remove what was laid ready',
+    'on each new node: remove what was installed, and bring back what was there before; on the others: remove what was staged',
   ],
   apply: async (context) => {
     if (!(await mayClean(context))) return undefined
     await onEach(hostsThat(context, 'stays'), async (host) => {
       await runOk(context, host, endTrials(nextPlace(host.spec)))
       await runOk(context, host, removeDeadMan(host.spec))
-      await runOk(context, host, remove('remove what was laid ready', [nextDir(host.spec)]))
+      await runOk(context, host, remove('remove what was staged', [nextDir(host.spec)]))
       await runOk(context, host, reloadUnits())
     })
     const warming = warmUpScene(context)

@@ -32,7 +32,7 @@ export const installFiles: Step<'layNew', RestartFacts> = {
     return [
       ...(binary === undefined
         ? []
-        : [`lay ${binary.path} beside each node's binary, and see that it runs there`]),
+        : [`install ${binary.path} beside each node's binary, and see that it runs there`]),
       ...(image === undefined
         ? []
         : [

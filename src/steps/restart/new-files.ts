@@ -40,7 +40,7 @@ export const restartWithOld = (spec: NodeSpec): Command =>
 /** Removes new files that were not used; prints the old files that stay. */
 export const removeUnused = (spec: NodeSpec): Command =>
   changes(
-    'take away what was laid and not used',
+    'take away what was staged and not used',
     script(
       `while [ "$#" -gt 0 ]; do
   rm -f -- "$2" "$3.part"

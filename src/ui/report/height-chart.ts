@@ -45,7 +45,7 @@ ${within.map((one) => lane(one, scale, full.window))}
 
 function caption({ window, report }: Drawn): string {
   if (report.gapMs !== null && window !== null)
-    return `The chain stood still for ${duration(report.gapMs)} (marked).`
+    return `The chain was down for ${duration(report.gapMs)} (marked).`
   return 'Each step is a block that was seen.'
 }
 

@@ -35,9 +35,9 @@ const voting = ({ nodesVoting, nodesTotal }: Report): string =>
 /** The last downtime, because the result depends on it. */
 function reportedDowntime({ standstills }: Report): string {
   const last = standstills.at(-1)?.durationMs ?? null
-  if (last === null) return 'stood still, for how long was not measured'
-  if (standstills.length === 1) return `stood still for ${duration(last)}`
-  return `stood still ${standstills.length} times, the last time for ${duration(last)}`
+  if (last === null) return 'was down, for how long was not measured'
+  if (standstills.length === 1) return `was down for ${duration(last)}`
+  return `was down ${standstills.length} times, the last time for ${duration(last)}`
 }
 
 function alone({ report: { producing }, source }: Pick<FullReport, 'report' | 'source'>): string {

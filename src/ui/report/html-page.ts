@@ -31,7 +31,7 @@ export function reportPage(full: FullReport): string {
 </head>
 <body>
 ${head(full)}
-${report.standstills.length === 0 ? nothing : html`<h2>When the chain stood still</h2>${rows(downtimeRows(report))}`}
+${report.standstills.length === 0 ? nothing : html`<h2>When the chain was down</h2>${rows(downtimeRows(report))}`}
 <h2>Block height by time</h2>
 ${heightChart(full)}
 <h2>Steps</h2>

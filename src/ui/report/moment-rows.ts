@@ -3,11 +3,11 @@ import type { Row } from '../columns.ts'
 import { duration } from '../figures.ts'
 import { printable } from '../printable.ts'
 
-/** How long the chain has stood still, and the rest of the budget. */
+/** How long the chain has been down, and the rest of the budget. */
 export function downtimeRows({ stoppedSinceMs, deadlineMs }: OpenWindow, nowMs: number): Row[] {
   const rows: Row[] = []
   if (stoppedSinceMs !== null)
-    rows.push(['stands still', `for ${duration(Math.max(0, nowMs - stoppedSinceMs))}`])
+    rows.push(['chain is down', `for ${duration(Math.max(0, nowMs - stoppedSinceMs))}`])
   if (deadlineMs !== null) rows.push(['budget', left(deadlineMs - nowMs)])
   return rows
 }
@@ -15,7 +15,7 @@ export function downtimeRows({ stoppedSinceMs, deadlineMs }: OpenWindow, nowMs: 
 const left = (ms: number) =>
   ms > 0 ? `${duration(ms)} left, then back to the old sequencer` : 'spent: going back'
 
-/** Older heights are shown with their age, so that a running chain does not seem to stand still. */
+/** Older heights are shown with their age, so that a running chain does not seem to be down. */
 const freshMs = 5_000
 
 /** The last height of each node, by name, and its age. */

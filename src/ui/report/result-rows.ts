@@ -138,7 +138,7 @@ export const downtimeRows = ({ standstills }: Report): Row[] =>
     const how = durationMs === null ? 'not measured' : `${duration(durationMs)}${since}`
     const after = lastHeight === null ? '' : `, after block ${lastHeight}`
     const end = endedBy === null ? 'no next block was seen' : enders[endedBy]
-    return [`stood still, attempt ${attempt}`, `${how}${after}; ${end}`]
+    return [`downtime, attempt ${attempt}`, `${how}${after}; ${end}`]
   })
 
 /** A run on an existing cluster copies no data, and had no single sequencer. */

@@ -69,7 +69,7 @@ function standstill(
   if (last === null || first === null || last > toMs || first < fromMs) return nothing
   const left = percent(Math.max(0, last - fromMs))
   const width = Math.min(100 - left, percent(Math.min(first, toMs) - Math.max(last, fromMs)))
-  return html`<li class="still"><span class="says">no block: the chain stands still</span>
+  return html`<li class="still"><span class="says">no block: the chain is down</span>
 <span class="track"><i style="left:${left}%;width:${width}%"></i></span><span class="took">${duration(first - last)}</span></li>`
 }
 

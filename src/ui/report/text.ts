@@ -19,7 +19,7 @@ export function reportSummary(full: FullReport): string {
     table(['what', 'seen'], resultRows(report)),
     ...(report.standstills.length === 0
       ? []
-      : ['## When the chain stood still', table(['when', 'how long'], downtimeRows(report))]),
+      : ['## When the chain was down', table(['when', 'how long'], downtimeRows(report))]),
     '## Left behind on the hosts',
     leftBehind(report),
     ...(isDone(report) ? [] : ['## Next', code(report.next ?? '')]),
@@ -36,7 +36,7 @@ export function reportText(full: FullReport): string {
     table(['what', 'seen'], [...resultRows(report), ...transferred(report)]),
     ...(report.standstills.length === 0
       ? []
-      : ['## When the chain stood still', table(['when', 'how long'], downtimeRows(report))]),
+      : ['## When the chain was down', table(['when', 'how long'], downtimeRows(report))]),
     '## Block heights',
     heights(full),
     '## Approvals',
@@ -87,7 +87,7 @@ const changedWords = { no: 'nothing', yes: 'yes', unknown: 'unknown' } as const
 
 function failure(last: NonNullable<Report['failure']>): string {
   const lines = [`what failed: ${inline(last.message)}`, `changed: ${changedWords[last.changedAnything]}`]
-  return list(last.hint === '' ? lines : [...lines, `cure: ${inline(last.hint)}`])
+  return list(last.hint === '' ? lines : [...lines, `fix: ${inline(last.hint)}`])
 }
 
 function transferred(report: Report): Row[] {

@@ -22,7 +22,7 @@ export function pressLines(press: Press, signal: string, state: StateView | null
   return [
     turnsBack
       ? `${signal}: turning back now; the run stops when the chain produces again`
-      : `${signal}: the chain stands still, so the run does not stop here; it goes on until ${safePoint(state)}`,
+      : `${signal}: the chain is down, so the run does not stop here; it goes on until ${safePoint(state)}`,
     `press Ctrl-C again to stop now: ${state?.standing.workstation ?? 'the run stays where it is'}`,
   ]
 }

@@ -30,7 +30,7 @@ function findingLines(finding: Finding, palette: Palette): string[] {
       [
         ...(finding.evidence === '' ? [] : [['seen', printable(finding.evidence)] as const]),
         ['why', printable(finding.why)],
-        ['cure', printable(finding.cure)],
+        ['fix', printable(finding.cure)],
       ],
       // A cure is often a command to copy, so it is never wrapped.
       Number.POSITIVE_INFINITY,
@@ -61,7 +61,7 @@ function verdict({ chain, findings, ok, isCluster, isNew, state }: CheckReport, 
     )
   if (isCluster)
     return ok
-      ? palette.good(`${chain} runs as a cluster, and every node is in${warnings}`)
+      ? palette.good(`${chain} runs as a cluster, and every node votes${warnings}`)
       : palette.bad(
           `${chain} runs as a cluster, ${counted(count('blocks'), 'problem')} to fix now${warnings}`,
         )

@@ -11,7 +11,7 @@ export interface Graph {
 export const phases: Readonly<Record<Phase, string>> = {
   prepare: 'Preparing, while the chain runs',
   gate: 'The gates: each waits for the chain id',
-  window: 'The window: the chain stands still, and every failure leads back',
+  window: 'The window: the chain is down, and every failure leads back',
   commit: 'The decision, and the start of the cluster',
   after: 'The cluster runs: checking, watching, finishing',
   abort: 'The way back before the point of no return',

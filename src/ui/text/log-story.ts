@@ -48,7 +48,7 @@ function errorLines(error: ErrorSeen, width: number, palette: Palette): string[]
       [
         ['seen', `${count === 1 ? 'once' : `${count} times`}${when}`],
         ['cause', cause],
-        ['cure', cure],
+        ['fix', cure],
         ['evha', prevented ? 'prevents this in a migration' : 'does not prevent this'],
       ],
       width,

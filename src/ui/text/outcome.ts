@@ -53,7 +53,7 @@ export function leftInWindow({ procedure, state }: Pick<Status, 'procedure' | 's
   const row = rowOf(procedure, state)
   if (row?.tags.has('armed') !== true) return null
   const { workstation } = standingIn(row.standing, 'the source')
-  return `The run was interrupted while the chain stood still. Without evha ${workstation}. \`evha explain\` asks the hosts who produces now.`
+  return `The run was interrupted while the chain was down. Without evha ${workstation}. \`evha explain\` asks the hosts who produces now.`
 }
 
 /** Who produced at the run's last inspection. */
@@ -63,7 +63,7 @@ export const seenText = ({ at, says }: Producing): string => `${time(at)}: ${say
 export const seenAtEnd = (report: Pick<Report, 'procedure' | 'state' | 'producing'>): string[] =>
   leftInWindow(report) === null
     ? seenSentences(report.producing)
-    : ['The chain stood still when the run was interrupted. `evha explain` asks the hosts who produces now.']
+    : ['The chain was down when the run was interrupted. `evha explain` asks the hosts who produces now.']
 
 /** The same as a sentence; empty before the first inspection. */
 export const seenSentences = (producing: Producing | null): string[] =>

@@ -53,7 +53,7 @@ function stepLine({ says, durationMs, ok }: WatchedStatus['steps'][number]): str
   return `${ok ? 'ok' : 'failed'} ${duration(durationMs)}  ${printable(says)}`
 }
 
-const stepIndent = 16
+const stepIndent = 17
 
 /** A finished step gets one line. */
 const cut = (text: string, width: number) =>

@@ -97,7 +97,7 @@ export const harmCases: readonly Case[] = [
     for (const place of others) ground.member(place, places)
     await Promise.all(others.map((place) => reaches(place, ahead + 2)))
     const node = ground.member(first, places)
-    // Chance decides whether it exits, adds its own block to the chain, or stands still (seen).
+    // Chance decides whether it exits, adds its own block to the chain, or is down (seen).
     await Promise.race([
       node.ended(),
       reaches(first, ahead + 6).catch(() => undefined),

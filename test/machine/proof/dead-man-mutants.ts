@@ -61,7 +61,7 @@ export const deadManMutants: readonly Mutant[] = [
     'the way forward of the dead-man',
     withActs('the dead-man of node-1 finds the decision "committed"', (act) => whatever(act, () => null)),
     'standstill',
-    'commit.decide: with the workstation lost here, the chain stands still',
+    'commit.decide: with the workstation lost here, the chain is down',
   ],
   [
     'the durable permits of those that wait for the commit',

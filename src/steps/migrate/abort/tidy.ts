@@ -17,7 +17,7 @@ export const tidy: Step<'tidy'> = {
   name: 'tidy',
   withoutLost: 'peers',
   plan: () => [
-    'remove the copies of signer.json, the units and drop-ins that were laid, and the directory of evha',
+    'remove the copies of signer.json, the units and drop-ins that were installed, and the directory of evha',
   ],
   apply: async (context) => {
     const { source } = context

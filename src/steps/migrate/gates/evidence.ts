@@ -173,7 +173,7 @@ function overBudget(
   const slowest = parts.reduce((one, other) => (other.p95Ms > one.p95Ms ? other : one))
   const why = delays.map(([, words]) => `; ${words}`).join('')
   return blocked(
-    `the chain would stand still for up to ${seconds(sumP95(parts))} (p95)${sealMs === 0 ? '' : `, after ${seconds(sealMs)} in which it seals its last transactions`}, longer than the budget of ${seconds(budgetMs)}; the slowest part is "${windowParts[slowest.name]}" with ${seconds(slowest.p95Ms)}${why}`,
+    `the chain would be down for up to ${seconds(sumP95(parts))} (p95)${sealMs === 0 ? '' : `, after ${seconds(sealMs)} in which it seals its last transactions`}, longer than the budget of ${seconds(budgetMs)}; the slowest part is "${windowParts[slowest.name]}" with ${seconds(slowest.p95Ms)}${why}`,
     'make the slow part faster, then `evha resume`, which copies the latest changes and predicts the window again; or allow a longer downtime: `evha resume --budget SECONDS`',
   )
 }
@@ -213,7 +213,7 @@ export const collectCommitEvidence: Step<'weighCommit'> = {
         ...(queued === undefined ? [] : [['queue', queueInWords(queued, hasClients(context))] as const]),
         ['fence', `systemd refuses to start the old unit: ${refusal}`],
         ['warm', `${warm.join(', ')}: ${warm.length} of the ${context.quorum} that a quorum needs`],
-        ['stands still', seconds(context.now() - stop.stopAtMs)],
+        ['chain is down', seconds(context.now() - stop.stopAtMs)],
       ],
     })
   },

@@ -18,7 +18,7 @@ export function refuseUnstartable(context: StepContext, seen: ResourcesByHost): 
 
 /**
  * Before the commit, the source must have room for the files after it, the warm peers must have room to continue, and
- * one other peer must be able to start. Otherwise there would be no quorum, and the chain would stand still past the
+ * one other peer must be able to start. Otherwise there would be no quorum, and the chain would be down past the
  * point of no return.
  */
 export function refuseWithoutQuorum(

@@ -61,7 +61,7 @@ const daRow = ({ da }: Ready): GateEvidence['evidence'] =>
     : [['DA', `read from its height ${da.from} to ${da.upTo}; the highest block there is ${da.highest}`]]
 
 /**
- * While the cluster produces, missing sources must be fixed first. When it already stands still, continuing loses
+ * While the cluster produces, missing sources must be fixed first. When it is down already, continuing loses
  * nothing, and the operator decides about sources that cannot be read.
  */
 function refuseUnready({ chosen }: StepContext, { runs, inTheWay, unseen }: Ready): void {

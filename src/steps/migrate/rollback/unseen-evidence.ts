@@ -56,7 +56,7 @@ function waysOn({ source, facts }: StepContext, { unseen, ranked, above }: Ranke
       : `block ${above.height}, which no store has, may be signed a second time`
   const next = (ranked?.target ?? 0) + 1
   return [
-    ['to wait', `${wait}. No risk; the chain stands still until then`],
+    ['to wait', `${wait}. No risk; the chain is down until then`],
     [
       'to go forward',
       facts.moveRaftDirs === undefined

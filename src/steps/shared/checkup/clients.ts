@@ -45,7 +45,7 @@ export async function clientFindings(
         why,
         height === null
           ? 'if this node led, the chain would make no block'
-          : `if this node led, the chain would stand still for about ${duration((head - height) * replayMsPerBlock)}`,
+          : `if this node led, the chain would be down for about ${duration((head - height) * replayMsPerBlock)}`,
         `evha repair RUNBOOK ${name}`,
         `asked over its JSON-RPC; the chain is at block ${head}`,
       ),

@@ -126,7 +126,7 @@ function absence(one: MemberStatus, out: readonly MemberStatus[], spare: number)
 
 /** The effect of its absence, by how many more members may fail. */
 function withoutIt(spare: number): string {
-  if (spare < 0) return 'the chain stands still until a quorum is back'
+  if (spare < 0) return 'the chain is down until a quorum is back'
   if (spare === 0) return 'the chain stops when one more node fails'
   return `the chain keeps running, and survives the loss of ${spare} more ${spare === 1 ? 'node' : 'nodes'}`
 }

@@ -94,7 +94,7 @@ export async function convergedIn(
   expected: Expected,
 ): Promise<ConvergedCluster | string> {
   const { quorum, last, lazyMs, client } = expected
-  if (seen.length < quorum) return `only ${seen.length} members are in; a quorum needs ${quorum}`
+  if (seen.length < quorum) return `only ${seen.length} members vote; a quorum needs ${quorum}`
   // A member without a head counts as one at block 0 below.
   const absent = seen.find((one) => !isIn(one) && one.reason !== 'noHead')
   if (absent !== undefined) return `${absent.host.spec.name}: ${explainStatus(absent, 'wait')}`

@@ -54,7 +54,7 @@ export async function findCluster(context: NodesContext): Promise<FoundCluster> 
     (thrown: unknown) => {
       if (!(thrown instanceof EvhaError) || thrown.kind !== 'failed') throw thrown
       throw blocked(
-        `not every node is in: ${thrown.message}`,
+        `not every node votes: ${thrown.message}`,
         'bring that node back first with `evha repair RUNBOOK NODE`',
       )
     },

@@ -46,7 +46,7 @@ export function takenFindings({ host: { spec }, survey, unit, isKept }: BareHost
       blocks(
         name,
         `${spec.unit} runs already`,
-        'evha lays a node only where none runs',
+        'evha installs a node only where none runs',
         'name another unit and another home for this node in the runbook: node.unit, node.home',
         `systemctl show: ActiveState=${unit.active}, MainPID=${unit.mainPid}`,
       ),

@@ -21,7 +21,7 @@ export function dataThere({ name, home }: NodeSpec, survey: Survey): RawFinding[
         `an earlier migration left its copy of the data in ${data}`,
         'evha uses it again: it copies only the files that differ, and compares all files before the cluster starts',
         'nothing',
-        `evha laid this member, and nothing in ${data} has changed since the rollback`,
+        `evha installed this member, and nothing in ${data} has changed since the rollback`,
       ),
     ]
   return [

@@ -50,7 +50,7 @@ export function needFindings(
         `${words[kind].what} ${name} is missing, but the unit of ${source.name} has ${written}`,
         isSource
           ? 'its unit could not start again, not even to go back'
-          : "the members get the sequencer's unit, and would not start while the chain stands still",
+          : "the members get the sequencer's unit, and would not start while the chain is down",
         cureOf(need, source, user, isSource),
         `${words[kind].seen} ${name} finds nothing`,
       ),

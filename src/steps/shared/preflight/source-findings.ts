@@ -65,7 +65,7 @@ export function sourceFindings(
       ...warns(
         spec.name,
         `${spec.unit} is not enabled`,
-        'after a reboot of the host the chain would stand still',
+        'after a reboot of the host the chain would be down',
         `systemctl enable ${spec.unit}`,
         `systemctl show: UnitFileState=${unit.unitFileState}`,
       ),
@@ -83,7 +83,7 @@ export function sourceFindings(
       blocks(
         spec.name,
         `${signerPath(spec)} is a separate mount`,
-        'evha renames the key while the chain stands still, so that no other process can sign; a mount cannot be renamed',
+        'evha renames the key while the chain is down, so that no other process can sign; a mount cannot be renamed',
         `mount the whole directory of the key instead of this one file; this shows the mount: findmnt ${signerPath(spec)}`,
         `/proc/self/mountinfo has ${signerPath(spec)}`,
       ),

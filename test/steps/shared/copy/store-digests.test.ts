@@ -50,7 +50,7 @@ test.each(['hot', 'resting'] as const)(
   },
 )
 
-test('on other hosts, and while the chain stands still, evha reads as fast as it can', async () => {
+test('on other hosts, and while the chain is down, evha reads as fast as it can', async () => {
   const fast = { waitedMs: 0, nice: getPriority() }
   expect(await readHere('hot', 'peer')).toEqual(fast)
   expect(await readHere('still', 'source')).toEqual(fast)

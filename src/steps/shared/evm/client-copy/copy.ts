@@ -41,7 +41,7 @@ export const clientCopy = {
     if (peers.length === 0) return []
     const { spec } = context.source
     return [
-      `on ${namesOf(peers)}: copy the execution client's data from ${fromOf(context)} on ${spec.name}, which must stand still, beside what the client has; then stop the client, put the copy in place with its own identity kept, start it, and see that it holds the chain; the client of ${spec.name} is not touched`,
+      `on ${namesOf(peers)}: copy the execution client's data from ${fromOf(context)} on ${spec.name}, which must be at rest, beside what the client has; then stop the client, put the copy in place with its own identity kept, start it, and see that it holds the chain; the client of ${spec.name} is not touched`,
     ]
   },
 

@@ -21,7 +21,7 @@ export interface DirectoryState {
 /** Prints `key value` lines; nothing when the directory is missing. */
 export const inspectRestCommand = (dir: string) =>
   reads(
-    `see whether ${dir} stands still`,
+    `see whether ${dir} is at rest`,
     script(
       `. client-data.sh
 export LC_ALL=C

@@ -68,7 +68,7 @@ export const inspectStore = (spec: NodeSpec): Command =>
  */
 export const installFromSeed = (spec: NodeSpec): Command =>
   changes(
-    'lay a copy of the seed as the store of the full node',
+    'install a copy of the seed as the store of the full node',
     script(
       `home=$1 seed=$2 dir=$3 half=$4
 . store-links.sh

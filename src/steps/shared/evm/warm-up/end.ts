@@ -5,7 +5,7 @@ import type { Host, StepContext } from '../../step.ts'
 import { endFullNode } from './commands.ts'
 import { fullNodeOf, warmUpUnit, warmUpUnitPath } from './place.ts'
 
-/** In the window, once the source stands still: ends every full node and proves it gone before any member may start. */
+/** In the window, once the source is down: ends every full node and proves it gone before any member may start. */
 export async function endFullNodes(context: StepContext): Promise<void> {
   await onEach(context.peers, (peer) => endOn(context, peer, 'kill'))
 }

@@ -2,7 +2,7 @@ import type { Changes, Listed, Manifest } from './manifest.ts'
 
 /**
  * The stores of all nodes in the window. Most files are the same on all nodes, and evha compares them before the chain stops. After
- * that only the others count, so a long chain does not stand still longer than a short one.
+ * that only the others count, so a long chain is not down longer than a short one.
  */
 export interface Stores {
   /** By node name, with every file. */

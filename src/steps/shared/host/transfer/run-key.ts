@@ -36,7 +36,7 @@ export function makeKey(spec: NodeSpec, run: string): Command {
 /** Installs the host keys by which evha knows the peers; ssh on the source accepts no others. */
 export function installHostKeys(spec: NodeSpec, lines: readonly string[]): Command {
   return changes(
-    'lay the host keys of the peers beside the key',
+    'install the host keys of the peers beside the key',
     script('umask 077\ncat > "$1/known_hosts"', keyDir(spec)),
     { stdin: lines.map((line) => `${line}\n`).join('') },
   )

@@ -108,7 +108,7 @@ function stateFindings({ host, client, shared }: ExecutionInspection): RawFindin
         stateRoot === ''
           ? `its execution client does not have block ${number}`
           : `its execution client has another state after block ${number} than the chain`,
-        'the node continues from this state and stops with `app hash mismatch`; if it leads, the chain stands still',
+        'the node continues from this state and stops with `app hash mismatch`; if it leads, the chain is down',
         'name the client of this node in the runbook: nodes[].execution.ethUrl',
         `stateRoot of block ${number} of ${withoutLogin(client.ethUrl)}: ${stateRoot || 'no such block'}; appHash of the header at ${number + 1}: ${chainStateRoot}`,
       ),
@@ -238,7 +238,7 @@ function distance({ host, client }: ExecutionInspection, at: number, head: numbe
     warns(
       host,
       `its execution client is at block ${at}, ${behind} behind the chain`,
-      `a leader replays the missing blocks before it makes a new one: the chain would stand still for about ${seconds} s`,
+      `a leader replays the missing blocks before it makes a new one: the chain would be down for about ${seconds} s`,
       'nothing to do: before the cutover evha runs a full node there until the client is at the head',
       `eth_blockNumber of ${withoutLogin(client.ethUrl)}: ${at}; the chain is at ${head}`,
     ),

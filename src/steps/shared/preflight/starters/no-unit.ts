@@ -58,7 +58,7 @@ export async function unitForProcess(context: StepContext): Promise<UnitForProce
     next: [
       `read it; then copy it to ${name} as ${unitPath(source.spec)}`,
       `on ${name}: systemctl daemon-reload`,
-      `on ${name}: kill -INT ${one.pid}    # the chain stands still from here`,
+      `on ${name}: kill -INT ${one.pid}    # the chain is down from here`,
       `on ${name}: systemctl enable --now ${unit}    # once process ${one.pid} is gone`,
     ],
   }

@@ -17,7 +17,7 @@ test('while a peer copies a large seed for its full node, evha tells how much is
     end = resolve
   })
   const run: Host['remote']['run'] = async (command, signal) => {
-    if (command.says.startsWith('lay a copy')) await ended
+    if (command.says.startsWith('install a copy')) await ended
     return answering.run(command, signal)
   }
   const peer: Host = { spec: { ...nodeIn('/d'), name: 'node-2' }, remote: { ...answering, run } }
