@@ -1,6 +1,6 @@
 // Makes dist from src: a few files in place of hundreds, because each start of evha would find, read and compile every one of them.
-import { execFileSync } from 'node:child_process'
-import { chmodSync, cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { execFileSync, spawnSync } from 'node:child_process'
+import { chmodSync, cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { build } from 'esbuild'
 
@@ -43,6 +43,13 @@ await build({
 // src/base/shell-files.ts finds them by name.
 for (const path of readdirSync('src', { recursive: true }).filter((one) => /\.(sh|zsh|fish)$/.test(one)))
   cpSync(join('src', path), join('dist', 'shell', basename(path)))
+
+// src/run/version.ts adds it to the version. A copy without its history has no commit.
+const git = (...args) => spawnSync('git', args, { encoding: 'utf8' }).stdout?.trim() ?? ''
+const { version } = JSON.parse(readFileSync('package.json', 'utf8'))
+const commit = existsSync('.git') ? git('rev-parse', '--short=7', 'HEAD') : ''
+if (commit !== '' && !git('tag', '--points-at', 'HEAD').split('\n').includes(`v${version}`))
+  writeFileSync(join('dist', 'commit'), `${commit}\n`)
 
 const program = join('dist', 'cli', 'main.js')
 chmodSync(program, 0o755)

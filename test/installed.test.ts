@@ -35,7 +35,7 @@ afterAll(() => rmSync(dir, { recursive: true, force: true }))
 
 function isWhole(evha: string, name: string): void {
   const here = emptyDirectory(name)
-  expect(typed(here, evha, '--version')).toBe(version)
+  expect(typed(here, evha, '--version').split('+')[0]).toBe(version)
   expect(typed(here, evha, 'init', '--example')).toBe(join(here, 'runbook.yaml'))
   expect(readFileSync(join(here, 'runbook.yaml'), 'utf8')).toBe(
     readFileSync(join(root, 'runbooks', 'single-to-ha.yaml'), 'utf8'),
@@ -54,6 +54,10 @@ test('packed in a clone and installed globally: the program, its docs and its ma
   const prefix = emptyDirectory('prefix')
   typed(prefix, 'npm', 'install', '--global', '--prefix', prefix, tarball)
   isWhole(join(prefix, 'bin', 'evha'), 'anywhere')
+  const isRelease = typed(clone, 'git', 'tag', '--points-at', 'HEAD') !== ''
+  expect(typed(prefix, join(prefix, 'bin', 'evha'), '--version')).toBe(
+    isRelease ? version : `${version}+${typed(clone, 'git', 'rev-parse', '--short=7', 'HEAD')}`,
+  )
   expect(readFileSync(join(prefix, 'share', 'man', 'man1', 'evha.1'), 'utf8')).toMatch(/^\.TH EVHA 1/)
   const dist = join(prefix, 'lib', 'node_modules', 'evha', 'dist')
   const files = readdirSync(dist, { recursive: true, encoding: 'utf8' })
@@ -63,7 +67,7 @@ test('packed in a clone and installed globally: the program, its docs and its ma
 test('packed from a git URL, and typed by npx', () => {
   const here = emptyDirectory('by-npx')
   const tarball = join(here, typed(here, 'npm', 'pack', '--silent', `git+file://${clone}`))
-  expect(typed(here, 'npx', '--yes', '--package', tarball, 'evha', '--version')).toBe(version)
+  expect(typed(here, 'npx', '--yes', '--package', tarball, 'evha', '--version').split('+')[0]).toBe(version)
 })
 
 test('a git URL, installed into a project', () => {

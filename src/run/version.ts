@@ -1,8 +1,19 @@
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { installedIn } from './installed.ts'
 
-/** The version in package.json. */
-export const evhaVersion: string = (
+/** The version in package.json. Plans and rehearsals name this one, so that they outlast a new build. */
+export const evhaRelease: string = (
   JSON.parse(readFileSync(join(installedIn, 'package.json'), 'utf8')) as { version: string }
 ).version
+
+/** script/bundle.mjs writes it, unless the commit has the tag of the release. */
+const commitFile = join(installedIn, 'dist', 'commit')
+
+/** The same with the commit of a build between releases. */
+export const evhaVersion: string = existsSync(commitFile)
+  ? `${evhaRelease}+${readFileSync(commitFile, 'utf8').trim()}`
+  : evhaRelease
+
+/** Whether the plans and rehearsals of that version hold for this one. Their state machine is compared apart. */
+export const acceptsRelease = (version: string): boolean => [evhaRelease, '0.1.0'].includes(version)

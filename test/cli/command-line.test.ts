@@ -109,9 +109,10 @@ test('peer-id prints only the id', async () => {
   expect(JSON.parse((await evha(['peer-id', nodeKey, '--json'])).stdout)).toEqual({ version: 1, peerId: id })
 })
 
-test('--version, the journal of a run and its report have the version of package.json', async () => {
-  const { version } = JSON.parse(readFileSync(join(import.meta.dirname, '../../package.json'), 'utf8'))
-  expect((await evha(['--version'])).stdout).toBe(`${version}\n`)
+test('--version, the journal of a run and its report have the version of package.json, and the commit of a build', async () => {
+  const released = JSON.parse(readFileSync(join(import.meta.dirname, '../../package.json'), 'utf8')).version
+  const version = (await evha(['--version'])).stdout.trimEnd()
+  expect(version.replace(/\+[0-9a-f]{7,}$/, '')).toBe(released)
   const own = join(dir, 'versions')
   const { run, evhaVersion } = JSON.parse(
     (await evha(['migrate', runbook, '--state-dir', own, '--json'])).stdout,

@@ -12,7 +12,7 @@ import type { Described } from '../json/fields.ts'
 import type { planSchema } from '../json/plan.ts'
 import { refuseOtherKind } from '../other-kind.ts'
 import { migration } from '../procedures/migrate.ts'
-import { evhaVersion } from '../version.ts'
+import { evhaRelease } from '../version.ts'
 import { type Assumed, assumed } from './assumed.ts'
 import { notPlanned, walkDry } from './dry-run.ts'
 
@@ -55,7 +55,7 @@ async function planFor(runbook: LoadedRunbook, live: StepContext, check: Facts['
     source: runbook.source.name,
     nodes: runbook.nodes.map((node) => node.name),
     runbook: { path: resolve(runbook.path), digest: runbook.digest },
-    evha: { version: evhaVersion, graph: graphHash(migration) },
+    evha: { version: evhaRelease, graph: graphHash(migration) },
     world: worldOf(check, head),
     states: walked.states,
     diff: facts.preparePeers?.diff ?? {},

@@ -7,7 +7,7 @@ import { afterCheck } from '../check/check.ts'
 import { startRun } from '../drive/drive.ts'
 import { goesOnFrom } from '../graph-hash.ts'
 import { migration } from '../procedures/migrate.ts'
-import { evhaVersion } from '../version.ts'
+import { acceptsRelease } from '../version.ts'
 import { worldOf } from './plan.ts'
 import { readPlan, type SavedPlan } from './plan-file.ts'
 
@@ -23,7 +23,7 @@ async function refuseMoved(plan: SavedPlan, options: DriveOptions): Promise<void
   const runbook = loadRunbook(plan.runbook.path)
   const here = [
     ...(runbook.digest === plan.runbook.digest ? [] : [`the runbook ${plan.runbook.path} was changed`]),
-    ...(evhaVersion === plan.evha.version && goesOnFrom(migration, plan.evha.graph)
+    ...(acceptsRelease(plan.evha.version) && goesOnFrom(migration, plan.evha.graph)
       ? []
       : [`it was made by evha ${plan.evha.version}, but this is another version`]),
   ]

@@ -19,7 +19,7 @@ import { graphHash } from '../graph-hash.ts'
 import { closeHosts, openHosts } from '../hosts.ts'
 import { migration } from '../procedures/migrate.ts'
 import { reportOf } from '../report/report.ts'
-import { evhaVersion } from '../version.ts'
+import { evhaRelease } from '../version.ts'
 import { replayPacesIn, windowsIn } from '../window/seen-windows.ts'
 import { type RehearsalRecord, type Subject, spreadOf, subjectDigest } from './rehearsal-record.ts'
 import { subjectOf } from './subject.ts'
@@ -226,7 +226,7 @@ function recordOf(
     settingsSha256: '',
     timing: '',
     nodes: 0,
-    evhaVersion,
+    evhaVersion: evhaRelease,
     graphHash: graphHash(migration),
   }
   const windows = seen.flatMap((one) => windowsIn(one.records))

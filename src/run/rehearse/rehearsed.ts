@@ -5,6 +5,7 @@ import type { Step, Steps } from '../../steps/shared/step.ts'
 import type { DriveOptions } from '../api.ts'
 import { goesOnFrom } from '../graph-hash.ts'
 import { migration } from '../procedures/migrate.ts'
+import { acceptsRelease } from '../version.ts'
 import { findRecord, type Subject } from './rehearsal-record.ts'
 import { subjectOf } from './subject.ts'
 
@@ -71,8 +72,12 @@ export function heldToRehearsal<S extends Steps>(steps: S, rehearsed: Rehearsed 
 }
 
 function refuseOther(was: Subject, is: Subject, path: string): void {
-  const others = (Object.keys(words) as (keyof Subject)[]).filter((key) =>
-    key === 'graphHash' ? !goesOnFrom(migration, was.graphHash) : was[key] !== is[key],
+  const holds: Partial<Record<keyof Subject, boolean>> = {
+    graphHash: goesOnFrom(migration, was.graphHash),
+    evhaVersion: acceptsRelease(was.evhaVersion),
+  }
+  const others = (Object.keys(words) as (keyof Subject)[]).filter(
+    (key) => !(holds[key] ?? was[key] === is[key]),
   )
   if (others.length === 0) return
   throw blocked(

@@ -2,7 +2,7 @@ import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { Facts } from '../../steps/shared/facts.ts'
 import { graphHash } from '../graph-hash.ts'
 import { migration } from '../procedures/migrate.ts'
-import { evhaVersion } from '../version.ts'
+import { evhaRelease } from '../version.ts'
 import type { Subject } from './rehearsal-record.ts'
 
 /** The facts of a run that a rehearsal can cover. */
@@ -15,7 +15,7 @@ export function subjectOf(
     settingsSha256: check.settingsSha256,
     timing: JSON.stringify(runbook.raft.timing),
     nodes: runbook.nodes.length,
-    evhaVersion,
+    evhaVersion: evhaRelease,
     graphHash: graphHash(migration),
   }
 }
