@@ -9,6 +9,7 @@ const long = [
   'test/embedded/cut-off',
   'test/embedded/adopt',
   'test/embedded/half-done',
+  'test/embedded/kms',
   'test/embedded/repair',
   'test/embedded/rehearse',
   'test/conformance/',

@@ -1,4 +1,4 @@
-// @module-tag shard-5
+// @module-tag shard-7
 // Commands from another terminal: the drive is in this process, and the other terminal is the built evha.
 
 import { expect, test } from 'vitest'

@@ -1,4 +1,4 @@
-// @module-tag shard-4
+// @module-tag shard-7
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'

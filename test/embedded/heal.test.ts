@@ -1,4 +1,4 @@
-// @module-tag shard-5
+// @module-tag shard-7
 // Members that do not come in by themselves after the commit are restarted, or reported.
 import { expect, test } from 'vitest'
 import { steps } from '../../src/steps/migrate/steps.ts'

@@ -1,4 +1,4 @@
-// @module-tag shard-4
+// @module-tag shard-7
 // The cutover gate may stay open for days, and the copy in the window must not grow meanwhile.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-// @module-tag shard-5
+// @module-tag shard-6
 // A chain whose key a KMS holds: no host has a key file, and each must prove that it can sign.
 
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -25,14 +25,13 @@ async function ends(
 
 const homeOf = (lab: Lab, node: string) => hostFiles(join(lab.root, node)).home
 
-test('each host proves that it may sign, the fence holds without a key file, and every procedure works', () =>
-  withLab(5, async (lab) => {
+test('each host proves that it may sign, and the fence holds without a key file', () =>
+  withLab(3, async (lab) => {
     const kms = await intoKms(lab)
-    const three = withSomeNodes(lab.runbook, 'node-1', 'node-2', 'node-3')
-    expect(await lab.evha('check', three)).toMatchObject({ code: 0 })
+    expect(await lab.evha('check', lab.runbook)).toMatchObject({ code: 0 })
 
     kms.becomes('refusing')
-    const refused = await ends(lab, 'failed', ['migrate', three], 'cutover', 'commit')
+    const refused = await ends(lab, 'failed', ['migrate', lab.runbook], 'cutover', 'commit')
     expect(refused.failure?.message).toMatch(/cannot sign with the KMS: .*AccessDeniedException/)
     kms.becomes('another key')
     const other = await ends(lab, 'failed', ['resume'], 'cutover', 'commit')
@@ -60,6 +59,14 @@ test('each host proves that it may sign, the fence holds without a key file, and
 
     await ends(lab, 'migrated', ['resume'], 'cutover', 'commit')
     await ends(lab, 'rolledBack', ['rollback'], 'rollback')
+    expect(withKeyFile(lab)).toEqual([])
+    expect(lab.signedTwice()).toEqual([])
+  }))
+
+test('a cluster is repaired, grown and recovered', () =>
+  withLab(5, async (lab) => {
+    await intoKms(lab)
+    const three = withSomeNodes(lab.runbook, 'node-1', 'node-2', 'node-3')
     expect(await ends(lab, 'migrated', ['migrate', three], 'cutover', 'commit', 'finish')).toMatchObject({
       nodesVoting: 3,
     })
@@ -68,7 +75,6 @@ test('each host proves that it may sign, the fence holds without a key file, and
     rmSync(homeOf(lab, 'node-2'), { recursive: true })
     await ends(lab, 'repaired', ['repair', three, 'node-2'], 'repair')
     expect(await ends(lab, 'replaced', ['replace', lab.runbook], 'replace')).toMatchObject({ nodesVoting: 5 })
-    await ends(lab, 'drilled', ['drill', lab.runbook, '--by', 'stop'], 'drill')
     await ends(lab, 'recovered', ['recover', lab.runbook], 'recover')
     expect(withKeyFile(lab)).toEqual([])
     expect(lab.signedTwice()).toEqual([])
@@ -101,6 +107,7 @@ test.skipIf(process.env['EVHA_NODE_BIN'])('a new chain with a key of GCP', () =>
         nodesVoting: 3,
       })
       await ends(lab, 'restarted', ['restart', lab.runbook], 'restart')
+      await ends(lab, 'drilled', ['drill', lab.runbook, '--by', 'stop'], 'drill')
       expect(withKeyFile(lab)).toEqual([])
     },
     '--bare',

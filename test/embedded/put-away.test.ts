@@ -1,4 +1,4 @@
-// @module-tag shard-4
+// @module-tag shard-7
 // An unfinished run whose hosts are gone must not prevent a new one.
 import { expect, test } from 'vitest'
 import { withLab } from './lab.ts'

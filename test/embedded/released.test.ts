@@ -1,4 +1,4 @@
-// @module-tag shard-1
+// @module-tag shard-7
 // Today's evha continues a run that the released evha left at a gate: to its end, and back.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Report } from '../../src/run/api.ts'

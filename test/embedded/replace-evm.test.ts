@@ -1,4 +1,4 @@
-// @module-tag shard-3
+// @module-tag shard-7
 // An EVM chain gets other members, and each new one needs its own execution client.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'

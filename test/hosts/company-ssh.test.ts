@@ -78,7 +78,7 @@ async function thereAndBack(hosts: Hosts, verb: readonly string[]): Promise<numb
 
 hostsTest(
   'a migration and a rollback through a ProxyCommand, with certificates, a sudo password and a hardened sshd',
-  { tags: 'shard-1' },
+  { tags: 'shard-7' },
   () =>
     withHosts(3, async (hosts) => {
       const overSsh2 = realNode ? await thereAndBack(hosts, ['migrate', hosts.runbook]) : null

@@ -63,7 +63,7 @@ volumes: { data: {} }
 
 composeTest(
   'the cure for a home in no volume keeps chain and key; a killed full node leaves no container',
-  { tags: 'shard-5' },
+  { tags: 'shard-6' },
   () =>
     withHosts(
       3,
@@ -116,7 +116,7 @@ const releasedTest = hasReleased(releases.second) ? composeTest : test.skip
 
 releasedTest(
   'check --fix mends containers of the released evha, and they roll back after a prune and a moved folder',
-  { tags: 'shard-5' },
+  { tags: 'shard-6' },
   () =>
     withHosts(
       3,

@@ -119,7 +119,7 @@ composeTest(
 
 composeTest(
   'evha is killed in the window of a chain in containers: the old container produces again without a command, and another workstation continues',
-  { tags: 'shard-4' },
+  { tags: 'shard-7' },
   () =>
     withHosts(
       3,

@@ -90,7 +90,7 @@ async function follows(hosts: Hosts, after: string): Promise<void> {
 
 hostsTest(
   'behind a DA that demands tokens, prunes and is slow, the included height follows through a migration, failovers, a restart and a rollback',
-  { tags: 'shard-5', timeout: (realNode ? 40 : 12) * minuteMs },
+  { tags: 'shard-6', timeout: (realNode ? 40 : 12) * minuteMs },
   () =>
     withHosts(
       3,

@@ -59,7 +59,7 @@ async function typed<T = Report>(hosts: Hosts, code: number, ...args: string[]):
 
 hostsTest(
   'hosts without an execution client get one as a unit: in a migration, a repair and a replace; an abort removes it',
-  { tags: 'shard-3', timeout: 720_000 },
+  { tags: 'shard-7', timeout: 720_000 },
   () =>
     withHosts(
       5,

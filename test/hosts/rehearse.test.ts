@@ -108,7 +108,7 @@ hostsTest(
 
 hostsTest(
   'one staging host plays all five nodes, and production accepts that rehearsal',
-  { tags: 'shard-2', timeout: rehearsalMs },
+  { tags: 'shard-7', timeout: rehearsalMs },
   () =>
     withHosts(
       5,

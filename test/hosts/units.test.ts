@@ -29,7 +29,7 @@ const light = `printf '[Service]\\nExecStart=/bin/sleep infinity\\n' > /etc/syst
 
 hostsTest(
   'a unit that names things of its host is refused by check, then by the trial start, then migrates',
-  { tags: 'shard-1' },
+  { tags: 'shard-7' },
   () =>
     withHosts(3, async (hosts) => {
       await did(hosts, 'node-1', [group, script, light].join('\n'))
