@@ -85,7 +85,7 @@ function usageOf(error: CommanderError, command: Command): EvhaError {
 
 function howToType(command: Command): string {
   const [example] = examplesOf(command)
-  if (command.parent === null || example === undefined) return '`evha --help` shows commands and options'
+  if (command.parent === null || example === undefined) return '`evha --help` shows the commands'
   return `${example[0]}; \`${fullName(command)} --help\` shows all of it`
 }
 

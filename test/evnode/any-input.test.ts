@@ -257,7 +257,7 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
   ['frameUnit', (text) => frameUnit(parseUnit(text), onTrial), unit],
   [
     'signingUnit',
-    (text) => signingUnit(parseUnit(text), { ...onTrial, kms: {}, executor: 'evm', engine: '/e' }),
+    (text) => signingUnit(parseUnit(text), { ...onTrial, kms: {}, executes: 'evm', engine: '/e' }),
     unit,
   ],
   ['refusedSignatureIn', refusedSignatureIn, 'failed to sign header: denied'],
@@ -465,6 +465,8 @@ const within: Readonly<Record<string, string>> = {
   signedBy: 'verifySignature',
   kmsSigner: 'readConfig',
   trialUnitText: 'aloneUnit',
+  ownVariables: 'isOwnVariable',
+  hasOwnExecutor: 'signingUnit',
   isMapped: 'isTable',
   textField: 'readGenesis',
   unitEntries: 'parseUnit',

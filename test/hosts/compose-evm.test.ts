@@ -1,7 +1,7 @@
 import { expect } from 'vitest'
 import type { CheckReport, Report } from '../../src/run/api.ts'
 import { fullNode, jwtSecret, post } from './compose-evm-stack.ts'
-import { stack, writeRunbook } from './compose-stack.ts'
+import { stack, startTimes, writeRunbook } from './compose-stack.ts'
 import { confirm, did, ethUrlOf, type Hosts, migrate, signedTwice, until, withHosts } from './hosts.ts'
 import { composeTest } from './hosts-test.ts'
 import { transfersTo } from './transfers.ts'
@@ -32,14 +32,7 @@ composeTest(
       3,
       async (hosts) => {
         await fullNodeFollows(hosts)
-        const started = async () =>
-          (
-            await inFolder(
-              hosts,
-              "docker inspect --format '{{.Name}} {{.State.StartedAt}}' $(docker compose ps -q)",
-            )
-          ).stdout
-        const before = await started()
+        const before = await startTimes(hosts)
         const allIncluded = transfersTo([ethUrlOf('node-1')])
 
         await writeRunbook(hosts, '--yes')
@@ -47,7 +40,7 @@ composeTest(
         expect(findings.filter(({ what }) => what.includes('evha installs example/evm:main'))).toHaveLength(2)
         const waiting = await migrate(hosts)
         expect(waiting.code, waiting.stderr).toBe(4)
-        expect(await started()).toBe(before)
+        expect(await startTimes(hosts)).toBe(before)
         const made = await hosts.evha('resume', '--json', ...confirm(hosts, 'cutover', 'commit', 'finish'))
         const report = JSON.parse(made.stdout) as Report
         expect(report, made.stderr).toMatchObject({

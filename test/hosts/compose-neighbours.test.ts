@@ -1,7 +1,8 @@
 // A stack of the shape of ev-toolbox's: DA, sequencer and full node know each other only by their names in Compose.
+
 import { expect } from 'vitest'
 import type { CheckReport } from '../../src/run/api.ts'
-import { da, stack, writeRunbook } from './compose-stack.ts'
+import { da, stack, startTimes, writeRunbook } from './compose-stack.ts'
 import { confirm, did, type Hosts, migrate, signedTwice, until, withHosts } from './hosts.ts'
 import { composeTest } from './hosts-test.ts'
 
@@ -104,14 +105,7 @@ composeTest(
           `docker cp ${stack.container}:/root/.testapp/config/genesis.json . && docker compose up -d fullnode`,
         )
         await fullNodeWorks(hosts)
-        const started = async () =>
-          (
-            await inFolder(
-              hosts,
-              "docker inspect --format '{{.Name}} {{.State.StartedAt}}' $(docker compose ps -q)",
-            )
-          ).stdout
-        const before = await started()
+        const before = await startTimes(hosts)
         // Nothing upgrades unasked: the tag moves to another image.
         await did(
           hosts,
@@ -134,7 +128,7 @@ composeTest(
         expect(waiting.report.notes?.join(), "the node's own ports take no transactions").not.toMatch(
           /7331|7676/,
         )
-        expect(await started()).toBe(before)
+        expect(await startTimes(hosts)).toBe(before)
         const open = await did(
           hosts,
           'node-1',

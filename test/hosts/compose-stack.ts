@@ -216,3 +216,9 @@ export async function expectConfined(hosts: Hosts, host: string): Promise<void> 
 }
 
 const sshOf = (host: string) => `root@${addressOf(host)}`
+
+/** When each container of the project was started. */
+export const startTimes = async (hosts: Hosts) => {
+  const inspect = "docker inspect --format '{{.Name}} {{.State.StartedAt}}' $(docker compose ps -q)"
+  return (await did(hosts, 'node-1', `cd ${stack.folder} && ${inspect}`)).stdout
+}

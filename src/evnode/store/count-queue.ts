@@ -13,7 +13,7 @@ export interface StoreFiles {
   heads(files: readonly string[]): Promise<ReadonlyMap<string, Buffer>>
 }
 
-/** What can be read while the node runs, because tables never change and their list only grows or begins anew. */
+/** What can be read while the node runs, because tables never change and their list only grows or begins again. */
 export interface TableSurvey {
   readonly list: TableList
   readonly firstKeys: ReadonlyMap<number, string>

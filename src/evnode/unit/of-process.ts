@@ -92,3 +92,10 @@ export const startLines = (
 /** A dollar sign has no meaning in this setting. */
 export const environmentLine = (variable: string): string =>
   `Environment=${execQuote(variable).replaceAll('$$', '$')}`
+
+/** The entries of an environment that another process needs too, without those whose name `isLeftOut`. */
+export const ownVariables = (entries: readonly string[], isLeftOut: (name: string) => boolean): string[] =>
+  entries.filter((one) => {
+    const [, name] = /^(\w+)=/.exec(one) ?? []
+    return name !== undefined && isOwnVariable(name) && !isLeftOut(name)
+  })

@@ -6,12 +6,12 @@ import { blocked } from '../../base/errors.ts'
 import { quoteAll } from '../../base/quote.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import { unitMode } from '../../evnode/unit/mode.ts'
-import { absoluteWords, isOwnVariable, startLines, takenFrom } from '../../evnode/unit/of-process.ts'
+import { absoluteWords, ownVariables, startLines, takenFrom } from '../../evnode/unit/of-process.ts'
 import { holdDropIn, replacedDropInName } from '../../evnode/unit/permit.ts'
 import { homeOfStart, nodeCommand, parseUnit } from '../../evnode/unit/unit.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { defaults } from '../../runbook/defaults.ts'
-import { everyLabelled, labelledLines } from '../../steps/shared/host/labelled-lines.ts'
+import { everyLabelled, labelledLines, processEntries } from '../../steps/shared/host/labelled-lines.ts'
 import { disableUnit, reloadUnits, reloadUserUnits } from '../../steps/shared/host/systemd/systemd.ts'
 import type { HostProcess } from '../../steps/shared/preflight/starters/starters.ts'
 import { heard, type NamedHost, openNamed, writeOn } from '../init/init-hosts.ts'
@@ -92,15 +92,13 @@ async function prepare(at: NamedHost, process: HostProcess, name: string): Promi
   })
   const printed = await heard(at, reads(`read how process ${pid} runs`, inspect, { sensitive: true }))
   const [value, all] = [labelledLines(printed), everyLabelled(printed)]
-  const list = (label: string) =>
-    Buffer.from(value(label), 'base64').toString('utf8').split('\0').slice(0, -1)
   const refuse = (why: string, cure: string) =>
     blocked(
       `${at.name}: no unit of systemd starts a node; process ${pid} of ${user} runs ${process.program} without one, and ${why}`,
       cure,
     )
 
-  const [, second = '', ...rest] = list('words')
+  const [, second = '', ...rest] = processEntries(value('words'))
   // The kernel starts a script through its interpreter.
   const isScript = second.includes('/') && !second.startsWith('-')
   const program = isScript
@@ -117,10 +115,10 @@ async function prepare(at: NamedHost, process: HostProcess, name: string): Promi
       'let a unit run it instead: write a runbook with evha init --example, and evha check RUNBOOK --unit-file ev-node.service writes the unit',
     )
 
-  const variables = list('variables').filter((one) => {
-    const [, variable] = /^(\w+)=/.exec(one) ?? []
-    return variable !== undefined && isOwnVariable(variable) && !(isOwn && all('set').includes(variable))
-  })
+  const variables = ownVariables(
+    processEntries(value('variables')),
+    (name) => isOwn && all('set').includes(name),
+  )
   const start = startLines(
     [program, ...absoluteWords(words, workingDirectory, home)],
     user,

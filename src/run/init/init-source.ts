@@ -135,9 +135,7 @@ async function plainCommand(at: NamedHost, { name, mainPid }: LoadedUnit, unit: 
   } catch (thrown) {
     if (!(thrown instanceof EvhaError) || thrown.kind !== 'blocked') throw thrown
     const processes = nodeProcessesIn(await heard(at, findProcesses()))
-    const process = processes.find(
-      ({ pid, cgroup }) => pid === mainPid || cgroup.split(/[\s/]/).includes(name),
-    )
+    const process = processes.find(({ pid, cgroup }) => pid === mainPid || isOfUnit(cgroup, name))
     throw process === undefined ? thrown : new StartedOtherwise(thrown, process)
   }
 }
@@ -161,7 +159,7 @@ async function oneUnit(at: NamedHost, wanted: string | undefined, choose: Choose
   if (full !== undefined && units.some(({ name }) => name === full)) return named(at, units, full)
   if (full !== undefined) {
     const wrapped = nodeProcessesIn(await heard(at, findProcesses())).filter(({ cgroup }) =>
-      cgroup.split(/[\s/]/).includes(full),
+      isOfUnit(cgroup, full),
     )
     if (wrapped.length > 0) throw withoutUnit(at.name, wrapped)
     return named(at, units, full)
@@ -224,3 +222,5 @@ export function withoutUnit(name: string, processes: readonly HostProcess[]): Ev
   )
   return new StartedOtherwise(failure, one)
 }
+
+const isOfUnit = (cgroup: string, unit: string) => cgroup.split(/[\s/]/).includes(unit)

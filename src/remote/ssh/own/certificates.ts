@@ -12,7 +12,7 @@ export function certificatesOf({ identityFiles = [], certificateFiles = [] }: Ss
 
 /**
  * When the last certificate with this fingerprint expires, epoch ms; null when it never does, or is no longer there.
- * It is read anew, because the operator may have renewed it.
+ * It is read each time, because the operator may have renewed it.
  */
 export async function certificateEndsMs(target: SshTarget, fingerprint: string): Promise<number | null> {
   const list = script(

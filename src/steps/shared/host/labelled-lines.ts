@@ -10,3 +10,7 @@ export function labelledLines(text: string): (label: string) => string {
   const all = everyLabelled(text)
   return (label) => all(label)[0]?.trim() ?? ''
 }
+
+/** The entries of a process's cmdline or environ, from their base64. */
+export const processEntries = (base64: string): string[] =>
+  Buffer.from(base64, 'base64').toString('utf8').split('\0').slice(0, -1)

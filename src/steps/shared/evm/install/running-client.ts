@@ -3,8 +3,8 @@ import { type Command, reads, script, sh } from '../../../../base/command.ts'
 import { clientNeeds } from '../../../../evnode/client-command.ts'
 import type { ExecutionClient } from '../../../../evnode/execution.ts'
 import { rethFiles } from '../../../../evnode/reth-network.ts'
-import { isOwnVariable } from '../../../../evnode/unit/of-process.ts'
-import { everyLabelled, labelledLines } from '../../host/labelled-lines.ts'
+import { ownVariables } from '../../../../evnode/unit/of-process.ts'
+import { everyLabelled, labelledLines, processEntries } from '../../host/labelled-lines.ts'
 import { runOk } from '../../run-command.ts'
 import type { CommonContext, Host } from '../../step.ts'
 import { clientProcess, findClients } from '../client-start.ts'
@@ -63,8 +63,7 @@ export async function runningClient(
   )
   const value = labelledLines(printed)
   const text = (label: string) => Buffer.from(value(label), 'base64').toString('utf8')
-  const list = (label: string) => text(label).split('\0').slice(0, -1)
-  const words = list('words').slice(1)
+  const words = processEntries(value('words')).slice(1)
   const needs = clientNeeds(words)
   if (needs === null) return null
   const absolute = (path: string) => path && posix.resolve(text('directory').trimEnd(), path)
@@ -72,10 +71,9 @@ export async function runningClient(
     pid,
     program: text('program').trimEnd(),
     words,
-    variables: list('variables').filter((one) => {
-      const [, name] = /^(\w+)=/.exec(one) ?? []
-      return name !== undefined && isOwnVariable(name) && !/PASS|SECRET|TOKEN|KEY|JWT/i.test(name)
-    }),
+    variables: ownVariables(processEntries(value('variables')), (name) =>
+      /PASS|SECRET|TOKEN|KEY|JWT/i.test(name),
+    ),
     genesisFile: absolute(needs.genesisFile),
     settingsFile: absolute(needs.settingsFile),
     p2pPort: needs.p2pPort,
