@@ -5,6 +5,7 @@ export interface TextSink {
   write(text: string): unknown
   readonly isTTY?: boolean | undefined
   readonly columns?: number | undefined
+  readonly rows?: number | undefined
 }
 
 /** The few ways to highlight a word. Without colour each returns the text unchanged. */

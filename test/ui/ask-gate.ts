@@ -12,6 +12,7 @@ outliveReaders()
 const interrupts = watchInterrupts(() => undefined)
 if (Number(waitMs) > 0) process.stderr.write('not asked yet\n')
 await new Promise((resolve) => setTimeout(resolve, Number(waitMs)))
+const parts = Array.from({ length: 60 }, (_, k) => ['', `part ${k}`] as const)
 const approver = new TerminalApprover({
   stdin: process.stdin,
   stderr: process.stderr,
@@ -24,7 +25,12 @@ const answer = await approver.ask(
   {
     gate: gate as Gate,
     chain: 'lab-chain',
-    evidence: [['head', '48213']],
+    evidence: [
+      ['head', '48213'],
+      ...(gate === 'cutover'
+        ? [['window', 'predicted 5.4 s'] as const, ...parts, ['after commit', 'rollback'] as const]
+        : []),
+    ],
     asks: asksAt(gate as Gate),
     // This gate stands for every gate that has lost hosts.
     ...(gate === 'unseen' ? { unnamed: ['node-2', 'node-3'] } : {}),

@@ -50,6 +50,20 @@ test.each(['y\n', 'lab-chain\n', ''])('piped input %j approves nothing', async (
   rmSync(dir, { recursive: true })
 })
 
+test('the parts of the prediction are one key away, and that key is no answer', async () => {
+  const gate = askOnTerminal({ gate: 'cutover' })
+  await gate.shows('? shows its parts')
+  await gate.shows('chain id')
+  gate.type(`?${enter}`)
+  await gate.shows('part 59')
+  await gate.shows('chain id ‣')
+  gate.type(`lab-chain${enter}`)
+  const { answer, screen } = await gate.ended()
+  expect(answer).toBe('approved')
+  expect(screen.split('part 59')).toHaveLength(2)
+  expect(screen).not.toContain('is not the chain id')
+})
+
 test('the chain id typed at a terminal approves', async () => {
   const gate = askOnTerminal({ gate: 'cutover' })
   await gate.shows('if you approve  the chain stops')

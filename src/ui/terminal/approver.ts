@@ -3,7 +3,7 @@ import type { Answer, Approver, GateQuestion } from '../../run/drive/observer.ts
 import { widthOf } from '../columns.ts'
 import { printable } from '../printable.ts'
 import { type Palette, paletteOf, type TextSink, wantsColour } from '../style.ts'
-import { askLines, gateLines } from '../text/gate.ts'
+import { askLines, folded, gateLines, titleLine, unfoldKey } from '../text/gate.ts'
 import { askLine, discardTypeAhead, type Line } from './prompt.ts'
 
 /** The terminal for a gate's question, and its settings. */
@@ -54,10 +54,9 @@ export class TerminalApprover implements Approver {
   async ask(question: GateQuestion, signal: AbortSignal): Promise<Answer> {
     const { stdin, stderr } = this.#settings
     const width = widthOf(stderr)
-    const evidence = () => this.#say(gateLines(question, width, this.#palette))
     const refusal = whyNotAsked(this.#settings)
     if (refusal !== null) {
-      evidence()
+      this.#say(gateLines(question, width, this.#palette))
       this.#say([`  not approved: ${refusal}`])
       return 'later'
     }
@@ -69,13 +68,21 @@ export class TerminalApprover implements Approver {
     if (!stdin.listeners('error').includes(ignored)) stdin.on('error', ignored)
     try {
       if (!(await discardTypeAhead(stdin))) return 'later'
-      evidence()
-      this.#say(askLines(question.asks, width))
+      this.#show(folded(question))
       return await this.#answer(question, AbortSignal.any([signal, this.#settings.closing]))
     } finally {
       stdin.setRawMode(false)
       stdin.pause()
     }
+  }
+
+  /** Where the evidence pushes the title off the screen, the title stands once more above the question. */
+  #show(question: GateQuestion): void {
+    const { stderr } = this.#settings
+    const width = widthOf(stderr)
+    const [evidence, asks] = [gateLines(question, width, this.#palette), askLines(question.asks, width)]
+    const fits = evidence.length + asks.length <= (stderr.rows || Number.POSITIVE_INFINITY)
+    this.#say([...evidence, ...(fits ? [] : [titleLine(question, this.#palette)]), ...asks])
   }
 
   async #answer(question: GateQuestion, signal: AbortSignal): Promise<Answer> {
@@ -86,6 +93,10 @@ export class TerminalApprover implements Approver {
       if (line.kind !== 'typed') return 'later'
       const text = line.text.trim()
       if (text === question.chain) return this.#names(question, signal)
+      if (text === unfoldKey) {
+        this.#show(question)
+        continue
+      }
       const { no } = question.asks
       if (no !== undefined && text === no.typed) return 'declined'
       // When waiting leads back, an empty answer does not count, so that one Enter too many does not end the window.
