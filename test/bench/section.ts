@@ -4,7 +4,13 @@ export const evmHeading = '## An EVM chain'
 export const scaleHeading = '## As the store grows'
 const clusterHeading = '## The life of a cluster'
 /** Sections that are written by hand, from the output of tests. */
-const byHand = ['## A DA that is slow and prunes', '## Docker Compose', '## Recovery', '## Company SSH']
+const byHand = [
+  '## A DA that is slow and prunes',
+  '## Docker Compose',
+  '## Recovery',
+  '## Files that are no tables',
+  '## Company SSH',
+]
 
 /** The new page, with the old page's sections of other modes. */
 export const withOldSections = (page: string, old: string) =>

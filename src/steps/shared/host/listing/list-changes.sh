@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2016,SC2086 # The shell that xargs starts expands its text, and $new splits into paths at newlines.
+# shellcheck disable=SC2016 # The shells that xargs starts expand their texts.
 . kept-list.sh
 . store-links.sh
 
@@ -30,10 +30,11 @@ differing() {
 list_changes() (
   root=$1 dir=$2 out=$3 marks=$4 since=$5
   cd "$root" || exit
-  set -f -- -name ''
-  for name in $out; do set -- "$@" -o -name "$name"; done
+  set -f
+  left_out=
+  for name in $out; do left_out="$left_out -o -name $name"; done
   set +f
-  export LC_ALL=C since file_format
+  export LC_ALL=C since file_format left_out
   as_now() {
     echo "# $since"
     cut -s -f 3- "$marks.rest" | xargs -d '\n' -r sh -c 'exec find -L "$@" -maxdepth 0 -printf "$file_format"' sh 2> /dev/null
@@ -44,17 +45,15 @@ list_changes() (
   fi
   linked_dirs "$dir" > /dev/null || exit
   read -r id < "$marks.told" && [ "$id" = "# $since" ] && lines=$(differing "$marks.told") || exit 1
-  set -f
-  IFS='
-' new=
-  { for line in $lines; do
-      case $line in '> '*) new=$new$IFS${line#> } ;; *) printf '%s\n' "$line" ;; esac
-    done
-    { [ -z "$new" ] || find -L $new '(' "$@" ')' -prune -o -type f -printf "$file_format"; } && echo end
+  { printf '%s\n' "$lines"
+    printf '%s\n' "$lines" | sed -n 's/^> //p' |
+      xargs -d '\n' -r sh -f -c 'exec find -L "$@" "(" -name "" $left_out ")" -prune -o -type f -printf "$file_format"' sh && echo end
   } |
   awk -F '\t' "$data_bytes_awk"'
     $0 == "end" { isWhole = 1; next }
     /^< / { old[substr($0, 3)]; next }
+    /^> |^$/ { next }
+    $0 in old { delete old[$0]; next }
     { line[++n] = $0 }
     END {
       if (!isWhole) exit 1
@@ -62,7 +61,7 @@ list_changes() (
       for (k = 1; k <= n; k++) {
         split(line[k], file, "\t"); split(file[1], at, ":")
         now[file[3]]
-        if (!(line[k] in old)) print at[4] "\t" dataBytes(file[2], at[4]) "\tunread\t" at[3] "\t" file[3]
+        print at[4] "\t" dataBytes(file[2], at[4]) "\tunread\t" at[3] "\t" file[3]
       }
       for (gone in old) { if (split(gone, file, "\t") == 3) gone = file[3]; if (!(gone in now)) print "-\t" gone }
     }
