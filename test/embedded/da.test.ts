@@ -55,7 +55,8 @@ test('each member submits with the token of its own DA node; check names a wrong
       'node-3: its token may not write to DA on ADDRESS',
     ])
     for (const node of nodes) writeFileSync(tokenFileOf(lab, node), `secret-${node}\n`)
-    await daBecomes(lab, { behind: 4 })
+    // So far behind that DA's next blocks do not close the gap between two answers.
+    await daBecomes(lab, { behind: 1_000 })
     expect(await whats()).toEqual(nodes.map((node) => `${node}: DA on ADDRESS still syncs`))
     await daBecomes(lab, { behind: 0, balance: 0 })
     expect((await check(lab)).findings.map(({ what }) => what)).toContainEqual(
