@@ -111,7 +111,7 @@ test('a plan changes nothing, and names exactly what the migration after it does
     (one) =>
       !/: (dig holes|remove \d+ files the source)/.test(one) &&
       // Besides the steps, every drive keeps its lease and journal on the hosts; docs/migrate.md says so.
-      !/: (take|renew|give) the lease|: (keep|lay) the journal/.test(one),
+      !/: (take|renew|give) the lease|: (keep|install) the journal/.test(one),
   )
   expect(dryRun.size).toBeGreaterThan(50)
   expect([...dryRun].sort()).toEqual(done.sort())

@@ -31,7 +31,7 @@ export const isOwnVariable = (name: string): boolean => !usual.has(name) && !ofS
 export function unitOfProcess(node: RunningNode): string {
   const own = node.variables.filter(isOwnVariable)
   const command = [node.program, ...node.argv.slice(1)].map(execQuote).join(' ')
-  return `# Written by evha from the running process. Read it before you lay it.
+  return `# Written by evha from the running process. Read it before you install it.
 ${own.length === 0 ? '' : `# The process also has these variables; add an Environment= for each the node needs: ${own.join(' ')}\n`}[Unit]
 Description=ev-node sequencer
 Wants=network-online.target

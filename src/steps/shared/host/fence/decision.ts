@@ -49,7 +49,7 @@ export const readyPath = (spec: NodeSpec, to: Decision) => `${fileOf(spec)}.${to
 /** Prepares a decision beside the file, so that a rename alone takes it, even on a full disk. */
 export function readyDecision(spec: NodeSpec, to: Decision, key: DecisionKey): Command {
   return changes(
-    `lay "${to}" ready`,
+    `prepare the decision "${to}"`,
     script(
       '. atomic-write.sh\nmkdir -p "${1%/*}"\nwrite_atomic "$1" "$2"',
       readyPath(spec, to),
