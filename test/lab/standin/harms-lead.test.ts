@@ -77,7 +77,8 @@ test('a leader whose clock is behind makes no block; evha refuses such a host', 
     const leads = await Promise.all(others.map((place) => rpcOf(place).raftNode()))
     expect(leads.some((role) => role.kind === 'ok' && role.value.isLeader)).toBe(true)
 
-    const { spec, survey } = { spec: nodeIn(scratch.dir), survey: readSurvey('tar gnu\npassphrase there') }
+    const spec = nodeIn(scratch.dir)
+    const survey = readSurvey('tar gnu\npassphrase there\ndata 0\nfiles 0\nfree 1\nclock 1')
     expect(hostFindings(spec, survey, behindMs).map(({ level }) => level)).toEqual(['blocks'])
     expect(hostFindings(spec, survey, -200)).toEqual([])
   }))
