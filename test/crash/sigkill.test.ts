@@ -1,10 +1,13 @@
 // @module-tag shard-4
 // Kills evha with SIGKILL at random moments of a migration, up to three of them in the same one, and resumes it
-// with the same --confirm flags each time. Each migration must end migrated, with no height signed twice.
+// with the same --confirm flags each time. Each migration must end migrated, with no height signed twice. A resume that
+// comes after the dead-man switch has acted ends its attempt, and the next resume makes another.
 
 import { expect, test } from 'vitest'
 import { readJournal } from '../../src/journal/read-journal.ts'
 import { findRun } from '../../src/journal/runs.ts'
+import { hostFiles } from '../../src/lab/layout.ts'
+import { readJournalLines } from '../../src/lab/systemd/journal-files.ts'
 import { viewOf } from '../../src/machine/decider.ts'
 import type { Report } from '../../src/run/api.ts'
 import { readRun, snapshotOf } from '../../src/run/drive/rebuild.ts'
@@ -101,6 +104,7 @@ function begun(lab: Lab): { name: string; at: string }[] {
 /** Migrates or resumes, and kills evha at that moment. Returns the state at the kill. */
 async function killed(lab: Lab, reference: Reference, moment: Moment): Promise<string> {
   const before = begun(lab).length
+  const cameLate = lateness(lab)
   let over = false
   const reached = async () => {
     const isThere = ({ name }: { name: string }) =>
@@ -114,9 +118,25 @@ async function killed(lab: Lab, reference: Reference, moment: Moment): Promise<s
   const state = stateOf(lab)
   // Either the run had no directory yet, or it ended just before the kill. Both moments count.
   const told = `killed in ${state} (exit ${ended.code})\n${ended.stderr}`
-  if (ended.code !== null) expect([ended.code, state], told).toEqual([0, 'done'])
+  if (ended.code !== null && !cameLate(ended.code)) expect([ended.code, state], told).toEqual([0, 'done'])
   expect(lab.signedTwice(), told).toEqual([])
   return state ?? 'nothing'
+}
+
+/**
+ * Call it before a resume. The result tells whether that resume found the attempt ended by the dead-man switch. Only
+ * a kill in the window allows that, once for each kill.
+ */
+function lateness(lab: Lab): (code: number | null) => boolean {
+  const state = stateOf(lab) ?? ''
+  const wasKilledInWindow = state.startsWith('window.') && state !== 'window.returned'
+  const switchActed = () =>
+    lab.hosts.some(({ dir }) =>
+      readJournalLines(hostFiles(dir).journal).some(
+        ({ message }) => message === 'evha was not heard in time',
+      ),
+    )
+  return (code) => wasKilledInWindow && code === 5 && stateOf(lab) === 'window.returned' && switchActed()
 }
 
 /** Without a run there is nothing to resume, so a new one begins. */
@@ -126,7 +146,9 @@ const goOn = (lab: Lab) =>
 async function migrated(lab: Lab, killedIn: readonly string[], { wholeMs }: Reference): Promise<void> {
   const state = stateOf(lab)
   const startedMs = performance.now()
-  const ended = await evha(goOn(lab))
+  const cameLate = lateness(lab)
+  const first = await evha(goOn(lab))
+  const ended = cameLate(first.code) ? await evha(goOn(lab)) : first
   const told = `last killed in ${state}, of ${killedIn.join(', ')}\n${ended.stderr}`
   expect(ended.code, told).toBe(0)
   if (state !== 'done') expect((JSON.parse(ended.stdout) as Report).outcome, told).toBe('migrated')

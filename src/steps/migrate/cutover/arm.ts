@@ -30,7 +30,10 @@ export const arm: Step<'arm'> = {
     if (written.kind === 'finished' && written.exitCode !== 0) {
       const stands = parseDecision(written.stdout)
       if (stands?.run === key.run && stands.attempt === key.attempt)
-        throw stuck(`${source.spec.name}: this attempt has already gone back (${stands.decision})`)
+        throw stuck(
+          `${source.spec.name} has gone back by itself: its decision file says "${stands.decision}" for this attempt`,
+          '`evha resume` makes the next attempt',
+        )
       throw contradiction(
         `${source.spec.name}: the decision file says "${written.stdout.trim()}"; another migration is running there, or was committed`,
       )
