@@ -43,7 +43,8 @@ test(
       ),
       say: (text) => void process.stdout.write(`${text}\n`),
     })
-    expect(broken).toEqual([])
+    // The message has the story, because CI keeps only the end of its output.
+    expect(broken, broken.join('\n')).toEqual([])
     // Now and then a run does not reach a point, because a look was not needed or a copy was already there.
     // A small sample may have two such points.
     expect(struck).toBeGreaterThanOrEqual(Math.max(1, Math.min(0.9 * cells, cells - 2)))
