@@ -60,7 +60,7 @@ export default defineConfig({
         },
       },
       { test: { ...everyProject, name: 'mocking', include: mocking, exclude: notAtFirst } },
-      { test: { ...withProcesses, name: 'lab', include: lab } },
+      { test: { ...withProcesses, name: 'lab', include: lab, isolate: false } },
       {
         test: {
           ...withProcesses,
