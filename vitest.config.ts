@@ -45,8 +45,8 @@ const withProcesses = { ...everyProject, setupFiles: [...everyProject.setupFiles
 
 export default defineConfig({
   test: {
-    // Most of a test's time is waiting for a node: three at once keep two cores busy, not more.
-    maxWorkers: 3,
+    // A lab makes ten blocks a second. Three of them saturate two slow cores, and their nodes then miss heartbeats.
+    maxWorkers: 2,
     sequence: { sequencer: LongestFirst },
     projects: [
       {
@@ -67,8 +67,6 @@ export default defineConfig({
           name: 'hosts',
           include: ['test/hosts/**/*.test.ts'],
           setupFiles: [...withProcesses.setupFiles, 'test/hosts/own-set.ts'],
-          // A set of machines keeps about one core busy.
-          maxWorkers: 2,
           sequence: { groupOrder: 1 },
         },
       },
@@ -77,8 +75,8 @@ export default defineConfig({
           ...everyProject,
           name: 'conformance',
           include: ['test/conformance/**/*.test.ts', harms],
-          // A case is a handful of processes; real nodes need a core for themselves.
-          maxConcurrency: process.env['EVHA_NODE_BIN'] ? 2 : 3,
+          // A case is a handful of processes.
+          maxConcurrency: 2,
         },
       },
     ],
