@@ -17,14 +17,14 @@ function withRun(stateDir: string): string {
   return run
 }
 
-test('each run is a line with its start and its state', () => {
+test('each run is listed with its kind, its state and its start', () => {
   const stateDir = scratch()
   const run = withRun(stateDir)
   const runs = runsIn(stateDir)
   expect(runs).toMatchObject([{ run, why: null, status: { procedure: 'migrate', outcome: 'migrated' } }])
   expect(runsText(runs, 200)).toMatch(
     new RegExp(
-      `^${run}  \\d{4}-\\d\\d-\\d\\d .* UTC: \\S+ was migrated from a single sequencer to a cluster\\.\\n$`,
+      `^${run}  migrate  gate\\.finish\\n  \\d{4}-\\d\\d-\\d\\d .* UTC: \\S+ was migrated from a single sequencer to a cluster\\.\\n$`,
     ),
   )
 })

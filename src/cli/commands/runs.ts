@@ -10,7 +10,7 @@ import type { Act } from '../result.ts'
 /** `evha runs` */
 export function addRuns(program: Command, act: Act): void {
   explain(program.command('runs'), 'every run that this workstation knows, the newest first', [
-    ['evha runs', 'when each began, and its state; `evha status RUN` and `evha report RUN` say more'],
+    ['evha runs', 'the kind, state and start of each; `evha status RUN` and `evha report RUN` say more'],
   ]).action(() =>
     act((shared) => {
       const runs = runsIn(shared.stateDir)

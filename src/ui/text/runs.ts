@@ -1,16 +1,31 @@
 import type { ListedRun } from '../../run/report/runs.ts'
-import { twoColumns } from '../columns.ts'
+import { wrap } from '../columns.ts'
 import { time } from '../figures.ts'
 import { printable } from '../printable.ts'
 import { type Palette, plain } from '../style.ts'
 import { outcomeSentence } from './outcome.ts'
 
-/** A list of runs, each with its start and its state. */
+/** A list of runs: a line with id, kind and state, and below it the start and a sentence. */
 export function runsText(runs: readonly ListedRun[], width: number, palette: Palette = plain): string {
   if (runs.length === 0) return 'There is no run yet; `evha migrate RUNBOOK` begins one.\n'
-  const rows = runs.map((one) => [one.run, `${time(one.beganAt)}: ${standsNow(one)}`] as const)
-  return `${twoColumns(rows, width, '', palette.strong).join('\n')}\n`
+  const columns = [({ run }: ListedRun) => run, kindOf, stateOf].map((of) => {
+    const widest = Math.max(...runs.map((one) => printable(of(one)).length))
+    return (one: ListedRun) => printable(of(one)).padEnd(widest)
+  })
+  const lines = runs.flatMap((one) => [
+    palette.strong(
+      columns
+        .map((column) => column(one))
+        .join('  ')
+        .trimEnd(),
+    ),
+    ...wrap(`${time(one.beganAt)}: ${standsNow(one)}`, width - 2).map((line) => `  ${line}`),
+  ])
+  return `${lines.join('\n')}\n`
 }
+
+const kindOf = ({ status }: ListedRun) => status?.procedure ?? '?'
+const stateOf = ({ status }: ListedRun) => status?.state ?? 'unreadable'
 
 function standsNow({ chain, status, why }: ListedRun): string {
   if (status === null) return printable(why ?? '')
