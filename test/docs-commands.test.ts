@@ -117,7 +117,7 @@ test('every documented command that needs no host runs as it is written', async 
 })
 
 /** The functions with which tests type a command; its words are in the call itself. The last two start a lab. */
-const typing = /\b(?:evha|start|guided|toCommit|elsewhere|(?<labUp>labForAll|withLab))\(/g
+const typing = /\b(?:evha|start|guided|toCommit|elsewhere|(?<dry>asPlanned)|(?<labUp>labForAll|withLab))\(/g
 
 /** Each call of a test that types a command, with its arguments. */
 function callsIn(source: string): string[] {
@@ -129,6 +129,7 @@ function callsIn(source: string): string[] {
       if (source[end] === ')') depth--
       end++
     } while (depth > 0 && end < source.length)
+    if (groups?.['dry'] !== undefined) return `${source.slice(index, end)} --dry-run --json`
     // The work on a lab contains calls of its own.
     if (groups?.['labUp'] === undefined) return source.slice(index, end)
     return `'lab' 'up' ${source.slice(index, end).replace(/=>[\s\S]*\}/, '')}`

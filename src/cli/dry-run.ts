@@ -1,15 +1,38 @@
+import { Option } from 'commander'
+import type { DriveOptions } from '../run/api.ts'
+import { startRun } from '../run/drive/drive.ts'
 import { planProcedure } from '../run/plan/plan-procedure.ts'
 import type { Procedure } from '../run/procedure.ts'
 import { widthOf } from '../ui/columns.ts'
 import { paletteOf, wantsColour } from '../ui/style.ts'
 import { terminalPassphrase } from '../ui/terminal/passphrase.ts'
 import { commandsText, dryRunText } from '../ui/text/plan.ts'
+import { driveCommand } from './drive.ts'
 import { jsonOf } from './json/schema.ts'
 import type { Result } from './result.ts'
 import type { SharedOptions } from './shared-options.ts'
 
-/** The dry run of a procedure other than the migration. */
-export async function printDryRun(
+/** The parsed `--dry-run`. */
+export interface DryRunOption {
+  readonly dryRun?: boolean
+}
+
+/** `--dry-run`, the same for every procedure. */
+export const dryRunOption = (): Option =>
+  new Option('--dry-run', 'print what would be run on which host, and change nothing')
+
+/** Begins a procedure other than the migration, or prints its dry run. */
+export function startOrDryRun(
+  procedure: Procedure,
+  runbook: string,
+  { dryRun, ...given }: { readonly dryRun: boolean | undefined } & Pick<DriveOptions, 'asked' | 'lost'>,
+  shared: SharedOptions,
+): Promise<Result> {
+  if (dryRun === true) return printDryRun(procedure, runbook, given.asked ?? null, shared)
+  return driveCommand(shared, (options) => startRun(procedure, runbook, { ...options, ...given }))
+}
+
+async function printDryRun(
   procedure: Procedure,
   runbook: string,
   asked: unknown,

@@ -3,7 +3,7 @@ import type { RunContext } from '../machine/context.ts'
 import type { RunMachine } from '../machine/decider.ts'
 import type { Provable } from '../machine/proof/prove.ts'
 import type { Producing } from '../steps/shared/chain/producing.ts'
-import type { Step, Steps } from '../steps/shared/step.ts'
+import type { Step, StepContext, Steps } from '../steps/shared/step.ts'
 import type { Figures } from './api.ts'
 import type { Evidence } from './evidence-of.ts'
 
@@ -65,7 +65,8 @@ export interface Procedure {
 
 /** The same as its author writes it: `F` has the facts of its steps by name, `S` the names in its table. */
 interface ProcedureParts<F, S extends keyof F & string>
-  extends Omit<Procedure, 'steps' | 'sees' | 'evidence' | 'figures' | 'lost' | 'afterwards'> {
+  extends Omit<Procedure, 'steps' | 'sees' | 'evidence' | 'figures' | 'lost' | 'afterwards' | 'dryRun'> {
+  readonly dryRun?: DryRunAssumptions<F>
   lost?(facts: Partial<F>): readonly string[]
   afterwards?(facts: Partial<F>, asked: unknown): readonly string[]
   readonly steps: { readonly [K in S]: Step<K, F> }
@@ -78,11 +79,11 @@ interface ProcedureParts<F, S extends keyof F & string>
 export const procedure = <F, S extends keyof F & string>(parts: ProcedureParts<F, S>): Procedure => parts
 
 /** The assumptions of a dry run. */
-export interface DryRunAssumptions {
-  /**
-   * The assumed results of a step, which override what it measured in a dry run; `facts` are those of the steps before it.
-   */
-  found(step: string, facts: RunContext['facts']): object | undefined
+export interface DryRunAssumptions<F = Record<string, unknown>> {
+  /** The assumed results of a step, which override what it measured in a dry run. */
+  found(step: string, context: StepContext<F>): object | undefined
+  /** Steps that inspect the hosts as they are now. A dry run takes their real results. */
+  readonly inspected: ReadonlySet<string>
   /** Steps that change nothing and would only wait for something that a dry run does not start. */
   readonly readOnly: ReadonlySet<string>
 }

@@ -1,10 +1,9 @@
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { runFiles } from '../../src/journal/runs.ts'
 import type { Plan } from '../../src/run/plan/plan.ts'
 import { planFileText } from '../../src/run/plan/plan-file.ts'
-import { commandsOf } from '../../src/run/report/commands-of.ts'
+import { purposes, purposesOfRun } from './as-planned.ts'
 import { confirm, filesOf, type Lab, labForAll } from './lab.ts'
 
 let lab: Lab
@@ -13,14 +12,6 @@ beforeAll(async () => {
   ;[lab, down] = await labForAll(3)
 }, 120_000)
 afterAll(() => down())
-
-/** Which command does what on which host, without the run's id. */
-const purposes = (run: string, commands: Plan['states'][number]['commands']) =>
-  new Set(
-    commands
-      .filter((one) => one.mutates)
-      .map(({ host, says }) => `${host}: ${says.replaceAll(run, 'THE-RUN')}`),
-  )
 
 test('a saved plan that no longer holds is refused, with the differences', { tags: 'shard-4' }, async () => {
   const file = join(lab.stateDir, 'moved.json')
@@ -100,19 +91,10 @@ test('a plan changes nothing, and names exactly what the migration after it does
   const ended = await lab.evha('migrate', file, '--json', ...gates)
   const { run, outcome } = JSON.parse(ended.stdout) as { run: string; outcome: string }
   expect(outcome).toBe('migrated')
-  const { commands, missing } = commandsOf(runFiles(lab.stateDir, run).log)
-  expect(missing).toBeNull()
   const dryRun = purposes(
     `${lab.chain}-RUN`,
     plan.states.flatMap((state) => state.commands),
   )
-  // The plan says that it cannot know these, because they depend on the live store.
-  const done = [...purposes(run, commands)].filter(
-    (one) =>
-      !/: (dig holes|remove \d+ files the source)/.test(one) &&
-      // Besides the steps, every drive keeps its lease and journal on the hosts; docs/migrate.md says so.
-      !/: (take|renew|give) the lease|: (keep|install) the journal/.test(one),
-  )
-  expect(dryRun.size).toBeGreaterThan(50)
-  expect([...dryRun].sort()).toEqual(done.sort())
+  expect(dryRun.length).toBeGreaterThan(50)
+  expect(dryRun).toEqual(purposesOfRun(lab, run))
 })

@@ -1,7 +1,6 @@
 import type { Command } from 'commander'
-import { startRun } from '../../run/drive/drive.ts'
 import { bootstrap } from '../../run/procedures/bootstrap.ts'
-import { driveCommand } from '../drive.ts'
+import { type DryRunOption, dryRunOption, startOrDryRun } from '../dry-run.ts'
 import { explain } from '../help.ts'
 import type { Act } from '../result.ts'
 
@@ -11,7 +10,8 @@ export function addBootstrap(program: Command, act: Act): void {
     ['evha bootstrap runbook.yaml', 'prepares and tests everything, asks once, then starts every node'],
   ])
     .argument('<runbook>', 'the runbook file, as `evha init --new` writes it')
-    .action((runbook: string) =>
-      act((shared) => driveCommand(shared, (options) => startRun(bootstrap, runbook, options))),
+    .addOption(dryRunOption())
+    .action((runbook: string, { dryRun }: DryRunOption) =>
+      act((shared) => startOrDryRun(bootstrap, runbook, { dryRun }, shared)),
     )
 }

@@ -1,15 +1,14 @@
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { usage } from '../../base/errors.ts'
-import { startRun } from '../../run/drive/drive.ts'
 import { drill } from '../../run/procedures/drill.ts'
 import { loadRunbook } from '../../runbook/load.ts'
 import { type AskedDrill, type Strike, strikes } from '../../steps/drill/facts.ts'
-import { driveCommand } from '../drive.ts'
+import { type DryRunOption, dryRunOption, startOrDryRun } from '../dry-run.ts'
 import { everyIn } from '../every.ts'
 import { explain } from '../help.ts'
 import type { Act } from '../result.ts'
 
-interface Options {
+interface Options extends DryRunOption {
   readonly rounds: number
   readonly every: number
   readonly by: Strike
@@ -42,10 +41,11 @@ export function addDrill(program: Command, act: Act): void {
         .default('kill' satisfies Strike),
     )
     .option('--node <name>', 'this node in each round (default: the leader)')
-    .action((runbook: string, { rounds, every, by, node }: Options) =>
+    .addOption(dryRunOption())
+    .action((runbook: string, { rounds, every, by, node, dryRun }: Options) =>
       act((shared) => {
         const asked: AskedDrill = { rounds, everyMs: every, by, node: nodeIn(runbook, node) }
-        return driveCommand(shared, (options) => startRun(drill, runbook, { ...options, asked }))
+        return startOrDryRun(drill, runbook, { dryRun, asked }, shared)
       }),
     )
 }

@@ -6,12 +6,12 @@ import { isPlanFile, readPlan } from '../../run/plan/plan-file.ts'
 import { startPlanned } from '../../run/plan/start-planned.ts'
 import { migration } from '../../run/procedures/migrate.ts'
 import { driveCommand } from '../drive.ts'
+import { type DryRunOption, dryRunOption } from '../dry-run.ts'
 import { explain } from '../help.ts'
 import type { Act } from '../result.ts'
 import { dryRun } from './plan.ts'
 
-interface Options {
-  readonly dryRun?: boolean
+interface Options extends DryRunOption {
   readonly rehearsal?: string
   readonly waiveRehearsal?: string
 }
@@ -33,7 +33,7 @@ export function addMigrate(program: Command, act: Act): void {
       '--waive-rehearsal <name>',
       'migrate without a rehearsal, on your responsibility; the report keeps your name',
     )
-    .option('--dry-run', 'print what would be run on which host, and change nothing')
+    .addOption(dryRunOption())
     .action((file: string, { dryRun: isDryRun, ...written }: Options) =>
       act((shared) => {
         const rehearsal = rehearsalOf(written)

@@ -1,9 +1,8 @@
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
-import { startRun } from '../../run/drive/drive.ts'
 import { recover } from '../../run/procedures/recover.ts'
 import type { AskedRecover } from '../../steps/recover/facts.ts'
-import { driveCommand } from '../drive.ts'
+import { type DryRunOption, dryRunOption, startOrDryRun } from '../dry-run.ts'
 import { explain } from '../help.ts'
 import { type LostOption, lostOption } from '../lost-option.ts'
 import type { Act } from '../result.ts'
@@ -16,10 +15,11 @@ export function addRecover(program: Command, act: Act): void {
   ])
     .argument('<runbook>', 'the runbook file')
     .addOption(lostOption('they must stay off'))
-    .action((runbook: string, { lost = [] }: LostOption) =>
+    .addOption(dryRunOption())
+    .action((runbook: string, { lost = [], dryRun }: LostOption & DryRunOption) =>
       act((shared) => {
         const asked: AskedRecover = { runbook: resolve(runbook) }
-        return driveCommand(shared, (options) => startRun(recover, runbook, { ...options, asked, lost }))
+        return startOrDryRun(recover, runbook, { dryRun, asked, lost }, shared)
       }),
     )
 }

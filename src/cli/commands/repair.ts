@@ -1,14 +1,13 @@
 import type { Command } from 'commander'
 import { usage } from '../../base/errors.ts'
-import { startRun } from '../../run/drive/drive.ts'
 import { repair } from '../../run/procedures/repair.ts'
 import { loadRunbook } from '../../runbook/load.ts'
 import type { AskedRepair } from '../../steps/repair/facts.ts'
-import { driveCommand } from '../drive.ts'
+import { type DryRunOption, dryRunOption, startOrDryRun } from '../dry-run.ts'
 import { explain } from '../help.ts'
 import type { Act } from '../result.ts'
 
-interface Options {
+interface Options extends DryRunOption {
   readonly without?: readonly string[]
 }
 
@@ -22,10 +21,11 @@ export function addRepair(program: Command, act: Act): void {
     .argument('<runbook>', 'the runbook file')
     .argument('<node>', 'the node that is out, by its name in the runbook')
     .option('--without <name>', 'another node that is away for long; repeatable', collect)
-    .action((runbook: string, node: string, { without = [] }: Options) =>
+    .addOption(dryRunOption())
+    .action((runbook: string, node: string, { without = [], dryRun }: Options) =>
       act((shared) => {
         const asked = askedIn(runbook, node, without)
-        return driveCommand(shared, (options) => startRun(repair, runbook, { ...options, asked }))
+        return startOrDryRun(repair, runbook, { dryRun, asked }, shared)
       }),
     )
 }

@@ -1,7 +1,6 @@
 import type { Command } from 'commander'
-import { startRun } from '../../run/drive/drive.ts'
 import { replace } from '../../run/procedures/replace.ts'
-import { driveCommand } from '../drive.ts'
+import { type DryRunOption, dryRunOption, startOrDryRun } from '../dry-run.ts'
 import { explain } from '../help.ts'
 import type { Act } from '../result.ts'
 
@@ -14,7 +13,8 @@ export function addReplace(program: Command, act: Act): void {
     ],
   ])
     .argument('<runbook>', 'the runbook file, with the nodes as they are to be')
-    .action((runbook: string) =>
-      act((shared) => driveCommand(shared, (options) => startRun(replace, runbook, options))),
+    .addOption(dryRunOption())
+    .action((runbook: string, { dryRun }: DryRunOption) =>
+      act((shared) => startOrDryRun(replace, runbook, { dryRun }, shared)),
     )
 }

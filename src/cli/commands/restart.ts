@@ -5,19 +5,16 @@ import { pipeline } from 'node:stream/promises'
 import { type Command, Option } from 'commander'
 import { usage } from '../../base/errors.ts'
 import { mayDiffer, whyNotDiffer } from '../../evnode/config/may-differ.ts'
-import { startRun } from '../../run/drive/drive.ts'
 import { restart } from '../../run/procedures/restart.ts'
 import type { AskedRestart } from '../../steps/restart/facts.ts'
-import { driveCommand } from '../drive.ts'
-import { printDryRun } from '../dry-run.ts'
+import { type DryRunOption, dryRunOption, startOrDryRun } from '../dry-run.ts'
 import { explain } from '../help.ts'
 import type { Act } from '../result.ts'
 
-interface Options {
+interface Options extends DryRunOption {
   readonly binary?: string
   readonly image?: string
   readonly config?: readonly string[]
-  readonly dryRun?: boolean
 }
 
 const collect = (value: string, before: readonly string[] = []) => [...before, value]
@@ -45,12 +42,11 @@ export function addRestart(program: Command, act: Act): void {
       ).conflicts('binary'),
     )
     .option('--config <key=value>', 'a setting of evnode.yaml; repeatable', collect)
-    .option('--dry-run', 'print what would be run on which host, and change nothing')
+    .addOption(dryRunOption())
     .action((runbook: string, { dryRun, ...written }: Options) =>
       act(async (shared) => {
         const asked = await askedIn(written)
-        if (dryRun === true) return printDryRun(restart, runbook, asked, shared)
-        return driveCommand(shared, (options) => startRun(restart, runbook, { ...options, asked }))
+        return startOrDryRun(restart, runbook, { dryRun, asked }, shared)
       }),
     )
 }

@@ -42,7 +42,7 @@ export const planSchema = (names: Names) =>
     unknown: texts('what a dry run cannot know'),
   })
 
-/** The output of `restart --dry-run`. */
+/** The output of `--dry-run` for every procedure but the migration. */
 export const paperRunSchema = (names: Names) =>
   object({
     chain,

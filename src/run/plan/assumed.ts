@@ -9,7 +9,6 @@ import type { StepContext } from '../../steps/shared/step.ts'
 export type Assumed = { readonly [K in StepName]?: Partial<Facts[K]> }
 
 const noPass = { lastPassBytes: 0, lastPassMs: 0, manifestMs: 0, at: '' }
-const gateEvidence = { digest: 'in a dry run', evidence: [] }
 
 /** For the attempt in `context`; no step in a dry run inspects heights or times. */
 export function assumed({ peers, nodes, source, quorum }: StepContext): Assumed {
@@ -32,20 +31,19 @@ export function assumed({ peers, nodes, source, quorum }: StepContext): Assumed 
     copySigner: { sha256: '', copiedTo: peerNames },
     seedData: { bytes: 0, passes: 0, ...noPass },
     smoke: { stamp: '', startMs },
-    weighCutover: { ...gateEvidence, predictedMs: 0, predictedP95Ms: 0, parts: [], pass: noPass },
+    weighCutover: { predictedMs: 0, predictedP95Ms: 0, parts: [], pass: noPass },
     arm: { epoch: 1, bootIds: {}, daHeight: null },
     fence: { noted: { height: 0, hash: '' }, invocation: '' },
     stopSource: { height: 0, stopAtMs: 0, exitAtMs: 0 },
     finalSync: { bytes: 0, files: 0 },
     proveEqual: { equal: peerNames, different: {}, manifestSha256: '', refusal: '' },
     warmPeers: { warm, started: Object.fromEntries(warm.map((name) => [name, started])) },
-    weighCommit: { ...gateEvidence, roundAtMs: 0 },
+    weighCommit: { roundAtMs: 0 },
     decide: { decision: 'committed' },
     startQuorum: { quorum: peerNames.slice(0, quorum), last: peerNames[quorum - 1] ?? '', startedAtMs: 0 },
     startRest: { started: [...peerNames, source.spec.name] },
     verifyElection: cluster,
     soak: { ...cluster, daChecked: true },
-    weighFinish: gateEvidence,
     finish: { leftBehind: [] },
   }
 }

@@ -2,7 +2,7 @@ import { EvhaError, failureOf } from '../../base/errors.ts'
 import type { RunContext } from '../../machine/context.ts'
 import { advance, begin, type Snapshot, viewOf } from '../../machine/decider.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import type { AnyStep, StepContext } from '../../steps/shared/step.ts'
+import type { AnyStep, Host, StepContext } from '../../steps/shared/step.ts'
 import { inputOf } from '../drive/rebuild.ts'
 import { ofNoRun, stepContext } from '../drive/step-context.ts'
 import type { Described } from '../json/fields.ts'
@@ -20,7 +20,7 @@ const statesMax = 100
 export async function walkDry(
   { machine, steps }: Procedure,
   live: StepContext,
-  { found, readOnly }: DryRunAssumptions,
+  { found, inspected, readOnly }: DryRunAssumptions,
 ): Promise<{ readonly states: PlannedState[]; readonly facts: RunContext['facts'] }> {
   const { runbook } = live
   const recorder = new CommandRecorder()
@@ -30,11 +30,11 @@ export async function walkDry(
   for (let at = viewOf(snapshot); !at.final; at = viewOf(snapshot)) {
     if (at.work === null || states.length > statesMax) throw notPlanned(`the plan ends in ${at.path}`)
     const step = steps[at.work] as AnyStep
-    const context = dryRunContext(
+    const contextOn = (on: readonly Host[]) =>
       stepContext({
         run: runDry(runbook),
         runbook,
-        hosts,
+        hosts: on,
         machine: at.context,
         asked: live.asked,
         windowDeadlineMs: null,
@@ -43,10 +43,13 @@ export async function walkDry(
         tell: () => undefined,
         passing: () => undefined,
         sawHeight: () => undefined,
-      }),
-      recorder,
-    )
-    const measured = readOnly.has(at.work) ? undefined : await applied(step, context)
+      })
+    const context = dryRunContext(contextOn(hosts), recorder)
+    const measured = inspected.has(at.work)
+      ? await verified(step, { ...contextOn([...live.nodes, ...live.others]), run: live.run })
+      : readOnly.has(at.work)
+        ? undefined
+        : await applied(step, context)
     states.push({
       state: at.path,
       phase: at.phase,
@@ -56,7 +59,11 @@ export async function walkDry(
       irreversible: at.asks?.givesUp ?? ('irreversible' in step ? step.irreversible : null),
       commands: recorder.take(),
     })
-    snapshot = passed(snapshot, at.work, { ...measured, ...found(at.work, at.context.facts) })
+    snapshot = passed(snapshot, at.work, {
+      ...(at.gate === null ? {} : { digest: 'in a dry run', evidence: [] }),
+      ...measured,
+      ...found(at.work, context),
+    })
   }
   return { states, facts: viewOf(snapshot).context.facts }
 }
@@ -64,12 +71,22 @@ export async function walkDry(
 /** Stands for the run id in paths on the hosts. */
 const runDry = ({ chain }: LoadedRunbook) => `${chain}-RUN`
 
+async function verified(step: AnyStep, context: StepContext): Promise<object> {
+  const verdict = await step.verify(context)
+  if (!verdict.done) throw notPlanned(verdict.why)
+  return verdict.output as object
+}
+
 async function applied(step: AnyStep, context: StepContext): Promise<object | undefined> {
   try {
     return await step.apply(context)
   } catch (thrown) {
     const { message, hint } = failureOf(thrown)
-    throw notPlanned(`${message} (${step.name}, in a dry run)`, hint)
+    // There is no run to resume.
+    throw notPlanned(
+      `${message} (${step.name}, in a dry run)`,
+      hint.replaceAll('`evha resume`', 'type the command again'),
+    )
   }
 }
 

@@ -2,6 +2,7 @@ import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { loadRunbook } from '../../runbook/load.ts'
 import type { Described } from '../json/fields.ts'
 import type { paperRunSchema } from '../json/plan.ts'
+import { refuseOtherKind } from '../other-kind.ts'
 import type { Procedure } from '../procedure.ts'
 import { withoutRun } from '../without-run.ts'
 import { notPlanned, walkDry } from './dry-run.ts'
@@ -19,16 +20,12 @@ export async function planProcedure(
   asked: unknown,
   ask?: PassphraseOf,
 ): Promise<DryRun> {
-  return withoutRun(loadRunbook(runbookPath), { ask }, async (context) => {
-    const live = { ...context, asked }
-    const seen = await procedure.steps['check']?.verify(live as never)
-    if (seen?.done !== true || procedure.dryRun === undefined)
-      throw notPlanned(seen?.done === false ? seen.why : `a ${procedure.noun} has no dry run`)
-    const { found, readOnly } = procedure.dryRun
-    const { states } = await walkDry(procedure, live, {
-      readOnly,
-      found: (step, facts) => (step === 'check' ? (seen.output as object) : found(step, facts)),
-    })
+  const { dryRun } = procedure
+  if (dryRun === undefined) throw notPlanned(`a ${procedure.noun} has its own plan`)
+  const runbook = loadRunbook(runbookPath)
+  refuseOtherKind(procedure, runbook)
+  return withoutRun(runbook, { ask }, async (context) => {
+    const { states } = await walkDry(procedure, { ...context, asked }, dryRun)
     return { chain: context.runbook.chain, procedure: procedure.name, states }
   })
 }

@@ -47,6 +47,7 @@ async function planFor(runbook: LoadedRunbook, live: StepContext, check: Facts['
   const found: Assumed = { ...assumed(live), check }
   const walked = await walkDry(migration, live, {
     found: (step) => found[step as StepName],
+    inspected: new Set(),
     readOnly,
   })
   const facts = walked.facts as Partial<Facts>

@@ -44,6 +44,10 @@ function evidence({
   return parts.flatMap(([title, rows]) => (rows.length === 0 ? [] : [{ title, rows }]))
 }
 
+/** A dry run makes no key, so the chain has no proposer yet. */
+const found = (step: string): object | undefined =>
+  step === 'initChain' ? { proposerAddress: '', genesisSha256: '', signerSha256: '' } : undefined
+
 /** `evha bootstrap`: a new chain on hosts that have none. */
 export const bootstrap = procedure<BootstrapFacts, BootstrapStep>({
   name: 'bootstrap',
@@ -66,5 +70,10 @@ export const bootstrap = procedure<BootstrapFacts, BootstrapStep>({
     ...clientsIn(seeBlocks === undefined ? {} : { soak: seeBlocks }),
     leftBehind: tidy?.leftBehind ?? [],
   }),
+  dryRun: {
+    inspected: new Set<BootstrapStep>(['check']),
+    readOnly: new Set<BootstrapStep>(['weighBootstrap', 'seeBlocks']),
+    found,
+  },
   proof: provable(searched),
 })

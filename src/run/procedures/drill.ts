@@ -2,8 +2,9 @@ import type { JournalRecord } from '../../journal/record.ts'
 import { type DrillStep, drillMachine, drillVersion } from '../../machine/drill.ts'
 import { drill as searched } from '../../machine/proof/drill.ts'
 import { provable } from '../../machine/proof/prove.ts'
-import type { DrillFacts, DrillRound } from '../../steps/drill/facts.ts'
+import type { AskedDrill, DrillFacts, DrillRound } from '../../steps/drill/facts.ts'
 import { drillSteps } from '../../steps/drill/steps.ts'
+import type { StepContext } from '../../steps/shared/step.ts'
 import type { EvidenceRow } from '../evidence-of.ts'
 import { procedure } from '../procedure.ts'
 import { clusterProducer, runsOn } from './cluster.ts'
@@ -26,6 +27,18 @@ const row = ({ node, led, by, gapMs, allVotingMs }: DrillRound, i: number): Evid
   `${by}: ${gapMs} ms between two blocks at most, all voted again after ${allVotingMs} ms`,
 ]
 
+/** A dry run shows one round, because all rounds are alike. */
+function found(step: string, { facts, asked }: StepContext<DrillFacts>): object | undefined {
+  if (step === 'seeWhole') return { rounds: [] }
+  if (step !== 'chooseNode') return undefined
+  const next = (asked as AskedDrill).node ?? facts.check?.leader
+  return {
+    next: facts.seeWhole === undefined ? next : null,
+    led: next === facts.check?.leader,
+    invocation: '',
+  }
+}
+
 /** `evha drill`: lets nodes of a running cluster fail and measures the effect. */
 export const drill = procedure<DrillFacts, DrillStep>({
   name: 'drill',
@@ -44,5 +57,10 @@ export const drill = procedure<DrillFacts, DrillStep>({
     verifyHealthy === undefined ? [] : [{ title: 'the rounds', rows: verifyHealthy.rounds.map(row) }],
   figures: (facts, records) => ({ rounds: roundsIn(facts, records) }),
   rank: 'upkeep',
+  dryRun: {
+    inspected: new Set<DrillStep>(['check']),
+    readOnly: new Set<DrillStep>(['weighDrill', 'chooseNode', 'seeWhole', 'rest']),
+    found,
+  },
   proof: provable(searched),
 })

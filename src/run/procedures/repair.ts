@@ -23,6 +23,9 @@ const rows = ({
     : []),
 ]
 
+/** In a dry run the node comes back with the first fix. */
+const found = (step: string): object | undefined => (step === 'seeBack' ? { isBack: true } : undefined)
+
 /** `evha repair`: brings one member back and does not touch the others. */
 export const repair = procedure<RepairFacts, RepairStep>({
   name: 'repair',
@@ -55,5 +58,10 @@ export const repair = procedure<RepairFacts, RepairStep>({
     leftBehind: letGo?.leftBehind ?? [],
   }),
   rank: 'upkeep',
+  dryRun: {
+    inspected: new Set<RepairStep>(['check', 'weighRepair']),
+    readOnly: new Set<RepairStep>(['seeBack']),
+    found,
+  },
   proof: provable(searched),
 })

@@ -3,6 +3,7 @@ import { replace as searched } from '../../machine/proof/replace.ts'
 import { type ReplaceStep, replaceMachine, replaceVersion } from '../../machine/replace.ts'
 import type { ReplaceFacts } from '../../steps/replace/facts.ts'
 import { replaceSteps } from '../../steps/replace/steps.ts'
+import type { StepContext } from '../../steps/shared/step.ts'
 import type { EvidenceRow } from '../evidence-of.ts'
 import { procedure } from '../procedure.ts'
 import { clusterProducer, runsOn } from './cluster.ts'
@@ -28,6 +29,11 @@ function rows({ check, copyStore, stopMembers, joinRest }: Partial<ReplaceFacts>
           ['voting at the end', `${joinRest.voting.join(', ')}; block ${joinRest.head}`],
         ] satisfies EvidenceRow[])),
   ]
+}
+
+/** In a dry run the switch succeeds at the first attempt. */
+function found(step: string, { facts, source }: StepContext<ReplaceFacts>): object | undefined {
+  return step === 'goOver' ? { over: [source.spec.name, ...(facts.startWaiting?.waits ?? [])] } : undefined
 }
 
 /** `evha replace`: gives the cluster the members that the runbook names. */
@@ -57,5 +63,10 @@ export const replace = procedure<ReplaceFacts, ReplaceStep>({
     bytesSeeded: copyStore?.bytes ?? 0,
     leftBehind: tidy?.leftBehind ?? [],
   }),
+  dryRun: {
+    inspected: new Set<ReplaceStep>(['check']),
+    readOnly: new Set<ReplaceStep>(['weighReplace']),
+    found,
+  },
   proof: provable(searched),
 })

@@ -3,6 +3,7 @@ import { restart as searched } from '../../machine/proof/restart.ts'
 import { type RestartStep, restartMachine, restartVersion } from '../../machine/restart.ts'
 import type { RestartedNode, RestartFacts } from '../../steps/restart/facts.ts'
 import { restartSteps } from '../../steps/restart/steps.ts'
+import type { StepContext } from '../../steps/shared/step.ts'
 import type { EvidenceRow } from '../evidence-of.ts'
 import { procedure } from '../procedure.ts'
 import { clusterProducer, runsOn } from './cluster.ts'
@@ -13,10 +14,9 @@ const row = ({ node, led, gapMs, allVotingMs }: RestartedNode): EvidenceRow => [
 ]
 
 /** In a dry run every node comes back, in runbook order, the leader last. */
-function found(step: string, facts: Partial<RestartFacts>): object | undefined {
+function found(step: string, { facts }: StepContext<RestartFacts>): object | undefined {
   const { check, chooseNode, seeBack } = facts
   const over = seeBack?.nodes ?? []
-  if (step === 'weighRestart') return { digest: 'in a dry run', evidence: [] }
   if (step === 'seeBack')
     return { nodes: [...over, { node: chooseNode?.next, led: false, gapMs: 0, allVotingMs: null, ok: true }] }
   if (step !== 'chooseNode') return undefined
@@ -62,6 +62,10 @@ export const restart = procedure<RestartFacts, RestartStep>({
     leftBehind: clearUp?.leftBehind ?? [],
   }),
   rank: 'upkeep',
-  dryRun: { readOnly: new Set<RestartStep>(['check', 'weighRestart', 'chooseNode', 'seeBack']), found },
+  dryRun: {
+    inspected: new Set<RestartStep>(['check']),
+    readOnly: new Set<RestartStep>(['weighRestart', 'chooseNode', 'seeBack']),
+    found,
+  },
   proof: provable(searched),
 })

@@ -15,6 +15,7 @@ import { serviceUser } from '../shared/host/service-user.ts'
 import { reloadUnits } from '../shared/host/systemd/systemd.ts'
 import { configPath, permitDropInPath, signerPath, unitPath } from '../shared/host/systemd/unit-files.ts'
 import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
+import { withDryRunKeys } from '../shared/member/dry-run-keys.ts'
 import { installNodeKey, readNodeKeyPublic } from '../shared/member/install-identity.ts'
 import { asInstalled } from '../shared/member/member-unit.ts'
 import { p2pPortOf } from '../shared/preflight/bare-host.ts'
@@ -69,9 +70,11 @@ interface Plan {
  */
 async function plan(context: Context): Promise<Plan | null> {
   const { nodes, source, runbook } = context
-  const keys = await onEach(nodes, (host) => readNodeKeyPublic(context, host))
+  const read = await onEach(nodes, (host) => readNodeKeyPublic(context, host))
+  const keys = context.dryRun ? withDryRunKeys(read) : read
   if (Object.values(keys).includes('')) return null
-  const written = await runOk(context, source, readSecretFile(configPath(source.spec)))
+  // A dry run has not run `init`.
+  const written = context.dryRun ? '' : await runOk(context, source, readSecretFile(configPath(source.spec)))
   const peerIds = peerIdsOf(keys)
   const timing = timingIn(runbook, fact(context, 'check').rttMaxMs)
   const members = allMembers(runbook, peerIds, p2pPortOf)

@@ -25,7 +25,7 @@ export const shareChain: Step<'shareChain', BootstrapFacts> = {
       const sha256 = await digestOn(context, source, file)
       // One after the other, because nodes that share a host may share a passphrase file.
       for (const peer of peers)
-        if ((await digestOn(context, peer, file)) !== sha256)
+        if ((context.dryRun && sha256 === undefined) || (await digestOn(context, peer, file)) !== sha256)
           await sendFile(context, source, [peer], { ...sent(context, file), sha256: sha256 ?? '' })
     }
     return undefined

@@ -1,8 +1,9 @@
 import { dropBest, readWhole, stageBestStore } from '../shared/alone/best-store.ts'
 import { type NodeAnswers, rankedBy, readStopped, signedBy, storeUnread } from '../shared/alone/ranking.ts'
 import { heightOf } from '../shared/chain/head.ts'
+import { askStore } from '../shared/chain/offline-height.ts'
 import { isUnitUp } from '../shared/host/systemd/unit-state.ts'
-import { runOk, stuck } from '../shared/run-command.ts'
+import { onEach, runOk, stuck } from '../shared/run-command.ts'
 import { done, fact, notYet, type Step } from '../shared/step.ts'
 import type { RecoverFacts } from './facts.ts'
 import { readPublished } from './published.ts'
@@ -16,7 +17,8 @@ export const rankStores: Step<'rankStores', RecoverFacts> = {
   plan: () => [
     'read the height of each stopped store, of the logs and Raft logs, of DA and of the full nodes',
   ],
-  apply: async (context) => (await runningSingle(context)) ?? rank(context),
+  apply: async (context) =>
+    (await runningSingle(context)) ?? (context.dryRun ? listQuestions : rank)(context),
   verify: (_context, measured) =>
     Promise.resolve(
       measured?.best === undefined ? notYet('the stores were not ranked yet') : done(measured as Ranking),
@@ -30,6 +32,11 @@ async function runningSingle(context: RecoverContext): Promise<Ranking | null> {
   const { name } = single.spec
   const target = (await heightOf(context, single)) ?? 0
   return { heights: {}, target, best: name, sequencer: name, published: 0, catchesUp: false, unseen: [] }
+}
+
+/** A dry run stops no node, so no store can answer. */
+async function listQuestions(context: RecoverContext): Promise<undefined> {
+  await onEach(storesIn(context, fact(context, 'weighRecover')), (host) => askStore(context, host))
 }
 
 async function rank(context: RecoverContext): Promise<Ranking> {

@@ -33,7 +33,9 @@ export const startSingle: Step<'startSingle', RecoverFacts> = {
   apply: async (context) => {
     const host = sequencerOf(context)
     const { spec } = host
-    if (await isUnitUp(context, host)) return undefined
+    // In a dry run the member was not stopped.
+    const isSingle = fact(context, 'weighRecover').roles[spec.name] === 'single'
+    if ((isSingle || !context.dryRun) && (await isUnitUp(context, host))) return undefined
     // The permit comes before the configuration: a node without Raft and without it counts as a second signer.
     for (const command of [
       putBestInPlace(spec),

@@ -18,7 +18,14 @@ import { withoutIntake } from '../shared/traffic/intake.ts'
 import { seenUsers } from '../shared/traffic/users.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { warmUpScene } from './new-clients.ts'
-import { hostsThat, lateMembers, overMembers, type ReplaceContext, sidesOf } from './switch/sides.ts'
+import {
+  hostsThat,
+  lateMembers,
+  overMembers,
+  type ReplaceContext,
+  sidesOf,
+  waitingIn,
+} from './switch/sides.ts'
 import { takeNext } from './switch/swap.ts'
 
 /** Nodes that catch up, and replay what their clients lack. */
@@ -45,7 +52,7 @@ export const joinRest: Step<'joinRest', ReplaceFacts> = {
       await onEach(late, (host) => join(context, host))
     }
     await takeLastList(context)
-    await letLeaderReadDa(context)
+    if (!context.dryRun) await letLeaderReadDa(context)
     return meshCluster(context, check)
   },
   verify: async (context, measured) => {
@@ -112,8 +119,12 @@ async function join(context: ReplaceContext, host: Host): Promise<void> {
 async function takeLastList(context: ReplaceContext): Promise<void> {
   const sides = await sidesOf(context)
   for (const host of hostsThat(context, 'stays')) {
-    if (sides[host.spec.name] !== 'waits') continue
-    await waitUntilHealthy(context, clusterWith(context), { timeoutMs: wholeTimeoutMs })
+    const { name } = host.spec
+    const waits = context.dryRun
+      ? waitingIn(context).spare && fact(context, 'startWaiting').waits.includes(name)
+      : sides[name] === 'waits'
+    if (!waits) continue
+    if (!context.dryRun) await waitUntilHealthy(context, clusterWith(context), { timeoutMs: wholeTimeoutMs })
     await runOk(context, host, takeNext(host.spec))
   }
 }

@@ -127,7 +127,8 @@ export async function until<T>(
     context.signal.throwIfAborted()
     const seen = await look()
     if (seen !== null) return seen
-    if (context.now() >= deadlineMs) return null
+    // In a dry run nothing changes, so a second look would see the same.
+    if (context.dryRun || context.now() >= deadlineMs) return null
     await context.sleep(waits.everyMs)
   }
 }

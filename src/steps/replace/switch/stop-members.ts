@@ -42,7 +42,7 @@ export const stopMembers: Step<'stopMembers', ReplaceFacts> = {
     const ahead = Object.entries(logs).find(([, logged]) => (logged ?? 0) > height)
     if (ahead !== undefined)
       throw stuck(`block ${ahead[1]} is in the Raft log of ${ahead[0]} and in no store yet`)
-    const full = Object.keys(stores).filter((name) => stores[name] === height)
+    const full = Object.keys(stores).filter((name) => context.dryRun || stores[name] === height)
     const needed = waitingIn(context).count + 1
     if (full.length < needed || !full.includes(context.source.spec.name))
       throw stuck(
@@ -77,7 +77,7 @@ async function stopAll(context: ReplaceContext, staying: readonly Host[]): Promi
   await onEach(staying, ({ spec, remote }) =>
     runOk(context, { spec, remote }, whileArmed(spec, key, askToStop(spec.unit))),
   )
-  const down = await until(context, { timeoutMs: stopTimeoutMs, everyMs: 50 }, async () =>
+  const down = await until(context, { timeoutMs: stopTimeoutMs, everyMs: 50, dryRun: true }, async () =>
     (await stillUp(context, staying)).length === 0 ? true : null,
   )
   if (down === null) throw stuck(`${(await stillUp(context, staying)).join(', ')}: the node does not stop`)

@@ -12,7 +12,7 @@ export async function stopForGood(context: CommonContext, host: Host): Promise<v
   if (!isUp(state)) return
   const stopped = await host.remote.run(stopUnit(unit, 20_000), context.signal)
   if (stopped.kind === 'unknown') await runOk(context, host, killUnit(unit))
-  const down = await until(context, { timeoutMs: 10_000, everyMs: 200 }, async () =>
+  const down = await until(context, { timeoutMs: 10_000, everyMs: 200, dryRun: true }, async () =>
     (await isUnitUp(context, host, unit)) ? null : true,
   )
   if (down === null) throw stuck(`${host.spec.name}: ${unit} does not stop`)

@@ -47,7 +47,8 @@ const between = (context: CopyContext, good: Host, to: readonly Host[]): CopyCon
 export async function copyRunning(context: CopyContext, good: Host, to: readonly Host[]): Promise<number> {
   const scene = between(context, good, to)
   const tree = {
-    on: (host: Host) => (host === good ? snapshotTree(host.spec) : storeTree(host.spec)),
+    // A dry run takes no snapshot, so the store stands for it.
+    on: (host: Host) => (host === good && !context.dryRun ? snapshotTree(host.spec) : storeTree(host.spec)),
     owner: (host: Host) => serviceUser(context, host.spec),
     bytes: fact(context, 'check').dataBytes,
   }

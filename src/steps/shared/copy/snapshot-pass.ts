@@ -21,7 +21,7 @@ export async function snapshotPass(
     await runOk(context, from, takeSnapshot(from.spec))
     const pass = await copyPass(context, { ...options, source: 'resting', invocation: 'snapshot' })
     const all: Pass = before === null ? pass : converged(before, pass)
-    if ((await runOk(context, from, emptiedIn(from.spec))) === '') return all
+    if (context.dryRun || (await runOk(context, from, emptiedIn(from.spec))) === '') return all
     before = all
   }
   throw stuck(
