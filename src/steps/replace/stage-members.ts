@@ -56,7 +56,10 @@ function oldNodes(context: ReplaceContext): NodeSpec[] {
  */
 const beside = (context: ReplaceContext, { remote }: Host, { place, runbook }: WantedRaftDir) => {
   const source = { spec: place, remote }
-  const scene: TrialContext = { ...context, runbook, source, facts: { check: fact(context, 'check') } }
+  // A runbook keeps `newChain` after its bootstrap. With it the trial would open the live Raft directory.
+  const running = { ...runbook, newChain: null }
+  const facts = { check: fact(context, 'check') }
+  const scene: TrialContext = { ...context, runbook: running, source, facts }
   return { source, scene }
 }
 
