@@ -34,7 +34,10 @@ interface ProducerInspection {
 }
 
 /** Asks the hosts that may answer, and waits for a new block. Reads only. */
-export async function whoProduces(context: StepContext, reached = context.nodes): Promise<Producing> {
+export const whoProduces = (context: StepContext, reached = context.nodes): Promise<Producing> =>
+  round(context, reached, true)
+
+async function round(context: StepContext, reached: readonly Host[], isFirst: boolean): Promise<Producing> {
   const inspections = await Promise.all(
     context.nodes.map((host) => (reached.includes(host) ? inspect(context, host) : silent(host))),
   )
@@ -45,8 +48,12 @@ export async function whoProduces(context: StepContext, reached = context.nodes)
   const risen = makers.length === 0 ? null : await newBlock(context, makers, before)
   const height = risen ?? before
   const at = new Date(context.now()).toISOString()
-  if (members.length > 0)
-    return { at, height, ...cluster(context, members, risen, await leaderOf(context, members)) }
+  if (members.length > 0) {
+    const leader = await leaderOf(context, members)
+    // Somebody made that block. The leader was elected after the question, or its host was slow to answer.
+    if (leader === null && risen !== null && isFirst) return round(context, reached, false)
+    return { at, height, ...cluster(context, members, risen, leader) }
+  }
   if (single !== undefined) {
     const { name } = single.host.spec
     return {

@@ -8,13 +8,14 @@ import { recording } from '../../../remote/recording.ts'
 /** The answers of a node; its height rises by `makes` with each question. */
 interface Node {
   readonly is: 'active' | 'inactive' | 'unreached'
-  readonly raft?: 'leads' | 'follows' | 'silent'
+  readonly raft?: 'leads' | 'follows' | 'silent' | 'is elected'
   readonly makes?: number
 }
 
 async function seen(...nodes: readonly Node[]) {
   let nowMs = Date.parse('2026-01-31T03:12:07.000Z')
   const heights = nodes.map(() => 100)
+  const asked = nodes.map(() => 0)
   const hosts = nodes.map(({ is }, k) => {
     const name = `node-${k + 1}`
     const gone = new EvhaError({
@@ -51,14 +52,17 @@ async function seen(...nodes: readonly Node[]) {
           heights[k] = (heights[k] ?? 0) + makes
           return Promise.resolve({ kind: 'ok', value: { lastBlockHeight: heights[k] } })
         },
-        raftNode: () =>
-          Promise.resolve(
+        raftNode: () => {
+          asked[k] = (asked[k] ?? 0) + 1
+          const isLeader = raft === 'leads' || (raft === 'is elected' && asked[k] > 1)
+          return Promise.resolve(
             raft === undefined
               ? { kind: 'noRaft' }
               : raft === 'silent'
                 ? { kind: 'closed', why: '' }
-                : { kind: 'ok', value: { isLeader: raft === 'leads', nodeId: '' } },
-          ),
+                : { kind: 'ok', value: { isLeader, nodeId: '' } },
+          )
+        },
       }
     },
   } as unknown as StepContext
@@ -91,6 +95,12 @@ test('a cluster, with its leader and the number of answers', async () => {
     node: 'node-2',
     says: 'the cluster produces, block 102: 2 of 3 nodes answer as members, node-2 leads; out: node-1; no more may fail',
   })
+})
+
+test('a leader that is elected during the inspection is named, and one that stays unclear is not awaited', async () => {
+  const follows: Node = { is: 'active', raft: 'follows', makes: 1 }
+  expect(await seen(follows, { ...follows, raft: 'is elected' }, follows)).toMatchObject({ node: 'node-2' })
+  expect(await seen(follows, follows, follows)).toMatchObject({ by: 'cluster', node: null })
 })
 
 test('"nobody" needs an answer from every host', async () => {
