@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect } from 'vitest'
 import { signedHeaders } from '../lab/witness.ts'
 import { type Ended, outputOf } from '../output-of.ts'
-import { confirm, evhaTimeoutMs, type Lab, pause } from './lab.ts'
+import { confirm, does, evhaTimeoutMs, type Lab, pause } from './lab.ts'
 
 const lookMs = 50
 
@@ -70,3 +70,14 @@ export function killedAt(place: string, lab: Lab, ...args: string[]): Promise<En
 /** The properties of a host's unit as systemd shows them: `PROPERTY=VALUE` lines. */
 export const shownOf = async (lab: Lab, host: string, properties: string, unit = 'ev-node.service') =>
   (await lab.on(host, `systemctl show ${unit} --property=${properties}`)).stdout
+
+/** For tests in which a client replays the chain: at ten blocks a second a busy machine hardly catches up. */
+export async function slowDown(lab: Lab): Promise<void> {
+  await does(
+    lab,
+    'node-1',
+    `sed -i 's/block_time 100ms/block_time 500ms/' etc/systemd/system/ev-node.service
+systemctl daemon-reload; systemctl restart ev-node.service`,
+  )
+  if ((await nextBlock(lab, 60_000)) === null) throw new Error('the slower chain makes no block')
+}

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { Failure } from '../../src/base/errors.ts'
 import type { Report } from '../../src/run/api.ts'
 import { goesAstray } from './astray.ts'
-import { lastSigned, nextBlock, shownOf } from './chain.ts'
+import { lastSigned, shownOf, slowDown } from './chain.ts'
 import { confirm, does, evha, type Lab, labForAll, migrate, pause } from './lab.ts'
 import { expectMesh } from './mesh.ts'
 
@@ -25,13 +25,7 @@ beforeAll(async () => {
   ;[lab, down] = await labForAll(3, '--evm')
   elsewhere = join(lab.stateDir, 'elsewhere')
   while (lastSigned(lab, 'node-1') < manyBlocks) await pause(200)
-  // Each repair replays the whole chain. At ten blocks a second a busy machine hardly catches up.
-  await does(
-    lab,
-    'node-1',
-    `sed -i 's/block_time 100ms/block_time 500ms/' etc/systemd/system/${member}; systemctl daemon-reload; systemctl restart ${member}`,
-  )
-  expect(await nextBlock(lab, 60_000)).not.toBeNull()
+  await slowDown(lab)
   const { code, stderr } = await migrate(lab, 'cutover', 'commit', 'finish')
   expect(code, stderr).toBe(0)
 }, 300_000)

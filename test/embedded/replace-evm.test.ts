@@ -5,6 +5,7 @@ import { expect, test } from 'vitest'
 import type { Failure } from '../../src/base/errors.ts'
 import type { Report } from '../../src/run/api.ts'
 import { withSomeNodes } from '../some-nodes.ts'
+import { slowDown } from './chain.ts'
 import { copyAtRest, wantCopy } from './client-at-rest.ts'
 import { confirm, type Lab, withLab } from './lab.ts'
 import { expectMesh } from './mesh.ts'
@@ -21,6 +22,7 @@ test('three become five on an EVM chain: without its client a new member is refu
   withLab(
     5,
     async (lab) => {
+      await slowDown(lab)
       const copy = await copyAtRest(lab)
       const three = withSomeNodes(lab.runbook, 'node-1', 'node-2', 'node-3')
       const made = await lab.evha('migrate', three, '--json', ...confirm(lab, 'cutover', 'commit', 'finish'))
