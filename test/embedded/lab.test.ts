@@ -33,7 +33,8 @@ describe('a lab that runs', () => {
       expect(other.hosts[0]?.ssh.port).not.toBe(lab.hosts[0]?.ssh.port)
       expect((await other.evha('check', other.runbook)).code).toBe(0)
     })
-    expect((await lab.evha('check', lab.runbook)).code).toBe(0)
+    const checked = await lab.evha('check', lab.runbook)
+    expect(checked.code, checked.stdout + checked.stderr).toBe(0)
   })
 
   test('a reboot starts the enabled units, and empties what does not survive one', async () => {

@@ -106,7 +106,8 @@ test(
       await comesBack(lab, gone)
       reportOf(await lab.evha('recover', lab.runbook, '--json', ...confirm(lab, 'recover')), 0)
       await cluster(lab, 'finish')
-      expect((await lab.evha('check', lab.runbook)).code).toBe(0)
+      const checked = await lab.evha('check', lab.runbook)
+      expect(checked.code, checked.stdout + checked.stderr).toBe(0)
       expect(signedTwice()).toEqual([])
     }),
 )

@@ -117,7 +117,8 @@ test('a clock 30 s off blocks, one without NTP is reported; after the cure, noth
     },
     { level: 'warns', host: 'node-1', what: expect.stringContaining('only while node-1 leads') },
   ])
-  expect((await lab.evha('check', lab.runbook)).code).toBe(0)
+  const checked = await lab.evha('check', lab.runbook)
+  expect(checked.code, checked.stdout + checked.stderr).toBe(0)
 })
 
 test('a piped y approves nothing', async () => {
