@@ -3,12 +3,14 @@
 import { appendFileSync, copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { counterKeys } from '../../src/evnode/rpc/rpc.ts'
 import { withoutDaStart } from '../../src/evnode/unit/da-start.ts'
 import { labFiles } from '../../src/lab/layout.ts'
+import { ChainStore } from '../../src/lab/standin/chain/chain-store.ts'
 import type { Report } from '../../src/run/api.ts'
-import { goesOnAlone } from './chain.ts'
-import { blocker, check, configFile, daBecomes, includes, sequencerWith, types } from './da.ts'
-import { confirm, does, type Lab, migrate, withLab } from './lab.ts'
+import { goesOnAlone, lastSigned } from './chain.ts'
+import { blocker, check, configFile, daBecomes, includedOn, includes, sequencerWith, types } from './da.ts'
+import { confirm, does, evhaTimeoutMs, type Lab, migrate, withLab } from './lab.ts'
 
 const nodes = ['node-1', 'node-2', 'node-3']
 const tokenFileOf = (lab: Lab, node: string) => join(lab.root, node, 'etc/da-token')
@@ -227,4 +229,32 @@ test("check names the known faults of a member's version, an unknown version, an
     expect((await check(lab)).blockers).toMatchObject([
       { host: node, what: 'its key is not the one that signs the chain now' },
     ])
+  }))
+
+test('a sequencer whose included height has stopped becomes a cluster in which every member includes blocks', () =>
+  withLab(3, async (lab) => {
+    await sequencerWith(lab)
+    const stopsAt = 2
+    await expect.poll(() => includedOn(lab, 'node-1')).toBeGreaterThan(stopsAt)
+    // As after a crash: blocks are submitted, and their places on DA are lost.
+    await does(lab, 'node-1', 'systemctl stop ev-node.service')
+    const store = new ChainStore(join(lab.root, 'node-1', 'var/lib/ev-node/data/testapp'))
+    store.setCounters([[counterKeys.included, stopsAt]])
+    store.close()
+    await does(lab, 'node-1', 'systemctl start ev-node.service')
+    const daHead = await daBecomes(lab)
+    await expect.poll(() => daBecomes(lab)).toBeGreaterThan(daHead + 25)
+    expect(await includedOn(lab, 'node-1')).toBe(stopsAt)
+
+    // No member reads that far before the election.
+    await daBecomes(lab, { delayMs: 500 })
+    const migrating = migrate(lab, 'cutover', 'commit', 'finish')
+    const signs = () => Math.max(lastSigned(lab, 'node-2'), lastSigned(lab, 'node-3'))
+    await expect.poll(signs, { timeout: evhaTimeoutMs }).toBeGreaterThan(0)
+    await daBecomes(lab, { delayMs: 0 })
+    const { code, stderr } = await migrating
+    expect(code, stderr).toBe(0)
+    await includes(lab)
+    expect(stderr).toContain('was elected before it had read DA')
+    expect(lab.signedTwice()).toEqual([])
   }))

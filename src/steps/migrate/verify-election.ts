@@ -1,5 +1,7 @@
 import { convergedIn, waitUntilConverged } from '../shared/cluster/converged.ts'
 import { probeMembers } from '../shared/cluster/members.ts'
+import { letLeaderReadDa } from '../shared/da/first-leader.ts'
+import { progressOf } from '../shared/da/progress.ts'
 import { eventsSinceStart, replayedIn } from '../shared/evm/client-log.ts'
 import { wrongIn } from '../shared/evm/client-state.ts'
 import { clientOf } from '../shared/evm/execution.ts'
@@ -22,13 +24,11 @@ export const verifyElection: Step<'verifyElection'> = {
           "ask every member's execution client for the first block of the cluster: it must be that of the leader's",
         ]),
   ],
-  apply: async (context) => ({
-    notVoting: await waitUntilConverged(context, membersOf(context), {
-      ...expectedOf(context),
-      daAnswerMs: context.facts.weighCutover?.daAnswerMs,
-      bootstrapAgain: (host) => bootstrapAgain(context, host),
-    }),
-  }),
+  apply: async (context) => {
+    const notVoting = await converge(context)
+    const isRestarted = !context.dryRun && (await firstLeaderReadsDa(context, notVoting))
+    return { notVoting: isRestarted ? await converge(context) : notVoting }
+  },
   verify: async (context, measured) => {
     let why = ''
     const seen = await until(context, { timeoutMs: 1_000, everyMs: 250 }, async () => {
@@ -44,6 +44,29 @@ export const verifyElection: Step<'verifyElection'> = {
       ? done(await withFigures(context, telling(context, without)))
       : notYet(why)
   },
+}
+
+const converge = (context: StepContext) =>
+  waitUntilConverged(context, membersOf(context), {
+    ...expectedOf(context),
+    daAnswerMs: context.facts.weighCutover?.daAnswerMs,
+    bootstrapAgain: (host) => bootstrapAgain(context, host),
+  })
+
+/**
+ * A sequencer that has crashed, or came from a recovery, may have included no block since. Every member gets that gap
+ * with the store. A healthy one has long included the head of the check, and costs no wait.
+ */
+async function firstLeaderReadsDa(context: StepContext, notVoting: Verified['notVoting']): Promise<boolean> {
+  const check = fact(context, 'check')
+  const members = membersOf(context).filter(({ spec }) => notVoting[spec.name] === undefined)
+  const progress = await progressOf(context, members)
+  if (progress.every(({ included, submitted }) => included >= Math.min(check.head, submitted))) return false
+  const leader = async () => {
+    const cluster = await verified(context, notVoting)
+    return typeof cluster === 'string' ? '' : cluster.leader
+  }
+  return letLeaderReadDa(context, { members, pace: check, leader })
 }
 
 /**

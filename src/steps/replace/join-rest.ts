@@ -2,19 +2,18 @@ import { blocksBetween, longestGapMs } from '../shared/chain/blocks.ts'
 import { clusterOf } from '../shared/cluster/found.ts'
 import { healthyWithin, waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { copyRunning, goodFollower } from '../shared/copy/copy-running.ts'
-import { beforeLeaderLeaves, leaderMissesDa } from '../shared/da/turns.ts'
+import { letLeaderReadDa } from '../shared/da/first-leader.ts'
 import { endDeadMan } from '../shared/dead-man/commands.ts'
 import { meshCluster, meshIn } from '../shared/evm/mesh/mesh.ts'
 import { removeFullNode } from '../shared/evm/warm-up/end.ts'
 import { allowRaft } from '../shared/host/fence/permits.ts'
 import { readStamp } from '../shared/host/files/stamp.ts'
-import { restartUnit, startAgain } from '../shared/host/systemd/systemd.ts'
+import { startAgain } from '../shared/host/systemd/systemd.ts'
 import { isUnitUp } from '../shared/host/systemd/unit-state.ts'
 import { bootstrapAgain, stampOf } from '../shared/member/trial/smoke.ts'
 import type { TrialContext } from '../shared/member/trial/trial.ts'
 import { onEach, runOk, stuck } from '../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, waitFor } from '../shared/step.ts'
-import { withoutIntake } from '../shared/traffic/intake.ts'
 import { seenUsers } from '../shared/traffic/users.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { warmUpScene } from './new-clients.ts'
@@ -52,7 +51,7 @@ export const joinRest: Step<'joinRest', ReplaceFacts> = {
       await onEach(late, (host) => join(context, host))
     }
     await takeLastList(context)
-    if (!context.dryRun) await letLeaderReadDa(context)
+    if (!context.dryRun) await firstLeaderReadsDa(context)
     return meshCluster(context, check)
   },
   verify: async (context, measured) => {
@@ -130,18 +129,11 @@ async function takeLastList(context: ReplaceContext): Promise<void> {
 }
 
 /** All members have just started, so the first leader may lack the last submissions of the old one. */
-async function letLeaderReadDa(context: ReplaceContext): Promise<void> {
+function firstLeaderReadsDa(context: ReplaceContext): Promise<boolean> {
   const cluster = clusterWith(context)
-  const { leader } = await waitUntilHealthy(context, cluster, { timeoutMs: wholeTimeoutMs })
-  const led = { members: cluster.members, leader }
-  const host = cluster.members.find(({ spec }) => spec.name === leader)
-  // With a member lost, the restart of another one may cost the quorum.
-  if (host === undefined || cluster.members.length <= context.quorum) return
-  if (!(await leaderMissesDa(context, led))) return
-  context.tell(`${leader} was elected before it had read DA, so its DA-included height stays; restarting it`)
-  await beforeLeaderLeaves(context, led, true)
-  await waitUntilHealthy(context, cluster, { timeoutMs: wholeTimeoutMs })
-  await withoutIntake(context, { who: [host], pace: fact(context, 'check'), until: 'empty' }, () =>
-    runOk(context, host, restartUnit(host.spec.unit)),
-  )
+  return letLeaderReadDa(context, {
+    members: cluster.members,
+    pace: fact(context, 'check'),
+    leader: async () => (await waitUntilHealthy(context, cluster, { timeoutMs: wholeTimeoutMs })).leader,
+  })
 }
