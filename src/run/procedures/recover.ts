@@ -6,8 +6,6 @@ import { loadRunbook } from '../../runbook/load.ts'
 import { withSource } from '../../runbook/write.ts'
 import type { AskedRecover, RecoverFacts } from '../../steps/recover/facts.ts'
 import { recoverSteps } from '../../steps/recover/steps.ts'
-import { having, storesIn } from '../../steps/recover/survey.ts'
-import { fact, type StepContext } from '../../steps/shared/step.ts'
 import type { EvidenceRow } from '../evidence-of.ts'
 import { procedure } from '../procedure.ts'
 import { keptName, rewriteRunbook } from '../rewrite-runbook.ts'
@@ -58,20 +56,6 @@ function afterwards({ startSingle, weighRecover }: Partial<RecoverFacts>, asked:
   ]
 }
 
-/** In a dry run the node that continues has the highest store, and nobody knows a later block. */
-function found(step: string, context: StepContext<RecoverFacts>): object | undefined {
-  if (step !== 'rankStores') return undefined
-  const seen = fact(context, 'weighRecover')
-  const stores = storesIn(context, seen)
-  const [node = context.source] = [
-    ...having(context, seen, 'single'),
-    ...stores.filter((host) => host === context.source),
-    ...stores,
-  ]
-  const { name } = node.spec
-  return { heights: {}, target: 0, best: name, sequencer: name, published: 0, catchesUp: false, unseen: [] }
-}
-
 /** `evha recover`: from any cluster to one sequencer, with the hosts that are left. */
 export const recover = procedure<RecoverFacts, RecoverStep>({
   name: 'recover',
@@ -113,7 +97,7 @@ export const recover = procedure<RecoverFacts, RecoverStep>({
   dryRun: {
     inspected: new Set<RecoverStep>(['check', 'weighRecover']),
     readOnly: new Set(),
-    found,
+    found: () => undefined,
   },
   proof: provable(searched),
 })

@@ -26,7 +26,7 @@ export const verifyElection: Step<'verifyElection'> = {
   ],
   apply: async (context) => {
     const notVoting = await converge(context)
-    const isRestarted = !context.dryRun && (await firstLeaderReadsDa(context, notVoting))
+    const isRestarted = await firstLeaderReadsDa(context, notVoting)
     return { notVoting: isRestarted ? await converge(context) : notVoting }
   },
   verify: async (context, measured) => {

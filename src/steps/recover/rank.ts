@@ -4,7 +4,7 @@ import { heightOf } from '../shared/chain/head.ts'
 import { askStore } from '../shared/chain/offline-height.ts'
 import { isUnitUp } from '../shared/host/systemd/unit-state.ts'
 import { onEach, runOk, stuck } from '../shared/run-command.ts'
-import { done, fact, notYet, type Step } from '../shared/step.ts'
+import { done, fact, type Host, notYet, type Step } from '../shared/step.ts'
 import type { RecoverFacts } from './facts.ts'
 import { readPublished } from './published.ts'
 import { having, hostNamed, type RecoverContext, stillRunning, storesIn } from './survey.ts'
@@ -18,7 +18,7 @@ export const rankStores: Step<'rankStores', RecoverFacts> = {
     'read the height of each stopped store, of the logs and Raft logs, of DA and of the full nodes',
   ],
   apply: async (context) =>
-    (await runningSingle(context)) ?? (context.dryRun ? listQuestions : rank)(context),
+    (await runningSingle(context)) ?? (context.dryRun ? assumeRanking : rank)(context),
   verify: (_context, measured) =>
     Promise.resolve(
       measured?.best === undefined ? notYet('the stores were not ranked yet') : done(measured as Ranking),
@@ -29,14 +29,25 @@ export const rankStores: Step<'rankStores', RecoverFacts> = {
 async function runningSingle(context: RecoverContext): Promise<Ranking | null> {
   const [single] = having(context, fact(context, 'weighRecover'), 'single')
   if (single === undefined || !(await isUnitUp(context, single))) return null
-  const { name } = single.spec
-  const target = (await heightOf(context, single)) ?? 0
+  return onlyStore(single, (await heightOf(context, single)) ?? 0)
+}
+
+/** This node continues from its own store, and nobody knows a later block. */
+function onlyStore({ spec: { name } }: Host, target: number): Ranking {
   return { heights: {}, target, best: name, sequencer: name, published: 0, catchesUp: false, unseen: [] }
 }
 
-/** A dry run stops no node, so no store can answer. */
-async function listQuestions(context: RecoverContext): Promise<undefined> {
-  await onEach(storesIn(context, fact(context, 'weighRecover')), (host) => askStore(context, host))
+/** A dry run stops no node, so it lists the questions and no store answers. */
+async function assumeRanking(context: RecoverContext): Promise<Ranking> {
+  const seen = fact(context, 'weighRecover')
+  const stores = storesIn(context, seen)
+  await onEach(stores, (host) => askStore(context, host))
+  const [node = context.source] = [
+    ...having(context, seen, 'single'),
+    ...stores.filter((host) => host === context.source),
+    ...stores,
+  ]
+  return onlyStore(node, 0)
 }
 
 async function rank(context: RecoverContext): Promise<Ranking> {

@@ -51,7 +51,7 @@ export const joinRest: Step<'joinRest', ReplaceFacts> = {
       await onEach(late, (host) => join(context, host))
     }
     await takeLastList(context)
-    if (!context.dryRun) await firstLeaderReadsDa(context)
+    await firstLeaderReadsDa(context)
     return meshCluster(context, check)
   },
   verify: async (context, measured) => {

@@ -14,6 +14,7 @@ interface NewCluster {
 
 /** Restarts a first leader that lacks earlier submissions, because only a follower reads DA. True when it did. */
 export async function letLeaderReadDa(context: StepContext<unknown>, cluster: NewCluster): Promise<boolean> {
+  if (context.dryRun) return false
   const { members, pace } = cluster
   const leader = await cluster.leader()
   const host = members.find(({ spec }) => spec.name === leader)

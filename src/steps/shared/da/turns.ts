@@ -82,7 +82,7 @@ const countsWithinDaBlocks = 3
  * Returns when any follower can lead.
  */
 export async function leaderMissesDa(context: DaContext, cluster: Led): Promise<boolean> {
-  if (cluster.leader === '' || context.dryRun) return false
+  if (cluster.leader === '') return false
   await beforeLeaderLeaves(context, cluster)
   const leader = leaderIn(cluster)
   const followers = await progressOf(
