@@ -7,10 +7,11 @@ import type { RepairFacts } from './facts.ts'
 import { mustHold } from './hold.ts'
 import { memberOf, type RepairContext } from './sides.ts'
 
-/** The context for a trial after all members have started, so no unit is only staged. */
+/** The member is stopped, so the trial uses its own unit and Raft directory. */
 const onTrial = ({ facts, ...context }: RepairContext): TrialContext => ({
   ...context,
-  facts: { ...(facts.check === undefined ? {} : { check: facts.check }), startRest: {} },
+  facts: facts.check === undefined ? {} : { check: facts.check },
+  besideLive: false,
 })
 
 /**

@@ -108,7 +108,7 @@ async function join(context: ReplaceContext, host: Host): Promise<void> {
     return
   }
   // Nothing of it is staged: it is tried as the member that it will be.
-  const scene: TrialContext = { ...context, facts: { check: fact(context, 'check'), startRest: {} } }
+  const scene: TrialContext = { ...context, facts: { check: fact(context, 'check') }, besideLive: false }
   if ((await runOk(context, host, readStamp(spec))) !== stampOf(scene)) await bootstrapAgain(scene, host)
   await runOk(context, host, allowRaft(spec))
   await runOk(context, host, startAgain(spec.unit))

@@ -56,10 +56,8 @@ function oldNodes(context: ReplaceContext): NodeSpec[] {
  */
 const beside = (context: ReplaceContext, { remote }: Host, { place, runbook }: WantedRaftDir) => {
   const source = { spec: place, remote }
-  // A runbook keeps `newChain` after its bootstrap. With it the trial would open the live Raft directory.
-  const running = { ...runbook, newChain: null }
   const facts = { check: fact(context, 'check') }
-  const scene: TrialContext = { ...context, runbook: running, source, facts }
+  const scene: TrialContext = { ...context, runbook, source, facts, besideLive: true }
   return { source, scene }
 }
 

@@ -38,8 +38,9 @@ export interface OnTrial {
 }
 
 /** On a live sequencer, the member's unit and config are only staged until it starts as a member. */
-const isStaged = ({ source, facts, runbook }: TrialContext, host: Pick<Host, 'spec'>) =>
-  runbook.newChain === null && host.spec.name === source.spec.name && facts.startRest === undefined
+const isStaged = ({ source, facts, runbook, besideLive }: TrialContext, host: Pick<Host, 'spec'>) =>
+  besideLive ??
+  (runbook.newChain === null && host.spec.name === source.spec.name && facts.startRest === undefined)
 
 export async function unitOnTrial(context: TrialContext, host: Host): Promise<OnTrial> {
   const { spec } = host

@@ -21,7 +21,10 @@ export interface TrialFacts extends Pick<Facts, 'smoke'> {
   check: MemberFacts['check'] & { readonly proposerAddress?: string }
   startRest: unknown
 }
-export type TrialContext = StepContext<TrialFacts>
+export type TrialContext = StepContext<TrialFacts> & {
+  /** Only for a host of a running cluster: whether its member runs beside the trial. */
+  readonly besideLive?: boolean
+}
 
 /** A unit that is installed, started and removed while the chain runs. */
 export type TrialUnit = 'frame' | 'smoke'
@@ -141,12 +144,12 @@ async function exited(context: TrialContext, host: Host, unit: string, { invocat
 
 /** Nothing starts the member's unit yet, and an existing chain runs on, so the operator can change the unit at once. */
 function notStartable(
-  { runbook, facts }: TrialContext,
+  { runbook, besideLive }: TrialContext,
   { spec }: Host,
   { why, cure = 'find out why' }: StartFailure,
 ) {
   return stuck(
     `${spec.name}: ${spec.unit} cannot be started there: ${why}`,
-    `${runbook.newChain === null || facts.startRest !== undefined ? 'the chain runs on' : 'no chain runs yet'}. On ${spec.name} ${cure}, or change ${unitPath(spec)}, which is its own file; then \`evha resume\``,
+    `${runbook.newChain === null || besideLive !== undefined ? 'the chain runs on' : 'no chain runs yet'}. On ${spec.name} ${cure}, or change ${unitPath(spec)}, which is its own file; then \`evha resume\``,
   )
 }
