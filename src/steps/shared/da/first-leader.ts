@@ -21,9 +21,10 @@ export async function letLeaderReadDa(context: StepContext<unknown>, cluster: Ne
   // With a member lost, the restart of another one may cost the quorum.
   if (host === undefined || members.length <= context.quorum) return false
   if (!(await leaderMissesDa(context, { members, leader }))) return false
-  context.tell(`${leader} was elected before it had read DA, so its DA-included height stays; restarting it`)
   await beforeLeaderLeaves(context, { members, leader }, true)
+  // A later leader has read DA as a follower.
   if ((await cluster.leader()) !== leader) return false
+  context.tell(`${leader} was elected before it had read DA, so its DA-included height stays; restarting it`)
   await withoutIntake(context, { who: [host], pace, until: 'empty' }, () =>
     runOk(context, host, restartUnit(host.spec.unit)),
   )
