@@ -44,6 +44,13 @@ function write(path: string, text: string): void {
   writeFileSync(path, text)
 }
 
+/** A shell that ends with its input. At the event `spawn` the kernel may not show its arguments and environment yet. */
+async function running(args: readonly string[], env = {}) {
+  const child = spawn('sh', ['-c', 'echo; read -r line', ...args], { env: { ...process.env, ...env } })
+  await once(child.stdout, 'data')
+  return child
+}
+
 test('secrets in their own places are not leaks', () => {
   expect(new SecretWatch(ground().lab).end()).toEqual([])
 })
@@ -70,15 +77,11 @@ test.each([
   ['environment', ['60'], { SECRET: passphrase }],
 ])('a passphrase in the %s of a process is found', async (_name, args, env) => {
   const watch = new SecretWatch(ground().lab)
-  const child = spawn('sh', ['-c', 'read -r line', ...args], {
-    env: { ...process.env, ...env },
-    stdio: ['pipe', 'ignore', 'ignore'],
-  })
-  await once(child, 'spawn')
+  const child = await running(args, env)
   try {
     expect(watch.end().join('\n')).toContain('the passphrase in the')
   } finally {
-    child.stdin?.end()
+    child.stdin.end()
     await once(child, 'close')
   }
 })
@@ -87,12 +90,9 @@ test('each of several watched labs finds a short-lived process', async () => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
   try {
     const watches = [new SecretWatch(ground().lab), new SecretWatch(ground().lab)]
-    const child = spawn('sh', ['-c', 'read -r line', '60', passphrase], {
-      stdio: ['pipe', 'ignore', 'ignore'],
-    })
-    await once(child, 'spawn')
+    const child = await running(['60', passphrase])
     vi.advanceTimersByTime(1_000)
-    child.stdin?.end()
+    child.stdin.end()
     await once(child, 'close')
     for (const watch of watches) expect(watch.end().join('\n')).toContain('the passphrase in the cmdline')
     expect(vi.getTimerCount()).toBe(0)
