@@ -35,6 +35,7 @@ export const jsonForms: readonly Form[] = [
   { typed: 'resume', prints: ['report'] },
   { typed: 'adopt', prints: ['report'] },
   { typed: 'abort', prints: ['report'] },
+  { typed: 'rollback --dry-run', prints: ['paperRun'] },
   { typed: 'rollback', prints: ['report'] },
   { typed: 'put-away', prints: ['putAway'] },
   { typed: 'lock', prints: ['lock'] },

@@ -1,7 +1,8 @@
 import { Option } from 'commander'
+import type { PassphraseOf } from '../remote/ssh/target.ts'
 import type { DriveOptions } from '../run/api.ts'
 import { startRun } from '../run/drive/drive.ts'
-import { planProcedure } from '../run/plan/plan-procedure.ts'
+import { type DryRun, planProcedure } from '../run/plan/plan-procedure.ts'
 import type { Procedure } from '../run/procedure.ts'
 import { widthOf } from '../ui/columns.ts'
 import { paletteOf, wantsColour } from '../ui/style.ts'
@@ -28,20 +29,19 @@ export function startOrDryRun(
   { dryRun, ...given }: { readonly dryRun: boolean | undefined } & Pick<DriveOptions, 'asked' | 'lost'>,
   shared: SharedOptions,
 ): Promise<Result> {
-  if (dryRun === true) return printDryRun(procedure, runbook, given.asked ?? null, shared)
+  if (dryRun === true) return printDryRun(shared, (ask) => planProcedure(procedure, runbook, given, ask))
   return driveCommand(shared, (options) => startRun(procedure, runbook, { ...options, ...given }))
 }
 
-async function printDryRun(
-  procedure: Procedure,
-  runbook: string,
-  asked: unknown,
+/** The result of a command with `--dry-run`. */
+export async function printDryRun(
   shared: SharedOptions,
+  plan: (ask: PassphraseOf | undefined) => Promise<DryRun>,
 ): Promise<Result> {
   const { stdin, stderr, stdout, env } = process
   const closing = new AbortController().signal
   const ask = terminalPassphrase({ ...shared, stdin, stderr, env, closing })
-  const planned = await planProcedure(procedure, runbook, asked, ask)
+  const planned = await plan(ask)
   const palette = paletteOf(wantsColour(stdout, env, shared.color))
   return {
     exitCode: 0,

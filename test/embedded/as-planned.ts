@@ -22,11 +22,19 @@ export const purposes = (run: string, commands: readonly PlannedCommand[]): stri
     .filter((one) => !unplanned.test(one))
     .sort()
 
-/** The purposes of a run's commands, from its log. */
-export function purposesOfRun(lab: Lab, run: string): string[] {
+/**
+ * The purposes of a run's commands since a moment, from its log. The copy of a better store is left out: a
+ * dry run assumes that the source has the best one.
+ */
+export function purposesOfRun(lab: Lab, run: string, sinceMs = 0): string[] {
   const { commands, missing } = commandsOf(runFiles(lab.stateDir, run).log)
   expect(missing).toBeNull()
-  return purposes(run, commands)
+  const last = commands.findIndex(({ says }) => says === 'note that the best store is there')
+  const before = commands.findLastIndex(({ says }, k) => k < last && says === 'remove the best store')
+  return purposes(
+    run,
+    commands.filter(({ startedAtMs }, k) => startedAtMs >= sinceMs && (k <= before || k > last)),
+  )
 }
 
 /** A running member keeps its DA start height itself. */
@@ -45,15 +53,16 @@ const kindsOf = (listed: readonly string[]) =>
  * the changes that the run then makes. Hosts are not compared, because another node may lead by then.
  */
 export async function asPlanned(lab: Lab, ...args: string[]): Promise<Ended> {
-  const before = ownFiles(lab)
+  const [before, beganMs] = [ownFiles(lab), Date.now()]
   const dry = await lab.evha(...args, '--json', '--dry-run')
   expect(dry.code, dry.stdout + dry.stderr).toBe(0)
   expect(ownFiles(lab)).toEqual(before)
   const ended = await lab.evha(...args, '--json')
-  expect(ended.code, ended.stdout + ended.stderr).toBe(0)
+  expect(ended.code, ended.stdout + ended.stderr).toBe(args[0] === 'rollback' ? 5 : 0)
   const commands = (JSON.parse(dry.stdout) as DryRun).states.flatMap((state) => state.commands)
-  const planned = kindsOf(purposes(`${lab.chain}-RUN`, commands))
-  const done = kindsOf(purposesOfRun(lab, (JSON.parse(ended.stdout) as { run: string }).run))
+  const { run } = JSON.parse(ended.stdout) as { run: string }
+  const planned = kindsOf(purposes(args[0] === 'rollback' ? run : `${lab.chain}-RUN`, commands))
+  const done = kindsOf(purposesOfRun(lab, run, beganMs))
   expect(planned.size).toBeGreaterThan(0)
   expect
     .soft(

@@ -73,6 +73,9 @@ test(
         `evha recover ${lab.runbook}`,
       )
 
+      const mistyped = await lab.evha('recover', lab.runbook, '--dry-run', '--lost', 'node1')
+      expect(mistyped.code).toBe(2)
+      expect(mistyped.stderr).toContain('--lost: the runbook has no node node1')
       const unnamed = await lab.evha('recover', lab.runbook, ...confirm(lab, 'recover'))
       expect(unnamed.code, unnamed.stderr).toBe(4)
       expect(unnamed.stderr).toContain('counts only together with --lost node-1,node-2')

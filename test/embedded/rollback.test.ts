@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { EvhaError } from '../../src/base/errors.ts'
 import type { Report } from '../../src/run/api.ts'
 import { signedHeaders } from '../lab/witness.ts'
+import { asPlanned } from './as-planned.ts'
 import { lastSigned } from './chain.ts'
 import { confirm, driveWith, type Lab, migrate, withLab } from './lab.ts'
 
@@ -47,9 +48,11 @@ async function waitsForCutover(lab: Lab): Promise<string[]> {
   expect(waiting.report).toMatchObject({ outcome: 'waiting', state: 'gate.cutover', lastOldHeight: null })
   expect(waiting.stderr).toContain(waiting.report.next ?? 'no command')
   expect((await lab.on('node-1', 'systemctl is-active ev-node.service')).stdout).toBe('active\n')
-  const refused = await lab.evha('rollback', ...confirm(lab, 'rollback'))
-  expect(refused.code).toBe(2)
-  expect(refused.stderr).toContain('evha abort')
+  for (const flags of [confirm(lab, 'rollback'), ['--dry-run']]) {
+    const refused = await lab.evha('rollback', ...flags)
+    expect(refused.code).toBe(2)
+    expect(refused.stderr).toContain('evha abort')
+  }
   return (waiting.report.next ?? '').split(' ').slice(1)
 }
 
@@ -74,14 +77,16 @@ async function isTooLateToAbort(lab: Lab): Promise<void> {
 }
 
 async function rollsBack(lab: Lab): Promise<void> {
+  const dry = await lab.evha('rollback', '--dry-run')
+  expect(dry.stdout, dry.stderr).toMatch(/^Plan: rollback of .*gate\.rollback.*rollback\.block/s)
+  expect(JSON.parse((await lab.evha('status', '--json')).stdout)).toMatchObject({ state: 'gate.finish' })
   const asked = await lab.evha('rollback', '--json')
   expect(asked.code, asked.stderr).toBe(4)
   expect((JSON.parse(asked.stdout) as Report).state).toBe('gate.rollback')
   expect((await lab.on('node-2', 'systemctl is-active ev-node.service')).code).toBe(0)
 
   const highest = Math.max(...signedHeaders(lab.root).map((one) => one.height))
-  const back = await lab.evha('rollback', '--json', ...confirm(lab, 'rollback'))
-  expect(back.code, back.stderr).toBe(5)
+  const back = await asPlanned(lab, 'rollback', ...confirm(lab, 'rollback'))
   expect(JSON.parse(back.stdout)).toMatchObject({ outcome: 'rolledBack', state: 'rolledBack' })
   for (const peer of ['node-2', 'node-3']) {
     const shown = await lab.on(peer, 'systemctl show ev-node.service --property=ActiveState,UnitFileState')

@@ -1,6 +1,8 @@
 import type { Command } from 'commander'
 import { rollbackRun } from '../../run/drive/drive.ts'
+import { planRollback } from '../../run/plan/plan-rollback.ts'
 import { driveCommand } from '../drive.ts'
+import { type DryRunOption, dryRunOption, printDryRun } from '../dry-run.ts'
 import { explain } from '../help.ts'
 import type { Act } from '../result.ts'
 
@@ -10,7 +12,12 @@ export function addRollback(program: Command, act: Act): void {
     ['evha rollback', 'the newest run; asks at its gate'],
   ])
     .argument('[run]', 'the id of a run (default: the newest)')
-    .action((run: string | undefined) =>
-      act((shared) => driveCommand(shared, (options) => rollbackRun(run, options))),
+    .addOption(dryRunOption())
+    .action((run: string | undefined, { dryRun }: DryRunOption) =>
+      act((shared) =>
+        dryRun === true
+          ? printDryRun(shared, (ask) => planRollback(shared.stateDir, run, ask))
+          : driveCommand(shared, (options) => rollbackRun(run, options)),
+      ),
     )
 }

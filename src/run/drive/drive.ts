@@ -14,6 +14,7 @@ import { abortElsewhere } from '../hold/from-elsewhere.ts'
 import { RunLease } from '../hold/run-lease.ts'
 import { refuseUnusableHooks } from '../hooks/hooks.ts'
 import { closeHosts, withOtherHosts } from '../hosts.ts'
+import { noRollbackFrom } from '../no-rollback.ts'
 import { refuseOtherKind } from '../other-kind.ts'
 import type { Procedure } from '../procedure.ts'
 import { heldToRehearsal, rehearsedFor, rehearsedIn, rehearsedNote } from '../rehearse/rehearsed.ts'
@@ -25,7 +26,7 @@ import { commandOn } from './command-on.ts'
 import { exitCodeOf, lastFailure, nextCommand, outcomeOf } from './ends.ts'
 import { Engine } from './engine.ts'
 import { ofRun } from './has-changed.ts'
-import { leftOutIn, leftOutWords, silentAmong, withWayOut } from './lost-hosts.ts'
+import { leftOutIn, leftOutWords, refuseUnknownHosts, silentAmong, withWayOut } from './lost-hosts.ts'
 import { beginRun, closeRun, type OpenRun, reopenRun } from './open-run.ts'
 import { currentRun, putOthersAway, refuseBehindNewer } from './other-runs.ts'
 import { budgetNote, inputOf, snapshotOf, unsettled, withRaisedBudget } from './rebuild.ts'
@@ -141,20 +142,6 @@ export async function rollbackRun(
   })
 }
 
-function noRollbackFrom(view: StateView, { noun, worksOn }: Procedure): EvhaError {
-  return usage(`there is nothing to roll back: ${view.says}`, wayBackFrom(view, noun, worksOn))
-}
-
-function wayBackFrom(view: StateView, noun: string, worksOn: Procedure['worksOn']): string {
-  if (worksOn !== 'single')
-    return `a ${noun} has no rollback; \`evha recover RUNBOOK\` leads from a cluster to one sequencer`
-  if (view.final && view.outcome?.went === 'back')
-    return 'the single sequencer has the chain already; `evha migrate RUNBOOK` begins again'
-  return view.tags.has('irreversible')
-    ? 'after finish `evha recover RUNBOOK` leads back to one sequencer'
-    : 'before the point of no return `evha abort` goes back'
-}
-
 /** The machine as the journal left it, once this process holds the run. */
 async function reopened(
   driven: Driven,
@@ -228,7 +215,7 @@ async function withHosts(
   const maySleep = stayAwake()
   try {
     const world = options.world ?? realWorld
-    refuseUnknownHosts(run.runbook, options)
+    refuseUnknownHosts(run.runbook, options.lost)
     if (wants === 'onwards' && touchesHosts(run)) refuseBehindNewer(run.stateDir, run.files)
     const opened = await world.openHosts(
       withOtherHosts(run.runbook),
@@ -268,13 +255,6 @@ async function orWayOut(failure: Failure, run: OpenRun, hosts: readonly Host[]):
     canAbort: !ignores(snapshot, { type: 'ABORT' }),
     canRollBack: !ignores(snapshot, { type: 'ROLLBACK' }),
   })
-}
-
-function refuseUnknownHosts({ nodes }: LoadedRunbook, { lost = [] }: DriveOptions): void {
-  const names = nodes.map(({ name }) => name)
-  const unknown = lost.find((name) => !names.includes(name))
-  if (unknown !== undefined)
-    throw usage(`--lost: the runbook has no node ${unknown}`, `it has ${names.join(', ')}`)
 }
 
 /** The run with the budget of the command line, or else with that of its journal, which may have come from the hosts. */

@@ -1,7 +1,8 @@
 import { reads } from '../../base/command.ts'
-import type { Failure } from '../../base/errors.ts'
+import { type Failure, usage } from '../../base/errors.ts'
 import type { Entry, JournalRecord } from '../../journal/record.ts'
 import type { StateView } from '../../machine/decider.ts'
+import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { Host } from '../../steps/shared/step.ts'
 import type { Procedure } from '../procedure.ts'
 import { withRunbook } from '../with-runbook.ts'
@@ -9,6 +10,14 @@ import { commandOn, stateDirOption } from './command-on.ts'
 import type { OpenRun } from './open-run.ts'
 
 const answerMs = 5_000
+
+/** Throws EvhaError 'usage' when `--lost` names a host that the runbook lacks. */
+export function refuseUnknownHosts({ nodes }: LoadedRunbook, lost: readonly string[] = []): void {
+  const names = nodes.map(({ name }) => name)
+  const unknown = lost.find((name) => !names.includes(name))
+  if (unknown !== undefined)
+    throw usage(`--lost: the runbook has no node ${unknown}`, `it has ${names.join(', ')}`)
+}
 
 /** The hosts that do not answer now. */
 export async function silentAmong(hosts: readonly Host[]): Promise<string[]> {

@@ -16,23 +16,24 @@ export type PlannedState = Described<typeof plannedStates>[number]
 /** More than the straight path has; a walk of this length goes in circles. */
 const statesMax = 100
 
-/** Walks from the first state to the last; tries each step in a dry run and assumes that it succeeds. */
+/** Walks from the first state, or from that of a run, to the last; tries each step in a dry run and assumes that it succeeds. */
 export async function walkDry(
   { machine, steps }: Procedure,
   live: StepContext,
   { found, inspected, readOnly }: DryRunAssumptions,
+  from = begin(inputOf(live.runbook), machine),
 ): Promise<{ readonly states: PlannedState[]; readonly facts: RunContext['facts'] }> {
   const { runbook } = live
   const recorder = new CommandRecorder()
   const hosts = dryRun([...live.nodes, ...live.others], recorder)
   const states: PlannedState[] = []
-  let snapshot = begin(inputOf(runbook), machine)
+  let snapshot = from
   for (let at = viewOf(snapshot); !at.final; at = viewOf(snapshot)) {
     if (at.work === null || states.length > statesMax) throw notPlanned(`the plan ends in ${at.path}`)
     const step = steps[at.work] as AnyStep
     const contextOn = (on: readonly Host[]) =>
       stepContext({
-        run: runDry(runbook),
+        run: live.run === '' ? runDry(runbook) : live.run,
         runbook,
         hosts: on,
         machine: at.context,

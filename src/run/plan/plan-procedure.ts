@@ -1,5 +1,7 @@
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { loadRunbook } from '../../runbook/load.ts'
+import type { DriveOptions } from '../api.ts'
+import { refuseUnknownHosts } from '../drive/lost-hosts.ts'
 import type { Described } from '../json/fields.ts'
 import type { paperRunSchema } from '../json/plan.ts'
 import { refuseOtherKind } from '../other-kind.ts'
@@ -17,13 +19,14 @@ export type DryRun = Described<typeof paperRunSchema>
 export async function planProcedure(
   procedure: Procedure,
   runbookPath: string,
-  asked: unknown,
+  { asked = null, lost }: Pick<DriveOptions, 'asked' | 'lost'>,
   ask?: PassphraseOf,
 ): Promise<DryRun> {
   const { dryRun } = procedure
   if (dryRun === undefined) throw notPlanned(`a ${procedure.noun} has its own plan`)
   const runbook = loadRunbook(runbookPath)
   refuseOtherKind(procedure, runbook)
+  refuseUnknownHosts(runbook, lost)
   return withoutRun(runbook, { ask }, async (context) => {
     const { states } = await walkDry(procedure, { ...context, asked }, dryRun)
     return { chain: context.runbook.chain, procedure: procedure.name, states }

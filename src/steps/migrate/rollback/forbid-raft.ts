@@ -9,7 +9,7 @@ import { isUnitUp, unitStateOn } from '../../shared/host/systemd/unit-state.ts'
 import { runOk, stuck } from '../../shared/run-command.ts'
 import { done, type Host, notYet, type Step, type StepContext, type Verdict } from '../../shared/step.ts'
 import { holdInWords } from '../../shared/traffic/intake.ts'
-import { holdDown } from './hold-down.ts'
+import { holdDown, keepDown } from './hold-down.ts'
 import { sourceReadsDa } from './source-reads-da.ts'
 import { mustAnswer } from './unseen.ts'
 
@@ -51,7 +51,7 @@ export const forbidRaft: Step<'forbidRaft'> = {
   // A rollback needs the source, which continues alone at the end.
   precheck: (context) => mustAnswer(context, [context.source]),
   apply: async (context) => {
-    await holdDown(context)
+    await keepDown(context)
     return undefined
   },
   verify: async (context) => {
@@ -108,13 +108,13 @@ async function isForbidden(context: StepContext, host: Host, keepers: Keepers): 
 }
 
 /** Before stores are read: no member runs, and only its keeper could start one. */
-export async function mustBeHeld(context: StepContext): Promise<void> {
-  const verdict = await inspectForbidden(context, 'keepers may stand')
-  if (!verdict.done) throw stuck(verdict.why)
-}
+export const mustBeHeld = (context: StepContext) => mustBe(context, 'keepers may stand')
 
 /** Before a single sequencer starts: neither a reboot nor a keeper can bring the cluster back. */
-export async function mustBeForbidden(context: StepContext): Promise<void> {
-  const verdict = await inspectForbidden(context, 'no keeper')
+export const mustBeForbidden = (context: StepContext) => mustBe(context, 'no keeper')
+
+async function mustBe(context: StepContext, keepers: Keepers): Promise<void> {
+  if (context.dryRun) return
+  const verdict = await inspectForbidden(context, keepers)
   if (!verdict.done) throw stuck(verdict.why)
 }

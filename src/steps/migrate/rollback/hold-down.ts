@@ -51,6 +51,11 @@ export async function holdDown(
     : leaderFirst(context, context.nodes, holdOne)
 }
 
+/** The same in a later step, for whatever came up since. A dry run has stopped nothing, and would list every stop again. */
+export async function keepDown(context: StepContext, stores?: 'ranked'): Promise<void> {
+  if (!context.dryRun) await holdDown(context, stores)
+}
+
 /** Only while a member runs: `holdDown` is repeated while the chain is down, and must cost nothing then. */
 async function sealFirst(context: StepContext): Promise<void> {
   if (context.runbook.traffic.route === null) return
@@ -104,7 +109,7 @@ async function stop(
   const isDown = async () => ((await isUnitUp(context, host, unit)) ? null : (true as const))
   if (await isDown()) return
   await inTurn(() => runOk(context, host, careful(askToStop(unit))))
-  if (await until(context, { timeoutMs: stopTimeoutMs, everyMs: 200 }, isDown)) return
+  if (await until(context, { timeoutMs: stopTimeoutMs, everyMs: 200, dryRun: true }, isDown)) return
   await runOk(context, host, careful(killUnit(unit)))
   if (await until(context, { timeoutMs: killTimeoutMs, everyMs: 200 }, isDown)) return
   throw stuck(`${name}: ${unit} does not stop`)

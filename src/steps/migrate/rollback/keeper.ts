@@ -26,6 +26,11 @@ export async function armKeeper(context: StepContext, host: Host): Promise<void>
   await runOk(context, host, extendDeadline(host.spec, key, deadManSeconds))
 }
 
+/** Arms the keeper again if it has ended since the stop. */
+export async function keepArmed(context: StepContext, host: Host): Promise<void> {
+  if (!context.dryRun && (await inspectKeeper(context, host)) !== 'armed') await armKeeper(context, host)
+}
+
 export function keeperScript(context: StepContext, host: Host, key: DecisionKey): string {
   const { spec } = host
   const asMember = {

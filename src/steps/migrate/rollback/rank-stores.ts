@@ -1,8 +1,12 @@
+import { askStore } from '../../shared/chain/offline-height.ts'
+import { onReachable } from '../../shared/cluster/reach.ts'
+import type { Facts } from '../../shared/facts.ts'
 import { onEach } from '../../shared/run-command.ts'
 import { done, notYet, type Step, type StepContext } from '../../shared/step.ts'
 import { guardDir } from '../cutover/guard.ts'
+import { membersOf } from '../members.ts'
 import { mustBeHeld } from './forbid-raft.ts'
-import { holdDown } from './hold-down.ts'
+import { keepDown } from './hold-down.ts'
 import { rankSigned } from './last-signed.ts'
 import { askOperator, silentAmong } from './unseen.ts'
 
@@ -22,6 +26,7 @@ export const rankStores: Step<'rankStores'> = {
   },
   apply: async (context) => {
     await freeStores(context)
+    if (context.dryRun) return assumeRanking(context)
     const { ranked, unseen } = await rankSigned(context, context.chosen === null ? undefined : 0)
     if (unseen.length > 0 || ranked === null) return askOperator(context, unseen)
     return ranked
@@ -36,9 +41,17 @@ export const rankStores: Step<'rankStores'> = {
   keepsJournal: 'first',
 }
 
+/** A dry run reads no store. The source has the best one unless it is behind. */
+async function assumeRanking(context: StepContext): Promise<Facts['rankStores']> {
+  await onReachable(context, membersOf(context), async (host) => {
+    await askStore(context, host)
+  })
+  return { heights: {}, target: 0, best: context.source.spec.name }
+}
+
 /** A store is read under its lock, so restarted nodes are stopped and the window's guard releases it. */
 export async function freeStores(context: StepContext, stores?: 'ranked'): Promise<void> {
-  await holdDown(context, stores)
+  await keepDown(context, stores)
   await mustBeHeld(context)
   await onEach([context.source], ({ remote }) => context.ops.killDetached(remote, guardDir(context)))
 }

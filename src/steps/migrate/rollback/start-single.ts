@@ -26,7 +26,7 @@ import { release } from '../../shared/traffic/intake.ts'
 import { single } from '../../shared/traffic/proxy-config.ts'
 import { seenUsers } from '../../shared/traffic/users.ts'
 import { mustBeForbidden } from './forbid-raft.ts'
-import { armKeeper, inspectKeeper } from './keeper.ts'
+import { keepArmed } from './keeper.ts'
 import { goingAlone } from './return-to-single.ts'
 
 const newBlockTimeoutMs = 60_000
@@ -40,10 +40,10 @@ export const startSingle: Step<'startSingle'> = {
   apply: async (context) => {
     const { source } = context
     const { spec } = source
-    if (!(await isUnitUp(context, source))) {
+    if (context.dryRun || !(await isUnitUp(context, source))) {
       // The commit is taken back already, unless an earlier evha version began this rollback.
       await runOk(context, source, changeDecision(spec, ['committed'], 'returned', keyOf(context)))
-      if ((await inspectKeeper(context, source)) !== 'armed') await armKeeper(context, source)
+      await keepArmed(context, source)
       for (const command of goingAlone(context)) await runOk(context, source, command)
       await runOk(context, source, startAgain(spec.unit))
     }

@@ -18,8 +18,8 @@ import { runOk, stuck } from '../../shared/run-command.ts'
 import type { Host, StepContext } from '../../shared/step.ts'
 import { membersOf } from '../members.ts'
 import { mustBeForbidden } from './forbid-raft.ts'
-import { holdDown } from './hold-down.ts'
-import { armKeeper, inspectKeeper } from './keeper.ts'
+import { keepDown } from './hold-down.ts'
+import { keepArmed } from './keeper.ts'
 
 /**
  * From this point the chain belongs to the source alone. It is a change on one host, so there is no state in between.
@@ -30,8 +30,8 @@ import { armKeeper, inspectKeeper } from './keeper.ts'
 export async function takeBack(context: StepContext): Promise<void> {
   const { source } = context
   const { spec } = source
-  await holdDown(context, 'ranked')
-  if ((await inspectKeeper(context, source)) !== 'armed') await armKeeper(context, source)
+  await keepDown(context, 'ranked')
+  await keepArmed(context, source)
   await endKeepers(context)
   await mustBeForbidden(context)
   const key = keyOf(context)
@@ -84,6 +84,7 @@ export async function endPeers(context: StepContext): Promise<void> {
   await onReachable(context, context.peers, async (peer: Host) => {
     const { spec } = peer
     await runOk(context, peer, removeDeadMan(spec))
+    if (context.dryRun) return
     await runOk(context, peer, takePermit(spec, 'raft'))
     await stopForGood(context, peer)
     const unit = await unitStateOn(context, peer)
