@@ -15,7 +15,7 @@ const retriesMax = 5
 const retryMsMax = 5 * 60_000
 /** A law that breaks once in two runs is broken. Any test in these places, or in a file that speaks of these, holds one. */
 const safetyPlaces = /(^|\/)(sim|crash|proof|conformance|dead-man)\/|guard|proof|prove|harms/
-const safetyWords = /fork|signed ?twice|goesOnAlone|signature|witness|fence|permit|decision|guard/i
+const safetyWords = /fork|signed ?twice|goesOnAlone|signature|witness|fence|permit|decision|guard|unnoticed/i
 
 const dir = mkdtempSync(join(tmpdir(), 'evha-test-'))
 const vitest = join(import.meta.dirname, '..', 'node_modules', 'vitest', 'vitest.mjs')
@@ -90,7 +90,7 @@ function flakyOf(failed, group, k) {
 /** False for a test that the tags leave to another run. */
 function isChosen(test) {
   const shard = test.tags?.find((tag) => tag.startsWith('shard-'))
-  return tags === '' || tags.includes(shard ?? '!shard-*')
+  return tags === '' || tags.split(' || ').includes(shard ?? '!shard-*')
 }
 
 const runs = groups.map((group, k) => {

@@ -17,7 +17,7 @@ test('${name}', () => {
 function runOn(files: Readonly<Record<string, string>>, tags = '') {
   const cwd = scratch()
   const config =
-    "export default { test: { globals: true, tags: [{ name: 'shard-1' }, { name: 'shard-2' }] } }"
+    "export default { test: { globals: true, tags: [{ name: 'shard-1' }, { name: 'shard-12' }] } }"
   for (const [path, text] of Object.entries({ ...files, 'vitest.config.mjs': config })) {
     mkdirSync(dirname(join(cwd, path)), { recursive: true })
     writeFileSync(join(cwd, path), text)
@@ -36,23 +36,25 @@ test('a test of a safety law runs once; another test runs again, and the closing
   const { status, lines, runsOf } = runOn({
     'test/sim/a.test.js': failsOnce('simulated'),
     'test/b.test.js': `${failsOnce('judged')}\nconst signedTwice = []`,
+    'test/d.test.js': `${failsOnce('counted')}\nconst unnoticed = true`,
     'test/c.test.js': failsOnce('plain'),
   })
-  expect(['simulated', 'judged', 'plain'].map(runsOf)).toEqual([1, 1, 2])
-  expect(lines.slice(-5, -2).sort()).toEqual([
+  expect(['simulated', 'judged', 'counted', 'plain'].map(runsOf)).toEqual([1, 1, 1, 2])
+  expect(lines.slice(-6, -2).sort()).toEqual([
     'failed: test/b.test.js: judged',
+    'failed: test/d.test.js: counted',
     'failed: test/sim/a.test.js: simulated',
     'flaky: test/c.test.js: plain',
   ])
-  expect([status, ...lines.slice(-2)]).toEqual([1, 'Repeat it', '1 passed, 2 failed'])
+  expect([status, ...lines.slice(-2)]).toEqual([1, 'Repeat it', '1 passed, 3 failed'])
 })
 
 test('a run takes the core and its shard, and names what it skipped and its slowest files', () => {
   const file = `test('core', () => {})
-test('mine', { tags: 'shard-2' }, () => {})
-test.skip('unable', { tags: 'shard-2' }, () => {})
+test('mine', { tags: 'shard-12' }, () => {})
+test.skip('unable', { tags: 'shard-12' }, () => {})
 test('other', { tags: 'shard-1' }, () => expect.unreachable())`
-  const { status, lines } = runOn({ 'test/a.test.js': file }, '!shard-* || shard-2')
+  const { status, lines } = runOn({ 'test/a.test.js': file }, '!shard-* || shard-12')
   expect(lines.join('\n')).toMatch(
     /The slowest files:\n +\d+ s {2}test\/a.test.js\nskipped: test\/a.test.js: unable\n1 tests belong to other runs/,
   )

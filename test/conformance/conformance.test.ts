@@ -1,4 +1,4 @@
-// @module-tag shard-2
+// @module-tag shard-11
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { built } from '../cli/built.ts'
 import type { Case } from './case.ts'

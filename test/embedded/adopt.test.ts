@@ -128,7 +128,7 @@ const points: readonly (readonly [point: string, down: readonly string[]])[] = [
 
 test.each(points)(
   'killed at %s, with %j out of reach: adopted elsewhere it ends with a chain that produces, and nothing is signed twice',
-  { tags: 'shard-2' },
+  { tags: 'shard-8' },
   (point, down) =>
     withLab(5, async (lab) => {
       await killedAt(lab, point)

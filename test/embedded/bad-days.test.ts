@@ -29,7 +29,7 @@ async function repairedBy(lab: Lab, cure: string | undefined): Promise<Report> {
 
 test(
   'the finish gate counts the members anew, and the old files cannot start a second signer afterwards',
-  { tags: 'shard-4' },
+  { tags: 'shard-12' },
   () =>
     withLab(3, async (lab) => {
       await does(lab, 'node-1', keepOld)

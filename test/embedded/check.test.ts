@@ -45,7 +45,7 @@ test('a check changes nothing on any host, whether it finds something or not', a
 })
 
 test('five hosts and their twenty links, 10 ms away, are checked within 15 s, three times in a row', {
-  tags: 'shard-4',
+  tags: 'shard-7',
 }, async () => {
   for (const time of [1, 2, 3]) {
     const startedMs = performance.now()

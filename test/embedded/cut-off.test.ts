@@ -174,7 +174,7 @@ const resume = (options: DriveOptions, steps: StepRegistry) => resumeRun(undefin
 
 test(
   'cut off in every state up to the decision: the old sequencer continues without evha, and so does the run afterwards',
-  { tags: 'shard-5', timeout: 60 * 60_000 },
+  { tags: 'shard-9', timeout: 60 * 60_000 },
   () =>
     withLab(3, async (lab) => {
       setWindow(lab, { deadManSeconds })
@@ -217,7 +217,7 @@ test(
 
 test(
   'cut off in every state of a rollback: the chain is down until a resume, and ends with the single sequencer',
-  { tags: 'shard-5', timeout: 60 * 60_000 },
+  { tags: 'shard-9', timeout: 60 * 60_000 },
   () =>
     withLab(3, async (lab) => {
       setWindow(lab, { deadManSeconds })

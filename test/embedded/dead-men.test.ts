@@ -120,7 +120,7 @@ test(
 
 test(
   'evha is killed right after the commit: the cluster produces without a command, and resume starts the others',
-  { tags: 'shard-3' },
+  { tags: 'shard-8' },
   () =>
     withLab(5, async (lab) => {
       setWindow(lab, { deadManSeconds })
@@ -270,7 +270,7 @@ test(
 
 test(
   'node-1 reboots in the window: it produces again without a command, with evha alive and with evha dead',
-  { tags: 'shard-3' },
+  { tags: 'shard-8' },
   () =>
     withLab(3, async (lab) => {
       setWindow(lab, { deadManSeconds: 30 })

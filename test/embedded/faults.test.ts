@@ -105,7 +105,7 @@ test(
 
 test(
   'the q-th node fails to start: node-1 joins in its place and completes the quorum; after the cure, resume migrates',
-  { tags: 'shard-1' },
+  { tags: 'shard-8' },
   () =>
     withLab(3, async (lab) => {
       const passphrase = 'etc/ev-node/passphrase'
@@ -182,7 +182,7 @@ async function killFirstLeader(lab: Lab, height: number): Promise<string> {
 
 test(
   'two hosts are lost after the commit: the cluster produces without them; when they are back, all five vote',
-  { tags: 'shard-1' },
+  { tags: 'shard-8' },
   () =>
     withLab(5, async (lab) => {
       const lost = ['node-4', 'node-5'] as const
@@ -291,7 +291,7 @@ test(
 
 test(
   'the clock of one host is 30 s off: check names it and nothing begins; if it changes in the window, nothing is signed twice',
-  { tags: 'shard-1' },
+  { tags: 'shard-8' },
   () =>
     withLab(3, async (lab) => {
       const off = () =>
@@ -346,7 +346,7 @@ test(
 // Last in this file, because it needs a process that outlives the test's own commands.
 test(
   'cron starts the old program right between stop and guard: it finds no key, and only one chain continues',
-  { tags: 'shard-1' },
+  { tags: 'shard-8' },
   () =>
     withLab(3, async (lab) => {
       const at = hostFiles(join(lab.root, 'node-1'))

@@ -1,4 +1,4 @@
-// @module-tag shard-3
+// @module-tag shard-10
 // evha dies between any two commands of a step, and its changes so far stay. The step's verify must then answer "not
 // yet" or "done" without an error, and a repeated step must end well.
 import { expect, test } from 'vitest'

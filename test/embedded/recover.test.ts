@@ -52,7 +52,7 @@ async function cluster(lab: Lab, ...gates: ('cutover' | 'commit' | 'finish')[]):
 
 test(
   'a quorum is lost in a restart: abort ends the run, recover fetches the last blocks, and migrate leads to a cluster again',
-  { tags: 'shard-3' },
+  { tags: 'shard-12' },
   () =>
     withLab(3, async (lab) => {
       await cluster(lab, 'finish')
@@ -208,7 +208,7 @@ test('users notice no recovery of a running cluster', { tags: 'shard-5' }, () =>
 
 test(
   'a drill and a repair work at the finish gate, an abort harms no node, and the rollback still works',
-  { tags: 'shard-3' },
+  { tags: 'shard-12' },
   () =>
     withLab(3, async (lab) => {
       await cluster(lab)

@@ -1,4 +1,4 @@
-// @module-tag shard-7
+// @module-tag shard-11
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-// @module-tag shard-1
+// @module-tag shard-12
 // The execution client of one member is broken, and comes back with its node. All tests share one lab, one fault after
 // the other.
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

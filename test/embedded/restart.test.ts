@@ -1,4 +1,4 @@
-// @module-tag shard-5
+// @module-tag shard-9
 // The life of a cluster: restarted node by node, with new settings and a new binary, and drilled. All tests share one
 // lab, one after the other.
 import { appendFileSync, chmodSync, readFileSync, writeFileSync } from 'node:fs'

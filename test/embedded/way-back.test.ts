@@ -1,4 +1,4 @@
-// @module-tag shard-7
+// @module-tag shard-10
 // A rollback that cannot see everything: refused while the cluster produces, and a choice after it is down.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'

@@ -35,12 +35,12 @@ ${systemUnit('/usr/local/bin/start-seq.sh')}`,
     old: '',
   },
   'bash -c with a pipe': {
-    tags: 'shard-3',
+    tags: 'shard-8',
     start: systemUnit(`/bin/bash -c 'GOGC=77 ${plain} 2>&1 | tee -a /var/log/ev-node/seq.log'`),
     old: 'systemctl start seq',
   },
   "a user's unit": {
-    tags: 'shard-1',
+    tags: 'shard-12',
     start: `${ownUser} && cat > .config/systemd/user/seq.service <<'UNIT'
 [Service]
 Environment=GOGC=77
@@ -53,7 +53,7 @@ systemctl daemon-reload && systemctl start user@$uid && runuser -u seq -- env XD
     old: 'runuser -u seq -- env XDG_RUNTIME_DIR=/run/user/$(id -u seq) systemctl --user start seq',
   },
   'a terminal, with relative paths': {
-    tags: 'shard-5',
+    tags: 'shard-9',
     start: `${ownUser} && (setsid runuser -l seq -c 'cd ~/go/bin; GOGC=77 ./testapp start ${flags} ../../pass.txt 2>&1 | tee -a ~/node.log' >/dev/null 2>&1 </dev/null &)`,
     old: '',
   },

@@ -15,7 +15,7 @@ printf '[Service]\\nExecStart=/bin/true\\n' > ${unit} && printf '[Service]\\nNic
 
 hostsTest(
   'an abort at the gate leaves files, modes, owners and units as they were; the chain never stopped',
-  { tags: 'shard-2' },
+  { tags: 'shard-9' },
   () =>
     withHosts(5, async (hosts) => {
       const invocation = () => shown(hosts, 'node-1', 'InvocationID')
@@ -45,7 +45,7 @@ hostsTest(
 
 hostsTest(
   'a peer that loses its link in the window makes the run return; with the link back, the next attempt migrates',
-  { tags: 'shard-5' },
+  { tags: 'shard-10' },
   () =>
     withHosts(3, async (hosts) => {
       const files = filesOf(hosts)
@@ -73,7 +73,7 @@ hostsTest(
 
 hostsTest(
   'a rollback after the commit: one sequencer again, and no reboot starts a member of the cluster',
-  { tags: 'shard-1' },
+  { tags: 'shard-12' },
   () =>
     withHosts(5, async (hosts) => {
       await hosts.on('node-1', 'systemctl disable ev-node.service')
@@ -124,7 +124,7 @@ hostsTest(
 
 hostsTest(
   'evha is killed in the window, then once more and the sequencer loses its power: the chain returns each time without a command',
-  { tags: 'shard-2' },
+  { tags: 'shard-9' },
   () =>
     withHosts(3, async (hosts) => {
       const files = filesOf(hosts)

@@ -129,7 +129,7 @@ async function timed<T>(what: string, work: () => Promise<T>): Promise<T> {
 
 hostsTest(
   'old files, a dropped Raft port, a missing volume and hosts that are off are each named, with a cure; a lost quorum is recovered and migrated again',
-  { tags: 'shard-7', timeout: 900_000 },
+  { tags: 'shard-10', timeout: 900_000 },
   () =>
     withHosts(count, async (hosts) => {
       await did(hosts, 'node-1', `tar -cf /root/git.tar ${files}`)

@@ -11,7 +11,7 @@ import { type Alone, alone, noSudo, rounds, type World } from './worlds.ts'
 
 hostsTest(
   'check reports each fault with its cure; after the cure, it finds nothing',
-  { tags: 'shard-5' },
+  { tags: 'shard-10' },
   () =>
     withHosts(3, async (hosts) => {
       const files = contentsOf(hosts)

@@ -34,7 +34,7 @@ async function migrated(hosts: Hosts): Promise<void> {
 
 hostsTest(
   `five machines are restarted, and their leader fails in each way, ${count} times: all vote again, nothing is signed twice`,
-  { tags: 'shard-5', timeout: count * 12 * minuteMs },
+  { tags: 'shard-11', timeout: count * 12 * minuteMs },
   () =>
     withHosts(
       5,

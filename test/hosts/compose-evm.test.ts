@@ -26,7 +26,7 @@ async function check(hosts: Hosts): Promise<CheckReport> {
 
 composeTest(
   'an EVM stack moves to hosts that have only Docker; its full node follows after a restart, and its users keep their address',
-  { tags: 'shard-6', timeout: 720_000 },
+  { tags: 'shard-8', timeout: 720_000 },
   () =>
     withHosts(
       3,

@@ -83,7 +83,7 @@ async function fullNodeWorks(hosts: Hosts): Promise<void> {
 
 composeTest(
   'a stack that publishes no port moves by init, check and migrate; no container restarts before, and its names answer after',
-  { tags: 'shard-5' },
+  { tags: 'shard-6' },
   () =>
     withHosts(
       3,

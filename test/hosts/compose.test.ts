@@ -11,7 +11,7 @@ const inFolder = (command: string) => `cd ${stack.folder} && ${command}`
 
 composeTest(
   'Docker alone cannot start a sequencer that a unit holds; the unit can, and gives it back without a stop',
-  { tags: 'shard-3' },
+  { tags: 'shard-10' },
   () =>
     withHosts(
       3,
@@ -65,7 +65,7 @@ composeTest(
 
 composeTest(
   'a sequencer in Docker Compose goes to a cluster of containers, and back',
-  { tags: 'shard-2' },
+  { tags: 'shard-9' },
   () =>
     withHosts(
       3,

@@ -71,7 +71,7 @@ const token = 'eyJhbGciOi.of-this-test'
 
 hostsTest(
   'variables mean the same as for systemd, and a chain that needs them is migrated and rolled back',
-  { tags: 'shard-1' },
+  { tags: 'shard-11' },
   () =>
     withHosts(3, async (hosts) => {
       await did(hosts, 'node-1', 'cat > /etc/words.env', file)

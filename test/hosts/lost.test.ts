@@ -127,7 +127,7 @@ for (const steps of inWindow)
   )
 
 for (const place of ['startQuorum.before', 'startQuorum.after', 'startRest.after'])
-  hostsTest(`evha is killed around the commit, at ${place}`, { tags: 'shard-4' }, () =>
+  hostsTest(`evha is killed around the commit, at ${place}`, { tags: 'shard-12' }, () =>
     withHosts(5, async (hosts) => {
       await untilNextBlock(hosts, `step.${place}`, 'migrate', hosts.runbook)
       await resumedToTheEnd(hosts)
@@ -136,7 +136,7 @@ for (const place of ['startQuorum.before', 'startQuorum.after', 'startRest.after
 
 hostsTest(
   'evha is killed right after the commit, and all hosts lose their power: the cluster produces',
-  { tags: 'shard-4' },
+  { tags: 'shard-12' },
   () =>
     withHosts(3, async (hosts) => {
       const gates = confirm(hosts, 'cutover', 'commit')

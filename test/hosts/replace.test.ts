@@ -75,7 +75,7 @@ async function killedAfter(hosts: Hosts, step: string, runbook: string, voting: 
   expect(signedTwice(hosts)).toEqual([])
 }
 
-composeTest('members in containers: three become five, and then three again', { tags: 'shard-3' }, () =>
+composeTest('members in containers: three become five, and then three again', { tags: 'shard-11' }, () =>
   withHosts(
     5,
     async (hosts) => {
@@ -92,7 +92,7 @@ composeTest('members in containers: three become five, and then three again', { 
 
 composeTest(
   'members in containers: an abort leaves the new hosts bare; evha is killed during the switch, before and after the decision',
-  { tags: 'shard-5' },
+  { tags: 'shard-8' },
   () =>
     withHosts(
       5,
