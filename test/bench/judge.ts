@@ -46,7 +46,10 @@ export function outcomeOf({ gapMs, voting, forks }: Verdict): string {
 /** `head` is a height of the single sequencer before the cutover, and `sinceMs` its epoch ms. */
 export async function judge(hosts: Hosts, head: number, sinceMs: number): Promise<Verdict> {
   const ask = () => Promise.all(hosts.names.map((host) => chainOf(hosts, host, head)))
-  const gap = await within(stallMs, async () => gapIn(await ask()))
+  const { exitMs, stopMs } = await journalOf(hosts, 'node-1', sinceMs)
+  const downMs = exitMs ?? stopMs
+  if (downMs === undefined) throw new Error('the journal of node-1 shows no stop of the sequencer')
+  const gap = await within(stallMs, async () => gapIn(await ask(), downMs))
   const takesPart = (chain: Chain | undefined) =>
     gap !== undefined && chain !== undefined && chain.head >= gap.next + blocksAfter
   const all = async () => {
@@ -86,11 +89,11 @@ interface Gap {
   readonly next: number
 }
 
-/** A block comes each second, so more than three seconds are the gap. */
-function gapIn(chains: readonly (Chain | undefined)[]): Gap | undefined {
+/** The two blocks around the sequencer's exit. */
+function gapIn(chains: readonly (Chain | undefined)[], downMs: number): Gap | undefined {
   const { head, timesMs } = longestOf(chains) ?? { head: 0, timesMs: [] }
-  const at = timesMs.findIndex((time, k) => k > 0 && time - (timesMs[k - 1] ?? time) > 3_000)
-  if (at === -1) return undefined
+  const at = timesMs.findIndex((time) => time > downMs)
+  if (at < 1) return undefined
   return { fromMs: timesMs[at - 1] ?? 0, toMs: timesMs[at] ?? 0, next: head - timesMs.length + 1 + at }
 }
 
