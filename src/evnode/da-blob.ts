@@ -35,10 +35,14 @@ export function decodeHeaderBlob(blob: Buffer): HeaderBlob | undefined {
     signature,
     signerAddress,
     signerPubKey,
-    validSignature:
-      proposer === header.proposerAddress &&
-      proposer === signerAddress &&
-      signedBy(signerPubKey, headerBytes, signature),
+    // On demand: the signatures of one batch keep a process busy for longer than a leader's lease.
+    get validSignature() {
+      return (
+        proposer === header.proposerAddress &&
+        proposer === signerAddress &&
+        signedBy(signerPubKey, headerBytes, signature)
+      )
+    },
   }
 }
 

@@ -7,9 +7,9 @@ import { heightsSignedInVain, heightsSignedTwice } from '../lab/witness.ts'
 
 const heightsMax = 5
 const linesMax = 40
-/** Routine lines of a node, which explain nothing. */
+/** Routine lines of a node, and the flags that it lists at each exit: they explain nothing. */
 const routine =
-  /produced block|syncing block|submitting (headers|data)|successfully submitted|reaper|height already processed/
+  /produced block|syncing block|submitting (headers|data)|successfully submitted|reaper|height already processed|^\s+(-\w, )?--\w/
 
 /**
  * Adds to a lab test's failure what the run knew, what was signed, and what the nodes logged about their roles and

@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises'
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import { encodeHeaderBlob } from '../../../evnode/da-blob.ts'
 import { namespaceHexOf } from '../../../evnode/da-namespace.ts'
 import { textOf } from '../failure.ts'
@@ -58,7 +58,13 @@ export class DaSubmitter {
     const last = blocks.at(-1)
     if (last === undefined) return
     const { log, settings, store } = this.#node
-    const blobs = item === 'header' ? blocks.map((block) => this.#headerBlob(block)) : this.#dataBlobs(blocks)
+    const blobs: DaBlob[] = []
+    for (const block of blocks) {
+      if (item === 'header') blobs.push(this.#headerBlob(block))
+      else if (block.transactions.length > 0) blobs.push(this.#dataBlob(block))
+      // The real node sends Raft's heartbeats while it signs a backlog.
+      await nextTurn(undefined, { signal })
+    }
     const submitter = log.of('da_submitter')
     if (blobs.length > 0) {
       submitter.info(`submitting ${item === 'header' ? 'headers' : 'data'} to DA`, { count: blobs.length })
@@ -91,15 +97,13 @@ export class DaSubmitter {
     return { namespace: namespaceOf(settings.config.daNamespace), data: data.toString('base64') }
   }
 
-  #dataBlobs(blocks: readonly SignedBlock[]): DaBlob[] {
+  #dataBlob(block: SignedBlock): DaBlob {
     const { key, settings } = this.#node
     const { daNamespace, daDataNamespace } = settings.config
-    return blocks
-      .filter(({ transactions }) => transactions.length > 0)
-      .map((block) => ({
-        namespace: namespaceOf(daDataNamespace || daNamespace),
-        data: encodeDataBlob(block, key).toString('base64'),
-      }))
+    return {
+      namespace: namespaceOf(daDataNamespace || daNamespace),
+      data: encodeDataBlob(block, key).toString('base64'),
+    }
   }
 }
 

@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import { NodeFailure, textOf } from '../failure.ts'
 import type { P2p } from '../p2p/p2p.ts'
 import type { Node } from './node.ts'
@@ -117,7 +118,8 @@ export class Syncer {
     if (verdict === 'otherParent') this.#tolerated = true
     store.append(block, await executor.execute(executableOf(block)))
     this.#node.witness.kept(block.header)
-    if (this.#blockMs > 0) await new Promise((resolve) => setTimeout(resolve, this.#blockMs))
+    // The real node answers Raft's heartbeats while it catches up.
+    await (this.#blockMs > 0 ? sleep(this.#blockMs) : nextTurn())
     return true
   }
 
@@ -137,7 +139,7 @@ export class Syncer {
         await this.#applyAhead()
         if (store.head.height > before) continue
         if (this.#ahead.size === 0) return
-        await new Promise((resolve) => setTimeout(resolve, retryMs))
+        await sleep(retryMs)
       }
     } finally {
       this.#filling = false
