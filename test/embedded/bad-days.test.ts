@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import type { CheckReport, Report } from '../../src/run/api.ts'
+import { advises } from '../advice.ts'
 import { killedAt, nextBlock } from './chain.ts'
 import { confirm, does, type Lab, migrate, withLab } from './lab.ts'
 import { hasReleased, releasedEvha, releases } from './released-evha.ts'
@@ -55,6 +56,7 @@ test(
       expect((await lab.on('node-1', 'systemctl restart ev-node.service')).code).toBe(1)
       const { stdout } = await lab.on('node-1', 'journalctl -u ev-node.service -n 5')
       expect(stdout).toContain('it would sign blocks beside its cluster')
+      advises('`evha repair RUNBOOK NODE` restores it', stdout)
       expect((await repairedBy(lab, found?.cure)).repair?.done).toBe('start')
       expect(await checked(lab, 0)).toMatchObject({ state: 'healthy', spare: 1 })
       expect(lab.signedTwice()).toEqual([])

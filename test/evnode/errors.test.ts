@@ -44,3 +44,9 @@ test.each(['', 'produced block', 'dial tcp 10.0.0.1:5001: connect: connection re
     expect(explainError(line)).toBeUndefined()
   },
 )
+
+test('a fork is not blamed on the execution client, although the node names that', () => {
+  const [, , line = ''] = recorded.find(([name]) => name === 'stale store meets the chain') ?? []
+  expect(line).toContain('critical execution client failure')
+  expect(explainError(line)?.cause).toContain('other blocks than the cluster')
+})

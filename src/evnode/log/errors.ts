@@ -129,7 +129,7 @@ export const knownErrors: readonly Entry[] = [
   entry(
     /app hash mismatch at height/,
     'the execution client computed another state for that block than the chain: it has another version, fee recipient, or other data',
-    'compare its version and flags with the other hosts, then let it sync again',
+    'give the node and its client the version and the flags of the other hosts, --evm.fee-recipient too; then start the client empty',
     false,
   ),
   entry(
@@ -156,7 +156,25 @@ export const knownErrors: readonly Entry[] = [
     false,
   ),
   entry(
-    /critical execution client failure|Execution client error - halting block production/,
+    otherBlocks,
+    "this node's store has other blocks than the cluster: it was restored or has signed alone, or a leader started from an old copy",
+    '`evha check RUNBOOK` compares the blocks of all members; if only this node differs, `evha repair RUNBOOK NODE` replaces its store',
+  ),
+  entry(
+    /invalid timestamp, parent \d+ given \d+/,
+    'two blocks fell into the same second, and the execution client refuses that; the node tries twice more, 10 s apart, then another node leads',
+    'nothing: the chain continues after 20 s at most; with more than 1 s between blocks this does not happen',
+    false,
+  ),
+  entry(
+    /401 Unauthorized: .*signature is invalid/,
+    'the node and its execution client have different JWT secrets',
+    "give the node the client's secret: --evm.jwt-secret-file and --authrpc.jwtsecret must name the same content",
+    false,
+  ),
+  // The node wraps the three errors above in these words.
+  entry(
+    /critical execution client failure|Execution client error - halting block production|failed to sync execution layer.*connection refused/,
     'the execution client did not answer, or refused the block, and the node makes no block without it; the node ends, and the service restarts it',
     "read the log of this host's execution client and start it; then the node continues by itself",
     false,
@@ -233,31 +251,21 @@ export const knownErrors: readonly Entry[] = [
     '`evha repair RUNBOOK NODE` makes a new one where no leader can reach it; an empty directory would fail the same way',
   ),
   entry(
-    /invalid state detected .*do not match local state/,
-    "this node's store does not match the chain: it has other blocks, or the leader started from an old copy",
-    'stop all nodes before more is signed and compare the hashes of the last common heights',
-  ),
-  entry(
     /signed header's Header is nil/,
     'this node was elected before the cluster had made its first block, and crashes',
     'nothing: the service restarts it, and the cluster comes up within a few restarts',
     false,
   ),
   entry(
-    /local state diverged from raft|block hash mismatch at height/,
-    "this node's block differs from the cluster's",
-    'stop this node and compare the hashes on all nodes: one of them signed twice',
-  ),
-  entry(
     /local height \(\d+\) ahead of raft \(\d+\)/,
     'its Raft directory is older than its store: normal for a moment when all nodes start again, otherwise a directory that was kept too long',
-    'wait for some restarts; if the error stays, stop all nodes and move all Raft directories aside',
+    'wait for some restarts; if no node leads then, `evha recover RUNBOOK` continues from the highest store',
     false,
   ),
   entry(
     /store may be behind Raft consensus/,
     'its store lacks blocks that the cluster has',
-    'let another node lead, and this one catch up as a follower',
+    'start the other members first; under their leader this node catches up as a follower',
     false,
   ),
   entry(
@@ -292,12 +300,6 @@ export const knownErrors: readonly Entry[] = [
     /address already in use/,
     'another process listens there, or this node left its own listener open when it was elected',
     'find it with `ss -ltnp`; if it is the node itself, restart it; otherwise give one of the two another port',
-    false,
-  ),
-  entry(
-    /invalid timestamp, parent \d+ given \d+/,
-    'two blocks fell into the same second, and the execution client refuses that; the node tries twice more, 10 s apart, then another node leads',
-    'nothing: the chain continues after 20 s at most; with more than 1 s between blocks this does not happen',
     false,
   ),
   entry(

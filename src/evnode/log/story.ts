@@ -187,7 +187,7 @@ export class LogReader {
     const error = line.fields['error'] ?? line.fields['err'] ?? ''
     const text = `${line.message}${error === '' ? '' : `: ${error}`}`
     const known = explainError(text)
-    if (text.includes('halting block production'))
+    if (/halting block production|skipping block production|failed to produce block/.test(text))
       this.#halted = known?.cure ?? 'read the last lines, fix their cause, then restart the node'
     if (known !== undefined) {
       count(this.#errors, known, text, line.atMs)

@@ -1,50 +1,17 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { ClientProcess, genesisOf } from '../execution/client.ts'
+import { advises } from '../../advice.ts'
+import { type ClientProcess, genesisOf } from '../execution/client.ts'
 import { makeBlock } from '../execution/make-block.ts'
+import { chainOf, evmHome, withClients } from './clients.ts'
 import { memberFlags, placeFor, reaches, rpcOf, singleFlags } from './place.ts'
-import { evmMain, type Scratch, withScratch } from './stand.ts'
 import { until } from './until.ts'
-
-/** A test's nodes and their clients, which end with the test. */
-async function withClients(
-  work: (
-    scratch: Scratch,
-    client: (name: string, genesis?: object, more?: readonly string[]) => Promise<ClientProcess>,
-  ) => Promise<void>,
-): Promise<void> {
-  const clients: ClientProcess[] = []
-  await withScratch(async (scratch) => {
-    try {
-      await work(scratch, async (name, genesis, more) => {
-        const client = await ClientProcess.started(join(scratch.dir, name), genesis, more)
-        clients.push(client)
-        return client
-      })
-    } finally {
-      await Promise.all(clients.map((client) => client.kill()))
-    }
-  }, evmMain)
-}
 
 /** Long enough that no leader loses its lease during a replay on a busy machine. */
 const patientRaft = ['heartbeat_timeout', 'election_timeout', 'leader_lease_timeout'].flatMap((name) => [
   `--evnode.raft.${name}`,
   '1s',
 ])
-
-const evmHome = (scratch: Scratch, name: string) => scratch.newHome(name, '--evnode.node.block_time', '100ms')
-
-/** Blocks 1 to this height from a sequencer that has stopped again. */
-async function chainOf(scratch: Scratch, client: ClientProcess, height = 12) {
-  const home = await evmHome(scratch, 'node-1')
-  const place = await placeFor(home, 'node-1')
-  const flags = [...singleFlags(place), ...(await client.flags())]
-  const node = scratch.start(home, flags)
-  await reaches(place, height)
-  expect(await node.stop()).toBe(0)
-  return { home, place, flags, height: await client.height() }
-}
 
 const appHashAt = async (place: Awaited<ReturnType<typeof placeFor>>, height: number) => {
   const block = await rpcOf(place).block(height)
@@ -205,6 +172,7 @@ test('harm: a full node with an empty store exits at each start beside a client 
       const start = empty()
       expect(await start.ended()).toBe(2)
       expect(start.stderr).toMatch(/^panic: close of closed channel$/m)
+      advises('where it says nothing, give the node a newer copy of the store', start.stderr)
     }
     filled()
     await leadsBeyond(await led.height())

@@ -12,6 +12,7 @@ import { raftUnit } from '../../../src/evnode/unit/raft.ts'
 import { parseUnit } from '../../../src/evnode/unit/unit.ts'
 import { Service } from '../../../src/lab/systemd/service.ts'
 import { isUp, readUnit } from '../../../src/steps/shared/host/systemd/systemd.ts'
+import { advises } from '../../advice.ts'
 import { bootstrapAll, chainFor } from './chain.ts'
 import { memberFlags, type Place, reaches } from './place.ts'
 import { said } from './said.ts'
@@ -149,6 +150,7 @@ test("the first leader exits before the first block, and evha's unit still bring
       await Promise.all(places.map((place) => reaches(place, last + 2)))
       const words = said('re-elected before the first raft block')
       expect(nodes.some(({ output }) => output.includes(words))).toBe(true)
+      advises('nothing: the service restarts it', words)
       expect(scratch.signedTwice(...places.map(({ home }) => home))).toEqual([])
 
       // A leader exits with 1 when it is stopped, so only the state of the unit is reliable.
