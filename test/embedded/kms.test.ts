@@ -71,6 +71,18 @@ test('a cluster is repaired, grown and recovered', () =>
       nodesVoting: 3,
     })
 
+    const otherKey = async () => (await lab.evha('check', three)).stdout.includes('names another KMS key')
+    const setKey = (from: string, to: string) =>
+      does(
+        lab,
+        'node-3',
+        `sed -i 's/key_id=${from}/key_id=${to}/' etc/systemd/system/ev-node.service; systemctl daemon-reload`,
+      )
+    await setKey('', 'old-')
+    expect(await otherKey()).toBe(true)
+    await setKey('old-', '')
+    expect(await otherKey()).toBe(false)
+
     await does(lab, 'node-2', 'systemctl stop ev-node.service')
     rmSync(homeOf(lab, 'node-2'), { recursive: true })
     await ends(lab, 'repaired', ['repair', three, 'node-2'], 'repair')

@@ -19,6 +19,7 @@ import {
 import { clientNeeds, ownClientWords } from '../../src/evnode/client-command.ts'
 import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
 import { durationMs } from '../../src/evnode/config/go-duration.ts'
+import { isSameKmsKey } from '../../src/evnode/config/kms.ts'
 import {
   isLocalhost,
   isWildcard,
@@ -412,6 +413,10 @@ test('DA, RPC and an execution client may answer with anything, with or without 
     }),
     { numRuns: 120 },
   )
+})
+
+test('any name of a KMS key is the same as itself, and as no longer one', () => {
+  fc.assert(fc.property(fc.string(), (key) => isSameKmsKey(key, key) && !isSameKmsKey(key, `${key}0`)))
 })
 
 const inResult = (json: string) => `{"jsonrpc":"2.0","id":1,"result":${json}}`

@@ -27,6 +27,18 @@ export function kmsSigner(provider: string, given: (key: string) => string | und
   }
 }
 
+/** The setting that names the key, and its value. */
+export function kmsKeyOf({ provider, settings }: KmsSigner): [setting: string, key: string] {
+  const setting = provider === 'gcp' ? 'signer.kms.gcp.key_name' : 'signer.kms.aws.key_id'
+  return [setting, settings[setting] ?? '']
+}
+
+/** The replicas of a multi-Region key of AWS differ only in the region of their ARNs. */
+export function isSameKmsKey(one: string, other: string): boolean {
+  const idOf = (key: string) => key.replace(/^arn:.*:key\/(?=mrk-)/, '')
+  return idOf(one) === idOf(other)
+}
+
 /** A key as a runbook names it. */
 export interface NamedKms {
   readonly provider: 'aws' | 'gcp'

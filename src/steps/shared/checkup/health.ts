@@ -14,7 +14,7 @@ import { clusterFindings, logReachMs } from './cluster-findings.ts'
 import { daHealth } from './da.ts'
 import { forkFindings } from './forks.ts'
 import { inspectOrWhy } from './inspect.ts'
-import { memberFindings, proposerFindings } from './member-findings.ts'
+import { kmsFindings, memberFindings, proposerFindings } from './member-findings.ts'
 import { membershipFindings, readMembership } from './membership.ts'
 import { notListed } from './not-listed.ts'
 import { goesOn, memberStandings, probeTwice, standsStill } from './standing.ts'
@@ -89,6 +89,7 @@ export async function healthOf(whole: StepContext, reached: readonly Host[]): Pr
       members.map(({ host, config, execution }) => ({ host, config, hasClient: execution !== undefined })),
     ),
   ])
+  const leader = members.find(({ host }) => host.spec.name === producing.node)
   const findings: readonly RawFinding[] = [
     ...(produces ? [] : [standsStill(context, producing, seen)]),
     ...standings,
@@ -102,7 +103,11 @@ export async function healthOf(whole: StepContext, reached: readonly Host[]): Pr
       look instanceof EvhaError && look.kind !== 'unreachable' ? [unread(host.spec.name, look)] : [],
     ),
     ...clusterFindings(withRaft, links, tookMs),
-    ...members.flatMap((member) => [...proposerFindings(member, proposer), ...memberFindings(member, pace)]),
+    ...members.flatMap((member) => [
+      ...proposerFindings(member, proposer),
+      ...kmsFindings(member, leader),
+      ...memberFindings(member, pace),
+    ]),
     ...route,
   ]
   return {

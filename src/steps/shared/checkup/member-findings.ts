@@ -1,3 +1,4 @@
+import { isSameKmsKey, kmsKeyOf } from '../../../evnode/config/kms.ts'
 import { blocks, type Finding, notes, type RawFinding, warns } from '../finding.ts'
 import { installMemberFence, memberFenceFiles } from '../host/fence/member-fence.ts'
 import { unmeasuredFindings } from '../host/measured.ts'
@@ -53,6 +54,27 @@ export function proposerFindings({ host, config, publicKey }: MemberInspection, 
       'it follows and votes, but it ends each time it is elected',
       `copy signer.json and its passphrase from the leader to ${name}, with owner and mode; then: evha restart RUNBOOK`,
       `the address of its public key is not the proposer ${proposer}`,
+    ),
+  ]
+}
+
+/** Only the node can ask its KMS, so a member's key is compared by name with the leader's, which signs the chain now. */
+export function kmsFindings(
+  { host, config }: MemberInspection,
+  leader: MemberInspection | undefined,
+): Finding[] {
+  if (config.kms === null || leader === undefined) return []
+  const [key, own] = kmsKeyOf(config.kms)
+  const [, signing = ''] = leader.config.kms === null ? [] : kmsKeyOf(leader.config.kms)
+  if (isSameKmsKey(own, signing)) return []
+  const [name, leads] = [host.spec.name, leader.host.spec.name]
+  return [
+    warns(
+      name,
+      `it names another KMS key than ${leads}, which signs the chain now`,
+      'unless both hold the same key, it ends each time it is elected',
+      `give ${name} the signer settings of ${leads}; then: evha restart RUNBOOK`,
+      `${key} is ${own}; ${leads} has ${signing || 'a key file'}`,
     ),
   ]
 }

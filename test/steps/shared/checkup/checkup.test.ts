@@ -3,7 +3,7 @@ import { readConfig } from '../../../../src/evnode/config/config.ts'
 import type { MeasuredLink } from '../../../../src/evnode/config/timing.ts'
 import { clusterFindings } from '../../../../src/steps/shared/checkup/cluster-findings.ts'
 import type { MemberInspection } from '../../../../src/steps/shared/checkup/inspect.ts'
-import { memberFindings } from '../../../../src/steps/shared/checkup/member-findings.ts'
+import { kmsFindings, memberFindings } from '../../../../src/steps/shared/checkup/member-findings.ts'
 import { readUpkeep } from '../../../../src/steps/shared/checkup/upkeep.ts'
 import type { Finding } from '../../../../src/steps/shared/finding.ts'
 import { everyNode } from '../../../../src/steps/shared/finding.ts'
@@ -147,4 +147,16 @@ test.each([
   const found = memberFindings({ ...member('node-1'), damage: 'raft', fence }, pace)
   expect(found[0]).toMatchObject({ level: 'blocks', why })
   expect(found.filter(({ fix }) => fix !== undefined)).toHaveLength(fixes)
+})
+
+test.each([
+  ['eu-west-1:1:key/mrk-a', 0],
+  ['us-east-1:1:key/mrk-a', 0],
+  ['eu-west-1:1:key/mrk-b', 1],
+])("a member with the KMS key %s has %i findings beside the leader's mrk-a", (key, count) => {
+  const signing = (name: string, arn: string) =>
+    member(name, {
+      raft: `signer: { signer_type: kms, kms: { provider: aws, aws: { key_id: "arn:aws:kms:${arn}" } } }`,
+    })
+  expect(kmsFindings(signing('node-2', key), signing('node-1', 'eu-west-1:1:key/mrk-a'))).toHaveLength(count)
 })
