@@ -20,6 +20,13 @@ async function migrated(lab: Lab): Promise<void> {
   expect(code, stderr).toBe(0)
 }
 
+/** In a stopped store. */
+function setIncluded(lab: Lab, node: string, height: number): void {
+  const store = new ChainStore(join(lab.root, node, 'var/lib/ev-node/data/testapp'))
+  store.setCounters([[counterKeys.included, height]])
+  store.close()
+}
+
 async function follower(lab: Lab): Promise<string> {
   return (await check(lab)).nodes?.find(({ leads }) => !leads)?.node ?? ''
 }
@@ -238,9 +245,7 @@ test('a sequencer whose included height has stopped becomes a cluster in which e
     await expect.poll(() => includedOn(lab, 'node-1')).toBeGreaterThan(stopsAt)
     // As after a crash: blocks are submitted, and their places on DA are lost.
     await does(lab, 'node-1', 'systemctl stop ev-node.service')
-    const store = new ChainStore(join(lab.root, 'node-1', 'var/lib/ev-node/data/testapp'))
-    store.setCounters([[counterKeys.included, stopsAt]])
-    store.close()
+    setIncluded(lab, 'node-1', stopsAt)
     await does(lab, 'node-1', 'systemctl start ev-node.service')
     const daHead = await daBecomes(lab)
     await expect.poll(() => daBecomes(lab)).toBeGreaterThan(daHead + 25)
@@ -257,4 +262,18 @@ test('a sequencer whose included height has stopped becomes a cluster in which e
     await includes(lab)
     expect(stderr).toContain('was elected before it had read DA')
     expect(lab.signedTwice()).toEqual([])
+  }))
+
+test('a recovery from stores that have not read DA ends with a sequencer that includes blocks', () =>
+  withLab(3, async (lab) => {
+    await migrated(lab)
+    const stopsAt = 2
+    await Promise.all(nodes.map((node) => does(lab, node, 'systemctl stop ev-node.service')))
+    for (const node of nodes) {
+      setIncluded(lab, node, stopsAt)
+      rmSync(join(lab.root, node, 'var/lib/evha/da/start-height'))
+    }
+    const { code, stderr } = await lab.evha('recover', lab.runbook, ...confirm(lab, 'recover', 'unseen'))
+    expect(code, stderr).toBe(0)
+    await includes(lab, ['node-1'])
   }))

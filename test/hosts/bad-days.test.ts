@@ -1,7 +1,7 @@
 // Bad days of one cluster, one after the other, that need systemd, a network and hosts that are switched off.
 import { expect } from 'vitest'
 import type { CheckReport, Report } from '../../src/run/api.ts'
-import { makesBlocks, oneChain } from './blocks.ts'
+import { includesHead, makesBlocks, oneChain } from './blocks.ts'
 import { addressOf, confirm, did, type Hosts, migrate, realNode, signedTwice, withHosts } from './hosts.ts'
 import { hostsTest } from './hosts-test.ts'
 
@@ -77,6 +77,12 @@ echo '/root/volume /var/lib/ev-node none bind,noauto 0 0' >> /etc/fstab`,
   expect((await did(hosts, node, 'ls -A /var/lib/ev-node; mount /var/lib/ev-node')).stdout).toBe('')
   const repaired = await repair(hosts, node)
   expect(repaired.code, repaired.stderr).toBe(0)
+  // The unit mounts its volume at a boot, unless the volume is detached.
+  await did(
+    hosts,
+    node,
+    "sed -i 's#^/root/volume#/root/detached#; s/none bind,noauto/ext4 noauto/' /etc/fstab",
+  )
 }
 
 async function hostsAreOff(hosts: Hosts): Promise<void> {
@@ -102,6 +108,7 @@ async function recoversAndMigrates(hosts: Hosts): Promise<void> {
   const { producing, steps } = await timed('recover', () => recovered(hosts, lost))
   process.stdout.write(`${steps.map(({ state, durationMs }) => `${state} ${durationMs} ms`).join(', ')}\n`)
   await makesBlocks(hosts, producing?.node ?? '')
+  await timed('the head on DA', () => includesHead(hosts, producing?.node ?? '', 120_000))
   // Fewer than a quorum come back at once.
   for (const [back, still] of [
     [lost.slice(1), ['node-1']],
@@ -111,7 +118,7 @@ async function recoversAndMigrates(hosts: Hosts): Promise<void> {
     expect((await recovered(hosts, still)).producing?.node).toBe(producing?.node)
   }
   // node-2 came back without its volume, and was fenced all the same.
-  await did(hosts, 'node-2', 'mount /var/lib/ev-node')
+  await did(hosts, 'node-2', 'mount --bind /root/volume /var/lib/ev-node')
   expect((await hosts.on('node-2', 'systemctl start ev-node.service')).code).toBe(1)
   await recovered(hosts, [])
   const again = await migrate(hosts, 'cutover', 'commit', 'finish')

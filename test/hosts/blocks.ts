@@ -64,3 +64,18 @@ export async function oneChain(hosts: Hosts, names: readonly string[]): Promise<
   const told = chains.map((chain) => chain?.links.slice(0, shortest).join('\n'))
   expect(new Set(told).size).toBe(1)
 }
+
+/** Waits until a node has seen its present head on DA, and returns its DA-included height. */
+export async function includesHead(hosts: Hosts, host: string, timeoutMs: number): Promise<number> {
+  const head = (await heightOf(hosts, host)) ?? Number.NaN
+  const ask = `curl -s -H 'content-type: application/json' -d '{"key":"d"}' 127.0.0.1:${hosts.rpcPort}/evnode.v1.StoreService/GetMetadata`
+  return until(
+    `block ${head} included on ${host}`,
+    async () => {
+      const { value } = JSON.parse((await hosts.on(host, ask)).stdout) as { value: string }
+      const height = Buffer.from(value, 'base64').readUInt32LE()
+      return height >= head ? height : undefined
+    },
+    timeoutMs,
+  )
+}

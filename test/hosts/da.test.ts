@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { expect } from 'vitest'
 import { mergeConfig } from '../../src/evnode/config/config.ts'
 import type { CheckReport, Report } from '../../src/run/api.ts'
-import { heightOf } from './blocks.ts'
+import { heightOf, includesHead } from './blocks.ts'
 import { addressOf, confirm, did, type Hosts, realNode, signedTwice, until, withHosts } from './hosts.ts'
 import { hostsTest } from './hosts-test.ts'
 
@@ -130,17 +130,7 @@ hostsTest(
         expect(await run(hosts, 5, 'rollback', migrated.run, ...confirm(hosts, 'rollback'))).toMatchObject({
           outcome: 'rolledBack',
         })
-        const head = (await heightOf(hosts, 'node-1')) ?? Number.NaN
-        const ask = `curl -s -H 'content-type: application/json' -d '{"key":"d"}' 127.0.0.1:7331/evnode.v1.StoreService/GetMetadata`
-        const included = await until(
-          `block ${head} included after the rollback`,
-          async () => {
-            const { value } = JSON.parse((await did(hosts, 'node-1', ask)).stdout) as { value: string }
-            const height = Buffer.from(value, 'base64').readUInt32LE()
-            return height >= head ? height : undefined
-          },
-          20 * blockMs,
-        )
+        const included = await includesHead(hosts, 'node-1', 20 * blockMs)
         say(`after the rollback: included ${included}`)
         expect(signedTwice(hosts)).toEqual([])
       },

@@ -86,7 +86,11 @@ export class SimNode implements Running {
   }
 
   get isSingle(): boolean {
-    return this.config !== null && !this.config.raft.enable
+    return this.config !== null && !this.config.raft.enable && !this.#isFullNode
+  }
+
+  get #isFullNode(): boolean {
+    return this.config?.aggregator === false
   }
 
   /** True when it may sign a block: a running single sequencer, or the leader of a quorum. */
@@ -98,7 +102,11 @@ export class SimNode implements Running {
   /** True when RPC is open: always for a single sequencer, and while there is a leader for a member. */
   get answers(): boolean {
     if (!this.up || this.gone || this.#isolated || this.stopping) return false
-    return this.isSingle || (this.host.sim.cluster.leader !== null && (this.following || this.writes))
+    return (
+      this.isSingle ||
+      this.#isFullNode ||
+      (this.host.sim.cluster.leader !== null && (this.following || this.writes))
+    )
   }
 
   term(): void {
@@ -181,7 +189,14 @@ export class SimNode implements Running {
     this.up = true
     this.#log(`"level":"info","height":"${heightOf(this.store)}","message":"initialized state"`)
     if (config.raft.enable) this.#joinRaft(config)
+    else if (this.#isFullNode) this.#readDa()
     else this.#produceNext()
+  }
+
+  #readDa(): void {
+    const { chain } = this.host.sim
+    for (const block of chain.da.flat())
+      if (block.parent === (this.store?.top.hash ?? '')) this.applyUpTo(chain.onTop(block, this.store))
   }
 
   /** Simulates that evha left the key in its place. */

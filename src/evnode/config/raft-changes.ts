@@ -141,7 +141,11 @@ export function raftAddress({ address, raftPort }: Pick<Member, 'address' | 'raf
 }
 
 /** A member's address for libp2p. */
-export function multiaddress({ address, p2pPort, peerId }: Member): string {
+export function multiaddress({
+  address,
+  p2pPort,
+  peerId,
+}: Pick<Member, 'address' | 'p2pPort' | 'peerId'>): string {
   return `/${protocolOf(address)}/${address}/tcp/${p2pPort}/p2p/${peerId}`
 }
 

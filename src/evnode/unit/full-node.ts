@@ -57,8 +57,8 @@ export function fullNodeUnit(source: Unit, input: FullNodeInput): string {
 }
 
 /**
- * A drop-in with which a member's own unit runs as a full node on its own store. No start of it can sign. `daStartDir`
- * has the member's DA start height; null in a container, whose entrypoint adds it.
+ * A drop-in with which a member's own unit runs as a full node on its own store. No start of it can sign, so it needs no permit.
+ * `daStartDir` has the member's DA start height; null in a container, whose entrypoint adds it.
  */
 export const followDropIn = (
   member: Unit,
@@ -67,6 +67,8 @@ export const followDropIn = (
 ): string =>
   [
     '# Written by evha. The node runs as a full node, to fetch the blocks that its store lacks.',
+    '[Unit]',
+    'AssertPathExists=',
     '[Service]',
     'ExecStartPre=',
     'ExecStart=',

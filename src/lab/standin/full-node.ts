@@ -1,4 +1,5 @@
 import { once } from 'node:events'
+import { DaInclusion } from './chain/da-inclusion.ts'
 import { readyToFollow } from './chain/executor-start.ts'
 import type { Node } from './chain/node.ts'
 import { Syncer } from './chain/syncer.ts'
@@ -26,6 +27,7 @@ export async function runFullNode(node: Node, stop: AbortSignal): Promise<void> 
     role: undefined,
     ageMaxMs: settings.config.blockTimeMs * 15,
   })
+  const reading = new AbortController()
   try {
     log.of('syncer').info('initialized syncer state', {
       height: store.head.height,
@@ -37,8 +39,10 @@ export async function runFullNode(node: Node, stop: AbortSignal): Promise<void> 
     })
     log.of('syncer').info('syncer started')
     if (!stop.aborted) syncer.start()
+    new DaInclusion(node).read(reading.signal).catch(fail)
     await Promise.race([failed, stop.aborted ? undefined : once(stop, 'abort')])
   } finally {
+    reading.abort()
     await syncer.stop()
     rpc?.close()
     kv?.close()

@@ -44,9 +44,15 @@ function hasSource(path: string, node: string): boolean {
 
 function afterwards({ startSingle, weighRecover }: Partial<RecoverFacts>, asked: unknown): string[] {
   const { runbook } = asked as AskedRecover
-  const [node = '', lost = []] = [startSingle?.node, weighRecover?.lost]
+  const [node = '', alone] = [startSingle?.node, weighRecover?.maySignAlone]
+  const lost = (weighRecover?.lost ?? []).filter((name) => name !== alone)
   return [
     ...(hasSource(runbook, node) ? [] : nameSource(runbook, node)),
+    ...(alone === undefined
+      ? []
+      : [
+          `not fenced: ${alone}. It may start as a second sequencer and fork the chain. Wipe its disk before it boots, or write a new host into the runbook`,
+        ]),
     ...(lost.length === 0
       ? []
       : [
@@ -87,9 +93,7 @@ export const recover = procedure<RecoverFacts, RecoverStep>({
             ...retireMembers.retired.map(
               (name) => `${name}: its store and the chain's key; its unit cannot start`,
             ),
-            ...(weighRecover?.lost ?? []).map(
-              (name) => `${name}: not fenced; its member starts with its host`,
-            ),
+            ...(weighRecover?.lost ?? []).map((name) => `${name}: not fenced; its node starts with its host`),
           ],
   }),
   lost: ({ weighRecover, check }) => (weighRecover ?? check)?.lost ?? [],

@@ -55,7 +55,7 @@ const converge = (context: StepContext) =>
   })
 
 /**
- * A sequencer that has crashed, or came from a recovery, may have included no block since. Every member gets that gap
+ * A sequencer that has crashed may have included no block since. Every member gets that gap
  * with the store. A healthy one has long included the head of the check, and costs no wait.
  */
 async function firstLeaderReadsDa(context: StepContext, notVoting: Verified['notVoting']): Promise<boolean> {

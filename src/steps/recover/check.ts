@@ -14,7 +14,8 @@ import { isUnitUp } from '../shared/host/systemd/unit-state.ts'
 import { orNull, runOk } from '../shared/run-command.ts'
 import { done, type Host, readsOnly, type Step } from '../shared/step.ts'
 import type { RecoverFacts, Survey } from './facts.ts'
-import { having, type RecoverContext, stillRunning, storesIn, survey } from './survey.ts'
+import { stillRunning } from './lost.ts'
+import { having, type RecoverContext, storesIn, survey } from './survey.ts'
 
 export const check: Step<'check', RecoverFacts> = {
   name: 'check',
@@ -61,8 +62,8 @@ export async function refuseUnfit(context: RecoverContext, seen: Survey): Promis
   const [first] = storesIn(context, seen)
   if (first === undefined)
     throw blocked(
-      `no host that answers has a member's store${seen.lost.length === 0 ? '' : `; ${seen.lost.join(', ')} did not answer`}`,
-      'bring back one host of the cluster with its disk; then type the command again',
+      `no host that answers has the chain's key and a store${seen.lost.length === 0 ? '' : `; ${seen.lost.join(', ')} did not answer`}`,
+      "bring back one host of the chain with its disk, or restore a node's home from a backup; then type the command again",
     )
   if (seen.roles[first.spec.name] === 'signer' && !(await fileExists(context, first, first.spec.raftDir)))
     throw pointless(
@@ -77,8 +78,10 @@ export async function refuseUnfit(context: RecoverContext, seen: Survey): Promis
     )
   if (single !== undefined)
     refuseClaimed(single, context.run, await runOk(context, single, readClaim(single.spec)))
-  const others = having(context, seen, 'member', 'signer', 'incomplete').filter((host) => host !== first)
-  const isAlone = seen.roles[first.spec.name] !== 'member' && others.length === 0
+  const others = having(context, seen, 'member', 'signer', 'incomplete', 'copy').filter(
+    (host) => host !== first,
+  )
+  const isAlone = having(context, seen, 'single', 'signer').includes(first) && others.length === 0
   if (isAlone && (await isUnitUp(context, first)))
     throw pointless(
       `${first.spec.name} runs as the single sequencer, and no host that answers can run Raft: there is nothing to recover`,

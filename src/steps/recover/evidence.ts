@@ -7,8 +7,9 @@ import { onEach, orNull } from '../shared/run-command.ts'
 import { done, fact, readsOnly, type Step } from '../shared/step.ts'
 import { refuseUnfit } from './check.ts'
 import type { RecoverFacts, Role, Survey } from './facts.ts'
+import { stillRunning } from './lost.ts'
 import { readPublished } from './published.ts'
-import { having, hostNamed, type RecoverContext, stillRunning, survey } from './survey.ts'
+import { having, hostNamed, type RecoverContext, survey } from './survey.ts'
 
 type Rows = GateEvidence['evidence']
 
@@ -17,6 +18,7 @@ const roleInWords: Readonly<Record<Role, string>> = {
   single: 'the single sequencer',
   signer: 'has no Raft and no fence, so its store may hold blocks that it has signed alone',
   incomplete: 'a member whose store does not count',
+  copy: 'has the key, and a copy of the store that nobody has proved',
   retired: 'fenced already',
   bare: 'has no node that could sign',
 }
@@ -36,8 +38,10 @@ export const collectRecoverEvidence: Step<'weighRecover', RecoverFacts> = {
       onEach(reached, (host) => orNull(context, () => heightOf(context, host))),
       readPublished(context, seen),
     ])
+    const mayForkAlone = await lostSourceMaySign(context, seen)
     return done({
       ...seen,
+      ...(mayForkAlone ? { maySignAlone: context.source.spec.name } : {}),
       digest: boundDigest({ runbook: context.runbook.digest, run: context.run, ...seen }),
       evidence: [
         ...Object.entries(seen.roles).map(
@@ -46,20 +50,30 @@ export const collectRecoverEvidence: Step<'weighRecover', RecoverFacts> = {
         ),
         ...published.signed.map(({ by, height }) => [by, `block ${height}`] as const),
         ...published.unseen.map(({ what }) => ['not seen', what] as const),
-        ...lostRows(context, seen, running),
-        ...(await openMigrationRows(context, seen)),
+        ...lostRows(context, seen, running, mayForkAlone),
         ...planRows(context, seen),
       ],
     })
   },
 }
 
-function lostRows({ quorum }: RecoverContext, { lost }: Survey, running: readonly string[]): Rows {
+function lostRows(
+  { quorum, source }: RecoverContext,
+  { lost }: Survey,
+  running: readonly string[],
+  mayForkAlone: boolean,
+): Rows {
   if (lost.length === 0) return []
+  const forks = [
+    ...(mayForkAlone
+      ? [`${source.spec.name} may start as the single sequencer, and then FORKS the chain`]
+      : []),
+    ...(lost.length >= quorum ? [`any ${quorum} of them elect a leader and FORK the chain`] : []),
+  ]
   const comesBack =
-    lost.length >= quorum
-      ? `any ${quorum} of them elect a leader and FORK the chain. Keep them off, or wipe their disks`
-      : 'they are no quorum, so they wait and sign nothing'
+    forks.length === 0
+      ? 'they are no quorum, so they wait and sign nothing'
+      : `${forks.join('; ')}. Keep them off, or wipe their disks`
   return [
     [
       'not fenced',
@@ -67,7 +81,7 @@ function lostRows({ quorum }: RecoverContext, { lost }: Survey, running: readonl
     ],
     [
       'if they return',
-      `${comesBack}. Another \`evha recover\` fences a host that is back, and leaves the sequencer running`,
+      `${comesBack}. Another \`evha recover\` fences a member that is back, and leaves the sequencer running`,
     ],
     ['their last block', 'if only they have it, and neither DA nor a full node, that height is signed again'],
     ['in a script', `--lost ${lost.join(',')}`],
@@ -75,17 +89,10 @@ function lostRows({ quorum }: RecoverContext, { lost }: Survey, running: readonl
 }
 
 /** Until its finish, a migration's source keeps the files with which it can sign alone. */
-async function openMigrationRows(context: RecoverContext, seen: Survey): Promise<Rows> {
-  const { name } = context.source.spec
-  const [member] = having(context, seen, 'member')
-  if (!seen.lost.includes(name) || member === undefined) return []
-  if (!(await fileExists(context, member, permitDropInPath(member.spec)))) return []
-  return [
-    [
-      name,
-      'its migration is not finished. If that had no commit, or was being rolled back, this host alone FORKS the chain when it returns',
-    ],
-  ]
+async function lostSourceMaySign(context: RecoverContext, seen: Survey): Promise<boolean> {
+  const [peer] = having(context, seen, 'member', 'copy', 'retired')
+  if (!seen.lost.includes(context.source.spec.name) || peer === undefined) return false
+  return fileExists(context, peer, permitDropInPath(peer.spec))
 }
 
 function planRows(context: RecoverContext, seen: Survey): Rows {

@@ -13,9 +13,9 @@ export interface AskedRecover {
 /**
  * What a host has. `member`: a store of the cluster. `single`: the node that evha has made the sequencer. `signer`: a
  * node without Raft and without a fence, which may have signed alone. `incomplete`: a member without a store that
- * counts. `retired`: fenced for good. `bare`: no node that could sign.
+ * counts. `copy`: a peer with the key and a store that nobody has proved. `retired`: fenced for good. `bare`: no node that could sign.
  */
-export type Role = 'member' | 'single' | 'signer' | 'incomplete' | 'retired' | 'bare'
+export type Role = 'member' | 'single' | 'signer' | 'incomplete' | 'copy' | 'retired' | 'bare'
 
 /** The hosts at one moment. */
 export interface Survey {
@@ -27,8 +27,10 @@ export interface Survey {
 /** The results of a recovery's steps. Plain JSON without secrets, because it goes into the journal. */
 export interface RecoverFacts extends CopyFacts {
   check: SeenChain & CopyFacts['check'] & Survey
-  weighRecover: GateEvidence & Survey
-  stopMembers: { readonly stopped: readonly string[] }
+  /** `maySignAlone` names a lost source that may still have the permit of the single sequencer. */
+  weighRecover: GateEvidence & Survey & { readonly maySignAlone?: string }
+  /** `readDa`: the members that had read DA as far as a running leader had written. */
+  stopMembers: { readonly stopped: readonly string[]; readonly readDa?: readonly string[] }
   rankStores: {
     readonly heights: Readonly<Record<string, number>>
     /** The last block of the best store, and its host. */
@@ -38,6 +40,10 @@ export interface RecoverFacts extends CopyFacts {
     readonly sequencer: string
     /** The highest block that DA or a full node has; 0 when none says. */
     readonly published: number
+    /** The same for DA alone. */
+    readonly onDa?: number
+    /** The lost hosts whose member may still serve blocks. */
+    readonly running?: readonly string[]
     readonly catchesUp: boolean
     readonly unseen: readonly Unseen[]
   }

@@ -4,8 +4,11 @@ import { holdDropIn } from '../../evnode/unit/permit.ts'
 import { dropBest } from '../shared/alone/best-store.ts'
 import { leaderFirst } from '../shared/alone/leader-first.ts'
 import { heightOf } from '../shared/chain/head.ts'
+import { isIn, probeMembers } from '../shared/cluster/members.ts'
 import { stopForGood } from '../shared/cluster/stop.ts'
+import { untilFollowersRead } from '../shared/da/progress.ts'
 import { heldBy, installHold, releaseHolds } from '../shared/host/fence/hold.ts'
+import { configOn } from '../shared/host/systemd/started-node.ts'
 import { askToStop, isUp } from '../shared/host/systemd/systemd.ts'
 import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
@@ -49,6 +52,7 @@ export const stopMembers: Step<'stopMembers', RecoverFacts> = {
   ],
   apply: async (context) => {
     const hosts = fencedIn(context)
+    const readDa = await letReadDa(context, hosts)
     await onEach(hosts, (host) => hold(context, host))
     const heads = await onEach(hosts, (host) => heightOf(context, host))
     const running = hosts.filter(({ spec }) => heads[spec.name] !== null)
@@ -60,9 +64,9 @@ export const stopMembers: Step<'stopMembers', RecoverFacts> = {
       await inTurn(() => runOk(context, host, askToStop(host.spec.unit)))
       await stopForGood(context, host)
     })
-    return undefined
+    return { readDa }
   },
-  verify: async (context) => {
+  verify: async (context, measured) => {
     const hosts = fencedIn(context)
     for (const host of hosts) {
       const { name, unit } = host.spec
@@ -71,9 +75,19 @@ export const stopMembers: Step<'stopMembers', RecoverFacts> = {
         return notYet(`${name}: ${unit} can still be started`)
       if (isUp(state)) return notYet(`${name}: ${unit} is ${state.active}`)
     }
-    return done({ stopped: hosts.map(({ spec }) => spec.name) })
+    return done({ stopped: hosts.map(({ spec }) => spec.name), readDa: measured?.readDa ?? [] })
   },
   keepsJournal: 'first',
+}
+
+/** A single sequencer never reads DA. While a cluster produces, its followers can do that without downtime. */
+async function letReadDa(context: RecoverContext, hosts: readonly Host[]): Promise<string[]> {
+  const members = (await probeMembers(context, hosts)).filter(isIn)
+  const leader = members.find(({ isLeader }) => isLeader)?.host
+  if (leader === undefined) return []
+  const followers = members.flatMap(({ host }) => (host === leader ? [] : [host]))
+  const behind = await untilFollowersRead(context, hosts, followers, await configOn(context, leader))
+  return members.map(({ host }) => host.spec.name).filter((name) => !behind.includes(name))
 }
 
 export const startAgain: Step<'startAgain', RecoverFacts> = {
@@ -88,12 +102,12 @@ export const startAgain: Step<'startAgain', RecoverFacts> = {
     const started = await onEach(context.nodes, async (host) => {
       const { spec } = host
       if (!(await isHeld(context, host))) return false
+      // It may still run as a full node.
+      if (context.facts.rankStores?.best === spec.name) await stopForGood(context, host)
       if (!members.includes(host) && seen.roles[spec.name] !== undefined) {
         await runOk(context, host, releaseHolds(spec, 'recover'))
         return false
       }
-      // It may still run as a full node.
-      if (context.facts.rankStores?.best === spec.name) await stopForGood(context, host)
       await runOk(context, host, dropBest(spec))
       await runOk(context, host, releaseAndStart(spec))
       return true

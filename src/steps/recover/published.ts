@@ -2,13 +2,17 @@ import { daUnseen, firstThatAnswers, readBack } from '../shared/alone/ask-da.ts'
 import type { Signed } from '../shared/alone/ranking.ts'
 import type { Unseen } from '../shared/alone/unseen.ts'
 import { heightOf } from '../shared/chain/head.ts'
+import { fullNodeOf } from '../shared/evm/warm-up/place.ts'
 import { orNull } from '../shared/run-command.ts'
 import type { Survey } from './facts.ts'
 import { type RecoverContext, storesIn } from './survey.ts'
+import { withWarmUp } from './warm-ups.ts'
 
 /** What the world outside the cluster knows of the chain. */
 export interface Published {
   readonly signed: readonly Signed[]
+  /** The highest block on DA; 0 when DA does not say. */
+  readonly onDa: number
   readonly unseen: readonly Unseen[]
   /** A full node is known that evha cannot ask over SSH; only a node can learn its head. */
   readonly hasUnasked: boolean
@@ -16,7 +20,10 @@ export interface Published {
 
 export async function readPublished(context: RecoverContext, seen: Survey): Promise<Published> {
   const { traffic, p2p } = context.runbook
-  const fullNodes = context.others.filter(({ spec }) => traffic.fullNodes.includes(spec.name))
+  const fullNodes = [
+    ...context.others.filter(({ spec }) => traffic.fullNodes.includes(spec.name)),
+    ...(await withWarmUp(context, storesIn(context, seen))).map(fullNodeOf),
+  ]
   const [da, ...heads] = await Promise.all([
     highestOnDa(context, seen),
     ...fullNodes.map(async (host) => ({
@@ -27,6 +34,7 @@ export async function readPublished(context: RecoverContext, seen: Survey): Prom
   const answered = heads.filter(({ height }) => height > 0)
   return {
     signed: [...(typeof da === 'number' ? [{ by: 'DA', height: da }] : []), ...answered],
+    onDa: typeof da === 'number' ? da : 0,
     unseen: typeof da === 'number' ? [] : [da],
     hasUnasked: p2p.fullNodes.length > 0 || answered.length < heads.length,
   }

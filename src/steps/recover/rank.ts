@@ -6,8 +6,9 @@ import { isUnitUp } from '../shared/host/systemd/unit-state.ts'
 import { onEach, runOk, stuck } from '../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../shared/step.ts'
 import type { RecoverFacts } from './facts.ts'
+import { lostSequencer, stillRunning } from './lost.ts'
 import { readPublished } from './published.ts'
-import { having, hostNamed, type RecoverContext, stillRunning, storesIn } from './survey.ts'
+import { having, hostNamed, type RecoverContext, storesIn } from './survey.ts'
 
 type Ranking = RecoverFacts['rankStores']
 
@@ -67,19 +68,23 @@ async function rank(context: RecoverContext): Promise<Ranking> {
     context,
     answers,
     [...published.signed, ...all.flatMap(signedBy)],
-    mayLack ? published.unseen : [],
+    mayLack ? [...published.unseen, ...lostSequencer(context, seen, all)] : [],
   )
   if (ranked === null) throw noStore(unread)
   const highest = Math.max(0, ...published.signed.map(({ height }) => height))
   const isSource =
     seen.roles[context.source.spec.name] === 'member' && context.source.spec.name in ranked.heights
   const mayFetch = highest > ranked.target || (mayLack && (published.hasUnasked || running.length > 0))
+  // Otherwise its DA-included height would stay for good, and with it finality and pruning.
+  const mustReadDa = published.onDa > 0 && fact(context, 'stopMembers').readDa?.includes(ranked.best) !== true
+  const canFollow = ['member', 'retired', 'copy'].includes(seen.roles[ranked.best] ?? '')
   return {
     ...ranked,
     sequencer: isSource ? context.source.spec.name : ranked.best,
     published: highest,
-    catchesUp:
-      mayFetch && seen.roles[ranked.best] === 'member' && context.facts.catchUp?.epoch !== context.epoch,
+    onDa: published.onDa,
+    running,
+    catchesUp: (mayFetch || mustReadDa) && canFollow && context.facts.catchUp?.epoch !== context.epoch,
     unseen,
   }
 }

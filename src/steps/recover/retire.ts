@@ -16,7 +16,9 @@ import { onEach, runOk } from '../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../shared/step.ts'
 import type { RecoverFacts } from './facts.ts'
 import { mustHold } from './hold.ts'
-import { fencedIn, type RecoverContext, stillRunning } from './survey.ts'
+import { stillRunning } from './lost.ts'
+import { fencedIn, type RecoverContext } from './survey.ts'
+import { removeWarmUps, withWarmUp } from './warm-ups.ts'
 
 /** Where a recovery keeps what it replaces on a host. It exists from the moment at which that host is changed for good. */
 export const keptAt = ({ paths }: NodeSpec, run: string) => `${paths.evha}/old/before-${run}`
@@ -37,10 +39,13 @@ export const retireMembers: Step<'retireMembers', RecoverFacts> = {
     })
   },
   apply: async (context) => {
+    await removeWarmUps(context, fencedIn(context))
     await onEach(othersOf(context), (host) => retire(context, host))
     return undefined
   },
   verify: async (context) => {
+    const [warmed] = await withWarmUp(context, fencedIn(context))
+    if (warmed !== undefined) return notYet(`${warmed.spec.name}: a full node may still drive its client`)
     const hosts = othersOf(context)
     for (const host of hosts)
       if (!(await isRetired(context, host))) return notYet(`${host.spec.name}: it can still run Raft`)

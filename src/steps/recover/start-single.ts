@@ -8,7 +8,7 @@ import { releaseHolds } from '../shared/host/fence/hold.ts'
 import { putKeyBack } from '../shared/host/fence/key-aside.ts'
 import { givePermit } from '../shared/host/fence/permits.ts'
 import { installInOrder } from '../shared/host/files/install-file.ts'
-import { configOn, type NodeFiles, readNodeFiles } from '../shared/host/systemd/started-node.ts'
+import { configOn, readNodeFiles } from '../shared/host/systemd/started-node.ts'
 import { enableUnit, startAgain } from '../shared/host/systemd/systemd.ts'
 import { isUnitUp, unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { dropInFor } from '../shared/member/install-base.ts'
@@ -19,8 +19,9 @@ import { release } from '../shared/traffic/intake.ts'
 import { routeAtEnd } from '../shared/traffic/keep-route.ts'
 import { single } from '../shared/traffic/proxy-config.ts'
 import type { RecoverFacts } from './facts.ts'
+import { livePeers, stillRunning } from './lost.ts'
 import { keptAt, leaving } from './retire.ts'
-import { hostNamed, type RecoverContext, stillRunning } from './survey.ts'
+import { hostNamed, type RecoverContext } from './survey.ts'
 
 const sequencerOf = (context: RecoverContext) => hostNamed(context, fact(context, 'rankStores').sequencer)
 
@@ -46,7 +47,7 @@ export const startSingle: Step<'startSingle', RecoverFacts> = {
     await installInOrder(context, host, [dropInFor(spec, 'single')])
     const files = await readNodeFiles(context, host)
     await leaveRaft(context, host, files, {
-      peers: outsidePeers(context, files),
+      peers: livePeers(context, effectiveConfig(files).p2pPeers),
       keptAt: keptAt(spec, context.run),
     })
     for (const command of [
@@ -68,17 +69,6 @@ export const startSingle: Step<'startSingle', RecoverFacts> = {
   },
   irreversible: 'the single sequencer produces blocks that the members do not have',
   keepsJournal: 'first',
-}
-
-/** A sequencer waits for peers that never answer (node.md: P2P wait), so the members leave its list. */
-function outsidePeers({ runbook }: RecoverContext, files: NodeFiles): string[] {
-  const isMember = (peer: string) => runbook.nodes.some(({ address }) => peer.includes(`/${address}/`))
-  return [
-    ...new Set([
-      ...effectiveConfig(files).p2pPeers.filter((peer) => !isMember(peer)),
-      ...runbook.p2p.fullNodes,
-    ]),
-  ]
 }
 
 export const seeSingleBlock: Step<'seeSingleBlock', RecoverFacts> = {

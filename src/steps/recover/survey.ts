@@ -1,16 +1,15 @@
-import { blocked } from '../../base/errors.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { requiresPermit } from '../../evnode/unit/permit.ts'
 import { orSilent } from '../shared/alone/unseen.ts'
-import { heldBy } from '../shared/host/fence/hold.ts'
+import { heldBy, holdPath } from '../shared/host/fence/hold.ts'
 import { memberFenceFiles } from '../shared/host/fence/member-fence.ts'
 import { listPermits } from '../shared/host/fence/permits.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
+import { lockDir } from '../shared/host/files/tree.ts'
 import { readNodeFiles } from '../shared/host/systemd/started-node.ts'
 import { bootId, isUp } from '../shared/host/systemd/systemd.ts'
-import { configPath, permitDropInPath } from '../shared/host/systemd/unit-files.ts'
+import { configPath, permitDropInPath, signerFiles } from '../shared/host/systemd/unit-files.ts'
 import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
-import { isOpen } from '../shared/preflight/links.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
 import { fact, type Host, type StepContext } from '../shared/step.ts'
 import type { RecoverFacts, Role, Survey } from './facts.ts'
@@ -53,17 +52,20 @@ async function roleOf(context: RecoverContext, host: Host): Promise<Role> {
   if (!raft.enable && permits.includes('single')) return 'single'
   if ((await heldBy(context, host, 'repair')) !== '') return 'incomplete'
   const needsPermit = requiresPermit(files.unitText) || unit.dropIns.includes(permitDropInPath(spec))
-  // A peer of a migration that was never started has a copy that nobody has proved.
-  if (needsPermit && permits === '' && !isUp(unit))
-    return (await fileExists(context, host, `${spec.paths.evha}/old`))
-      ? await withoutPermit(context, host)
-      : 'incomplete'
+  // A copy is up while a recovery lets it follow.
+  const isIdle = !isUp(unit) || unit.dropIns.includes(holdPath(spec, 'recover'))
+  if (needsPermit && permits === '' && isIdle) return withoutPermit(context, host)
   if (raft.enable || unit.dropIns.includes(memberFenceFiles(spec).dropIn)) return 'member'
   return aggregator ? 'signer' : 'bare'
 }
 
-const withoutPermit = async (context: RecoverContext, host: Host): Promise<Role> =>
-  (await fileExists(context, host, host.spec.raftDir)) ? 'member' : 'retired'
+async function withoutPermit(context: RecoverContext, host: Host): Promise<Role> {
+  const { spec } = host
+  const has = (path: string) => fileExists(context, host, path)
+  if (await has(`${spec.paths.evha}/old`)) return (await has(spec.raftDir)) ? 'member' : 'retired'
+  const parts = await Promise.all([lockDir(spec), ...signerFiles(spec)].map(has))
+  return parts.every(Boolean) ? 'copy' : 'incomplete'
+}
 
 /** The hosts with one of these roles. */
 export const having = ({ nodes }: RecoverContext, { roles }: Survey, ...wanted: readonly Role[]): Host[] =>
@@ -71,7 +73,7 @@ export const having = ({ nodes }: RecoverContext, { roles }: Survey, ...wanted: 
 
 /** The hosts that the gate showed with a node that must be fenced. */
 export const fencedIn = (context: RecoverContext): Host[] =>
-  having(context, fact(context, 'weighRecover'), 'member', 'signer', 'incomplete', 'retired')
+  having(context, fact(context, 'weighRecover'), 'member', 'signer', 'incomplete', 'copy', 'retired')
 
 /** The hosts whose stores may be the best, with the first kind that exists. */
 export function storesIn(context: RecoverContext, seen: Survey): Host[] {
@@ -79,6 +81,7 @@ export function storesIn(context: RecoverContext, seen: Survey): Host[] {
     having(context, seen, 'single'),
     having(context, seen, 'member', 'retired'),
     having(context, seen, 'signer'),
+    seen.lost.includes(context.source.spec.name) ? having(context, seen, 'copy') : [],
   ]
   return kinds.find((hosts) => hosts.length > 0) ?? []
 }
@@ -87,22 +90,4 @@ export function hostNamed({ nodes }: RecoverContext, name: string): Host {
   const host = nodes.find(({ spec }) => spec.name === name)
   if (host === undefined) throw new Error(`${name} is not in the runbook`)
   return host
-}
-
-/**
- * The lost hosts whose member still runs, seen from a host that answers. Throws when they are a quorum: the chain then
- * continues without the hosts that evha can reach.
- */
-export async function stillRunning(context: RecoverContext, { roles, lost }: Survey): Promise<string[]> {
-  const from = hostNamed(context, Object.keys(roles)[0] ?? '')
-  const open = await onEach(
-    lost.map((name) => hostNamed(context, name)),
-    ({ spec }) => isOpen(context, from, { host: spec.address, port: spec.raftPort }),
-  )
-  const running = lost.filter((name) => open[name] === true)
-  if (running.length < context.quorum) return running
-  throw blocked(
-    `${running.join(', ')} do not answer over SSH, but their members run and are a quorum; a single sequencer beside them would fork the chain`,
-    'restore SSH to these hosts, or power them off; then type the command again',
-  )
 }

@@ -11,7 +11,7 @@ import { clientOn } from './execution.ts'
 const usualEnginePort = 8551
 
 const memoryFlags = ['--engine.persistence-threshold', '--engine.memory-block-buffer-target'] as const
-const backFlag = '--engine.always-process-payload-attributes-on-canonical-head'
+export const backFlag = '--engine.always-process-payload-attributes-on-canonical-head'
 
 const bare = (flags: readonly string[]) => flags.map((flag) => flag.slice(2)).join(' ')
 

@@ -90,8 +90,7 @@ export async function configFrom(context: Context, good: Host, member: Host, had
   const [listen = ''] = multiaddress(itself).split('/p2p/')
   const peers = [
     multiaddress({
-      ...good.spec,
-      nodeId: good.spec.name,
+      address: good.spec.address,
       p2pPort,
       peerId: peerIdOfPublicKey(Buffer.from(key, 'base64')),
     }),

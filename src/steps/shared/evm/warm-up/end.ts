@@ -1,7 +1,7 @@
 import { remove } from '../../host/files/files.ts'
 import { isUp, readUnit, reloadUnits } from '../../host/systemd/systemd.ts'
 import { onEach, runOk, stuck } from '../../run-command.ts'
-import type { Host, StepContext } from '../../step.ts'
+import type { CommonContext, Host, StepContext } from '../../step.ts'
 import { endFullNode } from './commands.ts'
 import { fullNodeOf, warmUpUnit, warmUpUnitPath } from './place.ts'
 
@@ -11,10 +11,10 @@ export async function endFullNodes(context: StepContext): Promise<void> {
 }
 
 /** Before its store is replaced. */
-export const stopFullNode = (context: StepContext, peer: Host) => endOn(context, peer, 'stop')
+export const stopFullNode = (context: CommonContext, peer: Host) => endOn(context, peer, 'stop')
 
 /** Ends the full node of a peer and removes its unit and its home. The client keeps its blocks. */
-export async function removeFullNode(context: StepContext, peer: Host): Promise<void> {
+export async function removeFullNode(context: CommonContext, peer: Host): Promise<void> {
   const { spec } = fullNodeOf(peer)
   await endOn(context, peer, 'stop')
   const gone = [warmUpUnitPath(peer.spec), spec.home, spec.paths.evha]
@@ -23,7 +23,7 @@ export async function removeFullNode(context: StepContext, peer: Host): Promise<
 }
 
 /** Ends the full node of a peer and proves it gone; without its permit it cannot start again. */
-async function endOn(context: StepContext, peer: Host, how: 'kill' | 'stop'): Promise<void> {
+async function endOn(context: CommonContext, peer: Host, how: 'kill' | 'stop'): Promise<void> {
   const shown = readUnit(await runOk(context, peer, endFullNode(peer.spec, how)))
   if (context.dryRun) return
   if (isUp(shown) || shown.mainPid !== 0)

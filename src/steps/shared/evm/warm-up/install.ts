@@ -40,9 +40,7 @@ export async function planFullNodes(context: StepContext): Promise<readonly Full
     throw stuck(`${source.spec.name}: ${nodeKeyPath(source.spec)} has no public key`)
   const p2pPort = config.p2pPort ?? defaultP2pPort
   const sequencer = multiaddress({
-    nodeId: source.spec.name,
     address: source.spec.address,
-    raftPort: source.spec.raftPort,
     p2pPort,
     peerId: key === '' ? 'ON-PAPER' : peerIdOfPublicKey(Buffer.from(key, 'base64')),
   })
