@@ -76,7 +76,10 @@ interface ProcedureParts<F, S extends keyof F & string>
 }
 
 /** Joins a table with its steps. A step in the table without a fact or a file does not compile. */
-export const procedure = <F, S extends keyof F & string>(parts: ProcedureParts<F, S>): Procedure => parts
+export const procedure = <F, S extends keyof F & string>(parts: ProcedureParts<F, S>): Procedure => ({
+  ...parts,
+  proof: { prove: (nodes) => parts.proof.prove(nodes, parts) },
+})
 
 /** The assumptions of a dry run. */
 export interface DryRunAssumptions<F = Record<string, unknown>> {

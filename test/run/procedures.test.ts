@@ -7,6 +7,6 @@ test.each(procedures)('$name has what its table asks for: steps, their effects, 
   const asked = [...new Set(rows.flatMap(({ work }) => work ?? []))].sort()
   expect(Object.keys(procedure.steps).sort()).toEqual(asked)
   expect([...procedure.gates].sort()).toEqual(rows.flatMap(({ gate }) => gate ?? []).sort())
-  const { name, states, withoutEffect } = procedure.proof.prove([3])
-  expect([name, states, withoutEffect]).toEqual([procedure.name, rows.length, []])
+  const { name, states, findings } = procedure.proof.prove([3])
+  expect([name, states, findings]).toEqual([procedure.name, rows.length, []])
 })

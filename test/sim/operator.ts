@@ -106,6 +106,7 @@ export class Operator {
       confirms: new Map(wish.confirms.map((gate) => [gate, chain])),
       approver: {
         ask: async (question, signal) => {
+          sim.questions.push(question)
           sim.judge.asked(question.gate, evha)
           this.thinks(wish.answersAfterMs)
           let deaf = (): void => undefined

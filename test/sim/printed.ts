@@ -1,8 +1,9 @@
 import { failureOf } from '../../src/base/errors.ts'
 import { discard, installDisks } from './disk.ts'
+import type { Workstation } from './evha.ts'
 import { type Fault, Faults, type LoggedPoint } from './faults.ts'
 import { finalState } from './judge-end.ts'
-import { isOnBareHosts, type Later } from './later.ts'
+import { isLater, isOnBareHosts, type Later } from './later.ts'
 import { toItsEnd } from './lost.ts'
 import { type Came, Operator, type Verb, type Wish } from './operator.ts'
 import { Random } from './random.ts'
@@ -11,16 +12,20 @@ import { loseDisk, migrated, workstation } from './simulate.ts'
 
 /** evha is killed at one point of a procedure, and hosts are lost for good at that moment. */
 export interface PrintedScene {
-  readonly verb: Later | 'migrate'
+  /** `abort` and `rollback` are those of a migration. */
+  readonly verb: Later | 'migrate' | 'abort' | 'rollback'
   /** Without a point the hosts are lost before the command. */
   readonly at?: Pick<LoggedPoint, 'state' | 'nth'>
   readonly lost: readonly string[]
+  /** What happens between the first command and the next one. */
+  readonly meanwhile?: (sim: Sim) => Promise<void>
 }
 
 export interface Followed {
   readonly wrong: readonly string[]
   readonly typed: readonly string[]
   readonly story: readonly string[]
+  readonly questions: Sim['questions']
   readonly log: readonly LoggedPoint[]
 }
 
@@ -36,11 +41,23 @@ function printedBy(came: Came): string {
   return /lost for good: `(evha [^`]+)`/.exec(hint)?.[1] ?? next ?? ''
 }
 
+/** Leaves a migration at its commit gate, with the chain down, or at its finish gate. */
+async function migrateUntil(sim: Sim, laptop: Workstation, next: 'abort' | 'rollback'): Promise<void> {
+  const planned: Fault[] = next === 'abort' ? [{ state: 'gate.commit', nth: 1, kind: 'kill after it' }] : []
+  const operator = new Operator(sim, new Faults(sim, new Random(1), planned))
+  await operator.type('migrate', laptop, {
+    confirms: ['cutover', 'commit'],
+    answers: 'later',
+    answersAfterMs: 0,
+  })
+  operator.leave()
+}
+
 /** An operator who types only what evha printed, and approves each gate. Five hosts. */
-export async function followPrinted({ verb, at, lost }: PrintedScene): Promise<Followed> {
+export async function followPrinted({ verb, at, lost, meanwhile }: PrintedScene): Promise<Followed> {
   installDisks()
   const sim = new Sim(1, 5, isOnBareHosts(verb))
-  const laptop = workstation(sim, 'laptop', verb)
+  const laptop = workstation(sim, 'laptop', isLater(verb) ? verb : 'migrate')
   const planned: Fault[] = at === undefined ? [] : [{ ...at, kind: 'kill after it' }]
   const faults = new Faults(sim, new Random(1), planned)
   faults.log = []
@@ -52,12 +69,14 @@ export async function followPrinted({ verb, at, lost }: PrintedScene): Promise<F
   }
   const highest = () => Math.max(0, ...sim.chain.signed.keys())
   const work = async (): Promise<void> => {
-    if (verb === 'migrate') await sim.timeline.wait(2_500)
+    if (!isLater(verb)) await sim.timeline.wait(2_500)
     else if (!isOnBareHosts(verb)) await migrated(sim, laptop, verb)
+    if (verb === 'abort' || verb === 'rollback') await migrateUntil(sim, laptop, verb)
     if (verb === 'repair') loseDisk(sim)
     if (at === undefined) powerOff()
     let came = await operator.type(verb, laptop, wish)
     if (at !== undefined) powerOff()
+    await meanwhile?.(sim)
     while (!finalState(sim, laptop).final && typed.length < commandsMax) {
       const command = printedBy(came)
       typed.push(command)
@@ -77,5 +96,5 @@ export async function followPrinted({ verb, at, lost }: PrintedScene): Promise<F
   await toItsEnd(sim, work()).catch((thrown: unknown) => sim.judge.say(String(thrown)))
   operator.leave()
   discard(laptop.disk)
-  return { wrong: sim.judge.broken, typed, story: sim.story, log: faults.log ?? [] }
+  return { wrong: sim.judge.broken, typed, story: sim.story, questions: sim.questions, log: faults.log ?? [] }
 }

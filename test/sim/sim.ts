@@ -1,4 +1,5 @@
 import { proposerAddressOf } from '../../src/evnode/signer.ts'
+import type { GateQuestion } from '../../src/run/drive/observer.ts'
 import { type LoadedRunbook, runbookFromText } from '../../src/runbook/load.ts'
 import { Chain, heightOf, type Store } from './chain.ts'
 import { Cluster } from './cluster.ts'
@@ -77,6 +78,10 @@ export class Sim {
   saysItLeads: ((host: SimHost) => boolean) | null = null
   /** The nodes' units log to files, so no journal has a line of them. */
   logsIntoFiles = false
+  /** How many blocks below its head a node still serves. */
+  keepsBlocks = Number.POSITIVE_INFINITY
+  /** What the operator was asked at gates. */
+  readonly questions: GateQuestion[] = []
   patch: (script: string) => string = (script) => script
   /** Called when the workstation has just lost all its links. */
   cutOff: () => void = () => undefined

@@ -45,6 +45,18 @@ export const migrate = {
     goal: ({ world }: Moment) => world.committed,
   },
   produces,
+  needNoPeer: [
+    'readDecision',
+    'killCopies',
+    'revokePermits',
+    'stopRaft',
+    'disarm',
+    'returnDecision',
+    'checkConfigs',
+    'unfence',
+    'startSource',
+    'seeBlock',
+  ],
   nextAttempt,
   // Each step of a rollback stops what has started since.
   intake: {

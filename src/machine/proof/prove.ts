@@ -1,7 +1,9 @@
 import { type Edge, edges, states } from '../graph.ts'
 import { withUsers } from '../users.ts'
+import type { HostNeeds } from '../way-out.ts'
 import type { Beside } from './moves.ts'
 import { Pilots } from './pilot.ts'
+import { printedDeadEnds } from './printed.ts'
 import { type Searched, search } from './search.ts'
 import type { Subject } from './subject.ts'
 import { type Ungated, ungatedEdges, unhandled, unreachable, withoutEffect, wrongApprovals } from './table.ts'
@@ -51,11 +53,12 @@ export const sizes = [3, 5, 7] as const
 
 /** A procedure that can be searched, whatever its hosts are like. */
 export interface Provable {
-  prove(nodes: readonly number[]): MachineProof
+  /** With `needs` it also follows the commands that evha prints for lost hosts. */
+  prove(nodes: readonly number[], needs?: HostNeeds): MachineProof
 }
 
 export const provable = <W>(subject: Subject<W>): Provable => ({
-  prove: (nodes) => proveMachine(subject, nodes),
+  prove: (nodes, needs) => proveMachine(subject, nodes, needs),
 })
 
 /** Searches the machines for clusters of the given sizes. The function is pure: no host, no file, no clock. */
@@ -64,7 +67,11 @@ export function prove(all: readonly Provable[], nodes: readonly number[] = sizes
   return { machines, ok: machines.every((one) => one.ok) }
 }
 
-export function proveMachine<W>(subject: Subject<W>, nodes: readonly number[] = sizes): MachineProof {
+export function proveMachine<W>(
+  subject: Subject<W>,
+  nodes: readonly number[] = sizes,
+  needs?: HostNeeds,
+): MachineProof {
   const pilots = new Pilots(subject)
   const searches = searchAll(subject, pilots, nodes)
   const whole = searches.every(({ found }) => found.broken.length === 0)
@@ -76,10 +83,15 @@ export function proveMachine<W>(subject: Subject<W>, nodes: readonly number[] = 
     unhandled: unhandled(subject.machine, pilots.all),
     withoutEffect: withoutEffect(subject, pilots.all),
   }
+  const printed =
+    whole && needs !== undefined
+      ? printedDeadEnds([...pilots.all], { needs, needNoPeer: subject.needNoPeer ?? [] })
+      : []
   const ofChain = [
     ...firstOfEach([
       ...searches.flatMap(({ found }) => found.broken),
       ...ways.flatMap((one) => one.findings),
+      ...printed.map(({ state, says, path }) => ({ law: 'printedDeadEnd', says: `${state}: ${says}`, path })),
     ]),
     ...tableFindings(table),
   ]

@@ -24,6 +24,8 @@ export interface Subject<W = World> extends Guided {
   readonly produces: (world: W, size: Size) => boolean
   /** The procedure has no dead-man switch: without a workstation the chain stays down, and its gate says so. */
   readonly needsWorkstation?: true
+  /** Steps that skip a silent peer by themselves, or ask no peer; the simulation holds them to it. */
+  readonly needNoPeer?: readonly string[]
   /** The hosts at the start of the next attempt. */
   readonly nextAttempt: (world: W) => W
   /** How the procedure treats users' requests; absent when it never stops the producer on purpose. */

@@ -1,8 +1,8 @@
-import { EvhaError, type Failure, failureOf, usage } from '../../base/errors.ts'
+import { EvhaError, failureOf, usage } from '../../base/errors.ts'
 import { clearControl } from '../../journal/control.ts'
 import { isDriven } from '../../journal/lock.ts'
 import { takeUpAgain } from '../../journal/put-away.ts'
-import { begin, ignores, type StateView, viewOf } from '../../machine/decider.ts'
+import { begin, type StateView, viewOf } from '../../machine/decider.ts'
 import { newGuard } from '../../remote/guarded.ts'
 import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
 import { whoDrives } from '../../steps/shared/host/who.ts'
@@ -26,7 +26,7 @@ import { commandOn } from './command-on.ts'
 import { exitCodeOf, lastFailure, nextCommand, outcomeOf } from './ends.ts'
 import { Engine } from './engine.ts'
 import { ofRun } from './has-changed.ts'
-import { leftOutIn, leftOutWords, refuseUnknownHosts, silentAmong, withWayOut } from './lost-hosts.ts'
+import { leftOutIn, leftOutWords, refuseUnknownHosts, withWayOut } from './lost-hosts.ts'
 import { beginRun, closeRun, type OpenRun, reopenRun } from './open-run.ts'
 import { currentRun, putOthersAway, refuseBehindNewer } from './other-runs.ts'
 import { budgetNote, inputOf, snapshotOf, unsettled, withRaisedBudget } from './rebuild.ts'
@@ -238,23 +238,13 @@ async function withHosts(
     if (seen !== null)
       tell(`seen just now: ${seen.says}${seen.by === 'nobody' ? `; ${followsAlone(run)}` : ''}`)
     if (!(error instanceof EvhaError) || error.kind !== 'unreachable') throw error
-    throw new EvhaError(await orWayOut(failureOf(error), run, hosts))
+    throw new EvhaError(await withWayOut(failureOf(error), run, hosts))
   } finally {
     maySleep()
     await runLease?.end()
     await closeHosts([...hosts, ...others])
     closeRun(run)
   }
-}
-
-/** Adds what to type if the hosts that do not answer now are lost for good. */
-async function orWayOut(failure: Failure, run: OpenRun, hosts: readonly Host[]): Promise<Failure> {
-  const snapshot = snapshotOf({ records: run.journal.records, runbook: run.runbook })
-  return withWayOut(failure, run, await silentAmong(hosts), {
-    view: viewOf(snapshot),
-    canAbort: !ignores(snapshot, { type: 'ABORT' }),
-    canRollBack: !ignores(snapshot, { type: 'ROLLBACK' }),
-  })
 }
 
 /** The run with the budget of the command line, or else with that of its journal, which may have come from the hosts. */
@@ -287,7 +277,7 @@ async function finishDrive(
   const end = endOf(
     run,
     view,
-    isStuck ? { ...stop, failure: await orWayOut(stop.failure, run, hosts) } : stop,
+    isStuck ? { ...stop, failure: await withWayOut(stop.failure, run, hosts) } : stop,
   )
   if (stop.why === 'tooLateToAbort') options.observer.progress(tooLate)
   if (run.procedure.rank === 'lastResort' && view.tags.has('irreversible')) {

@@ -1,13 +1,15 @@
 import { reads } from '../../base/command.ts'
 import { type Failure, usage } from '../../base/errors.ts'
 import type { Entry, JournalRecord } from '../../journal/record.ts'
-import type { StateView } from '../../machine/decider.ts'
+import { viewOf } from '../../machine/decider.ts'
+import { type WayOut, wayOut } from '../../machine/way-out.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { Host } from '../../steps/shared/step.ts'
 import type { Procedure } from '../procedure.ts'
 import { withRunbook } from '../with-runbook.ts'
 import { commandOn, stateDirOption } from './command-on.ts'
 import type { OpenRun } from './open-run.ts'
+import { snapshotOf } from './rebuild.ts'
 
 const answerMs = 5_000
 
@@ -60,44 +62,28 @@ export function leftOutWords(leftOut: LeftOut | null, { steps }: Procedure, abor
   )
 }
 
-/** What a run can do in its state. */
-export interface Ways {
-  readonly view: StateView
-  readonly canAbort: boolean
-  readonly canRollBack: boolean
-}
-
-/** The failure with the command that leads on if the silent hosts never come back. */
-export function withWayOut(failure: Failure, run: OpenRun, silent: readonly string[], ways: Ways): Failure {
-  const way = silent.length === 0 || ways.view.tags.has('untouched') ? null : wayOut(run, silent, ways)
+/** Adds what to type if the hosts that do not answer now are lost for good. */
+export async function withWayOut(failure: Failure, run: OpenRun, hosts: readonly Host[]): Promise<Failure> {
+  const { procedure, runbook, journal } = run
+  const snapshot = snapshotOf({ records: journal.records, runbook })
+  const { tags, work, context } = viewOf(snapshot)
+  const silent = await silentAmong(hosts)
+  if (silent.length === 0 || tags.has('untouched')) return failure
+  const among =
+    procedure.steps[work ?? '']?.quorumAmong?.(context.facts) ?? runbook.nodes.map(({ name }) => name)
+  const way = wayOut(procedure, snapshot, {
+    hasSource: !silent.includes(runbook.source.name),
+    hasMajority: among.filter((name) => !silent.includes(name)).length >= runbook.quorum,
+  })
   if (way === null) return failure
   const are = silent.length === 1 ? 'is' : 'are'
-  return { ...failure, hint: `${failure.hint}. If ${silent.join(', ')} ${are} lost for good: \`${way}\`` }
+  const command = commandFor(way, run, `--lost ${silent.join(',')}`)
+  return { ...failure, hint: `${failure.hint}. If ${silent.join(', ')} ${are} lost for good: \`${command}\`` }
 }
 
-function wayOut(
-  { procedure, runbook, files, stateDir }: OpenRun,
-  silent: readonly string[],
-  { view, canAbort, canRollBack }: Ways,
-): string | null {
-  const lost = `--lost ${silent.join(',')}`
-  const on = (verb: 'abort' | 'resume') => commandOn(verb, files.run, stateDir)
-  const hasSource = !silent.includes(runbook.source.name)
-  const step = procedure.steps[view.work ?? '']
-  const among = step?.quorumAmong?.(view.context.facts) ?? runbook.nodes.map(({ name }) => name)
-  const hasMajority = among.filter((name) => !silent.includes(name)).length >= runbook.quorum
-  const withoutLost = step?.withoutLost
-  const isSpared = withoutLost === 'any' || (withoutLost === 'peers' && hasSource)
-  if (procedure.rank === 'upkeep') return on('abort')
-  if (procedure.worksOn === 'single' && !view.tags.has('irreversible') && !canRollBack)
-    // Before the commit the source has the only store that counts.
-    return hasSource && hasMajority ? `${on('abort')} ${lost}` : null
-  if (hasMajority && isSpared) return `${on('resume')} ${lost}`
-  if (
-    canAbort &&
-    (procedure.rank === 'lastResort' || (hasMajority && (hasSource || view.phase !== 'window')))
-  )
-    return on('abort')
-  if (procedure.worksOn === 'nothing' && !view.tags.has('irreversible')) return null
-  return `${withRunbook('evha recover RUNBOOK', runbook.path)} ${lost}${stateDirOption(stateDir)}`
+function commandFor(way: WayOut, { runbook, files, stateDir }: OpenRun, lost: string): string {
+  if (way === 'recover --lost')
+    return `${withRunbook('evha recover RUNBOOK', runbook.path)} ${lost}${stateDirOption(stateDir)}`
+  const command = commandOn(way === 'resume --lost' ? 'resume' : 'abort', files.run, stateDir)
+  return way === 'abort' ? command : `${command} ${lost}`
 }

@@ -1,0 +1,43 @@
+// The command that leads on when hosts are lost for good. evha prints it, and the proof follows it.
+import { ignores, type Snapshot, viewOf } from './decider.ts'
+
+/** The parts of a `Procedure` that say which hosts it needs. */
+export interface HostNeeds {
+  readonly worksOn: 'nothing' | 'single' | 'cluster'
+  readonly rank?: 'upkeep' | 'lastResort'
+  readonly steps: Readonly<
+    Record<string, { readonly withoutLost?: 'peers' | 'any'; readonly irreversible?: string }>
+  >
+}
+
+/** What is left of the hosts. */
+export interface Left {
+  readonly hasSource: boolean
+  readonly hasMajority: boolean
+}
+
+export type WayOut = 'abort' | 'abort --lost' | 'resume --lost' | 'recover --lost'
+
+/** True when the step can do without the lost hosts. */
+export function sparesLost({ steps }: HostNeeds, step: string | null, { hasSource }: Left): boolean {
+  const withoutLost = steps[step ?? '']?.withoutLost
+  return withoutLost === 'any' || (withoutLost === 'peers' && hasSource)
+}
+
+/** Null when no command helps. */
+export function wayOut(needs: HostNeeds, snapshot: Snapshot, left: Left): WayOut | null {
+  const { worksOn, rank } = needs
+  const { hasSource, hasMajority } = left
+  const { tags, work, phase } = viewOf(snapshot)
+  const isReversible = !tags.has('irreversible')
+  if (rank === 'upkeep') return 'abort'
+  if (worksOn === 'single' && isReversible && ignores(snapshot, { type: 'ROLLBACK' })) {
+    if (!hasSource) return 'recover --lost'
+    return hasMajority ? 'abort --lost' : null
+  }
+  if (hasMajority && sparesLost(needs, work, left)) return 'resume --lost'
+  const canAbort = !ignores(snapshot, { type: 'ABORT' })
+  if (canAbort && (rank === 'lastResort' || (hasMajority && (hasSource || phase !== 'window'))))
+    return 'abort'
+  return worksOn === 'nothing' && isReversible ? null : 'recover --lost'
+}
