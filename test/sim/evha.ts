@@ -297,7 +297,9 @@ export class Evha implements Watcher {
               nextProposerAddress: sim.chain.proposer,
             })),
           block: async (height) => {
-            const answer = await asked(({ store }) => blockAt(store, height))
+            const answer = await asked(({ store }) =>
+              heightOf(store) - height > sim.keepsBlocks ? null : blockAt(store, height),
+            )
             if (answer.kind !== 'ok') return answer
             return answer.value === null
               ? { kind: 'missing' }

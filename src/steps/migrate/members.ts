@@ -3,6 +3,7 @@ import type { Expected } from '../shared/cluster/converged.ts'
 import { fact, type Host, type StepContext } from '../shared/step.ts'
 import { hostsNamed } from './cutover/start-quorum.ts'
 import { notedBefore } from './cutover/stop-source.ts'
+import { proveLinkOnDa } from './link-on-da.ts'
 
 /** The members of the cluster: the peers with proved content, and the source. */
 export const membersOf = (context: StepContext): Host[] => [
@@ -20,6 +21,8 @@ export function expectedOf(context: StepContext): Expected {
     blockTimeMs,
     lazyMs: lazyMs(context),
     client: execution ?? null,
-    ...(context.facts.verifyElection === undefined ? {} : { proved: context.facts.verifyElection }),
+    ...(context.facts.verifyElection === undefined
+      ? { proveOnDa: () => proveLinkOnDa(context) }
+      : { proved: context.facts.verifyElection }),
   }
 }

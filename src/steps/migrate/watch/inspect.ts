@@ -1,7 +1,6 @@
 import { EvhaError } from '../../../base/errors.ts'
 import { type Block, verifySignature } from '../../../evnode/block.ts'
 import { type DaClient, isPruned } from '../../../evnode/da.ts'
-import { readBlock } from '../../shared/chain/blocks.ts'
 import { daOf, signedHeaders } from '../../shared/chain/da.ts'
 import { heightOf } from '../../shared/chain/head.ts'
 import { answersInOrder } from '../../shared/chain/in-order.ts'
@@ -78,10 +77,12 @@ export class ChainInspection {
     // The head is read again each time: if a store was replaced under a node, its blocks differ from some height on.
     const first = Math.max(1, Math.min(this.#next.get(name) ?? firstOf(context, host, head), head))
     const last = Math.min(head, first + blocksARound - 1)
-    for await (const [, block] of answersInOrder(first, last, (at) => readBlock(context, host, at))) {
-      if (block === null) return
-      if (this.#isSigned(context, block)) this.#note(block, name)
-      this.#next.set(name, block.header.height + 1)
+    for await (const [height, block] of answersInOrder(first, last, (at) => context.rpc(host).block(at))) {
+      // The node has pruned that block. A fork also shows in the newest ones.
+      if (block.kind === 'missing') this.#next.set(name, Math.max(height + 1, head - overlapBlocks))
+      if (block.kind !== 'ok') return
+      if (this.#isSigned(context, block.value)) this.#note(block.value, name)
+      this.#next.set(name, height + 1)
     }
   }
 

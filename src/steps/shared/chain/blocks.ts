@@ -16,8 +16,10 @@ export async function readBlock(
 ): Promise<ReadBlock | null> {
   const block = await context.rpc(host).block(height)
   if (block.kind !== 'ok') return null
-  return { ...block.value, timeMs: Number(BigInt(block.value.header.timeNs) / 1_000_000n) }
+  return { ...block.value, timeMs: timeMsOf(block.value) }
 }
+
+export const timeMsOf = ({ header }: Pick<Block, 'header'>) => Number(BigInt(header.timeNs) / 1_000_000n)
 
 /** The blocks from..to in order, both included; null when the node lacks one of them. */
 export async function blocksBetween(

@@ -33,9 +33,11 @@ export interface Expected {
   readonly client: ExecutionClient | null
   /** What an earlier inspection has read of the blocks around N, which the nodes may have pruned since. */
   readonly proved?: BlockTimes
+  /** Proves the same from DA, for blocks that were pruned before any inspection; null when DA does not show them. */
+  readonly proveOnDa?: () => Promise<BlockTimes | null>
 }
 
-type BlockTimes = Pick<ConvergedCluster, 'lastBlockTimeMs' | 'firstBlockTimeMs'>
+export type BlockTimes = Pick<ConvergedCluster, 'lastBlockTimeMs' | 'firstBlockTimeMs'>
 
 /** A cluster whose members are all in, serve the same chain and make new blocks. */
 export interface ConvergedCluster {
@@ -143,15 +145,18 @@ async function goesOn(
 async function continuity(
   context: CommonContext,
   members: readonly Host[],
-  { last, noted, proved }: Expected,
+  expected: Expected,
   head: number,
 ): Promise<BlockTimes | string> {
+  const { last, noted } = expected
   const from = Math.min(noted.height, last)
   const to = Math.min(head, last + 2)
   const read = (low: number, high: number) =>
     Promise.all(members.map((host) => blocksBetween(context, host, low, high)))
   const first = await read(from, to)
-  const isPruned = proved !== undefined && first.includes(null)
+  const lacking = members[first.indexOf(null)]
+  const proved = lacking === undefined ? null : await provedElsewhere(context, lacking, from, expected)
+  const isPruned = proved !== null
   const chains = isPruned ? await read(head - 1, head) : first
   const missing = members.find((_, i) => chains[i] === null)
   if (missing !== undefined)
@@ -166,12 +171,20 @@ async function continuity(
   return { lastBlockTimeMs: before.timeMs, firstBlockTimeMs: after.timeMs }
 }
 
-function checkChain(
-  name: string,
-  chain: readonly ReadBlock[],
-  reference: readonly ReadBlock[],
-  noted: Head,
-): void {
+async function provedElsewhere(
+  context: CommonContext,
+  host: Host,
+  height: number,
+  { proved, proveOnDa }: Expected,
+): Promise<BlockTimes | null> {
+  if (proved !== undefined || proveOnDa === undefined) return proved ?? null
+  return (await context.rpc(host).block(height)).kind === 'missing' ? proveOnDa() : null
+}
+
+type Linked = readonly Pick<ReadBlock, 'header' | 'hash'>[]
+
+/** Throws unless the blocks are linked, are those of the reference, and include the noted one unchanged. */
+export function checkChain(name: string, chain: Linked, reference: Linked, noted: Head): void {
   for (const [i, block] of chain.entries()) {
     const { height } = block.header
     if (block.hash !== reference[i]?.hash)

@@ -1,0 +1,37 @@
+import type { HeaderBlob } from '../../evnode/da-blob.ts'
+import { firstThatAnswers } from '../shared/alone/ask-da.ts'
+import { timeMsOf } from '../shared/chain/blocks.ts'
+import { signedHeaders } from '../shared/chain/da.ts'
+import { type BlockTimes, checkChain } from '../shared/cluster/converged.ts'
+import { fact, type StepContext } from '../shared/step.ts'
+import { notedBefore } from './cutover/stop-source.ts'
+
+/** Three hours of Celestia; the first leader submits within a minute. */
+const daHeightsMax = 1_800
+
+/**
+ * Proves by the headers on DA that the cluster's first block follows the sequencer's last one. A node prunes only what
+ * DA has, and the run's watch compares DA with the members. Null when DA does not show both.
+ */
+export async function proveLinkOnDa(context: StepContext): Promise<BlockTimes | null> {
+  const { daHeight } = fact(context, 'arm')
+  const { height } = fact(context, 'stopSource')
+  const da = await firstThatAnswers(context, context.nodes)
+  if (daHeight === null || typeof da === 'string') return null
+  let last: HeaderBlob | undefined
+  let first: HeaderBlob | undefined
+  for await (const [, headers] of signedHeaders(
+    context,
+    da.da,
+    daHeight,
+    Math.min(da.head, daHeight + daHeightsMax),
+  )) {
+    if (headers.kind !== 'ok') return null
+    last ??= headers.value.find(({ header }) => header.height === height)
+    first ??= headers.value.find(({ header }) => header.height === height + 1)
+    if (last === undefined || first === undefined) continue
+    checkChain('DA', [last, first], [last, first], notedBefore(context))
+    return { lastBlockTimeMs: timeMsOf(last), firstBlockTimeMs: timeMsOf(first) }
+  }
+  return null
+}
