@@ -1,5 +1,5 @@
-/** Text is laid out for this many columns, or fewer where the terminal has fewer. */
-export const widthMax = 80
+/** The columns of a terminal that does not tell its size. */
+export const usualWidth = 80
 
 export type Row = readonly [label: string, value: string]
 
@@ -10,7 +10,7 @@ export function widthOf(stream: {
 }) {
   if (stream.isTTY !== true) return Number.POSITIVE_INFINITY
   // A terminal without a known size reports 0.
-  return Math.max(40, Math.min(widthMax, stream.columns || widthMax))
+  return Math.max(40, stream.columns || usualWidth)
 }
 
 /** Rows of label and value in two columns; a long value continues in its column. */

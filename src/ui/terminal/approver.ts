@@ -3,7 +3,7 @@ import type { Answer, Approver, GateQuestion } from '../../run/drive/observer.ts
 import { widthOf } from '../columns.ts'
 import { printable } from '../printable.ts'
 import { type Palette, paletteOf, type TextSink, wantsColour } from '../style.ts'
-import { askLines, folded, gateLines, titleLine, unfoldKey } from '../text/gate.ts'
+import { folded, gateLines, gateScreen, unfoldKey } from '../text/gate.ts'
 import { askLine, discardTypeAhead, type Line } from './prompt.ts'
 
 /** The terminal for a gate's question, and its settings. */
@@ -76,13 +76,9 @@ export class TerminalApprover implements Approver {
     }
   }
 
-  /** Where the evidence pushes the title off the screen, the title stands once more above the question. */
   #show(question: GateQuestion): void {
     const { stderr } = this.#settings
-    const width = widthOf(stderr)
-    const [evidence, asks] = [gateLines(question, width, this.#palette), askLines(question.asks, width)]
-    const fits = evidence.length + asks.length <= (stderr.rows || Number.POSITIVE_INFINITY)
-    this.#say([...evidence, ...(fits ? [] : [titleLine(question, this.#palette)]), ...asks])
+    this.#say(gateScreen(question, widthOf(stderr), stderr.rows || Number.POSITIVE_INFINITY, this.#palette))
   }
 
   async #answer(question: GateQuestion, signal: AbortSignal): Promise<Answer> {

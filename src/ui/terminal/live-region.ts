@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util'
-import { widthMax } from '../columns.ts'
+import { usualWidth } from '../columns.ts'
 import type { TextSink } from '../style.ts'
 
 /** A terminal whose last rows can be redrawn. */
@@ -45,7 +45,7 @@ export class LiveRegion implements TextSink {
 
   /** As many lines as fit on the screen, even if the window has become narrower. */
   #drawn(): string {
-    const columns = this.#terminal.columns || widthMax
+    const columns = this.#terminal.columns || usualWidth
     let room = Math.max(1, (this.#terminal.rows || 24) - 1)
     const shown = this.#lines.filter((line) => {
       room -= rowsOf(line, columns)

@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream'
 import type { ReadStream } from 'node:tty'
 import enquirer from 'enquirer'
-import { widthMax } from '../columns.ts'
+import { usualWidth } from '../columns.ts'
 import type { TextSink } from '../style.ts'
 
 /** A question on a terminal with one line as the answer. */
@@ -123,7 +123,7 @@ function promptOn(keys: Keys, { message, output, colour, hidden }: LineQuestion)
     message,
     stdin: keys,
     // A terminal without a known size reports 0, and enquirer then never ends the line.
-    stdout: { write: (text: string) => output.write(text), columns: output.columns || widthMax },
+    stdout: { write: (text: string) => output.write(text), columns: output.columns || usualWidth },
     styles: { enabled: colour },
     // To hide the cursor, enquirer would handle SIGINT and SIGTERM itself and exit the process at once.
     cursorHide: () => undefined,

@@ -4,6 +4,8 @@ import { type Row, twoColumns, wrap } from '../columns.ts'
 import { printable } from '../printable.ts'
 import { type Palette, plain } from '../style.ts'
 
+const approving = 'if you approve'
+
 /** The evidence of a gate for the operator's decision, and what becomes irreversible. */
 export function gateLines(question: GateQuestion, width: number, palette: Palette = plain): string[] {
   const rows: Row[] = question.evidence.map(([label, value]) => [printable(label), printable(value)])
@@ -13,9 +15,42 @@ export function gateLines(question: GateQuestion, width: number, palette: Palett
     '',
     ...twoColumns(rows, width, '  ', palette.dim),
     '',
-    ...twoColumns([['if you approve', question.asks.givesUp]], width, '  ', palette.warn),
+    ...twoColumns([[approving, question.asks.givesUp]], width, '  ', palette.warn),
     '',
   ]
+}
+
+/**
+ * A gate with its question, for a terminal of this many rows. No evidence is left out: a tall gate loses its columns and
+ * empty lines, and if its title still scrolls away, the title stands once more above the question.
+ */
+export function gateScreen(
+  question: GateQuestion,
+  width: number,
+  rows: number,
+  palette: Palette = plain,
+): string[] {
+  const [title, asks] = [titleLine(question, palette), askLines(question.asks, width)]
+  const roomy = gateLines(question, width, palette)
+  const dense = [
+    '',
+    title,
+    ...question.evidence.flatMap((row) => runIn(row, width, palette.dim)),
+    ...runIn([approving, question.asks.givesUp], width, palette.warn),
+  ]
+  // The first line is empty, and gives its row to the prompt.
+  const fitting = [roomy, dense].find(({ length }) => length + asks.length <= rows)
+  return [...(fitting ?? [...roomy, title]), ...asks]
+}
+
+/** A row whose value follows its label at once. */
+function runIn([label, value]: Row, width: number, paint: (label: string) => string): string[] {
+  const head = label === '' ? '' : `${printable(label)}: `
+  return wrap(`${head}${printable(value)}`, width - 4).map((line, k) =>
+    k === 0 && head !== ''
+      ? `  ${paint(line.slice(0, head.length))}${line.slice(head.length)}`
+      : `    ${line}`,
+  )
 }
 
 /** Typed at a gate, it shows the rows that `folded` has left out. */
@@ -31,7 +66,7 @@ export function folded(question: GateQuestion): GateQuestion {
   return { ...question, evidence: [...evidence.slice(0, at), window, ...evidence.slice(end)] }
 }
 
-export const titleLine = ({ asks, chain }: GateQuestion, palette: Palette = plain) =>
+const titleLine = ({ asks, chain }: GateQuestion, palette: Palette = plain) =>
   `  ${palette.strong(asks.title)}  ${printable(chain)}`
 
 /** The possible answers. */

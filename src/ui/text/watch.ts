@@ -1,6 +1,6 @@
 import { commandOn } from '../../run/drive/command-on.ts'
 import type { WatchedStatus } from '../../run/report/watched.ts'
-import { type Row, twoColumns, widthMax, wrap } from '../columns.ts'
+import { type Row, twoColumns, usualWidth, wrap } from '../columns.ts'
 import { duration } from '../figures.ts'
 import { printable } from '../printable.ts'
 import { downtimeRows, heightRows } from '../report/moment-rows.ts'
@@ -11,7 +11,7 @@ import { outcomeSentence } from './outcome.ts'
 export function watchLines(
   seen: WatchedStatus,
   nowMs: number,
-  width = widthMax,
+  width = usualWidth,
   palette: Palette = plain,
 ): string[] {
   const { live } = seen
