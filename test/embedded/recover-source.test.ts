@@ -72,3 +72,21 @@ test(
       '--evm',
     ),
 )
+
+test('a source that comes back during the recovery continues its migration', { tags: 'shard-10' }, () =>
+  withLab(3, async (lab) => {
+    await killedAt('step.warmPeers.before', lab, 'migrate', lab.runbook)
+    await does(lab, 'node-1', 'systemctl stop evha-dead-man-ev-node.service')
+    await labControl(lab.stateDir, 'refuse-links', 'node-1')
+    expect((await recover(lab, 'recover')).code).toBe(4)
+    await labControl(lab.stateDir, 'accept-links', 'node-1')
+    await labControl(lab.stateDir, 'reboot', 'node-1')
+    expect(await nextBlockOf(lab, 'node-1', 60_000)).not.toBeNull()
+    const refused = await lab.evha('resume', ...confirm(lab, 'recover', 'unseen'))
+    expect(refused.stderr).toMatch(/`evha abort[^`]*` ends this recovery; then `evha resume/)
+    expect((await lab.evha('abort')).code).toBe(5)
+    const { code, stderr } = await lab.evha('resume', ...confirm(lab, 'cutover', 'commit', 'finish'))
+    expect(code, stderr).toBe(0)
+    expect(lab.signedTwice()).toEqual([])
+  }),
+)

@@ -76,8 +76,7 @@ export async function refuseUnfit(context: RecoverContext, seen: Survey): Promis
       `${single.spec.name} and ${second.spec.name} may both run as the single sequencer`,
       `find the one whose blocks DA and your full nodes have. On the other: systemctl disable --now ${first.spec.unit}; rm ${first.spec.paths.evha}/permits/single`,
     )
-  if (single !== undefined)
-    refuseClaimed(single, context.run, await runOk(context, single, readClaim(single.spec)))
+  if (single !== undefined) await refuseMigrating(context, single)
   const others = having(context, seen, 'member', 'signer', 'incomplete', 'copy').filter(
     (host) => host !== first,
   )
@@ -88,4 +87,15 @@ export async function refuseUnfit(context: RecoverContext, seen: Survey): Promis
       '`evha migrate RUNBOOK` leads to a cluster',
     )
   return first
+}
+
+/** A sequencer that a migration has claimed needs no recovery. One that was begun without it must release its hosts first. */
+async function refuseMigrating(context: RecoverContext, single: Host): Promise<void> {
+  const claim = await runOk(context, single, readClaim(single.spec))
+  if (claim !== '' && context.facts.weighRecover !== undefined)
+    throw blocked(
+      `${single.spec.name} is back as the single sequencer, and its migration is still open`,
+      '`evha abort` ends this recovery; then `evha resume` continues the migration',
+    )
+  refuseClaimed(single, context.run, claim)
 }
