@@ -195,3 +195,10 @@ test("the fence's refusal leads to the repair", () => {
     'Dec 26 03:00:00 node-1 sh[9]: evha refuses to start ev-node.service: Raft is off in its flags or in /h/evnode.yaml'
   expect(storyOf(line).next).toMatch(/^`evha repair RUNBOOK NODE` restores it/)
 })
+
+test("the fence's refusal counts more than the clean stop before it", () => {
+  const stop = '3:00AM INF full node halted successfully component=main'
+  const refusal = 'evha refuses to start ev-node.service: Raft is off in its flags or in /h/evnode.yaml'
+  expect(storyOf(stop).next).toContain('stopped cleanly')
+  expect(storyOf(`${stop}\n${refusal}`).next).toMatch(/^`evha repair RUNBOOK NODE`/)
+})

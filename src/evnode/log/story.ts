@@ -189,6 +189,8 @@ export class LogReader {
     const known = explainError(text)
     if (/halting block production|skipping block production|failed to produce block/.test(text))
       this.#halted = known?.cure ?? 'read the last lines, fix their cause, then restart the node'
+    // The fence refuses before the node runs, so the node's own last line is from its previous stop.
+    if (text.includes('evha refuses to start')) this.#last = { kind: 'fatal', error: text }
     if (known !== undefined) {
       count(this.#errors, known, text, line.atMs)
       return
