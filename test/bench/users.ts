@@ -3,12 +3,12 @@
 // each rate the cluster gets two later leaders by `evha restart`, and then three failovers by `evha drill`.
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import { median } from '../../src/base/median.ts'
 import type { UsersCount } from '../../src/lab/users/users.ts'
 import type { Report } from '../../src/run/api.ts'
 import { confirm, type Hosts, realNode } from '../hosts/hosts.ts'
 import { usersThrough, withRoute } from '../hosts/users.ts'
 import { freshChain, runbookOf, settledHead, withArena } from './arena.ts'
+import { counted, quantile } from './figures.ts'
 import { layFullNode } from './full-node.ts'
 import { judge } from './judge.ts'
 import { machine } from './page.ts'
@@ -63,6 +63,15 @@ const row = (
   gapMs: number,
 ) => say(`| ${rate} | ${what} | ${sent} | ${refused} | ${lost} | ${twice} | ${longestWaitMs} | ${gapMs} |`)
 
+/** The counts of all rounds together, and the median of their times. */
+function summary(rate: number, what: string, all: readonly Round[]): void {
+  const sums = (['sent', 'refused', 'lost', 'twice'] as const).map((key) =>
+    all.reduce((sum, one) => sum + one[key], 0),
+  )
+  const times = (['longestWaitMs', 'gapMs'] as const).map((key) => counted(all.map((one) => one[key])))
+  say(`| ${[rate, `${what}, ${all.length} rounds`, ...sums, ...times].join(' | ')} |`)
+}
+
 /** Returns what users saw of two later leaders, and the median gap of a killed leader. */
 async function later(hosts: Hosts, rate: number): Promise<{ count: UsersCount; failoverMs: number }> {
   const gaps: number[] = []
@@ -91,7 +100,13 @@ async function atRate(hosts: Hosts, rate: number): Promise<string[]> {
       row(rate, way === 'evha' ? 'evha, migration' : handTuned.name, one, one.gapMs)
       if (way === 'evha') after ??= await later(hosts, rate)
     }
-  const gapOf = (all: readonly Round[]) => median(all.map(({ gapMs }) => gapMs))
+  summary(rate, 'evha', seen.evha)
+  summary(rate, handTuned.name, seen.script)
+  const gapOf = (all: readonly Round[]) =>
+    quantile(
+      all.map(({ gapMs }) => gapMs),
+      0.5,
+    )
   const harmed = [...seen.evha, ...(after === undefined ? [] : [after.count])].reduce(
     (sum, { refused, lost, twice }) => sum + refused + lost + twice,
     0,
