@@ -8,7 +8,7 @@ import type { Report } from '../../src/run/api.ts'
 import { confirm, type Hosts, realNode } from '../hosts/hosts.ts'
 import { usersThrough, withRoute } from '../hosts/users.ts'
 import { freshChain, runbookOf, settledHead, withArena } from './arena.ts'
-import { counted, quantile } from './figures.ts'
+import { counted, medianOf } from './figures.ts'
 import { layFullNode } from './full-node.ts'
 import { judge } from './judge.ts'
 import { machine } from './page.ts'
@@ -102,11 +102,7 @@ async function atRate(hosts: Hosts, rate: number): Promise<string[]> {
     }
   summary(rate, 'evha', seen.evha)
   summary(rate, handTuned.name, seen.script)
-  const gapOf = (all: readonly Round[]) =>
-    quantile(
-      all.map(({ gapMs }) => gapMs),
-      0.5,
-    )
+  const gapOf = (all: readonly Round[]) => medianOf(all.map(({ gapMs }) => gapMs))
   const harmed = [...seen.evha, ...(after === undefined ? [] : [after.count])].reduce(
     (sum, { refused, lost, twice }) => sum + refused + lost + twice,
     0,
