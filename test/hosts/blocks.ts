@@ -1,13 +1,15 @@
 import { expect } from 'vitest'
 import { type Hosts, until } from './hosts.ts'
 
-// Asks on the host itself and without evha, because evha's output is compared with it.
-const asking = `const [from, port] = process.argv.slice(1).map(Number)
-const ask = async (method, body) => {
-  const answer = await fetch('http://127.0.0.1:' + port + '/evnode.v1.StoreService/' + method, {
-    method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) })
-  return answer.json()
-}
+// Asks on the host itself and without evha, because evha's output is compared with it. It does without `fetch`,
+// which compiles WebAssembly in several threads at each start.
+const asking = `const { request } = process.getBuiltinModule('node:http')
+const { json } = process.getBuiltinModule('node:stream/consumers')
+const [from, port] = process.argv.slice(1).map(Number)
+const ask = (method, body) => new Promise((resolve) => {
+  request('http://127.0.0.1:' + port + '/evnode.v1.StoreService/' + method, {
+    method: 'POST', headers: { 'content-type': 'application/json' } }, resolve).end(JSON.stringify(body))
+}).then(json)
 const state = await ask('GetState', {})
 const head = Number(state.state.lastBlockHeight)
 const links = []
@@ -32,7 +34,8 @@ export interface Chain {
 export async function chainOf(hosts: Hosts, host: string, from: number): Promise<Chain | undefined> {
   const ended = await hosts.on(
     host,
-    `/opt/evha/node --input-type=module -e "$(cat)" ${from} ${hosts.rpcPort}`,
+    // A host has a fraction of a core. A leader that shares it with this program can miss its lease, and exits.
+    `nice -n 19 /opt/evha/node --input-type=module -e "$(cat)" ${from} ${hosts.rpcPort}`,
     asking,
   )
   if (ended.code !== 0) return undefined
@@ -56,12 +59,22 @@ export async function makesBlocks(hosts: Hosts, host: string): Promise<number> {
   })
 }
 
+/** The blocks of a node that must be up. The one excuse is a lost lease: such a leader exits, and systemd starts it again. */
+async function servedBy(hosts: Hosts, host: string): Promise<Chain> {
+  const chain = await chainOf(hosts, host, 1)
+  if (chain !== undefined) return chain
+  const { stdout } = await hosts.on(host, 'journalctl -q -u ev-node.service --since -30s -o cat')
+  if (!stdout.includes('failed to contact quorum of nodes'))
+    throw new Error(`${host} serves no blocks:\n${stdout.slice(-700)}`)
+  return until(`${host} to serve after its lost lease`, () => chainOf(hosts, host, 1))
+}
+
 /** Proves that every host serves the same blocks from the first on. */
 export async function oneChain(hosts: Hosts, names: readonly string[]): Promise<void> {
-  const chains = await Promise.all(names.map((host) => chainOf(hosts, host, 1)))
-  const shortest = Math.min(...chains.map((chain) => chain?.links.length ?? 0))
+  const chains = await Promise.all(names.map((host) => servedBy(hosts, host)))
+  const shortest = Math.min(...chains.map((chain) => chain.links.length))
   expect(shortest).toBeGreaterThan(3)
-  const told = chains.map((chain) => chain?.links.slice(0, shortest).join('\n'))
+  const told = chains.map((chain) => chain.links.slice(0, shortest).join('\n'))
   expect(new Set(told).size).toBe(1)
 }
 
