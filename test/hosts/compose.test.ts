@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
-import { heightOf } from './blocks.ts'
+import { heightOf, makesBlocks, oneChain } from './blocks.ts'
 import { attach, detach, expectConfined, letRunThere, stack, writeRunbook } from './compose-stack.ts'
 import { confirm, did, type Hosts, migrate, signedTwice, until, withHosts } from './hosts.ts'
 import { composeTest } from './hosts-test.ts'
@@ -196,6 +196,43 @@ composeTest(
         expect(upgraded.code, upgraded.stderr).toBe(0)
         for (const host of hosts.names)
           expect((await did(hosts, host, 'docker exec ev-node-member env')).stdout).toContain('RELEASE=2')
+        expect(signedTwice(hosts)).toEqual([])
+      },
+      { compose: true },
+    ),
+)
+
+composeTest(
+  'a cluster of containers loses its quorum, continues on one sequencer, and is migrated again',
+  { tags: 'shard-2' },
+  () =>
+    withHosts(
+      3,
+      async (hosts) => {
+        const migrated = async () => {
+          const { report, stderr } = await migrate(hosts, 'cutover', 'commit', 'finish')
+          expect(report, stderr).toMatchObject({ outcome: 'migrated', nodesVoting: 3 })
+        }
+        const recovered = async (...lost: string[]) => {
+          const { code, stderr } = await hosts.evha(
+            'recover',
+            hosts.runbook,
+            ...lost,
+            ...confirm(hosts, 'recover'),
+          )
+          expect(code, stderr).toBe(0)
+          await makesBlocks(hosts, 'node-1')
+        }
+        await writeRunbook(hosts, '--yes')
+        await migrated()
+        await Promise.all(['node-2', 'node-3'].map((host) => hosts.fault('kill', host)))
+        await recovered('--lost', 'node-2,node-3')
+        await hosts.fault('boot', 'node-2')
+        await recovered('--lost', 'node-3')
+        await hosts.fault('boot', 'node-3')
+        await recovered()
+        await migrated()
+        await oneChain(hosts, hosts.names)
         expect(signedTwice(hosts)).toEqual([])
       },
       { compose: true },

@@ -58,12 +58,12 @@ export function fullNodeUnit(source: Unit, input: FullNodeInput): string {
 
 /**
  * A drop-in with which a member's own unit runs as a full node on its own store. No start of it can sign, so it needs no permit.
- * `daStartDir` has the member's DA start height; null in a container, whose entrypoint adds it.
+ * `daStartDir` has the member's DA start height.
  */
 export const followDropIn = (
   member: Unit,
   input: Omit<FullNodeInput, 'permit'>,
-  daStartDir: string | null,
+  daStartDir: string,
 ): string =>
   [
     '# Written by evha. The node runs as a full node, to fetch the blocks that its store lacks.',
@@ -72,8 +72,8 @@ export const followDropIn = (
     '[Service]',
     'ExecStartPre=',
     'ExecStart=',
-    `ExecStart=${fullNodeCommand(member, input)}${daStartDir === null ? '' : daStartWord}`,
-    ...(daStartDir === null ? [] : daStartEnvironment(daStartDir)),
+    `ExecStart=${fullNodeCommand(member, input)}${daStartWord}`,
+    ...daStartEnvironment(daStartDir),
     '',
   ].join('\n')
 

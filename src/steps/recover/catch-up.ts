@@ -1,12 +1,14 @@
 import { hostPort } from '../../base/host-port.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { tooFarBack } from '../../evnode/log/errors.ts'
+import { counterKeys } from '../../evnode/rpc/rpc.ts'
 import { followDropIn } from '../../evnode/unit/full-node.ts'
 import { heightOf } from '../shared/chain/head.ts'
 import { readLastFatalError } from '../shared/cluster/members.ts'
 import { stopForGood } from '../shared/cluster/stop.ts'
 import { holdsContainer } from '../shared/container/contained.ts'
-import { readProgress } from '../shared/da/progress.ts'
+import { updateLauncher } from '../shared/container/way-back.ts'
+import { counterOf } from '../shared/da/progress.ts'
 import { daStartDir } from '../shared/da/start-height.ts'
 import { backFlag } from '../shared/evm/client-start.ts'
 import { stopFullNode } from '../shared/evm/warm-up/end.ts'
@@ -40,6 +42,7 @@ export const catchUp: Step<'catchUp', RecoverFacts> = {
     const files = await readNodeFiles(context, host)
     const { p2pListen, p2pPeers } = effectiveConfig(files)
     if ((await withWarmUp(context, [host])).length > 0) await stopFullNode(context, host)
+    if (holdsContainer(files.unit)) await updateLauncher(context, host)
     const peers = await servingPeers(context, host, p2pPeers)
     const dropIn = followDropIn(
       files.unit,
@@ -51,7 +54,7 @@ export const catchUp: Step<'catchUp', RecoverFacts> = {
         rpcAddress: hostPort(spec.rpc.host, spec.rpc.port),
         besideRaft: true,
       },
-      holdsContainer(files.unit) ? null : daStartDir(spec),
+      daStartDir(spec),
     )
     await runOk(context, host, installHold(spec, 'recover', context.run, dropIn))
     const isStarted = (await orNull(context, () => runOk(context, host, startAgain(spec.unit)))) !== null
@@ -98,7 +101,7 @@ async function fetched(context: RecoverContext, host: Host, lingerMs: number): P
       if (tooFarBack.test(said)) refusal = said
     }
     if (now > head) [head, risenMs] = [now, context.now()]
-    const read = (await readProgress(context, host))?.included ?? 0
+    const read = (await counterOf(context, host, counterKeys.included)) ?? 0
     if (read > included) [included, risenMs] = [read, context.now()]
     context.passing(`${host.spec.name} has block ${head}, and has seen ${included} on DA`)
     const patienceMs = head > 0 && head >= published && included >= onDa ? lingerMs : progressMs

@@ -149,6 +149,16 @@ beside() {
   attached "$one" other --name "$one" --log-driver none --network host --entrypoint "$program" "$image" "$@"
 }
 
+# The member's container runs only with Raft's permit. After a recovery the node gets another one with the same settings,
+# which ends with the unit.
+withoutRaft() {
+  one=$member-single
+  docker rm --force "$one" >/dev/null 2>&1 || :
+  keepNames
+  cd "$here"
+  attached "$one" compose run --rm -T --name "$one" --entrypoint "$program" node "$@"
+}
+
 # A container cannot join the network of its caller, so it gets the same addresses in an empty one before its node starts.
 alone() {
   one=$member-trial ready=$asked/network-is-ready
@@ -382,6 +392,7 @@ fi
 [ "$(readlink /proc/self/ns/net)" = "$(readlink /proc/1/ns/net)" ] || alone "$@"
 [ "$asked" = "$home" ] || beside "$member-$(printf %s "$asked" | cksum | cut -d ' ' -f 1)" "$@"
 if [ -e "$here/held-words" ] && printf '%s\0' "$@" | cmp -s - "$here/held-words"; then hold "$@"; fi
+case " $* " in *' --evnode.raft.enable=false '*) withoutRaft "$@" ;; esac
 make "$@"
 keepNames
 kept "$member" docker start --attach "$member"

@@ -36,6 +36,8 @@ export const containerFiles = (dir: string) => ({
 /** Leads to the data of the operator's container only while a unit starts it; a reboot removes it. */
 export const doorOf = (dir: string) => `/run/${dir.slice(dir.lastIndexOf('/') + 1)}.door`
 
+export const withoutRaftWord = '--evnode.raft.enable=false'
+
 export const memberContainer = (dir: string) => `${dir.slice(dir.lastIndexOf('/') + 1)}-member`
 
 /**
@@ -45,6 +47,7 @@ export const memberContainer = (dir: string) => `${dir.slice(dir.lastIndexOf('/'
  * - `start` with the words of `held-words` starts the operator's own container, or attaches to it when it already runs.
  *   When that container cannot start, the sequencer runs in one like a member's.
  * - `start` on the member's home starts the container of docker-compose.yml, which was made before with the same words.
+ * - `start` on that home with `withoutRaftWord` runs in a container like that one, which needs no permit of a member.
  * - `start` from a private network is a trial: the container gets no network except these addresses.
  * - `start` on another home is a full node beside the member, in a container that is named after that home.
  * - Everything else is a question to the program of the image.

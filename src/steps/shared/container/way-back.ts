@@ -14,14 +14,18 @@ export interface ContainerWayBack {
   readonly needsSpare: boolean
 }
 
-/** Starts the image once. The launcher of an earlier evha has no spare container, so it is replaced first. */
+/** The launcher of an earlier evha runs a single sequencer only in the operator's own container. */
+export async function updateLauncher(context: CommonContext, host: Host): Promise<void> {
+  const launcher = [{ path: host.spec.binary, text: launcherText(), mode: 0o755, owner: '' }]
+  if ((await notAsInstalled(context, host, launcher)) !== null) await installInOrder(context, host, launcher)
+}
+
+/** Starts the image once. */
 export async function proveWayBack(context: CommonContext, source: Host): Promise<ContainerWayBack> {
   const { name, binary } = source.spec
   if (!(await fileExists(context, source, containerFiles(containerDir(source.spec)).held)))
     return { inTheWay: [], needsSpare: false }
-  const launcher = [{ path: binary, text: launcherText(), mode: 0o755, owner: '' }]
-  if ((await notAsInstalled(context, source, launcher)) !== null)
-    await installInOrder(context, source, launcher)
+  await updateLauncher(context, source)
   const tried = reads('try the container of the way back', [binary, launcherVerbs.wayBack], {
     timeoutMs: 120_000,
   })

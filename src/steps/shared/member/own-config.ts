@@ -5,6 +5,9 @@ import { effectiveConfig } from '../../../evnode/config/effective.ts'
 import { asSingle } from '../../../evnode/config/raft-changes.ts'
 import { unitMode } from '../../../evnode/unit/mode.ts'
 import { requiresPermit } from '../../../evnode/unit/permit.ts'
+import { holdsContainer } from '../container/contained.ts'
+import { withoutRaftWord } from '../container/launcher.ts'
+import { updateLauncher } from '../container/way-back.ts'
 import { keeperFile } from '../da/start-height.ts'
 import { permitDirs } from '../host/fence/permits.ts'
 import { installInOrder } from '../host/files/install-file.ts'
@@ -66,7 +69,10 @@ export async function leaveRaft(
   files: NodeFiles,
   { peers, keptAt }: { readonly peers: readonly string[]; readonly keptAt: string },
 ): Promise<void> {
-  const { text: unit, moved } = memberUnit(member, files.unit, member.spec)
+  const { text, moved } = memberUnit(member, files.unit, member.spec)
+  const isInContainer = holdsContainer(files.unit)
+  if (isInContainer) await updateLauncher(context, member)
+  const unit = isInContainer ? text.replace(/^ExecStart=.+$/m, `$& ${withoutRaftWord}`) : text
   const { text: config } = mergeConfig(files.configText, { ...moved, ...asSingle({ p2pPeers: peers }) })
   await replaceFiles(context, member, files, { config, unit, keptAt })
 }
