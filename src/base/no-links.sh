@@ -2,6 +2,7 @@
 # shellcheck disable=SC2034 # The including script reads $pinned and $opened.
 # The node's user owns directories in which root works, and may put a link there at any moment. So root reaches a
 # directory or a file once, checks what it has reached, and then uses only the working directory or a descriptor.
+. container-homes.sh
 refuse_link() { echo "the link $1 $2" >&2; exit 1; }
 
 # `resolve PATH` sets $real to PATH without links. $maker is the user who owns a link on the way, unless root owns all.
@@ -16,8 +17,7 @@ resolve() {
     through=$real/$step hops=$((hops + 1))
     [ "$hops" -le 40 ] || refuse_link "$through" 'leads in a circle'
     # In a container the node's user is root.
-    grep -s -l ' evha-end$' /etc/systemd/system/*.service |
-      xargs -r sed -n 's/^ExecStart=.* --home[= ]"\{0,1\}\([^ "]*\).*/\1/p' | while read -r mounted; do
+    container_homes | while read -r mounted; do
       case $through in "$(readlink -f "$mounted")"/*) refuse_link "$through" 'may have been made in a container' ;; esac
     done || exit
     step=$(find "$through" -maxdepth 0 -printf '%U %l')

@@ -1,9 +1,12 @@
 // What a chain in containers must survive: evha's own cures and leftovers, and the operator's housekeeping.
 import { expect, test } from 'vitest'
+import { quoteAll } from '../../src/base/quote.ts'
 import { render } from '../../src/remote/render.ts'
 import type { CheckReport, Report } from '../../src/run/api.ts'
 import { loadRunbook } from '../../src/runbook/load.ts'
 import { endFullNode } from '../../src/steps/shared/evm/warm-up/commands.ts'
+import { storeTree } from '../../src/steps/shared/host/files/tree.ts'
+import { packStore } from '../../src/steps/shared/host/transfer/store.ts'
 import { hasReleased, releasedEvha, releases } from '../embedded/released-evha.ts'
 import { chainOf, makesBlocks } from './blocks.ts'
 import {
@@ -44,6 +47,20 @@ systemd-run --quiet --unit=evha-warm-up-ev-node.service --property=KillMode=mixe
     async () => (await hosts.on(host, 'ss -Hltn | grep -q :27331')).code === 0 || undefined,
   )
   return (await containersOn(hosts, host)).find((name) => /-\d+$/.test(name)) ?? ''
+}
+
+/** The container swaps a listed file for a link to a file of the host, just before evha reads it. */
+async function linkLeadsNowhere(hosts: Hosts): Promise<void> {
+  const tree = storeTree(loadRunbook(hosts.runbook).source)
+  const inStore = (command: string) =>
+    did(hosts, 'node-1', `docker exec -w /root/.testapp/data ${stack.container} sh -c '${command}'`)
+  await did(hosts, 'node-1', 'echo secret of the host > /etc/host-only')
+  await inStore('echo content of the store > plain; busybox ln -s /etc/host-only swapped')
+  const pack = packStore(tree, ['data/plain', 'data/swapped'], false, 10_000)
+  const { stdout } = await hosts.on('node-1', quoteAll(pack.argv), String(pack.stdin))
+  expect(stdout).toContain('content of the store')
+  expect(stdout).not.toContain('secret of the host')
+  await inStore('rm plain swapped')
 }
 
 /** As in two public stacks: no --home, the passphrase in /tmp, and the only volume where the node does not write. */
@@ -104,6 +121,7 @@ composeTest(
 
         await writeRunbook(hosts)
         expect(loadRunbook(hosts.runbook).source.home).not.toContain(stack.folder)
+        await linkLeadsNowhere(hosts)
         expect(await startFullNode(hosts, 'node-1')).not.toBe('')
         await did(hosts, 'node-1', render(endFullNode(loadRunbook(hosts.runbook).source, 'kill')))
         expect(await containersOn(hosts, 'node-1')).toEqual([])

@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto'
-import type { Command } from '../../src/base/command.ts'
 import type { NodeSpec } from '../../src/runbook/node-spec.ts'
 import { storeTree } from '../../src/steps/shared/host/files/tree.ts'
 import { fromInlet, sendOn } from '../../src/steps/shared/host/transfer/direct-stream.ts'
@@ -16,14 +15,13 @@ import { parentOf } from './files.ts'
 import { HostGround } from './ground.ts'
 import type { SimHost } from './host.ts'
 import type { Model, Said } from './modelled.ts'
+import { textOf, unwrapped } from './script-text.ts'
 import { Text } from './shell/ground.ts'
 import { Shell } from './shell/run.ts'
 import { type Waits, waited } from './shell/soon.ts'
 
 /** The file with the keys for every login of a simulated host. */
 export const authorizedKeys = '/root/.ssh/authorized_keys'
-
-const textOf = (command: Pick<Command, 'argv'>): string => command.argv[2] ?? ''
 
 /**
  * ssh between simulated hosts, and the scripts around it. test/steps/shared/host/transfer/run-key.test.ts checks what the real scripts
@@ -99,10 +97,11 @@ function* knocks(host: SimHost, [dir = '', , , , , address = '']: readonly strin
 /** Runs the command that was passed on, with this input. */
 function* inner(
   host: SimHost,
-  [, , script = '', , ...args]: readonly string[],
+  argv: readonly string[],
   stdin: string,
   holds: (shell: Shell) => void,
 ): Waits<Said> {
+  const [, , script = '', , ...args] = unwrapped(argv)
   const [out, err] = [new Text(), new Text()]
   const shell = new Shell(new HostGround(host, () => undefined), args)
   holds(shell)

@@ -1,4 +1,3 @@
-import type { Command } from '../../src/base/command.ts'
 import { killScript, startScript, statusScript } from '../../src/remote/detached-scripts.ts'
 import type { NodeSpec } from '../../src/runbook/node-spec.ts'
 import { inspectReturn } from '../../src/steps/drill/strike.ts'
@@ -15,6 +14,7 @@ import { parentOf } from './files.ts'
 import { HostGround } from './ground.ts'
 import type { Job, SimHost } from './host.ts'
 import { spawn } from './programs.ts'
+import { textOf } from './script-text.ts'
 import { sha256 } from './sha256.ts'
 import { Text } from './shell/ground.ts'
 import { Shell } from './shell/run.ts'
@@ -36,7 +36,6 @@ export type Model = (
 ) => Said | Waits<Said>
 
 const ok = (out = ''): Said => ({ code: 0, out })
-const textOf = (command: Pick<Command, 'argv'>): string => command.argv[2] ?? ''
 
 /**
  * Scripts whose tools (awk, /proc, real tar) are not simulated; a model gives their whole output. Scripts are

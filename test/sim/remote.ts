@@ -9,6 +9,7 @@ import type { Evha, Struck } from './evha.ts'
 import { HostGround } from './ground.ts'
 import type { SimHost } from './host.ts'
 import type { Said } from './modelled.ts'
+import { unwrapped } from './script-text.ts'
 import { Text } from './shell/ground.ts'
 import { Shell } from './shell/run.ts'
 import { after, type Soon } from './shell/soon.ts'
@@ -216,7 +217,7 @@ export function execute(
   ended: (code: number, out: string, err: string) => void,
   step?: () => void,
 ): () => void {
-  const { argv, under } = command
+  const [argv, { under }] = [unwrapped(command.argv), command]
   if (under !== undefined) return executeGuarded(host, { ...command, under }, stdin, ended, step)
   host.sim.meets(host, argv, stdin)
   const model = argv[0] === 'sh' && argv[1] === '-c' ? host.sim.modelled.get(argv[2] ?? '') : undefined

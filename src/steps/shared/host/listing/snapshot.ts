@@ -3,6 +3,7 @@ import { dataDirName } from '../../../../evnode/home.ts'
 import { immutableSuffix, neverCopied, valueLogSuffix } from '../../../../evnode/store/store.ts'
 import type { NodeSpec } from '../../../../runbook/node-spec.ts'
 import { storeTree, type Tree } from '../files/tree.ts'
+import { withoutLinks } from '../transfer/store.ts'
 
 /** Beside the data, because hard links cannot cross file systems. */
 const snapshotDir = ({ home }: Pick<NodeSpec, 'home'>) => `${home}/evha-snapshot`
@@ -26,12 +27,14 @@ export const snapshotTree = (spec: NodeSpec): Tree => ({
 export const takeSnapshot = (spec: NodeSpec): Command =>
   changes(
     'take a snapshot of the store while the node runs',
-    sh('take-snapshot.sh', {
-      root: spec.home,
-      dir: dataDirName,
-      stage: snapshotDir(spec),
-      out: neverCopied.join(' '),
-    }),
+    withoutLinks(
+      sh('take-snapshot.sh', {
+        root: spec.home,
+        dir: dataDirName,
+        stage: snapshotDir(spec),
+        out: neverCopied.join(' '),
+      }),
+    ),
     { timeoutMs: 600_000 },
   )
 

@@ -2,6 +2,7 @@ import { type Command, changes, reads, sh } from '../../../../base/command.ts'
 import type { Tree } from '../files/tree.ts'
 import type { ManifestEntry } from '../listing/manifest.ts'
 import { partOf } from './read-parts.ts'
+import { withoutLinks } from './store.ts'
 
 // A large file is copied in ranges into a file beside its place. The length of that file says how far the copy has come, so an
 // interrupted one continues there. It gets its name when it is whole.
@@ -61,7 +62,9 @@ export const packRanges = (
 ): Command =>
   reads(
     `read a part of ${path}`,
-    sh('pack-ranges.sh', { root: tree.root, path, pace: gently ? 'gently' : 'still' }, ...words(ranges)),
+    withoutLinks(
+      sh('pack-ranges.sh', { root: tree.root, path, pace: gently ? 'gently' : 'still' }, ...words(ranges)),
+    ),
     { timeoutMs },
   )
 
@@ -74,7 +77,7 @@ export const unpackRanges = (
 ): Command =>
   changes(
     `write a part of ${part}`,
-    sh('unpack-ranges.sh', { root: tree.root, lock: tree.lock, part, to }, ...words(ranges)),
+    withoutLinks(sh('unpack-ranges.sh', { root: tree.root, lock: tree.lock, part, to }, ...words(ranges))),
     { timeoutMs },
   )
 

@@ -3,6 +3,9 @@ import type { NodeSpec } from '../../../../runbook/node-spec.ts'
 import { lockDir, type Tree } from '../files/tree.ts'
 import { type DigestCache, listingBytesMax } from '../listing/manifest.ts'
 
+/** For a command that moves the content of a store as root. */
+export const withoutLinks = (argv: Command['argv']): Command['argv'] => sh('without-links.sh', {}, ...argv)
+
 /**
  * Reads the named files of a tree as a tar stream without holes. While the chain runs a file may change during that, and tar exits
  * with 1: the next pass copies that file again. At a downtime nothing may change.
@@ -10,13 +13,15 @@ import { type DigestCache, listingBytesMax } from '../listing/manifest.ts'
 export function packStore(tree: Tree, paths: readonly string[], still: boolean, timeoutMs: number): Command {
   return reads(
     `read ${paths.length} files of ${tree.what}`,
-    script(
-      `. gently.sh
+    withoutLinks(
+      script(
+        `. gently.sh
 cd "$1"
 if [ "$2" = hot ]; then gently; fi
 tar --format=gnu --dereference --sparse --warning=no-file-changed --ignore-failed-read -cf - --null --verbatim-files-from -T - || [ "$? $2" = '1 hot' ]`,
-      tree.root,
-      still ? 'still' : 'hot',
+        tree.root,
+        still ? 'still' : 'hot',
+      ),
     ),
     { stdin: paths.map((path) => `${path}\0`).join(''), timeoutMs },
   )
@@ -43,20 +48,22 @@ export interface Unpacking {
 export function unpackStore(tree: Tree, { owner, told, timeoutMs }: Unpacking): Command {
   return changes(
     `write files of ${tree.what}`,
-    sh(
-      'unpack-store.sh',
-      {
-        root: tree.root,
-        dir: tree.dir,
-        lock: tree.lock,
-        owner,
-        told: told === undefined ? '' : 'told',
-        out: tree.leftOut.join(' '),
-        marks: told?.marks.file ?? '',
-        scope: told?.marks.scope ?? '',
-        since: told?.since ?? '',
-      },
-      ...(told?.remove ?? []),
+    withoutLinks(
+      sh(
+        'unpack-store.sh',
+        {
+          root: tree.root,
+          dir: tree.dir,
+          lock: tree.lock,
+          owner,
+          told: told === undefined ? '' : 'told',
+          out: tree.leftOut.join(' '),
+          marks: told?.marks.file ?? '',
+          scope: told?.marks.scope ?? '',
+          since: told?.since ?? '',
+        },
+        ...(told?.remove ?? []),
+      ),
     ),
     { timeoutMs, outputBytesMax: listingBytesMax },
   )
@@ -76,8 +83,10 @@ export function dropFromStore(tree: Tree, paths: readonly string[]): Command {
   const listed = paths.map((path) => `${path}\0`).join('')
   // A command without stdin needs no session of its own.
   return standInCommand(paths)
-    ? changes(says, script(`${locked}\nshift 2\nrm -f -- "$@"`, tree.root, tree.lock, ...paths))
-    : changes(says, script(`${locked}\nxargs -0 -r rm -f --`, tree.root, tree.lock), { stdin: listed })
+    ? changes(says, withoutLinks(script(`${locked}\nshift 2\nrm -f -- "$@"`, tree.root, tree.lock, ...paths)))
+    : changes(says, withoutLinks(script(`${locked}\nxargs -0 -r rm -f --`, tree.root, tree.lock)), {
+        stdin: listed,
+      })
 }
 
 /** Turns every zero block into a hole, so that equal content has equal holes. */

@@ -1,0 +1,11 @@
+import type { Command } from '../../src/base/command.ts'
+import { withoutLinks } from '../../src/steps/shared/host/transfer/store.ts'
+
+const wrapper = withoutLinks(['true']).slice(0, -1)
+
+/** The simulated hosts have no containers, so `withoutLinks` only runs its command there. */
+export const unwrapped = (argv: readonly string[]): readonly string[] =>
+  argv[2] === wrapper[2] ? argv.slice(wrapper.length) : argv
+
+/** The text by which the simulation recognises a script. */
+export const textOf = ({ argv }: Pick<Command, 'argv'>): string => unwrapped(argv)[2] ?? ''
