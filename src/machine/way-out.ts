@@ -24,6 +24,19 @@ export function sparesLost({ steps }: HostNeeds, step: string | null, { hasSourc
   return withoutLost === 'any' || (withoutLost === 'peers' && hasSource)
 }
 
+/**
+ * Past the point of no return an abort can only complete the run. It starts no signer that would not start by itself: the
+ * members of a replacement do. A migration still has its rollback, so an abort completes it only without named hosts.
+ */
+export function abortCompletes(
+  { worksOn, rank, steps }: HostNeeds,
+  step: string | null,
+  lacksHosts: boolean,
+): boolean {
+  if (worksOn === 'cluster' && rank === undefined) return true
+  return steps[step ?? '']?.irreversible === undefined && (lacksHosts || worksOn !== 'single')
+}
+
 /** Null when no command helps. */
 export function wayOut(needs: HostNeeds, snapshot: Snapshot, left: Left): WayOut | null {
   const { worksOn, rank } = needs

@@ -72,3 +72,33 @@ test.each([[['node-1', 'node-2', 'node-3']], [['node-2', 'node-3', 'node-4', 'no
     expect(await followPrinted({ verb: 'recover', lost })).toMatchObject({ wrong: [], typed: [] })
   },
 )
+
+test.each([
+  ['replace', 'cluster.see', []],
+  ['replace', 'cluster.see', ['node-5']],
+  ['replace', 'cluster.join', []],
+  ['bootstrap', 'chain.blocks', []],
+  ['bootstrap', 'chain.blocks', ['node-1']],
+] as const)('one abort completes a %s that was killed at %s, without %j', async (verb, state, lost) => {
+  const { wrong, typed } = await followPrinted({ verb, at: { state, nth: 1 }, lost, first: 'evha abort' })
+  expect({ wrong, typed }).toEqual({ wrong: [], typed: ['evha abort'] })
+})
+
+test.each([
+  ['bootstrap', 'chain.start'],
+  ['recover', 'alone.start'],
+] as const)(
+  'an abort of a %s at %s starts no signer, and prints the command that does',
+  async (verb, state) => {
+    const { wrong, typed } = await followPrinted({
+      verb,
+      at: { state, nth: 1 },
+      lost: [],
+      first: 'evha abort',
+    })
+    expect({ wrong, typed }).toEqual({
+      wrong: [],
+      typed: ['evha abort', expect.stringMatching(/^evha resume/)],
+    })
+  },
+)

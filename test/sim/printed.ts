@@ -17,6 +17,8 @@ export interface PrintedScene {
   /** Without a point the hosts are lost before the command. */
   readonly at?: Pick<LoggedPoint, 'state' | 'nth'>
   readonly lost: readonly string[]
+  /** What the operator types first, if not `evha resume`. */
+  readonly first?: 'evha abort'
   /** What happens between the first command and the next one. */
   readonly meanwhile?: (sim: Sim) => Promise<void>
 }
@@ -54,7 +56,7 @@ async function migrateUntil(sim: Sim, laptop: Workstation, next: 'abort' | 'roll
 }
 
 /** An operator who types only what evha printed, and approves each gate. Five hosts. */
-export async function followPrinted({ verb, at, lost, meanwhile }: PrintedScene): Promise<Followed> {
+export async function followPrinted({ verb, at, lost, first, meanwhile }: PrintedScene): Promise<Followed> {
   installDisks()
   const sim = new Sim(1, 5, isOnBareHosts(verb))
   const laptop = workstation(sim, 'laptop', isLater(verb) ? verb : 'migrate')
@@ -78,7 +80,7 @@ export async function followPrinted({ verb, at, lost, meanwhile }: PrintedScene)
     if (at !== undefined) powerOff()
     await meanwhile?.(sim)
     while (!finalState(sim, laptop).final && typed.length < commandsMax) {
-      const command = printedBy(came)
+      const command = (typed.length === 0 ? first : undefined) ?? printedBy(came)
       typed.push(command)
       const [, next] = /^evha (resume|abort|recover)\b/.exec(command) ?? []
       if (next === undefined) break

@@ -1,5 +1,5 @@
 // The law of the printed commands: with a minority of the hosts lost for good, they lead from every state to an end.
-import { type HostNeeds, type Left, sparesLost, type WayOut, wayOut } from '../way-out.ts'
+import { abortCompletes, type HostNeeds, type Left, sparesLost, type WayOut, wayOut } from '../way-out.ts'
 import type { Pilot } from './pilot.ts'
 import type { NoWay } from './ways.ts'
 
@@ -63,9 +63,8 @@ class Operator {
     const turned = aborts && phase !== 'abort' ? after(pilot, 'ABORT') : pilot
     if (turned !== pilot) return this.#drives(turned, way)
     if (work === null) return this.#drives(after(pilot, 'NEXT_ATTEMPT'), way)
-    // An abort begins no step that cannot be undone; it prints `resume`, which fails.
-    const isTooLate =
-      aborts && tags.has('irreversible') && this.#printing.needs.steps[work]?.irreversible !== undefined
+    // An abort that comes too late prints `resume`, which fails.
+    const isTooLate = aborts && tags.has('irreversible') && !abortCompletes(this.#printing.needs, work, true)
     if (isTooLate || !this.#succeeds(work, way)) {
       const failed = after(pilot, `failed ${work}`)
       return failed.view.path === pilot.view.path ? this.leavesFrom(failed) : this.#drives(failed, way)

@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { type Failure, failureOf } from '../../base/errors.ts'
 import { crashPoint } from '../../journal/crash-point.ts'
 import type { Snapshot, StateView } from '../../machine/decider.ts'
+import { abortCompletes } from '../../machine/way-out.ts'
 import { type AnyStep, type Host, onlyNodes, type StepContext, type Steps } from '../../steps/shared/step.ts'
 import type { DriveOptions, RunEnd } from '../api.ts'
 import type { Clock } from '../clock.ts'
@@ -150,7 +151,8 @@ export class Engine {
       if (this.#isPreempted(view, this.#preemptions.back)) continue
       const over = view.final || view.work === null
       if (!over) await this.#findLost(view)
-      const stop = over ? null : this.#requests.stopsHere(view, this.#endsForward(view))
+      const completes = abortCompletes(this.#run.procedure, view.work, this.#lost.length > 0)
+      const stop = over ? null : this.#requests.stopsHere(view, completes)
       if (stop !== null) return stop
       if (await this.#asksAgain(view)) continue
       const failure = view.path === hooked ? null : await this.#hooks.entered(view)
@@ -207,11 +209,6 @@ export class Engine {
       (withoutLost === 'any' || (withoutLost === 'peers' && name !== runbook.source.name)) &&
       ((isAbort && procedure.worksOn !== 'single') || this.#named.includes(name))
     this.#lost = await silentAmong(this.#hosts.filter(mayLack))
-  }
-
-  /** An abort never begins a step that cannot be undone. */
-  #endsForward(view: StateView): boolean {
-    return this.#lost.length > 0 && !('irreversible' in this.#stepIn(view))
   }
 
   /** True when the run has returned to its gate. A step that an earlier process has done needs no approval. */

@@ -22,6 +22,7 @@ export class OperatorRequests {
   readonly #clock: Clock
   /** The source of the request to return to the old sequencer: this command, or another terminal. */
   #wantsBack: 'here' | 'elsewhere' | null
+  #isCompleting = false
 
   constructor(
     runDir: string,
@@ -61,8 +62,12 @@ export class OperatorRequests {
    * `endsForward`: an abort ends the run in this state by completing it without the hosts that are gone.
    */
   stopsHere(view: StateView, endsForward = false): Stop | null {
-    if (this.#wantsBack !== null && view.tags.has('irreversible') && !endsForward)
-      return { why: 'tooLateToAbort' }
+    if (this.#wantsBack !== null && view.tags.has('irreversible')) {
+      if (!endsForward) return { why: 'tooLateToAbort' }
+      if (!this.#isCompleting)
+        this.#options.observer.progress('the run is past its point of no return, so the abort completes it')
+      this.#isCompleting = true
+    }
     if (isSafePoint(view)) {
       if (this.#options.stopSoon()) return { why: 'paused' }
       if (readControl(this.#runDir) === 'pause') {
