@@ -12,7 +12,9 @@ const recover = (lab: Lab, ...gates: string[]) =>
 async function recovered(lab: Lab): Promise<void> {
   const { code, stdout, stderr } = await recover(lab, 'recover', 'unseen')
   expect(code, stderr).toBe(0)
-  expect(stderr.replace(/\s+/g, ' ')).toContain('node-1. It may start as a second sequencer')
+  expect(stderr.replace(/\s+/g, ' ')).toContain(
+    'node-1. It may start as a second sequencer and fork the chain. Keep it off',
+  )
   expect(stderr).toContain('was put away')
   const { producing } = JSON.parse(stdout) as Report
   expect(await nextBlockOf(lab, producing?.node ?? '', 30_000)).not.toBeNull()
@@ -89,4 +91,31 @@ test('a source that comes back during the recovery continues its migration', { t
     expect(code, stderr).toBe(0)
     expect(lab.signedTwice()).toEqual([])
   }),
+)
+
+test(
+  'before the first copy only a backup helps, and the printed commands lead on from it',
+  { tags: 'shard-4' },
+  () =>
+    withLab(3, async (lab) => {
+      await does(lab, 'node-1', 'cp -a etc/systemd/system backup')
+      await killedAt('step.copySigner.before', lab, 'migrate', lab.runbook)
+      await does(lab, 'node-1', 'systemctl stop ev-node.service')
+      await labControl(lab.stateDir, 'refuse-links', 'node-1')
+      const refused = await recover(lab, 'recover', 'unseen')
+      expect(refused.stdout).toMatch(/restore one from a backup.*`evha abort/)
+
+      // The backup knows nothing of the run.
+      await does(
+        lab,
+        'node-1',
+        'rm -rf var/lib/evha run/evha etc/systemd/system; mv backup etc/systemd/system; systemctl daemon-reload; systemctl start ev-node.service',
+      )
+      await labControl(lab.stateDir, 'accept-links', 'node-1')
+      const aborted = await lab.evha('abort')
+      expect(aborted.code, aborted.stderr).toBe(5)
+      const { code, stderr } = await migrate(lab, 'cutover', 'commit', 'finish')
+      expect(code, stderr).toBe(0)
+      expect(lab.signedTwice()).toEqual([])
+    }),
 )

@@ -51,7 +51,7 @@ function afterwards({ startSingle, weighRecover }: Partial<RecoverFacts>, asked:
     ...(alone === undefined
       ? []
       : [
-          `not fenced: ${alone}. It may start as a second sequencer and fork the chain. Wipe its disk before it boots, or write a new host into the runbook`,
+          `not fenced: ${alone}. It may start as a second sequencer and fork the chain. Keep it off until its disk is wiped`,
         ]),
     ...(lost.length === 0
       ? []

@@ -63,7 +63,7 @@ export async function refuseUnfit(context: RecoverContext, seen: Survey): Promis
   if (first === undefined)
     throw blocked(
       `no host that answers has the chain's key and a store${seen.lost.length === 0 ? '' : `; ${seen.lost.join(', ')} did not answer`}`,
-      "bring back one host of the chain with its disk, or restore a node's home from a backup; then type the command again",
+      'bring back one host of the chain with its disk, or restore one from a backup. If that is the single sequencer, `evha abort` then ends its open migration; otherwise type the command again',
     )
   if (seen.roles[first.spec.name] === 'signer' && !(await fileExists(context, first, first.spec.raftDir)))
     throw pointless(

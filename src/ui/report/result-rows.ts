@@ -116,7 +116,7 @@ function rollbackRows(report: Report): Row[] {
   const last = report.standstills.findLast(({ endedBy }) => endedBy === 'rollback')
   const height = last?.lastHeight ?? null
   return [
-    ['last cluster height', number(height)],
+    [report.outcome === 'recovered' ? 'last height before' : 'last cluster height', number(height)],
     ['next height, alone', number(height === null ? null : height + 1)],
     [report.outcome === 'recovered' ? 'downtime' : 'gap of the rollback', span(last?.durationMs ?? null)],
     // A recovery does not watch the hosts that it cannot reach.
