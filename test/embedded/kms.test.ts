@@ -6,7 +6,9 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { hostFiles } from '../../src/lab/layout.ts'
 import type { Report } from '../../src/run/api.ts'
+import { advises } from '../advice.ts'
 import { withSomeNodes } from '../some-nodes.ts'
+import { nextBlock } from './chain.ts'
 import { intoKms, withKeyFile } from './kms.ts'
 import { confirm, does, evha, type Lab, withLab } from './lab.ts'
 
@@ -125,3 +127,16 @@ test.skipIf(process.env['EVHA_NODE_BIN'])('a new chain with a key of GCP', () =>
     '--bare',
   ),
 )
+
+test("an alias of the key ends the node's start; with the ARN that explain-log asks for, it makes blocks", () =>
+  withLab(3, async (lab) => {
+    await intoKms(lab)
+    const restartWith = (sed: string) =>
+      lab.on('node-1', `sed -i '${sed}' ${lab.stateDir}/kms.env; systemctl restart ev-node.service`)
+    const log = async () => (await lab.on('node-1', 'journalctl -u ev-node.service -n 400')).stdout
+    await restartWith('$a KEY=alias/sequencer')
+    await expect.poll(log).toContain('unexpected key ID')
+    advises('write the full ARN of the key', await log())
+    await restartWith('$d')
+    expect(await nextBlock(lab, 60_000)).not.toBeNull()
+  }))

@@ -57,7 +57,7 @@ test('an exit on re-election before the first block is reported as temporary', (
 test('a stale leader: the refused broadcasts are explained', () => {
   const story = storyOf(fixture('logs/raft-stale-leader.jsonl'))
   expect(story.errors.map(({ count, cure }) => [count > 1, cure])).toEqual([
-    [true, expect.stringContaining('compare the hash of that height on all nodes')],
+    [true, expect.stringContaining('`evha check RUNBOOK` compares the blocks')],
   ])
   expect(story.unexplained).toEqual([])
 })
@@ -201,4 +201,13 @@ test("the fence's refusal counts more than the clean stop before it", () => {
   const refusal = 'evha refuses to start ev-node.service: Raft is off in its flags or in /h/evnode.yaml'
   expect(storyOf(stop).next).toContain('stopped cleanly')
   expect(storyOf(`${stop}\n${refusal}`).next).toMatch(/^`evha repair RUNBOOK NODE`/)
+})
+
+test('a block that a stop cancels is no halt; any other failed block is', () => {
+  const after = (error: string) =>
+    storyOf(
+      `${fixture('logs/single-start-to-clean-stop.jsonl')}\n${JSON.stringify({ level: 'error', error, message: 'failed to produce block' })}`,
+    ).next
+  expect(after('failed to save block: context canceled')).toMatch(/^the node was stopped cleanly/)
+  expect(after('failed to save block: no space left')).toMatch(/^the node has halted block production/)
 })

@@ -188,7 +188,7 @@ export const knownErrors: readonly Entry[] = [
   entry(
     /unknown flag: /,
     'this binary does not know that flag',
-    'compare the binaries: all nodes must run the same one',
+    'give this node the binary of the others, or take the flag out',
   ),
   entry(
     /raft config must be used in sequencer setup only/,
@@ -265,7 +265,7 @@ export const knownErrors: readonly Entry[] = [
   entry(
     /store may be behind Raft consensus/,
     'its store lacks blocks that the cluster has',
-    'start the other members first; under their leader this node catches up as a follower',
+    'start the other members first; then `evha repair RUNBOOK NODE` brings this node back',
     false,
   ),
   entry(
@@ -317,13 +317,13 @@ export const knownErrors: readonly Entry[] = [
   entry(
     /failed to broadcast: validation failed/,
     'its peers refused a message. This happens now and then on a healthy node, and with every block on a node that signs heights again',
-    'if it comes with every block, compare the hash of that height on all nodes',
+    'if it comes with every block, `evha check RUNBOOK` compares the blocks of all members',
     false,
   ),
   entry(
     /cannot rollback a finalized height/,
     'blocks that are already on DA cannot be taken back',
-    "do not use the node's rollback command; use `evha rollback`",
+    "do not use the node's rollback command; `evha rollback` returns to one sequencer with all blocks, and after `finish` `evha recover RUNBOOK`",
   ),
   entry(
     /GetNetInfo RPC: unavailable/,

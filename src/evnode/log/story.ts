@@ -187,7 +187,8 @@ export class LogReader {
     const error = line.fields['error'] ?? line.fields['err'] ?? ''
     const text = `${line.message}${error === '' ? '' : `: ${error}`}`
     const known = explainError(text)
-    if (/halting block production|skipping block production|failed to produce block/.test(text))
+    // A stop cancels the block in the making.
+    if (halts.test(text) && !text.includes('context canceled'))
       this.#halted = known?.cure ?? 'read the last lines, fix their cause, then restart the node'
     // The fence refuses before the node runs, so the node's own last line is from its previous stop.
     if (text.includes('evha refuses to start')) this.#last = { kind: 'fatal', error: text }
@@ -223,7 +224,7 @@ export class LogReader {
     if (this.#halted !== undefined) return `the node has halted block production: ${this.#halted}`
     if (last.kind === 'halted') return 'the node was stopped cleanly: start it when it shall run'
     if (last.kind === 'leaderLockLost')
-      return 'a leader that stops exits 1 by design: systemd starts it again; nothing to do'
+      return 'a leader that stops exits 1 by design: systemd starts it again. If the chain is down, start the other nodes; `evha check RUNBOOK` names them'
     if (last.kind === 'produced' || last.kind === 'syncing')
       return worst === undefined
         ? 'it works at the end of this log: nothing to do'
@@ -251,6 +252,8 @@ function cut(text: string, charsMax: number): string {
 
 /** After an error at the start the node prints all its flags, often more lines than a log keeps. */
 const isUsage = (text: string) => /^ +(-\w, )?--[a-z][\w.-]* /.test(text)
+
+const halts = /halting block production|skipping block production|failed to produce block/
 
 /** Most lines of the Raft library have their level in the message. */
 const quiet = /^\[(INFO|DEBUG|TRACE)\]/

@@ -52,6 +52,7 @@ function forkchoiceUpdated(
     if (hash !== zeroHash && chain.block(hash) === undefined)
       throw new RpcError(invalidForkchoice, 'Invalid forkchoice state')
   if (!client.goesBackFar && isBeforeFinal(chain, head)) throw new RpcError(tooDeepReorg, 'Too deep reorg')
+  if (!client.buildsBelowHead && isBeforeHead(chain, head)) return answered('VALID', choice.head)
   // For a block below its head, reth answers VALID and keeps its head (its source); it only goes back to build a block
   // there.
   const stays = !isObject(attributes) && isBeforeHead(chain, head)

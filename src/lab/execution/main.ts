@@ -35,6 +35,8 @@ async function serve(args: readonly string[]): Promise<void> {
       // ev-reth's option for old states; the stand-in drops the blocks as well.
       'prune.account-history.distance': flag(''),
       'engine.always-process-payload-attributes-on-canonical-head': { type: 'boolean', default: false },
+      // ev-reth always needs the option above to build on an older block. The stand-in does only with this one.
+      'client.strict': { type: 'boolean', default: false },
       'client.version': flag('ev-reth-stand-in/v1.0.0'),
     },
   })
@@ -62,6 +64,8 @@ async function serve(args: readonly string[]): Promise<void> {
     network,
     chainId: Number(config['chainId'] ?? 1),
     version: values['client.version'],
+    buildsBelowHead:
+      !values['client.strict'] || values['engine.always-process-payload-attributes-on-canonical-head'],
     goesBackFar: values['engine.always-process-payload-attributes-on-canonical-head'],
   }
   const eth = ethMethods(client)

@@ -10,6 +10,7 @@ export interface Client {
   readonly network: Network
   readonly chainId: number
   readonly version: string
+  readonly buildsBelowHead: boolean
   /** Started with the flag that lets ev-reth go back below its final block. */
   readonly goesBackFar: boolean
 }

@@ -132,6 +132,10 @@ export function openKms({ provider, settings }: KmsSigner, hasNetwork: boolean):
     throw new NodeFailure(
       `initialize signer via factory: failed to fetch public key from KMS: ${hasNetwork ? 'no credentials' : 'network is unreachable'}`,
     )
+  if (provider === 'aws' && settings['signer.kms.aws.key_id']?.startsWith('alias/') === true)
+    throw new NodeFailure(
+      'initialize signer via factory: failed to fetch public key from KMS: KMS returned unexpected key ID: 0xc000000000',
+    )
   const seed = Buffer.from(file['seed'], 'hex')
   return {
     publicKey: publicKeyOfSeed(seed),

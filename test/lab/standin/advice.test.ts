@@ -4,15 +4,19 @@ import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { startDa } from '../../../src/lab/da/da.ts'
+import { ChainStore } from '../../../src/lab/standin/chain/chain-store.ts'
 import { advises } from '../../advice.ts'
+import { evha } from '../../embedded/lab.ts'
 import { genesisOf } from '../execution/client.ts'
+import { bootstrapAll, chainFor, startAll } from './chain.ts'
 import { chainOf, withClients } from './clients.ts'
-import { placeFor, reaches, singleFlags } from './place.ts'
+import { placeFor, reaches, rpcOf, singleFlags } from './place.ts'
 import type { RunningNode } from './running-node.ts'
 import { withScratch } from './stand.ts'
 import { until } from './until.ts'
 
 async function logOfExit(node: RunningNode): Promise<string> {
+  await until('its exit', () => (node.isUp ? undefined : true))
   expect(await node.ended()).toBe(1)
   return node.stderr
 }
@@ -121,4 +125,59 @@ test('a second process on one home, a clock that is behind, and a DA that takes 
     )
     const da = await startDa({ ...at, blockTimeMs: 100, logFile: join(scratch.dir, 'da.log') })
     await waiting.until('produced', ({ height }) => height > 20).finally(() => da.close())
+  }))
+
+test('a client that is just ahead of the store, and one that lacks many blocks', () =>
+  withClients(async (scratch, client) => {
+    const own = await client('client', undefined, ['--client.strict'])
+    const { home, flags, height } = await chainOf(scratch, own, 60)
+    const store = new ChainStore(join(home, 'data', 'evm-single'))
+    store.rollBackTo(height - 2)
+    store.close()
+    // In a later second the client's block is not the one that the node wants to make.
+    const later = { EVHA_STANDIN_CLOCK_MS: '2000' }
+    const flag = '--engine.always-process-payload-attributes-on-canonical-head'
+    advises(`${flag}; the store and`, await logOfExit(scratch.start(home, flags, later)))
+    await own.kill('SIGTERM')
+    const again = await client('client', undefined, ['--client.strict', flag])
+    await produces(scratch.start(home, [...flags, ...(await again.flags())], later))
+
+    const empty = await client('empty')
+    const replaying = scratch.start(home, [...flags, ...(await empty.flags())], later)
+    await produces(replaying)
+    advises('It goes on by itself', replaying.stderr.split('successfully replayed block')[0] ?? '')
+  }))
+
+test("a flag of another application, and the node's own commands on a stopped home", () =>
+  withScratch(async (scratch) => {
+    const place = await placeFor(await scratch.newHome('node'), 'node')
+    const { home } = place
+    advises('or take the flag out', await logOfExit(scratch.start(home, ['--evm.eth-url', 'x'])))
+
+    const asked = await scratch.run('net-info', '--home', home, ...singleFlags(place).slice(0, 2))
+    advises('`evha peer-id FILE`', asked.stderr)
+    const { stdout } = await evha(['peer-id', join(home, 'config', 'node_key.json')])
+    const node = scratch.start(home, singleFlags(place))
+    await reaches(place, 3)
+    expect(await rpcOf(place).netInfo()).toMatchObject({ value: { peerId: stdout.trim() } })
+    await node.stop()
+
+    const { last } = await scratch.offline(home)
+    advises('the current height in this line is the answer', last)
+    expect(last).toContain(`current height ${node.produced.at(-1)} `)
+  }))
+
+test('a leader that loses its quorum', () =>
+  withScratch(async (scratch) => {
+    const { places, last } = await chainFor(scratch, 3)
+    await bootstrapAll(scratch, places)
+    const nodes = startAll(scratch, places, places)
+    await Promise.all(places.map((place) => reaches(place, last + 3)))
+    const leader = await until('a leader', () =>
+      nodes.find(({ isUp, produced }) => isUp && produced.length > 0),
+    )
+    await Promise.all(nodes.filter((node) => node !== leader).map((node) => node.kill()))
+    advises('start the other nodes', await logOfExit(leader))
+    const again = startAll(scratch, places, places)
+    await until('a block', () => again.find(({ produced }) => produced.length > 0))
   }))

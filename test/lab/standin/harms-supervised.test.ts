@@ -149,8 +149,8 @@ test("the first leader exits before the first block, and evha's unit still bring
       led.service.kill('SIGKILL')
       await Promise.all(places.map((place) => reaches(place, last + 2)))
       const words = said('re-elected before the first raft block')
-      expect(nodes.some(({ output }) => output.includes(words))).toBe(true)
-      advises('nothing: the service restarts it', words)
+      const { output } = nodes.find((node) => node.output.includes(words)) ?? expect.fail('no node crashed')
+      advises('nothing: the service restarts it', output.slice(0, output.lastIndexOf(words) + words.length))
       expect(scratch.signedTwice(...places.map(({ home }) => home))).toEqual([])
 
       // A leader exits with 1 when it is stopped, so only the state of the unit is reliable.

@@ -99,6 +99,8 @@ export class EngineClient {
         gasLimit: parent.gasLimit,
       },
     )
+    if (payloadId === '')
+      throw new ClientError(`returned nil PayloadID - (status: VALID, latestValidHash: ${parent.hash})`)
     return await this.#process(payloadId)
   }
 
