@@ -11,7 +11,7 @@ const lab = ['test/embedded/**/*.test.ts', 'test/crash/**/*.test.ts', 'test/open
  * A test with the tag `shard-N` runs when the commit chooses that shard; a test without one is of the core and always
  * runs. Vitest refuses any other tag. These tests take minutes, so they have a longer limit.
  */
-const shards = 12
+const shards = 13
 const tags = Array.from({ length: shards }, (_, k) => ({ name: `shard-${k + 1}`, timeout: 600_000 }))
 
 /**

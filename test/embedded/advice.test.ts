@@ -1,9 +1,14 @@
-// @module-tag shard-8
-// Faults of a cluster. The test types the commands that `evha explain-log` prints for a member's log.
+// @module-tag shard-13
+// Faults of a cluster. The test types the commands that `evha explain-log` prints for a member's log, and those of `check`.
+import { copyFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { labFiles } from '../../src/lab/layout.ts'
 import { advises } from '../advice.ts'
+import { inTurn, on, pastes, tries, types as typesFix, writes } from '../fixes.ts'
+import { withSomeNodes } from '../some-nodes.ts'
 import { goesAstray } from './astray.ts'
 import { nextBlock } from './chain.ts'
+import { daBecomes, includes, sequencerWith, setIncluded } from './da.ts'
 import { confirm, does, type Lab, migrate, withLab } from './lab.ts'
 
 const raft = 'var/lib/ev-node/raft'
@@ -60,6 +65,20 @@ printf '[Service]\\nPrivateNetwork=yes\\n' > ${alone}; systemctl daemon-reload; 
     expect((await lab.evha('check', lab.runbook)).stdout).toContain(`evha repair ${lab.runbook} node-3`)
     await types(lab, 'repair', 'node-3')
 
+    const { stderr } = await lab.on(
+      'node-3',
+      'systemctl stop ev-node.service; testapp rollback --home "$PWD/var/lib/ev-node" --height 1',
+    )
+    advises('after `finish` `evha recover RUNBOOK`', stderr)
+
+    // The node writes this line only on an EVM chain, when it is elected with such a store.
+    advises(
+      '`evha repair RUNBOOK NODE` brings this node back',
+      'Error: block not found in store (store may be behind Raft consensus)',
+    )
+    await does(lab, 'node-3', 'testapp rollback --home "$PWD/var/lib/ev-node" --height 5 --sync-node')
+    await types(lab, 'repair', 'node-3')
+
     await onAll(`cp -a ${raft} backup`)
     for (let blocks = 0; blocks < 5; blocks++) expect(await nextBlock(lab, 60_000)).not.toBeNull()
     await onAll(`systemctl stop ev-node.service; rm -r ${raft}; mv backup ${raft}`)
@@ -68,4 +87,142 @@ printf '[Service]\\nPrivateNetwork=yes\\n' > ${alone}; systemctl daemon-reload; 
     await types(lab, 'recover')
     expect(await nextBlock(lab, 60_000)).not.toBeNull()
     expect(lab.signedTwice()).toEqual([])
+  }))
+
+const patient = { waitMs: 90_000 }
+const onMembers = (command: string) =>
+  inTurn(...['node-1', 'node-2', 'node-3'].map((name) => on(name, command)))
+const faultFile = 'etc/systemd/system/ev-node.service.d/fault.conf'
+const withVariable = (text: string) =>
+  `printf '[Service]\\nEnvironment=${text}\\n' > ${faultFile}; systemctl daemon-reload`
+
+test('a sequencer that DA refuses, and members whose DA has pruned what they lack', () =>
+  withLab(3, async (lab) => {
+    await sequencerWith(lab, { 'da.auth_token': 'mine' })
+    const tokens = labFiles(lab.stateDir).daToken
+    await tries(
+      lab,
+      [
+        {
+          breaks: on('node-1', `echo mine read > ${tokens}`),
+          says: /no block after \d+ reaches DA/,
+          fix: [
+            'read what DA answers',
+            inTurn(pastes('node-1', /journalctl .*/), on('node-1', `rm ${tokens}`)),
+          ],
+        },
+      ],
+      patient,
+    )
+    expect((await migrate(lab, 'cutover', 'commit', 'finish')).code).toBe(0)
+
+    const prunes = async () => {
+      for (const { name } of lab.hosts) setIncluded(lab, name, 2)
+      await daBecomes(lab, { window: 100_000, tail: await daBecomes(lab) })
+    }
+    const archival = inTurn(
+      () => daBecomes(lab, { tail: 0 }),
+      writes({ 'node.da.address': `${lab.da.address}/archive` }),
+    )
+    await tries(
+      lab,
+      [
+        {
+          breaks: inTurn(
+            onMembers('systemctl stop ev-node.service; rm var/lib/evha/da/start-height'),
+            prunes,
+            onMembers('systemctl start ev-node.service'),
+          ),
+          says: /DA has pruned what follows/,
+          fix: ['take an archival DA node', inTurn(archival, typesFix)],
+        },
+      ],
+      patient,
+    )
+    await includes(lab)
+
+    const rereads = inTurn(
+      on('node-3', 'systemctl stop ev-node.service; rm -f var/lib/evha/da/start-height'),
+      async () => setIncluded(lab, 'node-3', 2),
+      () => daBecomes(lab, { delayMs: 300 }),
+      () => nextBlock(lab, 60_000),
+      on('node-3', 'systemctl start ev-node.service'),
+    )
+    await tries(
+      lab,
+      [{ breaks: rereads, says: /it catches up with DA/, fix: ['wait, and check again'] }],
+      patient,
+    )
+  }))
+
+test('a leader that makes no block: check leads to its log, and that to its clock', () =>
+  withLab(3, async (lab) => {
+    expect((await migrate(lab, 'cutover', 'commit', 'finish')).code).toBe(0)
+    const restart = inTurn(
+      onMembers('systemctl stop ev-node.service'),
+      onMembers('systemctl start ev-node.service'),
+    )
+    const halted = async () => advises('set the clock right', await logWith(lab, /halting block production/))
+    await tries(
+      lab,
+      [
+        {
+          breaks: inTurn(onMembers(withVariable('EVHA_STANDIN_CLOCK_MS=-600000')), restart, halted),
+          says: /the cluster makes no block/,
+          fix: [
+            "read the leader's log",
+            inTurn(onMembers(`rm ${faultFile}; systemctl daemon-reload`), restart),
+          ],
+        },
+      ],
+      patient,
+    )
+  }))
+
+test('a member that replays to an empty client, which has lost its peers too', () =>
+  withLab(
+    3,
+    async (lab) => {
+      expect((await migrate(lab, 'cutover', 'commit', 'finish')).code).toBe(0)
+      const emptied = inTurn(
+        on(
+          'node-3',
+          `systemctl stop ev-node.service ev-reth.service; rm -r var/lib/ev-reth/*; ${withVariable('EVHA_STANDIN_REPLAY_MS=120')}; systemctl start ev-reth.service`,
+        ),
+        () => nextBlock(lab, 60_000),
+        on('node-3', 'systemctl start ev-node.service'),
+      )
+      const readsLog = async () =>
+        advises('It goes on by itself', await logWith(lab, /execution layer is behind/, ['node-3']))
+      await tries(
+        lab,
+        [
+          {
+            breaks: inTurn(emptied, readsLog),
+            says: /blocks behind the others/,
+            fix: ['check whether it catches up'],
+          },
+          { says: /its execution client is no peer of/, fix: ['--fix', typesFix] },
+        ],
+        { waitMs: 180_000 },
+      )
+    },
+    '--evm',
+  ))
+
+test('a runbook with more members than the cluster, and one with fewer', () =>
+  withLab(5, async (lab) => {
+    const three = withSomeNodes(lab.runbook, 'node-1', 'node-2', 'node-3')
+    expect((await lab.evha('migrate', three, ...confirm(lab, 'cutover', 'commit', 'finish'))).code).toBe(0)
+    await tries(lab, [{ says: /it is no member of the cluster/, fix: ['evha replace', typesFix] }], patient)
+    await tries(
+      { ...lab, runbook: three },
+      [
+        {
+          says: /has members that the runbook does not name/,
+          fix: ['write these members into the runbook', async () => copyFileSync(lab.runbook, three)],
+        },
+      ],
+      patient,
+    )
   }))

@@ -3,13 +3,21 @@
 import { appendFileSync, copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { counterKeys } from '../../src/evnode/rpc/rpc.ts'
 import { withoutDaStart } from '../../src/evnode/unit/da-start.ts'
 import { labFiles } from '../../src/lab/layout.ts'
-import { ChainStore } from '../../src/lab/standin/chain/chain-store.ts'
 import type { Report } from '../../src/run/api.ts'
+import { types } from '../fixes.ts'
 import { goesOnAlone, lastSigned } from './chain.ts'
-import { blocker, check, configFile, daBecomes, includedOn, includes, sequencerWith, types } from './da.ts'
+import {
+  blocker,
+  check,
+  configFile,
+  daBecomes,
+  includedOn,
+  includes,
+  sequencerWith,
+  setIncluded,
+} from './da.ts'
 import { confirm, does, evhaTimeoutMs, type Lab, migrate, withLab } from './lab.ts'
 
 const nodes = ['node-1', 'node-2', 'node-3']
@@ -18,13 +26,6 @@ const tokenFileOf = (lab: Lab, node: string) => join(lab.root, node, 'etc/da-tok
 async function migrated(lab: Lab): Promise<void> {
   const { code, stderr } = await migrate(lab, 'cutover', 'commit', 'finish')
   expect(code, stderr).toBe(0)
-}
-
-/** In a stopped store. */
-function setIncluded(lab: Lab, node: string, height: number): void {
-  const store = new ChainStore(join(lab.root, node, 'var/lib/ev-node/data/testapp'))
-  store.setCounters([[counterKeys.included, height]])
-  store.close()
 }
 
 async function follower(lab: Lab): Promise<string> {

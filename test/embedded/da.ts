@@ -4,11 +4,12 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import { type ConfigChanges, mergeConfig } from '../../src/evnode/config/config.ts'
-import { nodeRpc } from '../../src/evnode/rpc/rpc.ts'
+import { counterKeys, nodeRpc } from '../../src/evnode/rpc/rpc.ts'
 import { labControl } from '../../src/lab/control.ts'
 import type { DaManner } from '../../src/lab/da/methods.ts'
+import { ChainStore } from '../../src/lab/standin/chain/chain-store.ts'
 import type { CheckReport, Finding } from '../../src/run/api.ts'
-import { confirm, does, type Lab } from './lab.ts'
+import { does, type Lab } from './lab.ts'
 
 export const configFile = (lab: Lab, node: string) =>
   join(lab.root, node, 'var/lib/ev-node/config/evnode.yaml')
@@ -74,19 +75,9 @@ export async function blocker(lab: Lab, what: RegExp): Promise<Finding> {
   return found as Finding
 }
 
-/** Types the evha commands of a cure, and approves their gates. */
-export async function types(lab: Lab, cure: string): Promise<void> {
-  const commands = [...cure.matchAll(/evha (\w+) (\/\S+?\.yaml)((?: [\w-]+)*)/g)]
-  expect(commands, cure).not.toEqual([])
-  for (const [, verb = '', runbook = '', rest = ''] of commands) {
-    const approval = verb === 'check' ? ['--yes'] : confirm(lab, verb)
-    const { code, stdout, stderr } = await lab.evha(
-      verb,
-      runbook,
-      ...rest.split(' ').filter(Boolean),
-      ...approval,
-    )
-    // `check --fix` still sees what only the restart after it cures.
-    expect(verb === 'check' ? [0, 3] : [0], stdout + stderr).toContain(code)
-  }
+/** In a stopped store. */
+export function setIncluded(lab: Lab, node: string, height: number): void {
+  const store = new ChainStore(join(lab.root, node, 'var/lib/ev-node/data/testapp'))
+  store.setCounters([[counterKeys.included, height]])
+  store.close()
 }

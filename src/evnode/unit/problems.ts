@@ -61,7 +61,7 @@ function serviceProblems(unit: Unit): readonly Problem[] {
     problems.push({
       problem: 'the unit has DynamicUser=yes',
       why: 'the owner of the files changes with every start, so nothing can be copied for it',
-      cure: 'give the service a user of its own',
+      cure: 'take the line out, and give the service a user of its own',
     })
   }
   return problems

@@ -147,6 +147,6 @@ const unread = (name: string, { message, hint }: EvhaError): Finding =>
     name,
     `its settings cannot be read: ${message.replace(`${name}: `, '')}`,
     'evha cannot check what it cannot read',
-    hint,
+    `${hint}; if a file is lost: evha repair RUNBOOK ${name}`,
     'evha asked for its unit and its evnode.yaml',
   )

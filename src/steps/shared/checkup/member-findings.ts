@@ -163,7 +163,7 @@ function restartFindings({ host, upkeep }: MemberInspection): Finding[] {
         name,
         `systemd has restarted ${unit} ${restarts} times`,
         'the member was down each time, and if it led, the chain paused',
-        `read its last lines: journalctl -u ${unit} > FILE; evha explain-log FILE`,
+        `read its last lines: journalctl -u ${unit} > FILE; evha explain-log FILE; when the cause is fixed: systemctl reset-failed ${unit}`,
         seen(`NRestarts=${restarts}`),
       ),
     )

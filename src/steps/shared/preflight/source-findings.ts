@@ -25,7 +25,7 @@ export function sourceFindings(
         spec.name,
         `${spec.unit} is ${unit.active || 'unknown to systemd'}`,
         'a migration needs a running sequencer under systemd',
-        `systemctl status ${spec.unit}; or correct its unit in the runbook: node.unit`,
+        `systemctl status ${spec.unit} says why; if no other node makes the blocks: systemctl start ${spec.unit}; or correct its unit in the runbook: node.unit`,
         `systemctl show: ActiveState=${unit.active}, SubState=${unit.sub}, Result=${unit.result}`,
       ),
     )
@@ -36,7 +36,7 @@ export function sourceFindings(
         spec.name,
         `there are ${survey.dataFiles} files below ${data}`,
         `evha compares the files of all hosts, and can list ${listedFilesMax} of them`,
-        `see which files are not of the database, which has some thousands: find ${data} -type f ! -name '*.${immutableSuffix}' ! -name '*.${valueLogSuffix}'`,
+        `the database has some thousands; find the others, and keep them in another directory: find ${data} -type f ! -name '*.${immutableSuffix}' ! -name '*.${valueLogSuffix}'`,
         `du -s --inodes ${data}`,
       ),
     )

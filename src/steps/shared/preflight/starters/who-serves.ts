@@ -113,7 +113,7 @@ const signsToo = ({ spec }: Host, source: Host): Finding =>
     spec.name,
     `it runs as a sequencer too, beside ${source.spec.name}`,
     'two sequencers sign the same heights, and other nodes follow only one of them',
-    `compare the hash of one height on both with a full node or DA; then name the node that agrees as source in the runbook`,
+    `compare the hash of one height on both with a full node or DA; name the node that agrees as source in the runbook; only that node may run`,
     `${spec.unit} runs, and its configuration makes it a sequencer`,
   )
 
