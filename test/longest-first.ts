@@ -17,6 +17,7 @@ const long = [
   'test/sim/sim.test',
   'test/openssh/',
   'test/journal/lease',
+  'test/hosts/fixes/cluster',
   'test/hosts/lost',
   'test/hosts/compose',
   'test/hosts/replace',

@@ -45,6 +45,8 @@ const files = rooms.flatMap((room) =>
  */
 const told: readonly string[] = [
   'a flag of the node: runbook/write.ts',
+  // It is installed as it stands, and includes no library.
+  'a flag of the node: steps/shared/container/launcher.sh',
   'a key of evnode.yaml: runbook/write.ts',
   'a dotted key of evnode.yaml: runbook/schema.ts',
   'a database of an application: runbook/check-together.ts',

@@ -96,6 +96,9 @@ function fullNodeCommand(source: Unit, input: Omit<FullNodeInput, 'permit'>): st
   return words.join(' ')
 }
 
+/** The word by which a container's launcher knows a start that is no member's. `followDropIn` writes it too. */
+export const withoutRaftWord = '--evnode.raft.enable=false'
+
 const ownFlags = ({
   p2pListen,
   p2pPeers,

@@ -392,6 +392,7 @@ fi
 [ "$(readlink /proc/self/ns/net)" = "$(readlink /proc/1/ns/net)" ] || alone "$@"
 [ "$asked" = "$home" ] || beside "$member-$(printf %s "$asked" | cksum | cut -d ' ' -f 1)" "$@"
 if [ -e "$here/held-words" ] && printf '%s\0' "$@" | cmp -s - "$here/held-words"; then hold "$@"; fi
+# withoutRaftWord in full-node.ts
 case " $* " in *' --evnode.raft.enable=false '*) withoutRaft "$@" ;; esac
 make "$@"
 keepNames

@@ -36,8 +36,6 @@ export const containerFiles = (dir: string) => ({
 /** Leads to the data of the operator's container only while a unit starts it; a reboot removes it. */
 export const doorOf = (dir: string) => `/run/${dir.slice(dir.lastIndexOf('/') + 1)}.door`
 
-export const withoutRaftWord = '--evnode.raft.enable=false'
-
 export const memberContainer = (dir: string) => `${dir.slice(dir.lastIndexOf('/') + 1)}-member`
 
 /**
