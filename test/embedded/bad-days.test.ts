@@ -160,3 +160,19 @@ test(
       await repairedBy(lab, blockers(await checked(lab, 3))[0]?.cure)
     }),
 )
+
+test(
+  'a journal that no host takes is reported as a failure, not as a gate that waits',
+  { tags: 'shard-13' },
+  () =>
+    withLab(3, async (lab) => {
+      for (const { dir } of lab.hosts)
+        writeFileSync(join(dir, 'bin/sync'), '#!/bin/sh\ncase $* in *journal*) exit 1 ;; esac\n', {
+          mode: 0o755,
+        })
+      const { code, stdout, stderr } = await lab.evha('migrate', lab.runbook)
+      expect(code, stderr).toBe(1)
+      expect(stderr).toContain('hosts have the journal')
+      expect(stdout).toContain('stopped: a step failed')
+    }),
+)

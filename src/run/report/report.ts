@@ -115,6 +115,8 @@ function outcomeNow(stateDir: string, stored: StoredRun, view: StateView): RunOu
   const driven = isDriven(stateDir, stored.header) || last?.type === 'ended'
   if (last?.type === 'ended' && last.exitCode === 130 && !view.final)
     return outcomeOf(view, view.context.failure, false)
+  // A failure between two steps, such as a journal that the hosts do not take, is no event of the machine.
+  if (last?.type === 'ended' && last.exitCode === 1 && view.outcome === null) return 'failed'
   return outcomeOf(view, view.context.failure, driven)
 }
 
