@@ -12,6 +12,9 @@ export function ownAddress(): string {
   return `127.${10 + (process.pid % 100)}.0.${1 + (next % 250)}`
 }
 
+/** A port that was handed out looks free until its process has started. */
+const handedOut = new Set<number>()
+
 export async function freePorts(host: string, count: number): Promise<number[]> {
   const servers = await Promise.all(
     Array.from({ length: count }, async () => {
@@ -22,5 +25,9 @@ export async function freePorts(host: string, count: number): Promise<number[]> 
   )
   const ports = servers.map((server) => (server.address() as { port: number }).port)
   await Promise.all(servers.map((server) => new Promise((closed) => server.close(closed))))
-  return ports
+  const fresh = ports.filter((port) => !handedOut.has(port))
+  for (const port of fresh) handedOut.add(port)
+  // Only the latest can still wait for their process.
+  for (const port of [...handedOut].slice(0, -100)) handedOut.delete(port)
+  return fresh.length === count ? fresh : [...fresh, ...(await freePorts(host, count - fresh.length))]
 }
