@@ -6,8 +6,11 @@ mkdir -p "$dir"
 umask 077
 exec 9>"$file.lock"
 flock -w 3 9
-head -c "$runbookBytes" >"$runbook.new"
-cat >"$file.new"
+# Only GNU's head leaves the rest of a pipe unread, so both parts come from a file.
+cat >"$file.both"
+head -c "$runbookBytes" "$file.both" >"$runbook.new"
+tail -c "+$((runbookBytes + 1))" "$file.both" >"$file.new"
+rm -f "$file.both"
 sum=$(sha256sum <"$file.new")
 [ "${sum%% *}" = "$digest" ]
 sync "$runbook.new" "$file.new"

@@ -13,6 +13,13 @@ import type { Survey } from './survey.ts'
 const sums = (here: string, source: string) =>
   `sha256 ${here.slice(0, 12)}… there, ${source === '' ? 'none' : `${source.slice(0, 12)}…`} on the source`
 
+const packages: Readonly<Record<string, string>> = {
+  find: 'GNU findutils',
+  xargs: 'GNU findutils',
+  cmp: 'GNU diffutils',
+  fallocate: 'util-linux',
+}
+
 /** What can be wrong on any host, whatever its role. */
 export function hostFindings(spec: NodeSpec, survey: Survey, skewMs: number): RawFinding[] {
   const found: RawFinding[] = unmeasuredFindings(spec.name, survey.unmeasured)
@@ -31,8 +38,8 @@ export function hostFindings(spec: NodeSpec, survey: Survey, skewMs: number): Ra
       blocks(
         spec.name,
         `${tool} lacks options that evha needs`,
-        'evha lists and measures the store with it',
-        `install GNU ${['find', 'xargs'].includes(tool) ? 'findutils' : 'coreutils'}`,
+        'evha lists, copies or compares files with it',
+        `install ${packages[tool] ?? 'GNU coreutils'}`,
         `${tool} refuses an option of its GNU version`,
       ),
     )

@@ -15,6 +15,16 @@ takes find /dev/null -maxdepth 0 -printf '%D'
 takes xargs -d '\n' -r true
 takes du -s --inodes /dev/null
 takes df -P -B 1 /dev/null
+takes cmp -i 1 -n 1 /dev/null /dev/null
+takes ls -fN /dev/null
+takes tee -p
+takes dd iflag=skip_bytes,count_bytes,fullblock oflag=seek_bytes status=none
+# These would change or need a file, so they only read their options.
+takes cp --sparse=always --reflink=auto --parents --help
+takes chmod --reference=/dev/null --help
+takes chown --reference=/dev/null --help
+takes fallocate --dig-holes --help
+takes sha256sum --check --status --help
 if tar --version 2>/dev/null | grep -q 'GNU tar'; then echo 'tar gnu'; fi
 about_binary "$binary"
 if [ -e "$unit" ]; then echo 'unit there'; fi
