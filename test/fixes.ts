@@ -65,6 +65,19 @@ export const writes =
   async ({ runbook }) =>
     writeFileSync(runbook, withKeys(readFileSync(runbook, 'utf8'), keys))
 
+/** A wrong value in the runbook. Its fix writes the right one, or removes the key. */
+export const wrongKey = (
+  name: string,
+  wrong: unknown,
+  says: RegExp,
+  words: string,
+  right?: unknown,
+): Fault => ({
+  breaks: writes({ [name]: wrong }),
+  says,
+  fix: [words, writes({ [name]: right })],
+})
+
 /** Pastes this part of the printed fix on a host. */
 export const pastes =
   (host: string, part = /^[^;]+/): Act =>

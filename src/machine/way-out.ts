@@ -26,7 +26,7 @@ export function sparesLost({ steps }: HostNeeds, step: string | null, { hasSourc
 
 /**
  * Past the point of no return an abort can only complete the run. It starts no signer that would not start by itself: the
- * members of a replacement do. A migration still has its rollback, so an abort completes it only without named hosts.
+ * members of a replacement do. A migration still has its rollback, so an abort completes it only when it leaves lost hosts out.
  */
 export function abortCompletes(
   { worksOn, rank, steps }: HostNeeds,

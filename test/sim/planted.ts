@@ -12,7 +12,7 @@ import { runOk } from '../../src/steps/shared/run-command.ts'
 import { done, type Step, type StepContext, type StepRegistry } from '../../src/steps/shared/step.ts'
 import type { Fault, FaultKind } from './faults.ts'
 import type { Model } from './modelled.ts'
-import { unwrapped } from './script-text.ts'
+import { textOf } from './script-text.ts'
 import type { Sim } from './sim.ts'
 import type { Scene } from './simulate.ts'
 
@@ -52,7 +52,7 @@ const patched = (bug: string, script: string, from: string, to: string) => {
   }
 }
 
-const scriptOf = (argv: readonly string[]): string => unwrapped(argv)[2] ?? ''
+const scriptOf = (argv: readonly string[]): string => textOf({ argv })
 
 /** The permit stays until the sequencer has stopped. */
 const fenceAfterStop: Parts = {

@@ -1,4 +1,3 @@
-import type { Command } from '../../src/base/command.ts'
 import { withoutLinks } from '../../src/steps/shared/host/transfer/store.ts'
 
 const wrapper = withoutLinks(['true']).slice(0, -1)
@@ -8,4 +7,4 @@ export const unwrapped = (argv: readonly string[]): readonly string[] =>
   argv[2] === wrapper[2] ? argv.slice(wrapper.length) : argv
 
 /** The text by which the simulation recognises a script. */
-export const textOf = ({ argv }: Pick<Command, 'argv'>): string => unwrapped(argv)[2] ?? ''
+export const textOf = ({ argv }: { readonly argv: readonly string[] }): string => unwrapped(argv)[2] ?? ''

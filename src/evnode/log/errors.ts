@@ -188,7 +188,7 @@ export const knownErrors: readonly Entry[] = [
   entry(
     /unknown flag: /,
     'this binary does not know that flag',
-    'give this node the binary of the others, or take the flag out',
+    'give this node the binary of the others, or take the flag out. Keep every flag of Raft: without Raft a member signs alone',
   ),
   entry(
     /raft config must be used in sequencer setup only/,

@@ -1,5 +1,5 @@
 // The fixes of `check` for the execution clients of an EVM chain.
-import { type Act, type Fault, inTurn, on, tries, writes } from '../../fixes.ts'
+import { type Act, type Fault, inTurn, on, tries, writes, wrongKey } from '../../fixes.ts'
 import { addressOf, ethUrlOf, withHosts } from '../hosts.ts'
 import { hostsTest } from '../hosts-test.ts'
 import { full } from '../worlds.ts'
@@ -81,12 +81,6 @@ const engine = (url: string, says: RegExp): Fault => ({
   restores: editsUnit('node-1', `s#--evm.engine-url ${url} ##`),
 })
 
-const address = (key: string, url: string, says: RegExp, words: string, right?: string): Fault => ({
-  breaks: writes({ [key]: url }),
-  says,
-  fix: [words, writes({ [key]: right })],
-})
-
 const jwtFlag = (wrong: string, says: RegExp): Fault => ({
   breaks: editsUnit('node-1', `s#--evm.jwt-secret-file ${jwt}#${wrong}#`),
   says,
@@ -96,7 +90,7 @@ const jwtFlag = (wrong: string, says: RegExp): Fault => ({
 const places: readonly (readonly Fault[])[] = [
   [
     engine('ws://localhost:8551', /is not an HTTP address/),
-    address(
+    wrongKey(
       'nodes.1.execution.ethUrl',
       ethUrlOf('node-3'),
       /has the same execution client as/,
@@ -112,14 +106,14 @@ const places: readonly (readonly Fault[])[] = [
   ],
   [
     engine('http://localhost:8551/key', /contains a login or a path/),
-    address(
+    wrongKey(
       'nodes.1.execution.ethUrl',
       ethUrlOf('node-2').replace('http', 'https'),
       /its execution client at https/,
       'name a plain address',
       ethUrlOf('node-2'),
     ),
-    address(
+    wrongKey(
       'nodes.2.execution.engineUrl',
       `http://${addressOf('da')}:8551`,
       /is on another host/,

@@ -2,7 +2,7 @@
 
 import { expect } from 'vitest'
 import { advises } from '../../advice.ts'
-import { type Act, type Fault, inTurn, on, pastes, tries, writes } from '../../fixes.ts'
+import { type Act, type Fault, inTurn, on, pastes, tries, wrongKey } from '../../fixes.ts'
 import { makesBlocks } from '../blocks.ts'
 import { passphrase } from '../found-chain.ts'
 import { did, withHosts } from '../hosts.ts'
@@ -102,18 +102,17 @@ const settings: readonly Fault[] = [
   },
 ]
 
-const key = (name: string, wrong: unknown, says: RegExp, words: string, right?: unknown): Fault => ({
-  breaks: writes({ [name]: wrong }),
-  says,
-  fix: [words, writes({ [name]: right })],
-})
-
 const runbookKeys: readonly Fault[] = [
-  key('chain', 'other', /but the runbook says other/, 'write chain: hosts-chain', 'hosts-chain'),
-  key('node.db', 'other', /there is no database other/, 'node.db', 'testapp'),
-  key('nodes.1.runs', 'compose', /wants a container there/, 'take `runs: compose` out'),
-  key('execution', { ethUrl: 'http://127.0.0.1:8545' }, /but the sequencer has none/, 'take `execution` out'),
-  key('hooks.windowOpened', ['/bin/treu'], /^this workstation: /, 'fix the path under `hooks`', [
+  wrongKey('chain', 'other', /but the runbook says other/, 'write chain: hosts-chain', 'hosts-chain'),
+  wrongKey('node.db', 'other', /there is no database other/, 'node.db', 'testapp'),
+  wrongKey('nodes.1.runs', 'compose', /wants a container there/, 'take `runs: compose` out'),
+  wrongKey(
+    'execution',
+    { ethUrl: 'http://127.0.0.1:8545' },
+    /but the sequencer has none/,
+    'take `execution` out',
+  ),
+  wrongKey('hooks.windowOpened', ['/bin/treu'], /^this workstation: /, 'fix the path under `hooks`', [
     '/bin/true',
   ]),
 ]
@@ -156,14 +155,17 @@ const manyFiles: Fault = {
     `mkdir ${home}/data/many; mount -t tmpfs many ${home}/data/many; cd ${home}/data/many; seq 400001 | xargs touch`,
   ),
   says: /there are \d+ files below/,
-  fix: ['keep them in another directory', source(`umount ${home}/data/many; rmdir ${home}/data/many`)],
+  fix: [
+    'belong to no database, such as backups, keep them in another directory',
+    source(`umount ${home}/data/many; rmdir ${home}/data/many`),
+  ],
 }
 
 /** Each of these hides other findings. */
 const alone: readonly Fault[] = [
-  key('nodes.0.rpc', '127.0.0.1:7332', /does not answer RPC/, 'node.rpc'),
-  key('nodes.0.home', '/srv/none', /cannot be read/, 'node.home', home),
-  key('nodes.0.home', '/srv/other', /its genesis\.json belongs to other/, 'node.home', home),
+  wrongKey('nodes.0.rpc', '127.0.0.1:7332', /does not answer RPC/, 'node.rpc'),
+  wrongKey('nodes.0.home', '/srv/none', /cannot be read/, 'node.home', home),
+  wrongKey('nodes.0.home', '/srv/other', /its genesis\.json belongs to other/, 'node.home', home),
   {
     breaks: source(
       `mv ${config} /etc/evnode.yaml; chown root /etc/evnode.yaml; ${foreignLink('/etc/evnode.yaml', config)}`,

@@ -152,7 +152,10 @@ test("a flag of another application, and the node's own commands on a stopped ho
   withScratch(async (scratch) => {
     const place = await placeFor(await scratch.newHome('node'), 'node')
     const { home } = place
-    advises('or take the flag out', await logOfExit(scratch.start(home, ['--evm.eth-url', 'x'])))
+    advises(
+      'or take the flag out. Keep every flag of Raft',
+      await logOfExit(scratch.start(home, ['--evm.eth-url', 'x'])),
+    )
 
     const asked = await scratch.run('net-info', '--home', home, ...singleFlags(place).slice(0, 2))
     advises('`evha peer-id FILE`', asked.stderr)

@@ -36,7 +36,7 @@ export function sourceFindings(
         spec.name,
         `there are ${survey.dataFiles} files below ${data}`,
         `evha compares the files of all hosts, and can list ${listedFilesMax} of them`,
-        `the database has some thousands; find the others, and keep them in another directory: find ${data} -type f ! -name '*.${immutableSuffix}' ! -name '*.${valueLogSuffix}'`,
+        `if some belong to no database, such as backups, keep them in another directory. This lists all but the tables, also files that the node needs: find ${data} -type f ! -name '*.${immutableSuffix}' ! -name '*.${valueLogSuffix}'`,
         `du -s --inodes ${data}`,
       ),
     )
