@@ -16,6 +16,8 @@ const repeated = paths
     ),
   )
 
+const asWords = (text: string) => ` ${text.replace(/[=;']/g, ' ')} `
+
 test('each constant that a shell file repeats has the value of its module', async () => {
   expect(repeated.length).toBeGreaterThan(10)
   for (const { path, name, member, file, line } of repeated) {
@@ -25,6 +27,7 @@ test('each constant that a shell file repeats has the value of its module', asyn
     const unexported = new RegExp(`^const ${name} = (\\d+)$`, 'm').exec(home.text)?.[1]
     const constant = unexported ?? (await import(join(src, home.path)))[name]
     const value = [member === undefined ? constant : constant[member]].flat().join(' ')
-    expect(` ${line.replace(/[=;']/g, ' ')} `, place).toContain(` ${value} `)
+    expect(line, place).toContain(value)
+    expect(asWords(line), place).toContain(asWords(value))
   }
 })
