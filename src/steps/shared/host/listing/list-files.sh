@@ -15,8 +15,9 @@ in_order() {
 
 # The same few programs, whatever the number of files. It keeps two lists for `list_changes`. `MARKS.told` has all files.
 # `MARKS.rest` has the directories in place of their tables; it is empty if the node runs or a directory has just changed.
+# A store with many files that are no tables gets a third, `MARKS.walk`, in the form and order of `walked`.
 list_files() (
-  root=$1 dir=$2 out=$3 marks=$4 scope=$5 state=$6 keep=$7 told= rest= now=0 known=/dev/null
+  root=$1 dir=$2 out=$3 marks=$4 scope=$5 state=$6 keep=$7 told= rest= walk= now=0 known=/dev/null
   [ -d "$root/$dir" ] || exit 0
   cd "$root" || exit
   set -f -- -name ''
@@ -24,7 +25,7 @@ list_files() (
   set +f
   if [ -n "$marks" ] && [ -e "$marks" ]; then known=$marks; fi
   if [ -n "$keep" ]; then
-    told=$marks.new rest=$marks.rest
+    told=$marks.new rest=$marks.rest walk=$marks.walk
     [ -d "${marks%/*}" ] || mkdir -p "${marks%/*}"
   fi
   read -r boot < /proc/sys/kernel/random/boot_id
@@ -32,7 +33,7 @@ list_files() (
   began=$(now_ms)
   if [ "$state" = running ]; then now=${began%???}; fi
   linked_dirs "$dir" > /dev/null || exit
-  export LC_ALL=C boot scope id told rest now began
+  export LC_ALL=C boot scope id told rest walk now began
   { find -L "$dir" '(' "$@" ')' -prune -o -type f -printf "$file_format" -o -type d -printf "d$file_format" || [ "$state" = running ]; echo end; } |
   awk -F '\t' -v table="[.]$table_suffix\$" "$data_bytes_awk"'
     part == 1 && $0 == "end" { isWhole = 1; next }
@@ -59,6 +60,16 @@ list_files() (
         if (told != "") print (file[3] ~ table ? file[3] : line[k]) > told
       }
       if (rest == "") exit
+      walk = ENVIRON["walk"]
+      printf "" > walk
+      # One walk costs less than asking for each of these files by name.
+      if (r - d > 200 && r - d > n / 10) {
+        print "# " ENVIRON["id"] > walk
+        for (k = 1; k <= n; k++) {
+          split(line[k], file, "\t"); split(file[1], at, ":")
+          print (file[3] ~ table ? "" : at[1] ":" at[2] ":" at[4]) "\t" file[3] > walk
+        }
+      }
       printf "" > rest
       if (isStirring || ENVIRON["now"] != 0) exit
       print "# " ENVIRON["id"] > rest

@@ -5,6 +5,7 @@ import {
   renameSync,
   rmSync,
   statSync,
+  symlinkSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs'
@@ -23,13 +24,17 @@ import {
 import { listedHere, withTools } from '../listed-here.ts'
 import { aMomentLater, locally, nodeIn, scratch } from '../locally.ts'
 
+/** Enough files that are no tables for the host to walk them. */
+const many = 210
+
 /** A store that is listed this long after the last change of its directory. */
-function listedAfter(seconds: number, running = false) {
+function listedAfter(seconds: number, running = false, others = 0) {
   const dir = scratch()
   const spec = nodeIn(dir)
   const [tree, db, bin] = [storeTree(spec), lockDir(spec), `${dir}/bin`]
   for (const one of [`${db}/empty`, bin]) mkdirSync(one, { recursive: true })
   for (const name of ['1.sst', '2.sst', 'a log']) writeFileSync(`${db}/${name}`, 'blocks')
+  for (let k = 0; k < others; k++) writeFileSync(`${db}/${k}.ldb`, 'blocks')
   const tool = (name: string, text: string) =>
     writeFileSync(`${bin}/${name}`, `#!/bin/sh\n${text}\n`, { mode: 0o755 })
   tool('date', `echo ${Math.round(statSync(db).ctimeMs + seconds * 1_000)}000000`)
@@ -83,10 +88,29 @@ test.each<[string, (db: string) => void, string[]]>([
     },
     ['1.sst'],
   ],
-])('a store that rested reports %s', (_what, change, names) => {
-  const store = listedAfter(60)
-  change(store.db)
-  expect(store.changed()).toEqual(names.map((name) => `data/testapp/${name}`))
+])('a store that rested reports %s, also among many other files', (_what, change, names) => {
+  for (const store of [listedAfter(60), listedAfter(60, false, many)]) {
+    change(store.db)
+    expect(store.changed()).toEqual(names.map((name) => `data/testapp/${name}`))
+  }
+})
+
+test('many other files are walked once, and a walk that fails is no list', () => {
+  const store = listedAfter(60, true, many)
+  store.tool('xargs', 'exit 1')
+  expect(store.since(store.id)).toMatchObject({ code: 0, stdout: `= ${store.id}\n` })
+  expect(store.since('another').code).toBe(1)
+  store.tool('find', '/usr/bin/find "$@"; exit 1')
+  expect(store.since(store.id).code).toBe(1)
+})
+
+test('among many other files a link is checked, and then followed', () => {
+  const [store, far] = [listedAfter(60, true, many), scratch()]
+  symlinkSync(`${far}/disk`, `${store.db}/far`)
+  expect(store.since(store.id).code).toBe(1)
+  mkdirSync(`${far}/disk`)
+  writeFileSync(`${far}/disk/log`, 'blocks')
+  expect(store.changed()).toEqual(['data/testapp/far/log'])
 })
 
 test('names that could not all be read are no list, because the unread ones would count as gone', () => {
@@ -115,30 +139,34 @@ const someFiles = fc.uniqueArray(
   { maxLength: 60, size: 'max' },
 )
 
-test('the changes are what a second whole list differs by, in whatever order the host has the names', () => {
-  fc.assert(
-    fc.property(someFiles, someFiles, someFiles, fc.boolean(), (first, gone, written, isReordered) => {
-      const dir = scratch()
-      const tree = storeTree(nodeIn(dir))
-      const write = (path: string) => {
-        mkdirSync(dirname(`${tree.root}/${path}`), { recursive: true })
-        appendFileSync(`${tree.root}/${path}`, 'blocks')
-      }
-      for (const path of ['data/testapp/MANIFEST', ...first]) write(path)
-      const marks = { file: `${dir}/evha/marks`, scope: 'one' }
-      const before = listedHere(tree, { marks, running: true })
-      for (const path of gone) rmSync(`${tree.root}/${path}`, { force: true })
-      if (gone.length % 3 === 0) rmSync(`${tree.root}/data/executor`, { recursive: true, force: true })
-      // The database never writes a table twice.
-      for (const path of written) if (!(isTable(path) && first.includes(path))) write(path)
-      if (isReordered)
-        writeFileSync(`${dir}/ls`, '#!/bin/sh\nshift\nexec /bin/ls -arN "$@"\n', { mode: 0o755 })
-      const said = locally(withTools(listChanges(tree, marks, before.id), dir))
-      expect(readChanges(said.stdout)).toEqual(changesBetween(before.manifest, listedHere(tree).manifest))
-    }),
-    { seed: 24, numRuns: 40 },
-  )
-})
+test.each([0, many])(
+  'beside %i other files the changes are what a second list differs by, in any order of the names',
+  (others) => {
+    fc.assert(
+      fc.property(someFiles, someFiles, someFiles, fc.boolean(), (first, gone, written, isReordered) => {
+        const dir = scratch()
+        const tree = storeTree(nodeIn(dir))
+        const write = (path: string) => {
+          mkdirSync(dirname(`${tree.root}/${path}`), { recursive: true })
+          appendFileSync(`${tree.root}/${path}`, 'blocks')
+        }
+        for (const path of ['data/testapp/MANIFEST', ...first]) write(path)
+        for (let k = 0; k < others; k++) write(`data/testapp/${k}.ldb`)
+        const marks = { file: `${dir}/evha/marks`, scope: 'one' }
+        const before = listedHere(tree, { marks, running: true })
+        for (const path of gone) rmSync(`${tree.root}/${path}`, { force: true })
+        if (gone.length % 3 === 0) rmSync(`${tree.root}/data/executor`, { recursive: true, force: true })
+        // The database never writes a table twice.
+        for (const path of written) if (!(isTable(path) && first.includes(path))) write(path)
+        if (isReordered)
+          writeFileSync(`${dir}/ls`, '#!/bin/sh\nshift\nexec /bin/ls -arN "$@"\n', { mode: 0o755 })
+        const said = locally(withTools(listChanges(tree, marks, before.id), dir))
+        expect(readChanges(said.stdout)).toEqual(changesBetween(before.manifest, listedHere(tree).manifest))
+      }),
+      { seed: 24, numRuns: others === 0 ? 40 : 15 },
+    )
+  },
+)
 
 const changesBetween = (before: Manifest, now: Manifest): Changes =>
   new Map(
