@@ -59,3 +59,11 @@ test('the section stays in a new page of the comparison', () => {
   const section = scaleSection([round({})])
   expect(withOldSections(pageOf([]), section)).toContain(section)
 })
+
+test('first migrations are held against each other in pairs, too', () => {
+  const section = scaleSection([
+    ...[400, 800, 800].map((ownMs, turn) => round({ kind: 'first', turn, ownMs })),
+    round({ size: 'others', kind: 'first', turn: 0, ownMs: 720 }),
+  ])
+  expect(section).toContain('no tables / 4 MB | <= 1.5 x | 1.80 x | **no** |')
+})

@@ -17,7 +17,7 @@ export const comparedSizes = ['4M', '20000', 'others', '10G'] as const
 export interface ScaleRound extends WholeRound {
   readonly size: SizeName
   readonly kind: Kind
-  /** Rounds of one turn and kind had their windows one right after the other; 0 for a first migration. */
+  /** Rounds of one turn and kind had their windows one right after the other. */
   readonly turn: number
   readonly real: boolean
   readonly seedMs: number
@@ -98,7 +98,7 @@ function rowOf(name: string, rounds: readonly ScaleRound[]): string[] {
 
 const [small, ...large] = comparedSizes
 
-function ratios(rounds: readonly ScaleRound[], size: SizeName, kind: Kind): Goal[] {
+function ratios(rounds: readonly ScaleRound[], size: SizeName, kind: Kind, max = ratioMax): Goal[] {
   const pairs = ofKind(rounds, size, kind).flatMap((one) =>
     ofKind(rounds, small, kind)
       .filter(({ turn }) => turn === one.turn)
@@ -106,7 +106,7 @@ function ratios(rounds: readonly ScaleRound[], size: SizeName, kind: Kind): Goal
   )
   const ratio = (what: string, figure: Figure): Goal => {
     const { middle, between } = ratioOf(pairs.map(([one, base]) => one[figure] / base[figure]))
-    const goal = atMost(`${what}: ${nameOf(size, kind)} / ${nameOf(small, kind)}`, middle, ratioMax, 'x')
+    const goal = atMost(`${what}: ${nameOf(size, kind)} / ${nameOf(small, kind)}`, middle, max, 'x')
     const interval = between === null ? '' : ` (${between.map((end) => end.toFixed(2)).join(' to ')})`
     return { ...goal, seen: goal.seen + interval }
   }
@@ -121,12 +121,7 @@ function goals(rounds: readonly ScaleRound[]): Goal[] {
     ...laterKinds.flatMap((kind) =>
       large.filter((size) => size !== 'others').flatMap((size) => ratios(rounds, size, kind)),
     ),
-    atMost(
-      `own part: ${nameOf('others', 'first')} / ${nameOf(small, 'first')}`,
-      middle(ofKind(rounds, 'others', 'first'), 'ownMs') / middle(ofKind(rounds, small, 'first'), 'ownMs'),
-      othersRatioMax,
-      'x',
-    ),
+    ...ratios(rounds, 'others', 'first', othersRatioMax).slice(1),
     atMost('memory', highest(rounds, 'memoryMb'), memoryMaxMb, 'MB'),
     atMost(
       'part of the 5 GB that was sent after the kill',

@@ -61,11 +61,12 @@ async function windows(gates: readonly Migrate[], first: number): Promise<void> 
   for (const migrate of [...gates.slice(first), ...gates.slice(0, first)]) keep(await migrate())
 }
 
-/** Each copy has the machine to itself. The store that was copied last has the first window. */
+/** Each copy has the machine to itself. The order of the windows rotates from one call of the bench to the next. */
 async function migrateFirst(stores: readonly Store[]): Promise<void> {
   const gates: Migrate[] = []
-  for (const { size, hosts } of stores) gates.push(await atTheGate(hosts, { size, kind: 'first', turn: 0 }))
-  await windows(gates, gates.length - 1)
+  const turn = rounds.filter(({ size, kind }) => size === stores[0]?.size && kind === 'first').length
+  for (const { size, hosts } of stores) gates.push(await atTheGate(hosts, { size, kind: 'first', turn }))
+  await windows(gates, turn % gates.length)
 }
 
 async function migrateAgain(stores: readonly Store[], kind: Kind, turn: number): Promise<void> {
