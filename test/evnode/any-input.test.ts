@@ -19,7 +19,7 @@ import {
 import { clientNeeds, ownClientWords } from '../../src/evnode/client-command.ts'
 import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
 import { durationMs } from '../../src/evnode/config/go-duration.ts'
-import { isSameKmsKey } from '../../src/evnode/config/kms.ts'
+import { isKmsVariable, isSameKmsKey } from '../../src/evnode/config/kms.ts'
 import {
   isLocalhost,
   isWildcard,
@@ -412,6 +412,12 @@ test('DA, RPC and an execution client may answer with anything, with or without 
       for (const answer of await Promise.all(answers)) expect(answer.kind).toMatch(/./)
     }),
     { numRuns: 120 },
+  )
+})
+
+test("a variable belongs to a KMS only if it begins with its provider's name", () => {
+  fc.assert(
+    fc.property(fc.string(), (rest) => isKmsVariable(`AWS_${rest}`) && !isKmsVariable(`MY_AWS_${rest}`)),
   )
 })
 

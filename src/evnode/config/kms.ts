@@ -59,3 +59,16 @@ export function kmsNamed({ provider, key, region, profile, credentialsFile }: Na
 /** What a journal keeps of it. */
 export const kmsFact = (kms: Pick<KmsSigner, 'provider'> | null | undefined) =>
   kms ? { kms: kms.provider } : {}
+
+/** The libraries of the providers read these variables. */
+export const isKmsVariable = (name: string): boolean => /^(AWS|GOOGLE)_/.test(name)
+
+/** Those that name a file, with the place where root has that file by default. */
+export const kmsFileVariables: Readonly<Record<string, string>> = {
+  AWS_SHARED_CREDENTIALS_FILE: '/root/.aws/credentials',
+  AWS_CONFIG_FILE: '/root/.aws/config',
+  AWS_CA_BUNDLE: '',
+  GOOGLE_APPLICATION_CREDENTIALS: '/root/.config/gcloud/application_default_credentials.json',
+}
+
+export const kmsFileKey = 'signer.kms.gcp.credentials_file'

@@ -3,6 +3,7 @@ import { blocked } from '../../base/errors.ts'
 import { hostPort } from '../../base/host-port.ts'
 import { quoteAll } from '../../base/quote.ts'
 import type { NodeConfig } from '../config/config.ts'
+import { kmsFileKey } from '../config/kms.ts'
 import { defaultClientP2pPort, isWildcard, namesListener } from '../config/listeners.ts'
 import { type Container, type HeldHome, mountOf, recreate } from '../container.ts'
 import { homeFiles } from '../home.ts'
@@ -39,7 +40,8 @@ export interface SeenFromHost {
   readonly ports: Pick<HostPorts, 'reached' | 'forwarded' | 'named'>
 }
 
-const secretFlag = /^--?(evnode|rollkit)\.signer\.passphrase_file$|^--?evm\.jwt-secret-file$/
+const secretFlag =
+  /^--?(evnode|rollkit)\.signer\.(passphrase|kms\.gcp\.credentials)_file$|^--?evm\.jwt-secret-file$/
 
 /** Translates a container's paths and addresses. Throws EvhaError 'blocked' when one has no equivalent on the host. */
 export function seenFromHost(view: HostView): SeenFromHost {
@@ -86,6 +88,7 @@ export function seenFromHost(view: HostView): SeenFromHost {
     const outside = ports.own(inside, ports.privateAddress)
     return outside === inside ? [] : [`--evnode.instrumentation.${name}_listen_addr=${outside}`]
   })
+  const [kmsFile, kmsFlag] = [config.kms?.settings[kmsFileKey], `--evnode.${kmsFileKey}`]
   const { reached, forwarded, named } = ports
   return {
     home: `${place}${home.rest}`,
@@ -101,6 +104,7 @@ export function seenFromHost(view: HostView): SeenFromHost {
       ...(daAddress !== config.daAddress && !gives('da\\.address')
         ? [`--evnode.da.address=${daAddress}`]
         : []),
+      ...(kmsFile !== undefined && !gives(kmsFileKey) ? [`${kmsFlag}=${path(kmsFile, kmsFlag)}`] : []),
       ...instruments,
       ...(p2p === config.p2pListen ? [] : [`--evnode.p2p.listen_address=${p2p}`]),
       `--evnode.rpc.address=${rpc.listen}`,

@@ -50,6 +50,8 @@ export function signingUnit(unit: Unit, { name, home, kms, executes, engine }: S
   const both = ['/bin/sh', '-c', `${quoteAll(init)} && exec "$@"`, 'evha', ...start, ...ofClient]
   const command = executes === null ? init : both
   return trialUnitText(unit, { name, besideLive: true }, (key) => !ofTheMember.test(key), [
+    // For a launcher, which gives the member's credentials to no other container.
+    `Environment=${execQuote(`EVHA_SIGNS_IN=${home}`)}`,
     `ExecStart=${command.map(execQuote).join(' ')}`,
     executes === null ? 'RemainAfterExit=yes' : 'RuntimeMaxSec=30',
     'StandardOutput=journal',

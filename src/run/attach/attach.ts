@@ -31,7 +31,7 @@ import type { Described } from '../json/fields.ts'
 import type { attachedSchema } from '../json/hold.ts'
 import { readAttached } from './attached.ts'
 import { containersIn, declaredIn, refuseOld, sequencerAmong } from './containers.ts'
-import { inspectSettings, settingsIn } from './settings.ts'
+import { findKmsFiles, inspectSettings, settingsIn, withKmsFiles } from './settings.ts'
 
 export interface AttachOptions extends Keys {
   /** `[user@]host[:port]`, followed by `=ADDRESS` when the nodes reach the host under another address. */
@@ -88,7 +88,6 @@ async function prepare(at: NamedHost, name: string): Promise<PreparedAttachment>
   const container = sequencerAmong(containers, at.name)
   const home = homeIn(container)
   refuseOld(container, readBinary(await heard(at, askProgram(container.name, container.program))), at.name)
-  const { kept, dropped } = settingsIn(await heard(at, inspectSettings(container.name, container.imageId)))
   const unit = `${name}.service`
   const data = home.mount.source
   const places = [
@@ -117,10 +116,14 @@ async function prepare(at: NamedHost, name: string): Promise<PreparedAttachment>
     ],
   }
   const seen = seenFromHost(view)
+  const hasKms = config.kms !== null
+  const settings = settingsIn(await heard(at, inspectSettings(container.name, container.imageId)), hasKms)
+  const credentials = hasKms ? await heard(at, findKmsFiles(container.name)) : ''
+  const { kept, files } = withKmsFiles(settings.kept, credentials, secretsOf(name))
   const binary = `${directoryOf(name)}/${container.program.slice(container.program.lastIndexOf('/') + 1)}`
   return {
     container,
-    seen,
+    seen: { ...seen, secrets: [...seen.secrets, ...files] },
     kept,
     secrets: secretsOf(name),
     holding: { unit, binary, data, place, container: container.name, restart: container.restart },
@@ -141,7 +144,7 @@ async function prepare(at: NamedHost, name: string): Promise<PreparedAttachment>
           ({ listen, inside }) => `${listen} to ${container.name}:${inside.split(':').at(-1)}`,
         ),
       ],
-      notKept: [...dropped],
+      notKept: [...settings.dropped],
     },
   }
 }

@@ -1,5 +1,6 @@
 import * as z from 'zod'
 import { reads, script } from '../../base/command.ts'
+import { isKmsVariable, kmsFileVariables } from '../../evnode/config/kms.ts'
 import type { KeptSettings } from '../../evnode/container.ts'
 import { dangerousNames } from '../../evnode/unit/environment.ts'
 import { limitedLog } from '../../steps/shared/container/compose-file.ts'
@@ -39,7 +40,10 @@ const isDropped = (name: string) =>
   /PASS|SECRET|TOKEN|KEY|JWT|^(EVNODE|ROLLKIT|EVHA)_/i.test(name) || dangerousNames([name]).length > 0
 
 /** What members keep of the operator's service, and the names of the variables that they do not get. */
-export function settingsIn(printed: string): {
+export function settingsIn(
+  printed: string,
+  hasKms = false,
+): {
   readonly kept: KeptSettings
   readonly dropped: readonly string[]
 } {
@@ -48,9 +52,10 @@ export function settingsIn(printed: string): {
   const variables = own.map(
     (one) => [one.slice(0, one.indexOf('=')), one.slice(one.indexOf('=') + 1)] as const,
   )
+  const drops = (name: string) => isDropped(name) && !(hasKms && isKmsVariable(name))
   const { Type: driver, Config: options } = host.LogConfig
   const all = {
-    environment: Object.fromEntries(variables.filter(([name]) => !isDropped(name))),
+    environment: Object.fromEntries(variables.filter(([name]) => !drops(name))),
     // Without a log evha could not see what the node does.
     logging:
       driver === 'json-file' || driver === 'none'
@@ -70,6 +75,33 @@ export function settingsIn(printed: string): {
     typeof value === 'object' ? Object.keys(value ?? {}).length > 0 : value !== 0
   return {
     kept: Object.fromEntries(Object.entries(all).filter(([, value]) => isSet(value))),
-    dropped: variables.map(([name]) => name).filter(isDropped),
+    dropped: variables.map(([name]) => name).filter(drops),
   }
+}
+
+/** Prints `VARIABLE PATH` for each file of credentials that the container has. */
+export const findKmsFiles = (container: string) =>
+  reads(`look for credentials in ${container}`, [
+    'docker',
+    'exec',
+    container,
+    '/bin/sh',
+    '-c',
+    Object.entries(kmsFileVariables)
+      .map(([name, usual]) => `file=\${${name}:-${usual}}; [ ! -f "$file" ] || echo "${name} $file"`)
+      .join('\n'),
+  ])
+
+/** Members read copies of those files in `dir`, because the project's folder may be moved. */
+export function withKmsFiles(kept: KeptSettings, found: string, dir: string) {
+  const files = [...found.matchAll(/^(\w+) (.+)$/gm)].map(([, name = '', from = '']) => ({
+    name,
+    from,
+    to: `${dir}/${name.toLowerCase()}`,
+  }))
+  const environment = {
+    ...(kept['environment'] ?? {}),
+    ...Object.fromEntries(files.map(({ name, to }) => [name, to])),
+  }
+  return { files, kept: { ...kept, environment } }
 }

@@ -79,7 +79,7 @@ const settingLines = (settings: readonly (readonly [string, unknown])[], indent:
 
 /** A variable or an option of the log may hold a login. */
 export const composeMode = ({ environment, logging }: KeptSettings): number =>
-  /:\/\/[^/"]*@|token|password/i.test(JSON.stringify([environment, logging])) ? 0o600 : 0o644
+  /:\/\/[^/"]*@|token|password|secret/i.test(JSON.stringify([environment, logging])) ? 0o600 : 0o644
 
 const waitsDir = ({ paths }: MemberPlace) => `${paths.run}/waits`
 const waitsLine = (place: MemberPlace) => `      EVHA_WAITS: ${quoted(`${waitsDir(place)}/${place.unit}`)}`

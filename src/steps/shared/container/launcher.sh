@@ -149,14 +149,18 @@ beside() {
   attached "$one" other --name "$one" --log-driver none --network host --entrypoint "$program" "$image" "$@"
 }
 
-# The member's container runs only with Raft's permit. After a recovery the node gets another one with the same settings,
-# which ends with the unit.
-withoutRaft() {
-  one=$member-single
+# The member's container runs only with Raft's permit. This one, named $1, has the same settings and ends with its unit.
+likeMember() {
+  one=$1
+  shift
   docker rm --force "$one" >/dev/null 2>&1 || :
-  keepNames
   cd "$here"
-  attached "$one" compose run --rm -T --name "$one" --entrypoint "$program" node "$@"
+  attached "$one" compose run --rm -T --name "$one" --entrypoint "$program" "$@"
+}
+
+withoutRaft() {
+  keepNames
+  likeMember "$member-single" node "$@"
 }
 
 # A container cannot join the network of its caller, so it gets the same addresses in an empty one before its node starts.
@@ -273,8 +277,7 @@ hold() {
   [ -n "$container" ] || remake
   if rm "$refused" 2>/dev/null || ! isUsable "$container"; then
     echo "the container of the service $service cannot start; the sequencer runs in $member-single, on the host's network" >&2
-    keepNames
-    beside "$member-single" "$@"
+    withoutRaft "$@"
   fi
   if [ -e "$here/names" ] && systemctl --quiet is-active "$name-names"; then systemctl stop "$name-names"; fi
   docker update --restart=no "$container" >/dev/null
@@ -371,6 +374,8 @@ case $verb in
     exit 0
     ;;
 esac
+
+if [ -n "${EVHA_SIGNS_IN:-}" ]; then likeMember "$member-trial" --volume "$EVHA_SIGNS_IN:$EVHA_SIGNS_IN" node "$@"; fi
 
 isStart= next=
 case $verb in start | run | node) isStart=yes ;; esac

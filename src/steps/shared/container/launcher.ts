@@ -48,6 +48,7 @@ export const memberContainer = (dir: string) => `${dir.slice(dir.lastIndexOf('/'
  * - `start` on that home with `withoutRaftWord` runs in a container like that one, which needs no permit of a member.
  * - `start` from a private network is a trial: the container gets no network except these addresses.
  * - `start` on another home is a full node beside the member, in a container that is named after that home.
+ * - With `EVHA_SIGNS_IN` any verb is the trial of a KMS: it has the member's credentials, and that directory.
  * - Everything else is a question to the program of the image.
  */
 export const launcherText = () => shellFile('launcher.sh')

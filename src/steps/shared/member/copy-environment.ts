@@ -8,6 +8,7 @@ import { type MemberFacts, passphraseFileOf, serviceUser } from '../host/service
 import { digestInStream, sendFile } from '../host/transfer/send-file.ts'
 import { onEach, runOk } from '../run-command.ts'
 import { fact, type Host, type StepContext } from '../step.ts'
+import { kmsFilesOf } from './install-container.ts'
 
 /** A file of the unit's environment that the source has and a peer lacks. */
 interface MissingFile {
@@ -21,7 +22,7 @@ export async function environmentLacking(
   context: StepContext<MemberFacts>,
   unit: Unit,
 ): Promise<readonly MissingFile[]> {
-  const paths = environmentFiles(unit).map(({ path }) => path)
+  const paths = [...environmentFiles(unit).map(({ path }) => path), ...(await kmsFilesOf(context, unit))]
   if (paths.length === 0) return []
   const found = await onEach(context.nodes, async (host) =>
     readDigests(await runOk(context, host, digests(paths))),

@@ -1,9 +1,12 @@
 import { changes, reads, script } from '../../../base/command.ts'
-import { keptIn } from '../../../evnode/container.ts'
+import { Secret } from '../../../base/secret.ts'
+import { kmsFileKey, kmsFileVariables } from '../../../evnode/config/kms.ts'
+import { type KeptSettings, keptIn } from '../../../evnode/container.ts'
 import { executionClientOf } from '../../../evnode/execution.ts'
 import { nodeCommand, parseUnit, type Unit } from '../../../evnode/unit/unit.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { composeFile, composeMode, containerDir, type ImageProgram } from '../container/compose-file.ts'
+import { holdsContainer } from '../container/contained.ts'
 import { bringImage, type PinnedImage, pinnedImage } from '../container/image.ts'
 import { containerFiles, launcherText, launcherVerbs, memberContainer } from '../container/launcher.ts'
 import { readSecretFile } from '../host/files/files.ts'
@@ -24,14 +27,34 @@ export async function installContainer(
   const files = [
     passphraseFileOf(spec, fact(context, 'check').passphraseFile),
     spec.execution?.jwtSecretFile ?? executionClientOf(nodeCommand(unit))?.jwtSecretFile ?? '',
+    ...(await kmsFilesOf(context, unit)),
   ]
-  const compose = containerFiles(containerDir(context.source.spec)).compose
-  const kept = keptIn(await runOk(context, context.source, readSecretFile(compose)))
+  const kept = await keptOnSource(context)
   const text = composeFile(image, spec, files.filter(Boolean), kept)
   await installInOrder(context, peer, [
     { path: spec.binary, text: launcherText(), mode: 0o755, owner: '' },
-    { path: containerFiles(containerDir(spec)).compose, text, mode: composeMode(kept), owner: '' },
+    {
+      path: containerFiles(containerDir(spec)).compose,
+      text: composeMode(kept) === 0o600 ? new Secret(text) : text,
+      mode: composeMode(kept),
+      owner: '',
+    },
   ])
+}
+
+async function keptOnSource(context: StepContext<MemberFacts>): Promise<KeptSettings> {
+  const { compose } = containerFiles(containerDir(context.source.spec))
+  return keptIn(await runOk(context, context.source, readSecretFile(compose)))
+}
+
+/** The files with the credentials of a KMS that the source's container reads; none without a container. */
+export async function kmsFilesOf(context: StepContext<MemberFacts>, unit: Unit): Promise<string[]> {
+  if (context.source.spec.kms === undefined || !holdsContainer(unit)) return []
+  const variables = Object.entries((await keptOnSource(context))['environment'] ?? {})
+  return [
+    ...variables.flatMap(([name, path]) => (name in kmsFileVariables ? [String(path)] : [])),
+    ...nodeCommand(unit).flags.flatMap(({ name, value }) => (name.endsWith(kmsFileKey) ? [value] : [])),
+  ]
 }
 
 /** The image that the source's container has. */

@@ -2,7 +2,6 @@ import { defaultP2pPort, type NodeConfig } from '../../../evnode/config/config.t
 import { takenFrom } from '../../../evnode/unit/of-process.ts'
 import { unitProblems } from '../../../evnode/unit/problems.ts'
 import { nodeCommand } from '../../../evnode/unit/unit.ts'
-import { holdsContainer } from '../container/contained.ts'
 import { blocks, tried } from '../finding.ts'
 import type { SourceFiles } from '../member/source-files.ts'
 import type { StepContext } from '../step.ts'
@@ -37,16 +36,6 @@ export async function liveFindings(
     ),
   ]
   if (config === null) return { findings, facts: null }
-  if (config.kms !== null && holdsContainer(files.unit))
-    findings.push(
-      blocks(
-        spec.name,
-        'its node runs in a container and signs with a KMS',
-        "a member's container gets neither the variables nor the files that hold credentials",
-        'let a systemd unit run it: docs/docker-compose.md#leave-the-container has the commands, and the way back',
-        `systemctl cat ${spec.unit}; signer.signer_type is kms`,
-      ),
-    )
   if (here !== null)
     findings.push(
       ...sourceFindings(spec, here.survey, files.unitState, config),

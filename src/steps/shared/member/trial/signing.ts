@@ -28,7 +28,7 @@ const signedMs = 25_000
 /** A node of a KMS does not start without a network, so in its private one it gets a key that is thrown away. */
 export function throwawayKey(spec: NodeSpec) {
   const home = `${scratchOf(spec)}/key`
-  return { home, dir: homeFiles(home).configDir, passphraseFile: `${home}.passphrase` }
+  return { home, dir: homeFiles(home).configDir, passphraseFile: `${home}/passphrase` }
 }
 
 export function makeThrowawayKey(spec: NodeSpec, user: string): Command {
@@ -36,7 +36,10 @@ export function makeThrowawayKey(spec: NodeSpec, user: string): Command {
   const init = initArgv({ binary: spec.binary, home, chain: trialChain, passphraseFile })
   return changes(
     'make a throwaway key',
-    asServiceUser(user, script('echo trial > "$1"\nshift\nexec "$@"', passphraseFile, ...init)),
+    asServiceUser(
+      user,
+      script('mkdir -p "$1"\necho trial > "$2"\nshift 2\nexec "$@"', home, passphraseFile, ...init),
+    ),
   )
 }
 
