@@ -21,8 +21,12 @@ export function putAwayMark(files: Pick<RunFiles, 'dir'>): PutAway | null {
   return { at, by }
 }
 
-export const markPutAway = (files: Pick<RunFiles, 'dir'>, { at, by }: PutAway): void =>
-  replaceFile(markOf(files), `${at} ${by}\n`)
+export const markPutAway = (files: Pick<RunFiles, 'dir'>, { at, by }: PutAway, through?: 'abort'): void =>
+  replaceFile(markOf(files), `${at} ${by}${through === undefined ? '' : ` ${through}`}\n`)
+
+/** An abort has put the run away, so its hosts still wait for their clean-up. */
+export const isSuspended = (files: Pick<RunFiles, 'dir'>): boolean =>
+  existsSync(markOf(files)) && readFileSync(markOf(files), 'utf8').endsWith(' abort\n')
 
 /** Removes the mark when the run continues. */
 export const takeUpAgain = (files: Pick<RunFiles, 'dir'>): void => rmSync(markOf(files), { force: true })

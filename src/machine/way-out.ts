@@ -1,5 +1,5 @@
 // The command that leads on when hosts are lost for good. evha prints it, and the proof follows it.
-import { ignores, type Snapshot, viewOf } from './decider.ts'
+import { ignores, type Snapshot, type StateView, viewOf } from './decider.ts'
 
 /** The parts of a `Procedure` that say which hosts it needs. */
 export interface HostNeeds {
@@ -37,6 +37,10 @@ export function abortCompletes(
   return steps[step ?? '']?.irreversible === undefined && (lacksHosts || worksOn !== 'single')
 }
 
+/** An abort that only removes preparations decides nothing about the members, so it needs no majority. */
+export const abortNeedsOneHost = ({ worksOn, rank }: HostNeeds, { tags, phase }: StateView): boolean =>
+  rank !== undefined || (worksOn !== 'single' && !tags.has('irreversible') && phase !== 'window')
+
 /** Null when no command helps. */
 export function wayOut(needs: HostNeeds, snapshot: Snapshot, left: Left): WayOut | null {
   const { worksOn, rank } = needs
@@ -52,5 +56,5 @@ export function wayOut(needs: HostNeeds, snapshot: Snapshot, left: Left): WayOut
   const canAbort = !ignores(snapshot, { type: 'ABORT' })
   if (canAbort && (rank === 'lastResort' || (hasMajority && (hasSource || phase !== 'window'))))
     return 'abort'
-  return worksOn === 'nothing' && isReversible ? null : 'recover --lost'
+  return worksOn === 'nothing' && isReversible ? 'abort' : 'recover --lost'
 }

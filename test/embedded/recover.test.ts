@@ -67,7 +67,7 @@ test(
       const { serving, gone, signedTwice } = await losesQuorum(lab)
 
       const aborted = reportOf(await lab.evha('abort', '--json'), 5)
-      expect(aborted.leftBehind.join()).toMatch(/node-1 did not answer.*node-2 did not answer/)
+      expect(aborted.leftBehind.join()).toMatch(/node-1 was left out.*node-2 was left out/)
       const down = await lab.evha('check', lab.runbook, '--json')
       expect((JSON.parse(down.stdout) as CheckReport).findings.map(({ cure }) => cure).join()).toContain(
         `evha recover ${lab.runbook}`,
@@ -255,7 +255,7 @@ test('a migration is aborted without a peer that is lost for good', { tags: 'sha
     expect((await migrate(lab)).code).toBe(4)
     await loses(lab, 'node-3')
     const aborted = reportOf(await lab.evha('abort', '--json', '--lost', 'node-3'), 5)
-    expect(aborted.leftBehind.at(-1)).toMatch(/^node-3 did not answer.*the chain's key/)
+    expect(aborted.leftBehind.at(-1)).toMatch(/^node-3 was left out.*the chain's key/)
     expect((await lab.on('node-2', 'test -e var/lib/ev-node/config/signer.json')).code).toBe(1)
     expect(await nextBlockOf(lab, 'node-1', 30_000)).not.toBeNull()
   }),

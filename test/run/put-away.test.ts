@@ -1,6 +1,8 @@
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { markPutAway } from '../../src/journal/put-away.ts'
 import { readJournal } from '../../src/journal/read-journal.ts'
+import { runFiles } from '../../src/journal/runs.ts'
 import { beginRun, closeRun, reopenRun } from '../../src/run/drive/open-run.ts'
 import { putAwayRun } from '../../src/run/hold/put-away.ts'
 import { migration } from '../../src/run/procedures/migrate.ts'
@@ -103,3 +105,12 @@ test.each([
     )
   },
 )
+
+test('a suspended run opens without its name, but not behind a later migration', () => {
+  const { stateDir, stored, run } = waitingRun()
+  const later = runFiles(stateDir, run.replace(/-\d{4}(?=\d{4}T)/, '-2999'))
+  markPutAway(stored.files, { at: 'now', by: 'ops' }, 'abort')
+  closeRun(reopenRun(stateDir, undefined))
+  cpSync(stored.files.dir, later.dir, { recursive: true, filter: (path) => !path.endsWith('/put-away') })
+  expect(() => reopenRun(stateDir, run)).toThrow(`the run ${later.run} of this chain is not finished`)
+})

@@ -78,6 +78,9 @@ const handles = new Map<number, Handle>()
 let nextHandle = 1_000_000
 let nextProcess = 0
 
+/** For a view that no fault strikes. */
+export const unwatched: Watcher = { writes: () => null, synced: () => undefined, dead: false }
+
 /** Gives one process a view of the disk as its state directory. `free` ends that view. */
 export function mount(disk: Disk, watcher: Watcher): { readonly path: string; readonly free: () => void } {
   const name = String(++nextProcess)

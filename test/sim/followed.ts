@@ -5,10 +5,8 @@ import { findRun } from '../../src/journal/runs.ts'
 import { advance, begin, type Snapshot, type StateView, viewOf } from '../../src/machine/decider.ts'
 import { eventOf, inputOf } from '../../src/run/drive/rebuild.ts'
 import { procedureIn } from '../../src/run/procedure-in.ts'
-import { type Disk, mount } from './disk.ts'
+import { type Disk, mount, unwatched } from './disk.ts'
 import type { Sim } from './sim.ts'
-
-const quiet = { writes: () => null, synced: () => undefined, dead: false }
 
 interface Seen {
   readonly dir: string
@@ -78,7 +76,7 @@ function read(bytes: Buffer, from: Seen): Seen {
 }
 
 function newestRunOn(disk: Disk): string | null {
-  const { path, free } = mount(disk, quiet)
+  const { path, free } = mount(disk, unwatched)
   try {
     return findRun(path).dir.slice(path.length)
   } catch {

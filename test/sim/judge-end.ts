@@ -10,12 +10,10 @@ import { signerPath } from '../../src/steps/shared/host/systemd/unit-files.ts'
 import { weighs } from './approvals.ts'
 import { heightOf, type Store } from './chain.ts'
 import { authorizedKeys } from './direct.ts'
-import { mount } from './disk.ts'
+import { mount, unwatched } from './disk.ts'
 import type { Workstation } from './evha.ts'
 import { followed } from './followed.ts'
 import type { Sim } from './sim.ts'
-
-const quiet = { writes: () => null, synced: () => undefined, dead: false }
 
 /** The state of the run, read from its files without any process of evha. */
 export function finalState(
@@ -139,7 +137,7 @@ function judgeBlocks(sim: Sim, store: Store | null): void {
 
 /** The journal's chain of hashes is complete, and its story is possible. */
 function judgeJournal(sim: Sim, { disk }: Workstation): void {
-  const { path, free } = mount(disk, quiet)
+  const { path, free } = mount(disk, unwatched)
   try {
     const { records } = readJournal(findRun(path).dir)
     judgeApprovals(sim, records)

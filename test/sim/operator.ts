@@ -12,7 +12,7 @@ import { repair } from '../../src/run/procedures/repair.ts'
 import { replace } from '../../src/run/procedures/replace.ts'
 import { restart } from '../../src/run/procedures/restart.ts'
 import type { StepRegistry } from '../../src/steps/shared/step.ts'
-import { Gone } from './disk.ts'
+import { Gone, mount, unwatched } from './disk.ts'
 import { Evha, type Workstation } from './evha.ts'
 import type { Faults } from './faults.ts'
 import { asked, type Later } from './later.ts'
@@ -33,6 +33,8 @@ export interface Wish {
   readonly answers: 'approved' | 'declined' | 'later'
   readonly answersAfterMs: number
   readonly lost?: readonly string[]
+  /** The id after `resume` or `abort`. */
+  readonly run?: string
 }
 
 /** A person at a workstation who types commands. */
@@ -63,7 +65,7 @@ export class Operator {
     const options = this.#options(evha, wish)
     const drive = async (): Promise<Came> => {
       try {
-        return { kind: 'ended', end: await run(verb, evha, options, this.#steps) }
+        return { kind: 'ended', end: await run(verb, evha, options, this.#steps, wish.run) }
       } catch (thrown) {
         if (evha.dead || thrown instanceof Gone) return { kind: 'killed' }
         if (thrown instanceof EvhaError) return { kind: 'refused', error: thrown }
@@ -139,7 +141,13 @@ export class Operator {
   }
 }
 
-function run(verb: Verb, evha: Evha, options: DriveOptions, steps?: StepRegistry): Promise<RunEnd> {
+function run(
+  verb: Verb,
+  evha: Evha,
+  options: DriveOptions,
+  steps?: StepRegistry,
+  id?: string,
+): Promise<RunEnd> {
   switch (verb) {
     case 'migrate':
       return startRun(migration, `${evha.stateDir}/runbook.yaml`, options, steps)
@@ -154,15 +162,16 @@ function run(verb: Verb, evha: Evha, options: DriveOptions, steps?: StepRegistry
     case 'replace':
       return startRun(replace, `${evha.stateDir}/runbook.yaml`, options)
     case 'recover': {
-      const runbook = `${evha.stateDir}/runbook.yaml`
+      // The path must outlast this process, because a later one may write the new source into the runbook.
+      const runbook = `${mount(evha.workstation.disk, unwatched).path}/runbook.yaml`
       return startRun(recover, runbook, { ...options, asked: { runbook } })
     }
     case 'resume':
-      return resumeRun(undefined, options, steps)
+      return resumeRun(id, options, steps)
     case 'adopt':
       return adoptRun(`${evha.stateDir}/runbook.yaml`, undefined, options, steps)
     case 'abort':
-      return abortRun(undefined, options, steps)
+      return abortRun(id, options, steps)
     case 'rollback':
       return rollbackRun(undefined, options, steps)
   }

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { isExhaustive, rotation } from '../rotation.ts'
 import type { LoggedPoint } from './faults.ts'
 import { isLater, later } from './later.ts'
-import { followPrinted } from './printed.ts'
+import { followPrinted, sampled } from './printed.ts'
 
 const minorities = [['node-1'], ['node-2'], ['node-3'], ['node-4', 'node-5'], ['node-1', 'node-2']]
 
@@ -13,17 +13,6 @@ const needsSource = /^(preparePeers|copySigner|seedData|abort\.tidy)$/
 
 const isLast = (log: readonly LoggedPoint[], at: LoggedPoint) =>
   at === log.findLast(({ state }) => state === at.state)
-
-/** One point of each state in which hosts are changed, chosen by the commit. */
-function sampled(log: readonly LoggedPoint[]): LoggedPoint[] {
-  const states = [...new Set(log.map(({ state }) => state))].filter(
-    (state) => !/^(begin|check|done|aborted|rolledBack)$/.test(state),
-  )
-  return states.flatMap((state, k) => {
-    const points = log.filter((point) => point.state === state)
-    return points[(rotation + k) % points.length] ?? []
-  })
-}
 
 test.each(['migrate', 'abort', 'rollback', ...later] as const)(
   '%s',

@@ -1,4 +1,5 @@
 import { failureOf } from '../../src/base/errors.ts'
+import { rotation } from '../rotation.ts'
 import { discard, installDisks } from './disk.ts'
 import type { Workstation } from './evha.ts'
 import { type Fault, Faults, type LoggedPoint } from './faults.ts'
@@ -20,8 +21,10 @@ export interface PrintedScene {
   /** What the operator types first, if not `evha resume`. */
   readonly first?: 'evha abort'
   /** What happens between the first command and the next one. */
-  readonly meanwhile?: (sim: Sim) => Promise<void>
+  readonly meanwhile?: (sim: Sim, type: Types, laptop: Workstation) => Promise<void>
 }
+
+export type Types = (verb: Verb, more?: Partial<Wish>, at?: Workstation) => Promise<Came>
 
 export interface Followed {
   readonly wrong: readonly string[]
@@ -78,14 +81,18 @@ export async function followPrinted({ verb, at, lost, first, meanwhile }: Printe
     if (at === undefined) powerOff()
     let came = await operator.type(verb, laptop, wish)
     if (at !== undefined) powerOff()
-    await meanwhile?.(sim)
+    const type: Types = async (next, more = {}, where = laptop) => {
+      came = await operator.type(next, where, { ...wish, ...more })
+      return came
+    }
+    await meanwhile?.(sim, type, laptop)
     while (!finalState(sim, laptop).final && typed.length < commandsMax) {
       const command = (typed.length === 0 ? first : undefined) ?? printedBy(came)
       typed.push(command)
       const [, next] = /^evha (resume|abort|recover)\b/.exec(command) ?? []
       if (next === undefined) break
       const named = /--lost (\S+)/.exec(command)?.[1]?.split(',') ?? []
-      came = await operator.type(next as Verb, laptop, { ...wish, lost: named })
+      await type(next as Verb, { lost: named })
     }
     const { final, path } = finalState(sim, laptop)
     if (!final) return sim.judge.say(`the run stays open in ${path}`)
@@ -99,4 +106,15 @@ export async function followPrinted({ verb, at, lost, first, meanwhile }: Printe
   operator.leave()
   discard(laptop.disk)
   return { wrong: sim.judge.broken, typed, story: sim.story, questions: sim.questions, log: faults.log ?? [] }
+}
+
+/** One point of each state in which hosts are changed, chosen by the commit. */
+export function sampled(log: readonly LoggedPoint[]): LoggedPoint[] {
+  const states = [...new Set(log.map(({ state }) => state))].filter(
+    (state) => !/^(begin|check|done|aborted|rolledBack)$/.test(state),
+  )
+  return states.flatMap((state, k) => {
+    const points = log.filter((point) => point.state === state)
+    return points[(rotation + k) % points.length] ?? []
+  })
 }

@@ -56,6 +56,8 @@ export function* systemctl(call: Call, argv: readonly string[]): Waits<number> {
     case 'reset-failed':
       systemd.resetFailed(service)
       return 0
+    case 'is-enabled':
+      return systemd.isEnabled(name) ? 0 : 1
     case 'enable':
       systemd.enable(name)
       systemd.reload()

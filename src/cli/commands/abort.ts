@@ -11,7 +11,7 @@ export function addAbort(program: Command, act: Act): void {
     ['evha abort', 'the newest run, also if it runs in another terminal'],
   ])
     .argument('[run]', 'the id of a run (default: the newest)')
-    .addOption(lostOption('only a migration needs their names'))
+    .addOption(lostOption('needed for a migration, and for a host that still answers'))
     .action((run: string | undefined, { lost = [] }: LostOption) =>
       act((shared) => driveCommand(shared, (options) => abortRun(run, { ...options, lost }))),
     )

@@ -7,7 +7,7 @@ const results = procedures.flatMap(({ machine }) =>
   stateRows(machine).flatMap((row) => row.outcome?.name ?? []),
 )
 const outcome = z
-  .enum([...new Set([...results, 'waiting', 'interrupted', 'failed'])])
+  .enum([...new Set([...results, 'waiting', 'interrupted', 'failed', 'suspended'])])
   .describe(
     'how the run stands or ended; `returned`: the old sequencer produces again after a failed attempt',
   )

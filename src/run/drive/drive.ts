@@ -12,6 +12,7 @@ import { behindGuard, type GuardedHost } from '../hold/behind-guard.ts'
 import { catchUp } from '../hold/catch-up.ts'
 import { abortElsewhere } from '../hold/from-elsewhere.ts'
 import { RunLease } from '../hold/run-lease.ts'
+import { isSuspendable, refuseSuperseded, suspend } from '../hold/suspend.ts'
 import { refuseUnusableHooks } from '../hooks/hooks.ts'
 import { closeHosts, withOtherHosts } from '../hosts.ts'
 import { noRollbackFrom } from '../no-rollback.ts'
@@ -98,7 +99,7 @@ export async function resumeRun(
 }
 
 /**
- * Returns to the single sequencer, before the point of no return. If another process drives the run, that one does it.
+ * Undoes the run, or past its point of no return completes or suspends it. If another process drives the run, that one does it.
  */
 export async function abortRun(
   wanted: string | undefined,
@@ -115,7 +116,7 @@ export async function abortRun(
   return withHosts(found, options, 'abort', async (driven) => {
     const { run } = driven
     const engine = await reopened(driven, steps, options, 'abort')
-    if (!engine.state.view.final) return finishDrive(driven, engine, await engine.drive(), options)
+    if (!engine.state.view.final) return finishDrive(driven, engine, await engine.drive(), options, true)
     const end = endOf(run, engine.state.view, { why: 'end' })
     await engine.cleanLater()
     tellLeftOut(run, options)
@@ -226,6 +227,7 @@ async function withHosts(
     others = opened.slice(run.runbook.nodes.length)
     hosts = opened.slice(0, run.runbook.nodes.length).map((host) => behindGuard(host, guard))
     options.observer.opened({ id: run.files.run, chain: run.runbook.chain, dir: run.files.dir, resumed })
+    await refuseSuperseded(run, hosts)
     let known: ReadonlyMap<string, number> = new Map()
     if (resumed && touchesHosts(run)) ({ run, known } = await catchUp(run, hosts, tell, world.clock, isAbort))
     run = withBudget(run, options)
@@ -238,7 +240,10 @@ async function withHosts(
     if (seen !== null)
       tell(`seen just now: ${seen.says}${seen.by === 'nobody' ? `; ${followsAlone(run)}` : ''}`)
     if (!(error instanceof EvhaError) || error.kind !== 'unreachable') throw error
-    throw new EvhaError(await withWayOut(failureOf(error), run, hosts))
+    const failure = await withWayOut(failureOf(error), run, hosts)
+    if (isAbort && isSuspendable(run.procedure) && touchesHosts(run))
+      return await suspend(run, hosts, failure, options)
+    throw new EvhaError(failure)
   } finally {
     maySleep()
     await runLease?.end()
@@ -269,17 +274,20 @@ async function finishDrive(
   engine: Engine,
   stop: Stop,
   options: DriveOptions,
+  isAbort = false,
 ): Promise<RunEnd> {
   if (stop.why === 'lost') throw new EvhaError(stop.failure)
   const { view } = engine.state
   const { clock } = options.world ?? realWorld
   const isStuck = stop.why === 'failed' && !view.tags.has('untouched')
-  const end = endOf(
+  const reached = endOf(
     run,
     view,
     isStuck ? { ...stop, failure: await withWayOut(stop.failure, run, hosts) } : stop,
   )
-  if (stop.why === 'tooLateToAbort') options.observer.progress(tooLate)
+  const suspends = isAbort && isSuspendable(run.procedure) && !view.final && stop.why !== 'paused'
+  const end = suspends ? await suspend(run, hosts, reached.failure, options) : reached
+  if (stop.why === 'tooLateToAbort' && !suspends) options.observer.progress(tooLate)
   if (run.procedure.rank === 'lastResort' && view.tags.has('irreversible')) {
     const mark = { at: new Date(clock.now()).toISOString(), by: whoDrives() }
     for (const other of putOthersAway(run.stateDir, run.files, mark))

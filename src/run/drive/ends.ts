@@ -1,6 +1,7 @@
 import type { Failure } from '../../base/errors.ts'
 import type { JournalRecord } from '../../journal/record.ts'
 import type { StateView } from '../../machine/decider.ts'
+import { abortCompletes, type HostNeeds } from '../../machine/way-out.ts'
 import type { RunEnd, RunOutcome } from '../api.ts'
 import { commandOn } from './command-on.ts'
 import { ofRun } from './has-changed.ts'
@@ -48,6 +49,12 @@ export function nextCommand(
   stateDir: string,
 ): string {
   return commandOn(isOver(view) ? 'report' : 'resume', run, stateDir)
+}
+
+/** The same after an abort has suspended the run. A step that an abort never takes needs `evha resume`. */
+export function nextAfterAbort(needs: HostNeeds, view: StateView, run: string, stateDir: string): string {
+  const needsResume = view.tags.has('irreversible') && !abortCompletes(needs, view.work, true)
+  return commandOn(needsResume ? 'resume' : 'abort', run, stateDir)
 }
 
 /** evha has nothing left to continue. */

@@ -52,6 +52,8 @@ export class Engine {
   readonly #preemptions: Preemptions
   readonly #window: WindowBudget
   readonly #wantsRollback: boolean
+  /** This command is the abort of any procedure but a migration. */
+  readonly #abortsCluster: boolean
   #tries = new Tries()
   #awaited: string | null = null
   /** The last state shown to the operator; a step that leads to its own state is shown again. */
@@ -76,6 +78,7 @@ export class Engine {
     setMaxListeners(0, options.stopNow)
     this.state = new RunState(run.journal, start.snapshot)
     this.#wantsRollback = start.wants === 'rollback'
+    this.#abortsCluster = start.wants === 'abort' && run.procedure.worksOn !== 'single'
     this.#requests = new OperatorRequests(run.files.dir, options, start.wants === 'abort', this.#clock)
     this.#hooks = new Hooks(run, options)
     this.#gates = new Gates(run, options, this.#hooks, this.#requests, this.#clock)
@@ -124,7 +127,9 @@ export class Engine {
 
   /** For a run that has ended without some of its hosts. */
   cleanLater(): Promise<void> {
-    return cleanLater(this.#run, this.#context(this.state.view, this.#options.stopNow))
+    return cleanLater(this.#run, this.#context(this.state.view, this.#options.stopNow)).finally(() =>
+      this.#reporter.end(),
+    )
   }
 
   async #untilStop(): Promise<Stop> {
@@ -208,7 +213,11 @@ export class Engine {
     const mayLack = ({ spec: { name } }: Host) =>
       (withoutLost === 'any' || (withoutLost === 'peers' && name !== runbook.source.name)) &&
       ((isAbort && procedure.worksOn !== 'single') || this.#named.includes(name))
-    this.#lost = await silentAmong(this.#hosts.filter(mayLack))
+    const spared = this.#hosts.filter(mayLack)
+    const silent = await silentAmong(spared)
+    // A host may answer and yet fail every step, as with a broken disk.
+    const givenUp = this.#abortsCluster ? (this.#options.lost ?? []) : []
+    this.#lost = spared.map(({ spec }) => spec.name).filter((name) => [...silent, ...givenUp].includes(name))
   }
 
   /** True when the run has returned to its gate. A step that an earlier process has done needs no approval. */
@@ -335,6 +344,7 @@ export class Engine {
 
   /** The run waits for no host that it does without. */
   get #awaitedHosts(): Host[] {
+    if (this.#abortsCluster) return []
     const lost = [...this.#lost, ...this.#named]
     return this.#hosts.filter(({ spec }) => !lost.includes(spec.name))
   }

@@ -58,7 +58,7 @@ export function leftOutWords(leftOut: LeftOut | null, { steps }: Procedure, abor
       ? `When the host is back, \`${abort}\` cleans it`
       : "They may include the chain's key; wipe its disk before you use the host again"
   return (leftOut?.hosts ?? []).map(
-    (name) => `${name} did not answer and keeps the files of this run. ${later}`,
+    (name) => `${name} was left out and keeps the files of this run. ${later}`,
   )
 }
 

@@ -5,7 +5,7 @@ import type { Journal } from '../../journal/journal.ts'
 import { openJournal } from '../../journal/journal.ts'
 import { type HeldLock, releaseLock, takeLock } from '../../journal/lock.ts'
 import { openLog, type RunLog } from '../../journal/log.ts'
-import { putAwayMark } from '../../journal/put-away.ts'
+import { isSuspended, putAwayMark } from '../../journal/put-away.ts'
 import type { RecordOf } from '../../journal/record.ts'
 import { createRun, newRunId, type RunFiles } from '../../journal/runs.ts'
 import { type LoadedRunbook, runbookFromText } from '../../runbook/load.ts'
@@ -16,7 +16,7 @@ import { procedureIn } from '../procedure-in.ts'
 import { evhaVersion } from '../version.ts'
 import { realWorld, type World } from '../world.ts'
 import { commandOn } from './command-on.ts'
-import { currentRun, refuseBesideOpen } from './other-runs.ts'
+import { currentRun, refuseBehindNewer, refuseBesideOpen } from './other-runs.ts'
 import { runbookOf } from './rebuild.ts'
 
 /** An open run: its files, its journal for writing, its lock. */
@@ -104,10 +104,14 @@ export function closeRun({ journal, log, lock, stateDir }: OpenRun): void {
   releaseLock(stateDir, lock)
 }
 
-/** A run that was put away continues only by its name, and only without another unfinished run. */
+/** A run that the operator put away continues only by its name, and only without another unfinished run. */
 function refusePutAway(files: RunFiles, stateDir: string, wanted: string | undefined): void {
   const mark = putAwayMark(files)
   if (mark === null) return
+  if (isSuspended(files)) {
+    refuseBehindNewer(stateDir, files)
+    return
+  }
   if (wanted !== undefined) {
     refuseBesideOpen(stateDir, files)
     return

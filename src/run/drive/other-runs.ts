@@ -1,5 +1,5 @@
 import { EvhaError, usage } from '../../base/errors.ts'
-import { markPutAway, type PutAway, putAwayMark } from '../../journal/put-away.ts'
+import { isSuspended, markPutAway, type PutAway, putAwayMark } from '../../journal/put-away.ts'
 import { findRun, listRuns, type RunFiles } from '../../journal/runs.ts'
 import { viewOf } from '../../machine/decider.ts'
 import type { Procedure } from '../procedure.ts'
@@ -69,7 +69,9 @@ export function refuseBehindNewer(stateDir: string, files: RunFiles): void {
   const order = listRuns(stateDir).map(({ run }) => run)
   refuse(
     unfinishedBeside(stateDir, files).find(
-      (other) => other.rank !== undefined && order.indexOf(other.files.run) < order.indexOf(files.run),
+      (other) =>
+        (other.rank !== undefined || isSuspended(files)) &&
+        order.indexOf(other.files.run) < order.indexOf(files.run),
     ),
     stateDir,
   )
@@ -86,6 +88,6 @@ export function putOthersAway(stateDir: string, run: RunName, mark: PutAway): st
 /** The run with that id. Without one the newest, unless that one ran beside an older one that is still open. */
 export function currentRun(stateDir: string, wanted?: string): RunFiles {
   const newest = findRun(stateDir, wanted)
-  if (wanted !== undefined || unfinished(newest) !== null) return newest
+  if (wanted !== undefined || isSuspended(newest) || unfinished(newest) !== null) return newest
   return unfinishedBeside(stateDir, newest)[0]?.files ?? newest
 }

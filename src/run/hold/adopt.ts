@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { EvhaError, usage } from '../../base/errors.ts'
 import { answersOf, lateWhy } from '../../journal/answers.ts'
 import type { Copy } from '../../journal/copies/choose.ts'
-import { listCopies, readCopiedRunbook } from '../../journal/copies/commands.ts'
+import { readCopiedRunbook } from '../../journal/copies/commands.ts'
 import { leaseDir } from '../../journal/lease/commands.ts'
 import { type LeaseOn, readLeases, standingOf } from '../../journal/lease/standing.ts'
 import { inStateDirectory } from '../../journal/private-directory.ts'
@@ -16,7 +16,7 @@ import type { DriveOptions, RunEnd } from '../api.ts'
 import { resumeRun } from '../drive/drive.ts'
 import { closeHosts } from '../hosts.ts'
 import { realWorld } from '../world.ts'
-import { chosenOf, enoughFor, readRunCopies } from './catch-up.ts'
+import { chosenOf, enoughFor, readRunCopies, runsOn } from './catch-up.ts'
 import { runDirOn } from './run-lease.ts'
 
 /**
@@ -89,18 +89,6 @@ const nothingSaid = (host: string): HostRecords => ({
   lease: { host, seen: null, why: lateWhy(host) },
   runs: [],
 })
-
-async function runsOn({ spec, remote }: Host): Promise<string[]> {
-  try {
-    const outcome = await remote.run(listCopies(runDirOn(spec, '').replace(/\/$/, '')))
-    return outcome.kind === 'finished' && outcome.exitCode === 0
-      ? outcome.stdout.split('\n').filter(Boolean)
-      : []
-  } catch (thrown) {
-    if (thrown instanceof EvhaError) return []
-    throw thrown
-  }
-}
 
 /** The run is here already, so the logins and hooks of the given runbook replace the earlier ones. */
 function reachBy(runbook: LoadedRunbook, files: RunFiles): void {

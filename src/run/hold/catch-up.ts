@@ -1,6 +1,7 @@
 import { EvhaError } from '../../base/errors.ts'
 import type { Enough } from '../../journal/answers.ts'
 import { type Copy, chooseCopy, epochOf, sharedLines } from '../../journal/copies/choose.ts'
+import { listCopies } from '../../journal/copies/commands.ts'
 import { mustBeMajority, type ReadCopy, readCopies } from '../../journal/copies/read.ts'
 import { openJournal, supersedeJournal } from '../../journal/journal.ts'
 import { leaseDir } from '../../journal/lease/commands.ts'
@@ -61,6 +62,19 @@ export const readRunCopies = (run: string, hosts: readonly Host[], enough?: Enou
     enough,
   )
 
+/** The runs of which a host keeps a journal; none when it does not answer. */
+export async function runsOn({ spec, remote }: Host): Promise<string[]> {
+  try {
+    const outcome = await remote.run(listCopies(runDirOn(spec, '').replace(/\/$/, '')))
+    return outcome.kind === 'finished' && outcome.exitCode === 0
+      ? outcome.stdout.split('\n').filter(Boolean)
+      : []
+  } catch (thrown) {
+    if (thrown instanceof EvhaError) return []
+    throw thrown
+  }
+}
+
 /** Enough answers to know the state of the run: a copy can be chosen, and at least one host knows the run. */
 export const enoughFor = (
   here: Copy | null,
@@ -91,11 +105,13 @@ export function chosenOf(
 ): Copy | null {
   const whole = read.flatMap((copy): Copy[] => (copy.kind === 'whole' ? [copy] : []))
   const copies = here === null ? whole : [here, ...whole]
-  const [any] = copies
-  const quorum =
-    any === undefined ? runbook.quorum : hostsNeeded(procedureIn(any.content.records), runbook, isAbort)
-  mustBeMajority(read, quorum, [])
+  const needs = (copy: Copy | null = null) =>
+    copy === null ? runbook.quorum : hostsNeeded(copy.content.records, runbook, isAbort)
+  mustBeMajority(read, needs(copies[0]), [])
   const chosen = chooseCopy(copies, runbook.quorum)
+  // A host may know that the run got further, and then more hosts are needed.
+  const quorum = needs(chosen)
+  mustBeMajority(read, quorum, [])
   if (chosen !== null && needsSource(chosen.content.records, runbook))
     mustBeMajority(read, quorum, [runbook.source.name])
   return chosen

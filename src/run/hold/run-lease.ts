@@ -4,14 +4,17 @@ import { JournalCopies } from '../../journal/copies/copies.ts'
 import { leaseDir, renewLease } from '../../journal/lease/commands.ts'
 import { Lease } from '../../journal/lease/lease.ts'
 import { inStateDirectory } from '../../journal/private-directory.ts'
+import type { JournalRecord } from '../../journal/record.ts'
 import { replaceFile } from '../../journal/write-file.ts'
-import type { StateView } from '../../machine/decider.ts'
+import { type StateView, viewOf } from '../../machine/decider.ts'
+import { abortNeedsOneHost } from '../../machine/way-out.ts'
 import type { Guard } from '../../remote/guarded.ts'
+import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { whoDrives } from '../../steps/shared/host/who.ts'
 import type { OpenRun } from '../drive/open-run.ts'
 import { snapshotOf } from '../drive/rebuild.ts'
-import type { Procedure } from '../procedure.ts'
+import { procedureIn } from '../procedure-in.ts'
 import { Heartbeat } from '../window/heartbeat.ts'
 import type { World } from '../world.ts'
 import type { GuardedHost } from './behind-guard.ts'
@@ -20,11 +23,17 @@ import type { GuardedHost } from './behind-guard.ts'
 export const runDirOn = ({ paths }: Pick<NodeSpec, 'paths'>, run: string) => `${paths.evha}/runs/${run}`
 
 /** How many hosts must have a run's lease and its journal. */
-export const hostsNeeded = (
-  { rank }: Pick<Procedure, 'rank'>,
-  { quorum }: { readonly quorum: number },
+export function hostsNeeded(
+  records: readonly JournalRecord[],
+  runbook: Pick<LoadedRunbook, 'quorum' | 'source' | 'chain' | 'nodes'>,
   isAbort: boolean,
-): number => (rank === 'lastResort' || (rank === 'upkeep' && isAbort) ? 1 : quorum)
+): number {
+  const procedure = procedureIn(records)
+  const needsOne =
+    procedure.rank === 'lastResort' ||
+    (isAbort && abortNeedsOneHost(procedure, viewOf(snapshotOf({ records, runbook }))))
+  return needsOne ? 1 : runbook.quorum
+}
 
 /** How long the last lines may take to arrive when the process ends. */
 const settleMs = 3_000
@@ -61,7 +70,7 @@ export class RunLease {
     isAbort = false,
   ) {
     this.#known = known
-    this.#quorum = hostsNeeded(run.procedure, run.runbook, isAbort)
+    this.#quorum = hostsNeeded(run.journal.records, run.runbook, isAbort)
     this.#isFound = known.size >= this.#quorum
     this.#run = run
     this.#doors = doors

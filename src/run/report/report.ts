@@ -1,12 +1,12 @@
 import { isDriven } from '../../journal/lock.ts'
-import { type PutAway, putAwayMark } from '../../journal/put-away.ts'
+import { isSuspended, type PutAway, putAwayMark } from '../../journal/put-away.ts'
 import type { JournalRecord } from '../../journal/record.ts'
 import { findRun } from '../../journal/runs.ts'
 import { advance, begin, type StateView, viewOf } from '../../machine/decider.ts'
 import type { SeenChain } from '../../steps/shared/facts.ts'
 import type { ApprovalReport, Figures, Report, RunOutcome, Status, StepReport } from '../api.ts'
 import { commandOn } from '../drive/command-on.ts'
-import { lastFailure, nextCommand, outcomeOf } from '../drive/ends.ts'
+import { lastFailure, nextAfterAbort, nextCommand, outcomeOf } from '../drive/ends.ts'
 import { leftOutIn, leftOutWords } from '../drive/lost-hosts.ts'
 import { currentRun } from '../drive/other-runs.ts'
 import { eventOf, inputOf, readRun, type StoredRun, snapshotOf } from '../drive/rebuild.ts'
@@ -59,7 +59,7 @@ export function reportOf(stateDir: string, run?: string): Report {
     producing: lastSeen(records, runbook.source.name),
     steps: stepsIn(stored),
     failure: lastFailure(view.context, stored.records),
-    ...unlessPutAway(stored, nextCommand(view, header.run, stateDir), stateDir),
+    ...nextFor(stored, view, stateDir),
   }
 }
 
@@ -77,14 +77,16 @@ const notMeasured: Figures = {
   leftBehind: [],
 }
 
-/** The next command to type. For a run that was put away, that is `evha report`, because no command continues it. */
-function unlessPutAway(
-  { files }: Pick<StoredRun, 'files'>,
-  next: string,
+/** The next command to type. For a run that the operator put away, that is `evha report`. */
+function nextFor(
+  { files, records }: StoredRun,
+  view: StateView,
   stateDir: string,
 ): { readonly putAway?: PutAway; readonly next: string } {
   const putAway = putAwayMark(files)
-  return putAway === null ? { next } : { putAway, next: commandOn('report', files.run, stateDir) }
+  if (putAway === null) return { next: nextCommand(view, files.run, stateDir) }
+  if (!isSuspended(files)) return { putAway, next: commandOn('report', files.run, stateDir) }
+  return { putAway, next: nextAfterAbort(procedureIn(records), view, files.run, stateDir) }
 }
 
 /** The state of a run and the next command to type. */
@@ -104,13 +106,14 @@ export function statusOf(stateDir: string, run?: string): Status {
     running: isDriven(stateDir, stored.header),
     producing: lastSeen(stored.records, stored.runbook.source.name),
     failure: lastFailure(view.context, stored.records),
-    ...unlessPutAway(stored, nextCommand(view, header.run, stateDir), stateDir),
+    ...nextFor(stored, view, stateDir),
     dir: files.dir,
   }
 }
 
 /** A run whose process is gone without a recorded end was interrupted. */
 function outcomeNow(stateDir: string, stored: StoredRun, view: StateView): RunOutcome {
+  if (isSuspended(stored.files)) return 'suspended'
   const last = stored.records.at(-1)
   const driven = isDriven(stateDir, stored.header) || last?.type === 'ended'
   if (last?.type === 'ended' && last.exitCode === 130 && !view.final)

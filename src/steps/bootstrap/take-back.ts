@@ -2,7 +2,7 @@ import { mayClean, readClaim } from '../shared/host/fence/claim.ts'
 import { remove } from '../shared/host/files/files.ts'
 import { ownDir } from '../shared/host/files/made.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
-import { restoreHost } from '../shared/member/restore-host.ts'
+import { refuseStarted, restoreHost } from '../shared/member/restore-host.ts'
 import { removeTrials } from '../shared/member/trial/smoke.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
 import { done, type Host, notYet, type Step, type StepContext, sourceIfThere } from '../shared/step.ts'
@@ -17,6 +17,7 @@ export const takeBack: Step<'takeBack', BootstrapFacts> = {
   ],
   apply: async (context) => {
     if (!(await mayClean(context))) return undefined
+    await refuseStarted(context, context.nodes)
     // A host without notes was not touched, whatever lies there now.
     const noted = await onEach(context.nodes, (host) => fileExists(context, host, ownDir(host.spec)))
     await removeTrials({ ...context, nodes: context.nodes.filter(({ spec }) => noted[spec.name] === true) })

@@ -1,5 +1,5 @@
 import { claimSource } from '../shared/host/fence/claim.ts'
-import { digests, readDigests } from '../shared/host/files/files.ts'
+import { digests, readDigests, remove } from '../shared/host/files/files.ts'
 import { noteAbsent } from '../shared/host/files/made.ts'
 import { serviceUser } from '../shared/host/service-user.ts'
 import { configPath, genesisPath, signerFiles, unitPath } from '../shared/host/systemd/unit-files.ts'
@@ -7,6 +7,7 @@ import { installMember } from '../shared/member/install-member.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
 import { done, notYet, type Step } from '../shared/step.ts'
 import type { ReplaceFacts } from './facts.ts'
+import { nextDir, switchFiles } from './next.ts'
 import { hostsThat } from './switch/sides.ts'
 
 export const installMembers: Step<'layNew', ReplaceFacts> = {
@@ -17,6 +18,17 @@ export const installMembers: Step<'layNew', ReplaceFacts> = {
   ],
   apply: async (context) => {
     await claimSource(context, context.source)
+    // A way back would install the Raft directory and the list that an unfinished replacement has left.
+    await onEach(hostsThat(context, 'stays'), (host) =>
+      runOk(
+        context,
+        host,
+        remove('remove what an earlier replacement left', [
+          nextDir(host.spec),
+          switchFiles(host.spec).before,
+        ]),
+      ),
+    )
     await onEach(hostsThat(context, 'comes'), async (host) => {
       await runOk(context, host, noteAbsent(host.spec, serviceUser(context, host.spec)))
       await installMember(context, context.source, host)

@@ -7,14 +7,14 @@ import { remove } from '../shared/host/files/files.ts'
 import { ownDir } from '../shared/host/files/made.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
 import { reloadUnits } from '../shared/host/systemd/systemd.ts'
-import { bareAgain } from '../shared/member/restore-host.ts'
+import { bareAgain, furtherThanJournal, refuseStarted } from '../shared/member/restore-host.ts'
 import { endTrials } from '../shared/member/trial/trial.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
 import { done, notYet, type Step } from '../shared/step.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { warmUpScene } from './new-clients.ts'
 import { nextDir, nextPlace } from './next.ts'
-import { hostsThat } from './switch/sides.ts'
+import { hostsThat, sidesOf } from './switch/sides.ts'
 
 export const takeAway: Step<'takeAway', ReplaceFacts> = {
   name: 'takeAway',
@@ -24,6 +24,10 @@ export const takeAway: Step<'takeAway', ReplaceFacts> = {
   ],
   apply: async (context) => {
     if (!(await mayClean(context))) return undefined
+    await refuseStarted(context, hostsThat(context, 'comes'))
+    if (context.facts.layNew !== undefined && context.facts.settle === undefined)
+      for (const [name, side] of Object.entries(await sidesOf(context)))
+        if (side !== 'was') throw furtherThanJournal(`${name} has begun the switch to the new members`)
     await onEach(hostsThat(context, 'stays'), async (host) => {
       await runOk(context, host, endTrials(nextPlace(host.spec)))
       await runOk(context, host, removeDeadMan(host.spec))

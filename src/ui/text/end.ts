@@ -44,6 +44,7 @@ function whyNext({ end, asks, gate, isFresh }: EndFacts): string {
   if (end.exitCode === 4)
     return `waiting for your approval at the gate. At a terminal type this command; a script adds --confirm ${gate ?? 'GATE'}=CHAIN_ID, and the same for each later gate:`
   if (end.outcome === 'returned') return 'the next attempt begins with:'
+  if (end.outcome === 'suspended') return 'to finish its work on the hosts later, type:'
   if (isFresh === true)
     return 'continue with this; after a change of the runbook type your first command again instead:'
   return 'continue with:'

@@ -29,6 +29,7 @@ export function outcomeSentence({
 const unfinished: Readonly<Record<string, string>> = {
   waiting: 'waits for your approval',
   interrupted: 'was interrupted',
+  suspended: 'was ended by an abort; its hosts are not cleaned yet',
   failed: 'stopped: a step failed',
 }
 
@@ -39,7 +40,9 @@ export const isOnlyTold = (next: string) => next.startsWith('evha report ')
 export const putAwaySentences = (putAway: PutAway | undefined): string[] =>
   putAway === undefined
     ? []
-    : [`It was put away at ${time(putAway.at)} by ${putAway.by}, and does not block a new run.`]
+    : [
+        `It was put away at ${time(putAway.at)} by ${putAway.by}, and does not block a new run on this workstation.`,
+      ]
 
 /** The run can never go on: its failure says what to do instead of `evha resume`. */
 export const isPointless = (failure: Failure | null) =>

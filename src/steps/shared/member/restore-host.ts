@@ -1,3 +1,5 @@
+import { blocked } from '../../../base/errors.ts'
+import { permitDirs } from '../host/fence/permits.ts'
 import { bringBefore } from '../host/files/before.ts'
 import { remove } from '../host/files/files.ts'
 import { ownDir, removeMade } from '../host/files/made.ts'
@@ -5,7 +7,7 @@ import { fileExists } from '../host/files/swap.ts'
 import { type MemberFacts, serviceUser } from '../host/service-user.ts'
 import { reloadUnits } from '../host/systemd/systemd.ts'
 import { onEach, runOk } from '../run-command.ts'
-import type { Host, StepContext } from '../step.ts'
+import type { CommonContext, Host, StepContext } from '../step.ts'
 import { removeEnvironment } from './copy-environment.ts'
 import { removeContainer } from './install-container.ts'
 import { endTrials } from './trial/trial.ts'
@@ -28,4 +30,19 @@ export async function restoreHost(context: StepContext<MemberFacts>, host: Host)
   await runOk(context, host, bringBefore(host.spec))
   await runOk(context, host, removeMade(host.spec, serviceUser(context, host.spec)))
   await runOk(context, host, reloadUnits())
+}
+
+/** Without a majority the journal may lack what another workstation has done, so the hosts' own state counts. */
+export const furtherThanJournal = (seen: string) =>
+  blocked(
+    `${seen}, which this journal does not know; nothing was removed`,
+    'bring a majority of the hosts back, or type `evha recover RUNBOOK`',
+  )
+
+/** Throws when a node has its permit, so that its store may hold blocks of the chain. */
+export async function refuseStarted(context: CommonContext, hosts: readonly Host[]): Promise<void> {
+  await onEach(hosts, async (host) => {
+    if (await fileExists(context, host, `${permitDirs(host.spec).durable}/raft`))
+      throw furtherThanJournal(`${host.spec.name} was started as a member`)
+  })
 }

@@ -1,0 +1,82 @@
+// The end of an abort that can neither undo nor complete its run. Every state is safe to leave, as it is for a lost
+// workstation, so evha changes no node and puts the run away. The journal stays open for the clean-up.
+import { blocked, type Failure } from '../../base/errors.ts'
+import { markPutAway, putAwayMark } from '../../journal/put-away.ts'
+import type { JournalRecord } from '../../journal/record.ts'
+import { listRuns } from '../../journal/runs.ts'
+import { viewOf } from '../../machine/decider.ts'
+import { sparesLost } from '../../machine/way-out.ts'
+import { whoDrives } from '../../steps/shared/host/who.ts'
+import type { Host } from '../../steps/shared/step.ts'
+import type { DriveOptions, RunEnd } from '../api.ts'
+import { commandOn } from '../drive/command-on.ts'
+import { nextAfterAbort } from '../drive/ends.ts'
+import { silentAmong } from '../drive/lost-hosts.ts'
+import type { OpenRun } from '../drive/open-run.ts'
+import { readRun, snapshotOf } from '../drive/rebuild.ts'
+import type { Procedure } from '../procedure.ts'
+import { procedureIn } from '../procedure-in.ts'
+import { withRunbook } from '../with-runbook.ts'
+import { realWorld } from '../world.ts'
+import { readRunCopies, runsOn } from './catch-up.ts'
+
+/** A migration has its rollback, and the abort of an upkeep can leave out every host but one. */
+export const isSuspendable = ({ worksOn, rank }: Procedure): boolean =>
+  worksOn !== 'single' && rank !== 'upkeep'
+
+/** Puts the run away, and lists what stays on its hosts. `failure` is what stopped the abort. */
+export async function suspend(
+  { files, journal, procedure, runbook, stateDir }: OpenRun,
+  hosts: readonly Host[],
+  failure: Failure | null,
+  { observer, world = realWorld }: DriveOptions,
+): Promise<RunEnd> {
+  const view = viewOf(snapshotOf({ records: journal.records, runbook }))
+  const silent = await silentAmong(hosts)
+  markPutAway(files, { at: new Date(world.clock.now()).toISOString(), by: whoDrives() }, 'abort')
+  const names = hosts.map(({ spec: { name } }) => (silent.includes(name) ? `${name} (no answer)` : name))
+  observer.progress(`the abort ends the ${procedure.noun} here, and leaves every node as it is`)
+  observer.progress(`not finished: ${view.says}`)
+  observer.progress(`not cleaned: ${names.join(', ')}`)
+  const maySpare = sparesLost(procedure, view.work, { hasSource: true, hasMajority: true })
+  if (failure !== null && silent.length === 0 && maySpare)
+    observer.progress(
+      `to do without a host that cannot be fixed: \`${commandOn('abort', files.run, stateDir)} --lost NAME\``,
+    )
+  const next = nextAfterAbort(procedure, view, files.run, stateDir)
+  return { run: files.run, outcome: 'suspended', exitCode: 6, failure, next }
+}
+
+/**
+ * Throws EvhaError 'blocked' for a run that was put away, once a later run has changed who signs. The old steps would
+ * start retired members, or remove new ones. The later run may be of another workstation, so the hosts are asked too.
+ */
+export async function refuseSuperseded(
+  { files, runbook, stateDir }: OpenRun,
+  hosts: readonly Host[],
+): Promise<void> {
+  if (putAwayMark(files) === null) return
+  const here = listRuns(stateDir)
+  const there = await Promise.all(hosts.map(runsOn))
+  const later = [...new Set([...here.map(({ run }) => run), ...there.flat()])].filter(
+    (run) => run.startsWith(`${files.chain}-`) && run.length === files.run.length && run > files.run,
+  )
+  const supersedes = (records: readonly JournalRecord[]) =>
+    procedureIn(records).rank !== 'upkeep' &&
+    viewOf(snapshotOf({ records, runbook })).tags.has('irreversible')
+  for (const run of later) {
+    const copies = await readRunCopies(
+      run,
+      hosts.filter((_, k) => there[k]?.includes(run)),
+    )
+    const journals = [
+      ...here.flatMap((one) => (one.run === run ? [readRun(one).records] : [])),
+      ...copies.flatMap((copy) => (copy.kind === 'whole' ? [copy.content.records] : [])),
+    ]
+    if (journals.some(supersedes))
+      throw blocked(
+        `the later run ${run} has taken the chain over, so the run ${files.run} stays ended`,
+        withRunbook('`evha check RUNBOOK` says what each host needs now', runbook.path),
+      )
+  }
+}

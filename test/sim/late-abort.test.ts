@@ -1,0 +1,144 @@
+// `evha abort` ends a bootstrap, a replacement or a recovery from any state, whichever hosts are gone.
+import { expect, test } from 'vitest'
+import { switchFiles } from '../../src/steps/replace/next.ts'
+import { claimPath } from '../../src/steps/shared/host/fence/claim.ts'
+import { permitDirs } from '../../src/steps/shared/host/fence/permits.ts'
+import { signerPath } from '../../src/steps/shared/host/systemd/unit-files.ts'
+import { isExhaustive, rotation } from '../rotation.ts'
+import type { SimHost } from './host.ts'
+import type { Came } from './operator.ts'
+import { followPrinted, type PrintedScene, sampled } from './printed.ts'
+import type { Sim } from './sim.ts'
+import { workstation } from './simulate.ts'
+
+const nodes = (...numbers: readonly number[]) => numbers.map((k) => `node-${k}`)
+const losses = [nodes(), nodes(1), nodes(1, 2, 3), nodes(3, 4, 5), nodes(1, 2, 3, 4, 5)]
+const outcomeOf = (came: Came) => (came.kind === 'ended' ? came.end.outcome : came.kind)
+const runOf = (came: Came) => (came.kind === 'ended' ? came.end.run : '')
+const node = (sim: Sim, k: number) => sim.hosts[k - 1] as SimHost
+
+async function bringBack(sim: Sim): Promise<void> {
+  for (const host of sim.hosts) if (!host.up) host.boot()
+  await sim.timeline.wait(60_000)
+}
+
+async function holds(scene: PrintedScene): Promise<void> {
+  const { wrong, story } = await followPrinted(scene)
+  const commands = story.filter((line) => / evha( ends| refuses|:)|\$ evha/.test(line))
+  expect.soft(wrong, `${JSON.stringify(scene)}\n${commands.slice(-6).join('\n')}`).toEqual([])
+}
+
+test.each(['bootstrap', 'replace', 'recover'] as const)(
+  'one abort ends a %s, and the printed command cleans the hosts when they are back',
+  { tags: 'shard-3', timeout: 3_600_000 },
+  async (verb) => {
+    const { log } = await followPrinted({ verb, lost: [] })
+    for (const [k, at] of sampled(log).entries())
+      for (const lost of losses.filter((_, i) => isExhaustive || i === (rotation + k) % losses.length))
+        await holds({
+          verb,
+          at,
+          lost,
+          meanwhile: async (sim, type) => {
+            const ended = await type('abort')
+            expect(outcomeOf(ended)).toMatch(/^(aborted|suspended|replaced|bootstrapped|recovered)$/)
+            await bringBack(sim)
+            const needsResume = ended.kind === 'ended' && ended.end.next?.startsWith('evha resume')
+            const cleaned = await type(needsResume ? 'resume' : 'abort', { run: runOf(ended) })
+            expect(outcomeOf(cleaned)).toMatch(/^(aborted|replaced|bootstrapped|recovered)$/)
+            if (verb !== 'recover') expect(sim.source.files.exists(claimPath(sim.source.spec))).toBe(false)
+          },
+        })
+  },
+)
+
+test.each(['bootstrap', 'replace'] as const)('a minority is enough to abort a %s at its gate', (verb) =>
+  holds({
+    verb,
+    at: { state: `gate.${verb}`, nth: 1 },
+    lost: nodes(3, 4, 5),
+    meanwhile: async (sim, type) => {
+      expect(outcomeOf(await type('abort'))).toBe('aborted')
+      expect(sim.source.files.exists(claimPath(sim.source.spec))).toBe(false)
+      await bringBack(sim)
+      await type('abort')
+      expect(node(sim, 5).files.exists(signerPath(node(sim, 5).spec))).toBe(false)
+    },
+  }),
+)
+
+const permit = ({ spec }: SimHost) => `${permitDirs(spec).durable}/raft`
+const oldRaft = ({ spec }: SimHost) => switchFiles(spec).before
+
+test.each([
+  ['bootstrap', 4, permit],
+  ['replace', 4, permit],
+  ['replace', 2, oldRaft],
+] as const)('the abort of a %s removes nothing when node-%i is further than the journal', (verb, k, sign) =>
+  holds({
+    verb,
+    at: { state: `gate.${verb}`, nth: 1 },
+    lost: [],
+    meanwhile: async (sim, type) => {
+      const host = node(sim, k)
+      host.files.makeDirs(permitDirs(host.spec).durable)
+      host.files.write(sign(host), '')
+      expect(await type('abort')).toMatchObject({ end: { outcome: 'suspended', exitCode: 6 } })
+      expect(sim.hosts.every(({ files, spec }) => files.exists(signerPath(spec)))).toBe(true)
+      // The host answers, and is left out all the same.
+      expect(outcomeOf(await type('abort', { lost: [host.name] }))).toBe('aborted')
+      expect(host.files.exists(signerPath(host.spec))).toBe(true)
+    },
+  }),
+)
+
+test.each(['this', 'another'])(
+  'a suspended replacement stays ended after a recovery from %s workstation',
+  (which) =>
+    holds({
+      verb: 'replace',
+      at: { state: 'cluster.join', nth: 1 },
+      lost: nodes(1, 4, 5),
+      meanwhile: async (sim, type, laptop) => {
+        const ended = await type('abort')
+        expect(outcomeOf(ended)).toBe('suspended')
+        await sim.timeline.wait(2_000)
+        const at = which === 'this' ? laptop : workstation(sim, 'desk', 'recover')
+        expect(outcomeOf(await type('recover', { lost: nodes(1, 4, 5) }, at))).toBe('recovered')
+        await bringBack(sim)
+        for (const verb of ['abort', 'resume'] as const)
+          expect(await type(verb, { run: runOf(ended) })).toMatchObject({
+            error: { message: expect.stringContaining('has taken the chain over') },
+          })
+        // The hosts that have come back are fenced.
+        await type('recover')
+      },
+    }),
+)
+
+test('a suspended recovery starts nothing while a later run is open', () =>
+  holds({
+    verb: 'recover',
+    at: { state: 'alone.start', nth: 1 },
+    lost: [],
+    meanwhile: async (sim, type) => {
+      const ended = await type('abort')
+      await sim.timeline.wait(2_000)
+      expect(outcomeOf(await type('recover', { answers: 'later' }))).toBe('waiting')
+      expect(await type('abort', { run: runOf(ended) })).toMatchObject({ error: { kind: 'usage' } })
+      await type('resume')
+    },
+  }))
+
+test('a replacement drops the old Raft directory that an earlier one has left', () =>
+  holds({
+    verb: 'replace',
+    at: { state: 'check', nth: 1 },
+    lost: [],
+    meanwhile: async (sim, type) => {
+      const host = node(sim, 2)
+      host.files.makeDirs(oldRaft(host))
+      expect(outcomeOf(await type('resume', { answers: 'later' }))).toBe('waiting')
+      expect(host.files.exists(oldRaft(host))).toBe(false)
+    },
+  }))
