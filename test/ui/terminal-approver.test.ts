@@ -55,12 +55,17 @@ test('the parts of the prediction are one key away, and that key is no answer', 
   await gate.shows('? shows its parts')
   await gate.shows('chain id')
   gate.type(`?${enter}`)
+  await gate.shows('page 2 of 3')
+  // Before the last page not even the chain id is an answer.
+  gate.type(`lab-chain${enter}`)
+  await gate.shows('page 3 of 3')
+  gate.type(enter)
   await gate.shows('part 59')
   await gate.shows('chain id ‣')
   gate.type(`lab-chain${enter}`)
   const { answer, screen } = await gate.ended()
   expect(answer).toBe('approved')
-  expect(screen.split('part 59')).toHaveLength(2)
+  expect(screen.match(/part \d+/g)).toEqual(Array.from({ length: 60 }, (_, k) => `part ${k}`))
   expect(screen).not.toContain('is not the chain id')
 })
 

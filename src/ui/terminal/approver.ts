@@ -3,7 +3,7 @@ import type { Answer, Approver, GateQuestion } from '../../run/drive/observer.ts
 import { widthOf } from '../columns.ts'
 import { printable } from '../printable.ts'
 import { type Palette, paletteOf, type TextSink, wantsColour } from '../style.ts'
-import { folded, gateLines, gateScreen, unfoldKey } from '../text/gate.ts'
+import { folded, gateLines, gatePages, unfoldKey } from '../text/gate.ts'
 import { askLine, discardTypeAhead, type Line } from './prompt.ts'
 
 /** The terminal for a gate's question, and its settings. */
@@ -68,17 +68,24 @@ export class TerminalApprover implements Approver {
     if (!stdin.listeners('error').includes(ignored)) stdin.on('error', ignored)
     try {
       if (!(await discardTypeAhead(stdin))) return 'later'
-      this.#show(folded(question))
-      return await this.#answer(question, AbortSignal.any([signal, this.#settings.closing]))
+      const ended = AbortSignal.any([signal, this.#settings.closing])
+      return (await this.#show(folded(question), ended)) ? await this.#answer(question, ended) : 'later'
     } finally {
       stdin.setRawMode(false)
       stdin.pause()
     }
   }
 
-  #show(question: GateQuestion): void {
+  /** False when the operator left before the last page. Nothing that is typed before that page is an answer. */
+  async #show(question: GateQuestion, signal: AbortSignal): Promise<boolean> {
     const { stderr } = this.#settings
-    this.#say(gateScreen(question, widthOf(stderr), stderr.rows || Number.POSITIVE_INFINITY, this.#palette))
+    const pages = gatePages(question, widthOf(stderr), stderr.rows || Number.POSITIVE_INFINITY, this.#palette)
+    for (const [k, page] of pages.entries()) {
+      const asked = `Enter shows page ${k + 1} of ${pages.length}`
+      if (k > 0 && (await this.#line(question, signal, asked)).kind !== 'typed') return false
+      this.#say(page)
+    }
+    return true
   }
 
   async #answer(question: GateQuestion, signal: AbortSignal): Promise<Answer> {
@@ -90,7 +97,7 @@ export class TerminalApprover implements Approver {
       const text = line.text.trim()
       if (text === question.chain) return this.#names(question, signal)
       if (text === unfoldKey) {
-        this.#show(question)
+        if (!(await this.#show(question, signal))) return 'later'
         continue
       }
       const { no } = question.asks

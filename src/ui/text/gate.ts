@@ -20,27 +20,32 @@ export function gateLines(question: GateQuestion, width: number, palette: Palett
   ]
 }
 
+/** On a terminal with less room a page scrolls. */
+const pageRowsMin = 8
+
 /**
- * A gate with its question, for a terminal of this many rows. No evidence is left out: a tall gate loses its columns and
- * empty lines, and if its title still scrolls away, the title stands once more above the question.
+ * A gate with its question, as pages for a terminal of this many rows. No evidence is left out: a tall gate loses its
+ * columns and empty lines first. Each page has the title, and only the last one asks.
  */
-export function gateScreen(
+export function gatePages(
   question: GateQuestion,
   width: number,
   rows: number,
   palette: Palette = plain,
-): string[] {
-  const [title, asks] = [titleLine(question, palette), askLines(question.asks, width)]
-  const roomy = gateLines(question, width, palette)
-  const dense = [
-    '',
-    title,
-    ...question.evidence.flatMap((row) => runIn(row, width, palette.dim)),
-    ...runIn([approving, question.asks.givesUp], width, palette.warn),
-  ]
+): string[][] {
+  const asks = askLines(question.asks, width)
+  const roomy = [...gateLines(question, width, palette), ...asks]
   // The first line is empty, and gives its row to the prompt.
-  const fitting = [roomy, dense].find(({ length }) => length + asks.length <= rows)
-  return [...(fitting ?? [...roomy, title]), ...asks]
+  if (roomy.length <= rows) return [roomy]
+  const head = ['', titleLine(question, palette)]
+  const foot = [...runIn([approving, question.asks.givesUp], width, palette.warn), ...asks]
+  const left = question.evidence.flatMap((row) => runIn(row, width, palette.dim))
+  const room = Math.max(pageRowsMin, rows - head.length - foot.length)
+  const pages: string[][] = []
+  // While a deadline runs the chain is down, so the question comes at once.
+  while (left.length > room && question.deadlineMs === undefined)
+    pages.push([...head, ...left.splice(0, room)])
+  return [...pages, left.length > room ? ['', ...left, ...head, ...foot] : [...head, ...left, ...foot]]
 }
 
 /** A row whose value follows its label at once. */
