@@ -83,7 +83,9 @@ test.each([
       const host = node(sim, k)
       host.files.makeDirs(permitDirs(host.spec).durable)
       host.files.write(sign(host), '')
-      expect(await type('abort')).toMatchObject({ end: { outcome: 'suspended', exitCode: 6 } })
+      expect(await type('abort')).toMatchObject({
+        end: { outcome: 'suspended', exitCode: 6, failure: { hint: expect.stringContaining('--lost NAME') } },
+      })
       expect(sim.hosts.every(({ files, spec }) => files.exists(signerPath(spec)))).toBe(true)
       // The host answers, and is left out all the same.
       expect(outcomeOf(await type('abort', { lost: [host.name] }))).toBe('aborted')

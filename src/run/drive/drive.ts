@@ -283,7 +283,7 @@ async function finishDrive(
   const reached = endOf(
     run,
     view,
-    isStuck ? { ...stop, failure: await withWayOut(stop.failure, run, hosts) } : stop,
+    isStuck ? { ...stop, failure: await withWayOut(stop.failure, run, hosts, isAbort) } : stop,
   )
   const suspends = isAbort && isSuspendable(run.procedure) && !view.final && stop.why !== 'paused'
   const end = suspends ? await suspend(run, hosts, reached.failure, options) : reached

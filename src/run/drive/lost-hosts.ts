@@ -62,12 +62,23 @@ export function leftOutWords(leftOut: LeftOut | null, { steps }: Procedure, abor
   )
 }
 
-/** Adds what to type if the hosts that do not answer now are lost for good. */
-export async function withWayOut(failure: Failure, run: OpenRun, hosts: readonly Host[]): Promise<Failure> {
+/** Adds what to type if the hosts that do not answer now are lost for good, or if an abort fails on one that answers. */
+export async function withWayOut(
+  failure: Failure,
+  run: OpenRun,
+  hosts: readonly Host[],
+  isAbort = false,
+): Promise<Failure> {
   const { procedure, runbook, journal } = run
   const snapshot = snapshotOf({ records: journal.records, runbook })
   const { tags, work, context } = viewOf(snapshot)
   const silent = await silentAmong(hosts)
+  const maySpare =
+    isAbort && procedure.worksOn !== 'single' && procedure.steps[work ?? '']?.withoutLost !== undefined
+  if (silent.length === 0 && maySpare) {
+    const command = commandFor('abort --lost', run, '--lost NAME')
+    return { ...failure, hint: `${failure.hint}. To leave out a host that cannot be fixed: \`${command}\`` }
+  }
   if (silent.length === 0 || tags.has('untouched')) return failure
   const among =
     procedure.steps[work ?? '']?.quorumAmong?.(context.facts) ?? runbook.nodes.map(({ name }) => name)

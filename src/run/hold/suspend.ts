@@ -5,11 +5,9 @@ import { markPutAway, putAwayMark } from '../../journal/put-away.ts'
 import type { JournalRecord } from '../../journal/record.ts'
 import { listRuns } from '../../journal/runs.ts'
 import { viewOf } from '../../machine/decider.ts'
-import { sparesLost } from '../../machine/way-out.ts'
 import { whoDrives } from '../../steps/shared/host/who.ts'
 import type { Host } from '../../steps/shared/step.ts'
 import type { DriveOptions, RunEnd } from '../api.ts'
-import { commandOn } from '../drive/command-on.ts'
 import { nextAfterAbort } from '../drive/ends.ts'
 import { silentAmong } from '../drive/lost-hosts.ts'
 import type { OpenRun } from '../drive/open-run.ts'
@@ -38,11 +36,6 @@ export async function suspend(
   observer.progress(`the abort ends the ${procedure.noun} here, and leaves every node as it is`)
   observer.progress(`not finished: ${view.says}`)
   observer.progress(`not cleaned: ${names.join(', ')}`)
-  const maySpare = sparesLost(procedure, view.work, { hasSource: true, hasMajority: true })
-  if (failure !== null && silent.length === 0 && maySpare)
-    observer.progress(
-      `to do without a host that cannot be fixed: \`${commandOn('abort', files.run, stateDir)} --lost NAME\``,
-    )
   const next = nextAfterAbort(procedure, view, files.run, stateDir)
   return { run: files.run, outcome: 'suspended', exitCode: 6, failure, next }
 }
