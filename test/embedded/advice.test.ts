@@ -226,3 +226,21 @@ test('a runbook with more members than the cluster, and one with fewer', () =>
       patient,
     )
   }))
+
+test('a leader that is behind with its submissions, because DA was slow', () =>
+  withLab(3, async (lab) => {
+    await sequencerWith(lab, { 'da.block_time': '500ms', 'da.batch_max_delay': '500ms' })
+    expect((await migrate(lab, 'cutover', 'commit', 'finish')).code).toBe(0)
+    const delays = (delayMs: number) => () => daBecomes(lab, { delayMs })
+    await tries(
+      lab,
+      [
+        {
+          breaks: delays(2_500),
+          says: /it leads and catches up with DA/,
+          fix: ['wait, and check again', delays(0)],
+        },
+      ],
+      { waitMs: 240_000 },
+    )
+  }))

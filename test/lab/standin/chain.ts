@@ -28,10 +28,11 @@ export async function bootstrapAll(
   scratch: Scratch,
   places: readonly Place[],
   members: readonly Place[] = places,
+  flags: readonly string[] = [],
 ): Promise<void> {
   await Promise.all(
     places.map(async (place) => {
-      const node = scratch.start(place.home, memberFlags(place, members), {
+      const node = scratch.start(place.home, [...memberFlags(place, members), ...flags], {
         EVHA_STANDIN_PRIVATE_NETWORK: '1',
       })
       await node.until('bootstrapped')
