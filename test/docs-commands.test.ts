@@ -10,7 +10,14 @@ import type { Result } from '../src/cli/result.ts'
 import { sharedOf } from '../src/cli/shared-options.ts'
 import { readJournal } from '../src/journal/read-journal.ts'
 import { runFiles } from '../src/journal/runs.ts'
-import { type Documented, documentedEverywhere, filesBelow, wordsOf } from './documented.ts'
+import {
+  type Documented,
+  documented,
+  documentedEverywhere,
+  filesBelow,
+  recipes,
+  wordsOf,
+} from './documented.ts'
 import { scratch } from './journal/scratch.ts'
 import { heldToSchema } from './json-held.ts'
 
@@ -117,7 +124,8 @@ test('every documented command that needs no host runs as it is written', async 
 })
 
 /** The functions with which tests type a command; its words are in the call itself. The last two start a lab. */
-const typing = /\b(?:evha|start|guided|toCommit|elsewhere|(?<dry>asPlanned)|(?<labUp>labForAll|withLab))\(/g
+const typing =
+  /\b(?:evha|recipe|reported|rehearsedOn|types|start|guided|toCommit|elsewhere|(?<dry>asPlanned)|(?<labUp>labForAll|withLab))\(/g
 
 /** Each call of a test that types a command, with its arguments. */
 function callsIn(source: string): string[] {
@@ -136,10 +144,22 @@ function callsIn(source: string): string[] {
   })
 }
 
+const testSources = ['embedded', 'hosts', 'cli', 'openssh', 'crash']
+  .flatMap((room) => filesBelow(join('test', room), '.ts'))
+  .map((name) => readFileSync(join(root, name), 'utf8'))
+
+test('a test takes each recipe of the manual word for word', () => {
+  const takers = testSources.filter((source) => source.includes('recipe(')).join()
+  // check.test.ts reads the checks of that page itself.
+  const checks = documented('migrate.md').flatMap((words) =>
+    words[0] === 'check' ? [`evha ${words.join(' ')}`] : [],
+  )
+  expect(recipes().length).toBeGreaterThan(30)
+  expect(recipes().filter((line) => !takers.includes(`'${line}'`) && !checks.includes(line))).toEqual([])
+})
+
 test('every other documented command is typed by a test on a lab or on hosts, with all its options in one call', () => {
-  const calls = ['embedded', 'hosts', 'cli', 'openssh', 'crash']
-    .flatMap((room) => filesBelow(join('test', room), '.ts'))
-    .flatMap((name) => callsIn(readFileSync(join(root, name), 'utf8')))
+  const calls = testSources.flatMap(callsIn)
   expect(calls.length).toBeGreaterThan(100)
   const wrong = [...onPages, ...inHelp]
     .filter((one) => !doneHere(one))

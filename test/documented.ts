@@ -79,3 +79,23 @@ function commandIn(page: string, line: string, whole: boolean): Documented[] {
     },
   ]
 }
+
+/** The commands that the README and the manual have in code blocks, as they are written. */
+export const recipes = (): string[] =>
+  ['README.md', ...filesBelow('docs', '.md').filter((page) => !page.includes('/dev/'))]
+    .flatMap(commandsOf)
+    .flatMap(({ program, words, whole }) => (whole && program === 'evha' ? [`evha ${words.join(' ')}`] : []))
+
+/** The words of one of them after `evha`, with the test's own values in place of the examples. */
+export function recipe(line: string, values: Readonly<Record<string, string>> = {}): string[] {
+  if (!recipes().includes(line)) throw new Error(`the manual has no recipe \`${line}\``)
+  return wordsOf(line).map((word) => values[word] ?? word)
+}
+
+/** The first `sh` block below a heading of a page in docs. */
+export function blockBelow(page: string, heading: string): string {
+  const [, below = ''] = readFileSync(join(root, 'docs', page), 'utf8').split(`\n${heading}\n`)
+  const [, block] = /^```sh\n([\s\S]*?)^```/m.exec(below) ?? []
+  if (block === undefined) throw new Error(`${page} has no commands below ${heading}`)
+  return block
+}

@@ -5,7 +5,7 @@ import { heldToSchema } from '../json-held.ts'
 import { outputOf } from '../output-of.ts'
 
 const root = resolve(import.meta.dirname, '..', '..')
-const entry = join(root, 'dist', 'cli', 'main.js')
+export const entry = join(root, 'dist', 'cli', 'main.js')
 const building = join(root, 'node_modules', '.evha-building')
 const buildTimeoutMs = 60_000
 

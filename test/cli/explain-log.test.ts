@@ -5,6 +5,7 @@ import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { beforeAll, describe, expect, test } from 'vitest'
 import type { LogStory } from '../../src/evnode/log/story.ts'
+import { recipe } from '../documented.ts'
 import { outputOf } from '../output-of.ts'
 import { peakMbIn, tellsPeak } from '../peak-memory.ts'
 import { built as build } from './built.ts'
@@ -26,7 +27,7 @@ test('explains a log in plain words, and says what to do', () => {
 
 test('reads stdin, and has the same content for a program', () => {
   const line = '{"level":"info","height":7,"message":"produced block"}\n'
-  const told = evha(['explain-log', '-', '--json'], line)
+  const told = evha([...recipe('evha explain-log -'), '--json'], line)
   expect(JSON.parse(told.stdout)).toMatchObject({ lines: 1, produced: { from: 7, to: 7, count: 1 } })
 })
 

@@ -3,7 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { loadRunbook } from '../../src/runbook/load.ts'
-import { built, evha } from './built.ts'
+import { recipe } from '../documented.ts'
+import { onTerminal } from '../on-terminal.ts'
+import { built, entry, evha } from './built.ts'
 
 const dir = mkdtempSync(join(tmpdir(), 'evha-new-'))
 beforeAll(built, 120_000)
@@ -47,4 +49,25 @@ test('without a terminal missing values are named; for a wrong value the whole c
   expect(four.stderr).toMatch(/an even number of nodes \(4\)[\s\S]*evha init --new --chain fresh-1 --peer/)
   const both = await evha(['init', ...given, '--source', 'root@192.0.2.10', '--out', out])
   expect(both.exitCode).toBe(2)
+})
+
+test('at a terminal it asks for chain, hosts, program and DA', async () => {
+  const file = join(dir, 'asked.yaml')
+  const words = recipe('evha init --new --out my-chain.yaml', { 'my-chain.yaml': file })
+  const terminal = onTerminal([process.execPath, entry, ...words], 60_000)
+  for (const [question, answer] of [
+    ['the id of the new chain', 'asked-1'],
+    ['a host for a new node', 'ops@127.0.0.11'],
+    ['at least one more', 'ops@127.0.0.12'],
+    ['at least one more', 'ops@127.0.0.13'],
+    ['a cluster of 3', ''],
+    ["the node's program", '/opt/bin/testapp'],
+    ['the DA node', 'http://127.0.0.1:7980'],
+  ] as const) {
+    await terminal.shows(question)
+    terminal.type(`${answer}\r`)
+    await terminal.shows('\n')
+  }
+  expect(await terminal.ended(), terminal.screen()).toBe(0)
+  expect(loadRunbook(file)).toMatchObject({ chain: 'asked-1', quorum: 2 })
 })

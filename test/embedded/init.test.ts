@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
 import { loadRunbook } from '../../src/runbook/load.ts'
-import { documented } from '../documented.ts'
+import { recipe } from '../documented.ts'
 import { onTerminal } from '../on-terminal.ts'
 import { confirm, type Lab, labForAll, worldOf } from './lab.ts'
 
@@ -181,15 +181,14 @@ test('the commands that a lab prints for a first try work as printed', async () 
 
 test('the runbook that it writes has comments, passes the check, and migrates the chain', async () => {
   const out = join(lab.stateDir, 'written.yaml')
-  const [command] = documented('migrate.md')
-  expect(command?.[0]).toBe('init')
   const before = worldOf(lab)
-  const words = (command ?? []).flatMap((word) => {
-    if (word === 'FILE') return [out]
-    return /^root@/.test(word)
-      ? [ssh({ 'root@192.0.2.11': 'node-1', 'root@192.0.2.12': 'node-2' }[word] ?? 'node-3')]
-      : [word]
-  })
+  const words = recipe(
+    'evha init --source root@192.0.2.11 --peer root@192.0.2.12 --peer root@192.0.2.13 --out my-chain.yaml',
+    {
+      ...Object.fromEntries([1, 2, 3].map((k) => [`root@192.0.2.1${k}`, ssh(`node-${k}`)])),
+      'my-chain.yaml': out,
+    },
+  )
   const made = await lab.evha(...words, ...keys(), '--json')
   expect(made.code, made.stderr).toBe(0)
   expect(worldOf(lab)).toEqual(before)

@@ -1,6 +1,7 @@
 // @module-tag shard-7
 // An unfinished run whose hosts are gone must not prevent a new one.
 import { expect, test } from 'vitest'
+import { recipe } from '../documented.ts'
 import { withLab } from './lab.ts'
 
 test('a run is put away when no host has anything left of it: a new one may begin, and its report stays', () =>
@@ -16,12 +17,12 @@ test('a run is put away when no host has anything left of it: a new one may begi
     expect(held.stderr).toMatch(/node-1 holds its claim, its lease, its journal/)
     expect(held.stderr).toContain(`evha abort ${run}`)
 
-    expect((await lab.evha('lab', 'down')).code).toBe(0)
+    expect((await lab.evha(...recipe('evha lab down'))).code).toBe(0)
     const unnamed = await lab.evha('put-away', run)
     expect(unnamed.code, unnamed.stderr).toBe(4)
     expect(unnamed.stderr).toContain('--chain lab-chain')
     expect((await lab.evha('put-away', run, '--chain', 'another')).code).toBe(2)
-    const up = await lab.evha('lab', 'up', '--fast', '--nodes', '3')
+    const up = await lab.evha(...recipe('evha lab up'), '--fast', '--nodes', '3')
     expect(up.code, up.stderr).toBe(0)
     const refused = await lab.evha('migrate', lab.runbook)
     expect(refused.code).toBe(2)

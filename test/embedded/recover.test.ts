@@ -9,18 +9,9 @@ import { lastKept } from '../lab/witness.ts'
 import type { Ended } from '../output-of.ts'
 import { goesOnAlone, killedAt, lastSigned, nextBlock, nextBlockOf } from './chain.ts'
 import { confirm, does, type Lab, migrate, withLab, withProxy } from './lab.ts'
+import { comesBack, loses } from './lost.ts'
 import { expectMesh } from './mesh.ts'
 import { usersThrough } from './users.ts'
-
-async function loses(lab: Lab, host: string): Promise<void> {
-  await labControl(lab.stateDir, 'refuse-links', host)
-  await does(lab, host, 'systemctl stop ev-node.service')
-}
-
-async function comesBack(lab: Lab, host: string): Promise<void> {
-  await labControl(lab.stateDir, 'accept-links', host)
-  await does(lab, host, 'systemctl start ev-node.service')
-}
 
 /**
  * node-3 falls behind, the leader dies, and evha cannot reach the third host. That follower still serves the later

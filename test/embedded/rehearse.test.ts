@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import type { RehearsalRecord } from '../../src/run/rehearse/rehearsal-record.ts'
+import { recipe } from '../documented.ts'
 import type { Ended } from '../output-of.ts'
 import { evha, type Lab, withLab, worldOf } from './lab.ts'
 
@@ -64,7 +65,7 @@ test("evha refuses production's own values, and changes nothing", () =>
     await refused(/exists already; a rehearsal overwrites nothing/, (text) =>
       text.replace(/home: \S+\/stage\/1\/home/, `home: ${home}`),
     )
-    const clean = await lab.evha('rehearse', staging, '--clean')
+    const clean = await lab.evha(...recipe('evha rehearse STAGING --clean', { STAGING: staging }))
     expect(clean.code).toBe(3)
     expect(clean.stderr).toMatch(/was not made by a rehearsal/)
     expect(worldOf(lab)).toEqual(before)
@@ -76,7 +77,10 @@ const rehearsalMs = 1_200_000
 
 test(
   'on the lab no hosts are needed: overrun, return, migration, failover and rollback pass, and no lab is left',
-  () => rehearsedOnLab((stateDir) => evha(['rehearse', '--on', 'lab', '--state-dir', stateDir, '--json'])),
+  () =>
+    rehearsedOnLab((stateDir) =>
+      evha([...recipe('evha rehearse --on lab'), '--state-dir', stateDir, '--json']),
+    ),
   rehearsalMs,
 )
 

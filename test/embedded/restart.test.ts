@@ -9,6 +9,7 @@ import type { CheckReport, Report } from '../../src/run/api.ts'
 import { startRun } from '../../src/run/drive/drive.ts'
 import { restart } from '../../src/run/procedures/restart.ts'
 import type { AnyStep, StepContext, Steps } from '../../src/steps/shared/step.ts'
+import { recipe } from '../documented.ts'
 import { silentObserver } from '../run/silent-observer.ts'
 import { confirm, evha, killedWhen, type Lab, labForAll, migrate } from './lab.ts'
 
@@ -154,7 +155,9 @@ test('nodes that are killed and a host that reboots: all vote again, nothing is 
   expect(hooksOf(reportIn(killed.stdout))).toEqual(leftAndBack(rounds))
   expect(killed.stderr).toContain('the hook nodeBack ended with exit 1; the run continues')
   const rebooted = await lab.evha(
-    ...['drill', lab.runbook, '--node', 'node-3', '--by', 'reboot', '--json', ...confirm(lab, 'drill')],
+    ...recipe('evha drill runbook.yaml --node node-3 --by reboot', { 'runbook.yaml': lab.runbook }),
+    '--json',
+    ...confirm(lab, 'drill'),
   )
   expect(rebooted.code, rebooted.stderr).toBe(0)
   expect(reportIn(rebooted.stdout).rounds).toMatchObject([{ node: 'node-3', by: 'reboot', ok: true }])

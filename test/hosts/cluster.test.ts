@@ -4,6 +4,7 @@ import { expect } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
 import { strikes } from '../../src/steps/drill/facts.ts'
 import { summaryText } from '../../src/ui/summary.ts'
+import { recipe } from '../documented.ts'
 import { isExhaustive } from '../rotation.ts'
 import { oneChain } from './blocks.ts'
 import { confirm, type Hosts, migrate, signedTwice, withHosts } from './hosts.ts'
@@ -13,8 +14,9 @@ const minuteMs = 60_000
 const count = isExhaustive ? 20 : 1
 
 /** Runs a command and keeps its report for a reader of the figures. */
-async function reported(hosts: Hosts, ...args: string[]): Promise<Report> {
-  const ended = await hosts.evha(...args, hosts.runbook, '--json', ...confirm(hosts, args[0] ?? ''))
+async function reported(hosts: Hosts, line: string, values = {}): Promise<Report> {
+  const args = recipe(line, { 'runbook.yaml': hosts.runbook, ...values })
+  const ended = await hosts.evha(...args, '--json', ...confirm(hosts, args[0] ?? ''))
   expect(ended.code, ended.stderr).toBe(0)
   const report = JSON.parse(ended.stdout) as Report
   process.stdout.write(summaryText(report))
@@ -40,17 +42,12 @@ hostsTest(
       5,
       async (hosts) => {
         await migrated(hosts)
-        expect((await reported(hosts, 'restart')).nodes).toHaveLength(5)
+        expect((await reported(hosts, 'evha restart runbook.yaml')).nodes).toHaveLength(5)
         for (const by of strikes) {
           const { rounds } = await reported(
             hosts,
-            'drill',
-            '--rounds',
-            `${count}`,
-            '--every',
-            '1s',
-            '--by',
-            by,
+            'evha drill runbook.yaml --rounds 20 --every 5m --by cut',
+            { 20: `${count}`, '5m': '1s', cut: by },
           )
           expect(rounds?.filter(({ ok, led }) => ok && led)).toHaveLength(count)
           await whole(hosts)

@@ -1,5 +1,6 @@
 // Images from a registry, on hosts with Docker's classic store and with containerd's.
 import { expect } from 'vitest'
+import { recipe } from '../documented.ts'
 import { oneChain } from './blocks.ts'
 import { stack, writeRunbook } from './compose-stack.ts'
 import { addressOf, confirm, did, type Hosts, migrate, signedTwice, until, withHosts } from './hosts.ts'
@@ -47,8 +48,12 @@ async function expectRelease(hosts: Hosts, number: number): Promise<void> {
     )
 }
 
-async function typed(hosts: Hosts, verb: string, ...more: string[]): Promise<void> {
-  const { code, stderr } = await hosts.evha(verb, hosts.runbook, ...more, ...confirm(hosts, verb))
+async function upgrade(hosts: Hosts, image: string): Promise<void> {
+  const words = recipe('evha restart runbook.yaml --image example/ev-node:v2', {
+    'runbook.yaml': hosts.runbook,
+    'example/ev-node:v2': image,
+  })
+  const { code, stderr } = await hosts.evha(...words, ...confirm(hosts, 'restart'))
   expect(code, stderr).toBe(0)
 }
 
@@ -80,9 +85,9 @@ composeTest(
         // Each host has the tag of the second release when it moves again.
         await Promise.all(hosts.names.map((host) => did(hosts, host, `docker pull -q ${tag}`)))
         await release(hosts, 3)
-        await typed(hosts, 'restart', '--image', tag)
+        await upgrade(hosts, tag)
         await expectRelease(hosts, 3)
-        await typed(hosts, 'restart', '--image', first)
+        await upgrade(hosts, first)
         await expectRelease(hosts, 1)
         await oneChain(hosts, hosts.names)
         expect(signedTwice(hosts)).toEqual([])

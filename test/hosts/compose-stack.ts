@@ -1,5 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect } from 'vitest'
+import { recipe } from '../documented.ts'
 import { addressOf, did, type Hosts, hostsDir, realNode, until } from './hosts.ts'
 
 /** A project of Docker Compose as chains use it: DA and one sequencer, made from the stand-in. */
@@ -168,15 +169,16 @@ export const detach = (hosts: Hosts) => hosts.evha('attach', sshOf('node-1'), '-
  * value.
  */
 export async function writeRunbook(hosts: Hosts, ...options: readonly string[]): Promise<void> {
-  const [source = '', ...peers] = hosts.names.map(sshOf)
-  const named = peers.flatMap((peer) => ['--peer', peer])
+  const words = recipe(
+    'evha init --source root@10.0.0.11 --peer root@10.0.0.12 --peer root@10.0.0.13 --out my-chain.yaml',
+    {
+      ...Object.fromEntries(hosts.names.map((host, k) => [`root@10.0.0.1${k + 1}`, sshOf(host)])),
+      'my-chain.yaml': hosts.runbook,
+    },
+  )
   const init = await hosts.evha(
-    'init',
-    '--source',
-    source,
-    ...named,
-    '--out',
-    hosts.runbook,
+    ...words,
+    ...hosts.names.slice(3).flatMap((host) => ['--peer', sshOf(host)]),
     ...login(),
     ...options,
   )

@@ -1,4 +1,5 @@
 import { mergeConfig } from '../../src/evnode/config/config.ts'
+import { blockBelow } from '../documented.ts'
 import { heightOf } from './blocks.ts'
 import { foundClients } from './found-clients.ts'
 import { type Application, addressOf, did, type Hosts, until } from './hosts.ts'
@@ -83,9 +84,9 @@ function prepare(hosts: Hosts, host: string): Promise<unknown> {
   return did(
     hosts,
     host,
-    `useradd --system --home-dir /nonexistent --no-create-home --shell /usr/sbin/nologin ev-node &&
-     install -d -m 755 ${passphrase.slice(0, passphrase.lastIndexOf('/'))} &&
-     install -o ev-node -g ev-node -m 600 /dev/stdin ${passphrase} &&
+    // The hosts share this machine's clock, which no test may set.
+    `set -e; timedatectl() { :; }
+     ${blockBelow('prepare-your-hosts.md', '## 3. Each new host')}
      echo '${memoryLimit}' > ${environment} && chmod 640 ${environment}`,
     'a passphrase of the hosts\n',
   )

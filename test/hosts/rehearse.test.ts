@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import type { RehearsalRecord } from '../../src/run/rehearse/rehearsal-record.ts'
+import { recipe } from '../documented.ts'
 import { heightOf } from './blocks.ts'
 import { contentsOf } from './files.ts'
 import { operator } from './found-chain.ts'
@@ -60,16 +61,20 @@ staging: true
 async function rehearsedOn(
   hosts: Hosts,
   nodes: readonly Staged[],
+  line: string,
 ): Promise<{ readonly production: string; readonly digest: string }> {
   const { production, staging } = runbooks(hosts, nodes)
   const before = contentsOf(hosts)
   const startedAt = await hosts.on('node-1', 'systemctl show ev-node.service --property=InvocationID')
-  const ended = await hosts.evha('rehearse', staging, '--production', production, '--data', '20MiB', '--json')
+  const ended = await hosts.evha(
+    ...recipe(line, { STAGING: staging, RUNBOOK: production, '40GiB': '20MiB' }),
+    '--json',
+  )
   const record = JSON.parse(ended.stdout) as RehearsalRecord
   expect(record.failure, ended.stderr).toBeNull()
   expect(ended.code).toBe(0)
   expect(record).toMatchObject({ ok: true, on: 'staging', chain: 'rehearsal-chain', signedTwice: [] })
-  expect(record.seededBytes).toBeGreaterThan(20 * 1024 * 1024)
+  expect(record.seededBytes).toBeGreaterThan(line.includes('--data') ? 20 * 1024 * 1024 : 0)
   for (const measured of [record.gap, record.overrun, record.failover, record.allVoting, record.rollback])
     expect(measured?.p50Ms).toBeGreaterThan(0)
   expect(contentsOf(hosts)).toEqual(before)
@@ -96,6 +101,7 @@ hostsTest(
         const { production, digest } = await rehearsedOn(
           hosts,
           ['node-2', 'node-3', 'node-5'].map((host) => ({ host, address: addressOf(host), own: '' })),
+          'evha rehearse STAGING --production RUNBOOK --data 40GiB',
         )
         // The rehearsal had three nodes, so a migration to five needs another one.
         const refused = await hosts.evha('migrate', production, '--rehearsal', digest, '--json')
@@ -116,8 +122,12 @@ hostsTest(
         const { production, digest } = await rehearsedOn(
           hosts,
           [1, 2, 3, 4, 5].map((k) => ({ host: 'node-3', address: `127.0.0.${40 + k}`, own: `/${k}` })),
+          'evha rehearse STAGING --production RUNBOOK',
         )
-        const waiting = await hosts.evha('migrate', production, '--rehearsal', digest, '--json')
+        const waiting = await hosts.evha(
+          ...recipe('evha migrate RUNBOOK --rehearsal DIGEST', { RUNBOOK: production, DIGEST: digest }),
+          '--json',
+        )
         expect(waiting.code, waiting.stderr).toBe(4)
         const aborted = await hosts.evha('abort', '--json')
         expect(aborted.code, aborted.stderr).toBe(5)
