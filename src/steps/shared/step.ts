@@ -26,7 +26,7 @@ export interface WatchResult {
  */
 export interface Fresh {
   /** The stores, listed while the source stopped; the source's own once its guard held it. Never rejects. */
-  listed?: { readonly attempt: number; readonly ahead: Promise<ListedAhead | null> }
+  listed?: { readonly attempt: number; readonly before: Stores; readonly ahead: Promise<ListedAhead | null> }
   /**
    * systemd's message when it refused to start the fenced unit, tried after the guard took the store. Rejects when it
    * did not refuse.

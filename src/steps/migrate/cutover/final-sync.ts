@@ -2,6 +2,7 @@ import { endFullNodes } from '../../shared/evm/warm-up/end.ts'
 import { hasClients } from '../../shared/evm/warm-up/warm-up.ts'
 import { done, notYet, type Step } from '../../shared/step.ts'
 import { lastPass } from './last-pass.ts'
+import { withPeersListed } from './listed-ahead.ts'
 
 /** The last pass. The source is locked by its guard, so the peers start from what is copied now. */
 export const finalSync: Step<'finalSync'> = {
@@ -16,8 +17,10 @@ export const finalSync: Step<'finalSync'> = {
   ],
   apply: async (context) => {
     const { attempt, fresh } = context
-    const ahead = fresh.listed?.attempt === attempt ? await fresh.listed.ahead : null
+    const { listed } = fresh
     delete fresh.listed
+    const ahead =
+      listed?.attempt === attempt ? await withPeersListed(context, listed.before, listed.ahead) : null
     // Nothing is copied to their stores. If something went wrong there, evha says so once the copy has ended.
     const ended = hasClients(context) ? endFullNodes(context) : Promise.resolve()
     const [pass, full] = await Promise.allSettled([

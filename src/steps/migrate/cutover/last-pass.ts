@@ -47,7 +47,7 @@ async function copyChanges(context: StepContext, ahead: Stores | null): Promise<
   const progress = new PassProgress(context, 'last copy', sizes)
   const told = (to: Changed) => ({
     marks: digestCacheOf(context, to.peer, options),
-    since: stores.before[to.peer.spec.name]?.id ?? '',
+    since: to.peer.spec.name in stores.changes ? null : (stores.before[to.peer.spec.name]?.id ?? ''),
     remove: removesInCopy(to) ? to.change.toRemove : [],
   })
   const moved = await Promise.all(

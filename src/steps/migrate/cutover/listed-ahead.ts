@@ -11,12 +11,15 @@ import {
   unread,
   unreadIn,
 } from '../../shared/host/listing/manifest.ts'
-import { runOk } from '../../shared/run-command.ts'
-import { fact, type StepContext } from '../../shared/step.ts'
+import { onEach, runOk } from '../../shared/run-command.ts'
+import { fact, type Host, type StepContext } from '../../shared/step.ts'
 import { openIn, storesOf, withChanges } from './stores.ts'
 
 /** Up to this much evha copies at once; for more it first asks by digest whether the peer has it. */
 const perhapsEqualBytesMax = 1024 * 1024
+
+/** A host compares the times of this many files in about the time of a round trip. */
+const shortWalkFilesMax = 2_000
 
 /** All stores, by their names and known digests alone. */
 export async function listAll(context: StepContext, source: StoreOptions['source']): Promise<Stores> {
@@ -33,15 +36,33 @@ export const stillOf = (context: StepContext): StoreOptions => ({
 /** What has changed on the source since, now that its guard holds the lock. Never rejects; null if it is not known. */
 export async function listAhead(context: StepContext, before: Stores): Promise<ListedAhead | null> {
   // If this list fails, the pass makes a whole one, which throws.
-  const changes = await allChanges(context, before).catch(() => null)
+  const changes = await allChanges(context, context.source, before).catch(() => null)
   return changes === null ? null : withDigests(context, before, changes)
 }
 
-async function allChanges(context: StepContext, { before }: Stores): Promise<Changes> {
-  const { source } = context
-  const since = before[source.spec.name]?.id ?? ''
-  const list = listChanges(storeTree(source.spec), digestCacheOf(context, source, stillOf(context)), since)
-  return readChanges(await runOk(context, source, list))
+/**
+ * The same with the changes of the peers, if their walk is long: it then runs beside the source's, and not after it.
+ * A short walk is part of the command that writes, which saves a round trip.
+ */
+export async function withPeersListed(
+  context: StepContext,
+  before: Stores,
+  ahead: Promise<ListedAhead | null>,
+): Promise<ListedAhead | null> {
+  const peers = before.otherFiles > shortWalkFilesMax ? context.peers : []
+  const [listed, changes] = await Promise.all([
+    ahead,
+    onEach(peers, (peer) => allChanges(context, peer, before)),
+  ])
+  if (listed === null) return null
+  const stores = Object.entries(changes).reduce((all, one) => withChanges(all, ...one), listed.stores)
+  return { ...listed, stores }
+}
+
+async function allChanges(context: StepContext, host: Host, { before }: Stores): Promise<Changes> {
+  const since = before[host.spec.name]?.id ?? ''
+  const list = listChanges(storeTree(host.spec), digestCacheOf(context, host, stillOf(context)), since)
+  return readChanges(await runOk(context, host, list))
 }
 
 /** If only little has no digest, evha copies it without waiting, and compares all digests with those of the copies afterwards. */

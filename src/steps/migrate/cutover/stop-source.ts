@@ -116,7 +116,7 @@ export const stopSource: Step<'stopSource'> = {
       says: `hold the store of ${source.spec.name}`,
     })
     // The guard has locked the store, so evha lists it and tries the fence while it inspects how the node ended.
-    if (before !== null) context.fresh.listed = { attempt, ahead: listAhead(context, before) }
+    if (before !== null) context.fresh.listed = { attempt, before, ahead: listAhead(context, before) }
     if (!context.dryRun) {
       context.fresh.queued = { attempt, count: queuedTransactions(context, source, survey) }
       context.fresh.fence = { attempt, refusal: tryTheFence(context) }

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { isTable } from '../../../evnode/store/store.ts'
 import type { Stores } from '../../shared/host/listing/listed-stores.ts'
 import {
   type Changes,
@@ -16,7 +17,8 @@ export function storesOf(source: Host, before: Readonly<Record<string, Listed>>)
     const { toCopy, toRemove } = difference(here, manifest)
     for (const path of [...toCopy, ...toRemove]) open.add(path)
   }
-  return { before, open, sha256: digestOf(here, ''), changes: {} }
+  const otherFiles = [...here.keys()].filter((path) => !isTable(path)).length
+  return { before, otherFiles, open, sha256: digestOf(here, ''), changes: {} }
 }
 
 /** The same stores with what has changed on one node since. */

@@ -90,7 +90,7 @@ async function stepOver(facts: Partial<Facts>, ...clients: TestClient[]) {
   const { context, opened } = await executionHosts(clients, facts)
   const manifest = new Map([['000001.sst', { size: 1, digest: 'd', dataBytes: 1, touched: '1.5' }]])
   const changes = Object.fromEntries(context.nodes.map(({ spec }) => [spec.name, manifest]))
-  const stores = { before: {}, open: new Set(manifest.keys()), sha256: '', changes }
+  const stores = { before: {}, otherFiles: 0, open: new Set(manifest.keys()), sha256: '', changes }
   const fresh = {
     fence: { attempt: 1, refusal: Promise.resolve('refused') },
     stores: { attempt: 1, stores },

@@ -7,6 +7,8 @@ import type { Changes, Listed, Manifest } from './manifest.ts'
 export interface Stores {
   /** By node name, with every file. */
   readonly before: Readonly<Record<string, Listed>>
+  /** How many of the source's files are no tables. */
+  readonly otherFiles: number
   /** Files that differed between nodes, or that have changed on one of them since. */
   readonly open: ReadonlySet<string>
   /** sha256 over the source's list before the stop. */

@@ -37,7 +37,8 @@ export interface Unpacking {
   /** In the window: prints what has changed since a list, as `listChanges` does, then what was removed and written. */
   readonly told?: {
     readonly marks: DigestCache
-    readonly since: string
+    /** null when this step has just listed the changes. */
+    readonly since: string | null
     /** Files to remove first, few enough for a command line. */
     readonly remove: readonly string[]
   }
@@ -60,7 +61,7 @@ export function unpackStore(tree: Tree, { owner, told, timeoutMs }: Unpacking): 
           out: tree.leftOut.join(' '),
           marks: told?.marks.file ?? '',
           scope: told?.marks.scope ?? '',
-          since: told?.since ?? '',
+          since: told?.since ?? '-',
         },
         ...(told?.remove ?? []),
       ),

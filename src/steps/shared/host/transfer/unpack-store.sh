@@ -14,7 +14,7 @@ exec 9< "$lock"
 flock -n -E 75 9
 if [ -n "$told" ]; then
   # Before anything is written, while the directories still have their times.
-  list_changes "$root" "$dir" "$out" "$marks" "$since"
+  if [ "$since" = - ]; then echo '= -'; else list_changes "$root" "$dir" "$out" "$marks" "$since"; fi
 else linked=$(linked_dirs "$dir"); fi
 if [ $# -gt 0 ]; then
   rm -f -- "$@"
