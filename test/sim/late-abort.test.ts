@@ -144,3 +144,22 @@ test('a replacement drops the old Raft directory that an earlier one has left', 
       expect(host.files.exists(oldRaft(host))).toBe(false)
     },
   }))
+
+test.each([
+  ['replace', 'cluster.tidy'],
+  ['rollback', 'rollback.block'],
+] as const)('a %s that is killed in %s still ends its claim', async (verb, state) => {
+  const { log } = await followPrinted({ verb, lost: [] })
+  const points = log.filter((point) => point.state === state)
+  expect(points).not.toEqual([])
+  for (const at of points.filter((_, k) => isExhaustive || k % 5 === 4))
+    await holds({
+      verb,
+      at,
+      lost: [],
+      meanwhile: async (sim, type) => {
+        await type('resume')
+        expect(sim.source.files.exists(claimPath(sim.source.spec))).toBe(false)
+      },
+    })
+})

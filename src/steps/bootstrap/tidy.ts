@@ -1,4 +1,4 @@
-import { claimPath, endClaim } from '../shared/host/fence/claim.ts'
+import { claimLeft, endClaim } from '../shared/host/fence/claim.ts'
 import { installMemberFence } from '../shared/host/fence/member-fence.ts'
 import { mergeDropIn } from '../shared/host/fence/permits.ts'
 import { beforeDir } from '../shared/host/files/before.ts'
@@ -9,7 +9,7 @@ import { reloadUnits } from '../shared/host/systemd/systemd.ts'
 import { permitDropInPath, signerPath, unitPath } from '../shared/host/systemd/unit-files.ts'
 import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
-import { done, notYet, type Step, sourceIfThere } from '../shared/step.ts'
+import { done, notYet, type Step } from '../shared/step.ts'
 import { routeAtEnd } from '../shared/traffic/keep-route.ts'
 import type { BootstrapFacts } from './facts.ts'
 
@@ -43,9 +43,8 @@ export const tidy: Step<'tidy', BootstrapFacts> = {
       if ((await unitStateOn(context, host)).needsReload)
         return notYet(`${host.spec.name}: systemd has not read the final unit`)
     }
-    for (const source of sourceIfThere(context))
-      if (await fileExists(context, source, claimPath(source.spec)))
-        return notYet(`${source.spec.name}: the claim of this run is still there`)
+    const claimed = await claimLeft(context)
+    if (claimed !== null) return notYet(claimed)
     return done({
       ...measured,
       leftBehind: context.nodes.map(

@@ -7,7 +7,7 @@ import { containerFiles } from '../shared/container/launcher.ts'
 import { removeDeadMan } from '../shared/dead-man/commands.ts'
 import { removeFullNode } from '../shared/evm/warm-up/end.ts'
 import { hasClients } from '../shared/evm/warm-up/warm-up.ts'
-import { claimPath, endClaim } from '../shared/host/fence/claim.ts'
+import { claimLeft, endClaim } from '../shared/host/fence/claim.ts'
 import { readyPath } from '../shared/host/fence/decision.ts'
 import { installMemberFence } from '../shared/host/fence/member-fence.ts'
 import { mergeDropIn } from '../shared/host/fence/permits.ts'
@@ -17,7 +17,7 @@ import { reloadUnits } from '../shared/host/systemd/systemd.ts'
 import { configPath, kept, permitDropInPath, unitPath } from '../shared/host/systemd/unit-files.ts'
 import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
-import { done, type Host, notYet, type Step, type StepContext, sourceIfThere } from '../shared/step.ts'
+import { done, type Host, notYet, type Step, type StepContext } from '../shared/step.ts'
 import { membersOf } from './members.ts'
 
 /** Makes the drop-in part of the unit and removes what only the migration needed. */
@@ -60,9 +60,8 @@ export const finish: Step<'finish'> = {
       if (unit.needsReload) return notYet(`${host.spec.name}: systemd has not read the final unit`)
     }
     const left = membersHere(context).map((host) => leftOn(host, context))
-    for (const source of sourceIfThere(context))
-      if (await fileExists(context, source, claimPath(source.spec)))
-        return notYet(`${source.spec.name}: the claim of this run is still there`)
+    const claimed = await claimLeft(context)
+    if (claimed !== null) return notYet(claimed)
     return done({ leftBehind: [...left, ...(await oldService(context))] })
   },
   irreversible: 'the old unit is put away; after that only `evha recover` leads back',

@@ -33,9 +33,11 @@ export const installMembers: Step<'layNew', ReplaceFacts> = {
       await runOk(context, host, noteAbsent(host.spec, serviceUser(context, host.spec)))
       await installMember(context, context.source, host)
     })
-    return undefined
+    return {}
   },
-  verify: async (context) => {
+  verify: async (context, measured) => {
+    // A cluster that only shrinks has no new files by which the step could be judged.
+    if (measured === undefined) return notYet('evha did not see the end of the preparations')
     const coming = hostsThat(context, 'comes')
     for (const host of coming) {
       const { spec } = host

@@ -2,7 +2,7 @@ import { removeDeadMan } from '../shared/dead-man/commands.ts'
 import { clientCopy } from '../shared/evm/client-copy/copy.ts'
 import { removeClient } from '../shared/evm/install/install.ts'
 import { warmUp } from '../shared/evm/warm-up/warm-up.ts'
-import { endClaim, mayClean } from '../shared/host/fence/claim.ts'
+import { claimLeft, endClaim, mayClean } from '../shared/host/fence/claim.ts'
 import { remove } from '../shared/host/files/files.ts'
 import { ownDir } from '../shared/host/files/made.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
@@ -49,6 +49,8 @@ export const takeAway: Step<'takeAway', ReplaceFacts> = {
     for (const host of hostsThat(context, 'comes'))
       if (await fileExists(context, host, ownDir(host.spec)))
         return notYet(`${host.spec.name}: the directory of evha is still there`)
+    const claimed = await claimLeft(context)
+    if (claimed !== null) return notYet(claimed)
     return done({})
   },
 }

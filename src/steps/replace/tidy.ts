@@ -1,5 +1,5 @@
 import { removeDeadMan } from '../shared/dead-man/commands.ts'
-import { endClaim } from '../shared/host/fence/claim.ts'
+import { claimLeft, endClaim } from '../shared/host/fence/claim.ts'
 import { installMemberFence } from '../shared/host/fence/member-fence.ts'
 import { mergeDropIn } from '../shared/host/fence/permits.ts'
 import { beforeDir } from '../shared/host/files/before.ts'
@@ -48,6 +48,8 @@ export const tidy: Step<'tidy', ReplaceFacts> = {
     for (const host of hostsThat(context, 'comes'))
       if (await fileExists(context, host, permitDropInPath(host.spec)))
         return notYet(`${host.spec.name}: the drop-in is still there`)
+    const claimed = await claimLeft(context)
+    if (claimed !== null) return notYet(claimed)
     const { leaves, kms } = fact(context, 'check')
     return done({
       leftBehind: leaves.map(

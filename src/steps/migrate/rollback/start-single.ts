@@ -8,11 +8,10 @@ import { keyOf, removeDeadMan } from '../../shared/dead-man/commands.ts'
 import { clientsBack } from '../../shared/evm/clients-back.ts'
 import { removeFullNode } from '../../shared/evm/warm-up/end.ts'
 import { hasClients } from '../../shared/evm/warm-up/warm-up.ts'
-import { claimPath } from '../../shared/host/fence/claim.ts'
+import { claimLeft, endClaim } from '../../shared/host/fence/claim.ts'
 import { changeDecision } from '../../shared/host/fence/decision.ts'
 import { removeMemberFence } from '../../shared/host/fence/member-fence.ts'
 import { beforeDir, bringOwnFiles } from '../../shared/host/files/before.ts'
-import { remove } from '../../shared/host/files/files.ts'
 import { installInOrder } from '../../shared/host/files/install-file.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
 import { isUp, reloadUnits, startAgain } from '../../shared/host/systemd/systemd.ts'
@@ -89,14 +88,12 @@ export const seeSingleBlock: Step<'seeSingleBlock'> = {
     if (hasClients(context))
       await onReachable(context, context.peers, (peer) => removeFullNode(context, peer))
     await Promise.all(context.peers.map((peer) => ownFilesAgain(context, peer)))
-    await runOk(
-      context,
-      context.source,
-      remove('end the claim of this run', [claimPath(context.source.spec)]),
-    )
+    await endClaim(context)
     return {}
   },
   verify: async (context) => {
+    const claimed = await claimLeft(context)
+    if (claimed !== null) return notYet(claimed)
     const before = fact(context, 'startSingle').heightBefore
     const timeoutMs = newBlockTimeoutMs + lazyMs(context) + daWaitMs(context.facts.weighCutover?.daAnswerMs)
     if (lazyMs(context) > 0) context.tell(lazyWords(context))

@@ -62,6 +62,14 @@ export async function endClaim(context: NodesContext): Promise<void> {
     await runOk(context, source, remove('end the claim of this run', [claimPath(source.spec)]))
 }
 
+/** For the `verify` of a step that ends the claim: why it is not done, or null. A claim that stays refuses every later run. */
+export async function claimLeft(context: NodesContext): Promise<string | null> {
+  for (const source of sourceIfThere(context))
+    if ((await runOk(context, source, readClaim(source.spec))).startsWith(`${context.run} `))
+      return `${source.spec.name}: the claim of this run is still there`
+  return null
+}
+
 export const readClaim = (spec: Pick<NodeSpec, 'paths'>) =>
   reads('read who works on the source', script('if [ -e "$1" ]; then cat "$1"; fi', claimPath(spec)))
 
