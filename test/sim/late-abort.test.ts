@@ -1,10 +1,14 @@
 // `evha abort` ends a bootstrap, a replacement or a recovery from any state, whichever hosts are gone.
 import { expect, test } from 'vitest'
+import { explainRun } from '../../src/run/report/explain.ts'
+import { statusOf } from '../../src/run/report/report.ts'
 import { switchFiles } from '../../src/steps/replace/next.ts'
 import { claimPath } from '../../src/steps/shared/host/fence/claim.ts'
 import { permitDirs } from '../../src/steps/shared/host/fence/permits.ts'
 import { signerPath } from '../../src/steps/shared/host/systemd/unit-files.ts'
 import { isExhaustive, rotation } from '../rotation.ts'
+import { mount, unwatched } from './disk.ts'
+import type { Workstation } from './evha.ts'
 import type { SimHost } from './host.ts'
 import type { Came } from './operator.ts'
 import { followPrinted, type PrintedScene, sampled } from './printed.ts'
@@ -15,6 +19,7 @@ const nodes = (...numbers: readonly number[]) => numbers.map((k) => `node-${k}`)
 const losses = [nodes(), nodes(1), nodes(1, 2, 3), nodes(3, 4, 5), nodes(1, 2, 3, 4, 5)]
 const outcomeOf = (came: Came) => (came.kind === 'ended' ? came.end.outcome : came.kind)
 const runOf = (came: Came) => (came.kind === 'ended' ? came.end.run : '')
+const stateDirOf = ({ disk }: Workstation) => mount(disk, unwatched).path
 const node = (sim: Sim, k: number) => sim.hosts[k - 1] as SimHost
 
 async function bringBack(sim: Sim): Promise<void> {
@@ -94,29 +99,64 @@ test.each([
   }),
 )
 
-test.each(['this', 'another'])(
-  'a suspended replacement stays ended after a recovery from %s workstation',
-  (which) =>
-    holds({
-      verb: 'replace',
-      at: { state: 'cluster.join', nth: 1 },
-      lost: nodes(1, 4, 5),
-      meanwhile: async (sim, type, laptop) => {
-        const ended = await type('abort')
-        expect(outcomeOf(ended)).toBe('suspended')
-        await sim.timeline.wait(2_000)
-        const at = which === 'this' ? laptop : workstation(sim, 'desk', 'recover')
-        expect(outcomeOf(await type('recover', { lost: nodes(1, 4, 5) }, at))).toBe('recovered')
-        await bringBack(sim)
-        for (const verb of ['abort', 'resume'] as const)
-          expect(await type(verb, { run: runOf(ended) })).toMatchObject({
-            error: { message: expect.stringContaining('has taken the chain over') },
-          })
-        // The hosts that have come back are fenced.
-        await type('recover')
-      },
-    }),
+test.each([
+  ['this workstation', null],
+  ['another workstation', 0],
+  ['a workstation whose clock is a day behind', -86_400_000],
+])('a suspended replacement stays ended after a recovery from %s', (_, clockOffsetMs) =>
+  holds({
+    verb: 'replace',
+    at: { state: 'cluster.join', nth: 1 },
+    lost: nodes(1, 4, 5),
+    meanwhile: async (sim, type, laptop) => {
+      const ended = await type('abort')
+      expect(outcomeOf(ended)).toBe('suspended')
+      await sim.timeline.wait(2_000)
+      const at = clockOffsetMs === null ? laptop : { ...workstation(sim, 'desk', 'recover'), clockOffsetMs }
+      expect(outcomeOf(await type('recover', { lost: nodes(1, 4, 5) }, at))).toBe('recovered')
+      await bringBack(sim)
+      for (const verb of ['abort', 'resume'] as const)
+        expect(await type(verb, { run: runOf(ended) })).toMatchObject({
+          error: { message: expect.stringContaining('has taken the chain over') },
+        })
+      expect(statusOf(stateDirOf(laptop), runOf(ended)).outcome).not.toBe('suspended')
+      // The hosts that have come back are fenced.
+      await type('recover')
+    },
+  }),
 )
+
+test('a suspended replacement that another workstation completes is finished here too', () =>
+  holds({
+    verb: 'replace',
+    at: { state: 'cluster.join', nth: 1 },
+    lost: nodes(1, 4, 5),
+    meanwhile: async (sim, type, laptop) => {
+      const run = runOf(await type('abort'))
+      const stateDir = stateDirOf(laptop)
+      const { choices } = explainRun(stateDir, run)
+      expect(choices.map(({ command }) => command)).toContain(statusOf(stateDir, run).next)
+      await bringBack(sim)
+      expect(outcomeOf(await type('adopt', {}, workstation(sim, 'desk', 'replace')))).toBe('replaced')
+      await type('abort', { run })
+      expect(statusOf(stateDir, run).outcome).toBe('replaced')
+    },
+  }))
+
+test('the abort of a finished run ends the claim that it has left, and no other', () =>
+  holds({
+    verb: 'replace',
+    lost: [],
+    meanwhile: async (sim, type) => {
+      const run = runOf(await type('resume'))
+      const { files, spec } = sim.source
+      for (const holder of ['another-run', run]) {
+        files.write(claimPath(spec), `${holder} root@laptop 2026-01-01T00:00:00Z\n`)
+        await type('abort', { run })
+        expect(files.exists(claimPath(spec))).toBe(holder !== run)
+      }
+    },
+  }))
 
 test('a suspended recovery starts nothing while a later run is open', () =>
   holds({

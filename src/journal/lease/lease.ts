@@ -186,7 +186,7 @@ function refuseTakenChain(
       message: `${host} is claimed by the run ${lease.claim}`,
       changedAnything: 'no',
       retryable: true,
-      hint: `continue that run with \`evha adopt RUNBOOK ${lease.claim}\`, or end it with \`evha abort\` on the workstation where it began`,
+      hint: `continue that run with \`evha adopt RUNBOOK ${lease.claim}\`, which also brings it to this workstation, or end it with \`evha abort ${lease.claim}\``,
     })
   }
 }

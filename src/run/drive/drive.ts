@@ -156,14 +156,15 @@ async function reopened(
     snapshot: snapshotOf({ records, runbook: run.runbook }),
     wants,
   })
-  if (engine.state.view.final) return engine
   if (touchesHosts(run)) {
     tellUnfinished(run, options)
     await runLease.take(options.stopNow)
   }
+  // Also for a run that another workstation has finished meanwhile.
+  takeUpAgain(run.files)
+  if (engine.state.view.final) return engine
   // A request to the earlier process does not apply to this one.
   clearControl(run.files.dir)
-  takeUpAgain(run.files)
   const [user = '', host = ''] = whoDrives().split('@')
   run.journal.append({ type: 'resumed', pid: process.pid, host, user, evhaVersion })
   if (options.budgetSeconds !== undefined) run.journal.append(budgetNote(options.budgetSeconds))

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { reads, sh } from '../../base/command.ts'
 import { blocked, EvhaError, failureOf, usage } from '../../base/errors.ts'
 import { releaseLock, takeLock } from '../../journal/lock.ts'
-import { markPutAway, putAwayMark } from '../../journal/put-away.ts'
+import { isSuspended, markPutAway, putAwayMark } from '../../journal/put-away.ts'
 import { findRun, type RunFiles } from '../../journal/runs.ts'
 import { viewOf } from '../../machine/decider.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
@@ -42,7 +42,7 @@ export async function putAwayRun(
   const files = findRun(stateDir, run)
   const { chain } = files
   const before = putAwayMark(files)
-  if (before !== null) return { run, chain, ...before, hosts: [] }
+  if (before !== null && !isSuspended(files)) return { run, chain, ...before, hosts: [] }
   refuseFinished(files, stateDir)
   const lock = takeLock(stateDir, { chain, run, now: world.clock.now })
   try {

@@ -1,6 +1,7 @@
 // The end of an abort that can neither undo nor complete its run. Every state is safe to leave, as it is for a lost
 // workstation, so evha changes no node and puts the run away. The journal stays open for the clean-up.
 import { blocked, type Failure } from '../../base/errors.ts'
+import { epochOf } from '../../journal/copies/choose.ts'
 import { markPutAway, putAwayMark } from '../../journal/put-away.ts'
 import type { JournalRecord } from '../../journal/record.ts'
 import { listRuns } from '../../journal/runs.ts'
@@ -45,31 +46,34 @@ export async function suspend(
  * start retired members, or remove new ones. The later run may be of another workstation, so the hosts are asked too.
  */
 export async function refuseSuperseded(
-  { files, runbook, stateDir }: OpenRun,
+  { files, journal, runbook, stateDir }: OpenRun,
   hosts: readonly Host[],
 ): Promise<void> {
-  if (putAwayMark(files) === null) return
-  const here = listRuns(stateDir)
-  const there = await Promise.all(hosts.map(runsOn))
-  const later = [...new Set([...here.map(({ run }) => run), ...there.flat()])].filter(
-    (run) => run.startsWith(`${files.chain}-`) && run.length === files.run.length && run > files.run,
-  )
-  const supersedes = (records: readonly JournalRecord[]) =>
-    procedureIn(records).rank !== 'upkeep' &&
-    viewOf(snapshotOf({ records, runbook })).tags.has('irreversible')
-  for (const run of later) {
-    const copies = await readRunCopies(
-      run,
-      hosts.filter((_, k) => there[k]?.includes(run)),
+  const mark = putAwayMark(files)
+  if (mark === null) return
+  const isOther = (run: string) =>
+    run !== files.run && run.startsWith(`${files.chain}-`) && run.length === files.run.length
+  const refuseAfter = (run: string, records: readonly JournalRecord[]) => {
+    if (procedureIn(records).rank === 'upkeep') return
+    if (!viewOf(snapshotOf({ records, runbook })).tags.has('irreversible')) return
+    // No abort can clean up after this run any more, so it is no longer suspended.
+    markPutAway(files, mark)
+    throw blocked(
+      `the later run ${run} has taken the chain over, so the run ${files.run} stays ended`,
+      withRunbook('`evha check RUNBOOK` says what each host needs now', runbook.path),
     )
-    const journals = [
-      ...here.flatMap((one) => (one.run === run ? [readRun(one).records] : [])),
-      ...copies.flatMap((copy) => (copy.kind === 'whole' ? [copy.content.records] : [])),
-    ]
-    if (journals.some(supersedes))
-      throw blocked(
-        `the later run ${run} has taken the chain over, so the run ${files.run} stays ended`,
-        withRunbook('`evha check RUNBOOK` says what each host needs now', runbook.path),
-      )
+  }
+  for (const here of listRuns(stateDir))
+    if (isOther(here.run) && here.run > files.run) refuseAfter(here.run, readRun(here).records)
+  const there = await Promise.all(hosts.map(runsOn))
+  for (const run of new Set(there.flat().filter(isOther))) {
+    const keepers = hosts.filter((_, k) => there[k]?.includes(run))
+    for (const copy of await readRunCopies(run, keepers)) {
+      if (copy.kind !== 'whole') continue
+      const { records } = copy.content
+      // A run's id has the time of its workstation, which may be behind. The hosts count the epochs, but a recovery may
+      // have had only hosts that missed some.
+      if (run > files.run || epochOf(records) > epochOf(journal.records)) refuseAfter(run, records)
+    }
   }
 }

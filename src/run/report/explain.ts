@@ -2,13 +2,13 @@ import { usage } from '../../base/errors.ts'
 import { quote } from '../../base/quote.ts'
 import { time } from '../../base/time-words.ts'
 import { isDriven } from '../../journal/lock.ts'
-import { putAwayMark } from '../../journal/put-away.ts'
+import { isSuspended, putAwayMark } from '../../journal/put-away.ts'
 import { ignores, type StateView, viewOf } from '../../machine/decider.ts'
 import { edges, type StateRow, stateRows } from '../../machine/graph.ts'
 import { type Standing, standingIn } from '../../machine/standing.ts'
 import { nearestKey } from '../../runbook/nearest-key.ts'
 import { commandOn } from '../drive/command-on.ts'
-import { isOver, nextCommand } from '../drive/ends.ts'
+import { isOver, nextAfterAbort, nextCommand } from '../drive/ends.ts'
 import { currentRun } from '../drive/other-runs.ts'
 import { readRun, snapshotOf } from '../drive/rebuild.ts'
 import type { Described } from '../json/fields.ts'
@@ -48,13 +48,8 @@ export function explainRun(stateDir: string, run?: string, seen: Producing | nul
   const goOn = nextCommand(view, header.run, stateDir)
   const possible = (type: 'ABORT' | 'ROLLBACK') => !ignores(snapshot, { type })
   const typed: Typed = (verb) => commandOn(verb, header.run, stateDir)
-  const choices = choicesIn(
-    procedureIn(stored.records),
-    { ...view, source: names.source },
-    typed,
-    goOn,
-    possible,
-  )
+  const procedure = procedureIn(stored.records)
+  const choices = choicesIn(procedure, { ...view, source: names.source }, typed, goOn, possible)
   const isAtWork = isDriven(stateDir, stored.header)
   const driven: Choice[] = isAtWork
     ? [
@@ -76,9 +71,16 @@ export function explainRun(stateDir: string, run?: string, seen: Producing | nul
           },
         ]
       : []
+  const abort = typed('abort')
+  const completes: Choice[] =
+    isSuspended(stored.files) &&
+    !possible('ABORT') &&
+    nextAfterAbort(procedure, view, header.run, stateDir) === abort
+      ? [{ command: abort, does: 'completes the run when its hosts are back', irreversible: null }]
+      : []
   const standing = isAtWork ? view.standing : standingSince(view, seen)
   return {
-    ...explained({ ...view, standing }, names, [...driven, ...choices, ...checks]),
+    ...explained({ ...view, standing }, names, [...driven, ...choices, ...completes, ...checks]),
     // No abort undoes a run that has reached its goal.
     ...(isDone ? { reversible: false } : {}),
     runningNow: runningNow(view, seen, stored.records.at(-1)?.at ?? header.at, isAtWork),
