@@ -356,6 +356,8 @@ case $verb in
     ;;
   evha-way-back)
     other --network none --entrypoint "$program" "$image" start --help >/dev/null
+    # The spare needs Compose and its file too.
+    (likeMember "$member-trial" node start --help >/dev/null)
     container=$(held)
     [ ! -e "$here/held" ] || isUsable "$container" || echo spare
     exit 0

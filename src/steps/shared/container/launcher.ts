@@ -6,7 +6,7 @@ export const launcherVerbs = {
   about: 'evha-about',
   /** Makes the member's container with the following words and starts it waiting. */
   make: 'evha-make',
-  /** Fails when the image does not run; prints `spare` when the operator's own container would not start. */
+  /** Fails when Docker or Compose cannot run the image; prints `spare` when the operator's own container would not start. */
   wayBack: 'evha-way-back',
   /** The service of a socket: passes its connections to a port of another container. */
   reach: 'evha-reach',

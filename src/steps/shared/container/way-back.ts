@@ -20,7 +20,7 @@ export async function updateLauncher(context: CommonContext, host: Host): Promis
   if ((await notAsInstalled(context, host, launcher)) !== null) await installInOrder(context, host, launcher)
 }
 
-/** Starts the image once. */
+/** Starts the image as the way back would. */
 export async function proveWayBack(context: CommonContext, source: Host): Promise<ContainerWayBack> {
   const { name, binary } = source.spec
   if (!(await fileExists(context, source, containerFiles(containerDir(source.spec)).held)))
@@ -32,7 +32,7 @@ export async function proveWayBack(context: CommonContext, source: Host): Promis
   const { exitCode, stdout, stderr } = await runCommand(context, source, tried)
   const failed = {
     what: `${name}: Docker cannot start the node's image (${stderr.trim().split('\n').at(-1)})`,
-    cure: `fix Docker on ${name} until this works: ${binary} ${launcherVerbs.wayBack}`,
+    cure: `fix Docker, Compose or ${containerFiles(containerDir(source.spec)).compose} on ${name} until this works: ${binary} ${launcherVerbs.wayBack}`,
   }
   return { inTheWay: exitCode === 0 ? [] : [failed], needsSpare: stdout.trim() === 'spare' }
 }
