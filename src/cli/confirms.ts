@@ -2,10 +2,14 @@ import { usage } from '../base/errors.ts'
 import { procedures } from '../run/procedures/all.ts'
 import { nearestKey } from '../runbook/nearest-key.ts'
 
-/** The words for `--confirm`: a gate, or `forward`, which chooses the cluster at the gates of a rollback. */
+/**
+ * The words for `--confirm`: a gate of a procedure; `forward`, which chooses the cluster at the gates of a rollback; and
+ * `save`, the gate of `init` and `attach` for a home in no volume.
+ */
 export const confirmable: readonly string[] = [
   ...new Set(procedures.flatMap(({ gates }) => gates)),
   'forward',
+  'save',
 ]
 
 const form = `write it as --confirm GATE=CHAIN_ID, where GATE is one of ${confirmable.join(', ')}`

@@ -1,5 +1,5 @@
 import { isMap, parseDocument } from 'yaml'
-import { blocked } from '../base/errors.ts'
+import { blocked, EvhaError } from '../base/errors.ts'
 import { quote, quoteAll } from '../base/quote.ts'
 import { homeOfStart } from './unit/node-command.ts'
 
@@ -45,6 +45,24 @@ export interface HeldHome {
   readonly rest: string
 }
 
+/** The node's home is a part of its container. The hint has the steps that save it by hand. */
+export class InNoVolume extends EvhaError {
+  readonly container: Container
+  readonly home: string
+
+  constructor(container: Container, home: string) {
+    super({
+      kind: 'blocked',
+      message: `${container.name}: ${home} lies in no volume: chain and key would be gone with the container`,
+      changedAnything: 'no',
+      retryable: true,
+      hint: `do not type \`docker compose up\` or \`down\` yet; ${intoVolume(container, home)}; ${recreate(container)}`,
+    })
+    this.container = container
+    this.home = home
+  }
+}
+
 /**
  * The home of a containerised node. Throws EvhaError 'blocked' when the home or its key would be deleted with the
  * container.
@@ -58,11 +76,7 @@ export function homeIn(container: Container): HeldHome {
       `first keep everything in it: ${quoteAll(['docker', 'commit', name, savedImage(name)])}; see that the home lies in a volume; only then add --home DIR to the command of the service`,
     )
   const mount = mountOf(inside, mounts)
-  if (mount === undefined)
-    throw blocked(
-      `${name}: ${inside} lies in no volume: chain and key would be gone with the container`,
-      `do not type \`docker compose up\` or \`down\` yet; ${intoVolume(container, inside)}; ${recreate(container)}`,
-    )
+  if (mount === undefined) throw new InNoVolume(container, inside)
   const within = mounts.find(
     ({ destination }) => destination !== inside && destination.startsWith(`${inside}/`),
   )
@@ -81,9 +95,13 @@ export const mountOf = (path: string, mounts: readonly Mount[]) =>
 
 const savedImage = (name: string) => `${name.toLowerCase().replace(/[^a-z0-9]+/g, '-')}-saved`
 
+/** The place on the host for a home that lay in no volume. */
+export const savedHome = ({ folder, service }: Container): string => `${folder}/${service}-data`
+
 /** Compose makes a new container for a changed service, so the data is copied out first. A database is copied at rest. */
-function intoVolume({ name, service, folder }: Container, dir: string): string {
-  const copy = `${folder}/${service}-data`
+function intoVolume(container: Container, dir: string): string {
+  const { name, service } = container
+  const copy = savedHome(container)
   const commands = [
     ['mkdir', '-m', '700', copy],
     ['docker', 'stop', '-t', '45', name],
@@ -92,8 +110,24 @@ function intoVolume({ name, service, folder }: Container, dir: string): string {
   return `first save ${dir}, which pauses the chain: \`${commands.map(quoteAll).join(' && ')}\`; only then add "${copy}:${dir}" under volumes: of ${service}`
 }
 
-export const recreate = ({ service, folder }: Container): string =>
-  `then type \`cd ${quote(folder)} && docker compose up -d --no-deps ${quote(service)}\``
+/** A flag that names a file with a secret. */
+export const secretFlag =
+  /^--?(evnode|rollkit)\.signer\.(passphrase|kms\.gcp\.credentials)_file$|^--?evm\.jwt-secret-file$/
+
+/** An entrypoint may have made such a file at its first start, and would make another in a new container. */
+export const secretsInNoVolume = ({ argv, mounts }: Container): string[] =>
+  argv.flatMap((word, at) => {
+    const [, flag = word, path = argv[at + 1] ?? ''] = /^([^=]+)=(.*)$/s.exec(word) ?? []
+    return secretFlag.test(flag) && path.startsWith('/') && mountOf(path, mounts) === undefined ? [path] : []
+  })
+
+export function recreate(container: Container): string {
+  const { name, service, folder } = container
+  const keep = secretsInNoVolume(container).map(
+    (path) => `keep a copy of ${path}: \`${quoteAll(['docker', 'cp', '-L', `${name}:${path}`, folder])}\`; `,
+  )
+  return `${keep.join('')}then type \`cd ${quote(folder)} && docker compose up -d --no-deps ${quote(service)}\``
+}
 
 /** Keys of a service of Compose that a member has as the sequencer had them; a dollar sign is doubled. */
 export type KeptSettings = Readonly<Record<string, unknown>>

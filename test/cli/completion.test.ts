@@ -56,6 +56,7 @@ const gates = [
   'replace',
   'recover',
   'forward',
+  'save',
 ].map((gate) => `${gate}=`)
 const values: readonly Typed[] = [
   { words: ['evha', 'completion', ''], expected: ['bash', 'zsh', 'fish'] },

@@ -82,6 +82,7 @@ import { specifiersOf, withSpecifiers } from '../../src/evnode/unit/surroundings
 import { aloneUnit, frameUnit } from '../../src/evnode/unit/trial.ts'
 import { binaryProblem, versionInWords, versionProblem } from '../../src/evnode/version.ts'
 import { fieldsOf } from '../../src/evnode/wire.ts'
+import { withVolume } from '../../src/evnode/with-volume.ts'
 import { fixture } from './fixture.ts'
 
 const yaml = fixture('homes/node-1/evnode.yaml')
@@ -203,6 +204,11 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
   ],
   ['execWords', (text) => [execWords(text), parseExecLine(text)], 'a "b c" \'d\' \\x41 %n ${E}'],
   ['keptIn', keptIn, 'services:\n  node:\n    cpus: 1\n    environment: { A: b }\n'],
+  [
+    'withVolume',
+    (text) => withVolume(text, 'node', './a:/a'),
+    'x: &x { volumes: [b] }\nservices:\n  node:\n    <<: *x\n',
+  ],
   ['unitMode', unitMode, unit],
   ['durationMs', durationMs, '1h2m3.5s'],
   ['whyNotDiffer', (text) => whyNotDiffer(text) ?? '', 'raft.peers'],
@@ -464,6 +470,9 @@ const within: Readonly<Record<string, string>> = {
   isObject: 'stateIn',
   mountOf: 'homeIn',
   recreate: 'homeIn',
+  InNoVolume: 'homeIn',
+  savedHome: 'homeIn',
+  secretsInNoVolume: 'homeIn',
   HostPorts: 'seenFromHost',
   isPrivate: 'seenFromHost',
   portOf: 'seenFromHost',

@@ -149,6 +149,11 @@ test('a cure saves what lives only in a container before it makes a new one', ()
   const stray = { ...sequencer, argv: [...sequencer.argv, '--evm.genesis', '/etc/genesis.json'] }
   const cases: readonly (readonly [() => unknown, string])[] = [
     [() => homeIn({ ...sequencer, mounts: [] }), 'docker cp -a chain-sequencer-1:/root/.evm/. /srv/chain/'],
+    [
+      () => homeIn({ ...sequencer, mounts: [] }),
+      'docker cp -L chain-sequencer-1:/secrets/passphrase /srv/chain',
+    ],
+    [() => view({ ...stray, mounts: [volume] }), 'docker cp -L chain-sequencer-1:/secrets/passphrase'],
     [() => view(stray), 'docker cp chain-sequencer-1:/etc/genesis.json /srv/chain'],
   ]
   for (const [refused, saving] of cases) {

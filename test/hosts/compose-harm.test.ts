@@ -15,6 +15,7 @@ import {
   installPassphrase,
   openTokens,
   stack,
+  startTimes,
   writeRunbook,
 } from './compose-stack.ts'
 import { confirm, did, type Hosts, hostsOf, migrate, signedTwice, until, withHosts } from './hosts.ts'
@@ -64,13 +65,15 @@ async function linkLeadsNowhere(hosts: Hosts): Promise<void> {
 }
 
 /** As in two public stacks: no --home, the passphrase in /tmp, and the only volume where the node does not write. */
-const inNoVolume = (volumes: string) => `services:
+const inNoVolume = (volumes: string, passphrase = 'mine') => `services:
+  # The operator's comment.
   ${stack.service}:
     image: example/ev-node:main
     entrypoint: ["/bin/sh", "-c"]
     command:
       - |
-        echo mine > /tmp/pass; f="--evnode.node.aggregator --evnode.signer.passphrase_file /tmp/pass"
+        [ -f /tmp/pass ] || echo ${passphrase} > /tmp/pass
+        f="--evnode.node.aggregator --evnode.signer.passphrase_file /tmp/pass"
         [ -f /root/.testapp/config/signer.json ] || testapp init --chain_id hosts-chain $$f
         exec testapp start $$f --evnode.da.address http://10.78.0.20:7980
     ports: ["7331:7331"]
@@ -78,8 +81,14 @@ const inNoVolume = (volumes: string) => `services:
 volumes: { data: {} }
 `
 
+/** A Compose that cannot make a container. */
+const failingCompose = `#!/bin/sh
+case " $* " in *' up --no-start '*) echo 'no space left on device' >&2; exit 1 ;; esac
+exec /usr/bin/docker "$@"
+`
+
 composeTest(
-  'the cure for a home in no volume keeps chain and key; a killed full node leaves no container',
+  'a home in no volume is saved, by the printed steps or by evha; a killed full node leaves no container',
   { tags: 'shard-6' },
   () =>
     withHosts(
@@ -87,37 +96,76 @@ composeTest(
       async (hosts) => {
         const inFolder = (command: string, stdin = '') =>
           did(hosts, 'node-1', `cd ${stack.folder} && ${command}`, stdin)
-        const produced = () =>
+        const produced = (above = 0) =>
           until('blocks of the container', async () => {
             const { stdout } = await inFolder(`docker logs ${stack.container} 2>&1`)
             const heights = [...stdout.matchAll(/produced block.*?height\W+(?:0m)?(\d+)/g)].map(([, at]) =>
               Number(at),
             )
-            return heights.length > 3 ? heights : undefined
+            return heights.length > 3 && Math.max(...heights) > above ? heights : undefined
           })
-        const key = async () =>
-          (await inFolder(`docker exec ${stack.container} cat /root/.testapp/config/signer.json`)).stdout
-        await inFolder(
-          'docker compose down -v -t 1 && cat > docker-compose.yml && docker compose up -d',
-          inNoVolume('"data:/data"'),
-        )
-        const [before, keyBefore] = [await produced(), await key()]
+        const inContainer = async (file: string) =>
+          (await inFolder(`docker exec ${stack.container} cat ${file}`)).stdout
+        const key = () => inContainer('/root/.testapp/config/signer.json')
+        const begin = (text: string) =>
+          inFolder(
+            `docker compose down -v -t 1 && rm -rf ${stack.service}-data && cat > docker-compose.yml && docker compose up -d`,
+            text,
+          )
+        const saving = ['--yes', '--confirm', `save=${hosts.chain}`]
+        const refusal = async (...options: readonly string[]) => {
+          const { code, stdout } = await attach(hosts, ...options)
+          return { code, ...(JSON.parse(stdout) as { error: { message: string; hint: string } }).error }
+        }
 
-        const refused = await attach(hosts, '--yes')
-        const { hint } = (JSON.parse(refused.stdout) as { error: { hint: string } }).error
-        const [, save = '', volume = '', up = ''] =
-          /`(mkdir [^`]+)`; only then add ("[^"]+") .*`(cd [^`]+)`$/.exec(hint) ?? []
-        await did(hosts, 'node-1', save)
+        await begin(inNoVolume('"data:/data"'))
+        const [first, firstKey] = [await produced(), await key()]
+        await inFolder('cat > docker-compose.yml', inNoVolume('"data:/data"', 'changed'))
+        const { message, hint } = await refusal(...saving)
+        expect(message).toContain('the compose file or its variables differ')
+        const [, save = '', volume = '', keep = '', up = ''] =
+          /`(mkdir [^`]+)`; only then add ("[^"]+") .*`(docker cp -L [^`]+)`.*`(cd [^`]+)`$/.exec(hint) ?? []
+        await did(hosts, 'node-1', `${save} && ${keep}`)
         await inFolder('cat > docker-compose.yml', inNoVolume(`"data:/data", ${volume}`))
         await did(hosts, 'node-1', up)
-        expect((await produced())[0]).toBeGreaterThan(Math.max(...before))
-        expect(await key()).toBe(keyBefore)
+        expect((await produced())[0]).toBeGreaterThan(Math.max(...first))
+        expect([await key(), (await inFolder('cat pass && rm pass')).stdout]).toEqual([firstKey, 'mine\n'])
 
-        const put = await attach(hosts, '--yes')
+        // Only this container knows its passphrase.
+        const text = inNoVolume('"data:/data"', '$$(cat /proc/sys/kernel/random/uuid)')
+        await begin(text)
+        const [before, keyBefore, passphrase] = [
+          await produced(),
+          await key(),
+          await inContainer('/tmp/pass'),
+        ]
+        const started = await startTimes(hosts)
+        expect(await refusal('--yes')).toMatchObject({
+          code: 4,
+          hint: expect.stringContaining('--confirm save='),
+        })
+        expect(await refusal('--yes', '--confirm', 'save=other-chain')).toMatchObject({ code: 4 })
+        await inFolder(`docker commit --pause=false ${stack.container} example/ev-node:main`)
+        const [, tag = ''] = /`(docker tag [^`]+)`/.exec((await refusal(...saving)).message) ?? []
+        expect(await startTimes(hosts)).toBe(started)
+        await did(hosts, 'node-1', tag)
+
+        await did(hosts, 'node-1', 'install -m 755 /dev/stdin /usr/local/bin/docker', failingCompose)
+        expect((await refusal(...saving)).message).toContain('no space left on device')
+        await did(hosts, 'node-1', 'rm /usr/local/bin/docker')
+        expect((await inFolder('ls; cat docker-compose.yml')).stdout).toBe(`docker-compose.yml\n${text}`)
+        const again = await produced(Math.max(...(await produced()), ...before))
+
+        const put = await attach(hosts, ...saving)
         expect(put.code, put.stdout + put.stderr).toBe(0)
+        expect((await produced())[0]).toBeGreaterThan(Math.max(...again))
+        expect(await key()).toBe(keyBefore)
+        expect((await inFolder('cat docker-compose.yml.before-evha docker-compose.yml')).stdout).toBe(
+          text + text.replace('"data:/data"', `"data:/data", ./${stack.service}-data:/root/.testapp`),
+        )
         expect(
           (await did(hosts, 'node-1', 'stat -c %a /etc/ev-node/pass; cat /etc/ev-node/pass')).stdout,
-        ).toBe('600\nmine\n')
+        ).toBe(`600\n${passphrase}`)
 
         await writeRunbook(hosts)
         expect(loadRunbook(hosts.runbook).source.home).not.toContain(stack.folder)
@@ -188,6 +236,15 @@ kill -STOP $pid || exit 75; docker kill ev-node-member >/dev/null; wait $!`,
 
         const first = await chainOf(hosts, 'node-1', 1)
         await did(hosts, 'node-1', `docker system prune -f && mv ${stack.folder} ${stack.folder}.moved`)
+        const memberFile = '/opt/ev-node/docker-compose.yml'
+        await did(hosts, 'node-1', `echo '  ]' >> ${memberFile}`)
+        const refused = await hosts.evha('rollback', '--json', ...confirm(hosts, 'rollback'))
+        expect([refused.code, refused.stdout], 'the spare could not start').toEqual([
+          3,
+          expect.stringContaining(memberFile),
+        ])
+        await makesBlocks(hosts, 'node-2')
+        await did(hosts, 'node-1', `sed -i '$d' ${memberFile}`)
         const back = await hosts.evha('rollback', '--json', ...confirm(hosts, 'rollback'))
         expect(back.code, back.stderr).toBe(5)
         expect((JSON.parse(back.stdout) as Report).outcome).toBe('rolledBack')

@@ -3,16 +3,17 @@ import { type Command, InvalidArgumentError, Option } from 'commander'
 import { EvhaError } from '../../base/errors.ts'
 import { quote } from '../../base/quote.ts'
 import { type Attachment, type AttachOptions, attach, detach } from '../../run/attach/attach.ts'
+import type { HomeSaving } from '../../run/attach/save-home.ts'
 import { whyNotAsked } from '../../ui/terminal/approver.ts'
 import { askPlainly } from '../../ui/terminal/line.ts'
 import { terminalPassphrase } from '../../ui/terminal/passphrase.ts'
-import { attachedText, attachLines } from '../../ui/text/attach.ts'
+import { attachedText, attachLines, savingLines } from '../../ui/text/attach.ts'
 import { explain } from '../help.ts'
 import { jsonOf } from '../json/schema.ts'
 import { talk } from '../output.ts'
 import type { Act, Result } from '../result.ts'
 import type { SharedOptions } from '../shared-options.ts'
-import { terminalOf } from '../typed-name.ts'
+import { terminalOf, typedName } from '../typed-name.ts'
 
 export const usualName = 'ev-node'
 
@@ -63,8 +64,28 @@ export function attachAsked(wishes: AttachOptions, shared: SharedOptions): Promi
   return attach(
     wishes,
     (shown) => consentTo(attachLines(shown), shared),
+    (shown) => consentToPause(shown, shared),
     terminalPassphrase(terminalOf(shared)),
   )
+}
+
+/** A pause of the chain is a gate: `--yes` does not approve it. */
+async function consentToPause(shown: HomeSaving, shared: SharedOptions): Promise<void> {
+  const { chain, container, home } = shown
+  const waiting = (why: string | null) =>
+    new EvhaError({
+      kind: 'waiting',
+      message: `${container}: ${home} lies in no volume, and saving it pauses the chain; nothing was changed${why === null ? '' : `: ${why}`}`,
+      changedAnything: 'no',
+      retryable: true,
+      hint: `do not type \`docker compose up\` or \`down\` yet. Type the same command at a terminal, or add --confirm save=CHAIN_ID`,
+    })
+  talk([...savingLines(shown), ''])
+  const given =
+    shared.confirms.get('save') ??
+    (await typedName(shared, { what: `type ${chain} to save the home`, says: [], notNamed: waiting }))
+  if (given !== chain) throw waiting(`the chain is ${chain}, not ${JSON.stringify(given)}`)
+  talk([`saving ${home}; the chain is down until the new container has started`])
 }
 
 export async function consentTo(plan: readonly string[], shared: SharedOptions): Promise<boolean> {
@@ -84,7 +105,7 @@ async function begin(host: string, options: Options, shared: SharedOptions): Pro
   const refusal = whyNotAsked(terminalOf(shared))
   throw new EvhaError({
     kind: 'waiting',
-    message: `nothing was changed${refusal === null ? '' : `: ${refusal}`}`,
+    message: `the container was not put under a unit${refusal === null ? '' : `: ${refusal}`}`,
     changedAnything: 'no',
     retryable: true,
     hint: `evha attach ${quote(host)} --yes does it without asking`,

@@ -5,7 +5,7 @@ import { quoteAll } from '../../base/quote.ts'
 import type { NodeConfig } from '../config/config.ts'
 import { kmsFileKey } from '../config/kms.ts'
 import { defaultClientP2pPort, isWildcard, namesListener } from '../config/listeners.ts'
-import { type Container, type HeldHome, mountOf, recreate } from '../container.ts'
+import { type Container, type HeldHome, mountOf, recreate, secretFlag } from '../container.ts'
 import { homeFiles } from '../home.ts'
 import { homeOfStart } from '../unit/node-command.ts'
 import { HostPorts } from './host-ports.ts'
@@ -39,9 +39,6 @@ export interface SeenFromHost {
   readonly inside: string
   readonly ports: Pick<HostPorts, 'reached' | 'forwarded' | 'named'>
 }
-
-const secretFlag =
-  /^--?(evnode|rollkit)\.signer\.(passphrase|kms\.gcp\.credentials)_file$|^--?evm\.jwt-secret-file$/
 
 /** Translates a container's paths and addresses. Throws EvhaError 'blocked' when one has no equivalent on the host. */
 export function seenFromHost(view: HostView): SeenFromHost {

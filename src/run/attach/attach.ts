@@ -1,6 +1,6 @@
 import { blocked } from '../../base/errors.ts'
 import { type NodeConfig, readConfig } from '../../evnode/config/config.ts'
-import { type Container, homeIn, type KeptSettings } from '../../evnode/container.ts'
+import { type Container, homeIn, InNoVolume, type KeptSettings } from '../../evnode/container.ts'
 import { nodeRpc } from '../../evnode/rpc/rpc.ts'
 import { type SeenFromHost, seenFromHost } from '../../evnode/rpc/seen-from-host.ts'
 import { unitMode } from '../../evnode/unit/mode.ts'
@@ -31,6 +31,7 @@ import type { Described } from '../json/fields.ts'
 import type { attachedSchema } from '../json/hold.ts'
 import { readAttached } from './attached.ts'
 import { containersIn, declaredIn, refuseOld, sequencerAmong } from './containers.ts'
+import { type HomeSaving, saveHome } from './save-home.ts'
 import { findKmsFiles, inspectSettings, settingsIn, withKmsFiles } from './settings.ts'
 
 export interface AttachOptions extends Keys {
@@ -58,16 +59,22 @@ const secretsOf = (name: string) => `/etc/${name}`
 
 /**
  * Puts the sequencer's container under a unit of its host after `consent` has approved the plan; null without approval.
- * The container never stops. Throws EvhaError after it has undone its changes.
+ * The container stops only to save a home that lies in no volume, after `consentToPause` has returned. Throws EvhaError
+ * after it has undone its other changes.
  */
 export async function attach(
   wishes: AttachOptions,
   consent: (shown: Attachment) => Promise<boolean>,
+  consentToPause: (shown: HomeSaving) => Promise<void>,
   ask?: PassphraseOf,
 ): Promise<Attachment | null> {
   const at = await openNamed(wishes.host.split('=')[0] ?? wishes.host, wishes.host, wishes, ask)
   try {
-    const prepared = await prepare(at, wishes.name)
+    const prepared = await prepare(at, wishes.name).catch(async (thrown: unknown) => {
+      if (!(thrown instanceof InNoVolume)) throw thrown
+      await saveHome(at, thrown, consentToPause)
+      return prepare(at, wishes.name)
+    })
     if (!(await consent(prepared.shown))) return null
     await heard(at, seeFree(prepared.holding))
     try {

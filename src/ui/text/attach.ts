@@ -1,5 +1,7 @@
 import type { Attachment } from '../../run/attach/attach.ts'
 import type { ProcessAttachment } from '../../run/attach/process.ts'
+import type { HomeSaving } from '../../run/attach/save-home.ts'
+import { bytes } from '../figures.ts'
 import { printable } from '../printable.ts'
 
 /** The plan of `evha attach`, shown before the question. */
@@ -19,9 +21,21 @@ export function attachLines(shown: Attachment): string[] {
   ].map(printable)
 }
 
+/** The plan for a home that lies in no volume, shown before its gate. */
+export function savingLines({ host, chain, container, home, copy, file, ...shown }: HomeSaving): string[] {
+  return [
+    `${host}: chain and key of ${chain} lie in no volume, and would be deleted with the container ${container}`,
+    '',
+    'evha saves them first. The chain is down for the copy and for one start of the container.',
+    `  copies     ${home} (${bytes(shown.bytes)}) to ${copy}`,
+    `  mounts     that copy, by one more line in ${file}; the old text stays in ${file}.before-evha`,
+    '  recreates  the container, with the same image, settings and secret files. Its other files and its log are lost',
+  ].map(printable)
+}
+
 /** The result of `evha attach`. */
 export function attachedText({ unit, container, rpc, directory }: Attachment): string {
-  return `${printable(unit)} holds the container ${printable(container)}; it was not stopped
+  return `${printable(unit)} holds the container ${printable(container)}
   log      journalctl -u ${printable(unit)}
   RPC      ${printable(rpc)}
   files    ${printable(directory)}

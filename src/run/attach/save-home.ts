@@ -1,0 +1,157 @@
+// A node's home that lies in no volume is deleted with its container. evha moves such a home into the project's folder.
+import { posix } from 'node:path'
+import { changes, reads, sh } from '../../base/command.ts'
+import { blocked, EvhaError } from '../../base/errors.ts'
+import { quote } from '../../base/quote.ts'
+import { type Container, type InNoVolume, savedHome, secretsInNoVolume } from '../../evnode/container.ts'
+import { readGenesis } from '../../evnode/genesis.ts'
+import { homeFiles } from '../../evnode/home.ts'
+import { isNodeStart } from '../../evnode/unit/unit.ts'
+import { withVolume } from '../../evnode/with-volume.ts'
+import { type DetachedJob, startDetached, statusOfDetached } from '../../remote/detached.ts'
+import { defaults } from '../../runbook/defaults.ts'
+import { findContainers } from '../../steps/shared/container/inspect.ts'
+import { everyLabelled, labelledLines } from '../../steps/shared/host/labelled-lines.ts'
+import { realClock } from '../clock.ts'
+import { heard, type NamedHost, undone, writeOn } from '../init/init-hosts.ts'
+import { containersIn } from './containers.ts'
+
+/** What the operator reads before the pause. */
+export interface HomeSaving {
+  readonly host: string
+  readonly chain: string
+  readonly container: string
+  readonly home: string
+  readonly bytes: number
+  /** The home's new place on the host. */
+  readonly copy: string
+  /** The compose file that gets the volume. */
+  readonly file: string
+}
+
+/** The exit code of save-home.sh after it has gone back. */
+const wentBack = 3
+const copyMsMax = 3_600_000
+/** An entrypoint may wait a minute for its execution client. */
+const startMsMax = 120_000
+
+/**
+ * Gives the home a volume, with one pause of the chain, after `consent` has returned. Throws EvhaError 'blocked' with the
+ * steps by hand when Compose would change more than that.
+ */
+export async function saveHome(
+  at: NamedHost,
+  { container, home, hint, message }: InNoVolume,
+  consent: (shown: HomeSaving) => Promise<void>,
+): Promise<void> {
+  const { name, project, service, folder } = container
+  const copy = savedHome(container)
+  const inspect = sh('inspect-service.sh', {
+    container: name,
+    home,
+    genesis: homeFiles(home).genesis,
+    project,
+    service,
+    folder,
+    copy,
+  })
+  const printed = await heard(
+    at,
+    reads(`inspect the service ${service}`, inspect, { sensitive: true, timeoutMs: 120_000 }),
+  )
+  const value = labelledLines(printed)
+  const [edited] = everyLabelled(printed)('text').flatMap((line) => {
+    const [encoded = '', ...path] = line.split(' ')
+    const text = withVolume(decoded(encoded), service, `./${posix.basename(copy)}:${home}`)
+    return text === null ? [] : [{ text, file: posix.resolve(folder, path.join(' ')) }]
+  })
+  const refusal = (why: string) => blocked(`${message}. evha cannot save it, because ${why}`, hint)
+  const obstacle = obstacleIn(value, container)
+  if (obstacle !== null) throw refusal(obstacle)
+  if (edited === undefined) throw refusal(`other services share the definition of ${service}`)
+
+  const { file } = edited
+  const chain = readGenesis(decoded(value('genesis'))).chainId
+  await consent({
+    host: at.name,
+    chain,
+    container: name,
+    home,
+    bytes: Number(value('kilobytes')) * 1024,
+    copy,
+    file,
+  })
+  await writeOn(at, { content: edited.text, mode: 0o600 }, `${file}.evha-new`)
+  const argv = sh(
+    'save-home.sh',
+    {
+      container: name,
+      home,
+      copy,
+      project,
+      service,
+      folder,
+      files: value('files'),
+      file,
+      program: value('compose'),
+    },
+    ...secretsInNoVolume(container).filter((path) => !path.startsWith(`${home}/`)),
+  )
+  const dir = `${defaults.paths.run}/save-home-${realClock.now()}`
+  await awaitSaving(at, { dir, argv, says: `save ${home}` }, container)
+  await awaitNode(at, container)
+}
+
+const decoded = (base64: string) => Buffer.from(base64, 'base64').toString('utf8')
+
+function obstacleIn(value: (label: string) => string, container: Container): string | null {
+  const { folder, image, imageId } = container
+  if (value('free') === '') return `the project's folder ${folder} is gone`
+  if (value('taken') !== '') return `${savedHome(container)} exists already`
+  if (Number(value('free')) < 2 * Number(value('kilobytes')))
+    return `the disk of ${folder} has too little room`
+  if (value('tagged') !== imageId)
+    return `${image} names another image by now, which would upgrade the node; \`docker tag ${imageId} ${quote(image)}\` takes that back`
+  if (value('compose') === '')
+    return 'the compose file or its variables differ from those with which the container was made'
+  return null
+}
+
+/** The job runs on the host, so a lost workstation does not leave the chain down. */
+async function awaitSaving(at: NamedHost, job: DetachedJob, container: Container): Promise<void> {
+  const deadlineMs = realClock.now() + copyMsMax
+  let status = await startDetached(at.remote, job)
+  while ((status.kind === 'running' || status.kind === 'unknown') && realClock.now() < deadlineMs) {
+    await realClock.sleep(500)
+    status = await statusOfDetached(at.remote, job.dir)
+  }
+  if (status.kind !== 'ended') throw notStarted(at, container, `the job in ${job.dir} did not end`)
+  await heard(at, changes('remove the files of the job', ['rm', '-rf', job.dir]))
+  if (status.exitCode === 0) return
+  const said = status.stderr.trim().split('\n').at(-1) ?? ''
+  if (status.exitCode === wentBack) throw undone(`${at.name}: evha could not ${job.says}: ${said}`)
+  throw notStarted(at, container, said)
+}
+
+async function awaitNode(at: NamedHost, container: Container): Promise<void> {
+  const isNode = ({ project, service, argv }: Container) =>
+    project === container.project && service === container.service && isNodeStart(argv)
+  for (
+    const deadlineMs = realClock.now() + startMsMax;
+    realClock.now() < deadlineMs;
+    await realClock.sleep(500)
+  )
+    if (containersIn(await heard(at, findContainers())).some(isNode)) return
+  throw notStarted(at, container, `its node did not start within ${startMsMax / 1_000} s`)
+}
+
+function notStarted(at: NamedHost, container: Container, why: string): EvhaError {
+  const [folder, service] = [quote(container.folder), quote(container.service)]
+  return new EvhaError({
+    kind: 'failed',
+    message: `${at.name}: the service ${container.service} may be down: ${why}`,
+    changedAnything: 'yes',
+    retryable: true,
+    hint: `keep ${savedHome(container)}, which has chain and key once Compose has made the new container. \`cd ${folder} && docker compose logs --tail 20 ${service}\` shows the cause, and \`docker compose start ${service}\` starts the container. Then type the same command again`,
+  })
+}
