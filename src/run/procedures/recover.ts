@@ -2,7 +2,7 @@ import { quote } from '../../base/quote.ts'
 import { provable } from '../../machine/proof/prove.ts'
 import { recover as searched } from '../../machine/proof/recover.ts'
 import { type RecoverStep, recoverMachine, recoverVersion } from '../../machine/recover.ts'
-import { loadRunbook } from '../../runbook/load.ts'
+import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
 import { withSource } from '../../runbook/write.ts'
 import type { AskedRecover, RecoverFacts } from '../../steps/recover/facts.ts'
 import { recoverSteps } from '../../steps/recover/steps.ts'
@@ -32,22 +32,29 @@ function nameSource(path: string, node: string): string[] {
   ]
 }
 
-/** False also for a runbook that this workstation cannot read. */
-function hasSource(path: string, node: string): boolean {
+/** null for a runbook that this workstation cannot read. */
+function readable(path: string): LoadedRunbook | null {
   try {
-    const { source, newChain } = loadRunbook(path)
-    return source.name === node && newChain === null
+    return loadRunbook(path)
   } catch {
-    return false
+    return null
   }
+}
+
+/** Without one of the two flags, a migration begins only on staging hosts or with a rehearsal in its runbook. */
+function migrateAgain(path: string, loaded: LoadedRunbook | null): string {
+  const command = `evha migrate ${quote(path)}`
+  if (loaded?.staging === true || loaded?.rehearsal !== undefined) return `\`${command}\``
+  return `\`${command} --waive-rehearsal NAME\`, or with \`--rehearsal DIGEST\` after a rehearsal`
 }
 
 function afterwards({ startSingle, weighRecover }: Partial<RecoverFacts>, asked: unknown): string[] {
   const { runbook } = asked as AskedRecover
   const [node = '', alone] = [startSingle?.node, weighRecover?.maySignAlone]
   const lost = (weighRecover?.lost ?? []).filter((name) => name !== alone)
+  const loaded = readable(runbook)
   return [
-    ...(hasSource(runbook, node) ? [] : nameSource(runbook, node)),
+    ...(loaded?.source.name === node && loaded.newChain === null ? [] : nameSource(runbook, node)),
     ...(alone === undefined
       ? []
       : [
@@ -58,7 +65,7 @@ function afterwards({ startSingle, weighRecover }: Partial<RecoverFacts>, asked:
       : [
           `not fenced: ${lost.join(', ')}. Keep them off: a quorum of the old members would fork the chain. To use one again, start it alone and fence it with \`evha recover ${quote(runbook)}\`; otherwise write a new host into the runbook`,
         ]),
-    `back to a cluster: \`evha migrate ${quote(runbook)}\``,
+    `back to a cluster: ${migrateAgain(runbook, loaded)}`,
   ]
 }
 
