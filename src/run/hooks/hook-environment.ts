@@ -26,8 +26,7 @@ export const hookVariables = {
   EVHA_FIRST_CLUSTER_HEIGHT: 'the first block of the cluster, once it was seen',
   EVHA_GAP_MS: 'the time between these two blocks',
   EVHA_FAILURE: 'the last failure, or the reason why the run went back',
-  EVHA_OUTCOME:
-    'only at `ended`: migrated, aborted, returned, rolledBack, waiting, interrupted, failed or needsHuman',
+  EVHA_OUTCOME: "only at `ended`: the report's `outcome`, as in docs/dev/json.md",
   EVHA_EXIT_CODE: 'only at `ended`: the exit code of the process, see docs/automation.md',
   EVHA_NEXT: 'only at `ended`: the command that continues the run, if there is one',
 } as const

@@ -29,10 +29,10 @@ export const hookPoints: Readonly<Record<HookName, HookPoint>> = {
   },
   windowOpened: told('the window is open: the sequencer is about to be fenced and stopped'),
   chainStopped: told('the sequencer is stopped: the chain is down'),
-  committed: told('the decision is made: the cluster starts, and the only way back is a rollback'),
+  committed: told('a migration or a replacement is decided: the cluster starts'),
   producing: told('the cluster has produced its first block'),
   migrated: told('all nodes vote and the watch is over; the finish gate comes next'),
-  finished: told('the migration is finished, or a new chain runs on all its nodes'),
+  finished: told('any procedure has ended well'),
   returned: told('the attempt went back: the single sequencer produces again'),
   aborted: told(
     'the run was aborted: everything that evha prepared is gone; the single sequencer, if there was one, produces',
@@ -42,12 +42,12 @@ export const hookPoints: Readonly<Record<HookName, HookPoint>> = {
     'no node is started until a person has looked: the evidence contradicts itself, or a rollback cannot see everything it needs',
   ),
   nodeLeaves: {
-    when: 'a restart or a drill is about to stop a node of the cluster: take the node out of your load balancer now. EVHA_NODE names it',
+    when: 'a restart or a drill is about to stop a node of the cluster: take it out of your load balancer now. EVHA_NODE names it',
     failing: 'stops',
     times: 'each',
   },
   nodeBack: {
-    when: 'that node votes and has every block again, also with its old files, or a repair has brought a node in: put the node back into your load balancer now. EVHA_NODE names it. A replacement calls both hooks once for all members, without EVHA_NODE',
+    when: 'that node, or a repaired one, votes and has every block again, also with its old files: put it back into your load balancer now. EVHA_NODE names it. A replacement calls both hooks once for all members, without EVHA_NODE',
     failing: 'told',
     times: 'each',
   },
