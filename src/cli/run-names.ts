@@ -1,13 +1,11 @@
 import { statSync } from 'node:fs'
 import type { Command } from 'commander'
 import { usage } from '../base/errors.ts'
+import { runEndingWith } from '../journal/run-ending.ts'
 import { listRuns } from '../journal/runs.ts'
 import { commandOn, verbs } from '../run/drive/command-on.ts'
 import { loadRunbook } from '../runbook/load.ts'
 import { sharedOf } from './shared-options.ts'
-
-/** The random part of a run id has this length; a shorter end would match by chance. */
-const shortestEnd = 4
 
 /** Two runbooks may have the same chain id, so only a command that changes nothing takes a runbook for a run. */
 const readOnly = ['status', 'explain', 'report']
@@ -24,13 +22,11 @@ export function acceptRunNames(program: Command): void {
 /** Returns an unknown name unchanged: the command reports it. */
 function runMeant(stateDir: string, typed: string, command: string): string {
   const runs = listRuns(stateDir)
-  if (runs.some(({ run }) => run === typed)) return typed
-  const ending = runs
-    .map(({ run }) => run)
-    .filter((run) => typed.length >= shortestEnd && run.endsWith(typed))
-  if (ending.length > 1)
-    throw usage(`${ending.length} runs end with ${typed}`, `name one: ${ending.slice(0, 5).join(', ')}`)
-  if (ending[0] !== undefined) return ending[0]
+  const named = runEndingWith(
+    typed,
+    runs.map(({ run }) => run),
+  )
+  if (named !== undefined) return named
   if (!isFile(typed)) return typed
   const { chain } = loadRunbook(typed)
   const newest = runs.find((one) => one.chain === chain)

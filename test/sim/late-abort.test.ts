@@ -137,7 +137,13 @@ test('a suspended replacement that another workstation completes is finished her
       const { choices } = explainRun(stateDir, run)
       expect(choices.map(({ command }) => command)).toContain(statusOf(stateDir, run).next)
       await bringBack(sim)
-      expect(outcomeOf(await type('adopt', {}, workstation(sim, 'desk', 'replace')))).toBe('replaced')
+      const desk = workstation(sim, 'desk', 'replace')
+      expect(await type('adopt', { run: 'none-such' }, desk)).toMatchObject({
+        error: { kind: 'usage', message: expect.stringContaining('that ends with none-such') },
+      })
+      expect(await type('adopt', { run: run.slice(-4) }, desk)).toMatchObject({
+        end: { run, outcome: 'replaced' },
+      })
       await type('abort', { run })
       expect(statusOf(stateDir, run).outcome).toBe('replaced')
     },

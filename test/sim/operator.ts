@@ -33,7 +33,7 @@ export interface Wish {
   readonly answers: 'approved' | 'declined' | 'later'
   readonly answersAfterMs: number
   readonly lost?: readonly string[]
-  /** The id after `resume` or `abort`. */
+  /** The id after `resume`, `abort` or `adopt`. */
   readonly run?: string
 }
 
@@ -169,7 +169,7 @@ function run(
     case 'resume':
       return resumeRun(id, options, steps)
     case 'adopt':
-      return adoptRun(`${evha.stateDir}/runbook.yaml`, undefined, options, steps)
+      return adoptRun(`${evha.stateDir}/runbook.yaml`, id, options, steps)
     case 'abort':
       return abortRun(id, options, steps)
     case 'rollback':

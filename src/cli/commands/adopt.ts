@@ -11,7 +11,7 @@ export function addAdopt(program: Command, act: Act): void {
     ['evha adopt runbook.yaml my-chain-20260131T120000-a1b2', 'that run'],
   ])
     .argument('<runbook>', 'the runbook of the run; its logins and hooks may differ')
-    .argument('[run]', 'the id of a run (default: the newest)')
+    .argument('[run]', 'the id of a run, or its end (default: the newest)')
     .action((runbook: string, run: string | undefined) =>
       act((shared) => driveCommand(shared, (options) => adoptRun(runbook, run, options))),
     )

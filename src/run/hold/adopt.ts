@@ -7,6 +7,7 @@ import { leaseDir } from '../../journal/lease/commands.ts'
 import { type LeaseOn, readLeases, standingOf } from '../../journal/lease/standing.ts'
 import { inStateDirectory } from '../../journal/private-directory.ts'
 import type { RecordOf } from '../../journal/record.ts'
+import { runEndingWith } from '../../journal/run-ending.ts'
 import { createRunDir, type RunFiles, runFiles } from '../../journal/runs.ts'
 import type { Time } from '../../journal/time.ts'
 import { replaceFile } from '../../journal/write-file.ts'
@@ -34,7 +35,7 @@ export async function adoptRun(
   const hosts = await openHosts(runbook, () => undefined, options.passphraseOf)
   let run: string
   try {
-    run = wanted ?? (await runOnHosts(runbook, hosts, clock))
+    run = wanted?.startsWith(`${runbook.chain}-`) ? wanted : await runOnHosts(runbook, hosts, clock, wanted)
     if (existsSync(runFiles(options.stateDir, run).journal)) reachBy(runbook, runFiles(options.stateDir, run))
     else await bringHere(run, runbook, hosts, options)
   } catch (thrown) {
@@ -47,8 +48,13 @@ export async function adoptRun(
   return ended.value
 }
 
-/** The run that was held last, or else the newest on the hosts. */
-async function runOnHosts(runbook: LoadedRunbook, hosts: readonly Host[], time: Time): Promise<string> {
+/** The run on the hosts whose id has that `end`. Without one, the run that was held last, or else the newest. */
+async function runOnHosts(
+  runbook: LoadedRunbook,
+  hosts: readonly Host[],
+  time: Time,
+  end: string | undefined,
+): Promise<string> {
   const said = await answersOf(hosts.map(whatItKeeps), (i) => nothingSaid(hosts[i]?.spec.name ?? ''), {
     time,
     isEnough: (answers) => answers.filter(({ lease }) => lease.seen !== null).length >= runbook.quorum,
@@ -56,9 +62,9 @@ async function runOnHosts(runbook: LoadedRunbook, hosts: readonly Host[], time: 
   const leases = said.map(({ lease }) => lease)
   const kept = new Set(said.flatMap(({ runs }) => runs).filter((run) => run.startsWith(`${runbook.chain}-`)))
   const held = standingOf(leases)?.holder.run
-  if (held !== undefined && kept.has(held)) return held
-  const newest = [...kept].sort().at(-1)
-  if (newest !== undefined) return newest
+  const last = held !== undefined && kept.has(held) ? held : [...kept].sort().at(-1)
+  const found = end === undefined ? last : runEndingWith(end, [...kept])
+  if (found !== undefined) return found
   const silent = leases.flatMap(({ why }) => why ?? [])
   if (silent.length > hosts.length - runbook.quorum)
     throw new EvhaError({
@@ -68,7 +74,8 @@ async function runOnHosts(runbook: LoadedRunbook, hosts: readonly Host[], time: 
       retryable: true,
       hint: 'bring the named hosts back, then type the command again',
     })
-  throw noSuchRun(`no host of ${runbook.path} keeps a run of ${runbook.chain}`)
+  const which = end === undefined ? '' : ` that ends with ${end}`
+  throw noSuchRun(`no host of ${runbook.path} keeps a run of ${runbook.chain}${which}`)
 }
 
 interface HostRecords {
