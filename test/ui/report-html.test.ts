@@ -174,3 +174,14 @@ test('a page is readable on a phone, in the dark and in a dry run', () => {
   for (const rule of ['@media print', '@media (max-width: 40rem)', '(prefers-color-scheme: dark)'])
     expect(page).toContain(rule)
 })
+
+test('a failure has its fix under the label that the terminal uses', () => {
+  const failure = {
+    kind: 'blocked',
+    message: 'no room',
+    changedAnything: 'no',
+    retryable: true,
+    hint: 'make room',
+  } as const
+  expect(reportPage({ ...full, report: { ...waiting, failure } })).toContain('<dt>fix</dt><dd>make room</dd>')
+})

@@ -19,7 +19,7 @@ export function addRepair(program: Command, act: Act): void {
     ['evha repair runbook.yaml node-3', 'says what is wrong, asks once, then repairs it'],
   ])
     .argument('<runbook>', 'the runbook file')
-    .argument('<node>', 'the node that is out, by its name in the runbook')
+    .argument('<node>', 'the node to repair, by its name in the runbook')
     .option('--without <name>', 'another node that is away for long; repeatable', collect)
     .addOption(dryRunOption())
     .action((runbook: string, node: string, { without = [], dryRun }: Options) =>

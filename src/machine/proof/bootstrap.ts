@@ -90,7 +90,7 @@ const laws: readonly Law<NewChain>[] = [
   },
   {
     name: 'leftOnHosts',
-    broken: 'the run was aborted, and what it laid is still on the hosts',
+    broken: 'the run was aborted, and what it installed is still on the hosts',
     breaks: ({ pilot }, { to }) =>
       to.pilot !== pilot && to.pilot.view.outcome?.name === 'aborted' && to.world.claim === 'this',
   },

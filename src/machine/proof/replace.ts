@@ -223,7 +223,7 @@ export const replace: Subject<Replaced> = {
     },
     takeAway: {
       needs: null,
-      acts: [changes('what was laid ready goes', isAsItWas, () => ({ staged: false, claim: null }))],
+      acts: [changes('the prepared files are removed', isAsItWas, () => ({ staged: false, claim: null }))],
       done: (world, scene) => when(!isOwn(world, scene)),
     },
   },

@@ -21,7 +21,7 @@ export const restart: Subject<OneByOne> = {
     check: healthyAgain,
     layNew: {
       needs: null,
-      acts: [acts('something new is laid beside the old', (world) => [{ ...world, laid: true }])],
+      acts: [acts('something new is installed beside the old', (world) => [{ ...world, laid: true }])],
       done: ({ laid: installed }) => [{ isNew: installed }],
     },
     weighRestart: collectsEvidence('restart'),

@@ -42,7 +42,7 @@ export const collectRepairEvidence: Step<'weighRepair', RepairFacts> = {
     const { leader, head } = await findCluster(withoutMember(context))
     const found = { ...fact(context, 'check'), leader, head }
     const diagnosis = await examine(context, found)
-    // Without an illness the member came in by itself while the gate waited.
+    // Without an illness the member became healthy by itself while the gate waited.
     const next = await withCopy(
       context,
       found,
@@ -90,7 +90,7 @@ function notTried(context: RepairContext, diagnosis: Diagnosis): Diagnosis {
   const cure =
     explainError(said)?.cure ??
     `read why: \`journalctl -u ${unit} > FILE\` on ${name}, then \`evha explain-log FILE\`; fix that`
-  throw stuck(`${name} was repaired and does not come in: ${said}`, `${cure}; then \`evha resume\``)
+  throw stuck(`${name} was repaired and is still not healthy: ${said}`, `${cure}; then \`evha resume\``)
 }
 
 type Next = Diagnosis & { readonly copyOn?: string }

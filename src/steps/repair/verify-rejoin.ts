@@ -19,7 +19,7 @@ export const seeBack: Step<'seeBack', RepairFacts> = {
     const member = memberOf(context)
     const tried = [...(context.facts.seeBack?.tried ?? []), fact(context, 'weighRepair').cure]
     const notBack = (why: string) => {
-      context.tell(`${member.spec.name} does not come in: ${why}`)
+      context.tell(`${member.spec.name} is not healthy: ${why}`)
       return done({ isBack: false, why, tried, voting: [], head: 0 })
     }
     const why = await whyNotUp(context)
@@ -34,7 +34,7 @@ export const seeBack: Step<'seeBack', RepairFacts> = {
   },
 }
 
-/** A node on a nearly full disk comes in, and ends at one of its next writes. */
+/** A node on a nearly full disk becomes healthy, and ends at one of its next writes. */
 const stayMs = 4_000
 
 async function whyNotStaying(context: RepairContext): Promise<string> {
@@ -44,7 +44,7 @@ async function whyNotStaying(context: RepairContext): Promise<string> {
   await context.sleep(stayMs)
   const after = await probeMember(context, member)
   if (after.unit?.active === 'active' && after.unit.invocation === unit.invocation) return ''
-  return (await readLastFatalError(context, member, [unit.invocation])) || 'it came in, and ended again'
+  return (await readLastFatalError(context, member, [unit.invocation])) || 'it was healthy, and ended again'
 }
 
 /** Waits until the member serves the chain of the others; returns '' or the reason why it does not. */

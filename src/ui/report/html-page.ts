@@ -85,7 +85,7 @@ function failure({ report }: FullReport): Html {
   if (report.failure === null) return nothing
   const { message, changedAnything, hint } = report.failure
   return html`<div class="banner bad"><dl class="rows"><dt>what failed</dt><dd>${message}</dd>
-<dt>changed</dt><dd>${changedWords[changedAnything]}</dd><dt>cure</dt><dd>${hint}</dd></dl></div>`
+<dt>changed</dt><dd>${changedWords[changedAnything]}</dd><dt>fix</dt><dd>${hint}</dd></dl></div>`
 }
 
 function approvals({ approvals: given }: FullReport): Html {

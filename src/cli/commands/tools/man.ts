@@ -32,7 +32,7 @@ export function manPage(tree: CommandShape): string {
     '.I command',
     '[options]',
     '.SH DESCRIPTION',
-    'Guided on a terminal; off one it asks nothing and prints the command that goes on.',
+    'Guided on a terminal; off one it asks nothing and prints the command that continues the run.',
     'What is data goes to stdout, talk to stderr.',
     ...examples(tree),
     '.SH COMMANDS',
