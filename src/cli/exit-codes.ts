@@ -1,4 +1,5 @@
 import type { Failure } from '../base/errors.ts'
+import { type Row, twoColumns } from '../ui/columns.ts'
 
 /** The exit codes of an evha process, with their meaning for the caller. */
 export const exitCodes = {
@@ -40,7 +41,7 @@ export function exitCodeOf(failure: Failure): ExitCode {
 }
 
 /** The table as help shows it. */
-export function exitCodeTable(): string {
-  const rows = Object.entries(exitCodes).map(([code, meaning]) => `  ${code.padStart(3)}  ${meaning}`)
-  return ['Exit codes:', ...rows].join('\n')
+export function exitCodeTable(width = Number.POSITIVE_INFINITY): string {
+  const rows = Object.entries(exitCodes).map(([code, meaning]): Row => [code.padStart(3), meaning])
+  return ['Exit codes:', ...twoColumns(rows, width)].join('\n')
 }

@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { twoColumns, usualWidth, widthOf, wrap } from '../ui/columns.ts'
 import { exitCodeTable } from './exit-codes.ts'
 
 export type Example = readonly [command: string, what: string]
@@ -14,28 +15,51 @@ export function describe(command: Command, sentence: string, examples: readonly 
   return command.summary(sentence)
 }
 
+/** Help is read in a pager too, so it is also wrapped for a pipe. */
+export function helpWidth(isError = false): number {
+  const stream = isError ? process.stderr : process.stdout
+  return stream.isTTY ? widthOf(stream) : usualWidth
+}
+
 /** Writes a command's help: its sentence, examples, usage and options, and the exit codes at the end. */
 export function explain(command: Command, sentence: string, examples: readonly Example[]): Command {
-  const width = Math.max(...examples.map(([line]) => line.length))
-  const lines = examples.map(([line, what]) => `  ${line.padEnd(width)}  ${what}`.trimEnd())
+  const head = (width: number) => [
+    ...wrap(`${fullName(command)}: ${sentence}`, width),
+    '',
+    'Examples:',
+    ...exampleLines(examples, width),
+  ]
   return describe(command, sentence, examples)
-    .addHelpText('before', `${fullName(command)}: ${sentence}\n\nExamples:\n${lines.join('\n')}\n`)
-    .addHelpText('after', `\n${exitCodeTable()}`)
+    .addHelpText('before', ({ error }) => `${head(helpWidth(error)).join('\n')}\n`)
+    .addHelpText('after', ({ error }) => `\n${exitCodeTable(helpWidth(error))}`)
+}
+
+/** With less room than this beside the commands, their sentences stand below them. */
+const narrowestSentence = 28
+
+/** A command is there to be copied, so it is never wrapped. */
+function exampleLines(examples: readonly Example[], width: number): string[] {
+  if (examples.every(([line]) => `  ${line}  `.length + narrowestSentence <= width))
+    return twoColumns(examples, width)
+  return examples.flatMap(([line, what]) => [
+    `  ${line}`,
+    ...(what === '' ? [] : twoColumns([['', what]], width, '    ')),
+  ])
 }
 
 /** The help of evha itself: one line for each command, by group. It fits two screens. */
-export function overview(program: Command, manual: string): string {
-  const width = Math.max(...program.commands.map((one) => one.name().length))
+export function overview(program: Command, manual: string, width: number): string {
+  const nameWidth = Math.max(...program.commands.map((one) => one.name().length))
   const lines = program.commands.flatMap((one, at, all) => [
     ...(one.helpGroup() === all[at - 1]?.helpGroup() ? [] : ['', `${one.helpGroup()}:`]),
-    `  ${one.name().padEnd(width)}  ${one.summary()}`,
+    ...twoColumns([[one.name().padEnd(nameWidth), one.summary()]], width),
   ])
   return [
-    `evha: ${program.summary()}`,
-    'Begin with `evha init`, or try it on this machine with `evha lab up`.',
+    ...wrap(`evha: ${program.summary()}`, width),
+    ...wrap('Begin with `evha init`, or try it on this machine with `evha lab up`.', width),
     ...lines,
     '',
-    '`evha COMMAND --help` shows examples, options and exit codes.',
+    ...wrap('`evha COMMAND --help` shows examples, options and exit codes.', width),
     '`evha --version` prints the version.',
     `The manual: ${manual}\n`,
   ].join('\n')

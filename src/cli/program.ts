@@ -33,13 +33,12 @@ import { addMan } from './commands/tools/man.ts'
 import { addPeerId } from './commands/tools/peer-id.ts'
 import { addProve } from './commands/tools/prove.ts'
 import { addTiming } from './commands/tools/timing.ts'
-import { describe, overview } from './help.ts'
+import { describe, helpWidth, overview } from './help.ts'
 import type { Act } from './result.ts'
 import { acceptRunNames } from './run-names.ts'
 import { addSharedOptions } from './shared-options.ts'
 
 const sentence = 'migrates a live ev-node single sequencer to a Raft cluster over SSH'
-const helpColumns = 80
 
 const groups = {
   Migrate: [addInit, addAttach, addCheck, addPlan, addRehearse, addMigrate, addRollback],
@@ -66,10 +65,10 @@ export function buildProgram(act: (program: Command) => Act): Command {
     .configureOutput({
       // The code that catches the error prints it once.
       outputError: () => undefined,
-      getOutHelpWidth: () => helpColumns,
-      getErrHelpWidth: () => helpColumns,
+      getOutHelpWidth: () => helpWidth(),
+      getErrHelpWidth: () => helpWidth(true),
     })
-    .configureHelp({ showGlobalOptions: true })
+    .configureHelp({ showGlobalOptions: true, minWidthToWrap: 0 })
     .version(evhaVersion, '--version', 'print the version')
     .helpOption('-h, --help', 'print this')
   describe(program, sentence, [
@@ -77,7 +76,7 @@ export function buildProgram(act: (program: Command) => Act): Command {
     ['evha init', 'write a runbook for your chain'],
     ['evha check runbook.yaml', 'what blocks a migration, and how to fix it'],
     ['evha plan runbook.yaml', 'dry run: what a migration would do'],
-    ['evha migrate runbook.yaml', 'migrate, guided'],
+    ['evha migrate runbook.yaml --waive-rehearsal NAME', 'migrate, guided; or rehearse first'],
     ['evha resume', 'continue after an interruption'],
   ])
   addSharedOptions(program)
@@ -87,6 +86,7 @@ export function buildProgram(act: (program: Command) => Act): Command {
     program.commandsGroup(heading)
     for (const add of commands) add(program, acting)
   }
-  program.helpInformation = () => overview(program, join(installedIn, 'README.md'))
+  program.helpInformation = (context) =>
+    overview(program, join(installedIn, 'README.md'), helpWidth(context?.error))
   return program
 }

@@ -47,7 +47,7 @@ test.each([
     'no runbook',
     ['migrate'],
     "missing required argument 'runbook'",
-    'evha migrate runbook.yaml; `evha migrate --help`',
+    'evha migrate runbook.yaml --rehearsal DIGEST; `evha migrate --help`',
   ],
   ['two runbooks', ['migrate', 'a', 'b'], 'too many arguments', '`evha migrate --help`'],
   [

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
+import { fitted } from '../../src/ui/report/fitted.ts'
 import { reportSummary, reportText } from '../../src/ui/report/text.ts'
 import { full, migrated, waiting } from './examples.ts'
 
@@ -153,4 +154,21 @@ test('one screen has the result and the next command, without the steps', () => 
   expect(text).not.toMatch(/## (Steps|Evidence|Commands)/)
   expect(text.split('\n').length).toBeLessThan(50)
   expect(reportText(full)).toContain('## Commands on the hosts')
+})
+
+test('at a terminal the report fits its width, and loses no word and breaks no command', () => {
+  const next = `evha resume ${'x'.repeat(70)} --state-dir /tmp/a`
+  const markdown = textOf({ ...migrated, next })
+  const code = /^```sh\n[\s\S]*?^```$/gm
+  const shown = fitted(markdown, 60)
+  expect(shown.match(code)).toEqual(markdown.match(code))
+  expect(
+    shown
+      .replace(code, '')
+      .split('\n')
+      .filter((line) => line.length > 60),
+  ).toEqual([])
+  const words = (text: string) => text.replace(/^\| \w+ \| [\w ]+ \|\n\| --- \| --- \|$/gm, '').match(/\w+/g)
+  expect(words(shown)).toEqual(words(markdown))
+  expect(fitted(markdown, Number.POSITIVE_INFINITY)).toBe(markdown)
 })

@@ -29,11 +29,10 @@ export function addDrill(program: Command, act: Act): void {
   ])
     .argument('<runbook>', 'the runbook file')
     .option('--rounds <n>', 'how many nodes fail, one after the other', roundsIn, 1)
-    .option(
-      '--every <time>',
-      'from the beginning of one round to the next, such as 30s or 5m',
-      everyIn,
-      60_000,
+    .addOption(
+      new Option('--every <time>', 'from the beginning of one round to the next, such as 30s or 5m')
+        .argParser(everyIn)
+        .default(60_000, '60s'),
     )
     .addOption(
       new Option('--by <way>', 'how they fail; cut: no network for some seconds')

@@ -1,6 +1,8 @@
 import type { Command } from 'commander'
 import { commandOn } from '../../run/drive/command-on.ts'
 import { type FullReport, fullReportOf } from '../../run/report/full-report.ts'
+import { widthOf } from '../../ui/columns.ts'
+import { fitted } from '../../ui/report/fitted.ts'
 import { pageMark, reportPage } from '../../ui/report/html-page.ts'
 import { reportSummary, reportText } from '../../ui/report/text.ts'
 import { explain } from '../help.ts'
@@ -17,7 +19,7 @@ interface Options {
 /** `evha report [RUN]` */
 export function addReport(program: Command, act: Act): void {
   explain(program.command('report'), 'what happened in a run, as Markdown or HTML; contacts no host', [
-    ['evha report', 'the newest run on one screen, as Markdown'],
+    ['evha report', 'the newest run on one screen; Markdown in a pipe'],
     ['evha report --commands', 'with heights, steps, approvals, evidence and every command'],
     ['evha report --html report.html', 'one page to send; it needs no network'],
     ['evha report --json', 'the figures for a program'],
@@ -42,7 +44,8 @@ function told(full: FullReport, { html, markdown, commands }: Options, again: st
     ...(markdown === undefined ? [] : [writeOwn(markdown, reportText(full), '# ')]),
   ]
   if (written.length > 0) return { exitCode: 0, json, text: written.map((path) => `${path}\n`).join('') }
-  if (commands === true) return { exitCode: 0, json, text: reportText(full) }
+  const width = widthOf(process.stdout)
+  if (commands === true) return { exitCode: 0, json, text: fitted(reportText(full), width) }
   const last = [`steps, approvals, evidence and every command: ${again} --commands`]
-  return { exitCode: 0, json, text: reportSummary(full), last }
+  return { exitCode: 0, json, text: fitted(reportSummary(full), width), last }
 }
