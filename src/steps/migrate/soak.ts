@@ -2,7 +2,9 @@ import { heightOf } from '../shared/chain/head.ts'
 import { lazyMs, lazyWords } from '../shared/chain/lazy.ts'
 import { onlyEmpty } from '../shared/chain/only-empty.ts'
 import { sinceThen } from '../shared/cluster/clients.ts'
-import { stuck, until } from '../shared/run-command.ts'
+import { onReachable } from '../shared/cluster/reach.ts'
+import { installMemberFence } from '../shared/host/fence/member-fence.ts'
+import { runOk, stuck, until } from '../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../shared/step.ts'
 import { membersOf } from './members.ts'
 import { verified } from './verify-election.ts'
@@ -13,11 +15,16 @@ import { verified } from './verify-election.ts'
  */
 export const soak: Step<'soak'> = {
   name: 'soak',
-  plan: ({ runbook }) => [
+  plan: ({ runbook, source }) => [
+    `let the unit of ${source.spec.name} start only with a member's configuration`,
     `watch every node and DA for ${runbook.window.soakSeconds} s: heights advance, none is signed twice`,
   ],
   apply: async (context) => {
     const { soakSeconds } = context.runbook.window
+    // The finish gate may wait for days, and a playbook may write the source's old files back meanwhile.
+    await onReachable(context, [context.source], async (source) => {
+      await runOk(context, source, installMemberFence(source.spec))
+    })
     const before = await lowestThatAnswers(context)
     await context.sleep(soakSeconds * 1_000)
     const after = await lowestAbove(context, before)

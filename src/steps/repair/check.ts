@@ -132,9 +132,10 @@ async function othersMustBeIn(context: RepairContext): Promise<void> {
     throw blocked(
       `${up} of ${context.nodes.length} nodes run, and ${context.quorum} have to vote: the chain is down, and no node can be repaired beside it`,
       [
-        `first start what is only stopped: \`systemctl start ${memberOf(context).spec.unit}\` on each node`,
+        // A node whose old files have come back would sign alone, so no start is advised unseen.
+        'first start what is only stopped, with the commands that `evha check RUNBOOK` prints',
         'then bring back the hosts that do not answer, with their disks',
-        'only where the disks of a quorum are lost for good: `evha recover RUNBOOK`',
+        'only where the disks of a quorum are lost for good, or no quorum can start: `evha recover RUNBOOK`',
       ].join('; '),
     )
   const { node } = askedOf(context)

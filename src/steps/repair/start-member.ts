@@ -47,15 +47,15 @@ export const startMember: Step<'startMember', RepairFacts> = {
   keepsJournal: 'first',
 }
 
-/** While a migration is open, its rollback starts only Raft directories with its stamp, and its finish installs the fence. */
+/**
+ * While a migration is open, its rollback starts only Raft directories with its stamp, and its finish installs the fence
+ * on the peers.
+ */
 async function fenceOrStamp(context: RepairContext): Promise<void> {
   const member = memberOf(context)
   const good = withoutMember(context).source
   const isOpen = await fileExists(context, good, permitDropInPath(good.spec))
   const stamp = isOpen ? await runOk(context, good, readStamp(good.spec)) : ''
-  await runOk(
-    context,
-    member,
-    stamp === '' ? installMemberFence(member.spec) : writeStamp(member.spec, stamp),
-  )
+  if (stamp !== '') await runOk(context, member, writeStamp(member.spec, stamp))
+  if (stamp === '' || member === context.source) await runOk(context, member, installMemberFence(member.spec))
 }

@@ -2,6 +2,8 @@
 import { expect, test } from 'vitest'
 import { soak } from '../../../src/steps/migrate/soak.ts'
 import type { Host, StepContext } from '../../../src/steps/shared/step.ts'
+import { recording } from '../../remote/recording.ts'
+import { nodeIn } from '../shared/host/locally.ts'
 
 type Heads = readonly (number | null)[]
 
@@ -14,7 +16,10 @@ interface LazyChain {
 async function soaked(before: Heads, after: Heads, lazily?: LazyChain): Promise<string> {
   let heads = before
   let nowMs = 0
-  const nodes = ['node-1', 'node-2', 'node-3'].map((name) => ({ spec: { name } }) as Host)
+  const nodes = ['node-1', 'node-2', 'node-3'].map((name) => ({
+    spec: { ...nodeIn('/d'), name },
+    remote: recording(name),
+  }))
   const context = {
     nodes,
     source: nodes[0],

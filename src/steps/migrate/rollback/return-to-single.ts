@@ -18,7 +18,6 @@ export function goingAlone(context: StepContext): readonly Command[] {
     putBestInPlace(spec),
     oldFilesBack(context),
     dropInBack(context),
-    // A finish that failed may have installed it.
     removeMemberFence(spec),
     putKeyBack(spec),
     givePermit(spec, 'single', 'durable'),

@@ -38,7 +38,9 @@ export async function goesOn(
   member: MemberInspection | undefined,
 ): Promise<boolean> {
   const { lazyMode = false, blockTimeMs = 1_000 } = member?.config ?? {}
-  if (lazyMode || members.length === 0) return members.length >= context.quorum
+  // A leader without a quorum ends, so a leader shows that members vote whose hosts evha cannot reach.
+  if (lazyMode || members.length === 0)
+    return members.length >= context.quorum || members.some(({ isLeader }) => isLeader)
   const head = highestHead(members)
   const waits = { timeoutMs: newBlockMs + 2 * blockTimeMs, everyMs: 200 }
   const risen = await until(context, waits, async () => {
@@ -67,11 +69,12 @@ export function standsStill(
   )
 }
 
-/** Members that are missing or behind now. */
+/** Members that are missing or behind now. `withoutRaft` names those whose files have Raft off. */
 export async function memberStandings(
   context: StepContext,
   seen: readonly MemberStatus[],
   blockTimeMs: number,
+  withoutRaft: readonly string[] = [],
 ): Promise<Finding[]> {
   const members = seen.filter(isIn)
   const head = highestHead(members)
@@ -81,7 +84,8 @@ export async function memberStandings(
       const others = members.map(({ host }) => host)
       const barred = one.reason === 'cutOff' ? await raftLinkFindings(context, others, one.host) : []
       const unmounted = one.reason === 'unitNotRunning' ? await mountFindings(context, one.host) : []
-      return barred[0] ?? unmounted[0] ?? absence(one, out, members.length - context.quorum)
+      const spare = members.length - context.quorum
+      return barred[0] ?? unmounted[0] ?? absence(one, out, spare, withoutRaft.includes(one.host.spec.name))
     }),
   )
   const behind = markBehind(members, blockTimeMs)
@@ -98,7 +102,12 @@ export async function memberStandings(
   return [...absent, ...behind]
 }
 
-function absence(one: MemberStatus, out: readonly MemberStatus[], spare: number): Finding {
+function absence(
+  one: MemberStatus,
+  out: readonly MemberStatus[],
+  spare: number,
+  hasRaftOff: boolean,
+): Finding {
   const { name, unit } = one.host.spec
   const without = out.filter((other) => other !== one).map(({ host }) => ` --without ${host.spec.name}`)
   const repair = `evha repair RUNBOOK ${name}${without.join('')}`
@@ -116,6 +125,8 @@ function absence(one: MemberStatus, out: readonly MemberStatus[], spare: number)
         ? 'bring its host back, with its disk'
         : 'bring its host back; if it is lost for good, write another host into the runbook, then: evha replace RUNBOOK'
     if (spare >= 0) return repair
+    if (hasRaftOff)
+      return `do not start it, because its files have Raft off. Bring the other nodes back, then: evha repair RUNBOOK ${name}; if they stay away: evha recover RUNBOOK`
     // A repair needs a quorum of the others. The RPC of a member may stay closed while there is no leader.
     return one.reason === 'unitNotRunning'
       ? `on ${name}: systemctl start ${unit}`
