@@ -7,7 +7,7 @@ import { onEach, orNull } from '../shared/run-command.ts'
 import { done, fact, readsOnly, type Step } from '../shared/step.ts'
 import { refuseUnfit } from './check.ts'
 import type { RecoverFacts, Role, Survey } from './facts.ts'
-import { stillRunning } from './lost.ts'
+import { stillRunning, unlistedIn } from './lost.ts'
 import { readPublished } from './published.ts'
 import { having, hostNamed, type RecoverContext, survey } from './survey.ts'
 
@@ -39,6 +39,7 @@ export const collectRecoverEvidence: Step<'weighRecover', RecoverFacts> = {
       readPublished(context, seen),
     ])
     const mayForkAlone = await lostSourceMaySign(context, seen)
+    const unlisted = await unlistedIn(context, seen, running)
     return done({
       ...seen,
       ...(mayForkAlone ? { maySignAlone: context.source.spec.name } : {}),
@@ -50,18 +51,30 @@ export const collectRecoverEvidence: Step<'weighRecover', RecoverFacts> = {
         ),
         ...published.signed.map(({ by, height }) => [by, `block ${height}`] as const),
         ...published.unseen.map(({ what }) => ['not seen', what] as const),
-        ...lostRows(context, seen, running, mayForkAlone),
+        ...unlistedRows(unlisted),
+        ...lostRows(context, seen, running, mayForkAlone, unlisted.length),
         ...planRows(context, seen),
       ],
     })
   },
 }
 
+const unlistedRows = (unlisted: readonly string[]): Rows =>
+  unlisted.length === 0
+    ? []
+    : [
+        [
+          'not listed',
+          `${unlisted.join(', ')}: members that the runbook lacks. evha neither fences them nor reads their stores; a quorum of such hosts FORKS the chain`,
+        ],
+      ]
+
 function lostRows(
   { quorum, source }: RecoverContext,
   { lost }: Survey,
   running: readonly string[],
   mayForkAlone: boolean,
+  unlisted: number,
 ): Rows {
   if (lost.length === 0) return []
   const forks = [
@@ -69,6 +82,7 @@ function lostRows(
       ? [`${source.spec.name} may start as the single sequencer, and then FORKS the chain`]
       : []),
     ...(lost.length >= quorum ? [`any ${quorum} of them elect a leader and FORK the chain`] : []),
+    ...(unlisted > 0 ? ['they may be a quorum with the members that are not listed'] : []),
   ]
   const comesBack =
     forks.length === 0

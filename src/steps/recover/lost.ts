@@ -1,8 +1,11 @@
 // What the hosts that do not answer over SSH may still do, or may have signed.
 import { blocked } from '../../base/errors.ts'
+import { quorumOf } from '../../base/quorum.ts'
 import { defaultP2pPort } from '../../evnode/config/config.ts'
 import type { NodeAnswers } from '../shared/alone/ranking.ts'
 import type { Unseen } from '../shared/alone/unseen.ts'
+import { readMembership, unlistedMembers } from '../shared/checkup/membership.ts'
+import { probeMembers } from '../shared/cluster/members.ts'
 import { configOn } from '../shared/host/systemd/started-node.ts'
 import { isOpen } from '../shared/preflight/links.ts'
 import { onEach } from '../shared/run-command.ts'
@@ -33,6 +36,36 @@ export async function stillRunning(context: RecoverContext, seen: Survey): Promi
   throw blocked(
     `${running.join(', ')} do not answer over SSH, but their members run and are a quorum; a single sequencer beside them would fork the chain`,
     'restore SSH to these hosts, or power them off; then type the command again',
+  )
+}
+
+/**
+ * Members of the cluster that the runbook lacks, so evha cannot fence them. Throws when they and the `running` lost hosts
+ * are a quorum. It asks for no other runbook, because an unfinished replacement leaves such a list behind.
+ */
+export async function unlistedIn(
+  context: RecoverContext,
+  seen: Survey,
+  running: readonly string[],
+): Promise<string[]> {
+  const members = having(context, seen, 'member')
+  const named = await readMembership(context, await probeMembers(context, members))
+  const unlisted = unlistedMembers(context.runbook, named)
+  const [from] = members
+  if (from === undefined || unlisted.length === 0) return []
+  const open = await Promise.all(
+    unlisted.map((member) => {
+      const [, host = '', port = ''] = /@\[?(.*?)\]?:(\d+)$/.exec(member) ?? []
+      return isOpen(context, from, { host, port: Number(port) })
+    }),
+  )
+  const up = [...running, ...unlisted.filter((_, k) => open[k])]
+  const size =
+    named.find(({ members: all }) => unlisted.every((one) => all.includes(one)))?.members.length ?? 0
+  if (up.length < quorumOf(size)) return unlisted
+  throw blocked(
+    `${up.join(', ')} run as members that evha cannot fence, and are a quorum; a single sequencer beside them would fork the chain`,
+    'write all members into the runbook, or power their hosts off; then type the command again',
   )
 }
 

@@ -1,4 +1,5 @@
 import { probeMembers } from '../shared/cluster/members.ts'
+import { markCutOff } from '../shared/cluster/raft-state.ts'
 import { beforeLeaderLeaves } from '../shared/da/turns.ts'
 import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { nodeAtTurn } from '../shared/in-turn.ts'
@@ -19,8 +20,8 @@ export const restartNode: Step<'restartNode', RestartFacts> = {
     const host = nodeAtTurn(context)
     if (fact(context, 'chooseNode').led)
       await beforeLeaderLeaves(context, { members: context.nodes, leader: host.spec.name }, true)
-    const others = context.nodes.filter((one) => one !== host)
-    const away = (await probeMembers(context, others)).find(({ height }) => height === null)
+    const seen = await markCutOff(context, await probeMembers(context, context.nodes))
+    const away = seen.find((one) => one.host !== host && (one.height === null || one.reason === 'cutOff'))
     if (away === undefined) return
     throw stuck(
       `${away.host.spec.name} is away, so evha does not restart ${host.spec.name}`,

@@ -1,3 +1,4 @@
+import { refuseOtherMembership } from '../shared/checkup/membership.ts'
 import { findCluster } from '../shared/cluster/found.ts'
 import { done, readsOnly, type Step, type StepsOf } from '../shared/step.ts'
 import { chooseNode } from './choose-node.ts'
@@ -13,7 +14,11 @@ const check: Step<'check', RestartFacts> = {
   name: 'check',
   plan: ({ nodes }) => [`look at ${nodes.length} nodes and see that all of them vote; nothing is changed`],
   ...readsOnly,
-  verify: async (context) => done(await findCluster(context)),
+  verify: async (context) => {
+    const found = await findCluster(context)
+    await refuseOtherMembership(context)
+    return done(found)
+  },
 }
 
 export const restartSteps: StepsOf<RestartFacts> = {
