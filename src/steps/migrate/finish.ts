@@ -85,10 +85,11 @@ const finalFiles = (context: StepContext): string[] => [
     const pack = quoteAll([
       ...(user === 'root' ? [] : ['sudo']),
       'tar',
+      '-C',
+      '/',
       '-cf',
       '-',
-      unitPath(spec),
-      configPath(spec),
+      ...[unitPath(spec), configPath(spec)].map((path) => path.slice(1)),
     ])
     return `  (umask 077; ${quoteAll(['ssh', ...login, pack])} > ${quoteAll([`${spec.name}.tar`])})`
   }),

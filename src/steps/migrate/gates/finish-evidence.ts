@@ -1,11 +1,14 @@
 import { boundDigest, planFields } from '../../shared/approval-digest.ts'
 import { onlyEmptyNotes } from '../../shared/chain/only-empty.ts'
+import { forkFindings } from '../../shared/checkup/forks.ts'
+import { clientsOfCluster } from '../../shared/cluster/clients.ts'
 import { explainStatus, isIn, type MemberStatus, probeMembers } from '../../shared/cluster/members.ts'
 import { markCutOff } from '../../shared/cluster/raft-state.ts'
 import { leadsInWords, whoLeads } from '../../shared/cluster/who-leads.ts'
 import { type NotSubmitted, whyNotSubmitted } from '../../shared/da/turns.ts'
 import { wrongIn } from '../../shared/evm/client-state.ts'
 import type { ClientStands, GateEvidence } from '../../shared/facts.ts'
+import type { Finding } from '../../shared/finding.ts'
 import { until } from '../../shared/run-command.ts'
 import { done, fact, readsOnly, type Step, type StepContext } from '../../shared/step.ts'
 import { membersOf } from '../members.ts'
@@ -16,21 +19,24 @@ const backMs = 5_000
 export const collectFinishEvidence: Step<'weighFinish'> = {
   name: 'weighFinish',
   plan: () => [
-    'see which members vote now, wait until a block of the cluster is on DA, and show what the soak saw',
+    'see which members vote now, compare their chains and clients, and wait until a block of the cluster is on DA',
   ],
   ...readsOnly,
   verify: async (context) => {
     const soak = fact(context, 'soak')
-    const { voting, leader, out } = context.dryRun ? { ...soak, out: [] } : await membersNow(context)
+    const { voting, leader, out, clients, forks } = context.dryRun
+      ? { ...soak, out: [], forks: [] }
+      : await membersNow(context)
     const notVoting = {
       ...Object.fromEntries(out.map((one) => [one.host.spec.name, explainStatus(one, 'check')])),
       ...Object.fromEntries(Object.entries(soak.notVoting).filter(([name]) => !voting.includes(name))),
     }
-    // The finish would give up the way back and leave a cluster without blocks.
+    // The finish would give up the way back and leave a cluster without blocks, or with two chains.
     const hasQuorum = voting.length >= context.quorum
+    const isSound = hasQuorum && !forks.some(({ level }) => level === 'blocks')
     const members = membersOf(context).filter(({ spec }) => voting.includes(spec.name))
     const unsubmitted =
-      hasQuorum && !context.dryRun
+      isSound && !context.dryRun
         ? await whyNotSubmitted(context, { members, leader }, soak.firstClusterHeight)
         : null
     const refusal = hasQuorum ? null : withoutQuorum
@@ -45,7 +51,7 @@ export const collectFinishEvidence: Step<'weighFinish'> = {
       voting,
       ...(lost.length === 0 ? {} : { lost }),
       notes: onlyEmptyNotes(soak),
-      digest: refusal === null && unsubmitted === null ? digest : '',
+      digest: isSound && unsubmitted === null ? digest : '',
       evidence: [
         [
           'voting',
@@ -69,10 +75,10 @@ export const collectFinishEvidence: Step<'weighFinish'> = {
             ? `unbroken from ${soak.firstClusterHeight - 1} to ${soak.firstClusterHeight}`
             : 'broken',
         ],
-        ...clientRows(soak.clients),
+        ...clientRows(clients),
         ...onlyEmptyNotes(soak).map((note) => ['empty blocks', note] as const),
-        ...(hasQuorum ? daRows(unsubmitted, soak.firstClusterHeight) : []),
-        ['signed twice', `none on the nodes${soak.daChecked ? ' and on DA' : '; DA did not answer'}`],
+        ...(isSound ? daRows(unsubmitted, soak.firstClusterHeight) : []),
+        ...forkRows(forks, soak.daChecked),
         ['finish', 'makes the drop-ins part of the units, and removes the staged files'],
       ],
     })
@@ -81,7 +87,7 @@ export const collectFinishEvidence: Step<'weighFinish'> = {
 
 /** The gate may have waited for days since the soak. */
 async function membersNow(context: StepContext) {
-  const { voting } = fact(context, 'soak')
+  const { voting, firstClusterHeight } = fact(context, 'soak')
   let seen: readonly MemberStatus[] = []
   await until(context, { timeoutMs: backMs, everyMs: 500 }, async () => {
     seen = await probeMembers(context, membersOf(context))
@@ -89,12 +95,30 @@ async function membersNow(context: StepContext) {
   })
   const all = await markCutOff(context, seen)
   const members = all.filter(isIn)
+  const leader = await whoLeads(context, members)
+  const { execution } = fact(context, 'check')
+  const heads = members.map(({ host, height }) => ({ host, head: height }))
   return {
     voting: members.map(({ host }) => host.spec.name),
-    leader: await whoLeads(context, members),
+    leader,
     out: all.filter((one) => !isIn(one)),
+    forks: await forkFindings(context, all),
+    clients:
+      execution === undefined
+        ? undefined
+        : await clientsOfCluster(context, heads, { client: execution, leader, block: firstClusterHeight }),
   }
 }
+
+const forkRows = (forks: readonly Finding[], daChecked: boolean): GateEvidence['evidence'] =>
+  forks.length === 0
+    ? [
+        [
+          'signed twice',
+          `none on the nodes now; ${daChecked ? 'none on DA' : 'DA did not answer'} in the soak`,
+        ],
+      ]
+    : forks.map(({ host, what, cure }) => ['chains', `${host}: ${what}; ${cure}`])
 
 const daRows = (not: NotSubmitted | null, first: number): GateEvidence['evidence'] =>
   not === null

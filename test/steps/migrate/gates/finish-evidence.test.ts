@@ -1,0 +1,57 @@
+// The finish gate may have waited for days, so it does not repeat what the soak saw.
+import { expect, test } from 'vitest'
+import { collectFinishEvidence } from '../../../../src/steps/migrate/gates/finish-evidence.ts'
+import type { Facts } from '../../../../src/steps/shared/facts.ts'
+import type { Host, StepContext } from '../../../../src/steps/shared/step.ts'
+import { recording } from '../../../remote/recording.ts'
+import { executionHosts } from '../../execution-hosts.ts'
+
+const names = ['node-1', 'node-2', 'node-3']
+const good = { height: 105, hash: '0x1', why: '' }
+const soak = {
+  voting: names,
+  notVoting: {},
+  firstClusterHeight: 105,
+  hashContinuity: true,
+  daChecked: true,
+  clients: Object.fromEntries(names.map((name) => [name, good])),
+}
+
+test('a client that has ended and a member that has forked since the soak are named, and the gate stays shut', async () => {
+  const facts = { soak, proveEqual: { equal: names.slice(1) } } as unknown as Partial<Facts>
+  const { context } = await executionHosts([{}, 'down', {}], facts)
+  const nodes = context.nodes.map(({ spec, remote }) => ({
+    spec,
+    remote: {
+      ...recording(spec.name, ({ argv }) => ({
+        stdout: argv[0] === 'systemctl' ? 'ActiveState=active\n' : '',
+      })),
+      tunnel: remote.tunnel,
+    },
+  }))
+  const ok = (value: object) => Promise.resolve({ kind: 'ok', value })
+  const rpc = ({ spec: { name } }: Host) => ({
+    state: () => ok({ lastBlockHeight: 105 }),
+    raftNode: () => ok({ isLeader: name === 'node-1' }),
+    block: (height: number) => ok({ hash: name === 'node-3' && height === 105 ? 'its own' : 'the same' }),
+  })
+  const runbook = { nodes: nodes.map(({ spec }) => spec), window: {} }
+  const [source, ...peers] = nodes
+  const seen = await collectFinishEvidence.verify({
+    ...context,
+    nodes,
+    source,
+    peers,
+    rpc,
+    runbook,
+  } as unknown as StepContext)
+  expect(seen).toMatchObject({
+    output: {
+      digest: '',
+      evidence: expect.arrayContaining([
+        ['clients', "2 of 3 have the cluster's first block and advance"],
+        ['chains', expect.stringMatching(/^node-3: from block 105 on .*evha repair/)],
+      ]),
+    },
+  })
+})
