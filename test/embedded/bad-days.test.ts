@@ -35,6 +35,11 @@ test(
     withLab(3, async (lab) => {
       await does(lab, 'node-1', keepOld)
       expect((await migrate(lab, 'cutover', 'commit')).code).toBe(4)
+      // The fence holds while the gate waits.
+      await does(lab, 'node-1', playbook)
+      expect((await lab.on('node-1', 'systemctl restart ev-node.service')).code).toBe(1)
+      await repairedBy(lab, blockers(await checked(lab, 3))[0]?.cure)
+
       for (const name of ['node-2', 'node-3']) await does(lab, name, 'systemctl stop ev-node.service')
       const refused = await lab.evha('resume', ...confirm(lab, 'finish'))
       expect(refused.code, refused.stderr).toBe(4)
@@ -62,10 +67,13 @@ test(
       expect(lab.signedTwice()).toEqual([])
 
       for (const { name } of lab.hosts) await does(lab, name, 'systemctl stop ev-node.service')
+      await does(lab, 'node-1', playbook)
       const down = await checked(lab, 6)
       expect(down).toMatchObject({ isCluster: true, state: 'down' })
-      for (const { host, cure } of blockers(down).slice(1))
-        await does(lab, host, cure.replace(`on ${host}: `, ''))
+      const [, first, ...others] = blockers(down).filter(({ what }) => !what.includes('Raft'))
+      expect(first).toMatchObject({ host: 'node-1', cure: expect.stringMatching(/^do not start it/) })
+      for (const { host, cure } of others) await does(lab, host, cure.replace(`on ${host}: `, ''))
+      await repairedBy(lab, first?.cure.split(';')[0])
       await expect.poll(async () => (await lab.evha('check', lab.runbook)).code).toBe(0)
     }),
 )
@@ -155,6 +163,7 @@ test(
       expect(JSON.parse(explained.stdout)).toMatchObject({
         reversible: false,
         runningNow: expect.stringContaining('out: node-2; no more may fail'),
+        producing: { state: 'degraded', spare: 0 },
       })
       await does(lab, 'node-2', 'rm bin/df')
       await repairedBy(lab, blockers(await checked(lab, 3))[0]?.cure)

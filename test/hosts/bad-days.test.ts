@@ -2,7 +2,18 @@
 import { expect } from 'vitest'
 import type { CheckReport, Report } from '../../src/run/api.ts'
 import { includesHead, makesBlocks, oneChain } from './blocks.ts'
-import { addressOf, confirm, did, type Hosts, migrate, realNode, signedTwice, withHosts } from './hosts.ts'
+import {
+  addressOf,
+  confirm,
+  did,
+  type Hosts,
+  migrate,
+  realNode,
+  run,
+  script,
+  signedTwice,
+  withHosts,
+} from './hosts.ts'
 import { hostsTest } from './hosts-test.ts'
 
 const count = realNode ? 5 : 3
@@ -22,6 +33,17 @@ async function checked(hosts: Hosts, code: number) {
 
 const repair = (hosts: Hosts, node: string) =>
   hosts.evha('repair', hosts.runbook, node, ...confirm(hosts, 'repair'))
+
+async function finalFilesAreOffered(hosts: Hosts, printed: string): Promise<void> {
+  const [copy = 'false'] = /\(umask 077; ssh .* > node-1\.tar\)/.exec(printed) ?? []
+  const typed = await run(script, [
+    'within',
+    'sh',
+    '-c',
+    `cd ${hosts.stateDir} && ${copy} && tar -xOf node-1.tar`,
+  ]).ended
+  expect(typed).toMatchObject({ stderr: '', stdout: (await did(hosts, 'node-1', `cat ${files}`)).stdout })
+}
 
 async function oldFilesComeBack(hosts: Hosts): Promise<void> {
   await did(hosts, 'node-1', 'tar -xmf /root/git.tar -C /; systemctl daemon-reload')
@@ -49,6 +71,9 @@ async function raftPortIsDropped(hosts: Hosts): Promise<void> {
     state: 'degraded',
     spare: spareOfRest,
     blockers: [{ host: node, cure: expect.stringMatching(/^open TCP 5001 /) }],
+  })
+  expect(JSON.parse((await hosts.evha('explain', '--json')).stdout)).toMatchObject({
+    producing: { state: 'degraded', spare: spareOfRest, says: expect.stringContaining(`out: ${node}`) },
   })
   const [restarted, repaired] = [
     await hosts.evha('restart', hosts.runbook, ...confirm(hosts, 'restart')),
@@ -142,6 +167,7 @@ hostsTest(
       await did(hosts, 'node-1', `tar -cf /root/git.tar ${files}`)
       const made = await migrate(hosts, 'cutover', 'commit', 'finish')
       expect(made.code, made.stderr).toBe(0)
+      await finalFilesAreOffered(hosts, made.stderr)
       await oldFilesComeBack(hosts)
       await raftPortIsDropped(hosts)
       await volumeIsMissing(hosts, 'node-2')

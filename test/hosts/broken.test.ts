@@ -155,6 +155,7 @@ async function closedDoors(hosts: Hosts): Promise<void> {
     what: expect.stringMatching(new RegExp(`^${host} .*cannot be reached`)),
     cure: expect.stringContaining('its address in the runbook is right, and try: ssh'),
   })
+  expect(JSON.parse(told.stdout)).toMatchObject({ state: 'unknown' })
   expect((JSON.parse(told.stdout) as CheckReport).findings).toMatchObject([
     unreached('node-1'),
     {

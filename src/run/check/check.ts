@@ -130,6 +130,7 @@ async function preflightOn(
       findings,
       isCluster,
       ...(isNew ? { isNew } : {}),
+      ...(reached.length === 0 ? { state: 'unknown' } : {}),
       facts: rows ?? [],
     },
     seen: facts === null || unreached.length > 0 ? null : { context: whole, facts },

@@ -28,9 +28,11 @@ export const checkSchema = object({
     .exactOptional()
     .describe('the chain does not exist yet; the findings are about the hosts it is to begin on'),
   state: z
-    .enum(['healthy', 'degraded', 'down'])
+    .enum(['healthy', 'degraded', 'down', 'unknown'])
     .exactOptional()
-    .describe('of a cluster. `degraded`: blocks come, and a member does not vote. `down`: no block comes'),
+    .describe(
+      'of a cluster. `degraded`: blocks come, and a member does not vote. `down`: no block comes. `unknown`, of any chain: no host answers',
+    ),
   spare: z.number().exactOptional().describe('how many more members of a cluster may fail before it stops'),
   nodes: list(
     object({

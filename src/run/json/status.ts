@@ -91,7 +91,11 @@ export const explanationSchema = object({
   reversible: truth('what was done up to here can be undone by an abort'),
   runningNow: text('who produces blocks, one sentence, with the time this was seen'),
   producing: orNull(
-    object(producingNow),
+    object({
+      ...producingNow,
+      state: z.enum(['healthy', 'degraded', 'down']).exactOptional().describe('of a cluster, as in `check`'),
+      spare: z.number().exactOptional().describe('how many more members of a cluster may fail'),
+    }),
     'what the hosts answered just now; null: they were not asked, or did not answer',
   ),
   ifLost: object({

@@ -60,12 +60,13 @@ export function explainRun(stateDir: string, run?: string, seen: Producing | nul
         },
       ]
     : []
-  const isDone = view.final && view.outcome?.went === 'well'
+  const isDone = view.final && view.outcome?.went !== 'back'
+  const isWanting = seen?.state !== undefined && seen.state !== 'healthy' && !isAtWork
   const checks: Choice[] =
-    isDone && seen !== null && seen.by !== 'single'
+    isWanting || (isDone && seen !== null && seen.by !== 'single')
       ? [
           {
-            command: `evha check ${quote(stored.files.runbook)}`,
+            command: `evha check ${quote(stored.runbook.path)}`,
             does: 'says what each node lacks, and what to type for it',
             irreversible: null,
           },
@@ -81,7 +82,7 @@ export function explainRun(stateDir: string, run?: string, seen: Producing | nul
   const standing = isAtWork ? view.standing : standingSince(view, seen)
   return {
     ...explained({ ...view, standing }, names, [...driven, ...choices, ...completes, ...checks]),
-    // No abort undoes a run that has reached its goal.
+    // No abort undoes a run that has ended.
     ...(isDone ? { reversible: false } : {}),
     runningNow: runningNow(view, seen, stored.records.at(-1)?.at ?? header.at, isAtWork),
     producing: seen,

@@ -1,9 +1,10 @@
 import type { JournalRecord } from '../../journal/record.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import { type Producing, whoProduces } from '../../steps/shared/chain/producing.ts'
+import { type Counted, type Producing, whoProduces } from '../../steps/shared/chain/producing.ts'
+import type { SeenChain } from '../../steps/shared/facts.ts'
 import type { Host } from '../../steps/shared/step.ts'
 import { currentRun } from '../drive/other-runs.ts'
-import { readRun } from '../drive/rebuild.ts'
+import { readRun, snapshotOf } from '../drive/rebuild.ts'
 import { closeHosts } from '../hosts.ts'
 import { procedureIn } from '../procedure-in.ts'
 import { contextWithoutRun } from '../without-run.ts'
@@ -14,7 +15,9 @@ export type { Producing } from '../../steps/shared/chain/producing.ts'
 /** A run does not ask again for what it has seen this recently. */
 const freshMs = 5_000
 /** The operator waits at a terminal, so after this time evha prints what it already knows. */
-const askMaxMs = 8_000
+const askMaxMs = 14_000
+/** A chain with slower blocks need not make one while evha watches. */
+const quickBlockMs = 2_000
 
 /** Who produces now. null when `signal` ended the question, or when no host could be asked. */
 export async function askHosts(
@@ -22,10 +25,12 @@ export async function askHosts(
   hosts: readonly Host[],
   signal: AbortSignal,
   world: World = realWorld,
+  counted?: Counted,
 ): Promise<Producing | null> {
   if (signal.aborted) return null
   try {
-    return await whoProduces(contextWithoutRun(runbook, hosts, { world, signal }))
+    const context = contextWithoutRun(runbook, hosts, { world, signal })
+    return await whoProduces(context, context.nodes, counted)
   } catch {
     // The answer is only an addition, so its failure must not fail the command.
     return null
@@ -34,7 +39,11 @@ export async function askHosts(
 
 /** The same for a run on this workstation, over its own connections; never asks for a passphrase. */
 export async function askHostsOf(stateDir: string, run: string | undefined): Promise<Producing | null> {
-  const { records, runbook: began } = readRun(currentRun(stateDir, run))
+  const stored = readRun(currentRun(stateDir, run))
+  const { records, runbook: began } = stored
+  const { blockTimeMs = 0, lazyIntervalMs } = (snapshotOf(stored).context.facts['check'] ??
+    {}) as Partial<SeenChain>
+  const mayRest = lazyIntervalMs !== undefined || blockTimeMs > quickBlockMs
   // A recovery may have made another node the sequencer.
   const seen = lastSeen(records, began.source.name)
   const source = began.nodes.find(({ name }) => seen?.by === 'single' && name === seen.node) ?? began.source
@@ -42,7 +51,7 @@ export async function askHostsOf(stateDir: string, run: string | undefined): Pro
   const hosts = await realWorld.openHosts(runbook, () => undefined).catch(() => [])
   if (hosts.length === 0) return null
   try {
-    return await askHosts(runbook, hosts, AbortSignal.timeout(askMaxMs))
+    return await askHosts(runbook, hosts, AbortSignal.timeout(askMaxMs), realWorld, { mayRest })
   } finally {
     await closeHosts(hosts)
   }

@@ -1,4 +1,5 @@
 import { EvhaError } from '../../../base/errors.ts'
+import { markCutOff } from '../cluster/raft-state.ts'
 import { whoLeads } from '../cluster/who-leads.ts'
 import { isUp, type UnitState } from '../host/systemd/systemd.ts'
 import { unitStateOn } from '../host/systemd/unit-state.ts'
@@ -18,6 +19,15 @@ export interface Producing {
   readonly height: number | null
   /** The same as a clause: `node-1 produces as the single sequencer, block 120`. */
   readonly says: string
+  /** Only when the votes of a cluster were counted; as in `check`. */
+  readonly state?: 'healthy' | 'degraded' | 'down'
+  readonly spare?: number
+}
+
+/** With this the question counts votes as `check` does, and takes some seconds more. */
+export interface Counted {
+  /** The chain is lazy or slow, so it may be healthy without a new block. */
+  readonly mayRest: boolean
 }
 
 /** How long to wait for a new block. A lazy chain may make none for minutes. */
@@ -34,25 +44,46 @@ interface ProducerInspection {
 }
 
 /** Asks the hosts that may answer, and waits for a new block. Reads only. */
-export const whoProduces = (context: StepContext, reached = context.nodes): Promise<Producing> =>
-  round(context, reached, true)
+export const whoProduces = (
+  context: StepContext,
+  reached = context.nodes,
+  counted?: Counted,
+): Promise<Producing> => round(context, reached, true, counted)
 
-async function round(context: StepContext, reached: readonly Host[], isFirst: boolean): Promise<Producing> {
+async function round(
+  context: StepContext,
+  reached: readonly Host[],
+  isFirst: boolean,
+  counted: Counted | undefined,
+): Promise<Producing> {
+  const ask = counted === undefined ? inspect : inspectTwice
   const inspections = await Promise.all(
-    context.nodes.map((host) => (reached.includes(host) ? inspect(context, host) : silent(host))),
+    context.nodes.map((host) => (reached.includes(host) ? ask(context, host) : silent(host))),
   )
   const members = inspections.filter(({ role }) => role === 'leads' || role === 'member')
   const single = inspections.find(({ host, role }) => host === context.source && role === 'alone')
   const makers = members.length > 0 ? members : single === undefined ? [] : [single]
   const before = newest(makers)
-  const risen = makers.length === 0 ? null : await newBlock(context, makers, before)
+  const [risen, voting] = await Promise.all([
+    makers.length === 0 ? null : newBlock(context, makers, before),
+    counted === undefined ? members : reachedByRaft(context, members),
+  ])
   const height = risen ?? before
   const at = new Date(context.now()).toISOString()
   if (members.length > 0) {
     const leader = await leaderOf(context, members)
     // Somebody made that block. The leader was elected after the question, or its host was slow to answer.
-    if (leader === null && risen !== null && isFirst) return round(context, reached, false)
-    return { at, height, ...cluster(context, members, risen, leader) }
+    if (leader === null && risen !== null && isFirst) {
+      const answered = inspections.flatMap(({ host, role }) => (role === 'unreached' ? [] : [host]))
+      return round(context, counted === undefined ? reached : answered, false, counted)
+    }
+    const goesOn = risen !== null || (counted?.mayRest === true && leader !== null)
+    return {
+      at,
+      height,
+      ...cluster(context, voting, risen, leader),
+      ...(counted === undefined ? {} : stateOf(context, goesOn, voting.length)),
+    }
   }
   if (single !== undefined) {
     const { name } = single.host.spec
@@ -73,6 +104,32 @@ async function round(context: StepContext, reached: readonly Host[], isFirst: bo
 /** A silent host must not hold up the answer about the others. */
 const inspect = (context: StepContext, host: Host): Promise<ProducerInspection> =>
   Promise.race([asked(context, host), context.sleep(pollMs).then(() => silent(host))])
+
+/** One slow answer does not make a member absent. */
+const inspectTwice = (context: StepContext, host: Host): Promise<ProducerInspection> =>
+  Promise.race([
+    asked(context, host).then((first) => (first.role === 'silent' ? asked(context, host) : first)),
+    context.sleep(2 * pollMs).then(() => silent(host)),
+  ])
+
+async function reachedByRaft(
+  context: StepContext,
+  members: readonly ProducerInspection[],
+): Promise<ProducerInspection[]> {
+  const seen = members.map(({ role, ...one }) => ({ ...one, isLeader: role === 'leads', reason: null }))
+  const marked = await markCutOff(context, seen)
+  return members.filter((_, k) => marked[k]?.reason === null)
+}
+
+/** `voting` of the cluster's `nodes` vote. */
+export const stateOf = (
+  { nodes, quorum }: Pick<StepContext, 'nodes' | 'quorum'>,
+  produces: boolean,
+  voting: number,
+): Required<Pick<Producing, 'state' | 'spare'>> => ({
+  state: produces ? (voting === nodes.length ? 'healthy' : 'degraded') : 'down',
+  spare: Math.max(0, voting - quorum),
+})
 
 const silent = (host: Host): ProducerInspection => ({ host, unit: null, role: 'unreached', height: null })
 

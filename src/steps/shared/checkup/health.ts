@@ -1,7 +1,7 @@
 import { EvhaError } from '../../../base/errors.ts'
 import { quorumOf } from '../../../base/quorum.ts'
 import { versionInWords } from '../../../evnode/version.ts'
-import { type Producing, whoProduces } from '../chain/producing.ts'
+import { type Producing, stateOf, whoProduces } from '../chain/producing.ts'
 import { highestHead, isIn, type MemberStatus } from '../cluster/members.ts'
 import { markCutOff } from '../cluster/raft-state.ts'
 import { type Finding, type RawFinding, toldOf, warns } from '../finding.ts'
@@ -81,7 +81,12 @@ export async function healthOf(whole: StepContext, reached: readonly Host[]): Pr
   const pace = { head: highestHead(voting), blockTimeMs, nowMs: context.now() }
   const here = { ...context, nodes: nodes.filter((host) => reached.includes(host)) }
   const [standings, forks, clients, route] = await Promise.all([
-    memberStandings(context, seen, blockTimeMs),
+    memberStandings(
+      context,
+      seen,
+      blockTimeMs,
+      members.flatMap(({ damage, host }) => (damage === 'raft' ? [host.spec.name] : [])),
+    ),
     forkFindings(context, seen),
     clientFindings(here, members, seen, producing.node),
     routeFindings(
@@ -112,8 +117,7 @@ export async function healthOf(whole: StepContext, reached: readonly Host[]): Pr
   ]
   return {
     producing,
-    state: produces ? (voting.length === nodes.length ? 'healthy' : 'degraded') : 'down',
-    spare: Math.max(0, voting.length - context.quorum),
+    ...stateOf(context, produces, voting.length),
     nodes: probed.map(({ host, height }) => {
       const { submitted = null, included = null } =
         da.progress.find((one) => one.host.spec.name === host.spec.name) ?? {}

@@ -1,18 +1,20 @@
 import { setTimeout } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { EvhaError } from '../../../../src/base/errors.ts'
-import { whoProduces } from '../../../../src/steps/shared/chain/producing.ts'
+import { type Counted, whoProduces } from '../../../../src/steps/shared/chain/producing.ts'
 import type { Host, StepContext } from '../../../../src/steps/shared/step.ts'
 import { recording } from '../../../remote/recording.ts'
 
 /** The answers of a node; its height rises by `makes` with each question. */
 interface Node {
   readonly is: 'active' | 'inactive' | 'unreached'
-  readonly raft?: 'leads' | 'follows' | 'silent' | 'is elected'
+  readonly raft?: 'leads' | 'follows' | 'silent' | 'is elected' | 'is slow once'
   readonly makes?: number
 }
 
-async function seen(...nodes: readonly Node[]) {
+const seen = (...nodes: readonly Node[]) => askedOf(nodes)
+
+async function askedOf(nodes: readonly Node[], counted?: Counted) {
   let nowMs = Date.parse('2026-01-31T03:12:07.000Z')
   const heights = nodes.map(() => 100)
   const asked = nodes.map(() => 0)
@@ -29,7 +31,7 @@ async function seen(...nodes: readonly Node[]) {
       if (is === 'unreached') throw gone
       return { stdout: argv[0] === 'systemctl' ? `ActiveState=${is}\nInvocationID=abc\n` : '' }
     })
-    return { spec: { name, unit: 'ev-node.service' }, remote } as unknown as Host
+    return { spec: { name, unit: 'ev-node.service', raftDir: '/raft' }, remote } as unknown as Host
   })
   const context = {
     run: '',
@@ -58,7 +60,7 @@ async function seen(...nodes: readonly Node[]) {
           return Promise.resolve(
             raft === undefined
               ? { kind: 'noRaft' }
-              : raft === 'silent'
+              : raft === 'silent' || (raft === 'is slow once' && asked[k] === 1)
                 ? { kind: 'closed', why: '' }
                 : { kind: 'ok', value: { isLeader, nodeId: '' } },
           )
@@ -66,7 +68,7 @@ async function seen(...nodes: readonly Node[]) {
       }
     },
   } as unknown as StepContext
-  return whoProduces(context)
+  return whoProduces(context, context.nodes, counted)
 }
 
 const down: Node = { is: 'inactive' }
@@ -101,6 +103,17 @@ test('a leader that is elected during the inspection is named, and one that stay
   const follows: Node = { is: 'active', raft: 'follows', makes: 1 }
   expect(await seen(follows, { ...follows, raft: 'is elected' }, follows)).toMatchObject({ node: 'node-2' })
   expect(await seen(follows, follows, follows)).toMatchObject({ by: 'cluster', node: null })
+})
+
+test.each([
+  ['all vote, one after a slow answer', 1, false, { raft: 'is slow once' }, 'healthy', 1],
+  ['one is out', 1, false, { is: 'inactive' }, 'degraded', 0],
+  ['no block comes', 0, false, {}, 'down', 1],
+  ['a lazy chain rests', 0, true, {}, 'healthy', 1],
+] as const)('the votes are counted: %s', async (_, makes, mayRest, third, state, spare) => {
+  const follows: Node = { is: 'active', raft: 'follows', makes }
+  const nodes = [{ ...follows, raft: 'leads' } as const, follows, { ...follows, ...third }]
+  expect(await askedOf(nodes, { mayRest })).toMatchObject({ state, spare })
 })
 
 test('"nobody" needs an answer from every host', async () => {
