@@ -1,15 +1,20 @@
 # shellcheck shell=sh
 . node-facts.sh
+. other-owner.sh
 . program-bytes.sh
 # `about_binary FILE` prints `key value` lines.
 about_binary() {
   if [ -f "$1" ]; then echo "binary $(program_digest "$1")"; fi
   [ -x "$1" ] || return 0
-  # Root runs no file that its owner could have replaced.
-  if [ ! -O "$1" ] && owner=$(stat -L -c %U -- "$1") && runuser -u "$owner" -- test -x "$1" 2>/dev/null; then
+  # Root runs no file that another user could have replaced.
+  if ! owner=$(other_owner "$1"); then about_program "$1"; return; fi
+  # A file out of an archive may have a uid that no user has.
+  owner=$(getent passwd "$owner" | cut -d : -f 1)
+  owner=${owner:-nobody}
+  if refusal=$(runuser -u "$owner" -- test -x "$1" 2>&1); then
     about_program runuser -u "$owner" -- "$1"
   else
-    about_program "$1"
+    echo "version evha could not run it as $owner: ${refusal:-that user may not execute it}" | head -n 1
   fi
 }
 # The same for the program that the arguments run.

@@ -1,5 +1,5 @@
-import { chmodSync, chownSync, writeFileSync } from 'node:fs'
-import { expect, test } from 'vitest'
+import { chmodSync, chownSync, lchownSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { describe, expect, test } from 'vitest'
 import { inspectBinary, readBinary } from '../../../../src/steps/shared/host/binary.ts'
 import { locally, scratch } from './locally.ts'
 
@@ -23,3 +23,44 @@ test.skipIf(process.getuid?.() !== 0)(
     })
   },
 )
+
+describe.skipIf(process.getuid?.() !== 0)('root never runs a program that another user could replace', () => {
+  function program() {
+    const dir = scratch()
+    const file = `${dir}/bin/node`
+    mkdirSync(`${dir}/bin`)
+    for (const one of [dir, `${dir}/bin`]) chmodSync(one, 0o755)
+    writeFileSync(file, '#!/bin/sh\n# evha: a node in a container\necho "run by $(id -u)"\n', { mode: 0o755 })
+    return { dir, file }
+  }
+  const asked = (path: string) => readBinary(locally(inspectBinary(path)).stdout)
+  const byNobody = { version: `run by ${nobody}`, sha256: expect.stringMatching(/^[\da-f]{64}$/) }
+
+  test('when its owner may not execute it', () => {
+    const { file } = program()
+    chownSync(file, nobody, nobody)
+    chmodSync(file, 0o655)
+    expect(asked(file).version).toBe('evha could not run it as nobody: that user may not execute it')
+  })
+
+  test('when no user has its uid', () => {
+    const { file } = program()
+    chownSync(file, 54_321, 54_321)
+    expect(asked(file)).toMatchObject(byNobody)
+  })
+
+  test("when it is root's, in a directory of that user", () => {
+    const { dir, file } = program()
+    chownSync(`${dir}/bin`, nobody, nobody)
+    expect(asked(file)).toMatchObject(byNobody)
+  })
+
+  test("when root's link leads through a link of that user", () => {
+    const { dir } = program()
+    symlinkSync('bin/node', `${dir}/second`)
+    symlinkSync(`${dir}/second`, `${dir}/first`)
+    expect(asked(`${dir}/first`).version).toBe('run by 0')
+    lchownSync(`${dir}/second`, nobody, nobody)
+    expect(asked(`${dir}/first`)).toMatchObject(byNobody)
+  })
+})
