@@ -6,6 +6,7 @@ import { inspectBinary } from '../../src/steps/shared/host/binary.ts'
 import { keepEarlierDigests } from '../../src/steps/shared/host/listing/earlier-digests.ts'
 import { emptiedIn, snapshotTree, takeSnapshot } from '../../src/steps/shared/host/listing/snapshot.ts'
 import { surveyResources } from '../../src/steps/shared/host/resources.ts'
+import { findUnmounted } from '../../src/steps/shared/preflight/mounts.ts'
 import { findStarters } from '../../src/steps/shared/preflight/starters/starters.ts'
 import { surveyHost } from '../../src/steps/shared/preflight/survey.ts'
 import { listSockets } from '../../src/steps/shared/talkers/ports.ts'
@@ -54,6 +55,8 @@ export function modelledScripts(spec: NodeSpec): ReadonlyMap<string, Model> {
     [textOf(inspectSize(spec)), () => ok('65536\n')],
     // No simulated host has had an earlier migration.
     [textOf(keepEarlierDigests({ file: '' })), () => ok()],
+    // No simulated host has a volume.
+    [textOf(findUnmounted(spec)), () => ok()],
     // No simulated node has an application port.
     [textOf(listSockets(spec)), () => ok()],
     [startScript, startJob],

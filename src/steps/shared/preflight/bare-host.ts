@@ -6,6 +6,7 @@ import { permitDirs } from '../host/fence/permits.ts'
 import { fileExists } from '../host/files/swap.ts'
 import { isUp } from '../host/systemd/systemd.ts'
 import type { CommonContext, Host } from '../step.ts'
+import { groundFindings } from './ground-findings.ts'
 import { inspectHost, type SeenHost } from './inspect-host.ts'
 import { resourceFindings } from './resource-findings.ts'
 
@@ -25,9 +26,11 @@ export async function bareHostFindings(
 ): Promise<readonly Finding[]> {
   const seen = await inspectBare(context, host, user)
   const idle = new Set(isUp(seen.unit) ? [] : [host.spec.name])
-  return [...takenFindings(seen), ...resourceFindingsOf(seen, host.spec.user ?? user)].map((one) =>
-    toldOf(one, idle),
-  )
+  return [
+    ...groundFindings(host.spec, seen.survey),
+    ...takenFindings(seen),
+    ...resourceFindingsOf(seen, host.spec.user ?? user),
+  ].map((one) => toldOf(one, idle))
 }
 
 export async function inspectBare(context: CommonContext, host: Host, user = ''): Promise<BareHost> {

@@ -4,55 +4,18 @@ import type { LoadedRunbook } from '../../../runbook/load.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { blocks, type RawFinding, warns, whereIdle } from '../finding.ts'
 import { beforeDir } from '../host/files/before.ts'
-import { unmeasuredFindings } from '../host/measured.ts'
 import { disableUnit, isUp, type UnitState } from '../host/systemd/systemd.ts'
 import { configPath, unitPath } from '../host/systemd/unit-files.ts'
 import { dataRoom, dataThere } from './data-findings.ts'
+import { groundFindings } from './ground-findings.ts'
 import type { Survey } from './survey.ts'
 
 const sums = (here: string, source: string) =>
   `sha256 ${here.slice(0, 12)}… there, ${source === '' ? 'none' : `${source.slice(0, 12)}…`} on the source`
 
-const packages: Readonly<Record<string, string>> = {
-  find: 'GNU findutils',
-  xargs: 'GNU findutils',
-  cmp: 'GNU diffutils',
-  fallocate: 'util-linux',
-}
-
 /** What can be wrong on any host, whatever its role. */
 export function hostFindings(spec: NodeSpec, survey: Survey, skewMs: number): RawFinding[] {
-  const found: RawFinding[] = unmeasuredFindings(spec.name, survey.unmeasured)
-  for (const tool of survey.missingTools)
-    found.push(
-      blocks(
-        spec.name,
-        `${tool} is missing`,
-        'evha needs it on every host',
-        `install the package that has ${tool}`,
-        `command -v ${tool} finds nothing`,
-      ),
-    )
-  for (const tool of survey.limitedTools)
-    found.push(
-      blocks(
-        spec.name,
-        `${tool} lacks options that evha needs`,
-        'evha lists, copies or compares files with it',
-        `install ${packages[tool] ?? 'GNU coreutils'}`,
-        `${tool} refuses an option of its GNU version`,
-      ),
-    )
-  if (!survey.missingTools.includes('tar') && !survey.gnuTar)
-    found.push(
-      blocks(
-        spec.name,
-        'tar is not GNU tar',
-        'only GNU tar skips holes in files',
-        'install GNU tar as tar',
-        'tar --version does not say GNU tar',
-      ),
-    )
+  const found: RawFinding[] = groundFindings(spec, survey)
   if (!survey.passphraseThere)
     found.push(
       blocks(

@@ -4,6 +4,7 @@ set -eu
 tools=$1 binary=$2 unit=$3 genesis=$4 signer=$5 identity=$6 passphrase=$7 store=$8 data=$9 config=${10} raft=${11} dropin=${12} old=${13}
 . public-key.sh
 . about-binary.sh
+. find-missing-mounts.sh
 . left-behind.sh
 . measure.sh
 . now.sh
@@ -27,6 +28,7 @@ takes fallocate --dig-holes --help
 takes sha256sum --check --status --help
 if tar --version 2>/dev/null | grep -q 'GNU tar'; then echo 'tar gnu'; fi
 about_binary "$binary"
+if command -v awk >/dev/null 2>&1; then missing_mounts /etc/fstab /proc/self/mounts "${unit%/*}" "${config%/*}" "$data" "$raft"; fi
 if [ -e "$unit" ]; then echo 'unit there'; fi
 if [ -e "$config" ]; then echo 'config there'; fi
 if [ -e "$raft" ]; then echo 'raft there'; fi

@@ -6,6 +6,7 @@ import { leftBehindWords } from '../host/files/left-behind.ts'
 import { lockDir } from '../host/files/tree.ts'
 import { measurements, type Unmeasured } from '../host/measured.ts'
 import { configPath, genesisPath, nodeKeyPath, signerPath, unitPath } from '../host/systemd/unit-files.ts'
+import { readUnmounted, type Unmounted } from './mounts.ts'
 
 /** The result of one inspection of a host. Empty text: the thing does not exist. */
 export interface Survey {
@@ -38,6 +39,7 @@ export interface Survey {
   readonly dataFiles: number
   /** A sentence on a link in the data that evha does not follow. */
   readonly badLink?: string
+  readonly unmounted?: readonly Unmounted[]
   readonly freeBytes: number
   /** The host's clock, epoch ms. */
   readonly clockMs: number
@@ -103,6 +105,7 @@ export function readSurvey(text: string): Survey {
     dataBytes: number('the size of its data', value('data')),
     dataFiles: number('the number of its files', value('files')),
     ...(value('bad-link') === '' ? {} : { badLink: value('bad-link') }),
+    unmounted: readUnmounted(text),
     freeBytes: number('the free space for its data', value('free')),
     clockMs: number('its clock', value('clock')),
     unmeasured,
