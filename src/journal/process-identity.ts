@@ -17,6 +17,9 @@ export interface ProcessIdentity {
 /** `elsewhere`: on another machine or in another container, so this process cannot know. */
 export type Liveness = 'alive' | 'dead' | 'elsewhere'
 
+/** The start time of a process that exists and cannot be read. */
+const unknown = 'unknown'
+
 /** The identity of this process. */
 export function ownIdentity(): ProcessIdentity {
   unchanging ??= readUnchanging()
@@ -31,7 +34,7 @@ function readUnchanging(): Omit<ProcessIdentity, 'host'> {
   const pidNamespace = quiet(() => readlinkSync('/proc/self/ns/pid'))
   return {
     pid: process.pid,
-    startTime: startTimeOf(process.pid) ?? 'unknown',
+    startTime: startTimeOf(process.pid) ?? unknown,
     ...(bootId === undefined ? {} : { bootId }),
     ...(pidNamespace === undefined ? {} : { pidNamespace }),
   }
@@ -56,7 +59,8 @@ export function livenessOf(process: ProcessIdentity, self: ProcessIdentity = own
   if (process.pidNamespace !== self.pidNamespace) return 'elsewhere'
   const startTime = startTimeOf(process.pid)
   if (startTime === undefined) return 'dead'
-  return startTime === process.startTime || process.startTime === 'unknown' ? 'alive' : 'dead'
+  const isKnown = startTime !== unknown && process.startTime !== unknown
+  return isKnown && startTime !== process.startTime ? 'dead' : 'alive'
 }
 
 /** The start time of a process; undefined when no process has that pid, or only a zombie. */
@@ -68,7 +72,7 @@ export function startTimeOf(pid: number): string | undefined {
     const [state] = fields
     return state === 'Z' || state === 'X' ? undefined : fields[19]
   }
-  if (quiet(() => readFileSync('/proc/self/stat')) !== undefined) return undefined
+  if (quiet(() => readFileSync('/proc/self/stat')) !== undefined) return unread(pid)
   return startTimeByPs(pid)
 }
 
@@ -83,7 +87,18 @@ export function startTimeByPs(pid: number): string | undefined {
     }).trim(),
   )
   const found = /^(\S+)\s+(.+)$/.exec(printed ?? '')
-  return found === null || found[1]?.startsWith('Z') === true ? undefined : found[2]
+  if (found === null) return unread(pid)
+  return found[1]?.startsWith('Z') === true ? undefined : found[2]
+}
+
+/** A probe also fails when it times out, or when /proc hides other users. Only the kernel can say that the pid is free. */
+function unread(pid: number): string | undefined {
+  try {
+    process.kill(pid, 0)
+    return unknown
+  } catch (thrown) {
+    return (thrown as NodeJS.ErrnoException).code === 'ESRCH' ? undefined : unknown
+  }
 }
 
 function quiet<T>(read: () => T): T | undefined {

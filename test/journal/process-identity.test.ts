@@ -2,7 +2,7 @@ import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
 import type { Writable } from 'node:stream'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { livenessOf, ownIdentity, startTimeByPs, startTimeOf } from '../../src/journal/process-identity.ts'
 
 test('this process is alive, and has the same identity every time', () => {
@@ -48,6 +48,14 @@ test('without /proc, ps gives the same', () => {
   const started = startTimeByPs(process.pid)
   expect(started).toMatch(/\d{4}$/)
   expect(startTimeByPs(spawnSync('true').pid)).toBeUndefined()
+})
+
+test('a process is not gone because ps fails', () => {
+  const { pid: ended } = spawnSync('true')
+  vi.stubEnv('PATH', '/nowhere')
+  onTestFinished(() => void vi.unstubAllEnvs())
+  expect(startTimeByPs(process.pid)).toBe('unknown')
+  expect(startTimeByPs(ended)).toBeUndefined()
 })
 
 async function until(holds: () => boolean): Promise<void> {

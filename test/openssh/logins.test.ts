@@ -106,6 +106,8 @@ describe.skipIf(noSshd !== undefined)(`logins${noSshd === undefined ? '' : ` (${
     expect(await hoursLeft()).toBe(8)
     certify(ca, key)
     expect(await remote.login?.endsMs()).toBeNull()
+    writeFileSync(`${key}-cert.pub`, '')
+    await expect(remote.login?.endsMs()).rejects.toThrow(/could not measure when your SSH certificate/)
   })
 
   test('a certificate that only the agent has logs in', async () => {

@@ -44,7 +44,7 @@ export const inspectReturn = ({ unit }: Pick<NodeSpec, 'unit'>): Command =>
     'find out what brings the node back',
     script(
       `systemctl show "$1" --property=Restart,UnitFileState
-echo "rules=$(ip rule show 2>/dev/null | wc -l)"`,
+if rules=$(ip rule show 2>&1); then echo "rules=$(echo "$rules" | grep -c .)"; else echo "unmeasured=ip rule show fails: $rules"; fi`,
       unit,
     ),
   )
@@ -60,6 +60,11 @@ export function whyStaysAway(
     return [`systemd does not restart ${unit} (Restart=no)`, `give ${unit} Restart=always`]
   if (by === 'reboot' && value('UnitFileState') !== 'enabled')
     return [`a reboot does not start ${unit}`, `systemctl enable ${unit}`]
+  if (by === 'cut' && value('unmeasured') !== '')
+    return [
+      `evha could not measure its routing rules: ${value('unmeasured')}`,
+      'install iproute2 if `ip` is missing; or use --by stop, kill or reboot',
+    ]
   if (by === 'cut' && Number(value('rules')) === 0)
     return ['its network has no routing rules (`ip rule`)', 'use --by stop, kill or reboot']
   return null

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
 import { reads, script } from '../../../base/command.ts'
+import { blocked } from '../../../base/errors.ts'
 import { runLocal } from '../../local.ts'
 import { expandHome } from '../login.ts'
 import type { SshTarget } from '../target.ts'
@@ -11,8 +12,8 @@ export function certificatesOf({ identityFiles = [], certificateFiles = [] }: Ss
 }
 
 /**
- * When the last certificate with this fingerprint expires, epoch ms; null when it never does, or is no longer there.
- * It is read each time, because the operator may have renewed it.
+ * When the last certificate with this fingerprint expires, epoch ms; null when it never does. It is read each time,
+ * because the operator may have renewed it. Throws EvhaError `blocked` when it cannot be read.
  */
 export async function certificateEndsMs(target: SshTarget, fingerprint: string): Promise<number | null> {
   const list = script(
@@ -21,9 +22,16 @@ export async function certificateEndsMs(target: SshTarget, fingerprint: string):
     ...certificatesOf(target),
   )
   const listed = await runLocal(reads('read the SSH certificates', list))
-  const ends = (listed.kind === 'finished' ? listed.stdout : '')
+  const periods = (listed.kind === 'finished' ? listed.stdout : '')
     .split('Public key: ')
     .filter((one) => one.split('\n')[0]?.endsWith(` ${fingerprint}`))
-    .map((one) => Date.parse(`${/Valid: .*(?:to|before) (\S+)/.exec(one)?.[1]}Z`))
-  return ends.length === 0 || ends.some(Number.isNaN) ? null : Math.max(...ends)
+    .map((one) => /Valid: (.*)/.exec(one)?.[1] ?? '')
+  if (periods.some((period) => /^(forever|after )/.test(period))) return null
+  const ends = periods.map((period) => Date.parse(`${/(?:to|before) (\S+)/.exec(period)?.[1]}Z`))
+  if (ends.length > 0 && !ends.some(Number.isNaN)) return Math.max(...ends)
+  const why = listed.kind === 'finished' ? listed.stderr.trim().split('\n').at(-1) : listed.message
+  throw blocked(
+    `evha could not measure when your SSH certificate for ${target.name} expires: ssh-keygen -L does not list it${why ? ` (${why})` : ''}`,
+    'renew it, and put it into your agent or name its file with CertificateFile in your SSH configuration; then `evha resume`',
+  )
 }

@@ -1,7 +1,7 @@
 import { partingBelow } from '../chain/first-other.ts'
 import { hashAt } from '../chain/head.ts'
 import type { MemberStatus } from '../cluster/members.ts'
-import { blocks, type Finding } from '../finding.ts'
+import { blocks, everyNode, type Finding, warns } from '../finding.ts'
 import type { CommonContext, Host } from '../step.ts'
 
 /**
@@ -12,13 +12,15 @@ export async function forkFindings(
   seen: readonly MemberStatus[],
 ): Promise<Finding[]> {
   const open = seen.filter(({ height }) => (height ?? 0) > 0)
+  if (open.length < 2) return []
   const common = Math.min(...open.map(({ height }) => height ?? 0))
   const hashOf = (host: Host, height: number) => hashAt(context, host, height).catch(() => null)
   const told = await Promise.all(open.map(async ({ host }) => ({ host, hash: await hashOf(host, common) })))
   const known = told.filter(({ hash }) => hash !== null)
   const good = known.find(({ hash }) => 2 * known.filter((one) => one.hash === hash).length > known.length)
-  if (good === undefined) return []
-  return Promise.all(
+  const unread = told.filter(({ hash }) => hash === null).map(({ host }) => notCompared(host, common))
+  if (good === undefined) return known.length === 0 ? unread : [noMajority(known, common), ...unread]
+  const forked = await Promise.all(
     known
       .filter(({ hash }) => hash !== good.hash)
       .map(async ({ host }) => {
@@ -36,4 +38,27 @@ export async function forkFindings(
         )
       }),
   )
+  return [...forked, ...unread]
 }
+
+const notCompared = ({ spec: { name } }: Host, height: number) =>
+  warns(
+    name,
+    `evha could not measure whether it has the chain of the others: it did not serve block ${height}`,
+    'a fork there would stay unseen',
+    'type the command again; if it has pruned that block, wait until the lowest member has caught up',
+    `the highest block that all members have reached is ${height}`,
+  )
+
+/** Without a majority evha cannot tell which side is the chain, so it names no member to repair. */
+const noMajority = (
+  known: readonly { readonly host: Host; readonly hash: string | null }[],
+  height: number,
+) =>
+  blocks(
+    everyNode,
+    `the members have different blocks at height ${height}, and no majority has the same one`,
+    'at least one of them serves a fork',
+    'bring back the members that do not answer, then type the command again; or see which block DA and your full nodes have',
+    known.map(({ host, hash }) => `${host.spec.name} has ${hash}`).join(', '),
+  )

@@ -1,7 +1,8 @@
-import { EvhaError } from '../../../base/errors.ts'
+import { blocked, EvhaError } from '../../../base/errors.ts'
 import type { Remote } from '../../../remote/remote.ts'
 import { hostPort } from '../../../runbook/address.ts'
 import { blocks, type Finding, warns } from '../finding.ts'
+import { type Unmeasured, unmeasuredFindings } from '../host/measured.ts'
 import type { CommonContext, Host, NodesContext, StepContext } from '../step.ts'
 
 /** A dropped packet gets no answer; a reachable host answers or refuses at once. */
@@ -23,11 +24,14 @@ export async function linkFindings(
       .flatMap((to) =>
         [['Raft', to.spec.raftPort] as const, ['P2P', p2pPortOf(to)] as const].map(async ([what, port]) => {
           const why = await whyNoLink(from, { host: to.spec.address, port }, late)
-          return why === null ? null : finding(from, to, what, port, why)
+          if (why === null) return []
+          return isUnmeasured(why)
+            ? unmeasuredFindings(from.spec.name, [why])
+            : finding(from, to, what, port, why)
         }),
       ),
   )
-  return (await Promise.all(tried)).filter((one) => one !== null)
+  return (await Promise.all(tried)).flat()
 }
 
 /** Whether the other members reach the Raft port of this one. */
@@ -41,15 +45,15 @@ export async function raftLinkFindings(
   const whys = await Promise.all(
     others.map((from) => whyNoLink(from, { host: address, port }, late, 'refused')),
   )
-  const barred = others.filter((_, i) => whys[i] !== null).map(({ spec }) => spec)
-  if (barred.length === 0) return []
+  const barred = others.filter((_, i) => typeof whys[i] === 'string').map(({ spec }) => spec)
+  if (barred.length === 0) return unmeasuredFindings(name, whys.filter(isUnmeasured))
   return [
     blocks(
       name,
       `${barred.map((spec) => spec.name).join(', ')} cannot reach its Raft port`,
       'it follows the chain by P2P, but its vote does not count',
       `open TCP ${port} from ${barred.map((spec) => spec.address).join(', ')} to ${address} in the firewalls between them`,
-      `connections from there to ${hostPort(address, port)}: ${[...new Set(whys.filter(Boolean))].join(', ')}`,
+      `connections from there to ${hostPort(address, port)}: ${[...new Set(whys.filter((why) => typeof why === 'string'))].join(', ')}`,
     ),
   ]
 }
@@ -70,6 +74,10 @@ export async function seedingFindings(context: StepContext): Promise<Finding[]> 
         const { address } = to.spec
         const why = await whyNoLink(source, { host: address, port }, late, 'refused')
         if (why === null) return []
+        if (isUnmeasured(why))
+          return unmeasuredFindings(source.spec.name, [why]).map(
+            (one): Finding => ({ ...one, level: 'warns' }),
+          )
         return warns(
           source.spec.name,
           `it cannot reach the sshd of ${to.spec.name} on ${hostPort(address, port)} (${why})`,
@@ -93,13 +101,18 @@ function finding(from: Host, to: Host, what: string, port: number, why: string):
   )
 }
 
-/** null when the link works, else the reason in a few words. `refusal` is the result for a port that refuses. */
+/** null when the link works, else the reason in a few words; or an error that says nothing about the link. */
+type NoLink = string | Unmeasured | null
+
+const isUnmeasured = (why: NoLink): why is Unmeasured => why !== null && typeof why !== 'string'
+
+/** `refusal` is the result for a port that refuses. */
 async function whyNoLink(
   from: Pick<Host, 'remote'>,
   to: { readonly host: string; readonly port: number },
   late: Promise<string>,
   refusal: string | null = null,
-): Promise<string | null> {
+): Promise<NoLink> {
   const opened = from.remote.tunnel(to).then(
     (stream) => {
       stream.destroy()
@@ -108,7 +121,11 @@ async function whyNoLink(
     (thrown: unknown) => {
       if (!(thrown instanceof EvhaError)) throw thrown
       if (thrown.kind !== 'failed') throw thrown
-      return refusedIn(thrown.message, to.host) ?? refusal
+      const { message } = thrown
+      const barred = refusedIn(message, to.host)
+      if (barred !== null) return barred
+      if (isLoopback(to.host) || /refused/i.test(message)) return refusal
+      return { what: `the link to ${hostPort(to.host, to.port)}`, why: message }
     },
   )
   return Promise.race([opened, late])
@@ -126,28 +143,32 @@ export const answers = async (
     late.then(() => 'no answer'),
   )) === null
 
-/** Whether something listens there, seen from a host. */
-export const isOpen = async (
+/** Whether something listens there, seen from a host. Throws EvhaError `blocked` when the try says nothing about it. */
+export async function isOpen(
   context: CommonContext,
   from: Host,
   to: { readonly host: string; readonly port: number },
-) =>
-  (await whyNoLink(
-    from,
-    to,
-    context.sleep(linkTimeoutMs).then(() => 'no answer'),
-    'refused',
-  )) === null
+): Promise<boolean> {
+  const late = context.sleep(linkTimeoutMs).then(() => 'no answer')
+  const why = await whyNoLink(from, to, late, 'refused')
+  if (!isUnmeasured(why)) return why === null
+  throw blocked(
+    `evha could not measure ${why.what}: ${why.why}`,
+    'fix what the message names; then type the command again',
+  )
+}
+
+const isLoopback = (host: string) => host.startsWith('127.') || host === '::1' || host === 'localhost'
 
 /**
  * sshd's own words for why it could not connect. A plain refusal came from the other host. When its own kernel refuses
  * at once, by a route or a firewall, sshd only says "open failed"; on loopback that is a closed port.
  */
 function refusedIn(message: string, host: string): string | null {
-  const known = /timed out|no route to host|unreachable|no answer/i.exec(message)
+  const known =
+    /timed out|no route to host|unreachable|no answer|service not known|no address associated/i.exec(message)
   if (known !== null) return known[0].toLowerCase()
-  const loopback = host.startsWith('127.') || host === '::1'
-  return !loopback && /open failed|not permitted|permission denied/i.test(message)
+  return !isLoopback(host) && /open failed|not permitted|permission denied/i.test(message)
     ? 'refused by its own routes or firewall'
     : null
 }

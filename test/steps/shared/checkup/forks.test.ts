@@ -3,7 +3,7 @@ import { forkFindings } from '../../../../src/steps/shared/checkup/forks.ts'
 import type { MemberStatus } from '../../../../src/steps/shared/cluster/members.ts'
 import type { CommonContext } from '../../../../src/steps/shared/step.ts'
 
-/** Members with these heights and the first forked block of each; Infinity for none. */
+/** Members with these heights and the first forked block of each; Infinity for none, NaN when it serves no block. */
 function members(heights: readonly number[], forks: readonly number[]) {
   const seen = heights.map(
     (height, i) => ({ host: { spec: { name: `node-${i + 1}` } }, height }) as MemberStatus,
@@ -12,6 +12,7 @@ function members(heights: readonly number[], forks: readonly number[]) {
     rpc: ({ spec }: MemberStatus['host']) => ({
       block: (height: number) => {
         const from = forks[Number(spec.name.slice(5)) - 1] ?? Number.POSITIVE_INFINITY
+        if (Number.isNaN(from)) return Promise.reject(new Error('no answer'))
         return Promise.resolve({
           kind: 'ok',
           value: { hash: height >= from ? `${spec.name} ${height}` : `${height}` },
@@ -30,8 +31,21 @@ test('a member on a fork is named with its first block there, however old that i
   expect(others).toEqual([])
 })
 
-test('no member is named when all agree, when none answers, and without a majority', async () => {
+test('no member is named when all agree, and when none answers', async () => {
   expect(await members([10, 11, 12], [never, never, never])).toEqual([])
   expect(await members([], [])).toEqual([])
-  expect(await members([10, 11], [never, 5])).toEqual([])
+})
+
+test('a fork without a majority blocks, and names no member to repair', async () => {
+  const found = await members([10, 11], [never, 5])
+  expect(found).toMatchObject([
+    { level: 'blocks', host: 'every node', evidence: 'node-1 has 10, node-2 has node-2 10' },
+  ])
+  expect(found[0]?.cure).not.toContain('repair')
+})
+
+test('a member whose block cannot be read does not pass for equal', async () => {
+  expect(await members([10, 11, 12], [never, Number.NaN, never])).toMatchObject([
+    { level: 'warns', host: 'node-2', what: expect.stringContaining('could not measure') },
+  ])
 })

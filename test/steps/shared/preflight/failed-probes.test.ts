@@ -4,11 +4,13 @@ import { userInfo } from 'node:os'
 import { expect, test } from 'vitest'
 import type { Command } from '../../../../src/base/command.ts'
 import type { runbookFromText } from '../../../../src/runbook/load.ts'
+import { inspectReturn, whyStaysAway } from '../../../../src/steps/drill/strike.ts'
 import { inspectUpkeep, readUpkeep } from '../../../../src/steps/shared/checkup/upkeep.ts'
 import { takeSnapshot } from '../../../../src/steps/shared/host/listing/snapshot.ts'
 import { readResources, surveyResources } from '../../../../src/steps/shared/host/resources.ts'
 import { dataRoom } from '../../../../src/steps/shared/preflight/data-findings.ts'
 import { hostFindings } from '../../../../src/steps/shared/preflight/findings.ts'
+import { findNeeds } from '../../../../src/steps/shared/preflight/need-findings.ts'
 import { keyFindings, roomFindings } from '../../../../src/steps/shared/preflight/resource-findings.ts'
 import { readSurvey, surveyHost } from '../../../../src/steps/shared/preflight/survey.ts'
 import { locally, nodeIn, scratch } from '../host/locally.ts'
@@ -21,9 +23,13 @@ function hostWithBroken(...programs: string[]) {
     writeFileSync(`${dir}/${one}`, 'x', { mode: 0o600 })
   writeFileSync(`${dir}/bin/systemctl`, '#!/bin/sh\n', { mode: 0o755 })
   for (const name of programs)
-    writeFileSync(`${dir}/bin/${name}`, `#!/bin/sh\necho '${name}: out of order' >&2\nexit 1\n`, {
-      mode: 0o755,
-    })
+    writeFileSync(
+      `${dir}/bin/${name}`,
+      `#!/bin/sh\necho '${name}: out of order' >&2\nexit ${name === 'cmp' ? 2 : 1}\n`,
+      {
+        mode: 0o755,
+      },
+    )
   const run = (command: Command) =>
     locally({ ...command, argv: ['env', `PATH=${dir}/bin:${process.env['PATH']}`, ...command.argv] })
   return { spec: { ...nodeIn(dir), passphraseFile: `${dir}/passphrase` }, run }
@@ -75,4 +81,29 @@ test('a key is not unreadable because runuser fails', () => {
 test('a snapshot that cannot be copied does not blame the node', () => {
   const { spec, run } = hostWithBroken('cp')
   expect(run(takeSnapshot(spec))).toMatchObject({ code: 1, stderr: 'cp: out of order\n' })
+})
+
+test('a snapshot that cannot be compared does not blame the node', () => {
+  const { spec, run } = hostWithBroken('cmp')
+  expect(run(takeSnapshot(spec))).toMatchObject({ code: 1, stderr: 'cmp: out of order\n' })
+})
+
+test.each([
+  ['unit', 'systemctl'],
+  ['group', 'getent'],
+] as const)('a %s is not missing because %s fails', (kind, program) => {
+  expect(hostWithBroken(program).run(findNeeds([{ kind, name: 'da', written: '' }]))).toEqual({
+    code: 1,
+    stdout: '',
+    stderr: `evha could not measure whether da exists: ${program}: out of order\n`,
+  })
+})
+
+test('a network does not lack routing rules because ip fails', () => {
+  const { spec, run } = hostWithBroken('ip')
+  const { code, stdout } = run(inspectReturn(spec))
+  expect([code, whyStaysAway(spec, 'kill', stdout)]).toEqual([0, null])
+  expect(whyStaysAway(spec, 'cut', stdout)?.[0]).toBe(
+    'evha could not measure its routing rules: ip rule show fails: ip: out of order',
+  )
 })

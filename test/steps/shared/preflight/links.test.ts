@@ -2,7 +2,12 @@ import { PassThrough } from 'node:stream'
 import { expect, test } from 'vitest'
 import { EvhaError } from '../../../../src/base/errors.ts'
 import type { Remote } from '../../../../src/remote/remote.ts'
-import { linkFindings, seedingFindings } from '../../../../src/steps/shared/preflight/links.ts'
+import {
+  isOpen,
+  linkFindings,
+  raftLinkFindings,
+  seedingFindings,
+} from '../../../../src/steps/shared/preflight/links.ts'
 import type { Host, StepContext } from '../../../../src/steps/shared/step.ts'
 import { recording } from '../../../remote/recording.ts'
 import { nodeIn } from '../host/locally.ts'
@@ -84,4 +89,18 @@ test('a peer whose sshd the source cannot reach is seeded through the workstatio
   // Here a refused port does not work, because an sshd must listen.
   const [refused] = await seedingFindings(contextWith({ 'node-1>192.0.2.3:22': 'open' }))
   expect(refused?.what).toContain('node-2 on 192.0.2.2:22 (refused)')
+})
+
+test('an unknown error proves no link, no firewall and no closed port', async () => {
+  const context = contextWith({ 'node-1>192.0.2.2:5001': 'Too many open files' })
+  const [from, to] = context.nodes as [Host, Host]
+  const what = expect.stringMatching(
+    /^evha could not measure the link to 192.0.2.2:5001: .*Too many open files$/,
+  )
+  expect(await linkFindings(context, () => 7676)).toMatchObject([{ level: 'blocks', what }])
+  expect(await raftLinkFindings(context, [from], to)).toMatchObject([{ level: 'blocks', what }])
+  await expect(isOpen(context, from, { host: '192.0.2.2', port: 5001 })).rejects.toMatchObject({
+    message: what,
+  })
+  expect(await isOpen(context, from, { host: '192.0.2.3', port: 5001 })).toBe(false)
 })

@@ -38,6 +38,13 @@ sorted() {
 }
 # Only a file that has vanished or changed is worth another look.
 vanished() { ! grep -v -E 'No such file|replaced while|cannot lseek|cannot skip' "$scratch/said" >&2 || exit 1; return 1; }
+# cmp exits 1 for a difference, and 2 when it could not compare.
+same() {
+  cmp "$@" > /dev/null 2> "$scratch/said" && return
+  [ "$?" != 1 ] || return 1
+  [ -s "$scratch/said" ] || echo 'cmp failed without a message' > "$scratch/said"
+  vanished
+}
 copied() {
   xargs -d '\n' -r -a "$1" cp -p --parents --remove-destination --sparse=always -t "$stage" -- 2> "$scratch/said" && return
   vanished
@@ -64,8 +71,8 @@ sum() {
 # the rest of these logs, which takes longer: it must be as it was copied
 is_rest() {
   while read -r from path; do
-    cmp -s -n "$((from * block))" "$stage/$path" "$path" || return 1
-    cmp -s -i "$(((from + end_blocks) * block))" "$stage/$path" "$path" || return 1
+    same -n "$((from * block))" "$stage/$path" "$path" || return 1
+    same -i "$(((from + end_blocks) * block))" "$stage/$path" "$path" || return 1
   done < "$scratch/ends"
 }
 while [ "$looks" -gt 0 ]; do
@@ -83,7 +90,8 @@ while [ "$looks" -gt 0 ]; do
   now=$(sum .)
   if [ "$(sum "$stage")" = "$now" ] && is_rest; then
     copied "$scratch/last" || continue
-    if listed . | cmp -s - "$scratch/names"; then exit 0; fi
+    listed . > "$scratch/again"
+    if same "$scratch/again" "$scratch/names"; then exit 0; fi
   fi
 done
 echo 'the node writes without a pause' >&2
