@@ -99,6 +99,7 @@ const survey: Model = (
   }
   const lines = [
     'tar gnu',
+    'systemd 252',
     `binary ${sum(binary)}`,
     ...(files.exists(binary) ? ['version testapp simulated '] : []),
     ...(files.exists(unit) ? ['unit there'] : []),

@@ -11,7 +11,8 @@ const signals: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGKILL', 'SIGINT', 'SIG
 /** `systemctl`, as far as evha and an operator need it, with systemd's words and exit codes. */
 export async function systemctl(host: Host, argv: readonly string[]): Promise<Answer> {
   const options = argv.filter((word) => word.startsWith('-'))
-  const [verb = '', ...rest] = argv.filter((word) => !word.startsWith('-'))
+  const [verb = options[0] ?? '', ...rest] = argv.filter((word) => !word.startsWith('-'))
+  if (verb === '--version') return ok('systemd 252 (the lab)\n')
   if (verb === 'daemon-reload') {
     host.reload()
     return ok()

@@ -34,8 +34,9 @@ const unitDir = '/etc/systemd/system'
 export const inspectHostForInit = () =>
   reads(
     'see what host it is',
-    script(`echo "hostname $(uname -n)"
-echo "boot $(systemd-id128 boot-id)"
+    script(`. boot-id.sh
+echo "hostname $(uname -n)"
+echo "boot $(boot_id)"
 echo "unitpath $(systemctl show --property=UnitPath --value)"
 echo "addresses $(hostname -I 2>/dev/null || true)"`),
   )

@@ -62,11 +62,12 @@ export async function inspectKeeper(context: StepContext, host: Host): Promise<K
   const look = reads(
     'look at the keeper',
     script(
-      `line= went=
+      `. boot-id.sh
+line= went=
 if [ -e "$1" ]; then read -r went < "$1" || :; fi
 if [ -e "$2" ]; then read -r line < "$2" || :; fi
 if [ "$went" = "$4" ]; then echo wentOn
-elif [ "$line" = "$5 $(systemd-id128 boot-id)" ] && grep -q "$4" "$3" && systemctl --quiet is-active "$6" >/dev/null 2>&1; then echo armed
+elif [ "$line" = "$5 $(boot_id)" ] && grep -q "$4" "$3" && systemctl --quiet is-active "$6" >/dev/null 2>&1; then echo armed
 else echo none; fi`,
       wentOn,
       armed,

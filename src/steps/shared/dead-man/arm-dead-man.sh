@@ -2,6 +2,7 @@
 # Installs the switch's script from stdin, arms it under $key with a deadline $hundredths of a second ahead, and starts its unit.
 set -eu
 dir=$1 lock=$2 armed=$3 deadline=$4 watch=$5 unit=$6 key=$7 hundredths=$8 disarmed=$9 unitPath=${10} unitText=${11} wentOn=${12}
+. boot-id.sh
 . atomic-write.sh
 mkdir -p "$dir" "${deadline%/*}"
 exec 9> "$lock"
@@ -16,7 +17,7 @@ if [ "$(cat "$unitPath")" != "$unitText" ]; then
 fi
 cat > "$watch.new"
 rename_synced "$watch.new" "$watch"
-boot=$(systemd-id128 boot-id)
+boot=$(boot_id)
 read -r up _ < /proc/uptime
 printf '%s\n' "$((${up%.*}${up#*.} + hundredths))" > "$deadline"
 write_atomic "$armed" "$key $boot"

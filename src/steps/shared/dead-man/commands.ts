@@ -36,7 +36,8 @@ export function readArmed(spec: NodeSpec, key: DecisionKey): Command {
   return reads(
     'see that the dead-man is armed',
     script(
-      `[ "$(cat "$1")" = "$2 $(systemd-id128 boot-id)" ]\nsystemctl --quiet is-active "$3" >/dev/null 2>&1`,
+      `. boot-id.sh
+[ "$(cat "$1")" = "$2 $(boot_id)" ]\nsystemctl --quiet is-active "$3" >/dev/null 2>&1`,
       deadManFiles(spec).armed,
       textOf(key),
       deadManUnit(spec),

@@ -4,7 +4,8 @@
 # Each of them starts its own process, so its own `set -eu` holds before `||` too.
 dir=$1 armed=$2 lock=$3 deadline=$4 key=$5
 set -u
-boot=$(systemd-id128 boot-id) && [ -n "$boot" ] || exit 1
+. boot-id.sh
+boot=$(boot_id) && [ -n "$boot" ] || exit 1
 line=
 mine() { { read -r line < "$armed"; } 2>/dev/null && [ "${line% *}" = "$key" ]; }
 # By the host's own uptime. A reboot counts as expired.

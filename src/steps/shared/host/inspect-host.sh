@@ -3,13 +3,14 @@
 set -eu
 durable=$1 volatile=$2 unit=$3 properties=$4
 shift 4
+. boot-id.sh
 . list-permits.sh
 . room.sh
 list_permits "$durable" "$volatile"
 echo --
 systemctl show "$unit" --property="$properties"
 echo --
-systemd-id128 boot-id
+boot_id
 case $# in 0) exit 0 ;; esac
 echo --
 room "$@"

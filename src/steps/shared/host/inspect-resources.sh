@@ -3,6 +3,7 @@
 set -eu
 user=$1 pass=$2 signer=$3 config=$4
 shift 4
+. boot-id.sh
 . room.sh
 . no-links.sh
 room "$@"
@@ -21,6 +22,6 @@ for file in "$pass" "$signer"; do
     fi
   fi
 done
-echo "boot $(systemd-id128 boot-id)"
+echo "boot $(boot_id)"
 # Where the bus or timedated does not come up, timedatectl waits for half a minute.
 if command -v timedatectl >/dev/null 2>&1; then echo "ntp $(timeout 3 timedatectl show -p NTPSynchronized --value 2>/dev/null)"; fi

@@ -14,6 +14,10 @@ export interface Survey {
   /** Programs that lack options of their GNU versions, as those of BusyBox do. */
   readonly limitedTools: readonly string[]
   readonly gnuTar: boolean
+  /** Its `sync` is that of uutils, which writes out the whole host for one file. */
+  readonly syncsAll?: boolean
+  /** Absent without systemctl. */
+  readonly systemdVersion?: number
   readonly binarySha256: string
   readonly binaryVersion: string
   readonly knownFlags: Binary['knownFlags']
@@ -49,7 +53,7 @@ export interface Survey {
 
 /** The programs that a host must have besides a POSIX sh. */
 const tools =
-  'awk base64 bash cmp comm cp cut date dd df du fallocate find flock grep head journalctl ls mktemp nproc od readlink sed setsid sha256sum sort stat sync systemctl systemd-id128 tail tar timeout tr xargs'
+  'awk base64 basename bash cat chmod chown cksum cmp comm cp cut date dd df dirname du env fallocate find flock getent grep head id install journalctl ln ls mkdir mkfifo mktemp mv nproc od readlink rm rmdir runuser sed seq setsid sha256sum sleep sort stat sync systemctl tail tar tee timeout touch tr truncate uname useradd wc xargs'
 
 /** One read-only inspection: prints `key value` lines. */
 export function surveyHost(spec: NodeSpec) {
@@ -87,6 +91,10 @@ export function readSurvey(text: string): Survey {
     missingTools: lines.filter(([name]) => name === 'missing').map(([, tool]) => tool),
     limitedTools: lines.filter(([name]) => name === 'limited').map(([, tool]) => tool),
     gnuTar: value('tar') === 'gnu',
+    syncsAll: value('sync') === 'all',
+    ...(lines.some(([name]) => name === 'systemd')
+      ? { systemdVersion: number('the version of its systemd', value('systemd')) }
+      : {}),
     binarySha256: binary.sha256,
     binaryVersion: binary.version,
     knownFlags: binary.knownFlags,

@@ -21,7 +21,7 @@ function hostWithBroken(...programs: string[]) {
   for (const one of ['bin', 'home/data/testapp']) mkdirSync(`${dir}/${one}`, { recursive: true })
   for (const one of ['passphrase', 'home/data/testapp/MANIFEST'])
     writeFileSync(`${dir}/${one}`, 'x', { mode: 0o600 })
-  writeFileSync(`${dir}/bin/systemctl`, '#!/bin/sh\n', { mode: 0o755 })
+  writeFileSync(`${dir}/bin/systemctl`, '#!/bin/sh\necho systemd 252\n', { mode: 0o755 })
   for (const name of programs)
     writeFileSync(
       `${dir}/bin/${name}`,
@@ -36,7 +36,7 @@ function hostWithBroken(...programs: string[]) {
 }
 
 const said = (findings: readonly { readonly what: string }[]) =>
-  findings.map(({ what }) => what).filter((what) => !/ is missing$|lacks options/.test(what))
+  findings.map(({ what }) => what).filter((what) => !/ is missing$|lacks options|of uutils/.test(what))
 
 test('a clock that cannot be read is not off', () => {
   const { spec, run } = hostWithBroken('date', 'bash')

@@ -141,4 +141,4 @@ export const showServices = (...names: readonly string[]) =>
   })
 
 /** The boot id; a different one means that the host rebooted in between. */
-export const bootId = () => reads('read the boot id', ['systemd-id128', 'boot-id'])
+export const bootId = () => reads('read the boot id', script('. boot-id.sh\nboot_id'))
