@@ -5,6 +5,9 @@ import type { KeptSettings } from '../../evnode/container.ts'
 import { dangerousNames } from '../../evnode/unit/environment.ts'
 import { limitedLog } from '../../steps/shared/container/compose-file.ts'
 
+/** Docker reports this size for a service that sets none. */
+const usualShmBytes = 64 * 1024 * 1024
+
 const strings = z.array(z.string()).nullable()
 const limit = z.number().nullable()
 const inspected = z.tuple([
@@ -14,7 +17,13 @@ const inspected = z.tuple([
     Ulimits: z.array(z.object({ Name: z.string(), Soft: z.number(), Hard: z.number() })).nullable(),
     Memory: limit,
     MemorySwap: limit,
+    MemoryReservation: limit,
+    ShmSize: limit,
     NanoCpus: limit,
+    CpusetCpus: z.string(),
+    CpuShares: limit,
+    CpuQuota: limit,
+    CpuPeriod: limit,
     PidsLimit: limit,
     ExtraHosts: strings,
     Dns: strings,
@@ -66,13 +75,19 @@ export function settingsIn(
     ),
     mem_limit: host.Memory,
     memswap_limit: host.MemorySwap,
+    mem_reservation: host.MemoryReservation,
+    shm_size: host.ShmSize === usualShmBytes ? 0 : host.ShmSize,
     cpus: (host.NanoCpus ?? 0) / 1e9,
+    cpuset: host.CpusetCpus,
+    cpu_shares: host.CpuShares,
+    cpu_quota: host.CpuQuota,
+    cpu_period: host.CpuPeriod,
     pids_limit: host.PidsLimit,
     extra_hosts: host.ExtraHosts,
     dns: host.Dns,
   }
   const isSet = (value: unknown) =>
-    typeof value === 'object' ? Object.keys(value ?? {}).length > 0 : value !== 0
+    typeof value === 'object' ? Object.keys(value ?? {}).length > 0 : value !== 0 && value !== ''
   return {
     kept: Object.fromEntries(Object.entries(all).filter(([, value]) => isSet(value))),
     dropped: variables.map(([name]) => name).filter(drops),

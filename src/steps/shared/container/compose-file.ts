@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { type Command, sh } from '../../../base/command.ts'
 import { quoteAll } from '../../../base/quote.ts'
 import type { KeptSettings } from '../../../evnode/container.ts'
@@ -38,9 +39,8 @@ export function composeFile(
   { environment, logging = limitedLog, ...limits }: KeptSettings,
 ): string {
   const { home, unit } = place
-  const variables = Object.entries(environment ?? {}).filter(([name]) => !name.startsWith('EVHA_'))
   const permits = permitDirs(place)
-  return `# The node of ${unit}, as evha laid it. systemd starts and stops it; follow it with \`docker compose logs -f\`.
+  return `# The node of ${unit}, as evha installed it. systemd starts and stops it; follow it with \`docker compose logs -f\`.
 # Its flags stand in the unit: \`systemctl cat ${unit}\`. Another image: change the tag here, then \`systemctl restart ${unit}\`.
 services:
   node:
@@ -59,7 +59,7 @@ ${entrypointLine(place)}
       EVHA_PERMIT: ${quoted(`${permits.durable}/raft`)}
 ${waitsLine(place)}
       EVHA_PERMIT_UNTIL_REBOOT: ${quoted(`${permits.volatile}/raft`)}
-${settingLines(variables, 6)}    labels:
+${settingLines(keptVariables(environment), 6)}    labels:
       evha.home: ${quoted(home)}
 ${settingLines(Object.entries({ logging, ...limits }), 4)}    volumes:
 ${volumeLines(place, files).join('\n')}
@@ -77,9 +77,12 @@ const settingLines = (settings: readonly (readonly [string, unknown])[], indent:
     )
     .join('')
 
-/** A variable or an option of the log may hold a login. */
-export const composeMode = ({ environment, logging }: KeptSettings): number =>
-  /:\/\/[^/"]*@|token|password|secret/i.test(JSON.stringify([environment, logging])) ? 0o600 : 0o644
+const keptVariables = (environment: unknown) =>
+  Object.entries(environment ?? {}).filter(([name]) => !name.startsWith('EVHA_'))
+
+/** Any of the operator's variables or options of the log may hold a secret. */
+export const composeMode = ({ environment, logging = limitedLog }: KeptSettings): number =>
+  keptVariables(environment).length === 0 && isDeepStrictEqual(logging, limitedLog) ? 0o644 : 0o600
 
 const waitsDir = ({ paths }: MemberPlace) => `${paths.run}/waits`
 const waitsLine = (place: MemberPlace) => `      EVHA_WAITS: ${quoted(`${waitsDir(place)}/${place.unit}`)}`

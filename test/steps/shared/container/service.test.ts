@@ -1,7 +1,7 @@
 // What members keep of the operator's service, and what its neighbours are told.
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { keptIn } from '../../../../src/evnode/container.ts'
+import { type KeptSettings, keptIn } from '../../../../src/evnode/container.ts'
 import { settingsIn } from '../../../../src/run/attach/settings.ts'
 import { composeFile, composeMode } from '../../../../src/steps/shared/container/compose-file.ts'
 import { neighboursIn } from '../../../../src/steps/shared/container/neighbours.ts'
@@ -11,13 +11,21 @@ const unset = {
   Ulimits: null,
   Memory: 0,
   MemorySwap: 0,
+  MemoryReservation: 0,
+  ShmSize: 67_108_864,
   NanoCpus: 0,
+  CpusetCpus: '',
+  CpuShares: 0,
+  CpuQuota: 0,
+  CpuPeriod: 0,
   PidsLimit: null,
   ExtraHosts: null,
   Dns: [],
 }
 const printed = (env: readonly string[], LogConfig: object, more = {}) =>
   JSON.stringify([['PATH=/bin', ...env], { ...unset, LogConfig, ...more }, ['PATH=/bin']])
+const fileOf = (settings: KeptSettings) =>
+  composeFile({ image: 'evm:v1', program: '/evm' }, nodeIn('/x'), [], settings)
 
 test("a member has the service's log, limits and variables, and passes them on to the next one", () => {
   const { kept, dropped } = settingsIn(
@@ -28,8 +36,6 @@ test("a member has the service's log, limits and variables, and passes them on t
     ),
   )
   expect(dropped).toEqual(['EVM_SIGNER_PASSPHRASE', 'RAFT'])
-  const fileOf = (settings: typeof kept) =>
-    composeFile({ image: 'evm:v1', program: '/evm' }, nodeIn('/x'), [], settings)
   const text = fileOf(kept)
   expect(text).not.toContain('secret')
   expect(parse(text).services.node).toMatchObject({
@@ -38,10 +44,34 @@ test("a member has the service's log, limits and variables, and passes them on t
     ulimits: { nofile: { soft: 5, hard: 6 } },
     cpus: 1.5,
   })
-  expect(text).not.toMatch(/mem_limit|dns|PATH/)
+  expect(text).not.toMatch(/mem_|shm_size|cpuset|cpu_|dns|PATH/)
   expect(fileOf(keptIn(text))).toBe(text)
-  expect(composeMode(kept)).toBe(0o644)
 })
+
+test('a member has the shares of processors and memory', () => {
+  const set = { CpusetCpus: '0-1', CpuShares: 2, CpuQuota: 3, CpuPeriod: 4, MemoryReservation: 5, ShmSize: 6 }
+  const { kept } = settingsIn(printed([], { Type: 'json-file', Config: null }, set))
+  expect(keptIn(fileOf(kept))).toMatchObject({
+    cpuset: '0-1',
+    cpu_shares: 2,
+    cpu_quota: 3,
+    cpu_period: 4,
+    mem_reservation: 5,
+    shm_size: 6,
+  })
+})
+
+test.each([
+  [[], {}, 0o644],
+  [['UPSTREAM=https://example.org/v3/0123abcd'], {}, 0o600],
+  [[], { tag: 'mine' }, 0o600],
+])(
+  "any of the operator's variables or log options closes the file, also on the next member: %j %j",
+  (env, Config, mode) => {
+    const { kept } = settingsIn(printed(env, { Type: 'json-file', Config }))
+    expect([composeMode(kept), composeMode(keptIn(fileOf(kept)))]).toEqual([mode, mode])
+  },
+)
 
 test('another driver of the log stays, and a login in a variable closes the file', () => {
   const { kept } = settingsIn(
