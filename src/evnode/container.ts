@@ -1,3 +1,4 @@
+import { posix } from 'node:path'
 import { isMap, parseDocument } from 'yaml'
 import { blocked, EvhaError } from '../base/errors.ts'
 import { quote, quoteAll } from '../base/quote.ts'
@@ -12,6 +13,7 @@ export interface Mount {
 
 /** The properties of a running container that evha needs. */
 export interface Container {
+  readonly id: string
   readonly name: string
   /** `sha256:…` */
   readonly imageId: string
@@ -31,6 +33,7 @@ export interface Container {
   /** The program and all arguments of its first process, as the container sees them. */
   readonly program: string
   readonly argv: readonly string[]
+  readonly workingDirectory: string
   /** The directories below its user's home that have a genesis; a node without --home uses one of them. */
   readonly homes: readonly string[]
 }
@@ -45,6 +48,15 @@ export interface HeldHome {
   readonly rest: string
 }
 
+export const notYetUp = 'do not type `docker compose up` or `down` yet'
+
+/** A refusal whose cure changes the mounts, and so makes a new container. */
+export class WrongMounts extends EvhaError {
+  constructor(message: string, hint: string) {
+    super({ kind: 'blocked', message, changedAnything: 'no', retryable: true, hint })
+  }
+}
+
 /** The node's home is a part of its container. The hint has the steps that save it by hand. */
 export class InNoVolume extends EvhaError {
   readonly container: Container
@@ -56,7 +68,7 @@ export class InNoVolume extends EvhaError {
       message: `${container.name}: ${home} lies in no volume: chain and key would be gone with the container`,
       changedAnything: 'no',
       retryable: true,
-      hint: `do not type \`docker compose up\` or \`down\` yet; ${intoVolume(container, home)}; ${recreate(container)}`,
+      hint: `${notYetUp}; ${intoVolume(container, home)}; ${recreate(container)}`,
     })
     this.container = container
     this.home = home
@@ -69,7 +81,7 @@ export class InNoVolume extends EvhaError {
  */
 export function homeIn(container: Container): HeldHome {
   const { name, argv, mounts, homes } = container
-  const inside = homeOfStart(argv, '/') || (homes.length === 1 ? (homes[0] ?? '') : '')
+  const inside = homeOfStart(argv, container.workingDirectory) || (homes.length === 1 ? (homes[0] ?? '') : '')
   if (inside === '')
     throw blocked(
       `${name}: its node is started without --home, and evha cannot tell where the chain lies`,
@@ -81,7 +93,7 @@ export function homeIn(container: Container): HeldHome {
     ({ destination }) => destination !== inside && destination.startsWith(`${inside}/`),
   )
   if (within !== undefined)
-    throw blocked(
+    throw new WrongMounts(
       `${name}: ${within.destination} is a mount of its own within the node's home`,
       `put it into the volume of ${mount.destination}, so that home, data and key can be moved as one`,
     )
@@ -99,7 +111,7 @@ const savedImage = (name: string) => `${name.toLowerCase().replace(/[^a-z0-9]+/g
 export const savedHome = ({ folder, service }: Container): string => `${folder}/${service}-data`
 
 /** Compose makes a new container for a changed service, so the data is copied out first. A database is copied at rest. */
-function intoVolume(container: Container, dir: string): string {
+export function intoVolume(container: Container, dir: string): string {
   const { name, service } = container
   const copy = savedHome(container)
   const commands = [
@@ -115,10 +127,11 @@ export const secretFlag =
   /^--?(evnode|rollkit)\.signer\.(passphrase|kms\.gcp\.credentials)_file$|^--?evm\.jwt-secret-file$/
 
 /** An entrypoint may have made such a file at its first start, and would make another in a new container. */
-export const secretsInNoVolume = ({ argv, mounts }: Container): string[] =>
+export const secretsInNoVolume = ({ argv, mounts, workingDirectory }: Container): string[] =>
   argv.flatMap((word, at) => {
-    const [, flag = word, path = argv[at + 1] ?? ''] = /^([^=]+)=(.*)$/s.exec(word) ?? []
-    return secretFlag.test(flag) && path.startsWith('/') && mountOf(path, mounts) === undefined ? [path] : []
+    const [, flag = word, written = argv[at + 1] ?? ''] = /^([^=]+)=(.*)$/s.exec(word) ?? []
+    const path = posix.resolve(workingDirectory, written)
+    return secretFlag.test(flag) && written !== '' && mountOf(path, mounts) === undefined ? [path] : []
   })
 
 export function recreate(container: Container): string {
@@ -138,7 +151,13 @@ const keptKeys = [
   'ulimits',
   'mem_limit',
   'memswap_limit',
+  'mem_reservation',
+  'shm_size',
   'cpus',
+  'cpuset',
+  'cpu_shares',
+  'cpu_quota',
+  'cpu_period',
   'pids_limit',
   'extra_hosts',
   'dns',

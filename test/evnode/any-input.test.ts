@@ -82,7 +82,7 @@ import { specifiersOf, withSpecifiers } from '../../src/evnode/unit/surroundings
 import { aloneUnit, frameUnit } from '../../src/evnode/unit/trial.ts'
 import { binaryProblem, versionInWords, versionProblem } from '../../src/evnode/version.ts'
 import { fieldsOf } from '../../src/evnode/wire.ts'
-import { withVolume } from '../../src/evnode/with-volume.ts'
+import { isExtended, withVolume } from '../../src/evnode/with-volume.ts'
 import { fixture } from './fixture.ts'
 
 const yaml = fixture('homes/node-1/evnode.yaml')
@@ -122,6 +122,8 @@ const header = headerOf(JSON.parse(fixture('rpc/raft-GetBlock-21.json'))) as Hea
 const onTrial = { name: 'a.service', home: '/h', address: '127.0.0.1', besideLive: false }
 
 const held: Container = {
+  id: 'c1',
+  workingDirectory: '/root/.evm',
   name: 'sequencer',
   imageId: '',
   image: '',
@@ -209,6 +211,7 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
     (text) => withVolume(text, 'node', './a:/a'),
     'x: &x { volumes: [b] }\nservices:\n  node:\n    <<: *x\n',
   ],
+  ['isExtended', (text) => isExtended(text, 'node'), 'services:\n  other:\n    extends: { service: node }\n'],
   ['unitMode', unitMode, unit],
   ['durationMs', durationMs, '1h2m3.5s'],
   ['whyNotDiffer', (text) => whyNotDiffer(text) ?? '', 'raft.peers'],

@@ -8,6 +8,8 @@ const volume = { source: '/var/lib/docker/volumes/chain_data/_data', destination
 
 /** As in the compose files of public chains: an entrypoint has turned its environment into flags. */
 const sequencer: Container = {
+  id: 'c1',
+  workingDirectory: '/root/.evm',
   name: 'chain-sequencer-1',
   imageId: 'sha256:ab',
   image: 'example/evm:v1',
@@ -161,6 +163,15 @@ test('a cure saves what lives only in a container before it makes a new one', ()
     expect(after).toBeDefined()
     expect(before).toContain(saving)
   }
+})
+
+test('a key and a passphrase are found where the node finds them', () => {
+  const elsewhere = (path: string) => view(sequencer, { yaml: `signer: { signer_path: ${path} }` })
+  expect(elsewhere('/secrets').words).toContain('--evnode.signer.signer_path=/srv/chain/secrets')
+  expect(cureOf(() => elsewhere('/keys'))).toContain('docker cp chain-sequencer-1:/keys /srv/chain')
+  const argv = ['evm', 'start', '--home=/root/.evm', '--evnode.signer.passphrase_file', '../pass']
+  expect(view({ ...sequencer, argv }).secrets).toEqual([{ from: '/root/pass', to: '/etc/ev-node/pass' }])
+  expect(cureOf(() => homeIn({ ...sequencer, argv, mounts: [] }))).toContain('chain-sequencer-1:/root/pass')
 })
 
 test('a member listens where the container published its ports', () => {

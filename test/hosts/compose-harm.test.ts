@@ -81,9 +81,9 @@ const inNoVolume = (volumes: string, passphrase = 'mine') => `services:
 volumes: { data: {} }
 `
 
-/** A Compose that cannot make a container. */
-const failingCompose = `#!/bin/sh
-case " $* " in *' up --no-start '*) echo 'no space left on device' >&2; exit 1 ;; esac
+/** A Docker that does `fault` once, before the first command with these words. */
+const dockerWith = (words: string, fault: string) => `#!/bin/sh
+case " $* " in *' ${words} '*) rm "$0"; ${fault} ;; esac
 exec /usr/bin/docker "$@"
 `
 
@@ -145,19 +145,36 @@ composeTest(
           hint: expect.stringContaining('--confirm save='),
         })
         expect(await refusal('--yes', '--confirm', 'save=other-chain')).toMatchObject({ code: 4 })
-        await inFolder(`docker commit --pause=false ${stack.container} example/ev-node:main`)
+        await inFolder('tar -c docker-compose.yml | docker import - example/ev-node:main')
         const [, tag = ''] = /`(docker tag [^`]+)`/.exec((await refusal(...saving)).message) ?? []
         expect(await startTimes(hosts)).toBe(started)
         await did(hosts, 'node-1', tag)
 
-        await did(hosts, 'node-1', 'install -m 755 /dev/stdin /usr/local/bin/docker', failingCompose)
+        const config = '/root/.testapp/config/evnode.yaml'
+        const editConfig = (edit: string) =>
+          inFolder(`docker exec ${stack.container} busybox sed -i '${edit}' ${config}`)
+        await editConfig('s#signer_path: .*#signer_path: /keys#')
+        expect((await refusal(...saving)).hint, 'a key outside the home').toMatch(
+          /docker cp -a .*docker cp \S+:\/keys .*compose up -d/,
+        )
+        await editConfig('s#signer_path: .*#signer_path: /root/.testapp/config#')
+        expect(await startTimes(hosts)).toBe(started)
+
+        const strike = (words: string, fault: string) =>
+          did(hosts, 'node-1', 'install -m 755 /dev/stdin /usr/local/bin/docker', dockerWith(words, fault))
+        const isAsBefore = async () =>
+          expect((await inFolder('ls; cat docker-compose.yml')).stdout).toBe(`docker-compose.yml\n${text}`)
+        await strike('cp -a', `cd ${stack.folder}; /usr/bin/docker compose up -d`)
+        expect((await refusal(...saving)).message, 'cron').toContain('during the copy')
+        await isAsBefore()
+        await produced(Math.max(...(await produced())))
+        await strike('up --no-start', "echo 'no space left on device' >&2; exit 1")
         expect((await refusal(...saving)).message).toContain('no space left on device')
-        await did(hosts, 'node-1', 'rm /usr/local/bin/docker')
-        expect((await inFolder('ls; cat docker-compose.yml')).stdout).toBe(`docker-compose.yml\n${text}`)
+        await isAsBefore()
         const again = await produced(Math.max(...(await produced()), ...before))
 
-        const put = await attach(hosts, ...saving)
-        expect(put.code, put.stdout + put.stderr).toBe(0)
+        await strike('up --no-start', `/usr/bin/docker rm ${stack.container}; exit 1`)
+        await writeRunbook(hosts, ...saving)
         expect((await produced())[0]).toBeGreaterThan(Math.max(...again))
         expect(await key()).toBe(keyBefore)
         expect((await inFolder('cat docker-compose.yml.before-evha docker-compose.yml')).stdout).toBe(
@@ -167,12 +184,20 @@ composeTest(
           (await did(hosts, 'node-1', 'stat -c %a /etc/ev-node/pass; cat /etc/ev-node/pass')).stdout,
         ).toBe(`600\n${passphrase}`)
 
-        await writeRunbook(hosts)
         expect(loadRunbook(hosts.runbook).source.home).not.toContain(stack.folder)
         await linkLeadsNowhere(hosts)
         expect(await startFullNode(hosts, 'node-1')).not.toBe('')
         await did(hosts, 'node-1', render(endFullNode(loadRunbook(hosts.runbook).source, 'kill')))
         expect(await containersOn(hosts, 'node-1')).toEqual([])
+
+        // A container that Compose makes again would invent another passphrase.
+        await did(
+          hosts,
+          'node-1',
+          'systemctl stop ev-node && docker system prune -f && systemctl start ev-node',
+        )
+        await makesBlocks(hosts, 'node-1')
+        expect(await containersOn(hosts, 'node-1')).toEqual(['ev-node-member-single'])
       },
       { compose: true },
     ),

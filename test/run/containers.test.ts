@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { neededFlags } from '../../src/evnode/version.ts'
-import { containersIn, declaredIn, refuseOld, sequencerAmong } from '../../src/run/attach/containers.ts'
+import { containersIn, refuseOld, sequencerAmong } from '../../src/run/attach/containers.ts'
+import { declaredIn } from '../../src/steps/shared/container/inspect.ts'
 
 const words = (...argv: string[]) => Buffer.from(argv.map((word) => `${word}\0`).join('')).toString('base64')
 
@@ -33,8 +34,13 @@ const node = (pid: number, wish?: object) =>
 
 test('reads a container with its restart policy, its ports and its command line', () => {
   expect(
-    sequencerAmong(containersIn(`${engine()}${node(7)}home 7 /root/.evm\nhome 70 /other\n`), 'a'),
+    sequencerAmong(
+      containersIn(`${engine()}${node(7)}directory 7 /root\nhome 7 /root/.evm\nhome 70 /other\n`),
+      'a',
+    ),
   ).toEqual({
+    id: 'ab12',
+    workingDirectory: '/root',
     name: 'chain-sequencer-1',
     imageId: 'sha256:ab',
     image: 'example/evm:v1',

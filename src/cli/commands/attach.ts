@@ -2,6 +2,7 @@ import { resolve } from 'node:path'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { EvhaError } from '../../base/errors.ts'
 import { quote } from '../../base/quote.ts'
+import { notYetUp } from '../../evnode/container.ts'
 import { type Attachment, type AttachOptions, attach, detach } from '../../run/attach/attach.ts'
 import type { HomeSaving } from '../../run/attach/save-home.ts'
 import { whyNotAsked } from '../../ui/terminal/approver.ts'
@@ -78,7 +79,7 @@ async function consentToPause(shown: HomeSaving, shared: SharedOptions): Promise
       message: `${container}: ${home} lies in no volume, and saving it pauses the chain; nothing was changed${why === null ? '' : `: ${why}`}`,
       changedAnything: 'no',
       retryable: true,
-      hint: `do not type \`docker compose up\` or \`down\` yet. Type the same command at a terminal, or add --confirm save=CHAIN_ID`,
+      hint: `${notYetUp}. Type the same command at a terminal, or add --confirm save=CHAIN_ID`,
     })
   talk([...savingLines(shown), ''])
   const given =

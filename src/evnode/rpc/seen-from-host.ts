@@ -1,12 +1,11 @@
 import { isIP } from 'node:net'
-import { blocked } from '../../base/errors.ts'
+import { posix } from 'node:path'
 import { hostPort } from '../../base/host-port.ts'
 import { quoteAll } from '../../base/quote.ts'
 import type { NodeConfig } from '../config/config.ts'
 import { kmsFileKey } from '../config/kms.ts'
 import { defaultClientP2pPort, isWildcard, namesListener } from '../config/listeners.ts'
-import { type Container, type HeldHome, mountOf, recreate, secretFlag } from '../container.ts'
-import { homeFiles } from '../home.ts'
+import { type Container, type HeldHome, mountOf, recreate, secretFlag, WrongMounts } from '../container.ts'
 import { homeOfStart } from '../unit/node-command.ts'
 import { HostPorts } from './host-ports.ts'
 
@@ -44,7 +43,8 @@ export interface SeenFromHost {
 export function seenFromHost(view: HostView): SeenFromHost {
   const { container, home, place, config } = view
   const secrets: { from: string; to: string }[] = []
-  const path = (inside: string, flag: string): string => {
+  const path = (written: string, flag: string): string => {
+    const inside = posix.resolve(container.workingDirectory, written)
     if (secretFlag.test(flag)) {
       const to = `${view.secrets}/${inside.slice(inside.lastIndexOf('/') + 1)}`
       secrets.push({ from: inside, to })
@@ -52,7 +52,7 @@ export function seenFromHost(view: HostView): SeenFromHost {
     }
     const mount = mountOf(inside, container.mounts)
     if (mount === undefined)
-      throw blocked(
+      throw new WrongMounts(
         `${container.name}: ${flag} names ${inside}, which lies in no volume`,
         `first copy it out: \`${quoteAll(['docker', 'cp', `${container.name}:${inside}`, container.folder])}\`; mount that copy under volumes: of ${container.service}; ${recreate(container)}`,
       )
@@ -61,6 +61,8 @@ export function seenFromHost(view: HostView): SeenFromHost {
   const ports = new HostPorts(container, view.address, view.busy)
   const value = (written: string, flag: string) => {
     if (namesListener(flag.replace(/^--?/, ''))) return ports.own(written, ports.privateAddress)
+    if (written !== '' && (secretFlag.test(flag) || flag.endsWith('.signer.signer_path')))
+      return path(written, flag)
     return written.startsWith('/') && !/^\/(ip4|ip6|dns\w*)\//.test(written)
       ? path(written, flag)
       : onHost(written, flag, view, ports)
@@ -96,7 +98,7 @@ export function seenFromHost(view: HostView): SeenFromHost {
       ...words,
       // evnode.yaml has the container's paths and stays unchanged for the way back.
       ...(config.signerType === 'file' && !gives('signer\\.signer_path')
-        ? [`--evnode.signer.signer_path=${homeFiles(`${place}${home.rest}`).configDir}`]
+        ? [`--evnode.signer.signer_path=${path(config.signerPath, 'signer.signer_path')}`]
         : []),
       ...(daAddress !== config.daAddress && !gives('da\\.address')
         ? [`--evnode.da.address=${daAddress}`]

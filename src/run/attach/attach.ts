@@ -1,8 +1,8 @@
 import { blocked } from '../../base/errors.ts'
 import { type NodeConfig, readConfig } from '../../evnode/config/config.ts'
-import { type Container, homeIn, InNoVolume, type KeptSettings } from '../../evnode/container.ts'
+import { type Container, homeIn, InNoVolume, type KeptSettings, mountOf } from '../../evnode/container.ts'
 import { nodeRpc } from '../../evnode/rpc/rpc.ts'
-import { type SeenFromHost, seenFromHost } from '../../evnode/rpc/seen-from-host.ts'
+import { type HostView, type SeenFromHost, seenFromHost } from '../../evnode/rpc/seen-from-host.ts'
 import { unitMode } from '../../evnode/unit/mode.ts'
 import { flagOverrides, nodeCommand, parseUnit } from '../../evnode/unit/unit.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
@@ -20,7 +20,7 @@ import {
   reachUnits,
   seeFree,
 } from '../../steps/shared/container/hold.ts'
-import { findContainers, inspectData } from '../../steps/shared/container/inspect.ts'
+import { declaredIn, findContainers, inspectData } from '../../steps/shared/container/inspect.ts'
 import { containerFiles, launcherText } from '../../steps/shared/container/launcher.ts'
 import { readBinary } from '../../steps/shared/host/binary.ts'
 import { readClaim } from '../../steps/shared/host/fence/claim.ts'
@@ -30,7 +30,7 @@ import { heard, type Keys, type NamedHost, openNamed, undone, writeOn } from '..
 import type { Described } from '../json/fields.ts'
 import type { attachedSchema } from '../json/hold.ts'
 import { readAttached } from './attached.ts'
-import { containersIn, declaredIn, refuseOld, sequencerAmong } from './containers.ts'
+import { containersIn, refuseOld, sequencerAmong } from './containers.ts'
 import { type HomeSaving, saveHome } from './save-home.ts'
 import { findKmsFiles, inspectSettings, settingsIn, withKmsFiles } from './settings.ts'
 
@@ -72,7 +72,7 @@ export async function attach(
   try {
     const prepared = await prepare(at, wishes.name).catch(async (thrown: unknown) => {
       if (!(thrown instanceof InNoVolume)) throw thrown
-      await saveHome(at, thrown, consentToPause)
+      await saveHome(at, thrown, consentToPause, (saved) => foresee(at, wishes.name, saved))
       return prepare(at, wishes.name)
     })
     if (!(await consent(prepared.shown))) return null
@@ -91,8 +91,7 @@ export async function attach(
 
 async function prepare(at: NamedHost, name: string): Promise<PreparedAttachment> {
   const listed = await heard(at, findContainers())
-  const containers = containersIn(listed)
-  const container = sequencerAmong(containers, at.name)
+  const container = sequencerAmong(containersIn(listed), at.name)
   const home = homeIn(container)
   refuseOld(container, readBinary(await heard(at, askProgram(container.name, container.program))), at.name)
   const unit = `${name}.service`
@@ -104,26 +103,10 @@ async function prepare(at: NamedHost, name: string): Promise<PreparedAttachment>
     ...[container.folder, data].map((path) => `${dirOf(path)}/.${name}`),
   ]
   const text = await heard(at, inspectData(data, `${data}${home.rest}`, places))
-  const value = labelledLines(text)
-  const place = placeFor(at, value, text, data)
-  const config = configOf(container, Buffer.from(value('config'), 'base64').toString('utf8'))
-  const view = {
-    container,
-    others: containers,
-    home,
-    place,
-    secrets: secretsOf(name),
-    config,
-    address: at.address?.ip ?? '127.0.0.1',
-    busy: [
-      ...declaredIn(listed),
-      ...value('busy')
-        .split(' ')
-        .map((port) => Number.parseInt(port, 16)),
-    ],
-  }
+  const place = placeFor(at, text, data)
+  const view = viewOf(at, name, { container, home, place }, listed, text)
   const seen = seenFromHost(view)
-  const hasKms = config.kms !== null
+  const hasKms = view.config.kms !== null
   const settings = settingsIn(await heard(at, inspectSettings(container.name, container.imageId)), hasKms)
   const credentials = hasKms ? await heard(at, findKmsFiles(container.name)) : ''
   const { kept, files } = withKmsFiles(settings.kept, credentials, secretsOf(name))
@@ -156,18 +139,53 @@ async function prepare(at: NamedHost, name: string): Promise<PreparedAttachment>
   }
 }
 
-function placeFor(at: NamedHost, value: (label: string) => string, text: string, data: string): string {
-  if (value('held') !== '')
-    throw blocked(
-      `${at.name}: the data of ${data} already belongs to a unit`,
-      `evha attach ${at.name} --undo gives it back to Docker`,
-    )
+/** Throws what `prepare` would refuse once the home has its volume. */
+async function foresee(at: NamedHost, name: string, container: Container): Promise<void> {
+  const home = homeIn(container)
+  const inside = `/proc/${(await heard(at, pidOf(container.name))).trim()}/root${home.inside}`
+  const text = await heard(at, inspectData(inside, inside, []))
+  refuseMissing(at, text)
+  const listed = await heard(at, findContainers())
+  seenFromHost(viewOf(at, name, { container, home, place: home.mount.source }, listed, text))
+}
+
+/** `listed` is the output of `findContainers`, and `text` that of `inspectData`. */
+function viewOf(
+  at: NamedHost,
+  name: string,
+  held: Pick<HostView, 'container' | 'home' | 'place'>,
+  listed: string,
+  text: string,
+): HostView {
+  const value = labelledLines(text)
+  const listening = value('busy').split(' ')
+  return {
+    ...held,
+    others: containersIn(listed),
+    secrets: secretsOf(name),
+    config: configOf(held.container, Buffer.from(value('config'), 'base64').toString('utf8')),
+    address: at.address?.ip ?? '127.0.0.1',
+    busy: [...declaredIn(listed), ...listening.map((port) => Number.parseInt(port, 16))],
+  }
+}
+
+function refuseMissing(at: NamedHost, text: string): void {
   const missing = everyLabelled(text)('missing')
   if (missing.length > 0)
     throw blocked(
       `${at.name}: ${missing.join(', ')} missing`,
       'install util-linux, iproute2, diffutils, systemd and Compose there',
     )
+}
+
+function placeFor(at: NamedHost, text: string, data: string): string {
+  const value = labelledLines(text)
+  if (value('held') !== '')
+    throw blocked(
+      `${at.name}: the data of ${data} already belongs to a unit`,
+      `evha attach ${at.name} --undo gives it back to Docker`,
+    )
+  refuseMissing(at, text)
   const place = value('place')
   if (place === '')
     throw blocked(
@@ -198,6 +216,7 @@ async function doAttach(at: NamedHost, name: string, prepared: PreparedAttachmen
     ...networks.map(([network, aliases]) => `network ${network} ${aliases.join(' ')}\n`),
     ...named.map(({ port, target }) => `port ${port} ${target}\n`),
   ]
+  const hasOwnSecret = seen.secrets.some(({ from }) => mountOf(from, container.mounts) === undefined)
   const installed: readonly (readonly [string, string, number])[] = [
     [files.attached, `${JSON.stringify({ ...holding, secrets })}\n`, 0o600],
     [holding.binary, launcherText(), 0o755],
@@ -217,6 +236,7 @@ async function doAttach(at: NamedHost, name: string, prepared: PreparedAttachmen
       Object.entries(reachUnits(holding, one)).map(([path, text]) => [path, text, 0o644] as const),
     ),
     [files.held, `${[project, service, folder, holding.place, seen.rpc, seen.inside].join('\n')}\n`, 0o600],
+    ...(hasOwnSecret ? [[files.only, `${container.id}\n`, 0o644] as const] : []),
     [files.heldWords, seen.words.map((word) => `${word}\0`).join(''), 0o600],
     [`${unitDir}/${holding.unit}`, unit, unitMode(unit)],
   ]

@@ -33,11 +33,12 @@ export function containersIn(text: string): readonly Container[] {
     new Map(
       all(label).map((line) => [Number(line.split(' ')[0]), line.slice(line.indexOf(' ') + 1)] as const),
     )
-  const [programs, words] = [byPid('process'), byPid('words')]
+  const [programs, words, directories] = [byPid('process'), byPid('words'), byPid('directory')]
   return all('container').map((json) => {
     const read = container.parse(JSON.parse(json))
     const label = (name: string) => read.labels?.[`com.docker.compose.${name}`] ?? ''
     return {
+      id: read.id,
       name: read.name.replace(/^\//, ''),
       imageId: read.image,
       image: read.reference,
@@ -60,6 +61,7 @@ export function containersIn(text: string): readonly Container[] {
       ),
       homes: all(`home ${read.pid}`),
       program: programs.get(read.pid)?.trim() ?? '',
+      workingDirectory: directories.get(read.pid)?.trim() || '/',
       argv: Buffer.from(words.get(read.pid) ?? '', 'base64')
         .toString('utf8')
         .split('\0')
@@ -77,13 +79,6 @@ function namesOf({ id, name, networks }: z.infer<typeof container>): Container['
         const all = new Set([name.replace(/^\//, ''), ...(Aliases ?? [])])
         return [network, network === 'bridge' ? [] : [...all].filter((one) => one !== id.slice(0, 12))]
       }),
-  )
-}
-
-/** Ports of the host that a container or a service of Compose declares, running or not. */
-export function declaredIn(text: string): number[] {
-  return [...text.matchAll(/^declared (\d+)(?:-(\d+))?$/gm)].flatMap(([, first = '', last = first]) =>
-    Array.from({ length: Math.min(65_536, Number(last) - Number(first) + 1) }, (_, k) => Number(first) + k),
   )
 }
 

@@ -2,12 +2,20 @@
 import { posix } from 'node:path'
 import { changes, reads, sh } from '../../base/command.ts'
 import { blocked, EvhaError } from '../../base/errors.ts'
-import { quote } from '../../base/quote.ts'
-import { type Container, type InNoVolume, savedHome, secretsInNoVolume } from '../../evnode/container.ts'
+import { quote, quoteAll } from '../../base/quote.ts'
+import {
+  type Container,
+  type InNoVolume,
+  intoVolume,
+  notYetUp,
+  savedHome,
+  secretsInNoVolume,
+  WrongMounts,
+} from '../../evnode/container.ts'
 import { readGenesis } from '../../evnode/genesis.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import { isNodeStart } from '../../evnode/unit/unit.ts'
-import { withVolume } from '../../evnode/with-volume.ts'
+import { isExtended, withVolume } from '../../evnode/with-volume.ts'
 import { type DetachedJob, startDetached, statusOfDetached } from '../../remote/detached.ts'
 import { defaults } from '../../runbook/defaults.ts'
 import { findContainers } from '../../steps/shared/container/inspect.ts'
@@ -37,15 +45,23 @@ const startMsMax = 120_000
 
 /**
  * Gives the home a volume, with one pause of the chain, after `consent` has returned. Throws EvhaError 'blocked' with the
- * steps by hand when Compose would change more than that.
+ * steps by hand when Compose would change more than that. `foresee` gets the container as it will be, and throws what
+ * would be refused after the pause.
  */
 export async function saveHome(
   at: NamedHost,
   { container, home, hint, message }: InNoVolume,
   consent: (shown: HomeSaving) => Promise<void>,
+  foresee: (saved: Container) => Promise<void>,
 ): Promise<void> {
   const { name, project, service, folder } = container
   const copy = savedHome(container)
+  const mounts = [...container.mounts, { source: copy, destination: home }]
+  await foresee({ ...container, mounts }).catch((thrown: unknown) => {
+    if (!(thrown instanceof EvhaError) || thrown.kind !== 'blocked') throw thrown
+    const first = thrown instanceof WrongMounts ? [notYetUp, intoVolume(container, home)] : [notYetUp]
+    throw blocked(`${message}. evha has not saved it: ${thrown.message}`, [...first, thrown.hint].join('; '))
+  })
   const inspect = sh('inspect-service.sh', {
     container: name,
     home,
@@ -60,15 +76,19 @@ export async function saveHome(
     reads(`inspect the service ${service}`, inspect, { sensitive: true, timeoutMs: 120_000 }),
   )
   const value = labelledLines(printed)
-  const [edited] = everyLabelled(printed)('text').flatMap((line) => {
+  const files = everyLabelled(printed)('text').map((line) => {
     const [encoded = '', ...path] = line.split(' ')
-    const text = withVolume(decoded(encoded), service, `./${posix.basename(copy)}:${home}`)
-    return text === null ? [] : [{ text, file: posix.resolve(folder, path.join(' ')) }]
+    return { text: decoded(encoded), file: posix.resolve(folder, path.join(' ')) }
+  })
+  const [edited] = files.flatMap(({ text: before, file }) => {
+    const text = withVolume(before, service, `./${posix.basename(copy)}:${home}`)
+    return text === null ? [] : [{ text, file }]
   })
   const refusal = (why: string) => blocked(`${message}. evha cannot save it, because ${why}`, hint)
   const obstacle = obstacleIn(value, container)
   if (obstacle !== null) throw refusal(obstacle)
-  if (edited === undefined) throw refusal(`other services share the definition of ${service}`)
+  if (edited === undefined || files.some(({ text }) => isExtended(text, service)))
+    throw refusal(`other services share the definition of ${service}`)
 
   const { file } = edited
   const chain = readGenesis(decoded(value('genesis'))).chainId
@@ -82,6 +102,7 @@ export async function saveHome(
     file,
   })
   await writeOn(at, { content: edited.text, mode: 0o600 }, `${file}.evha-new`)
+  const secrets = secretsInNoVolume({ ...container, mounts })
   const argv = sh(
     'save-home.sh',
     {
@@ -95,11 +116,12 @@ export async function saveHome(
       file,
       program: value('compose'),
     },
-    ...secretsInNoVolume(container).filter((path) => !path.startsWith(`${home}/`)),
+    ...secrets,
   )
   const dir = `${defaults.paths.run}/save-home-${realClock.now()}`
-  await awaitSaving(at, { dir, argv, says: `save ${home}` }, container)
-  await awaitNode(at, container)
+  const down = (why: string) => notStarted(at, container, secrets, why)
+  await awaitSaving(at, { dir, argv, says: `save ${home}` }, down)
+  await awaitNode(at, container, down)
 }
 
 const decoded = (base64: string) => Buffer.from(base64, 'base64').toString('utf8')
@@ -118,22 +140,26 @@ function obstacleIn(value: (label: string) => string, container: Container): str
 }
 
 /** The job runs on the host, so a lost workstation does not leave the chain down. */
-async function awaitSaving(at: NamedHost, job: DetachedJob, container: Container): Promise<void> {
+async function awaitSaving(at: NamedHost, job: DetachedJob, down: (why: string) => EvhaError): Promise<void> {
   const deadlineMs = realClock.now() + copyMsMax
   let status = await startDetached(at.remote, job)
   while ((status.kind === 'running' || status.kind === 'unknown') && realClock.now() < deadlineMs) {
     await realClock.sleep(500)
     status = await statusOfDetached(at.remote, job.dir)
   }
-  if (status.kind !== 'ended') throw notStarted(at, container, `the job in ${job.dir} did not end`)
+  if (status.kind !== 'ended') throw down(`the job in ${job.dir} did not end`)
   await heard(at, changes('remove the files of the job', ['rm', '-rf', job.dir]))
   if (status.exitCode === 0) return
   const said = status.stderr.trim().split('\n').at(-1) ?? ''
   if (status.exitCode === wentBack) throw undone(`${at.name}: evha could not ${job.says}: ${said}`)
-  throw notStarted(at, container, said)
+  throw down(said)
 }
 
-async function awaitNode(at: NamedHost, container: Container): Promise<void> {
+async function awaitNode(
+  at: NamedHost,
+  container: Container,
+  down: (why: string) => EvhaError,
+): Promise<void> {
   const isNode = ({ project, service, argv }: Container) =>
     project === container.project && service === container.service && isNodeStart(argv)
   for (
@@ -142,16 +168,24 @@ async function awaitNode(at: NamedHost, container: Container): Promise<void> {
     await realClock.sleep(500)
   )
     if (containersIn(await heard(at, findContainers())).some(isNode)) return
-  throw notStarted(at, container, `its node did not start within ${startMsMax / 1_000} s`)
+  throw down(`its node did not start within ${startMsMax / 1_000} s`)
 }
 
-function notStarted(at: NamedHost, container: Container, why: string): EvhaError {
+function notStarted(at: NamedHost, container: Container, secrets: readonly string[], why: string): EvhaError {
   const [folder, service] = [quote(container.folder), quote(container.service)]
+  const saved = `${savedHome(container)}.secrets`
+  const putBack = secrets.map((path) =>
+    quoteAll(['docker', 'cp', `${saved}${path}`, `${container.name}:${path}`]),
+  )
+  const withSecrets =
+    secrets.length === 0
+      ? ''
+      : ` If ${saved} exists, it has the only copy of ${secrets.join(', ')}: \`${putBack.join(' && ')}\`.`
   return new EvhaError({
     kind: 'failed',
     message: `${at.name}: the service ${container.service} may be down: ${why}`,
     changedAnything: 'yes',
     retryable: true,
-    hint: `keep ${savedHome(container)}, which has chain and key once Compose has made the new container. \`cd ${folder} && docker compose logs --tail 20 ${service}\` shows the cause, and \`docker compose start ${service}\` starts the container. Then type the same command again`,
+    hint: `keep ${savedHome(container)}, which has chain and key once Compose has made the new container. \`cd ${folder} && docker compose logs --tail 20 ${service}\` shows the cause. \`docker compose up --no-start --no-deps ${service}\` makes a missing container.${withSecrets} \`docker compose start ${service}\` starts it. Then type the same command again`,
   })
 }

@@ -26,7 +26,7 @@ const template = `{${Object.entries(asked)
 
 /**
  * Prints Docker on a host and every running container as lines: `docker VERSION`, `engine JSON`, `declared PORT`, `container JSON`,
- * `process PID PROGRAM`, `home PID DIR` and `words PID BASE64`, the command line of its first process. Command lines may hold secrets.
+ * `process PID PROGRAM`, `directory PID DIR`, `home PID DIR` and `words PID BASE64`, the command line of its first process. Command lines may hold secrets.
  */
 export const findContainers = () =>
   reads('look for containers', sh('list-containers.sh', { template }), {
@@ -49,3 +49,10 @@ export const inspectData = (data: string, home: string, places: readonly string[
     ),
     { sensitive: true },
   )
+
+/** Ports of the host that a container or a service of Compose declares, running or not. */
+export function declaredIn(text: string): number[] {
+  return [...text.matchAll(/^declared (\d+)(?:-(\d+))?$/gm)].flatMap(([, first = '', last = first]) =>
+    Array.from({ length: Math.min(65_536, Number(last) - Number(first) + 1) }, (_, k) => Number(first) + k),
+  )
+}

@@ -44,9 +44,17 @@ follow() {
   return "$(docker wait "$member")"
 }
 
+# A question finds no container while a start makes it again, and must not make one of its own then.
+locked() { (flock 9 && "$@") 9< "$here"; }
+
 make() {
   if isMade "$@" && docker inspect "$member" >/dev/null 2>&1; then return 0; fi
   rm -f "$here/made"
+  # Compose v1 crashes on Docker 26 and later when it replaces a container.
+  if ! docker compose version >/dev/null 2>&1; then
+    cleared "$member"
+    docker rm "$member" >/dev/null 2>&1 || :
+  fi
   (
     umask 077
     {
@@ -237,12 +245,13 @@ reach() {
   exec "$proxy" --connections-max=4096 "$at:$2"
 }
 
-# Whether the container $1 would run the sequencer: one mount leads to the door, and all others exist.
+# Whether the container $1 would run the sequencer: one mount leads to the door, all others exist, and it has its secrets.
 isUsable() {
   [ -n "$1" ] || return 1
   docker inspect --format '{{.State.Running}}{{range .Mounts}}{{printf "\n%s" .Source}}{{end}}' "$1" | {
     read -r runs
     [ "$runs" != true ] || exit 0
+    [ ! -e "$here/only" ] || grep -q -x -F "$1" "$here/only" || exit 1
     hasData=
     while IFS= read -r source; do
       if [ "$(readlink -- "$source")" = "$door" ]; then hasData=yes; else [ -z "$source" ] || [ -e "$source" ] || exit 1; fi
@@ -274,7 +283,7 @@ own() {
 hold() {
   { read -r project; read -r service; read -r folder; read -r data; read -r listen; read -r inside; } < "$here/held"
   container=$(held)
-  [ -n "$container" ] || remake
+  [ -n "$container" ] || [ -e "$here/only" ] || remake
   if rm "$refused" 2>/dev/null || ! isUsable "$container"; then
     echo "the container of the service $service cannot start; the sequencer runs in $member-single, on the host's network" >&2
     withoutRaft "$@"
@@ -304,7 +313,7 @@ verb=$1
 case $verb in
   evha-make)
     shift
-    make "$@"
+    locked make "$@"
     if [ ! -p "$waits" ]; then
       mkdir -p "$(dirname -- "$waits")"
       mkfifo -m 600 "$waits"
@@ -336,8 +345,9 @@ if [ "$verb" = start ] && isMade "$@" && [ "$(readlink /proc/self/ns/net)" = "$(
   kept "$member" docker start --attach "$member"
 fi
 
+makeMissing() { about >/dev/null || make version; }
 if ! known=$(about); then
-  make version
+  locked makeMissing
   known=$(about)
 fi
 read -r image reference program home isUp <<KNOWN
@@ -401,6 +411,6 @@ fi
 if [ -e "$here/held-words" ] && printf '%s\0' "$@" | cmp -s - "$here/held-words"; then hold "$@"; fi
 # withoutRaftWord in full-node.ts
 case " $* " in *' --evnode.raft.enable=false '*) withoutRaft "$@" ;; esac
-make "$@"
+locked make "$@"
 keepNames
 kept "$member" docker start --attach "$member"

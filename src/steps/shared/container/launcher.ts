@@ -29,6 +29,10 @@ export const containerFiles = (dir: string) => ({
   attached: `${dir}/attached.json`,
   /** The command line of the operator's own container, with a NUL after each word. */
   heldWords: `${dir}/held-words`,
+  /** The id of the operator's own container when a secret lay in no volume: one that is made again would lack it. */
+  only: `${dir}/only`,
+  /** The content of the image that the last `evha restart --image` asked for. */
+  wanted: `${dir}/wanted`,
   /** While this file exists, a killed launcher leaves its container running. */
   letGo: `${dir}/let-go`,
 })

@@ -1,29 +1,19 @@
-import { reads, script } from '../../../base/command.ts'
+import { reads, sh } from '../../../base/command.ts'
 import type { Unit } from '../../../evnode/unit/unit.ts'
 import { holdsContainer, isContained } from '../container/contained.ts'
+import { declaredIn } from '../container/inspect.ts'
 import { blocks, type Finding } from '../finding.ts'
 import { labelledLines } from '../host/labelled-lines.ts'
 import { runOk } from '../run-command.ts'
 import type { Host, StepContext } from '../step.ts'
 
-/** Prints what a host has of the needs of a member in a container, as `key value` lines. */
-const findDocker = () =>
-  reads(
-    'look for Docker and Compose',
-    script(
-      `if ! command -v docker >/dev/null; then echo 'docker none'; exit 0; fi
-case $(docker --version 2>&1) in *[Pp]odman*) echo 'docker podman'; exit 0 ;; esac
-if ! info=$(docker info --format '{{.Swarm.LocalNodeState}} {{.SecurityOptions}}' 2>&1); then
-  echo "silent $(printf %s "$info" | tail -n 1)"
-  exit 0
-fi
-case $info in active*) echo 'docker swarm' ;; *rootless*) echo 'docker rootless' ;; esac
-docker compose version >/dev/null 2>&1 || docker-compose version >/dev/null 2>&1 || echo 'compose none'`,
-    ),
-  )
+const findDocker = () => reads('look for Docker and Compose', sh('find-docker.sh', {}), { timeoutMs: 60_000 })
 
 const problems: Readonly<Record<string, readonly [what: string, cure: string]>> = {
-  none: ['Docker is not installed', 'install Docker and Compose: apt-get install docker.io docker-compose'],
+  none: [
+    'Docker is not installed',
+    'install Docker with its Compose plugin: https://docs.docker.com/engine/install/',
+  ],
   podman: ['its docker is podman', 'install Docker itself; evha does not support podman'],
   swarm: [
     'it is part of a Docker Swarm',
@@ -37,7 +27,7 @@ const problems: Readonly<Record<string, readonly [what: string, cure: string]>> 
 
 /** When the sequencer runs in a container, each host must be able to run one the same way. */
 export async function inspectDocker(context: StepContext, host: Host, live: Unit): Promise<Finding[]> {
-  const { name, runs } = host.spec
+  const { name, runs, raftPort } = host.spec
   if (runs === 'compose' && !holdsContainer(live))
     return [
       blocks(
@@ -49,7 +39,15 @@ export async function inspectDocker(context: StepContext, host: Host, live: Unit
       ),
     ]
   if (!isContained(host.spec, live)) return []
-  const value = labelledLines(await runOk(context, host, findDocker()))
+  const printed = await runOk(context, host, findDocker())
+  const value = labelledLines(printed)
+  const declared = blocks(
+    name,
+    `a container or a service of Compose publishes Raft's port ${raftPort}`,
+    'it and the member cannot run at the same time',
+    'give the node another raftPort in the runbook',
+    'docker ps --all; docker compose config',
+  )
   const found = (what: string, cure: string) =>
     blocks(name, what, 'the sequencer runs in a container, so the members do too', cure, 'docker info')
   const problem = problems[value('docker')]
@@ -60,6 +58,12 @@ export async function inspectDocker(context: StepContext, host: Host, live: Unit
       : [found(`Docker does not answer: ${value('silent')}`, 'systemctl start docker')]),
     ...(value('compose') === ''
       ? []
-      : [found('Docker Compose is not installed', 'install it: apt-get install docker-compose')]),
+      : [
+          found(
+            'Docker Compose is not installed',
+            'install its plugin, so that `docker compose version` works: https://docs.docker.com/compose/install/linux/',
+          ),
+        ]),
+    ...(declaredIn(printed).includes(raftPort) ? [declared] : []),
   ]
 }
