@@ -79,6 +79,11 @@ composeTest(
           readFileSync(hosts.runbook, 'utf8').replace(/- name: node-3/, '$&\n    runs: systemd'),
         )
         const started = await ofContainer(hosts, '{{.State.StartedAt}}')
+        await did(hosts, 'node-1', 'docker create --name idle -p 5001:80 example/ev-node:main x')
+        expect((await hosts.evha('check', hosts.runbook, '--json')).stdout).toContain(
+          "publishes Raft's port 5001",
+        )
+        await did(hosts, 'node-1', 'docker rm idle')
         const waiting = await migrate(hosts)
         expect(waiting.code, waiting.stderr).toBe(4)
         const aborted = await hosts.evha('abort', '--json')
@@ -101,6 +106,20 @@ composeTest(
         for (const host of ['node-1', 'node-2']) await expectConfined(hosts, host)
         await hosts.on('node-1', inFolder('docker compose up -d'))
         expect(await runs(hosts)).toBe(false)
+
+        // One restart gives each kind of member its own upgrade.
+        const build = join(hosts.stateDir, 'new-build')
+        writeFileSync(build, '#!/bin/sh\nexec /usr/local/bin/testapp "$@"\n')
+        const image = 'example/ev-node:v2'
+        for (const host of ['node-1', 'node-2']) await did(hosts, host, release(image))
+        const both = ['--binary', build, '--image', image, ...confirm(hosts, 'restart')]
+        const upgraded = await hosts.evha('restart', hosts.runbook, ...both)
+        expect(upgraded.code, upgraded.stderr).toBe(0)
+        for (const host of ['node-1', 'node-2'])
+          expect((await did(hosts, host, 'docker exec ev-node-member env')).stdout).toContain('RELEASE=2')
+        expect((await did(hosts, 'node-3', 'cat /opt/ev-node/testapp')).stdout).toBe(
+          readFileSync(build, 'utf8'),
+        )
 
         const back = await hosts.evha('rollback', '--json', ...confirm(hosts, 'rollback'))
         expect(back.code, back.stderr).toBe(5)
@@ -180,7 +199,7 @@ composeTest(
 
         // The tag moves, at first on one host alone.
         const image = 'example/ev-node:main'
-        const move = `docker commit --change 'ENV RELEASE=2' "$(docker create "$(docker inspect --format '{{.Image}}' ev-node-member)" x)" ${image}`
+        const move = release(image)
         const upgrade = () => hosts.evha('restart', hosts.runbook, '--image', image, '--json', ...gates)
         await did(hosts, 'node-1', move)
         for (const host of hosts.names.slice(1))
@@ -238,6 +257,10 @@ composeTest(
       { compose: true },
     ),
 )
+
+/** Makes an image that differs from the member's. */
+const release = (image: string) =>
+  `docker commit --change 'ENV RELEASE=2' "$(docker create "$(docker inspect --format '{{.Image}}' ev-node-member)" x)" ${image}`
 
 async function attached(hosts: Hosts): Promise<void> {
   const put = await attach(hosts, '--yes')

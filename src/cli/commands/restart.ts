@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import { type Command, Option } from 'commander'
+import type { Command } from 'commander'
 import { usage } from '../../base/errors.ts'
 import { mayDiffer, whyNotDiffer } from '../../evnode/config/may-differ.ts'
 import { restart } from '../../run/procedures/restart.ts'
@@ -34,13 +34,8 @@ export function addRestart(program: Command, act: Act): void {
     ],
   ])
     .argument('<runbook>', 'the runbook file')
-    .option('--binary <file>', 'a new build of the node for every host')
-    .addOption(
-      new Option(
-        '--image <name>',
-        'the new image for nodes in containers; a host without it pulls it',
-      ).conflicts('binary'),
-    )
+    .option('--binary <file>', 'a new build of the node, for nodes without a container')
+    .option('--image <name>', 'the new image for nodes in containers; a host without it pulls it')
     .option('--config <key=value>', 'a setting of evnode.yaml; repeatable', collect)
     .addOption(dryRunOption())
     .action((runbook: string, { dryRun, ...written }: Options) =>

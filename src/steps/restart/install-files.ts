@@ -32,11 +32,13 @@ export const installFiles: Step<'layNew', RestartFacts> = {
     return [
       ...(binary === undefined
         ? []
-        : [`install ${binary.path} beside each node's binary, and see that it runs there`]),
+        : [
+            `install ${binary.path} beside each node's binary${image === undefined ? '' : ' outside a container'}, and see that it runs there`,
+          ]),
       ...(image === undefined
         ? []
         : [
-            `have ${image} on every host, see that it runs there, and write it into a copy of each compose file`,
+            `have ${image} on every host${binary === undefined ? '' : ' of a container'}, see that it runs there, and write it into a copy of each compose file`,
           ]),
       ...(config === undefined
         ? []
@@ -57,14 +59,14 @@ export const installFiles: Step<'layNew', RestartFacts> = {
     const content = binary === undefined ? null : await context.ops.readHere(binary.path)
     if (content !== null && hash('sha256', content) !== binary?.sha256)
       throw pointless(`${binary?.path} has changed since you typed the command`, again('the right file'))
-    if (content !== null) await onEach(context.nodes, (host) => refuseContainer(context, host))
+    const contained = await takersOfImage(context)
     const diff = await onEach(context.nodes, async (host) => {
       await runOk(context, host, forgetOld(host.spec))
-      if (content !== null) await installBinary(context, host, content)
+      if (content !== null && !contained.includes(host)) await installBinary(context, host, content)
       const settings = { ...config, ...da[host.spec.name] }
       return isEmpty(settings) ? [] : installConfig(context, host, settings)
     })
-    if (image !== undefined) await installImages(context, image)
+    if (image !== undefined) await installImages(context, contained, image)
     return { isNew: true, diff }
   },
   verify: (_context, measured) =>
@@ -96,8 +98,12 @@ const again = (right: string) =>
   `no node was restarted; \`evha abort\` ends this restart, then type it again with ${right}`
 
 /** A tag may name another content on each host. */
-async function installImages(context: StepContext<RestartFacts>, image: string): Promise<void> {
-  const images = await onEach(context.nodes, async (host) => {
+async function installImages(
+  context: StepContext<RestartFacts>,
+  hosts: readonly Host[],
+  image: string,
+): Promise<void> {
+  const images = await onEach(hosts, async (host) => {
     const installed = await installImage(context, host, image)
     refuseUnfit(context, host, installed, 'image')
     return installed
@@ -110,16 +116,28 @@ async function installImages(context: StepContext<RestartFacts>, image: string):
       again('an image that every host has with the same content, or with its @sha256: digest'),
     )
   if (all.every(([, { isRunning }]) => isRunning))
-    context.tell(`every member runs the content of ${image} already`)
+    context.tell(`every member in a container runs the content of ${image} already`)
 }
 
-/** The place of the binary has the launcher there. */
-async function refuseContainer(context: CommonContext, host: Host): Promise<void> {
-  if (holdsContainer((await readNodeFiles(context, host)).unit))
-    throw pointless(
-      `${host.spec.name}: its node runs in a container, which takes no --binary`,
-      again('--image NAME'),
-    )
+/** The hosts that get the image. None of them gets the binary, because the launcher has its place there. */
+async function takersOfImage(context: StepContext<RestartFacts>): Promise<readonly Host[]> {
+  const { binary, image } = askedOf(context)
+  if (binary === undefined) return image === undefined ? [] : context.nodes
+  const holds = await onEach(context.nodes, async (host) =>
+    holdsContainer((await readNodeFiles(context, host)).unit),
+  )
+  const contained = context.nodes.filter(({ spec }) => holds[spec.name])
+  const [first] = contained
+  if (first === undefined) {
+    if (image === undefined) return []
+    throw pointless('no node runs in a container, so none takes --image', again('--binary alone'))
+  }
+  const isMixed = contained.length < context.nodes.length
+  if (isMixed && image !== undefined) return contained
+  throw pointless(
+    `${first.spec.name}: its node runs in a container, which takes no --binary`,
+    again(isMixed ? 'both --binary FILE and --image NAME' : '--image NAME alone'),
+  )
 }
 
 async function installBinary(context: CommonContext, host: Host, content: Buffer): Promise<void> {

@@ -1,6 +1,7 @@
-import { changes, sh } from '../../base/command.ts'
+import { changes, reads, script, sh } from '../../base/command.ts'
 import { blocked } from '../../base/errors.ts'
 import { Secret } from '../../base/secret.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { containerDir } from '../shared/container/compose-file.ts'
 import { containerFiles, memberContainer } from '../shared/container/launcher.ts'
 import { type Binary, readBinary } from '../shared/host/binary.ts'
@@ -8,7 +9,7 @@ import { readSecretFile } from '../shared/host/files/files.ts'
 import { installInOrder } from '../shared/host/files/install-file.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
 import { labelledLines } from '../shared/host/labelled-lines.ts'
-import { runOk } from '../shared/run-command.ts'
+import { runOk, stuck } from '../shared/run-command.ts'
 import type { CommonContext, Host } from '../shared/step.ts'
 import { newCompose } from './new-files.ts'
 
@@ -24,11 +25,11 @@ export interface NewImage extends Binary {
 /** Installs a compose file with another image beside the member's, once the host has the image and its program runs. */
 export async function installImage(context: CommonContext, host: Host, image: string): Promise<NewImage> {
   const { spec } = host
-  const { compose } = containerFiles(containerDir(spec))
+  const { compose, wanted } = containerFiles(containerDir(spec))
   if (!(await fileExists(context, host, compose)))
     throw blocked(
       `${spec.name}: its node does not run in a container under a unit of evha`,
-      'give it a new build with --binary',
+      'give it a new build with --binary; keep --image beside it for the nodes in containers',
     )
   const answer = await runOk(context, host, tryImage(host, image))
   const value = labelledLines(answer)
@@ -36,9 +37,33 @@ export async function installImage(context: CommonContext, host: Host, image: st
   // The swap gives it the mode of the present file.
   await installInOrder(context, host, [
     { path: newCompose(spec).next, text: new Secret(text), mode: 0o600, owner: '' },
+    { path: wanted, text: `${value('binary')}\n`, mode: 0o644, owner: '' },
   ])
   return { ...readBinary(answer), isRunning: value('running') === value('binary') }
 }
+
+/** Throws when the member's container has another content than `installImage` found. */
+export async function seeImageRuns(context: CommonContext, host: Host, image: string): Promise<void> {
+  const { name } = host.spec
+  const { compose } = containerFiles(containerDir(host.spec))
+  if ((await runOk(context, host, compareImage(host.spec))).trim() === '') return
+  throw stuck(
+    `${name} has restarted, but does not run the content of ${image}`,
+    `see what else sets the image in ${compose} on ${name}; fix the cause, then begin again`,
+  )
+}
+
+/** Prints nothing for the wanted content, and on a host without a container. */
+export const compareImage = (spec: NodeSpec) =>
+  reads(
+    'see which image the member runs',
+    script(
+      `. image-content.sh
+[ ! -e "$2" ] || [ "$(image_content "$(docker inspect --format '{{.Image}}' "$1")")" = "$(cat "$2")" ] || echo differs`,
+      memberContainer(containerDir(spec)),
+      containerFiles(containerDir(spec)).wanted,
+    ),
+  )
 
 const tryImage = ({ spec }: Host, image: string) =>
   changes(

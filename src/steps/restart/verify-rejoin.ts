@@ -9,6 +9,8 @@ import { stuck } from '../shared/run-command.ts'
 import { done, fact, readsOnly, type Step, type StepContext } from '../shared/step.ts'
 import { seenUsers } from '../shared/traffic/users.ts'
 import type { RestartFacts } from './facts.ts'
+import { askedOf } from './install-files.ts'
+import { seeImageRuns } from './install-image.ts'
 
 export const seeBack: Step<'seeBack', RestartFacts> = {
   name: 'seeBack',
@@ -29,6 +31,8 @@ export const seeBack: Step<'seeBack', RestartFacts> = {
         return tending(seen)
       },
     })
+    const { image } = askedOf(context)
+    if (image !== undefined && !context.dryRun) await seeImageRuns(context, host, image)
     const { askedAtMs } = fact(context, 'restartNode')
     const allVotingMs = askedAtMs === null ? null : context.now() - askedAtMs
     // The old files of this node would not cure the next leader, so the next step stops the run.
