@@ -132,7 +132,7 @@ function ofUnit({ unit, words, isIn }: RepairInspection): Diagnosis | null {
   const start = (says: string): Diagnosis => ({ says, cure: 'start' })
   const said = words === '' ? '' : `; it said: ${words}`
   if (unit.active !== 'active') return start(`its unit ${stands[unit.active] ?? `is ${unit.active}`}${said}`)
-  if (!isIn) return start(`its unit runs, and it does not come in${said}`)
+  if (!isIn) return start(`its unit runs, and it does not become healthy${said}`)
   if (unit.unitFileState === 'disabled') return start('its unit is disabled: a reboot would not start it')
   return null
 }

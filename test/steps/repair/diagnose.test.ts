@@ -35,7 +35,7 @@ const ills: readonly (readonly [Partial<RepairInspection>, 'start' | 'raft' | 's
   [{ unit: unit('inactive'), isIn: false }, 'start', /its unit is stopped$/],
   [{ ...out, words: 'leader lock lost' }, 'start', /has failed; it said: leader lock lost/],
   [{ unit: unit('active', 'disabled') }, 'start', /a reboot would not start it/],
-  [{ isIn: false }, 'start', /does not come in/],
+  [{ isIn: false }, 'start', /does not become healthy/],
   [{ damage: 'raft' }, 'start', /^its configuration is not a member's: Raft is off$/],
   [{ damage: 'permit' }, 'start', /no longer asks for the permit/],
   [{ ...out, damage: 'raft', ranAlone: true }, 'store', /Raft is off; .*signed alone/],
