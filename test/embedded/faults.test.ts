@@ -1,5 +1,6 @@
 // Faults in the window and after the commit, each with its required end.
 import { spawn } from 'node:child_process'
+import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { labControl } from '../../src/lab/control.ts'
@@ -336,8 +337,11 @@ test(
       const end = await driving
       await returned(lab, end, /budget/)
       expect(end.failure?.hint).toContain('evha resume --budget SECONDS')
+      const copy = join(lab.root, 'node-2/var/lib/ev-node/data')
+      const { birthtimeMs, ino } = statSync(copy)
       const raised = await lab.evha('resume', '--budget', '99')
       expect(raised.code, raised.stderr).toBe(4)
+      expect(statSync(copy), 'the copy is kept').toMatchObject({ birthtimeMs, ino })
       // The journal keeps it for the next process.
       expect((await lab.evha('resume')).stderr).toMatch(/budget.* 99(\.0)? s/)
     }),

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
 import { goesOnAlone } from './chain.ts'
-import { confirm, type Lab, withLab } from './lab.ts'
+import { confirm, does, type Lab, withLab } from './lab.ts'
 import { giveSystemdRun, hasReleased, type Released, releasedEvha, releases } from './released-evha.ts'
 
 describe.skipIf(!hasReleased(releases.first))('a run that the released evha left at', () => {
@@ -47,6 +47,18 @@ describe.skipIf(!hasReleased(releases.first))('a run that the released evha left
       const finished = await lab.evha('resume', '--json', ...confirm(lab, 'finish'))
       expect(finished.code, finished.stderr).toBe(0)
       expect(JSON.parse(finished.stdout)).toMatchObject({ state: 'done', nodesVoting: 3, forks: [] })
+    }))
+
+  test('its end gets the fence of a member by check --fix', () =>
+    withLab(3, async (lab) => {
+      await leftAt('gate.finish', lab, 'cutover', 'commit')
+      const finished = await released.run('resume', '--state-dir', lab.stateDir, ...confirm(lab, 'finish'))
+      expect(finished.code, finished.stderr).toBe(0)
+      const fixed = await lab.evha('check', lab.runbook, '--fix', '--yes')
+      expect(fixed.code, fixed.stdout + fixed.stderr).toBe(0)
+      await does(lab, 'node-1', "sed -i 's/enable: true/enable: false/' var/lib/ev-node/config/evnode.yaml")
+      expect((await lab.on('node-1', 'systemctl restart ev-node.service')).code).toBe(1)
+      expect(lab.signedTwice()).toEqual([])
     }))
 
   test('the finish gate is rolled back', () =>

@@ -2,9 +2,11 @@
 import { PassThrough } from 'node:stream'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import type { SimHost } from './host.ts'
+import { asked } from './later.ts'
 import { followPrinted, type PrintedScene } from './printed.ts'
 import { Door } from './remote.ts'
 import { runbookOf, type Sim } from './sim.ts'
+import type { Service } from './systemd.ts'
 
 async function holds(scene: Omit<PrintedScene, 'lost'>): Promise<void> {
   const { wrong, story } = await followPrinted({ ...scene, lost: [] })
@@ -69,3 +71,26 @@ test('a restart that was interrupted between two nodes asks again', () =>
       expect(starts()).toEqual(before)
     },
   }))
+
+test('a repair does not succeed while its node ends soon after it has become healthy', async () => {
+  const repair = async (killAfterMs: number | null) => {
+    let tookMs = 0
+    const { story } = await followPrinted({
+      verb: 'repair',
+      at: { state: 'gate.repair', nth: 1 },
+      lost: [],
+      meanwhile: async (sim, type) => {
+        const { systemd, spec } = sim.hosts.find(({ name }) => name === asked.repair.node) as SimHost
+        if (killAfterMs !== null)
+          sim.timeline.in(killAfterMs, () => systemd.kill(systemd.service(spec.unit) as Service))
+        const startedMs = sim.timeline.now
+        await type('resume')
+        tookMs = sim.timeline.now - startedMs
+      },
+    })
+    return { tookMs, tries: story.filter((line) => line.includes('evha: member.back')).length }
+  }
+  const calm = await repair(null)
+  expect(calm.tries).toBe(1)
+  expect((await repair(calm.tookMs - 3_000)).tries).toBe(2)
+})

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import type { NodeRpc } from '../../../../src/evnode/rpc/rpc.ts'
+import { probeTwice } from '../../../../src/steps/shared/checkup/standing.ts'
 import {
   explainStatus,
   isIn,
@@ -7,7 +8,7 @@ import {
   probeMember,
   readLastFatalError,
 } from '../../../../src/steps/shared/cluster/members.ts'
-import type { CommonContext, Host } from '../../../../src/steps/shared/step.ts'
+import type { CommonContext, Host, StepContext } from '../../../../src/steps/shared/step.ts'
 import { recording } from '../../../remote/recording.ts'
 import { unreachable } from '../../../unreachable.ts'
 
@@ -102,6 +103,17 @@ test('behind: more than ten blocks and ten seconds below the highest head, and s
   expect(reasons(5_000)).toEqual([null, null, 'behind', 'behind', 'noRaft'])
   expect(reasons(500)).toEqual([null, null, null, 'behind', 'noRaft'])
   expect(markBehind(all, 5_000).map(isIn)).toEqual([true, true, true, true, false])
+})
+
+test('check asks once more after a slow answer', async () => {
+  const [slow, quick] = [member({ role: 'timeout' }), member({})]
+  let asked = 0
+  const rpc = (host: Host) => ({
+    ...quick.context.rpc(host),
+    raftNode: () => (asked++ === 0 ? slow : quick).context.rpc(host).raftNode(),
+  })
+  const status = await probeTwice({ ...quick.context, rpc } as StepContext, quick.host, true)
+  expect([status.reason, asked]).toEqual([null, 2])
 })
 
 test('an interrupted probe does not blame the host', async () => {
