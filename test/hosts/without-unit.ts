@@ -26,6 +26,7 @@ sleep 3`,
   expect(refused.text).toMatch(
     /systemd has no unit ev-node\.service; process \d+ of ev-node runs the node without one/,
   )
+  expect(refused.text).toContain('evha init')
   const file = `${hosts.runbook}.service`
   const written = await hosts.evha('check', hosts.runbook, '--unit-file', file)
   expect(written.code, written.stderr).toBe(0)

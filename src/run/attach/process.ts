@@ -13,6 +13,7 @@ import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { defaults } from '../../runbook/defaults.ts'
 import { everyLabelled, labelledLines, processEntries } from '../../steps/shared/host/labelled-lines.ts'
 import { disableUnit, reloadUnits, reloadUserUnits } from '../../steps/shared/host/systemd/systemd.ts'
+import { listParents, startedBy, systemUnitOf } from '../../steps/shared/preflight/starters/started-by.ts'
 import type { HostProcess } from '../../steps/shared/preflight/starters/starters.ts'
 import { heard, type NamedHost, openNamed, writeOn } from '../init/init-hosts.ts'
 import type { AttachOptions } from './attach.ts'
@@ -50,7 +51,7 @@ export async function attachProcess(
 ): Promise<string | null> {
   const at = await openNamed(wishes.host.split('=')[0] ?? wishes.host, wishes.host, wishes, ask)
   try {
-    const { shown, files, reloadUser } = await prepare(at, process, wishes.name)
+    const { shown, files, reloadUser } = await attachmentOf(at, process, wishes.name)
     if (!(await consent(shown))) return null
     try {
       await heard(
@@ -74,16 +75,10 @@ export async function attachProcess(
   }
 }
 
-/** The unit of such a process exists for the node alone. */
-const wrappers = /^(sh|bash|dash|zsh|.*\.sh|cosmovisor|sudo|runuser|su|tmux.*|screen)$/i
-/** These start no process a second time. */
-const startOnce = /^(sshd?|crond?|rc-local|user@\d+)\.service$/
-
-async function prepare(at: NamedHost, process: HostProcess, name: string): Promise<Prepared> {
-  const { pid, user, workingDirectory, cgroup } = process
-  const [, uid = '', userUnit = ''] =
-    /\/user@(\d+)\.service\/(?:\S*\/)?([^/\s]+\.service)(?:\s|$)/.exec(cgroup) ?? []
-  const [, system = ''] = /\/system\.slice\/(?:\S*\/)?([^/\s]+\.service)(?:\s|$)/.exec(cgroup) ?? []
+/** Reads only. Throws EvhaError 'blocked' for a process that evha cannot take. */
+export async function attachmentOf(at: NamedHost, process: HostProcess, name: string): Promise<Prepared> {
+  const { pid, user, workingDirectory } = process
+  const system = systemUnitOf(process)
   const inspect = sh('inspect-process.sh', {
     pid,
     unit: system,
@@ -107,12 +102,17 @@ async function prepare(at: NamedHost, process: HostProcess, name: string): Promi
   const words = isScript ? rest : [second, ...rest]
   const home = homeOfStart(['', ...words], workingDirectory) || defaultHome(all('home'), program)
   if (home === undefined) throw refuse('evha cannot tell its home', 'start it with --home DIR')
-  const isOwn = system !== '' && Number(value('main')) === pid
-  const oldStarter = isOwn || startOnce.test(system) ? '' : userUnit || system
-  if (oldStarter !== '' && userUnit === '' && !wrappers.test(value('starter')))
+  const {
+    ownUnit,
+    oldUnit: oldStarter,
+    uid,
+    supervisor,
+  } = startedBy(process, await heard(at, listParents(process)))
+  const isOwn = ownUnit !== ''
+  if (supervisor !== '')
     throw refuse(
-      `${value('starter')} in ${system} may start it again`,
-      'let a unit run it instead: write a runbook with evha init --example, and evha check RUNBOOK --unit-file ev-node.service writes the unit',
+      `${supervisor}${oldStarter === '' ? '' : ` in ${oldStarter}`} may start it again`,
+      'let a unit run it instead: write a runbook with evha init --example, and evha check RUNBOOK --unit-file ev-node.service writes the unit and prints the steps, which cost one restart',
     )
 
   const variables = ownVariables(
@@ -130,13 +130,13 @@ async function prepare(at: NamedHost, process: HostProcess, name: string): Promi
   const text = `${takenFrom(pid)}\n${isOwn ? ['[Service]', ...start].join('\n') : newUnit(start)}\n`
   // Throws for a command that is no node's.
   nodeCommand(parseUnit(text))
-  const fenceDir = `${userUnit === '' ? units : '/etc/systemd/user'}/${oldStarter}.d`
+  const fenceDir = `${uid === '' ? units : '/etc/systemd/user'}/${oldStarter}.d`
   const fence = `${holdDropIn('/run/evha/never', `${unit} runs its node now`)}[Service]\nRestart=no\n`
   const files = [
     { path: isOwn ? `${units}/${unit}.d/80-evha-command.conf` : `${units}/${unit}`, content: text },
     ...(oldStarter === '' ? [] : [{ path: `${fenceDir}/${replacedDropInName}`, content: fence }]),
   ]
-  const reloadUser = userUnit === '' ? null : reloadUserUnits(user, uid).argv
+  const reloadUser = uid === '' ? null : reloadUserUnits(user, uid).argv
   const undo = [
     ...(isOwn ? [] : [disableUnit(unit).argv]),
     ['rm', '-f', ...files.map(({ path }) => path)],

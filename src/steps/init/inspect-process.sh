@@ -1,5 +1,5 @@
 #!/bin/sh
-# Prints how a node runs and what has started it, as labelled lines. $unit is the system unit in whose control group it
+# Prints how a node runs, as labelled lines. $unit is the system unit in whose control group it
 # runs, or ''. $wanted is the name of a new unit, and $below the place of a genesis in a home.
 set -eu
 pid=$1 unit=$2 wanted=$3 below=$4
@@ -9,9 +9,6 @@ echo "words $(base64 -w 0 < "$process/cmdline")"
 echo "variables $(base64 -w 0 < "$process/environ")"
 echo "wanted $(shown "$wanted" LoadState)"
 if [ -n "$unit" ]; then
-  main=$(shown "$unit" MainPID)
-  echo "main $main"
-  echo "starter $(cat "/proc/$main/comm" 2>/dev/null || :)"
   { shown "$unit" Environment | tr ' ' '\n'; shown "$unit" EnvironmentFiles | sed 's/ (ignore_errors.*//' | xargs -d '\n' -r cat -- 2>/dev/null || :; } |
     sed -n 's/^["]*\([A-Za-z_][A-Za-z0-9_]*\)=.*/set \1/p'
 fi

@@ -4,6 +4,7 @@ import { unitPath } from '../../host/systemd/unit-files.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { runOk } from '../../run-command.ts'
 import type { Host, StepContext } from '../../step.ts'
+import { endForGood, listParents, type StartedBy, startedBy } from './started-by.ts'
 import { isInContainer, leaveContainer, nodeProcesses } from './starter-findings.ts'
 import { findStarters, type HostProcess, readStarters } from './starters.ts'
 
@@ -32,11 +33,21 @@ export async function refuseWithoutUnit(context: StepContext, source: Host): Pro
       `${noUnit}; ${1 + more.length} processes run the node: ${[one, ...more].map(({ pid }) => pid).join(', ')}`,
       'only one may run this node. Find out which one signs, and what started the others: ps -f',
     )
+  const { ownUnit, supervisor } = await starterOf(context, source, one)
+  const runs = `${noUnit}; process ${one.pid} of ${one.user} runs the node`
+  if (ownUnit !== '') throw blocked(`${runs} in ${ownUnit}`, `${rightOne}; or ${byInit}`)
+  if (supervisor === '') throw blocked(`${runs} without one`, byInit)
   throw blocked(
-    `${noUnit}; process ${one.pid} of ${one.user} runs the node without one`,
-    `${rightOne}; or let evha write a unit from that process: evha check ${context.runbook.path} --unit-file ${unit}`,
+    `${runs} without one, and ${supervisor} may start it again`,
+    `let evha write a unit from that process, which costs one restart: evha check ${context.runbook.path} --unit-file ${unit}`,
   )
 }
+
+const byInit =
+  'let evha take the process as it runs, with no restart: evha init --source SSH --peer SSH --peer SSH --out FILE'
+
+const starterOf = async (context: StepContext, source: Host, one: HostProcess): Promise<StartedBy> =>
+  startedBy(one, await runOk(context, source, listParents(one)))
 
 /**
  * Writes a unit from the one process that runs the node. Throws EvhaError 'usage' when the unit exists or there is no
@@ -53,13 +64,15 @@ export async function unitForProcess(context: StepContext): Promise<UnitForProce
       `evha cannot write a unit: ${name} has no single process that runs the node`,
       `evha check ${context.runbook.path} shows what runs there`,
     )
+  const starter = await starterOf(context, source, one)
   return {
     text: unitOfProcess(one),
     next: [
       `read it; then copy it to ${name} as ${unitPath(source.spec)}`,
       `on ${name}: systemctl daemon-reload`,
-      `on ${name}: kill -INT ${one.pid}    # the chain is down from here`,
+      `on ${name}: ${endForGood(one, starter)}    # the chain is down from here`,
       `on ${name}: systemctl enable --now ${unit}    # once process ${one.pid} is gone`,
+      ...(starter.supervisor === '' ? [`instead of these steps, ${byInit}`] : []),
     ],
   }
 }
