@@ -230,10 +230,19 @@ export function homeOfStart(argv: readonly string[], workingDirectory: string): 
   return resolve(workingDirectory, home)
 }
 
-/** True for words that start a node: one of its verbs, and either a flag that only a node has or its home. */
+/** ev-node's own programs, which need no flag with the default home and a KMS. */
+const ownPrograms = /(^|\/)(testapp|evm|evm-single)$/
+
+/**
+ * True for words that start a node: one of its verbs, and a flag that only a node has, its home, or one of ev-node's
+ * own programs.
+ */
 export function isNodeStart(argv: readonly string[]): boolean {
   const words = argv.slice(1)
   const hasVerb = words.some((word) => startVerbs.includes(word))
+  // An interpreter comes before the path of a script.
+  const [program = '', verb = ''] = argv[1]?.includes('/') ? words : argv
+  if (ownPrograms.test(program) && startVerbs.includes(verb)) return true
   return hasVerb && words.some((word) => /^--?(evnode\.|rollkit\.|home(=|$))/.test(word))
 }
 
