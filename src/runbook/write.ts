@@ -12,6 +12,11 @@ export interface DraftNode {
   readonly rpc?: string
   readonly binary?: string
   readonly home?: string
+  readonly unit?: string
+  readonly user?: string
+  readonly db?: string
+  readonly raftPort?: number
+  readonly p2pPort?: number
   readonly passphraseFile?: string
   /** The path before the host's own /etc, /var and /run; absent on a real host. */
   readonly root?: string
@@ -33,6 +38,8 @@ export interface RunbookDraft {
   /** The wildcard on which the RPC listens; absent for one address. */
   readonly rpcWildcard?: string
   readonly nodes: readonly DraftNode[]
+  /** Present when the nodes are a cluster already. */
+  readonly cluster?: { readonly raftDir: string }
   readonly raftPort: number
   readonly p2pPort: number
   /** The sequencer's P2P peers as multiaddresses: `own` are written, `others` are comments. */
@@ -47,13 +54,15 @@ export interface RunbookDraft {
 
 /** A runbook with comments: "found" introduces evidence, and "assumed" a value that was not checked. */
 export function runbookText(draft: RunbookDraft): string {
-  const { notes, rpcWildcard } = draft
+  const { notes, rpcWildcard, cluster } = draft
+  const source = draft.nodes[0]?.name ?? ''
+  const first = note(source)
   const wildcard =
     rpcWildcard === undefined
       ? ''
       : ` is ${note(rpcWildcard)}. Every member will listen there; evha connects here.`
   return `# Written by \`evha init\`. Lines that say "found" were seen on the hosts; read those that say "assumed".
-# \`evha init --example\` writes a runbook that explains every key. Nothing was changed on any host.
+# \`evha init --example\` writes a runbook that explains every key.
 
 version: 1
 
@@ -69,60 +78,62 @@ node:
 ${draft.user === '' ? '  # found: no User=, so the node runs as root' : `  # found: its User=\n  user: ${yaml(draft.user)}`}
   # found: ${note(notes.db)}; ${note(notes.data)}
   db: ${yaml(draft.db)}
-${draft.passphraseFile === '' ? '' : `  # found: --evnode.signer.passphrase_file. The one secret you put on the new hosts yourself.\n  passphraseFile: ${yaml(draft.passphraseFile)}\n`}${draft.rpc === null ? '' : `  # found: rpc.address${wildcard}\n  rpc: ${yaml(draft.rpc)}\n`}
-# assumed: the new nodes have the layout of node-1
+${draft.passphraseFile === '' ? '' : `  # found: --evnode.signer.passphrase_file\n  passphraseFile: ${yaml(draft.passphraseFile)}\n`}${draft.rpc === null ? '' : `  # found: rpc.address${wildcard}\n  rpc: ${yaml(draft.rpc)}\n`}
+# ${cluster === undefined ? `assumed: the new nodes have the layout of ${first}` : `found: the members of the cluster, each with what differs from ${first}`}
 nodes:
 ${draft.nodes.map(nodeText).join('')}
 # found: the unit above runs there
-source: ${yaml(draft.nodes[0]?.name ?? '')}
+source: ${yaml(source)}
 
 raft:
-  # assumed: free on every host; open it between all nodes and to nobody else
+  # ${cluster === undefined ? 'assumed: free on every host; open it between all nodes and to nobody else' : 'found: raft.raft_addr'}
   port: ${draft.raftPort}
-  # auto now means ${note(draft.timing)}
+${cluster === undefined ? '' : `  # found: raft.raft_dir\n  dir: ${yaml(cluster.raftDir)}\n`}  # auto now means ${note(draft.timing)}
   timing: auto
 
 p2p:
-  # found: the port of node-1; full nodes out there know it
+  # found: the port of ${first}; full nodes out there know it
   port: ${draft.p2pPort}
-${peersText(draft.peers)}
-${trafficText(draft.traffic)}
+${peersText(draft.peers, first)}
+${trafficText(draft.traffic, first)}
 # found: ${note(notes.blockTime)}; DA at ${note(draft.da.address)}, namespace ${note(draft.da.namespace || 'not written down')}
-# A migration takes both from the live configuration; a node with a DA node of its own gets "da" under "nodes" (docs/da.md).
+# evha takes both from the live configuration; a node with a DA node of its own gets "da" under "nodes" (docs/da.md).
 # da:
 #   address: ${note(draft.da.address)}
 #   namespace: ${note(draft.da.namespace)}
 
 copy:
-  # assumed: evha may copy the binary of node-1 to hosts that lack it
+  # assumed: evha may copy the binary of ${first} to hosts that lack it
   binary: true
   # assumed: the same for the key's passphrase, through a pipe
   passphrase: true
 
-window:
-  # assumed: how long the chain may be down before everything goes back to node-1 by itself
-  budgetSeconds: ${defaults.window.budgetSeconds}
-  # assumed: how long the finished cluster is watched
-  soakSeconds: ${defaults.window.soakSeconds}
-
-# True only for hosts that carry nothing of value.
+${cluster === undefined ? windowText(first) : ''}# True only for hosts that carry nothing of value.
 staging: false
 `
 }
 
-function peersText({ own, others }: RunbookDraft['peers']): string {
+const windowText = (source: string) => `window:
+  # assumed: how long the chain may be down before everything goes back to ${source} by itself
+  budgetSeconds: ${defaults.window.budgetSeconds}
+  # assumed: how long the finished cluster is watched
+  soakSeconds: ${defaults.window.soakSeconds}
+
+`
+
+function peersText({ own, others }: RunbookDraft['peers'], source: string): string {
   return [
     ...(own.length === 0
       ? []
       : [
-          '  # found: P2P peers of node-1 that are connected from private addresses; assumed: they keep running',
+          `  # found: P2P peers of ${source} that are connected from private addresses; assumed: they keep running`,
           '  fullNodes:',
           ...own.map((peer) => `    - ${yaml(peer)}`),
         ]),
     ...(others.length === 0
       ? []
       : [
-          '  # found: P2P peers of node-1 that may not be yours. Name only your own: one that hangs delays the first leader.',
+          `  # found: P2P peers of ${source} that may not be yours. Name only your own: one that hangs delays the first leader.`,
           ...(own.length === 0 ? ['  # fullNodes:'] : []),
           ...others.map((peer) => `  #   - ${note(peer)}`),
         ]),
@@ -132,11 +143,11 @@ function peersText({ own, others }: RunbookDraft['peers']): string {
 }
 
 /** As comments, because only the operator knows the logins. */
-function trafficText(traffic: RunbookDraft['traffic']): string {
+function trafficText(traffic: RunbookDraft['traffic'], source: string): string {
   if ('port' in traffic) {
     const port = traffic.port ?? 'PORT'
     return `# ${traffic.port === null ? 'assumed: the application takes transactions at a port; evha saw none' : `found: the application listens on port ${port}`}
-# Without a proxy, transactions sent to node-1 are included only while node-1 leads. Name a host for HAProxy:
+# Without a proxy, transactions sent to ${source} are included only while ${source} leads. Name a host for HAProxy:
 # traffic:
 #   port: ${port}
 #   listen: ${port}
@@ -149,7 +160,7 @@ function trafficText(traffic: RunbookDraft['traffic']): string {
     (address, i) =>
       `#     - { name: full-${i + 1}, ssh: "root@${address.includes(':') ? `[${address}]` : address}", address: "${address}" }\n`,
   )
-  return `# found: ${clientPeers.length === 0 ? 'nobody' : 'these addresses'} connected to the P2P port of the execution client of node-1
+  return `# found: ${clientPeers.length === 0 ? 'nobody' : 'these addresses'} connected to the P2P port of the execution client of ${source}
 # Name the hosts of your full nodes, so that their transactions reach whichever member leads:
 # traffic:
 #   fullNodes:
@@ -183,14 +194,16 @@ export function withSource(text: string, source: string): string {
 
 function nodeText(node: DraftNode): string {
   const { root } = node
-  const keys = (['binary', 'home', 'passphraseFile', 'rpc'] as const).flatMap((key) => {
+  const keys = (
+    ['binary', 'home', 'unit', 'user', 'db', 'passphraseFile', 'rpc', 'raftPort', 'p2pPort'] as const
+  ).flatMap((key) => {
     const value = node[key]
-    return value === undefined ? [] : [`    ${key}: ${yaml(value)}\n`]
+    return value === undefined ? [] : [`    ${key}: ${typeof value === 'number' ? value : yaml(value)}\n`]
   })
   const paths =
     root === undefined
       ? ''
-      : `    # found: the units of this host lie below ${note(root)}, so what evha lays does too
+      : `    # found: the units of this host lie below ${note(root)}, so what evha installs does too
     paths:
       units: ${yaml(`${root}/etc/systemd/system`)}
       evha: ${yaml(`${root}/var/lib/evha`)}

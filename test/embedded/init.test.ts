@@ -1,12 +1,13 @@
 // @module-tag shard-1
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { Report } from '../../src/run/api.ts'
+import { mergeConfig } from '../../src/evnode/config/config.ts'
+import type { CheckReport, Report } from '../../src/run/api.ts'
 import { loadRunbook } from '../../src/runbook/load.ts'
 import { recipe } from '../documented.ts'
 import { onTerminal } from '../on-terminal.ts'
-import { confirm, type Lab, labForAll, worldOf } from './lab.ts'
+import { confirm, does, type Lab, labForAll, worldOf } from './lab.ts'
 
 const main = join(import.meta.dirname, '..', '..', 'dist', 'cli', 'main.js')
 
@@ -240,4 +241,83 @@ test('the runbook that it writes has comments, passes the check, and migrates th
     rehearsal: { waivedBy: 'Ada' },
   })
   expect(lab.signedTwice()).toEqual([])
+})
+
+/** Makes the cluster one that evha has never seen: other ids, another Raft directory, another unit, no fence. */
+async function remakeByHand(): Promise<void> {
+  const ids = ['c', 'a', 'b'].map((id) => `seq-${id}`)
+  const members = lab.hosts.map(({ address, raftPort }, k) => `${ids[k]}@${address}:${raftPort}`)
+  const home = (host: string) => join(lab.root, host, 'var/lib/ev-node')
+  // New Raft directories need equal stores, and the leader's has every block.
+  const { nodes } = JSON.parse((await lab.evha('check', lab.runbook, '--json')).stdout) as CheckReport
+  const leader = nodes?.find(({ leads }) => leads)?.node ?? ''
+  await does(lab, leader, 'systemctl stop ev-node.service')
+  await Promise.all(lab.hosts.map(({ name }) => does(lab, name, 'systemctl stop ev-node.service')))
+  for (const [k, { name }] of lab.hosts.entries()) {
+    const file = join(home(name), 'config/evnode.yaml')
+    const raft = {
+      'raft.node_id': ids[k] ?? '',
+      'raft.raft_dir': join(home(name), 'consensus/log'),
+      'raft.peers': members.filter((_, other) => other !== k).join(','),
+    }
+    writeFileSync(file, mergeConfig(readFileSync(file, 'utf8'), raft).text)
+    await does(
+      lab,
+      name,
+      'rm -rf var/lib/evha var/lib/ev-node/raft etc/systemd/system/ev-node.service.d/*evha*',
+    )
+    await does(lab, name, "sed -i '/^AssertPathExists=/d' etc/systemd/system/ev-node.service")
+    if (name !== leader)
+      await does(lab, name, `rm -r ${home(name)}/data && cp -a ${home(leader)}/data ${home(name)}/`)
+  }
+  await does(lab, 'node-3', 'mv etc/systemd/system/ev-node.service etc/systemd/system/third.service')
+  await Promise.all(
+    lab.hosts.map(({ name }) =>
+      does(
+        lab,
+        name,
+        `systemctl daemon-reload && systemctl start ${name === 'node-3' ? 'third' : 'ev-node'}.service`,
+      ),
+    ),
+  )
+}
+
+test('the runbook of a cluster that somebody else made serves check and restart as it is written', async () => {
+  await remakeByHand()
+  const out = join(lab.stateDir, 'cluster.yaml')
+  const login = keys().slice(0, 4)
+  const init = () => lab.evha('init', '--source', ssh('node-1'), ...peers(), '--out', out, ...login)
+
+  const made = await init()
+  expect(made.code, made.stderr).toBe(0)
+  expect(made.stdout).not.toMatch(/already data|new nodes|blocks a migration/)
+  expect(made.stderr).toContain('a cluster already, so there is nothing to migrate')
+  expect(loadRunbook(out).nodes).toMatchObject(
+    lab.hosts.map(({ name, address, raftPort }, k) => ({
+      name: ['seq-c', 'seq-a', 'seq-b'][k],
+      address,
+      raftPort,
+      raftDir: join(lab.root, name, 'var/lib/ev-node/consensus/log'),
+      unit: k === 2 ? 'third.service' : 'ev-node.service',
+    })),
+  )
+  const restarted = await lab.evha('restart', out, '--json', ...confirm(lab, 'restart'))
+  expect(restarted.code, restarted.stderr).toBe(0)
+  for (const id of ['a', 'b', 'c']) expect(restarted.stderr).toContain(`restarting seq-${id}`)
+  const checked = await lab.evha('check', out, '--json')
+  expect(checked.code, checked.stdout).toBe(0)
+  expect(JSON.parse(checked.stdout)).toMatchObject({ isCluster: true, spare: 1 })
+
+  rmSync(out)
+  const file = join(lab.root, 'node-2/var/lib/ev-node/config/evnode.yaml')
+  const config = readFileSync(file, 'utf8')
+  for (const [change, says] of [
+    [{ 'raft.peers': 'seq-d@127.0.0.14:5001' }, 'members whose hosts are not given: seq-d@127.0.0.14:5001'],
+    [{ 'raft.node_id': 'other' }, 'raft.peers of seq-c does not name its id, other'],
+    [{ 'raft.raft_dir': '/srv/raft' }, '/srv/raft on seq-a'],
+  ] as const) {
+    writeFileSync(file, mergeConfig(config, change).text)
+    expect((await init()).stderr).toContain(says)
+    expect(existsSync(out)).toBe(false)
+  }
 })

@@ -54,6 +54,27 @@ test('a root user and a missing passphrase file leave no keys', () => {
   expect(loaded.source.passphraseFile).toBeUndefined()
 })
 
+test('it claims nothing about the hosts that an attachment or copy.passphrase makes false', () => {
+  expect(runbookText(draft)).not.toMatch(/Nothing was changed|yourself|\blays?\b/)
+})
+
+test('the members of a cluster keep their own names, units and ports', () => {
+  const nodes = draft.nodes.map((node, k) => ({
+    ...node,
+    name: `${k}`,
+    raftPort: 6000 + k,
+    unit: `u${k}.service`,
+  }))
+  const text = runbookText({ ...draft, nodes, cluster: { raftDir: '/srv/raft' } })
+  expect(runbookFromText(text, 'x').nodes[2]).toMatchObject({
+    name: '2',
+    raftPort: 6002,
+    unit: 'u2.service',
+    raftDir: '/srv/raft',
+  })
+  expect(text).not.toMatch(/node-1|new nodes|window/)
+})
+
 const peer = (ip: string) => `/ip4/${ip}/tcp/7676/p2p/12D3KooWLqKXq6LMCqoZhkfvTNbqxHg3YB9QTKMtCLrE4oXbkbQa`
 
 test('own peers are written, and others are only comments', () => {

@@ -10,6 +10,9 @@ export { type ConfigChanges, type ConfigValue, mergeConfig } from './text.ts'
 /** The node's default P2P port (node.md: Ports). */
 export const defaultP2pPort = 7676
 
+/** The default `raft.raft_dir`, in the home directory of the node's user. */
+export const defaultRaftDir = '.evnode/raft'
+
 /** How often a producer takes transactions from its application, by default (node.md: Queue). */
 export const defaultScrapeIntervalMs = 1_000
 

@@ -12,7 +12,10 @@ import type { FoundPeer, InitFindings } from './init-draft.ts'
 export type FoundRow = readonly [label: string, value: string, evidence: string]
 
 /** The facts behind a draft, row by row. */
-export function foundRows({ found, source, rttMaxMs }: InitFindings, draft: RunbookDraft): FoundRow[] {
+export function foundRows(
+  { found, source, rttMaxMs }: Omit<InitFindings, 'peers'>,
+  draft: RunbookDraft,
+): FoundRow[] {
   const { config, unit, command } = found
   const flags = `ExecStart of ${unit.name}`
   const yaml = `${homeFiles(found.home).config} and the flags of ${unit.name}`
@@ -30,7 +33,7 @@ export function foundRows({ found, source, rttMaxMs }: InitFindings, draft: Runb
     ['key', found.signerFile ?? `in a ${config.signerType}`, yaml],
     ['flags', String(command.flags.length), flags],
     ['database', draft.db, draft.notes.db],
-    ['data', `${found.node.dataBytes} bytes`, `du ${homeFiles(found.home).data}`],
+    ['data', found.node.dataSize, `du ${homeFiles(found.home).data}`],
     ['block time', `${config.blockTimeMs} ms${config.lazyMode ? ', lazy' : ''}`, yaml],
     [
       'DA',

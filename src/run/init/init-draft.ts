@@ -33,17 +33,10 @@ export interface InitFindings {
 
 /** Makes the runbook from what was seen. Throws EvhaError 'usage' when the operator must name something first. */
 export function draftOf(seen: InitFindings): RunbookDraft {
-  const { wishes, found, peers, source } = seen
-  const db = wishes.db ?? found.db
-  if (db === null)
-    throw usage(
-      `${source.name}: evha cannot tell which database holds the store: ${found.node.databases.join(', ') || 'no database'} below ${homeFiles(found.home).data}`,
-      'name the database that the running node locks: --db NAME',
-    )
-  const p2pPort = found.config.p2pPort ?? defaultP2pPort
+  const { found, peers, source } = seen
   const address = sourceAddress(seen)
   // An RPC on the node's own address needs another address on another host.
-  const { rpc, rpcListen } = found.config
+  const { rpc } = found.config
   const isOwnRpc = !isLocalhost(rpc.host) || rpc.host === address.ip
   const nodes = [
     draftNode(source, found.host, address, seen, isOwnRpc ? rpc.host : null),
@@ -51,6 +44,24 @@ export function draftOf(seen: InitFindings): RunbookDraft {
       draftNode(at, host, addressOf(at), seen, isOwnRpc ? addressOf(at).ip : null),
     ),
   ]
+  return draftAround(seen, nodes, !isOwnRpc)
+}
+
+/** What the source tells about the whole runbook. `hasUsualRpc`: its RPC address holds for nodes that name none. */
+export function draftAround(
+  seen: Omit<InitFindings, 'peers'>,
+  nodes: readonly DraftNode[],
+  hasUsualRpc: boolean,
+): RunbookDraft {
+  const { wishes, found, source } = seen
+  const db = wishes.db ?? found.db
+  if (db === null)
+    throw usage(
+      `${source.name}: evha cannot tell which database holds the store: ${found.node.databases.join(', ') || 'no database'} below ${homeFiles(found.home).data}`,
+      'name the database that the running node locks: --db NAME',
+    )
+  const p2pPort = found.config.p2pPort ?? defaultP2pPort
+  const { rpc, rpcListen } = found.config
   const members = nodes.map((node) => node.address)
   return {
     chain: found.chain,
@@ -60,7 +71,7 @@ export function draftOf(seen: InitFindings): RunbookDraft {
     user: found.unit.user,
     db,
     passphraseFile: found.passphraseFile,
-    rpc: isOwnRpc ? null : hostPort(rpc.host, rpc.port),
+    rpc: hasUsualRpc ? hostPort(rpc.host, rpc.port) : null,
     ...(isWildcard(rpcListen) ? { rpcWildcard: rpcListen } : {}),
     nodes,
     raftPort: wishes.raftPort ?? defaults.raft.port,
@@ -76,7 +87,7 @@ export function draftOf(seen: InitFindings): RunbookDraft {
       chain: `genesis.json in ${homeFiles(found.home).configDir}${found.head === null ? '' : `; the chain was at height ${found.head}`}`,
       node: `${found.unit.fragmentPath} (${found.unit.active})${found.unit.dropIns.length === 0 ? '' : `, with ${found.unit.dropIns.length} drop-ins`}`,
       db: wishes.db === undefined ? `the only database below ${homeFiles(found.home).data}` : 'you named it',
-      data: `${found.node.dataBytes} bytes below ${homeFiles(found.home).data}`,
+      data: `${homeFiles(found.home).data}: ${found.node.dataSize}`,
       blockTime: `${found.config.blockTimeMs} ms a block${found.config.lazyMode ? ', lazily' : ''}`,
     },
   }

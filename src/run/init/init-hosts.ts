@@ -15,6 +15,8 @@ import { memberAddress } from '../../runbook/words.ts'
 /** A host that the operator named, with its connection. */
 export interface NamedHost {
   readonly name: string
+  /** As the operator typed it. */
+  readonly typed: string
   readonly written: SshLogin
   readonly remote: Remote
   /** An address for the other nodes, and its source; null when none is known. */
@@ -38,7 +40,13 @@ export function parseTarget(typed: string, keys: Keys): { written: SshLogin; add
       `${JSON.stringify(address)} is neither an IP address nor a host name`,
       `write ${ssh}=10.0.0.12, an address that the other nodes can reach`,
     )
-  return { written: { ...read.data, ...keys }, address }
+  // Callers pass all their options, whose `host` is the typed text.
+  const { identityFile, knownHostsFile } = keys
+  const files = {
+    ...(identityFile === undefined ? {} : { identityFile }),
+    ...(knownHostsFile === undefined ? {} : { knownHostsFile }),
+  }
+  return { written: { ...read.data, ...files }, address }
 }
 
 /** How evha logs in to a host, and how the other nodes reach it. */
@@ -60,7 +68,7 @@ export async function openNamed(
   ask: PassphraseOf | undefined,
 ): Promise<NamedHost> {
   const { written, route, address } = await placeOf(name, typed, keys, ask)
-  const at = { name, written, remote: retrying(audited(openSsh(route), () => undefined)), address }
+  const at = { name, typed, written, remote: retrying(audited(openSsh(route), () => undefined)), address }
   if (address === null || memberAddress.safeParse(address.ip).success) return at
   try {
     return { ...at, address: { ip: await addressBehind(at, address.ip), from: address.from } }
@@ -71,8 +79,10 @@ export async function openNamed(
 }
 
 /** A name of the hosts' own network need not resolve on the workstation. Raft stores addresses, so the runbook gets one. */
-async function addressBehind(at: NamedHost, hostName: string): Promise<string> {
-  const printed = await heard(at, reads(`resolve ${hostName}`, script('getent ahosts "$1" || :', hostName)))
+export async function addressBehind(at: NamedHost, hostName: string): Promise<string> {
+  // Only exit 2 means that the name is unknown.
+  const resolve = script('getent ahosts "$1" || [ $? = 2 ]', hostName)
+  const printed = await heard(at, reads(`resolve ${hostName}`, resolve))
   const all = printed.split('\n').map((line) => line.split(' ')[0] ?? '')
   const [ip] = all
     .filter((one) => isIP(one) !== 0 && !/^(127\.|::1$|fe80:)/.test(one))

@@ -8,7 +8,13 @@ import { homeFiles } from '../../evnode/home.ts'
 import { urlTarget } from '../../evnode/rpc/json-rpc.ts'
 import { nodeRpc } from '../../evnode/rpc/rpc.ts'
 import { storeAmong } from '../../evnode/store/store.ts'
-import { type NodeCommand, nodeCommand, passphraseFileIn, type Unit } from '../../evnode/unit/unit.ts'
+import {
+  type NodeCommand,
+  nodeCommand,
+  passphraseFileIn,
+  type Unit,
+  unitValue,
+} from '../../evnode/unit/unit.ts'
 import {
   findProcesses,
   findUnits,
@@ -42,10 +48,13 @@ export class InContainer extends EvhaError {}
 /** No unit names the sequencer's program, home and flags, but its process does. */
 export class StartedOtherwise extends EvhaError {
   readonly process: HostProcess
+  /** Its host, as the operator typed it. */
+  readonly host: string
 
-  constructor(failure: EvhaError, process: HostProcess) {
+  constructor(failure: EvhaError, process: HostProcess, host: string) {
     super(failureOf(failure))
     this.process = process
+    this.host = host
   }
 }
 
@@ -55,6 +64,8 @@ export interface FoundSource {
   readonly unit: LoadedUnit
   readonly command: NodeCommand
   readonly home: string
+  /** As its unit has it; `~` is the home directory of its user. */
+  readonly workingDirectory: string
   readonly config: NodeConfig
   /** The file with its key; null when no file has it. */
   readonly signerFile: string | null
@@ -108,6 +119,7 @@ export async function inspectSource(
     unit,
     command,
     home,
+    workingDirectory: unitValue(read.unit, 'Service', 'WorkingDirectory')?.replace(/^-/, '') || '/',
     config,
     signerFile: config.signerType === 'file' ? signerFile(started) : null,
     chain: readGenesis(genesisText).chainId,
@@ -136,7 +148,7 @@ async function plainCommand(at: NamedHost, { name, mainPid }: LoadedUnit, unit: 
     if (!(thrown instanceof EvhaError) || thrown.kind !== 'blocked') throw thrown
     const processes = nodeProcessesIn(await heard(at, findProcesses()))
     const process = processes.find(({ pid, cgroup }) => pid === mainPid || isOfUnit(cgroup, name))
-    throw process === undefined ? thrown : new StartedOtherwise(thrown, process)
+    throw process === undefined ? thrown : new StartedOtherwise(thrown, process, at.typed)
   }
 }
 
@@ -161,11 +173,11 @@ async function oneUnit(at: NamedHost, wanted: string | undefined, choose: Choose
     const wrapped = nodeProcessesIn(await heard(at, findProcesses())).filter(({ cgroup }) =>
       isOfUnit(cgroup, full),
     )
-    if (wrapped.length > 0) throw withoutUnit(at.name, wrapped)
+    if (wrapped.length > 0) throw withoutUnit(at, wrapped)
     return named(at, units, full)
   }
   const [first, ...more] = units
-  if (first === undefined) throw withoutUnit(at.name, nodeProcessesIn(await heard(at, findProcesses())))
+  if (first === undefined) throw withoutUnit(at, nodeProcessesIn(await heard(at, findProcesses())))
   if (more.length === 0) return first
   const chosen = await choose(units)
   if (chosen !== null) return named(at, units, chosen)
@@ -189,7 +201,10 @@ function named(at: NamedHost, units: readonly LoadedUnit[], wanted: string): Loa
 }
 
 /** The error for a host on which no unit starts a node. */
-export function withoutUnit(name: string, processes: readonly HostProcess[]): EvhaError {
+export function withoutUnit(
+  { name, typed }: Pick<NamedHost, 'name' | 'typed'>,
+  processes: readonly HostProcess[],
+): EvhaError {
   const [one, ...more] = processes
   const none = `${name}: no unit of systemd starts a node`
   if (one === undefined)
@@ -220,7 +235,7 @@ export function withoutUnit(name: string, processes: readonly HostProcess[]): Ev
     `${none}; process ${one.pid} of ${one.user} runs ${one.program} without one`,
     'evha init --yes gives it a unit, while the chain runs',
   )
-  return new StartedOtherwise(failure, one)
+  return new StartedOtherwise(failure, one, typed)
 }
 
 const isOfUnit = (cgroup: string, unit: string) => cgroup.split(/[\s/]/).includes(unit)

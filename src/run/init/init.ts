@@ -2,7 +2,7 @@ import { usage } from '../../base/errors.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { defaults, runbookLimits } from '../../runbook/defaults.ts'
 import { runbookFromText } from '../../runbook/load.ts'
-import { runbookText } from '../../runbook/write.ts'
+import { type RunbookDraft, runbookText } from '../../runbook/write.ts'
 import {
   type InitHostInspection,
   inspectHostForInit,
@@ -14,22 +14,31 @@ import {
 import { largestOf, roundTrips } from '../../steps/shared/preflight/round-trips.ts'
 import { realClock } from '../clock.ts'
 import { assumptions, type FoundRow, foundRows, warningsIn } from './init-account.ts'
+import {
+  clusterDraft,
+  clusterWarnings,
+  type FoundMembers,
+  inspectMembers,
+  refuseMissing,
+} from './init-cluster.ts'
 import { addressOf, draftOf, type FoundPeer, type InitFindings, type InitOptions } from './init-draft.ts'
 import { heard, type Keys, type NamedHost, openNamed, parseTarget } from './init-hosts.ts'
 import { type ChooseUnit, type FoundSource, inspectSource } from './init-source.ts'
 
 export interface InitResult {
   readonly chain: string
+  /** The hosts are a cluster already, so there is nothing to migrate. */
+  readonly isCluster: boolean
   /** The runbook's text, which the schema has accepted. */
   readonly text: string
   readonly found: readonly FoundRow[]
   /** Assumptions without evidence, as sentences. */
   readonly assumed: readonly string[]
-  /** Known obstacles to a migration, as sentences. */
+  /** Known obstacles, as sentences. */
   readonly warnings: readonly string[]
 }
 
-/** Inspects the live sequencer and its future peers; changes nothing anywhere. Throws EvhaError with one sentence. */
+/** Inspects the live sequencer and its future peers, or the members of a cluster; changes nothing anywhere. Throws EvhaError with one sentence. */
 export async function initRunbook(
   wishes: InitOptions,
   choose: ChooseUnit,
@@ -49,6 +58,8 @@ export async function initRunbook(
   if (source === undefined) throw new Error('there is a source')
   try {
     const found = await inspectSource(source, wishes.unit, choose)
+    if (found.config.raft.enable)
+      return await ofCluster(wishes, await inspectMembers(source, found, peers, choose))
     const seen = await Promise.all(peers.map((peer) => inspectPeer(peer, found)))
     refuseSameHost([{ at: source, host: found.host }, ...seen])
     const hosts = named.map((host) => ({
@@ -109,14 +120,50 @@ function refuseSameHost(all: readonly { readonly at: NamedHost; readonly host: I
   }
 }
 
-function written(seen: InitFindings): InitResult {
-  const draft = draftOf(seen)
+async function ofCluster(wishes: InitOptions, members: FoundMembers): Promise<InitResult> {
+  refuseSameHost(members.map(({ at, found }) => ({ at: { ...at, name: at.typed }, host: found.host })))
+  refuseMissing(members)
+  const hosts = members.map(({ at: { name, remote }, address, raftPort }) => ({
+    name,
+    remote,
+    address,
+    raftPort,
+  }))
+  const rttMaxMs = largestOf(await roundTrips(realClock, hosts))
+  const draft = clusterDraft(wishes, members, rttMaxMs)
+  const [{ at: source, found }] = members
+  return {
+    chain: draft.chain,
+    isCluster: true,
+    text: checkedText(draft),
+    found: [
+      ...foundRows({ wishes, source, found, rttMaxMs }, draft),
+      ...members.map(
+        ({ at, found: { config, unit }, raftDir }): FoundRow => [
+          'member',
+          `${at.name}@${config.raft.address}, Raft directory ${raftDir}`,
+          `evnode.yaml and the flags of ${unit.name} on ${at.written.host}`,
+        ],
+      ),
+    ],
+    assumed: [],
+    warnings: clusterWarnings(members),
+  }
+}
+
+function checkedText(draft: RunbookDraft): string {
   const text = runbookText(draft)
   // The runbook must pass the same schema as one written by hand.
   runbookFromText(text, 'the new runbook')
+  return text
+}
+
+function written(seen: InitFindings): InitResult {
+  const draft = draftOf(seen)
   return {
     chain: draft.chain,
-    text,
+    isCluster: false,
+    text: checkedText(draft),
     found: foundRows(seen, draft),
     assumed: assumptions(seen, draft),
     warnings: warningsIn(seen),

@@ -1,4 +1,4 @@
-import { reads, script } from '../../base/command.ts'
+import { reads, script, sh } from '../../base/command.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import { databaseMark } from '../../evnode/store/store.ts'
 import { isNodeStart } from '../../evnode/unit/unit.ts'
@@ -135,25 +135,18 @@ export const inspectNode = (node: {
 }) =>
   reads(
     'look at data, binary and passphrase file',
-    script(
-      `. program-bytes.sh
-data=$1 binary=$2 pass=$3 mark=$4
-if [ -d "$data" ]; then
-  echo "bytes $(du -s -L --block-size=1 "$data" 2>/dev/null | cut -f 1)"
-  for dir in "$data"/*/; do if [ -e "$dir$mark" ]; then dir=\${dir%/}; echo "database \${dir##*/}"; fi; done
-fi
-if [ -x "$binary" ]; then echo "binary $(program_digest "$binary")"; fi
-if [ -n "$pass" ] && [ -s "$pass" ]; then echo 'passphrase there'; fi`,
-      homeFiles(node.home).data,
-      node.binary,
-      node.passphraseFile,
-      databaseMark,
-    ),
+    sh('inspect-init-node.sh', {
+      data: homeFiles(node.home).data,
+      binary: node.binary,
+      pass: node.passphraseFile,
+      mark: databaseMark,
+    }),
     { timeoutMs: 60_000 },
   )
 
 export interface InitNodeInspection {
-  readonly dataBytes: number
+  /** In words, or why it is unknown. */
+  readonly dataSize: string
   readonly databases: readonly string[]
   /** sha256; '' if absent. */
   readonly binarySha256: string
@@ -163,8 +156,9 @@ export interface InitNodeInspection {
 export function readNode(text: string): InitNodeInspection {
   const lines = text.split('\n').map((line) => line.split(' '))
   const all = (key: string) => lines.filter(([name]) => name === key).map(([, ...rest]) => rest.join(' '))
+  const [why] = all('unsized')
   return {
-    dataBytes: Number(all('bytes')[0]) || 0,
+    dataSize: why === undefined ? `${all('bytes')[0] ?? 0} bytes` : `could not be measured: ${why}`,
     databases: all('database'),
     binarySha256: all('binary')[0] ?? '',
     passphraseThere: all('passphrase').length > 0,

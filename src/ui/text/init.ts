@@ -5,7 +5,7 @@ import { type Palette, plain } from '../style.ts'
 
 /** The facts, assumptions and warnings of `init`. */
 export function initText(
-  { found, assumed, warnings }: InitResult,
+  { found, assumed, warnings, isCluster }: InitResult,
   width: number,
   palette: Palette = plain,
 ): string {
@@ -21,7 +21,7 @@ export function initText(
     palette.strong('found'),
     ...twoColumns(rows, width),
     ...list(palette.strong('assumed: please check'), assumed),
-    ...list(palette.warn('blocks a migration'), warnings),
+    ...list(palette.warn(isCluster ? 'warnings' : 'blocks a migration'), warnings),
     '',
   ].join('\n')
 }

@@ -1,5 +1,14 @@
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { nodeProcessesIn, nodeUnits, pathOn, readHost } from '../../../src/steps/init/inspect.ts'
+import {
+  inspectNode,
+  nodeProcessesIn,
+  nodeUnits,
+  pathOn,
+  readHost,
+  readNode,
+} from '../../../src/steps/init/inspect.ts'
+import { locally, scratch } from '../shared/host/locally.ts'
 
 // As systemd 252 prints them.
 const shown = `MainPID=0
@@ -53,6 +62,32 @@ test('a launcher that waits for the node does not count as a second one', () => 
     row(7, 1, 'npm', 'start'),
   ].join('\n')
   expect(nodeProcessesIn(text).map(({ pid }) => pid)).toEqual([6])
+})
+
+test.each([
+  ['./testapp start', true],
+  ['/usr/local/bin/evm start', true],
+  ['/usr/bin/node /usr/local/bin/testapp start', true],
+  ['testapp version', false],
+  ['npm start', false],
+  ['systemctl start testapp', false],
+])('without any flag, `%s` is a node: %s', (command, isNode) => {
+  const row = [5, 1, 'ops', '0::/', '/x', '/', ...command.split(' '), ''].join('\t')
+  expect(nodeProcessesIn(row)).toHaveLength(Number(isNode))
+})
+
+test('a du that fails gives its reason, and no size', () => {
+  const home = scratch()
+  mkdirSync(`${home}/data`)
+  writeFileSync(`${home}/data/table`, 'x'.repeat(10_000))
+  const command = inspectNode({ home, binary: '/nowhere', passphraseFile: '' })
+  const size = () =>
+    readNode(
+      locally({ ...command, argv: ['env', `PATH=${home}:${process.env['PATH']}`, ...command.argv] }).stdout,
+    ).dataSize
+  expect(size()).toMatch(/^[1-9]\d* bytes$/)
+  writeFileSync(`${home}/du`, '#!/bin/sh\necho "du: unrecognized option" >&2; exit 1\n', { mode: 0o755 })
+  expect(size()).toBe('could not be measured: du: unrecognized option')
 })
 
 test('a host reports the directory of its units, and the part before that is its root', () => {

@@ -21,16 +21,20 @@ export async function inspectedHosts(
   look: (wishes: InitOptions) => Promise<InitResult>,
   attach: (wishes: InitOptions, why: InContainer | StartedOtherwise) => Promise<string | null>,
 ): Promise<InitResult> {
-  let [asked, isAttached] = [wishes, false]
+  let asked = wishes
+  const attached = new Set<string>()
   for (;;) {
     try {
       return await look(asked)
     } catch (thrown) {
       if (!(thrown instanceof EvhaError)) throw thrown
-      const mayAttach = !isAttached && (thrown instanceof InContainer || thrown instanceof StartedOtherwise)
+      const host = thrown instanceof StartedOtherwise ? thrown.host : asked.source
+      const mayAttach =
+        !attached.has(host) && (thrown instanceof InContainer || thrown instanceof StartedOtherwise)
       const unit = mayAttach ? await attach(asked, thrown) : null
       if (unit !== null) {
-        ;[asked, isAttached] = [{ ...asked, unit }, true]
+        attached.add(host)
+        if (host === asked.source) asked = { ...asked, unit }
         continue
       }
       const key = thrown.kind === 'refused' ? await anotherKey(thrown, terminal) : null

@@ -45,25 +45,34 @@ interface Options {
 /** `evha init` */
 export function addInit(program: Command, act: Act): void {
   const collect = (value: string, before: readonly string[] = []) => [...before, value]
-  explain(program.command('init'), 'inspect the live sequencer and its peers, and write a runbook', [
-    ['evha init', 'asks on a terminal'],
-    ['evha init --source root@a --peer root@b --peer root@c --out my-chain.yaml', 'asks nothing'],
-    ['evha init --new', 'asks for the settings of a new chain, for `evha bootstrap`; contacts no host'],
-    ['evha init --example', 'writes runbook.yaml with every key explained; contacts no host'],
-  ])
+  explain(
+    program.command('init'),
+    'inspect the live sequencer and its peers, or a cluster, and write a runbook',
+    [
+      ['evha init', 'asks on a terminal'],
+      [
+        'evha init --source root@a --peer root@b --peer root@c --out my-chain.yaml',
+        'asks only before it gives a running node a unit; without a terminal that needs --yes',
+      ],
+      ['evha init --new', 'asks for the settings of a new chain, for `evha bootstrap`; contacts no host'],
+      ['evha init --example', 'writes runbook.yaml with every key explained; contacts no host'],
+    ],
+  )
     .option(
       '--source <ssh>',
-      'where the live sequencer runs: [user@]host[:port]; append =ADDRESS if the other nodes use another address',
+      'where the live sequencer runs, or any member of a cluster: [user@]host[:port]; append =ADDRESS if the other nodes use another address',
     )
     .option(
       '--peer <ssh>',
-      'a host for a new node, in the same form; repeat it for 2, 4 or 6 hosts, with --new for 3, 5 or 7',
+      'a host for a new node or of another member, in the same form; repeat it for 2, 4 or 6 hosts, with --new for 3, 5 or 7',
       collect,
     )
     .option('--out <file>', 'the runbook to write; never overwrites a file')
     .option('--unit <name>', 'the unit of the sequencer, if several units start a node')
     .option('--db <name>', 'the database directory that holds the store, if there are several')
-    .addOption(new Option('--raft-port <port>', 'the port for Raft (5001)').argParser(port))
+    .addOption(
+      new Option('--raft-port <port>', 'the port for Raft (5001); a cluster keeps its own').argParser(port),
+    )
     .option('--identity <file>', 'the key file for the login (default: as ssh does)')
     .option('--known-hosts <file>', 'the known_hosts file (default: as ssh does)')
     .addOption(
@@ -126,15 +135,16 @@ async function init(options: Options, shared: SharedOptions): Promise<Result> {
   const file = options.out ?? (await askOut(terminal))
   const path = newFile(file)
   const passphraseOf = terminalPassphrase(terminal)
-  let holder: string | null = null
+  const changed: string[] = []
   const result = await inspectedHosts(
     wishes,
     file,
     terminal,
     (asked) => initRunbook(asked, chooseOn(terminal), passphraseOf),
     async ({ source, unit = usualName, ...keys }, why) => {
-      const asked = { ...keys, host: source, name: unit.replace(/\.service$/, '') }
-      holder =
+      const host = why instanceof StartedOtherwise ? why.host : source
+      const asked = { ...keys, host, name: unit.replace(/\.service$/, '') }
+      const holder =
         why instanceof StartedOtherwise
           ? await attachProcess(
               asked,
@@ -143,6 +153,7 @@ async function init(options: Options, shared: SharedOptions): Promise<Result> {
               passphraseOf,
             )
           : ((await attachAsked(asked, shared))?.unit ?? null)
+      if (holder !== null) changed.push(`${holder} now holds the node on ${host.split('=')[0]}`)
       return holder
     },
   )
@@ -158,8 +169,10 @@ async function init(options: Options, shared: SharedOptions): Promise<Result> {
     }),
     text: initText(result, widthOf(stdout), paletteOf(wantsColour(stdout, env, shared.color))),
     last: [
-      `written: ${path}; ${holder === null ? 'nothing was changed on any host' : `${holder} now holds the sequencer`}`,
-      'read it, then continue with:',
+      `written: ${path}; ${changed.join('; ') || 'nothing was changed on any host'}`,
+      result.isCluster
+        ? 'the hosts are a cluster already, so there is nothing to migrate. Read the runbook, then see how the cluster stands:'
+        : 'read it, then continue with:',
       `  evha check ${quote(path)}`,
     ],
   }
