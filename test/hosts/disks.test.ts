@@ -60,6 +60,13 @@ hostsTest(
       )
       expect(init.code, init.stderr).toBe(0)
       expect(readFileSync(out, 'utf8')).toMatch(/address: "?10\.78\.0\.13/)
+      // Everything below runs on that runbook.
+      writeFileSync(
+        hosts.runbook,
+        readFileSync(out, 'utf8')
+          .replace('staging: false', 'staging: true')
+          .replace('soakSeconds: 60', 'soakSeconds: 3'),
+      )
 
       expect((await migrate(hosts)).report.state).toBe('gate.cutover')
       expect(await filesOn('node-3', '/mnt/nvme/db')).toContain('MANIFEST')
