@@ -9,7 +9,12 @@ tools=$1 binary=$2 unit=$3 genesis=$4 signer=$5 identity=$6 passphrase=$7 store=
 . measure.sh
 . now.sh
 . store-links.sh
-sum() { if [ -f "$1" ]; then sha256sum < "$1" | cut -d ' ' -f 1; fi; }
+unmeasured() { printf 'unmeasured %s\t%s\n' "$1" "$(echo "$said" | tail -n 1)"; }
+# sum KEY FILE
+sum() {
+  [ -f "$2" ] || return 0
+  if said=$({ sha256sum < "$2"; } 2>&1); then echo "$1 ${said%% *}"; else unmeasured "the digest of $2"; fi
+}
 for tool in $tools; do command -v "$tool" >/dev/null 2>&1 || echo "missing $tool"; done
 takes() { ! command -v "$1" >/dev/null 2>&1 || "$@" </dev/null >/dev/null 2>&1 || echo "limited $1"; }
 takes find /dev/null -maxdepth 0 -printf '%D'
@@ -37,8 +42,8 @@ if command -v awk >/dev/null 2>&1; then missing_mounts /etc/fstab /proc/self/mou
 if [ -e "$unit" ]; then echo 'unit there'; fi
 if [ -e "$config" ]; then echo 'config there'; fi
 if [ -e "$raft" ]; then echo 'raft there'; fi
-echo "genesis $(sum "$genesis")"
-echo "signer $(sum "$signer")"
+sum genesis "$genesis"
+sum signer "$signer"
 if [ -f "$signer" ]; then echo "signer-public $(public_key "$signer")"; fi
 if [ -e "$signer" ]; then
   real=$(cd "${signer%/*}" && pwd -P)/${signer##*/}
@@ -47,7 +52,9 @@ fi
 if [ -f "$identity" ]; then echo "nodekey $(public_key "$identity")"; fi
 if [ -z "$passphrase" ] || [ -s "$passphrase" ]; then echo 'passphrase there'; fi
 if [ -d "$store" ]; then echo 'store there'; fi
-if [ -n "$(find -L "$data" -name lost+found -prune -o -type f -print -quit 2>/dev/null)" ]; then echo 'any-data there'; fi
+if [ ! -d "$data" ]; then :
+elif ! said=$(find -L "$data" -name lost+found -prune -o -type f -print -quit 2>&1); then unmeasured 'whether it has data'
+elif [ -n "$said" ]; then echo 'any-data there'; fi
 if [ -d "$data" ] || [ -L "$data" ]; then linked_dirs "$data" 2>&1 >/dev/null | sed -n 's/^the link /bad-link &/p'; fi
 # shellcheck disable=SC2031 # The function has its own variables of these names.
 left_behind "$dropin" "$old" "$unit" "$config" "$data"

@@ -47,7 +47,7 @@ export interface Survey {
   readonly freeBytes: number
   /** The host's clock, epoch ms. */
   readonly clockMs: number
-  /** Why a number above is NaN. */
+  /** Why a number above is NaN, or a text empty. */
   readonly unmeasured?: readonly Unmeasured[]
 }
 
@@ -87,6 +87,8 @@ export function readSurvey(text: string): Survey {
   const value = (key: string) => lines.find(([name]) => name === key)?.[1] ?? ''
   const binary = readBinary(text)
   const { number, unmeasured } = measurements()
+  for (const [, what = '', why = ''] of text.matchAll(/^unmeasured (.*?)\t(.*)$/gm))
+    unmeasured.push({ what, why })
   return {
     missingTools: lines.filter(([name]) => name === 'missing').map(([, tool]) => tool),
     limitedTools: lines.filter(([name]) => name === 'limited').map(([, tool]) => tool),

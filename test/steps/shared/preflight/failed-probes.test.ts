@@ -107,3 +107,15 @@ test('a network does not lack routing rules because ip fails', () => {
     'evha could not measure its routing rules: ip rule show fails: ip: out of order',
   )
 })
+
+test('a key and a store are not absent because they cannot be read', () => {
+  const { spec, run } = hostWithBroken('sha256sum', 'find')
+  mkdirSync(`${spec.home}/config`)
+  writeFileSync(`${spec.home}/config/signer.json`, '{}')
+  expect(said(hostFindings(spec, readSurvey(run(surveyHost(spec)).stdout), 0))).toEqual(
+    expect.arrayContaining([
+      `evha could not measure the digest of ${spec.home}/config/signer.json: sha256sum: out of order`,
+      'evha could not measure whether it has data: find: out of order',
+    ]),
+  )
+})
