@@ -7,7 +7,7 @@ about_binary() {
   if [ -f "$1" ]; then echo "binary $(program_digest "$1")"; fi
   [ -x "$1" ] || return 0
   # Root runs no file that another user could have replaced.
-  if ! owner=$(other_owner "$1"); then about_program "$1"; return; fi
+  if ! owner=$(other_owner "$1") || runs_launcher "$1"; then about_program "$1"; return; fi
   # A file out of an archive may have a uid that no user has.
   owner=$(getent passwd "$owner" | cut -d : -f 1)
   owner=${owner:-nobody}

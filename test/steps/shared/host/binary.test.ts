@@ -55,6 +55,17 @@ describe.skipIf(process.getuid?.() !== 0)('root never runs a program that anothe
     expect(asked(file)).toMatchObject(byNobody)
   })
 
+  test('unless a unit has root run it as a launcher anyway', () => {
+    const { dir, file } = program()
+    chownSync(`${dir}/bin`, nobody, nobody)
+    writeFileSync(`${dir}/node.service`, `[Service]\nExecStopPost=${file} evha-end\n`)
+    const command = inspectBinary(file)
+    const [shell, ...words] = command.argv
+    const argv = [shell, ...words.map((word) => word.replaceAll('/etc/systemd/system', dir))] as const
+    const seen = readBinary(locally({ ...command, argv }).stdout)
+    expect(seen).toMatchObject({ version: 'run by 0', sha256: 'run by 0' })
+  })
+
   test("when root's link leads through a link of that user", () => {
     const { dir } = program()
     symlinkSync('bin/node', `${dir}/second`)
