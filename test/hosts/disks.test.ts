@@ -76,6 +76,9 @@ hostsTest(
 
       const first = await migrate(hosts, 'cutover', 'commit')
       expect(first.report.state, first.stderr).toBe('gate.finish')
+      expect((await did(hosts, 'node-2', 'systemctl show -p RequiresMountsFor ev-node')).stdout).toContain(
+        data,
+      )
       // The rollback has to bring the newer blocks of a peer onto node-1's disk.
       await did(hosts, 'node-1', 'systemctl stop ev-node && sleep 8')
       const back = await hosts.evha('rollback', ...confirm(hosts, 'rollback', 'unseen'))
@@ -101,6 +104,13 @@ hostsTest(
         expect(JSON.parse(ended.stdout) as Report, ended.stderr).toMatchObject({ ok: true, nodesVoting: 3 })
         expect(await filesOn(host, `${dir} -xdev`)).toContain('MANIFEST')
       }
+      await did(
+        hosts,
+        'node-2',
+        `systemctl stop ev-node && umount ${data} && echo '/root/detached ${data} ext4 noauto 0 0' >> /etc/fstab && systemctl daemon-reload`,
+      )
+      expect((await hosts.on('node-2', 'systemctl start ev-node')).code, 'without its volume').toBe(1)
+      expect(await filesOn('node-2', data)).toBe('')
       expect(signedTwice(hosts)).toEqual([])
     }),
 )

@@ -15,15 +15,15 @@ import { verified } from './verify-election.ts'
  */
 export const soak: Step<'soak'> = {
   name: 'soak',
-  plan: ({ runbook, source }) => [
-    `let the unit of ${source.spec.name} start only with a member's configuration`,
+  plan: ({ runbook }) => [
+    "let each unit start only with a member's configuration, and with the volumes of its store",
     `watch every node and DA for ${runbook.window.soakSeconds} s: heights advance, none is signed twice`,
   ],
   apply: async (context) => {
     const { soakSeconds } = context.runbook.window
-    // The finish gate may wait for days, and a playbook may write the source's old files back meanwhile.
-    await onReachable(context, [context.source], async (source) => {
-      await runOk(context, source, installMemberFence(source.spec))
+    // The finish gate may wait for days, and a playbook may write the old files back meanwhile.
+    await onReachable(context, membersOf(context), async (host) => {
+      await runOk(context, host, installMemberFence(host.spec))
     })
     const before = await lowestThatAnswers(context)
     await context.sleep(soakSeconds * 1_000)

@@ -26,7 +26,7 @@ export const startMember: Step<'startMember', RepairFacts> = {
     const { unit } = member.spec
     if (fact(context, 'weighRepair').client === 'start') await startClient(context, fact(context, 'check'))
     await endFullNodeOf(context)
-    await fenceOrStamp(context)
+    await fenceAndStamp(context)
     // An aborted recovery leaves its hold on a host that was away.
     await runOk(context, member, releaseHolds(member.spec, 'repair', 'recover'))
     await runOk(context, member, allowRaft(member.spec))
@@ -47,15 +47,12 @@ export const startMember: Step<'startMember', RepairFacts> = {
   keepsJournal: 'first',
 }
 
-/**
- * While a migration is open, its rollback starts only Raft directories with its stamp, and its finish installs the fence
- * on the peers.
- */
-async function fenceOrStamp(context: RepairContext): Promise<void> {
+/** While a migration is open, its rollback starts only Raft directories with its stamp. */
+async function fenceAndStamp(context: RepairContext): Promise<void> {
   const member = memberOf(context)
   const good = withoutMember(context).source
   const isOpen = await fileExists(context, good, permitDropInPath(good.spec))
   const stamp = isOpen ? await runOk(context, good, readStamp(good.spec)) : ''
   if (stamp !== '') await runOk(context, member, writeStamp(member.spec, stamp))
-  if (stamp === '' || member === context.source) await runOk(context, member, installMemberFence(member.spec))
+  await runOk(context, member, installMemberFence(member.spec))
 }
