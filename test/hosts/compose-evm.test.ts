@@ -49,6 +49,9 @@ composeTest(
           hashContinuity: true,
         })
         expect(report.clients?.map(({ why }) => why)).toEqual([null, null, null])
+        const left = report.leftBehind.join('\n')
+        expect(left).toMatch(/^node-1: .*; also .*ev-node-reach-7980\.socket.*ev-node-names\.service$/m)
+        expect(left).toMatch(/^node-2: .*; also ev-node-client\.service$/m)
 
         const { stdout } = await did(
           hosts,

@@ -59,7 +59,7 @@ export const finish: Step<'finish'> = {
       const unit = await unitStateOn(context, host)
       if (unit.needsReload) return notYet(`${host.spec.name}: systemd has not read the final unit`)
     }
-    const left = membersHere(context).map((host) => leftOn(host, context))
+    const left = await Promise.all(membersHere(context).map((host) => leftOn(host, context)))
     const claimed = await claimLeft(context)
     if (claimed !== null) return notYet(claimed)
     return done({ leftBehind: [...left, ...(await oldService(context))] })
@@ -111,8 +111,23 @@ async function oldService(context: StepContext): Promise<string[]> {
   ]
 }
 
-function leftOn({ spec }: Host, context: StepContext): string {
+/** The units that evha has put beside a member in Compose: its client, ports of other containers, the old names. */
+const listHelpers = ({ spec }: Host) =>
+  reads(
+    'list the units beside the member',
+    script(
+      `for file in "$1"-client.service "$1"-reach-*.socket; do [ ! -e "$file" ] || echo "\${file##*/}"; done
+[ ! -e "$2" ] || echo "\${1##*/}-names.service"`,
+      unitPath(spec).replace(/\.service$/, ''),
+      containerFiles(containerDir(spec)).names,
+    ),
+  )
+
+async function leftOn(host: Host, context: StepContext): Promise<string> {
+  const { spec } = host
+  const helpers = (await runOk(context, host, listHelpers(host))).split('\n').filter(Boolean)
+  const beside = helpers.length === 0 ? '' : `; also ${helpers.join(', ')}`
   const extra =
     spec.name === context.source.spec.name ? `, the old unit and config in ${spec.paths.evha}/old` : ''
-  return `${spec.name}: the unit ${unitPath(spec)} (enabled) with its fence, the Raft permit and the decision in ${spec.paths.evha}${extra}`
+  return `${spec.name}: the unit ${unitPath(spec)} (enabled) with its fence, the Raft permit and the decision in ${spec.paths.evha}${extra}${beside}`
 }

@@ -18,7 +18,7 @@ function members(states: readonly string[]): StepContext {
       const stdout = shown ? `ActiveState=${active}\nNeedDaemonReload=no\n` : ''
       return {
         kind: 'finished',
-        exitCode: shown || /^(see which service|read who works)/.test(says) ? 0 : 1,
+        exitCode: shown || /^(see which service|read who works|list the units)/.test(says) ? 0 : 1,
         stdout,
         stderr: '',
         truncated: false,
