@@ -179,10 +179,12 @@ test('the end of its id names a run; its runbook does so only for a command that
 test('unreachable hosts block the check, with nothing changed', async () => {
   const text = await evha(['check', runbook, '--state-dir', stateDir])
   expect(text.exitCode).toBe(3)
-  expect(text.stdout).toContain('lab-chain cannot be migrated yet: 3 problems to fix')
+  expect(text.stdout).toContain(
+    'the state of lab-chain is not known: no host lets evha in; 3 problems to fix',
+  )
   const json = await evha(['check', runbook, '--state-dir', stateDir, '--json'])
   expect(json.exitCode).toBe(3)
-  expect(JSON.parse(json.stdout)).toMatchObject({ chain: 'lab-chain', ok: false })
+  expect(JSON.parse(json.stdout)).toMatchObject({ chain: 'lab-chain', ok: false, state: 'unknown' })
   expect(readdirSync(dir)).not.toContain('state')
 })
 

@@ -59,7 +59,10 @@ function verdict({ chain, findings, ok, isCluster, isNew, state }: CheckReport, 
     return palette.bad(
       `${chain} is down: its cluster makes no block; ${counted(count('blocks'), 'problem')} to fix now`,
     )
-  if (state === 'unknown') return palette.bad(`the state of ${chain} is not known: no host lets evha in`)
+  if (state === 'unknown')
+    return palette.bad(
+      `the state of ${chain} is not known: no host lets evha in; ${counted(count('blocks'), 'problem')} to fix`,
+    )
   if (isCluster)
     return ok
       ? palette.good(`${chain} runs as a cluster, and every node votes${warnings}`)
