@@ -55,13 +55,16 @@ export function processLines({
   undo,
 }: ProcessAttachment): string[] {
   return [
-    `${host}: the sequencer is process ${pid}, and no unit names its command`,
+    `${host}: the sequencer is process ${pid}, and no unit names its command with all its paths`,
     '',
     `evha ${isOwn ? `writes that command into a drop-in of ${unit}` : `puts this process under a new unit, ${unit}`}. The chain keeps running: evha stops and restarts nothing.`,
     `  program    ${program}`,
     `  home       ${home}`,
     ...(variables.length === 0 ? [] : [`  variables  ${variables.join(', ')}`]),
     '  starts     from now on systemd starts the node itself. What a script did before that, it does not do',
+    ...(isOwn
+      ? [`  flags      change them in that drop-in from now on: it overrides ExecStart of ${unit}`]
+      : []),
     ...(oldStarter === '' ? [] : [`  fenced     ${oldStarter} cannot start it again`]),
     `  back with  ${undo}`,
   ].map(printable)
