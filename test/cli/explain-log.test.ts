@@ -12,10 +12,11 @@ import { built as build } from './built.ts'
 
 const fixtures = join(import.meta.dirname, '..', 'fixtures', 'evnode', 'logs')
 const built = join(import.meta.dirname, '..', '..', 'dist', 'cli', 'main.js')
-const main = ['--import', 'tsx', join(import.meta.dirname, '..', '..', 'src', 'cli', 'main.ts')]
+
+beforeAll(build, 60_000)
 
 const evha = (args: readonly string[], input = '') =>
-  spawnSync(process.execPath, [...main, ...args], { input, encoding: 'utf8', timeout: 30_000 })
+  spawnSync(process.execPath, [built, ...args], { input, encoding: 'utf8', timeout: 30_000 })
 
 test('explains a log in plain words, and says what to do', () => {
   const told = evha(['explain-log', join(fixtures, 'raft-late-joiner-crash-loop.log')])
@@ -93,8 +94,6 @@ async function memoryOf(turns: (turn: number) => Buffer | string, bytesMax: numb
   expect(code, stderr.slice(-500)).toBe(0)
   return { mb: peakMbIn(stderr), story: JSON.parse(stdout) as LogStory }
 }
-
-beforeAll(build, 60_000)
 
 describe.each(Object.entries(endless))('%s', (_name, turns) => {
   // The part of a log that evha keeps is far smaller than the log.
