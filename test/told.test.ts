@@ -89,9 +89,7 @@ test('evha accepts every command that it prints, and none approves a gate', asyn
   for (const { file, command } of [...told, ...onRuns]) {
     const refusal = await refusalOf(command)
     if (refusal !== null) wrong.push(`${file}: evha ${command}: ${refusal}`)
-    // The only example in the help approves a gate at which the chain still runs.
-    if (/--confirm/.test(command) && command !== 'migrate runbook.yaml --confirm cutover=my-chain')
-      wrong.push(`${file}: evha ${command}: it approves a gate`)
+    if (/--confirm/.test(command)) wrong.push(`${file}: evha ${command}: it approves a gate`)
   }
   expect(wrong).toEqual([])
 })

@@ -21,10 +21,6 @@ export function addMigrate(program: Command, act: Act): void {
   explain(program.command('migrate'), 'the guided migration, gate by gate', [
     ['evha migrate runbook.yaml --rehearsal DIGEST', 'after `evha rehearse`; asks at each gate'],
     ['evha migrate runbook.yaml --waive-rehearsal NAME', 'the same without a rehearsal'],
-    [
-      'evha migrate staging.yaml --confirm cutover=my-chain --confirm commit=my-chain',
-      'approves both gates ahead; `staging: true` needs no rehearsal',
-    ],
     ['evha migrate runbook.yaml --dry-run', 'looks at every host, prints every command, changes nothing'],
     ['evha migrate plan.json --waive-rehearsal NAME', 'exactly as planned, or not at all'],
   ])

@@ -62,12 +62,12 @@ async function memberOf(at: NamedHost, found: FoundSource, first: FoundSource): 
   const [, host, port] = /^\[?(.+?)\]?:(\d+)$/.exec(raft.address) ?? []
   if (host === undefined)
     throw blocked(
-      `${at.name}: its raft.raft_addr is ${JSON.stringify(raft.address)}, which is not host:port`,
+      `${at.name}: its Raft address is ${JSON.stringify(raft.address)}, which is not host:port`,
       'write the address that the other members have for it in raft.peers',
     )
   const address = memberAddress.safeParse(host).success ? host : await addressBehind(at, host)
   return {
-    at: { ...at, name: raft.nodeId, address: { ip: address, from: 'its raft.raft_addr' } },
+    at: { ...at, name: raft.nodeId, address: { ip: address, from: 'its Raft address' } },
     found,
     address,
     raftPort: Number(port),
@@ -123,7 +123,7 @@ function memberNode(member: FoundMember, first: FoundMember): DraftNode {
     name: at.name,
     ssh: at.written,
     address,
-    note: `${found.host.hostname}; name: its raft.node_id; address: its raft.raft_addr`,
+    note: `${found.host.hostname}; name and address: as in its Raft settings`,
     ...Object.fromEntries(differing),
     ...(raftPort === first.raftPort ? {} : { raftPort }),
     ...(found.host.root === '' ? {} : { root: found.host.root }),
@@ -150,7 +150,7 @@ function commonRaftDir(members: FoundMembers): string {
   if (members.every(({ raftDir }) => raftDir === first.raftDir)) return first.raftDir
   throw blocked(
     `a runbook has one raft.dir, but the members have these: ${members.map(({ at, raftDir }) => `${raftDir} on ${at.name}`).join(', ')}`,
-    'on one member after the other: stop its node, move its Raft directory to the common place, write that into raft.raft_dir, start the node',
+    'on one member after the other: stop its node, move its Raft directory to the common place, write that path into its Raft settings, start the node',
   )
 }
 

@@ -126,7 +126,7 @@ function absence(
         : 'bring its host back; if it is lost for good, write another host into the runbook, then: evha replace RUNBOOK'
     if (spare >= 0) return repair
     if (hasRaftOff)
-      return `do not start it, because its files have Raft off. Bring the other nodes back, then: evha repair RUNBOOK ${name}; if they stay away: evha recover RUNBOOK`
+      return `do not start it, because its files have Raft off. Bring the other nodes back, then: evha repair RUNBOOK ${name}; if they are lost: evha recover RUNBOOK`
     // A repair needs a quorum of the others. The RPC of a member may stay closed while there is no leader.
     return one.reason === 'unitNotRunning'
       ? `on ${name}: systemctl start ${unit}`
