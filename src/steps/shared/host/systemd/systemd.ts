@@ -69,18 +69,12 @@ export const restartUnit = (unit: string) =>
 export const rebootHost = () => changes('reboot the host', ['systemctl', 'reboot'])
 export const reloadUnits = () => changes('reload the unit files', ['systemctl', 'daemon-reload'])
 export const enableUnit = (unit: string) => changes(`enable ${unit}`, ['systemctl', 'enable', unit])
+/** The words before a verb for a user's own systemd. */
+export const userSystemctl = (user: string, uid: string) =>
+  ['runuser', '-u', user, '--', 'env', `XDG_RUNTIME_DIR=/run/user/${uid}`, 'systemctl', '--user'] as const
+
 export const reloadUserUnits = (user: string, uid: string) =>
-  changes(`reload the unit files of ${user}`, [
-    'runuser',
-    '-u',
-    user,
-    '--',
-    'env',
-    `XDG_RUNTIME_DIR=/run/user/${uid}`,
-    'systemctl',
-    '--user',
-    'daemon-reload',
-  ])
+  changes(`reload the unit files of ${user}`, [...userSystemctl(user, uid), 'daemon-reload'])
 
 export const disableUnit = (unit: string) => changes(`disable ${unit}`, ['systemctl', 'disable', unit])
 export const resetFailed = (unit: string) =>

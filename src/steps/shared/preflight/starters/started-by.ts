@@ -1,7 +1,9 @@
 // What has started a node's process, and may do so again.
+
 import { posix } from 'node:path'
 import { reads, sh } from '../../../../base/command.ts'
 import { quoteAll } from '../../../../base/quote.ts'
+import { userSystemctl } from '../../host/systemd/systemd.ts'
 import type { HostProcess } from './starters.ts'
 
 export interface StartedBy {
@@ -89,15 +91,5 @@ export function endForGood(
     return `stop the node through ${supervisor}, and take it out of that program's configuration`
   const unit = ownUnit || oldUnit
   if (unit === '') return `kill -INT ${pid}`
-  const asUser = [
-    'runuser',
-    '-u',
-    user,
-    '--',
-    'env',
-    `XDG_RUNTIME_DIR=/run/user/${uid}`,
-    'systemctl',
-    '--user',
-  ]
-  return quoteAll([...(uid === '' ? ['systemctl'] : asUser), 'disable', '--now', unit])
+  return quoteAll([...(uid === '' ? ['systemctl'] : userSystemctl(user, uid)), 'disable', '--now', unit])
 }
