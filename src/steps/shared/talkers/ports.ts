@@ -1,5 +1,5 @@
 import { reads, sh } from '../../../base/command.ts'
-import { defaultClientP2pPort } from '../../../evnode/config/listeners.ts'
+import { defaultClientP2pPort, isLocalhost } from '../../../evnode/config/listeners.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { socketOf } from '../host/sockets.ts'
 import { runOk } from '../run-command.ts'
@@ -58,7 +58,10 @@ export function readSockets(printed: string): readonly OpenPort[] {
 
 /** `lines` are the words of `docker port`: `9090/tcp -> 0.0.0.0:9090`. */
 function published(one: OpenPort, lines: readonly (readonly string[])[]): OpenPort {
-  const outside = lines.find(([inside]) => inside === `${one.port}/tcp`)?.[2] ?? ''
+  // Docker does not forward to the container's loopback.
+  const outside = isLocalhost(one.host)
+    ? ''
+    : (lines.find(([inside]) => inside === `${one.port}/tcp`)?.[2] ?? '')
   const [, host, port] = /^\[?([\da-f.:]+?)\]?:(\d+)$/.exec(outside) ?? []
   const inside = { port: one.port, isPublished: host !== undefined }
   if (host === undefined) return { ...one, inside }

@@ -93,9 +93,9 @@ test('a unit at rest has no ports, and a process that cannot be read is an error
   await expect(socketsWith({ systemctl: 'echo MainPID=99999999' })).rejects.toThrow('/proc/99999999/fd')
 })
 
-test("a container's ports are those that it publishes", () => {
+test("a container's ports are those that it publishes, unless they are on its loopback", () => {
   const any = '0'.repeat(32)
-  const printed = `container\npublished 9090/tcp -> 0.0.0.0:80\nlisten ${any}:2382\nlisten 0100007F:1CA3\ntalker ${any}:2382 0B0200C0\n`
+  const printed = `container\npublished 9090/tcp -> 0.0.0.0:80\npublished 7331/tcp -> 0.0.0.0:7331\nlisten ${any}:2382\nlisten 0100007F:1CA3\ntalker ${any}:2382 0B0200C0\n`
   expect(readSockets(printed)).toEqual([
     { host: '127.0.0.1', port: 7331, talkers: [], inside: { port: 7331, isPublished: false } },
     { host: '*', port: 80, talkers: ['192.0.2.11'], inside: { port: 9090, isPublished: true } },
