@@ -14,7 +14,9 @@ export async function forkFindings(
   const open = seen.filter(({ height }) => (height ?? 0) > 0)
   if (open.length < 2) return []
   const common = Math.min(...open.map(({ height }) => height ?? 0))
-  const hashOf = (host: Host, height: number) => hashAt(context, host, height).catch(() => null)
+  const ask = (host: Host, height: number) => hashAt(context, host, height).catch(() => null)
+  // One slow answer is no finding.
+  const hashOf = async (host: Host, height: number) => (await ask(host, height)) ?? ask(host, height)
   const told = await Promise.all(open.map(async ({ host }) => ({ host, hash: await hashOf(host, common) })))
   const known = told.filter(({ hash }) => hash !== null)
   const good = known.find(({ hash }) => 2 * known.filter((one) => one.hash === hash).length > known.length)

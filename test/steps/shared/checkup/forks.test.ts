@@ -4,7 +4,8 @@ import type { MemberStatus } from '../../../../src/steps/shared/cluster/members.
 import type { CommonContext } from '../../../../src/steps/shared/step.ts'
 
 /** Members with these heights and the first forked block of each; Infinity for none, NaN when it serves no block. */
-function members(heights: readonly number[], forks: readonly number[]) {
+function members(heights: readonly number[], forks: readonly number[], slowAnswers = 0) {
+  let asked = 0
   const seen = heights.map(
     (height, i) => ({ host: { spec: { name: `node-${i + 1}` } }, height }) as MemberStatus,
   )
@@ -12,7 +13,7 @@ function members(heights: readonly number[], forks: readonly number[]) {
     rpc: ({ spec }: MemberStatus['host']) => ({
       block: (height: number) => {
         const from = forks[Number(spec.name.slice(5)) - 1] ?? Number.POSITIVE_INFINITY
-        if (Number.isNaN(from)) return Promise.reject(new Error('no answer'))
+        if (Number.isNaN(from) || asked++ < slowAnswers) return Promise.reject(new Error('no answer'))
         return Promise.resolve({
           kind: 'ok',
           value: { hash: height >= from ? `${spec.name} ${height}` : `${height}` },
@@ -33,6 +34,7 @@ test('a member on a fork is named with its first block there, however old that i
 
 test('no member is named when all agree, and when none answers', async () => {
   expect(await members([10, 11, 12], [never, never, never])).toEqual([])
+  expect(await members([10, 11, 12], [never, never, never], 1)).toEqual([])
   expect(await members([], [])).toEqual([])
 })
 
