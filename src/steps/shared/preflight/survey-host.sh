@@ -22,7 +22,7 @@ takes xargs -d '\n' -r true
 takes du -s --inodes /dev/null
 takes df -P -B 1 /dev/null
 takes cmp -i 1 -n 1 /dev/null /dev/null
-takes ls -fN /dev/null
+takes ls -aUN /dev/null
 takes tee -p
 takes dd iflag=skip_bytes,count_bytes,fullblock oflag=seek_bytes status=none
 # These would change or need a file, so they only read their options.

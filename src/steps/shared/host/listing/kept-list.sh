@@ -4,14 +4,14 @@
 # at its end, a line of $file_format for each file that may change, and the path of each table.
 . file-format.sh
 
-# `names LIST` prints the names in the directories of a kept list, and `/` at the end. `ls -f` needs less than half the time
+# `names LIST` prints the names in the directories of a kept list, and `/` at the end. `ls -U` needs less than half the time
 # of `find`. The file among its arguments makes it print a heading for a single directory too.
 names() (
   { read -r id
     set --
     while IFS= read -r one && [ -z "${one##*/}" ]; do [ ! -d "$one" ] || set -- "$@" "$one"; done
   } < "$1"
-  ls -fN -- /dev/null "$@" && echo /
+  ls -aUN -- /dev/null "$@" && echo /
 )
 
 # Sets `path` for a name that `names` printed; its other lines set `walked` and `isHealthy`.
