@@ -97,7 +97,7 @@ export async function inspectDamage(
     height: running ?? (await lastHeight(context, host, events)),
     differsAt: running === null ? null : await differsAt(context, host, Math.min(running, found.head)),
     client: await inspectClient(context, host, found),
-    hasLostDa: isIn && (await hasLostDa(context, host)),
+    hasLostDa: isIn && absent.length === 0 && (await hasLostDa(context, host)),
     isIn,
   }
 }
