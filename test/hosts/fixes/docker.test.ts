@@ -29,7 +29,7 @@ const rounds: readonly (readonly Fault[])[] = [
     {
       breaks: on('node-3', 'while at=$(command -v docker); do mv $at /root/; done'),
       says: /Docker is not installed/,
-      fix: ['install Docker and Compose', on('node-3', 'mv /root/docker /usr/bin/')],
+      fix: ['install Docker with its Compose plugin', on('node-3', 'mv /root/docker /usr/bin/')],
     },
   ],
   [
