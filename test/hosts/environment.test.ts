@@ -58,7 +58,7 @@ async function asGiven(hosts: Hosts, line: string): Promise<readonly string[]> {
 
 function asTaken(line: string): readonly string[] {
   const specifiers = specifiersOf('words@main.service')
-  const login = { USER: 'ev-node', HOME: '/nonexistent' }
+  const login = { USER: 'ev-node', HOME: '/var/lib/ev-node' }
   const variables = variablesOf(parseUnit(`[Service]\n${settings}`, [], { specifiers }), login, [file])
   const { words } = parseExecLine(`/usr/bin/printf ${line}`)
   return givenWords(words.slice(1), { specifiers, variables }).map(({ text }) => `<${text}>`)
