@@ -1,7 +1,8 @@
 // @module-tag shard-6
 // Blocks reach DA whoever leads: behind tokens, a window, a DA that hangs or is slow, and with forced inclusion.
-import { appendFileSync, copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { withoutDaStart } from '../../src/evnode/unit/da-start.ts'
 import { labFiles } from '../../src/lab/layout.ts'
@@ -276,5 +277,22 @@ test('a recovery from stores that have not read DA ends with a sequencer that in
     }
     const { code, stderr } = await lab.evha('recover', lab.runbook, ...confirm(lab, 'recover', 'unseen'))
     expect(code, stderr).toBe(0)
+    await includes(lab, ['node-1'])
+  }))
+
+test('a rollback stops the cluster only when the source has read the last submission, so the sequencer includes blocks', () =>
+  withLab(3, async (lab) => {
+    await sequencerWith(lab, { 'da.batch_max_delay': '1s' })
+    expect((await migrate(lab, 'cutover', 'commit')).code).toBe(4)
+    if ((await check(lab)).nodes?.[0]?.leads === true)
+      expect((await lab.evha('restart', lab.runbook, ...confirm(lab, 'restart'))).code).toBe(0)
+    await includes(lab)
+    await daBecomes(lab, { behind: 3 })
+    const rollingBack = lab.evha('rollback', '--json', ...confirm(lab, 'rollback'))
+    const isArmed = () => existsSync(join(lab.root, 'node-1/var/lib/evha/dead-man/armed'))
+    await expect.poll(isArmed, { timeout: evhaTimeoutMs, interval: 50 }).toBe(true)
+    await sleep(1_000)
+    await daBecomes(lab, { behind: 0 })
+    await goesOnAlone(lab, await rollingBack)
     await includes(lab, ['node-1'])
   }))

@@ -6,7 +6,7 @@ import { leaderFirst } from '../shared/alone/leader-first.ts'
 import { heightOf } from '../shared/chain/head.ts'
 import { isIn, probeMembers } from '../shared/cluster/members.ts'
 import { stopForGood } from '../shared/cluster/stop.ts'
-import { untilFollowersRead } from '../shared/da/progress.ts'
+import { levelAmong, levelAtStop, untilFollowersRead } from '../shared/da/progress.ts'
 import { heldBy, installHold, releaseHolds } from '../shared/host/fence/hold.ts'
 import { configOn } from '../shared/host/systemd/started-node.ts'
 import { askToStop, isUp } from '../shared/host/systemd/systemd.ts'
@@ -52,19 +52,29 @@ export const stopMembers: Step<'stopMembers', RecoverFacts> = {
   ],
   apply: async (context) => {
     const hosts = fencedIn(context)
-    const readDa = await letReadDa(context, hosts)
+    const led = await letReadDa(context, hosts)
     await onEach(hosts, (host) => hold(context, host))
     const heads = await onEach(hosts, (host) => heightOf(context, host))
     const running = hosts.filter(({ spec }) => heads[spec.name] !== null)
     const scene = { ...context, nodes: hosts }
     // Without a quorum nobody seals, and the proxies hold requests by themselves.
     if (running.length >= context.quorum)
-      await holdAndSeal(scene, { who: running, pace: fact(context, 'check'), until: 'empty', insists: true })
+      await holdAndSeal(scene, {
+        who: running,
+        pace: fact(context, 'check'),
+        until: 'empty',
+        insists: true,
+        ...(led?.followers.includes(context.source) === true
+          ? { lastly: levelAtStop(context, running, context.source, led.pace) }
+          : {}),
+      })
+    // The store of any other node reads DA later, in the downtime.
+    const level = led === null ? [] : [led.leader, ...(await levelAmong(context, running, led.followers))]
     await leaderFirst(scene, hosts, async (host, inTurn) => {
       await inTurn(() => runOk(context, host, askToStop(host.spec.unit)))
       await stopForGood(context, host)
     })
-    return { readDa }
+    return { readDa: level.map(({ spec }) => spec.name) }
   },
   verify: async (context, measured) => {
     const hosts = fencedIn(context)
@@ -81,13 +91,14 @@ export const stopMembers: Step<'stopMembers', RecoverFacts> = {
 }
 
 /** A single sequencer never reads DA. While a cluster produces, its followers can do that without downtime. */
-async function letReadDa(context: RecoverContext, hosts: readonly Host[]): Promise<string[]> {
+async function letReadDa(context: RecoverContext, hosts: readonly Host[]) {
   const members = (await probeMembers(context, hosts)).filter(isIn)
   const leader = members.find(({ isLeader }) => isLeader)?.host
-  if (leader === undefined) return []
+  if (leader === undefined) return null
   const followers = members.flatMap(({ host }) => (host === leader ? [] : [host]))
-  const behind = await untilFollowersRead(context, hosts, followers, await configOn(context, leader))
-  return members.map(({ host }) => host.spec.name).filter((name) => !behind.includes(name))
+  const pace = await configOn(context, leader)
+  const behind = await untilFollowersRead(context, hosts, followers, pace)
+  return { leader, pace, followers: followers.filter(({ spec }) => !behind.includes(spec.name)) }
 }
 
 export const startAgain: Step<'startAgain', RecoverFacts> = {

@@ -10,7 +10,6 @@ import { runOk, stuck } from '../../shared/run-command.ts'
 import { done, type Host, notYet, type Step, type StepContext, type Verdict } from '../../shared/step.ts'
 import { holdInWords } from '../../shared/traffic/intake.ts'
 import { holdDown, keepDown } from './hold-down.ts'
-import { sourceReadsDa } from './source-reads-da.ts'
 import { mustAnswer } from './unseen.ts'
 
 const noWayBack =
@@ -23,10 +22,7 @@ export const stopAll: Step<'stopAll'> = {
     ...holdInWords(runbook),
     `stop ${nodes.length} nodes and check that they are gone`,
   ],
-  apply: async (context) => {
-    if (context.facts.weighRollback?.da !== undefined) await sourceReadsDa(context, true)
-    return holdDown(context)
-  },
+  apply: (context) => holdDown(context, 'first'),
   verify: async (context) => {
     const up: string[] = []
     const reached = await onReachable(context, context.nodes, async (host) => {

@@ -15,6 +15,7 @@ import { fact, type Host, type StepContext } from '../../shared/step.ts'
 import { holdAndSeal } from '../../shared/traffic/intake.ts'
 import { membersOf } from '../members.ts'
 import { armKeeper, inspectKeeper } from './keeper.ts'
+import { sourceLevelAtStop } from './source-reads-da.ts'
 
 /** A node ends within seconds of its signal; one that does not is killed. */
 const stopTimeoutMs = 20_000
@@ -28,10 +29,10 @@ const killTimeoutMs = 10_000
  */
 export async function holdDown(
   context: StepContext,
-  stores?: 'ranked',
+  when: 'first' | 'again' | 'ranked',
 ): Promise<{ readonly unreached: readonly string[] }> {
-  const kept = await armKeepers(context, stores === 'ranked' ? 1 : context.quorum)
-  await sealFirst(context)
+  const kept = await armKeepers(context, when === 'ranked' ? 1 : context.quorum)
+  await sealFirst(context, when === 'first')
   const holdOne = async (host: Host, inTurn: InTurn) => {
     const { spec } = host
     const careful = (command: Command) =>
@@ -46,23 +47,29 @@ export async function holdDown(
     const unit = await unitStateOn(context, host)
     if (unit.unitFileState === 'enabled') await runOk(context, host, careful(disableUnit(spec.unit)))
   }
-  return stores === 'ranked'
+  return when === 'ranked'
     ? onReachable(context, context.nodes, (host) => holdOne(host, (signal) => signal()))
     : leaderFirst(context, context.nodes, holdOne)
 }
 
 /** The same in a later step, for whatever came up since. A dry run has stopped nothing, and would list every stop again. */
 export async function keepDown(context: StepContext, stores?: 'ranked'): Promise<void> {
-  if (!context.dryRun) await holdDown(context, stores)
+  if (!context.dryRun) await holdDown(context, stores ?? 'again')
 }
 
 /** Only while a member runs: `holdDown` is repeated while the chain is down, and must cost nothing then. */
-async function sealFirst(context: StepContext): Promise<void> {
-  if (context.runbook.traffic.route === null) return
+async function sealFirst(context: StepContext, isFirst: boolean): Promise<void> {
+  if (context.runbook.traffic.route === null && !isFirst) return
   const heads = await Promise.all(context.nodes.map((host) => orSilent(() => heightOf(context, host))))
   const running = context.nodes.filter((_, k) => heads[k] !== null)
   if (running.length === 0) return
-  await holdAndSeal(context, { who: running, pace: fact(context, 'check'), until: 'empty', insists: true })
+  await holdAndSeal(context, {
+    who: running,
+    pace: fact(context, 'check'),
+    until: 'empty',
+    insists: true,
+    ...(isFirst && running.includes(context.source) ? await sourceLevelAtStop(context, running) : {}),
+  })
 }
 
 /** Hosts whose keeper is armed now. Throws when so many may have gone on by themselves. */

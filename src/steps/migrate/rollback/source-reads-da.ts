@@ -1,19 +1,33 @@
 import { isIn, probeMember } from '../../shared/cluster/members.ts'
-import { untilFollowersRead } from '../../shared/da/progress.ts'
+import { type DaPace, levelAtStop, untilFollowersRead } from '../../shared/da/progress.ts'
 import { configOn } from '../../shared/host/systemd/started-node.ts'
 import { orNull } from '../../shared/run-command.ts'
-import type { StepContext } from '../../shared/step.ts'
+import type { Host, StepContext } from '../../shared/step.ts'
+import type { LastWait } from '../../shared/traffic/intake.ts'
 
-/**
- * A single sequencer never reads DA, so the source must have read it while it still follows. Returns false when it does
- * not catch up. `again`: once more, right before the stop.
- */
-export async function sourceReadsDa(context: StepContext, again = false): Promise<boolean> {
-  const { source, nodes } = context
-  const seen = await probeMember(context, source)
-  if (!isIn(seen) || seen.isLeader) return true
-  const behind = await orNull(context, async () =>
-    untilFollowersRead(context, nodes, [source], await configOn(context, source), again),
+// A single sequencer never reads DA, so the source must have read it while it still follows.
+
+/** null unless the source follows. */
+async function paceOfFollower(context: StepContext): Promise<DaPace | null> {
+  const seen = await probeMember(context, context.source)
+  return isIn(seen) && !seen.isLeader ? orNull(context, () => configOn(context, context.source)) : null
+}
+
+/** Returns false when the source does not catch up. */
+export async function sourceReadsDa(context: StepContext): Promise<boolean> {
+  const pace = await paceOfFollower(context)
+  if (pace === null) return true
+  const behind = await orNull(context, () =>
+    untilFollowersRead(context, context.nodes, [context.source], pace),
   )
   return behind === null || behind.length === 0
+}
+
+/** The same once more, for the moment of the stop. */
+export async function sourceLevelAtStop(
+  context: StepContext,
+  running: readonly Host[],
+): Promise<{ readonly lastly?: LastWait }> {
+  const pace = context.facts.weighRollback?.da === undefined ? null : await paceOfFollower(context)
+  return pace === null ? {} : { lastly: levelAtStop(context, running, context.source, pace) }
 }

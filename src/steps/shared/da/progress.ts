@@ -145,3 +145,31 @@ export async function untilFollowersRead(
   })
   return nearSinceMs === undefined ? behind.map(({ host }) => host.spec.name) : []
 }
+
+/** Those of the followers that have read all that is submitted now, or that do not answer. */
+export async function levelAmong(
+  context: CommonContext,
+  members: readonly Host[],
+  followers: readonly Host[],
+): Promise<Host[]> {
+  const all = await progressOf(context, members)
+  const submitted = highest(all, 'submitted')
+  return followers.filter((host) => !all.some((one) => one.host === host && one.included < submitted))
+}
+
+/** A busy host may be later than a fast DA's own limit. */
+const againMinMs = 5_000
+
+/**
+ * The wait right before the stop for a follower that continues alone. A single sequencer never reads DA, so a submission
+ * between this look and the stop would end its DA-included height for good.
+ */
+export const levelAtStop = (
+  context: CommonContext,
+  members: readonly Host[],
+  follower: Host,
+  { daBlockTimeMs }: DaPace,
+) => ({
+  timeoutMs: Math.max(againMinMs, againWithinDaBlocks * daBlockTimeMs),
+  look: async () => (await levelAmong(context, members, [follower])).length > 0 || null,
+})

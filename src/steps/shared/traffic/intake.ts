@@ -23,6 +23,13 @@ export interface Stopping {
   readonly until: 'next' | 'empty'
   /** The nodes must stop in any case, so a proxy that fails is only reported. */
   readonly insists?: boolean
+  /** What must be true at the very moment of the stop. evha waits for it last, and stops after the time in any case. */
+  readonly lastly?: LastWait
+}
+
+export interface LastWait {
+  readonly timeoutMs: number
+  look(): Promise<true | null>
 }
 
 /** The node's timer runs late by the time of its own work. */
@@ -52,10 +59,14 @@ const namesOf = (who: Stopping['who']) => (who === single ? [single] : who.map((
 /**
  * Holds new requests for the nodes that are about to stop, and returns right after the block with the last transaction
  * that they have accepted. The hold ends by itself after `holdMs`, so the stop must follow at once. Held requests go to
- * the next producer, without evha. Does nothing without a route.
+ * the next producer, without evha. Holds nothing without a route.
  */
 export async function holdAndSeal(context: NodesContext, stopping: Stopping): Promise<void> {
-  if (context.runbook.traffic.route === null) return
+  const { lastly } = stopping
+  if (context.runbook.traffic.route === null) {
+    if (lastly !== undefined) await until(context, { timeoutMs: lastly.timeoutMs, everyMs: 20 }, lastly.look)
+    return
+  }
   const hold = new Hold(context, stopping)
   const producer = hold.producerIn(await hold.tell(countAnewAt))
   const head = producer === undefined ? null : await headOn(context, producer)
@@ -67,6 +78,7 @@ export async function holdAndSeal(context: NodesContext, stopping: Stopping): Pr
   const queuedAtMs = context.now() + queuedAfterMs(stopping.pace)
   await hold.wait(queuedAfterMs(stopping.pace), () => Promise.resolve(context.now() >= queuedAtMs || null))
   await sealed(context, hold, producer, stopping)
+  if (lastly !== undefined) await hold.wait(lastly.timeoutMs, lastly.look)
   await hold.keep()
 }
 
