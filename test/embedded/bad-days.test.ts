@@ -70,6 +70,7 @@ test(
       await does(lab, 'node-1', playbook)
       const down = await checked(lab, 6)
       expect(down).toMatchObject({ isCluster: true, state: 'down' })
+      expect((await lab.evha('explain')).code).toBe(6)
       const [, first, ...others] = blockers(down).filter(({ what }) => !what.includes('Raft'))
       expect(first).toMatchObject({ host: 'node-1', cure: expect.stringMatching(/^do not start it/) })
       for (const { host, cure } of others) await does(lab, host, cure.replace(`on ${host}: `, ''))
@@ -160,6 +161,7 @@ test(
       expect(refused.code, refused.stderr).toBe(3)
       expect(refused.stderr).toContain('only 0 bytes are free')
       const explained = await lab.evha('explain', report.run, '--json')
+      expect(explained.code).toBe(0)
       expect(JSON.parse(explained.stdout)).toMatchObject({
         reversible: false,
         runningNow: expect.stringContaining('out: node-2; no more may fail'),

@@ -118,6 +118,8 @@ async function hostsAreOff(hosts: Hosts): Promise<void> {
   await Promise.all(lost.slice(1).map((name) => hosts.fault('kill', name)))
   const down = await timed('check without a quorum', () => checked(hosts, 6))
   expect(down.state).toBe('down')
+  const explained = await timed('explain without a quorum', () => hosts.evha('explain'))
+  expect(explained.code, explained.stdout).toBe(6)
   expect(down.blockers.filter(({ cure }) => cure.startsWith('bring its host back')).length).toBe(lost.length)
   expect(down.blockers[0]?.cure).toContain(`evha recover ${hosts.runbook}`)
 }

@@ -12,7 +12,7 @@ import type { Act } from '../result.ts'
 /** `evha explain [RUN]` */
 export function addExplain(program: Command, act: Act): void {
   explain(program.command('explain'), 'who produces now, what a lost machine would do, what to type', [
-    ['evha explain', 'the newest run, in its present state'],
+    ['evha explain', 'the newest run now; exit code 6 when its cluster makes no block'],
     ['evha explain --state gate.commit', 'any state; `evha graph` lists them'],
     ['evha explain --json', 'the same for a program'],
   ])
@@ -27,7 +27,8 @@ export function addExplain(program: Command, act: Act): void {
             : explainState(state)
         const palette = paletteOf(wantsColour(process.stdout, process.env, shared.color))
         return {
-          exitCode: 0,
+          // As `check` ends.
+          exitCode: told.producing?.state === 'down' ? 6 : 0,
           json: jsonOf('explanation', told),
           text: explainText(told, palette, widthOf(process.stdout)),
         }

@@ -48,14 +48,19 @@ export async function askHostsOf(stateDir: string, run: string | undefined): Pro
   const seen = lastSeen(records, began.source.name)
   const source = began.nodes.find(({ name }) => seen?.by === 'single' && name === seen.node) ?? began.source
   const runbook = { ...began, source }
+  const isCluster = lastSeen(records.filter(sawNoDowntime), began.source.name)?.by === 'cluster'
   const hosts = await realWorld.openHosts(runbook, () => undefined).catch(() => [])
   if (hosts.length === 0) return null
   try {
-    return await askHosts(runbook, hosts, AbortSignal.timeout(askMaxMs), realWorld, { mayRest })
+    return await askHosts(runbook, hosts, AbortSignal.timeout(askMaxMs), realWorld, { mayRest, isCluster })
   } finally {
     await closeHosts(hosts)
   }
 }
+
+const sawNoDowntime = (record: JournalRecord) =>
+  record.type !== 'ended' ||
+  ['single', 'cluster'].includes((record.producing as Producing | undefined)?.by ?? '')
 
 /** Who produced at the run's last inspection, by its journal; null before the first inspection. */
 export function lastSeen(records: readonly JournalRecord[], source: string): Producing | null {

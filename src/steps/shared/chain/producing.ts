@@ -28,6 +28,8 @@ export interface Producing {
 export interface Counted {
   /** The chain is lazy or slow, so it may be healthy without a new block. */
   readonly mayRest: boolean
+  /** The chain was last seen as a cluster, so it is down when too few members run. */
+  readonly isCluster: boolean
 }
 
 /** How long to wait for a new block. A lazy chain may make none for minutes. */
@@ -98,7 +100,16 @@ async function round(
           : `${name} produces as the single sequencer, block ${risen}`,
     }
   }
-  return { at, height: null, node: null, ...nobody(inspections) }
+  // A member whose RPC stays closed has no leader, so the hosts that evha cannot reach have none either.
+  const count = (role: ProducerInspection['role']) => inspections.filter((one) => one.role === role).length
+  const isDown = counted?.isCluster === true && (count('unreached') < context.quorum || count('silent') > 0)
+  return {
+    at,
+    height: null,
+    node: null,
+    ...nobody(inspections),
+    ...(isDown ? stateOf(context, false, 0) : {}),
+  }
 }
 
 /** A silent host must not hold up the answer about the others. */

@@ -113,7 +113,17 @@ test.each([
 ] as const)('the votes are counted: %s', async (_, makes, mayRest, third, state, spare) => {
   const follows: Node = { is: 'active', raft: 'follows', makes }
   const nodes = [{ ...follows, raft: 'leads' } as const, follows, { ...follows, ...third }]
-  expect(await askedOf(nodes, { mayRest })).toMatchObject({ state, spare })
+  expect(await askedOf(nodes, { mayRest, isCluster: true })).toMatchObject({ state, spare })
+})
+
+test.each([
+  ['all are stopped', ['inactive', 'inactive', 'inactive'], true, 'down'],
+  ['one waits, and two hosts are off', ['active', 'unreached', 'unreached'], true, 'down'],
+  ['a quorum may run unseen', ['inactive', 'unreached', 'unreached'], true, undefined],
+  ['the chain was no cluster', ['inactive', 'inactive', 'inactive'], false, undefined],
+] as const)('the state without a member that answers: %s', async (_, all, isCluster, state) => {
+  const nodes = all.map((is) => ({ is, raft: 'silent' as const }))
+  expect((await askedOf(nodes, { mayRest: false, isCluster })).state).toBe(state)
 })
 
 test('"nobody" needs an answer from every host', async () => {
