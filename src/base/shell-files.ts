@@ -4,6 +4,7 @@ import { basename, join } from 'node:path'
 /** `src`, or `dist` in the built evha, where script/bundle.mjs copies the files. */
 const top = join(import.meta.dirname, '..')
 const sourcing = /^\. ([\w-]+\.sh)$/gm
+const syncsFile = /(^|[\s;&|({])sync (?!-[df] )/
 const positional = /(?:^| )(\w+)=\$(?:(\d)|\{(\d+)\})(?= |$)/g
 
 let files: ReadonlyMap<string, string> | undefined
@@ -22,11 +23,16 @@ export function shellFile(name: string): string {
 }
 
 /** The text with the code of each library in place of its line `. library.sh`, because no library is on the host. */
-export function withLibraries(text: string, included = new Set<string>()): string {
-  return text.replace(sourcing, (_, name: string) =>
-    included.has(name) ? '' : withLibraries(codeOf(name), included.add(name)),
-  )
+export function withLibraries(text: string): string {
+  const code = inlined(text, new Set())
+  const narrowSync = codeOf('narrow-sync.sh')
+  return syncsFile.test(code) && !code.includes(narrowSync) ? `${narrowSync}\n${code}` : code
 }
+
+const inlined = (text: string, included: Set<string>): string =>
+  text.replace(sourcing, (_, name: string) =>
+    included.has(name) ? '' : inlined(codeOf(name), included.add(name)),
+  )
 
 const codeOf = (name: string): string =>
   shellFile(name)

@@ -17,8 +17,8 @@ counter() {
 
 # A store that lost its last writes with the power would need an older height, so they go to the disk first.
 keep() {
-  find "$store/" -maxdepth 1 -name '*.mem' -exec sync -- {} + &&
-    printf 'EVHA_DA_START=%s\n' "$1" > "$file.new" && sync -- "$file.new" && mv -fT -- "$file.new" "$file"
+  find "$store/" -maxdepth 1 -name '*.mem' -exec sync -d -- {} + &&
+    printf 'EVHA_DA_START=%s\n' "$1" > "$file.new" && sync -d -- "$file.new" && mv -fT -- "$file.new" "$file"
 }
 
 # DA had the height $at before any block above $head was made. So $at is safe once the member has included $head.

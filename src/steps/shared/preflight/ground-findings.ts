@@ -1,5 +1,5 @@
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { blocks, type Finding, warns } from '../finding.ts'
+import { blocks, type Finding } from '../finding.ts'
 import { unmeasuredFindings } from '../host/measured.ts'
 import { unmountedFindings } from './mounts.ts'
 import type { Survey } from './survey.ts'
@@ -59,16 +59,6 @@ export function groundFindings(spec: NodeSpec, survey: Survey): Finding[] {
         `evha needs ${oldestSystemd} or newer`,
         'upgrade its system, or use another host',
         `systemctl --version says ${systemdVersion}`,
-      ),
-    )
-  if (survey.syncsAll === true)
-    found.push(
-      warns(
-        spec.name,
-        'its sync is that of uutils, which may write out every disk for one file',
-        'evha syncs files while the chain is down, and would then wait for the writes of all other programs',
-        'install the sync of GNU coreutils; or let nothing else write much there during the run',
-        'sync --version does not say GNU coreutils',
       ),
     )
   return found

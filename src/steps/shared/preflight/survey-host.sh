@@ -32,8 +32,6 @@ takes chown --reference=/dev/null --help
 takes fallocate --dig-holes --help
 takes sha256sum --check --status --help
 if tar --version 2>/dev/null | grep -q 'GNU tar'; then echo 'tar gnu'; fi
-# Older uutils print only a number.
-if sync --version 2>/dev/null | grep -q -E '^sync (\(uutils|[0-9])'; then echo 'sync all'; fi
 if command -v systemctl >/dev/null 2>&1; then
   echo "systemd $(systemctl --version 2>&1 | sed -n '1{s/^systemd \([0-9][0-9]*\).*/\1/;p;}')"
 fi

@@ -14,8 +14,6 @@ export interface Survey {
   /** Programs that lack options of their GNU versions, as those of BusyBox do. */
   readonly limitedTools: readonly string[]
   readonly gnuTar: boolean
-  /** Its `sync` is that of uutils, which writes out the whole host for one file. */
-  readonly syncsAll?: boolean
   /** Absent without systemctl. */
   readonly systemdVersion?: number
   readonly binarySha256: string
@@ -93,7 +91,6 @@ export function readSurvey(text: string): Survey {
     missingTools: lines.filter(([name]) => name === 'missing').map(([, tool]) => tool),
     limitedTools: lines.filter(([name]) => name === 'limited').map(([, tool]) => tool),
     gnuTar: value('tar') === 'gnu',
-    syncsAll: value('sync') === 'all',
     ...(lines.some(([name]) => name === 'systemd')
       ? { systemdVersion: number('the version of its systemd', value('systemd')) }
       : {}),

@@ -36,7 +36,7 @@ function hostWithBroken(...programs: string[]) {
 }
 
 const said = (findings: readonly { readonly what: string }[]) =>
-  findings.map(({ what }) => what).filter((what) => !/ is missing$|lacks options|of uutils/.test(what))
+  findings.map(({ what }) => what).filter((what) => !/ is missing$|lacks options/.test(what))
 
 test('a clock that cannot be read is not off', () => {
   const { spec, run } = hostWithBroken('date', 'bash')

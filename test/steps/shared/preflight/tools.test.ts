@@ -46,12 +46,3 @@ test.runIf(existsSync(kernels))('without systemd-id128 the boot id has the same 
     stderr: '',
   })
 })
-
-test.each([
-  ['sync 0.0.30', true],
-  ['sync (uutils coreutils) 0.2.2', true],
-  ['sync (GNU coreutils) 9.1', false],
-])('check warns of "%s": %s', (version, warns) => {
-  const said = hostWith({ sync: `echo '${version}'` }).said()
-  expect(said.some((what) => what.includes('uutils'))).toBe(warns)
-})
