@@ -116,6 +116,12 @@ test('a setting without an equivalent on a host is refused with its cure', () =>
   expect(() => view(stray)).toThrow(/names \/etc\/genesis.json, which lies in no volume/)
 })
 
+test('no P2P port that only Compose knows opens on a public address', () => {
+  expect(() => view({ ...sequencer, ports: [] })).toThrow(/need sequencer:7676, .* no public address/)
+  const withClient = { ...sequencer, argv: [...sequencer.argv, '--evm.engine-url=http://ev-reth:8551'] }
+  expect(view(withClient).ports.reached.map(({ listen }) => listen)).toEqual(['127.0.0.1:8551'])
+})
+
 test('a key that would disappear with its container is refused', () => {
   const without = { ...sequencer, mounts: [] }
   expect(() => homeIn(without)).toThrow(/chain and key would be gone with the container/)
@@ -176,6 +182,7 @@ test('a key and a passphrase are found where the node finds them', () => {
 
 test('a member listens where the container published its ports', () => {
   const ports = [
+    ...sequencer.ports,
     { inside: 7331, address: '0.0.0.0', port: 7331 },
     { inside: 9090, address: '192.0.2.11', port: 80 },
     { inside: 26660, address: '127.0.0.1', port: 9100 },

@@ -75,6 +75,22 @@ export class HostPorts {
     return listen
   }
 
+  /** The same for a listener that the other members use too. */
+  shared(port: number): string {
+    const { service, ports, names } = this.#container
+    if (Object.keys(names).length > 0 && !ports.some(({ inside }) => inside === port))
+      this.#refusePublic(service, port)
+    return this.own(`0.0.0.0:${port}`, this.#address)
+  }
+
+  #refusePublic(service: string, port: number): void {
+    if (this.privateAddress !== this.#address)
+      throw blocked(
+        `all members need ${service}:${port}, which is not published, and evha opens it on no public address such as ${this.#address}`,
+        `name the host's private address after its login: ${this.#address}=ADDRESS; or publish the port under ports: of ${service}, which restarts that service`,
+      )
+  }
+
   forward(inside: string, host: string): string {
     const listen = hostPort(host, this.#free(portOf(inside) ?? 0))
     this.forwarded.push({ listen, inside })
@@ -90,18 +106,18 @@ export class HostPorts {
       return hostPort(isOpen ? host : published.address, published.port)
     const known = this.reached.find((one) => one.container === name && one.port === port)
     if (known !== undefined) return known.listen
-    if (isShared && this.privateAddress !== host)
-      throw blocked(
-        `all members need ${service}:${port}, which is not published, and evha opens it on no public address such as ${host}`,
-        `name the host's private address after its login: ${host}=ADDRESS`,
-      )
+    if (isShared) this.#refusePublic(service, port)
     const listen = hostPort(host, this.#free(port))
     this.reached.push({ listen, container: name, port })
     return listen
   }
 
-  /** A client announces the number of its own P2P port, so no other number would do. */
+  /**
+   * A client announces the number of its own P2P port, so no other number would do. Without a private address the port
+   * stays closed, and the client calls its peers itself.
+   */
   peering({ name, ports }: Container, port: number): void {
+    if (this.privateAddress !== this.#address) return
     if (this.#taken.has(port) || ports.some(({ inside }) => inside === port)) return
     this.reached.push({ listen: hostPort(this.#address, this.#free(port)), container: name, port })
   }

@@ -126,10 +126,10 @@ function rpcOf(
 }
 
 /** On one address the node announces just that one, as it did in its container; entrypoints of full nodes rely on that. */
-function p2pOf({ config, address }: HostView, ports: HostPorts): string {
+function p2pOf({ config }: HostView, ports: HostPorts): string {
   const [, port] = /^\/ip4\/0\.0\.0\.0\/tcp\/(\d+)$/.exec(config.p2pListen) ?? []
   if (port === undefined) return config.p2pListen
-  const [, host = '', outside = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(ports.own(`0.0.0.0:${port}`, address)) ?? []
+  const [, host = '', outside = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(ports.shared(Number(port))) ?? []
   return `/ip${isIP(host)}/${host}/tcp/${outside}`
 }
 
