@@ -24,6 +24,12 @@ async function check(hosts: Hosts): Promise<CheckReport> {
   return JSON.parse(stdout) as CheckReport
 }
 
+const asNewMachine = `systemctl disable -q --now ev-node.service ev-node-client.service
+docker ps -aq | xargs -r docker rm -f
+docker images -q | xargs docker rmi -f
+rm -rf /var/lib/ev-node* /var/lib/evha /opt/ev-node /etc/ev-node/jwt.hex /etc/systemd/system/ev-node*
+systemctl daemon-reload`
+
 composeTest(
   'an EVM stack moves to hosts that have only Docker; its full node follows after a restart, and its users keep their address',
   { tags: 'shard-8', timeout: 720_000 },
@@ -77,6 +83,11 @@ composeTest(
         await hosts.fault('kill', 'node-3')
         await hosts.fault('boot', 'node-3')
         await until('node-3', async () => (await hosts.evha('check', hosts.runbook)).code === 0 || undefined)
+
+        await did(hosts, 'node-3', asNewMachine)
+        const repaired = await hosts.evha('repair', hosts.runbook, 'node-3', ...confirm(hosts, 'repair'))
+        expect(repaired.code, repaired.stderr).toBe(0)
+        expect((await check(hosts)).state).toBe('healthy')
         expect(signedTwice(hosts)).toEqual([])
       },
       { compose: true, evm: true, evhaMs: 400_000 },

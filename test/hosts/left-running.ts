@@ -22,6 +22,14 @@ function toldIn({ stdout, stderr }: Ended): string {
   return [...leftBehind, ...notes].join('\n')
 }
 
+/** Whether the run answers for evha's helper units on a host. A restart at the finish gate does not: the migration names them. */
+function mayInstall(args: readonly string[], { stdout }: Ended, host: string): boolean {
+  const { procedure = args[0] ?? '' } = (stdout.startsWith('{') ? JSON.parse(stdout) : {}) as Partial<Report>
+  return procedure === 'repair'
+    ? args[2] === host
+    : ['migrate', 'rollback', 'recover', 'replace'].includes(procedure)
+}
+
 /** A report names the forwarders of a chain with a `*` in the place of their port. */
 const isTold = (told: string, name: string) =>
   [name.replace(/\.service$/, ''), name.replace(/\d+\.(service|socket)$/, '*')].some((one) =>
@@ -34,10 +42,12 @@ const isTold = (told: string, name: string) =>
  */
 export function holdingToReports(on: Hosts['on']) {
   let told = ''
-  const untoldOn = async (host: string) => {
+  const untoldOn = async (host: string, withHelpers: boolean) => {
     const listed = await on(host, 'sh -s', list)
     if (listed.code !== 0) throw new Error(`${host}: list-running.sh: ${listed.stderr}`)
-    const lines = listed.stdout.split('\n').filter(Boolean)
+    const lines = listed.stdout
+      .split('\n')
+      .filter((line) => line !== '' && (withHelpers || !line.startsWith('helper ')))
     return lines.filter((line) => !isTold(told, line.split(' ')[1] ?? '')).map((line) => `${host}: ${line}`)
   }
   return async (names: readonly string[], args: readonly string[], ended: Ended): Promise<void> => {
@@ -46,7 +56,9 @@ export function holdingToReports(on: Hosts['on']) {
       return
     told += `${toldIn(ended)}\n`
     for (const deadlineMs = Date.now() + endsWithinMs; ; ) {
-      const untold = (await Promise.all(names.map(untoldOn))).flat()
+      const untold = (
+        await Promise.all(names.map((host) => untoldOn(host, mayInstall(args, ended, host))))
+      ).flat()
       if (untold.length === 0) return
       if (Date.now() > deadlineMs)
         throw new Error(`evha ${verb} left what it does not name:\n${untold.join('\n')}\nIt names:\n${told}`)

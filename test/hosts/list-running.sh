@@ -3,7 +3,8 @@
 set -u
 member=
 if command -v docker >/dev/null && systemctl --quiet is-active docker.service; then
-  for name in $(docker ps --format '{{.Names}}' | grep -v -e '^evolve[-_]' -e '^ev-node-names$' -e '^ev-node-client$'); do
+  for name in $(docker ps --format '{{.Names}}' | grep -v -e '^evolve[-_]'); do
+    case $name in ev-node-names | ev-node-client) echo "helper $name"; continue ;; esac
     pid=$(docker inspect --format '{{.State.Pid}}' "$name")
     case $name in ev-node-member | ev-node-member-single) member=$pid ;; *) member= ;; esac
     if [ -z "$member" ] || ! systemctl --quiet is-active ev-node.service || grep -a -q EVHA_WAITS "/proc/$pid/cmdline"; then
@@ -16,6 +17,8 @@ if systemctl --quiet is-active ev-node-names.service && [ -n "$(docker ps --quie
   echo 'unit ev-node-names.service'
 fi
 systemctl list-units --plain --no-legend --state=active,activating 'evha-*' | while read -r unit _; do echo "unit $unit"; done
+systemctl list-units --plain --no-legend --state=active,activating 'ev-node-reach-*.socket' 'ev-node-client.service' 'ev-node-names.service' |
+  while read -r unit _; do echo "helper $unit"; done
 
 # Containers and evha's units are named above.
 isKnown() { grep -q -E '/(docker|containerd|init\.scope|systemd-|ev-node(-names|-client|-reach-[0-9]+)?\.service|seq\.service|ev-reth|haproxy|evha-)' "/proc/$1/cgroup"; }

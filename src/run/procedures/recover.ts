@@ -92,7 +92,7 @@ export const recover = procedure<RecoverFacts, RecoverStep>({
     }),
   },
   evidence: (facts) => (facts.rankStores === undefined ? [] : [{ title: 'the stores', rows: rows(facts) }]),
-  figures: ({ weighRecover, retireMembers }) => ({
+  figures: ({ weighRecover, retireMembers, seeSingleBlock }) => ({
     leftBehind:
       retireMembers === undefined
         ? []
@@ -101,6 +101,7 @@ export const recover = procedure<RecoverFacts, RecoverStep>({
               (name) => `${name}: its store and the chain's key; its unit cannot start`,
             ),
             ...(weighRecover?.lost ?? []).map((name) => `${name}: not fenced; its node starts with its host`),
+            ...(seeSingleBlock?.helpers ?? []),
           ],
   }),
   lost: ({ weighRecover, check }) => (weighRecover ?? check)?.lost ?? [],

@@ -29,6 +29,7 @@ const leftByRollback = ({ seeSingleBlock }: Partial<Facts>): readonly string[] =
     ? []
     : [
         "every peer keeps its unit, config, data and the chain's key; the unit is stopped, disabled and without a permit, and the next `evha migrate` uses the data again",
+        ...(seeSingleBlock.helpers ?? []),
       ]
 
 /** The facts that may have an inspection of the execution clients. */

@@ -16,6 +16,7 @@ import { fileExists } from '../shared/host/files/swap.ts'
 import { reloadUnits } from '../shared/host/systemd/systemd.ts'
 import { configPath, kept, permitDropInPath, unitPath } from '../shared/host/systemd/unit-files.ts'
 import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
+import { helpersOn } from '../shared/member/helpers.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
 import { done, type Host, notYet, type Step, type StepContext } from '../shared/step.ts'
 import { membersOf } from './members.ts'
@@ -111,21 +112,9 @@ async function oldService(context: StepContext): Promise<string[]> {
   ]
 }
 
-/** The units that evha has put beside a member in Compose: its client, ports of other containers, the old names. */
-const listHelpers = ({ spec }: Host) =>
-  reads(
-    'list the units beside the member',
-    script(
-      `for file in "$1"-client.service "$1"-reach-*.socket; do [ ! -e "$file" ] || echo "\${file##*/}"; done
-[ ! -e "$2" ] || echo "\${1##*/}-names.service"`,
-      unitPath(spec).replace(/\.service$/, ''),
-      containerFiles(containerDir(spec)).names,
-    ),
-  )
-
 async function leftOn(host: Host, context: StepContext): Promise<string> {
   const { spec } = host
-  const helpers = (await runOk(context, host, listHelpers(host))).split('\n').filter(Boolean)
+  const helpers = await helpersOn(context, host)
   const beside = helpers.length === 0 ? '' : `; also ${helpers.join(', ')}`
   const extra =
     spec.name === context.source.spec.name ? `, the old unit and config in ${spec.paths.evha}/old` : ''

@@ -53,6 +53,11 @@ export interface RecoverFacts extends CopyFacts {
   copyBest: { readonly from: string }
   retireMembers: { readonly retired: readonly string[] }
   startSingle: { readonly node: string }
-  seeSingleBlock: Notes & { readonly node: string; readonly height: number; readonly standstill?: Downtime }
+  seeSingleBlock: Notes & {
+    readonly node: string
+    readonly height: number
+    readonly standstill?: Downtime
+    readonly helpers?: readonly string[]
+  }
   startAgain: { readonly started: readonly string[] }
 }

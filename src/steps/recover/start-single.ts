@@ -11,6 +11,7 @@ import { installInOrder } from '../shared/host/files/install-file.ts'
 import { configOn, readNodeFiles } from '../shared/host/systemd/started-node.ts'
 import { enableUnit, startAgain } from '../shared/host/systemd/systemd.ts'
 import { isUnitUp, unitStateOn } from '../shared/host/systemd/unit-state.ts'
+import { helpersLeft } from '../shared/member/helpers.ts'
 import { dropInFor } from '../shared/member/install-base.ts'
 import { leaveRaft } from '../shared/member/own-config.ts'
 import { runOk, until } from '../shared/run-command.ts'
@@ -21,7 +22,7 @@ import { single } from '../shared/traffic/proxy-config.ts'
 import type { RecoverFacts } from './facts.ts'
 import { livePeers, stillRunning } from './lost.ts'
 import { keptAt, leaving } from './retire.ts'
-import { hostNamed, type RecoverContext } from './survey.ts'
+import { fencedIn, hostNamed, type RecoverContext } from './survey.ts'
 
 const sequencerOf = (context: RecoverContext) => hostNamed(context, fact(context, 'rankStores').sequencer)
 
@@ -99,7 +100,8 @@ export const seeSingleBlock: Step<'seeSingleBlock', RecoverFacts> = {
       return notYet(`${name}: no block above ${target}${said === '' ? '' : `: ${said}`}`)
     }
     const standstill = name in heights ? await downtimeAfter(context, host, target) : null
-    return done({ ...measured, node: name, height, ...(standstill === null ? {} : { standstill }) })
+    const helpers = await helpersLeft(context, fencedIn(context))
+    return done({ ...measured, node: name, height, helpers, ...(standstill === null ? {} : { standstill }) })
   },
   irreversible: 'the single sequencer produces',
   keepsJournal: 'first',

@@ -1,6 +1,7 @@
 import { endCopies } from '../shared/copy/copy-running.ts'
 import { meshCluster } from '../shared/evm/mesh/mesh.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
+import { helpersLeft } from '../shared/member/helpers.ts'
 import { endTrials } from '../shared/member/trial/trial.ts'
 import { runOk } from '../shared/run-command.ts'
 import { done, fact, type Step } from '../shared/step.ts'
@@ -68,6 +69,7 @@ async function leftOn(context: RepairContext): Promise<string[]> {
     ...(context.facts.layRaft === undefined
       ? []
       : [`${spec.name}: the Raft directory that it had, if it had one, below ${spec.paths.evha}/old`]),
+    ...(await helpersLeft(context, [member])),
     ...(isClientHeld
       ? [
           `${spec.name}: ${client.unit} cannot be started until \`evha repair RUNBOOK ${spec.name}\` has ended`,

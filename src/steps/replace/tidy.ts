@@ -8,6 +8,7 @@ import { ownDir } from '../shared/host/files/made.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
 import { reloadUnits } from '../shared/host/systemd/systemd.ts'
 import { permitDropInPath } from '../shared/host/systemd/unit-files.ts'
+import { helpersLeft } from '../shared/member/helpers.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
 import { done, fact, notYet, type Step } from '../shared/step.ts'
 import type { ReplaceFacts } from './facts.ts'
@@ -52,10 +53,13 @@ export const tidy: Step<'tidy', ReplaceFacts> = {
     if (claimed !== null) return notYet(claimed)
     const { leaves, kms } = fact(context, 'check')
     return done({
-      leftBehind: leaves.map(
-        (one) =>
-          `${one} is no member any more: stop and disable its unit there, and ${kms === undefined ? "delete its signer.json: the chain's key is in it" : 'take away its access to the KMS'}`,
-      ),
+      leftBehind: [
+        ...leaves.map(
+          (one) =>
+            `${one} is no member any more: stop and disable its unit there, and ${kms === undefined ? "delete its signer.json: the chain's key is in it" : 'take away its access to the KMS'}`,
+        ),
+        ...(await helpersLeft(context, hostsThat(context, 'comes'))),
+      ],
     })
   },
 }

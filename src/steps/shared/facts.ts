@@ -276,7 +276,12 @@ export interface Facts {
   restoreBest: { readonly from: string; readonly height: number }
   moveRaftDirs: { readonly moved: readonly string[] }
   startSingle: { readonly heightBefore: number }
-  seeSingleBlock: { readonly height: number; readonly standstill?: Downtime } & ClientsBack & SeenUsers
+  seeSingleBlock: {
+    readonly height: number
+    readonly standstill?: Downtime
+    readonly helpers?: readonly string[]
+  } & ClientsBack &
+    SeenUsers
 }
 
 /** The state of the execution clients after a way back; both absent on a chain without clients. */

@@ -4,6 +4,7 @@ import { undoMesh } from '../../shared/evm/mesh/mesh.ts'
 import { mayClean, readClaim } from '../../shared/host/fence/claim.ts'
 import { remove } from '../../shared/host/files/files.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
+import { helpersLeft } from '../../shared/member/helpers.ts'
 import { removeTrials } from '../../shared/member/trial/smoke.ts'
 import { runOk } from '../../shared/run-command.ts'
 import { done, type Host, notYet, type Step } from '../../shared/step.ts'
@@ -57,6 +58,7 @@ export const tidy: Step<'tidy'> = {
             `${spec.name}: genesis.json and node_key.json below ${homeFiles(spec.home).configDir}`,
         ),
         ...(await clientsLeft(context)),
+        ...(await helpersLeft(context, [context.source])),
       ],
     })
   },

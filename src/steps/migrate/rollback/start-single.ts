@@ -17,6 +17,7 @@ import { fileExists } from '../../shared/host/files/swap.ts'
 import { isUp, reloadUnits, startAgain } from '../../shared/host/systemd/systemd.ts'
 import { permitDropInPath } from '../../shared/host/systemd/unit-files.ts'
 import { isUnitUp, unitStateOn } from '../../shared/host/systemd/unit-state.ts'
+import { helpersLeft } from '../../shared/member/helpers.ts'
 import { dropInFor } from '../../shared/member/install-base.ts'
 import { endWaitingContainer } from '../../shared/member/install-container.ts'
 import { runOk, until } from '../../shared/run-command.ts'
@@ -106,6 +107,7 @@ export const seeSingleBlock: Step<'seeSingleBlock'> = {
     const standstill = context.dryRun ? null : await downtimeAfter(context, context.source, before)
     return done({
       height,
+      helpers: await helpersLeft(context, context.nodes),
       ...(standstill === null ? {} : { standstill }),
       ...(await seenUsers(context)),
       ...(await clientsBack(context, context.nodes, height)),
