@@ -31,6 +31,8 @@ export const isWildcard = (address: string): boolean => ['', '0.0.0.0', '::'].in
 /** The address under which every host knows itself. */
 export const isLocalhost = (host: string): boolean => ['127.0.0.1', '::1', 'localhost'].includes(host)
 
+export const isLoopback = (host: string): boolean => isLocalhost(host) || host.startsWith('127.')
+
 /** An address that the internet does not route. */
 export const isPrivate = (ip: string) =>
   /^(10\.|172\.(1[6-9]|2\d|3[01])\.|192\.168\.|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7])\.|f[cd][\da-f]{2}:)/.test(

@@ -1,5 +1,6 @@
 import { duration } from '../../../base/time-words.ts'
 import type { DaRoute } from '../../../evnode/config/da-route.ts'
+import { isLoopback } from '../../../evnode/config/listeners.ts'
 import { daTarget, daTripsToLead, isDenied, isReadOnly, isSyncing, wordsOf } from '../../../evnode/da.ts'
 import type { Answer } from '../../../evnode/rpc/rpc.ts'
 import { hostPort } from '../../../runbook/address.ts'
@@ -33,8 +34,6 @@ const quickMs = 300
 const slowMs = 2_000
 
 const cannotSubmit = 'as leader it would make blocks that never reach DA'
-
-const isLoopback = (host: string) => host === 'localhost' || host.startsWith('127.') || host === '::1'
 
 /** Without user, password and path, because hosted DA nodes have a key there. */
 export function placeOf({ daAddress }: Pick<DaRoute, 'daAddress'>): string {

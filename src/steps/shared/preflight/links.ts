@@ -1,4 +1,5 @@
 import { blocked, EvhaError } from '../../../base/errors.ts'
+import { isLoopback } from '../../../evnode/config/listeners.ts'
 import type { Remote } from '../../../remote/remote.ts'
 import { hostPort } from '../../../runbook/address.ts'
 import { blocks, type Finding, warns } from '../finding.ts'
@@ -150,15 +151,30 @@ export async function isOpen(
   to: { readonly host: string; readonly port: number },
 ): Promise<boolean> {
   const late = context.sleep(linkTimeoutMs).then(() => 'no answer')
-  const why = await whyNoLink(from, to, late, 'refused')
+  return worksBy(await whyNoLink(from, to, late, 'refused'))
+}
+
+/** The same for a link, at whose end nothing may listen yet. */
+export const isLinked = async (
+  from: Host,
+  to: { readonly host: string; readonly port: number },
+  late: Promise<unknown>,
+): Promise<boolean> =>
+  worksBy(
+    await whyNoLink(
+      from,
+      to,
+      late.then(() => 'no answer'),
+    ),
+  )
+
+function worksBy(why: NoLink): boolean {
   if (!isUnmeasured(why)) return why === null
   throw blocked(
     `evha could not measure ${why.what}: ${why.why}`,
     'fix what the message names; then type the command again',
   )
 }
-
-const isLoopback = (host: string) => host.startsWith('127.') || host === '::1' || host === 'localhost'
 
 /**
  * sshd's own words for why it could not connect. A plain refusal came from the other host. When its own kernel refuses

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto'
 import { type Command, changes, reads, script, sh } from '../../../base/command.ts'
+import { isLoopback } from '../../../evnode/config/listeners.ts'
 import type { Route } from '../../../runbook/traffic.ts'
 import { digests, readDigests } from '../host/files/files.ts'
 import { isUp, readUnit, showUnit } from '../host/systemd/systemd.ts'
@@ -18,8 +19,6 @@ export interface Drift {
   readonly what: string
   readonly install: Command
 }
-
-const isLoopback = (host: string) => host.startsWith('127.') || host === '::1'
 
 /** How the application listens, by the first node that runs it; `isSeen` is false when none has that port. */
 export async function sceneOf(

@@ -1,6 +1,6 @@
 import { hostPort } from '../../../base/host-port.ts'
 import { blocks, type Finding, notes, tried } from '../finding.ts'
-import { answers, linkTimeoutMs } from '../preflight/links.ts'
+import { answers, isLinked, linkTimeoutMs } from '../preflight/links.ts'
 import { until } from '../run-command.ts'
 import type { Host, NodesContext } from '../step.ts'
 import { type Drift, forwarderDrift, getHaproxy, haproxyOn, proxyDrift, sceneOf } from './inspect-route.ts'
@@ -127,7 +127,7 @@ async function linkFindings(
   late.catch(() => undefined)
   const found = context.nodes.map(async ({ spec, remote }) => {
     const { application, rpc } = targetOf(scene, spec)
-    const reached = await Promise.all([application, rpc].map((to) => answers(proxy.remote, to, late)))
+    const reached = await Promise.all([application, rpc].map((to) => isLinked(proxy, to, late)))
     const closed = [application, rpc].filter((_, k) => !reached[k])
     if (closed.length === 0) return []
     if (mayBeDown && !(await answers(remote, spec.rpc, context.sleep(linkTimeoutMs)).catch(() => false)))

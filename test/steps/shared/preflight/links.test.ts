@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { EvhaError } from '../../../../src/base/errors.ts'
 import type { Remote } from '../../../../src/remote/remote.ts'
 import {
+  isLinked,
   isOpen,
   linkFindings,
   raftLinkFindings,
@@ -103,4 +104,9 @@ test('an unknown error proves no link, no firewall and no closed port', async ()
     message: what,
   })
   expect(await isOpen(context, from, { host: '192.0.2.3', port: 5001 })).toBe(false)
+  const never = new Promise(() => undefined)
+  await expect(isLinked(from, { host: '192.0.2.2', port: 5001 }, never)).rejects.toMatchObject({
+    message: what,
+  })
+  expect(await isLinked(from, { host: '192.0.2.3', port: 5001 }, never)).toBe(true)
 })

@@ -1,3 +1,4 @@
+import { isLoopback } from '../../../../evnode/config/listeners.ts'
 import { clientFlags, type ExecutionClient } from '../../../../evnode/execution.ts'
 import { urlTarget, withoutLogin } from '../../../../evnode/rpc/json-rpc.ts'
 import { hostPort } from '../../../../runbook/address.ts'
@@ -50,8 +51,6 @@ function urlFindings(host: Host, client: ExecutionClient): Finding[] {
 }
 
 /** A loopback address is another client on each host. */
-const isLoopback = (host: string) => /^(localhost|127\..*|::1)$/.test(host)
-
 /** A client behind a link that may fail; check does not see its clock, disk and service. */
 function elsewhere({ spec }: Host, { engineUrl }: ExecutionClient): Finding[] {
   const target = urlTarget(engineUrl)
