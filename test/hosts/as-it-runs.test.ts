@@ -59,6 +59,8 @@ systemctl daemon-reload && systemctl start user@$uid && runuser -u seq -- env XD
   },
 } as const
 
+const hardensSshd = `printf 'AllowTcpForwarding no\\nMaxSessions 2\\n' > /etc/ssh/sshd_config.d/00-hard.conf && systemctl reload ssh`
+
 const nodeOn = async (hosts: Hosts, host: string) =>
   (await hosts.on(host, "pgrep -n -f '^[^ ]*( [^ ]*)?testap[p] start'")).stdout.trim()
 
@@ -76,6 +78,8 @@ for (const [form, { tags, start, old }] of Object.entries(forms))
           `systemctl disable -q --now ev-node && rm -r ${unit} ${unit}.d && systemctl daemon-reload`,
         )
         await did(hosts, 'node-1', start)
+        // The built-in client meets such an sshd here, the operator's own in company-ssh.
+        if (tags === 'shard-9') for (const host of hosts.names) await did(hosts, host, hardensSshd)
         await until(
           'its RPC',
           async () => (await hosts.on('node-1', 'curl -s localhost:7331')).code === 0 || undefined,
