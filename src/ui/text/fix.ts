@@ -7,11 +7,20 @@ import { type Palette, plain } from '../style.ts'
 export function plannedFixLines(planned: readonly PlannedFix[], palette: Palette = plain): string[] {
   return [
     `evha can fix ${counted(planned.length, 'problem')}; each change can be undone, and none touches a running node:`,
-    ...planned.flatMap(({ host, commands, undo }) => [
-      ...commands.map((command) => `  ${palette.strong(printable(host))}  ${printable(command)}`),
+    ...planned.flatMap(({ host, what, commands, undo }) => [
+      `  ${palette.strong(printable(host))}  ${printable(what)}`,
+      ...commands.map((command) => `  ${' '.repeat(host.length)}  ${printable(briefly(command))}`),
       `  ${' '.repeat(host.length)}  ${palette.dim(`undo with: ${printable(undo)}`)}`,
     ]),
   ]
+}
+
+/** A shell program would push the other changes off the screen. */
+function briefly(command: string): string {
+  const lines = command.split('\n').length
+  return lines === 1
+    ? command
+    : `a shell program of ${lines} lines; \`--fix --json\` without \`--yes\` prints it`
 }
 
 /** The results of these changes. */
