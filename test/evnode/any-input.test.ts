@@ -22,6 +22,7 @@ import { durationMs } from '../../src/evnode/config/go-duration.ts'
 import { isKmsVariable, isSameKmsKey } from '../../src/evnode/config/kms.ts'
 import {
   isLocalhost,
+  isLoopback,
   isWildcard,
   movedListener,
   movedListeners,
@@ -238,6 +239,7 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
   ['requiresPermit', requiresPermit, '[Unit]\nAssertPathExists=|/var/lib/evha/permits/raft\n'],
   ['isWildcard', isWildcard, '[::]:7331'],
   ['isLocalhost', isLocalhost, 'localhost'],
+  ['isLoopback', isLoopback, '127.0.0.2'],
   ['namesListener', namesListener, 'kv-endpoint'],
   ['movedListener', (text) => movedListener(text, own), '192.0.2.11:9090'],
   [

@@ -1,3 +1,4 @@
+import { shellProgram } from '../../../src/base/shell-files.ts'
 import { simple } from './command.ts'
 import { codeOf, Ends } from './ends.ts'
 import { compound } from './flow.ts'
@@ -7,6 +8,9 @@ import { redirected } from './redirect.ts'
 import { after, type Soon, until, type Waits, waited } from './soon.ts'
 import type { Node, Pipe } from './tree.ts'
 import { Variables } from './variables.ts'
+
+/** Simulated hosts have GNU's sync. */
+const forUutils = shellProgram('narrow-sync.sh').text
 
 let processes = 1000
 
@@ -59,7 +63,7 @@ export class Shell {
 
   /** Runs a whole script, and returns its exit code. */
   script(text: string, io: Io): Soon<number> {
-    return this.body(parse(text), io)
+    return this.body(parse(text.replace(forUutils, '')), io)
   }
 
   /** Runs the rest of a background or subshell body. */
