@@ -9,7 +9,7 @@ export const exitCodes = {
   3: 'the preflight blocks; nothing was changed',
   4: 'waiting for your approval at a gate, or declined; `evha resume` continues',
   5: 'went back or was cancelled. migrate, rollback: the single sequencer produces. restart, drill, repair, replace, recover: the cluster has its old members. bootstrap: no chain was started',
-  6: 'needs a person: unsafe or unknown; for `check`, a cluster makes no block',
+  6: 'needs a person: unsafe or unknown. check, explain: a cluster is down',
   7: 'another process holds the lock',
   130: 'interrupted (Ctrl-C); `evha resume` continues',
   143: 'terminated (SIGTERM); `evha resume` continues',
