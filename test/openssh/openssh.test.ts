@@ -1,15 +1,18 @@
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { readFileSync, statSync, writeFileSync } from 'node:fs'
+import { createServer as createHttpServer } from 'node:http'
 import { createServer, connect as dialTcp, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { changes, reads, script } from '../../src/base/command.ts'
+import { exchange } from '../../src/evnode/rpc/exchange.ts'
 import { killDetached, startDetached, statusOfDetached } from '../../src/remote/detached.ts'
 import { relay } from '../../src/remote/relay.ts'
 import type { Finished, Remote } from '../../src/remote/remote.ts'
 import { openSsh as openRemote, type SshLimits, type SshTarget } from '../../src/remote/ssh/ssh.ts'
+import { tunnelSessionsMax } from '../../src/remote/ssh/tunnel.ts'
 import { byOwnSsh, freePort, makeKey, noSshd, type OpenSsh, startOpenSsh } from './openssh.ts'
 
 /** Behaviour that only a real sshd has: its session limit, its refusal of signals, its own process groups. */
@@ -279,6 +282,32 @@ describe.skipIf(noSshd !== undefined).each(['ssh2', 'ssh'])(
         await expect.poll(() => open.size).toBe(0)
       },
     )
+
+    test('without forwarding, no tunnel keeps its session, however and whenever it is ended', async () => {
+      const hard = await startOpenSsh(['AllowTcpForwarding no', 'MaxSessions 2'])
+      const door = openSsh(hard.target)
+      const web = createHttpServer(({ url }, answer) => {
+        if (url === '/') answer.end('hi')
+      })
+      onTestFinished(async () => {
+        web.close()
+        await door.close()
+        await hard.stop()
+      })
+      const port = await freePort()
+      await new Promise<void>((resolve) => web.listen(port, '127.0.0.1', resolve))
+      const open = () => door.tunnel({ host: '127.0.0.1', port })
+      const ask = (path: string, timeoutMs: number) => exchange(open, { method: 'GET', path, timeoutMs })
+      for (let round = 0; round <= tunnelSessionsMax; round++) {
+        const unused = await open()
+        unused.destroy()
+        await sleep(1)
+        unused.destroy()
+        await ask('/never', 1)
+        await ask('/never', 200)
+        expect(await ask('/', 10_000)).toMatchObject({ body: 'hi' })
+      }
+    })
 
     if (client === 'ssh2')
       test('connects through another sshd', async () => {

@@ -63,6 +63,13 @@ printf +
 { cat; kill "$$"; } <&0 >&3 2>/dev/null &
 exec cat <&3`
 
+/** ssh2 frees a session only after its output has been read, and a stream without a listener may stop flowing. */
+const discard = <T extends Duplex>(channel: T): T =>
+  channel
+    .removeAllListeners('readable')
+    .on('data', () => {})
+    .resume()
+
 /** The tunnels of one host. Where its sshd forwards no ports, a command of the login connects in its place. */
 export function tunnels(target: SshTarget, limits: SshLimits): (link: Link, to: Address) => Promise<Duplex> {
   const slots = sessions(tunnelSessionsMax)
@@ -84,7 +91,7 @@ export function tunnels(target: SshTarget, limits: SshLimits): (link: Link, to: 
     const said = capture(4_096)
     drain(channel.stderr, said)
     // An address that drops packets would keep the session for minutes.
-    const timer = setTimeout(() => channel.destroy().resume(), limits.connectTimeoutMs)
+    const timer = setTimeout(() => discard(channel.destroy()), limits.connectTimeoutMs)
     const isOpen = await new Promise<boolean>((resolve) => {
       const read = () => {
         if (channel.read(1) === null) return
@@ -96,11 +103,8 @@ export function tunnels(target: SshTarget, limits: SshLimits): (link: Link, to: 
     })
     clearTimeout(timer)
     if (isOpen) {
-      // ssh2 closes a channel only after its output has been read.
       const destroy = channel.destroy.bind(channel)
-      return Object.assign(channel, {
-        destroy: (error?: Error) => destroy(error).removeAllListeners('readable').resume(),
-      })
+      return Object.assign(channel, { destroy: (error?: Error) => discard(destroy(error)) })
     }
     const why = /\/dev\/tcp\/\S+: (.*)/.exec(said.text())?.[1]
     if (why !== undefined || session.exit() === undefined) throw new Error(why ?? 'no answer in time')
