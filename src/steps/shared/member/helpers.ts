@@ -1,6 +1,6 @@
 import { reads, script } from '../../../base/command.ts'
 import { containerDir } from '../container/compose-file.ts'
-import { containerFiles } from '../container/launcher.ts'
+import { containerFiles, memberContainer } from '../container/launcher.ts'
 import { clientFiles } from '../evm/install/plan.ts'
 import { unitPath } from '../host/systemd/unit-files.ts'
 import { orNull, runOk } from '../run-command.ts'
@@ -13,10 +13,13 @@ export async function helpersOn(context: CommonContext, host: Host): Promise<str
     `[ ! -e "$3" ] || sed -n 's/^unit //p' "$3"
 for file in "$1"-reach-*.socket; do [ ! -e "$file" ] || echo "\${file##*/}"; done
 names=\${1##*/}-names.service
-if [ -e "$2" ] && [ "$(systemctl show -p LoadState --value "$names")" = loaded ]; then echo "$names"; fi`,
+[ -e "$2" ] || exit 0
+if systemctl --quiet is-active "$names" || [ -n "$(docker ps --quiet --filter "name=$4")" ]; then echo "$names"; fi`,
     unitPath(spec).replace(/\.service$/, ''),
     containerFiles(containerDir(spec)).names,
     clientFiles(spec).mark,
+    // The unit of the names starts a second after such a container.
+    memberContainer(containerDir(spec)),
   )
   const printed = await runOk(context, host, reads('list the units beside the member', list))
   return printed.split('\n').filter(Boolean)
