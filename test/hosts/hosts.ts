@@ -193,7 +193,7 @@ export function hostsOf(count: number, stateDir: string, wish: Wish = {}): Hosts
   const on: Hosts['on'] = (host, command, stdin = '') =>
     run(script, ['exec', host, command], { stdin, env, timeoutMs: onMs }).ended
   const away = new Set<string>()
-  const holdToReport = holdingToReports(on)
+  const holdToReport = holdingToReports(on, (...args) => start(...args).ended)
   return {
     chain: 'hosts-chain',
     application: wish.evm === true ? evm : testapp,

@@ -40,7 +40,7 @@ const isTold = (told: string, name: string) =>
  * For each command of one test: after the end of a run it throws when a container, unit, process or port is on a host
  * that neither this report nor an earlier one names.
  */
-export function holdingToReports(on: Hosts['on']) {
+export function holdingToReports(on: Hosts['on'], evha: Hosts['evha']) {
   let told = ''
   const untoldOn = async (host: string, withHelpers: boolean) => {
     const listed = await on(host, 'sh -s', list)
@@ -60,6 +60,8 @@ export function holdingToReports(on: Hosts['on']) {
         await Promise.all(names.map((host) => untoldOn(host, mayInstall(args, ended, host))))
       ).flat()
       if (untold.length === 0) return
+      // The last lines of a command are only a part of its report.
+      told += `${toldIn(await evha('report', '--json'))}\n`
       if (Date.now() > deadlineMs)
         throw new Error(`evha ${verb} left what it does not name:\n${untold.join('\n')}\nIt names:\n${told}`)
     }
