@@ -3,7 +3,7 @@
 //                   size, or one for all)
 //   --sizes A,B     how many times the data (1,20)
 //   --results FILE  keeps each round in FILE when it ends, and does not repeat the rounds in it
-//   --write FILE    writes the page (docs/benchmarks.md) and keeps the sections of `script/bench ssh --write` and
+//   --write FILE    writes the page (docs/dev/measurements.md) and keeps the sections of `script/bench ssh --write` and
 //                   `evm --write`
 // It runs to its end without a person: a failed round is reported, and the next one begins.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'

@@ -32,7 +32,7 @@ export function evmSection(rounds: readonly EvmRound[]): string {
   return `${evmHeading}
 
 Written by \`script/bench evm --write\` on ${days}, with **${label}**, on one machine: ${machine()}.
-Five hosts shared it ([test hosts](dev/host-tier.md)), new ones for each round. Blocks of 1 s without transactions. Both chains ran in turn. On the EVM chain each host has an
+Five hosts shared it ([test hosts](host-tier.md)), new ones for each round. Blocks of 1 s without transactions. Both chains ran in turn. On the EVM chain each host has an
 execution client beside its node. The gap is from the times in the blocks, its parts are from evha's journal. Median (lowest to highest).
 
 | chain | rounds | gap p50, ms | ${windowPartNames.map((name) => `${shown[name]}, ms`).join(' | ')} | five of five voting | forks |

@@ -61,10 +61,10 @@ export function pageOf(rounds: readonly Round[]): string {
   const label = rounds.every(({ real }) => real)
     ? 'the real node and its local DA'
     : 'the stand-in, not the real node'
-  return `# Benchmarks
+  return `# More measurements
 
 Written by \`script/bench compare\` on ${days}, with **${label}**, on one machine: ${machine()}.
-Five hosts shared that machine, each with its own systemd and sshd ([test hosts](dev/host-tier.md)). Blocks of 1 s. All ways ran in turn on the same hosts,
+Five hosts shared that machine, each with its own systemd and sshd ([test hosts](host-tier.md)). Blocks of 1 s. All ways ran in turn on the same hosts,
 each round on a new chain of the same size (${sizes.map((size) => dataOf(rounds, size)).join('; ')}).
 
 | figure | how it was measured |

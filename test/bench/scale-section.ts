@@ -48,7 +48,7 @@ export function scaleSection(rounds: readonly ScaleRound[]): string {
   return `${scaleHeading}
 
 Written by \`script/bench scale --write\`, with **${node}**, on one machine: ${machine()}.
-Each store has three [test hosts](dev/host-tier.md) of its own, and all share the machine's disk. Blocks of 1 s. A round is one migration.
+Each store has three [test hosts](host-tier.md) of its own, and all share the machine's disk. Blocks of 1 s. A round is one migration.
 
 - The first migration of a store copies it to empty peers, while no other store is copied.
 - The stores of 4 MB, 20,000 files and 10 GB all wait at the cutover gate before their windows run. Each is rolled back before the
@@ -58,7 +58,7 @@ Each store has three [test hosts](dev/host-tier.md) of its own, and all share th
   Its 90 % confidence interval is in brackets.
 - "Restarted": the same, and the sequencer was restarted while the cutover gate waited. The longest time between two blocks is that restart.
 - A store grows by files beside the database, which evha copies and proves as tables and the node never opens: these rows show what
-  size costs evha. Only the row of tables has them in the database, 4 KB each, and shows [what they cost the node](dev/window.md#many-tables).
+  size costs evha. Only the row of tables has them in the database, 4 KB each, and shows [what they cost the node](window.md#many-tables).
 - "Killed": evha got SIGKILL during the copy, and \`evha resume\` went on. The network counters of the peers say what was sent; 40 % were left.
   Seeding and memory are those of the resumed run.
 - The remaining time is read each second, until 10 s before the seeding ends. Its error is a part of the time that was really left.

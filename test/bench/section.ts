@@ -2,19 +2,17 @@
 export const sshHeading = '## Time of a command on a host'
 export const evmHeading = '## An EVM chain'
 export const scaleHeading = '## As the store grows'
-const clusterHeading = '## The life of a cluster'
 /** Sections that are written by hand, from the output of tests. */
 const byHand = [
   '## A DA that is slow and prunes',
   '## Docker Compose',
-  '## Recovery',
   '## Files that are no tables',
   '## Company SSH',
 ]
 
 /** The new page, with the old page's sections of other modes. */
 export const withOldSections = (page: string, old: string) =>
-  ['## Users', ...byHand, evmHeading, sshHeading, clusterHeading, scaleHeading].reduce(
+  [...byHand, evmHeading, sshHeading, scaleHeading].reduce(
     (sum, heading) => withSection(sum, sectionOf(old, heading)),
     page,
   )

@@ -125,11 +125,11 @@ async function ansible(rounds: number): Promise<number[]> {
   }
 }
 
-/** The section of docs/benchmarks.md. */
+/** The section of docs/dev/measurements.md. */
 const sectionWith = (figures: string) => `${sshHeading}
 
 Written by \`script/bench ssh --write\`, with nothing else on the machine: ${machine()}. The command is \`true\`, on one of three hosts
-([test hosts](dev/host-tier.md)). evha's warm figure is a command in a shell that waits there; ssh and Ansible start a program here each time.
+([test hosts](host-tier.md)). evha's warm figure is a command in a shell that waits there; ssh and Ansible start a program here each time.
 
 ${figures.trim()}`
 
