@@ -77,7 +77,7 @@ test('values travel as arguments, in the order of the file', () => {
     'absent',
   )
   expect(args).toEqual(["it's", 'open', '$(k)', '2', 'absent'])
-  expect(text).toMatch(/^set -eu\n(.*\n)*?file=\$1 /)
+  expect(text?.replace(`${shellProgram('narrow-sync.sh').text}\n`, '')).toMatch(/^set -eu\nfile=\$1 /)
   expect(text).not.toMatch(/^\s*#|\$\(k\)/m)
 })
 

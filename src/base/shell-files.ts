@@ -25,8 +25,9 @@ export function shellFile(name: string): string {
 /** The text with the code of each library in place of its line `. library.sh`, because no library is on the host. */
 export function withLibraries(text: string): string {
   const code = inlined(text, new Set())
+  if (!syncsFile.test(code)) return code
   const narrowSync = codeOf('narrow-sync.sh')
-  return syncsFile.test(code) && !code.includes(narrowSync) ? `${narrowSync}\n${code}` : code
+  return code.includes(narrowSync) ? code : `${narrowSync}\n${code}`
 }
 
 const inlined = (text: string, included: Set<string>): string =>

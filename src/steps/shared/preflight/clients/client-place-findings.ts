@@ -50,7 +50,6 @@ function urlFindings(host: Host, client: ExecutionClient): Finding[] {
   })
 }
 
-/** A loopback address is another client on each host. */
 /** A client behind a link that may fail; check does not see its clock, disk and service. */
 function elsewhere({ spec }: Host, { engineUrl }: ExecutionClient): Finding[] {
   const target = urlTarget(engineUrl)
