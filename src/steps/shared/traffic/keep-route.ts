@@ -16,7 +16,7 @@ import { askProxy, holdAt } from './proxy-socket.ts'
 import { flowFindings } from './route-findings.ts'
 import { proxyUnit, type RouteScene } from './route-units.ts'
 
-/** A new proxy is up within a second, and lets its first requests wait a little longer. */
+/** A new proxy is up within a second. */
 const startMaxMs = 10_000
 
 /** Installs what the runbook's route lacks, while the chain runs. Safe to repeat; does nothing without a route. */

@@ -10,8 +10,6 @@ export const pollMs = 200
 export const waitMaxMs = 120_000
 /** A node that does not answer for this long may have been restarted, so it is asked again whether it is single. */
 const singleMs = 900
-/** HAProxy takes every server for up until its first check has ended, so a new process lets requests wait this long. */
-const startMs = 1_500
 
 /** The name under which the proxy knows the source while that is the single sequencer. No node can have it. */
 export const single = '_single'
@@ -28,6 +26,8 @@ export interface ProxyPlan {
   readonly chain: string
   readonly listen: HostPort
   readonly socket: string
+  /** The path of the file with `startStates`. */
+  readonly states: string
   /** The single sequencer first. */
   readonly targets: readonly Target[]
   /** Tells this configuration from another one in a running proxy. */
@@ -49,7 +49,7 @@ const address = ({ host, port }: HostPort) => hostPort(host, port)
  * The whole configuration of a proxy. It finds the producer by itself, whether that is the single sequencer or a leader,
  * and lets requests wait while there is none. evha only begins a hold, through the socket.
  */
-export function proxyConfig({ chain, listen, socket, targets, digest }: ProxyPlan): string {
+export function proxyConfig({ chain, listen, socket, states, targets, digest }: ProxyPlan): string {
   const lines = (each: (target: Target) => string) => targets.map(each).join('\n')
   return `# Written by evha for ${chain}, from the runbook. \`evha check --fix\` writes it again.
 global
@@ -60,8 +60,8 @@ global
   max-spread-checks 1
   hard-stop-after ${waitMaxMs}
   stats socket ${socket} mode 600 level admin expose-fd listeners
+  server-state-file ${states}
   set-var proc.digest str(${digest})
-  set-var proc.began date(0,ms)
   set-var proc.single int(0)
 ${counters.map((name) => `  set-var proc.${name} int(0)`).join('\n')}
 ${lines(({ name }) => `  set-var ${holdVariable(name)} int(0)`)}
@@ -79,8 +79,6 @@ frontend users
   bind ${listen.host === '' ? `:${listen.port}` : address(listen)}
   option forwardfor
   option idle-close-on-response
-  tcp-request inspect-delay ${startMs}
-  tcp-request content accept if !{ ${within('proc.began', startMs)} -m bool } || WAIT_END
 ${lines(({ name }) => `  acl open srv_is_up(role-${name}/rpc)`)}
   http-request set-var(txn.came) date(0,ms) unless open
   http-response set-var(txn.answered) bool(true)
@@ -106,6 +104,13 @@ ${lines(({ name, application }) => `  server ${name} ${address(application)} tra
 ${lines((target) => roleBackend(target, targets[0]))}`
 }
 
+/**
+ * Every target begins as down, in the format of `show servers state`. HAProxy would take it for up until its first check
+ * has ended, and a request to a follower is lost.
+ */
+export const startStates = (targets: readonly Target[]): string =>
+  `1\n${targets.map(({ name, rpc }) => `0 role-${name} 1 rpc ${rpc.host} 0 0 1 1 0 8 2 0 6 0 0 0 - ${rpc.port} -\n`).join('')}`
+
 function roleBackend({ name, rpc }: Target, first: Target | undefined): string {
   const isSingle = within('proc.single', singleMs)
   const isSource = first !== undefined && address(first.rpc) === address(rpc)
@@ -114,6 +119,7 @@ function roleBackend({ name, rpc }: Target, first: Target | undefined): string {
       ? [...singleCheck(isSingle), 'tcp-check set-var(proc.single) date(0,ms)']
       : leaderCheck(isSource ? isSingle : 'bool(false)')
   return `backend role-${name}
+  load-server-state-from-file global
   option tcp-check
 ${rules.map((rule) => `  ${rule}`).join('\n')}
   tcp-check expect string-lf %[${within(holdVariable(name), holdMs)},iif(evha-holds-it,HTTP)]

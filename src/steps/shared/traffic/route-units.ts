@@ -4,7 +4,7 @@ import type { LoadedRunbook } from '../../../runbook/load.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import type { Route } from '../../../runbook/traffic.ts'
 import type { HostPort } from '../../../runbook/words.ts'
-import { proxyConfig, single, type Target } from './proxy-config.ts'
+import { proxyConfig, single, startStates, type Target } from './proxy-config.ts'
 
 /** A unit that the route needs on a host, with its files. */
 export interface RouteUnit {
@@ -26,6 +26,7 @@ export interface RouteScene {
 export const proxyPlace = ({ paths }: NodeSpec, chain: string) => ({
   unit: `evha-proxy-${chain}.service`,
   config: `${paths.evha}-proxy/${chain}.cfg`,
+  states: `${paths.evha}-proxy/${chain}.states`,
   socket: `${paths.run}-proxy-${chain}.sock`,
 })
 
@@ -61,13 +62,13 @@ export function proxyUnit(
   haproxy: string,
 ): RouteUnit & { readonly digest: string } {
   const { chain, nodes, source } = scene.runbook
-  const { unit, config, socket } = proxyPlace(spec, chain)
+  const { unit, config, states, socket } = proxyPlace(spec, chain)
   const targets = [
     { ...targetOf(scene, source), name: single },
     ...nodes.map((node) => targetOf(scene, node)),
   ]
   const configWith = (digest: string) =>
-    proxyConfig({ chain, listen: scene.route.listen, socket, targets, digest })
+    proxyConfig({ chain, listen: scene.route.listen, socket, states, targets, digest })
   const digest = hash('sha256', configWith('')).slice(0, 16)
   const text = `# Written by evha. This HAProxy runs beside any other, and reads no file but its own.
 [Unit]
@@ -88,6 +89,7 @@ LimitNOFILE=65536
 WantedBy=multi-user.target
 `
   const files = [
+    { path: states, text: startStates(targets) },
     { path: config, text: configWith(digest) },
     { path: `${spec.paths.units}/${unit}`, text },
   ]
