@@ -70,14 +70,13 @@ export async function holdAndSeal(context: NodesContext, stopping: Stopping): Pr
   const hold = new Hold(context, stopping)
   const producer = hold.producerIn(await hold.tell(countAnewAt))
   const head = producer === undefined ? null : await headOn(context, producer)
-  if (producer === undefined || head === null) return hold.begin()
-  await bestMoment(context, producer, head, stopping.pace)
-  await hold.begin()
-  if (!hold.wasIdle)
-    await hold.wait(underWayMaxMs, async () => (hold.isIdle(await hold.tell(askProxy)) ? true : null))
-  const queuedAtMs = context.now() + queuedAfterMs(stopping.pace)
-  await hold.wait(queuedAfterMs(stopping.pace), () => Promise.resolve(context.now() >= queuedAtMs || null))
-  await sealed(context, hold, producer, stopping)
+  if (producer === undefined || head === null) await hold.begin()
+  else {
+    await bestMoment(context, producer, head, stopping.pace)
+    await hold.begin()
+    await queued(context, hold, stopping.pace)
+    await sealed(context, hold, producer, stopping)
+  }
   if (lastly !== undefined) await hold.wait(lastly.timeoutMs, lastly.look)
   await hold.keep()
 }
@@ -124,6 +123,14 @@ async function bestMoment(context: NodesContext, producer: Host, head: number, p
     ((await headOn(context, producer)) ?? 0) > head ? true : null,
   )
   if (risen !== null) await context.sleep(blockTimeMs - ((queuedAfterMs(pace) + wayMs) % blockTimeMs))
+}
+
+/** Waits until the requests that passed before the hold are in the producer's queue. */
+async function queued(context: NodesContext, hold: Hold, pace: Pace): Promise<void> {
+  if (!hold.wasIdle)
+    await hold.wait(underWayMaxMs, async () => (hold.isIdle(await hold.tell(askProxy)) ? true : null))
+  const queuedAtMs = context.now() + queuedAfterMs(pace)
+  await hold.wait(queuedAfterMs(pace), () => Promise.resolve(context.now() >= queuedAtMs || null))
 }
 
 /** A lazy chain makes a block at once when it has a transaction, so it has none when no block comes. */
