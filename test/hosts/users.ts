@@ -47,5 +47,6 @@ export async function usersThrough(
   users.stdin.end()
   const { stdout, stderr } = await ended
   if (stdout === '') throw new Error(`the users counted nothing: ${stderr}`)
+  process.stderr.write(stderr)
   return JSON.parse(stdout) as UsersCount
 }

@@ -14,5 +14,6 @@ await once(process.stdin.resume(), 'end')
 const count = await users.count(nodes.flatMap((one) => hostPortOf(one) ?? []))
 const { sent, refused, lost, twice, longestWaitMs } = count
 const sentence = `Transactions, by the blocks: ${sent} sent, ${refused} refused, ${lost} lost, ${twice} twice; the longest wait for a block was ${duration(longestWaitMs)}.`
+for (const one of users.refusals) process.stderr.write(`refused: ${one}\n`)
 process.stdout.write(`${isJson ? JSON.stringify(count) : sentence}\n`)
 process.exitCode = refused + lost + twice === 0 ? 0 : 1

@@ -27,11 +27,14 @@ interface Sent {
 
 const answerMaxMs = 130_000
 const askMs = 10_000
+const refusalsMax = 10
 /** A transaction that is in no block so long after the last answer counts as lost. */
 const sealedMaxMs = 8_000
 
 /** Users of the test application: they send numbered transactions at a steady rate, and do not wait for each other. */
 export class Users {
+  /** When and how the first requests were refused. */
+  readonly refusals: string[] = []
   readonly #sent = new Map<string, Sent>()
   readonly #timer: NodeJS.Timeout
   /** The times of the blocks that have each transaction. */
@@ -46,7 +49,12 @@ export class Users {
       const body = `user=${mark}-${this.#sent.size}`
       const open = async () => connect({ host: hostname, port: Number(port) })
       const answer = exchange(open, { method: 'POST', path: pathname, body, timeoutMs: answerMaxMs })
-      const isAccepted = answer.then((one) => one.kind === 'answer' && one.status < 300)
+      const isAccepted = answer.then((one) => {
+        if (one.kind === 'answer' && one.status < 300) return true
+        const how = one.kind === 'answer' ? `status ${one.status}` : one.kind
+        if (this.refusals.length < refusalsMax) this.refusals.push(`${new Date().toISOString()} ${how}`)
+        return false
+      })
       this.#sent.set(body, { atMs: Date.now(), isAccepted })
     }
     this.#timer = setInterval(
