@@ -16,8 +16,21 @@ let down: () => Promise<void>
 beforeAll(async () => {
   ;[lab, down] = await labForAll(3)
   await growUnit()
+  for (const { name } of lab.hosts) showOwnProcesses(name)
 }, 120_000)
 afterAll(() => down())
+
+/** All labs on this machine share /proc. The search for a node without a unit finds only this host's processes. */
+function showOwnProcesses(host: string): void {
+  const text = `#!/bin/sh
+[ "$1" = -lzxE ] || { command -p grep "$@"; exit; }
+command -p grep "$@" | while read -r found; do
+  marks=$(command -p grep -czxF -e "EVHA_LAB_SOCKET=$EVHA_LAB_SOCKET" -e EVHA_LAB_HOST=${host} "\${found%/*}/environ")
+  [ "$marks" != 2 ] || echo "$found"
+done
+`
+  writeFileSync(join(lab.root, host, 'bin/grep'), text, { mode: 0o755 })
+}
 
 /** Adds variables to the command line, as in units that were not written for evha. */
 async function growUnit(): Promise<void> {
@@ -100,12 +113,11 @@ test('each wrong input gives one sentence, and nothing is written', async () => 
   )
   await lab.on('node-1', 'rm etc/systemd/system/second.service; systemctl daemon-reload')
 
-  // Without its unit the live node is a process that nothing starts. Other labs on this machine may have more such
-  // processes.
+  // Without its unit the live node is a process that nothing starts.
   await lab.on('node-1', 'mv etc/systemd/system/ev-node.service kept; systemctl daemon-reload')
   await refused(
     3,
-    /no unit of systemd starts a node; (process \d+ of \S+ runs .* without one|\d+ processes run one)/,
+    /no unit of systemd starts a node; process \d+ of \S+ runs .* without one/,
     '--source',
     ssh('node-1'),
     ...peers(),
@@ -163,7 +175,7 @@ test('a chain without a sequencer on any host is reported', async () => {
     ...keys(),
   )
   expect(ended.code, ended.stderr).toBe(3)
-  expect(ended.stderr).toMatch(/node-1: no unit of systemd starts a node/)
+  expect(ended.stderr).toContain('node-1: no unit of systemd starts a node, and no process runs one')
 })
 
 test('the commands that a lab prints for a first try work as printed', async () => {
