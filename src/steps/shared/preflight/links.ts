@@ -18,7 +18,7 @@ export async function linkFindings(
   p2pPortOf: (host: Host) => number,
 ): Promise<Finding[]> {
   const { nodes } = context
-  const late = context.sleep(linkTimeoutMs).then(() => 'no answer')
+  const late = context.sleep(linkTimeoutMs)
   const tried = nodes.flatMap((from) =>
     nodes
       .filter((to) => to !== from)
@@ -42,7 +42,7 @@ export async function raftLinkFindings(
   to: Host,
 ): Promise<Finding[]> {
   const { name, address, raftPort: port } = to.spec
-  const late = context.sleep(linkTimeoutMs).then(() => 'no answer')
+  const late = context.sleep(linkTimeoutMs)
   const whys = await Promise.all(
     others.map((from) => whyNoLink(from, { host: address, port }, late, 'refused')),
   )
@@ -66,7 +66,7 @@ export async function raftLinkFindings(
 export async function seedingFindings(context: StepContext): Promise<Finding[]> {
   const { source, nodes, runbook } = context
   if (runbook.copy.via === 'relay' || !nodes.includes(source)) return []
-  const late = context.sleep(linkTimeoutMs).then(() => 'no answer')
+  const late = context.sleep(linkTimeoutMs)
   const found = await Promise.all(
     nodes
       .filter((to) => to !== source)
@@ -107,11 +107,11 @@ type NoLink = string | Unmeasured | null
 
 const isUnmeasured = (why: NoLink): why is Unmeasured => why !== null && typeof why !== 'string'
 
-/** `refusal` is the result for a port that refuses. */
+/** `late` ends the wait. `refusal` is the result for a port that refuses. */
 async function whyNoLink(
   from: Pick<Host, 'remote'>,
   to: { readonly host: string; readonly port: number },
-  late: Promise<string>,
+  late: Promise<unknown>,
   refusal: string | null = null,
 ): Promise<NoLink> {
   const opened = from.remote.tunnel(to).then(
@@ -129,7 +129,7 @@ async function whyNoLink(
       return { what: `the link to ${hostPort(to.host, to.port)}`, why: message }
     },
   )
-  return Promise.race([opened, late])
+  return Promise.race([opened, late.then(() => 'no answer')])
 }
 
 /** Whether that port answers a host, open or closed. `late` ends the wait. */
@@ -137,12 +137,7 @@ export const answers = async (
   from: Remote,
   to: { readonly host: string; readonly port: number },
   late: Promise<unknown>,
-) =>
-  (await whyNoLink(
-    { remote: from },
-    to,
-    late.then(() => 'no answer'),
-  )) === null
+) => (await whyNoLink({ remote: from }, to, late)) === null
 
 /** Whether something listens there, seen from a host. Throws EvhaError `blocked` when the try says nothing about it. */
 export async function isOpen(
@@ -150,7 +145,7 @@ export async function isOpen(
   from: Host,
   to: { readonly host: string; readonly port: number },
 ): Promise<boolean> {
-  const late = context.sleep(linkTimeoutMs).then(() => 'no answer')
+  const late = context.sleep(linkTimeoutMs)
   return worksBy(await whyNoLink(from, to, late, 'refused'))
 }
 
@@ -159,14 +154,7 @@ export const isLinked = async (
   from: Host,
   to: { readonly host: string; readonly port: number },
   late: Promise<unknown>,
-): Promise<boolean> =>
-  worksBy(
-    await whyNoLink(
-      from,
-      to,
-      late.then(() => 'no answer'),
-    ),
-  )
+): Promise<boolean> => worksBy(await whyNoLink(from, to, late))
 
 function worksBy(why: NoLink): boolean {
   if (!isUnmeasured(why)) return why === null
