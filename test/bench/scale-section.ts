@@ -37,12 +37,12 @@ const memoryMaxMb = 200
 const remainingMaxPercent = 33
 const sentAfterKillMaxPercent = 45
 
-/** The section of the page, from any number of rounds. */
-export function scaleSection(rounds: readonly ScaleRound[]): string {
+/** The section of the page, from any number of rounds, with the rows of the `shown` kinds. */
+export function scaleSection(rounds: readonly ScaleRound[], shown: readonly Kind[] = kinds): string {
   const node = rounds.every(({ real }) => real)
     ? 'the real test application'
     : 'the stand-in, not the real node'
-  const rows = kinds.flatMap((kind) =>
+  const rows = shown.flatMap((kind) =>
     sizeNames.flatMap((size) => rowOf(nameOf(size, kind), ofKind(rounds, size, kind))),
   )
   return `${scaleHeading}
@@ -50,7 +50,7 @@ export function scaleSection(rounds: readonly ScaleRound[]): string {
 Written by \`script/bench scale --write\`, with **${node}**, on one machine: ${machine()}.
 Each store has three [test hosts](host-tier.md) of its own, and all share the machine's disk. Blocks of 1 s. A round is one migration.
 
-- The first migration of a store copies it to empty peers, while no other store is copied.
+- [The first migration](../benchmarks.md#sizes) of a store copies it to empty peers, while no other store is copied.
 - The stores of 4 MB, 20,000 files and 10 GB all wait at the cutover gate before their windows run. Each is rolled back before the
   next. So their chains are about as old, and they meet the machine in the same state. Its speed changes by more than 1.1 x.
 - "Again": the same hosts after a rollback, in turns. The order of the windows rotates.

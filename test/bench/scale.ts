@@ -84,7 +84,10 @@ async function inTurns(stores: readonly Store[]): Promise<void> {
 const compared: readonly SizeName[] = comparedSizes.filter((size) => wished.includes(size))
 for (const size of wished) if (!compared.includes(size)) await withStores([size], migrateFirst)
 await withStores(compared, inTurns)
-const section = scaleSection(rounds)
-process.stdout.write(`${section}\n`)
+process.stdout.write(`${scaleSection(rounds)}\n`)
+// The first migrations stand in the manual.
 if (values.write !== undefined)
-  writeFileSync(values.write, withSection(readFileSync(values.write, 'utf8'), section))
+  writeFileSync(
+    values.write,
+    withSection(readFileSync(values.write, 'utf8'), scaleSection(rounds, laterKinds)),
+  )
