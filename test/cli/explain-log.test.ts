@@ -1,5 +1,6 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
@@ -30,6 +31,24 @@ test('reads stdin, and has the same content for a program', () => {
   const line = '{"level":"info","height":7,"message":"produced block"}\n'
   const told = evha([...recipe('evha explain-log -'), '--json'], line)
   expect(JSON.parse(told.stdout)).toMatchObject({ lines: 1, produced: { from: 7, to: 7, count: 1 } })
+})
+
+const nextFor = (log: string) => evha(['explain-log', '-'], log).stdout.trimEnd().split('\n').at(-1)
+const cleanStop = readFileSync(join(fixtures, 'single-start-to-clean-stop.jsonl'), 'utf8')
+
+test.each([
+  ['docker logs --timestamps', '2026-12-26T03:00:00.123456789Z '],
+  ['docker compose logs', 'sequencer-1  | '],
+])('reads what %s prints', (_, prefix) => {
+  expect(nextFor(cleanStop.replaceAll(/^(?=.)/gm, prefix))).toContain('the node was stopped cleanly')
+})
+
+test('a log that ends with halted block production does not say that the node works', () => {
+  const [block = ''] = cleanStop.match(/^.*produced block.*$/m) ?? []
+  const halt =
+    '3:04AM ERR CRITICAL: Permanent block validation error - halting block production component=executor'
+  expect(nextFor(`${block}\n${halt}`)).toMatch(/^next: the node has halted block production: set the clock/)
+  expect(nextFor(`${halt}\n${block}`)).toMatch(/^next: it works at the end/)
 })
 
 test.each([

@@ -244,10 +244,10 @@ test(
       await pressed.shows('is down from here')
       pressed.type(ctrlC)
       expect(await pressed.ended(), pressed.screen()).toBe(5)
-      expect(pressed.screen()).toContain('turning back now')
-      expect(pressed.screen()).not.toContain('Point of no return')
       const { steps } = JSON.parse((await lab.evha('report', '--json')).stdout) as Report
       expect(steps.filter(({ state, ok }) => ok && state === 'window.warm')).toEqual([])
+      expect(pressed.screen()).toContain('turning back now')
+      expect(pressed.screen()).not.toContain('Point of no return')
       await isBack(lab)
       const twice = guided(lab, 'resume', ...approved)
       await twice.shows('is down from here')

@@ -55,11 +55,14 @@ export function evha(
   })
 }
 
-/** An `onStart` that kills evha with SIGKILL as soon as `isTime` holds. */
+/** An `onStart` that sends evha the signal once, as soon as `isTime` holds. */
 export const killedWhen =
-  (isTime: () => boolean) => (kill: (signal: NodeJS.Signals) => void, stdout: Readable) => {
+  (isTime: () => boolean, signal: NodeJS.Signals = 'SIGKILL') =>
+  (kill: (signal: NodeJS.Signals) => void, stdout: Readable) => {
     const look = setInterval(() => {
-      if (isTime()) kill('SIGKILL')
+      if (!isTime()) return
+      clearInterval(look)
+      kill(signal)
     }, 20)
     stdout.once('close', () => clearInterval(look))
   }

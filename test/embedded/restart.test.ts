@@ -103,6 +103,22 @@ test('killed while a node is down and resumed, a restart with a new setting reac
   expect(lab.signedTwice()).toEqual([])
 })
 
+test('after Ctrl-C, a resume asks again before it restarts the other nodes', async () => {
+  const changed = () => nodes.filter((node) => configOf(node).includes('472ms'))
+  const args = ['--json', '--state-dir', lab.stateDir]
+  const pressed = await evha(
+    ['restart', lab.runbook, '--config', 'raft.heartbeat_timeout=472ms', ...args, ...confirm(lab, 'restart')],
+    killedWhen(() => changed().length > 0, 'SIGINT'),
+  )
+  expect(pressed.code, pressed.stderr).toBe(130)
+  const asked = await evha(['resume', ...args])
+  expect(changed()).toHaveLength(1)
+  expect(asked.code, asked.stderr).toBe(4)
+  const ended = await evha(['resume', ...args, ...confirm(lab, 'restart')])
+  expect(ended.code, ended.stderr).toBe(0)
+  expect(changed()).toEqual(nodes)
+})
+
 test('a binary that does not start: the first node gets the old one back, the others are left alone, exit 5', async () => {
   const bad = join(lab.stateDir, 'bad')
   writeFileSync(

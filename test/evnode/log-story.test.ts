@@ -182,14 +182,6 @@ test.each<[string, (line: string) => string]>([
   }
 })
 
-test('a log that ends with halted block production does not say that the node works', () => {
-  const [block = ''] = fixture('logs/single-start-to-clean-stop.jsonl').match(/^.*produced block.*$/m) ?? []
-  const halt =
-    '3:04AM ERR CRITICAL: Permanent block validation error - halting block production component=executor'
-  expect(storyOf(`${block}\n${halt}`).next).toMatch(/^the node has halted block production: set the clock/)
-  expect(storyOf(`${halt}\n${block}`).next).toMatch(/^it works at the end/)
-})
-
 test("the fence's refusal leads to the repair", () => {
   const line =
     'Dec 26 03:00:00 node-1 sh[9]: evha refuses to start ev-node.service: Raft is off in its flags or in /h/evnode.yaml'
