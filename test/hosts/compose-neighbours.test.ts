@@ -28,7 +28,8 @@ const composeText = () => `services:
   ${stack.service}:
     image: example/ev-node:main
     restart: always
-    command: [start, "--evnode.rpc.address=0.0.0.0:7331", "--evnode.p2p.listen_address=/ip4/0.0.0.0/tcp/7676"]
+    command: [start, "--evnode.rpc.address=0.0.0.0:7331", "--evnode.p2p.listen_address=/ip4/0.0.0.0/tcp/7676",
+      "--evnode.instrumentation.prometheus"]
     environment:
       { CHAIN_ID: hosts-chain, BLOCK_TIME: 1s, SIGNER_PASSPHRASE: mine, DA_ADDRESS: "http://local-da:7980", DA_AUTH_TOKEN: a, GOMEMLIMIT: 900MiB,
         EVHA_STANDIN_ADDRESS: 0.0.0.0 }
@@ -66,12 +67,21 @@ async function rises(hosts: Hosts, name: string): Promise<void> {
   await until(`new blocks of ${name}`, async () => (await height()) > from + 1 || undefined)
 }
 
-/** The full node is restarted, finds the sequencer by its name, and follows. */
+/** The sequencer's height, as a Prometheus in the project's network reads it. */
+async function scrapedHeight(hosts: Hosts): Promise<number> {
+  const scrape = `busybox timeout 5 busybox wget -q -O - http://${stack.service}:26660/metrics`
+  const { stdout } = await hosts.on('node-1', `docker exec ${fullNode} ${scrape}`)
+  return Number(/^evnode_sequencer_height\S* (\d+)/m.exec(stdout)?.[1] ?? 0)
+}
+
+/** The full node is restarted, finds the sequencer by its name, and follows. The metrics under that name are new ones. */
 async function fullNodeWorks(hosts: Hosts): Promise<void> {
   await inFolder(hosts, 'docker compose restart -t 1 fullnode')
   try {
     await rises(hosts, stack.service)
     await rises(hosts, '127.0.0.1')
+    const scraped = await until('metrics', async () => (await scrapedHeight(hosts)) || undefined)
+    await until('new metrics', async () => (await scrapedHeight(hosts)) > scraped || undefined)
   } catch (thrown) {
     const { stdout } = await inFolder(
       hosts,
@@ -123,10 +133,10 @@ composeTest(
         expect(waiting.code, waiting.stderr).toBe(4)
         const told =
           JSON.stringify(waiting.report) + waiting.stderr + (await hosts.evha('report', '--commands')).stdout
-        expect(told).toContain(`they reach this host's member as ${stack.service}, on port 7331, 7676`)
+        expect(told).toContain(`they reach this host's member as ${stack.service}, on port 7331, 7676, 26660`)
         expect(told).toContain(`${fullNode} depends on ${stack.service}`)
         expect(waiting.report.notes?.join(), "the node's own ports take no transactions").not.toMatch(
-          /7331|7676/,
+          /7331|7676|26660/,
         )
         expect(await startTimes(hosts)).toBe(before)
         const open = await did(

@@ -8,6 +8,7 @@ import { NodeFailure, NodePanic, textOf } from './failure.ts'
 import type { Flags } from './flags.ts'
 import { runFullNode } from './full-node.ts'
 import { Logger } from './logger.ts'
+import { serveMetrics } from './rpc/metrics.ts'
 import { loadSettings } from './settings.ts'
 import { runSingle } from './single.ts'
 
@@ -27,6 +28,7 @@ export async function start(flags: Flags, environment: StandinEnvironment): Prom
   const dataNamespace = `0x${namespaceHexOf(config.daDataNamespace || config.daNamespace)}`
   log.info('namespaces', { headerNamespace, dataNamespace })
   const node = openNode(flags, settings, environment, log)
+  serveMetrics(node)
   const stop = new AbortController()
   const onSignal = () => {
     if (stop.signal.aborted) return
