@@ -13,14 +13,22 @@ import { confirm, does, type Lab, migrate, withLab } from './lab.ts'
 
 const raft = 'var/lib/ev-node/raft'
 
-/** The first log of these members that has the error. */
-async function logWith(lab: Lab, error: RegExp, nodes = lab.hosts.map(({ name }) => name)): Promise<string> {
+/** A node that starts slowly drops the blocks of Raft that would show its fork, and is silent from then on. */
+const restartIfDropped = `journalctl -u ev-node.service -n 40 | grep -q 'dropping message' && systemctl restart ev-node.service`
+
+/** The first log of these members that has the error. `before` runs ahead of each reading. */
+async function logWith(
+  lab: Lab,
+  error: RegExp,
+  nodes = lab.hosts.map(({ name }) => name),
+  before = '',
+): Promise<string> {
   let found: string | undefined
   await expect
     .poll(
       async () => {
         const logs = await Promise.all(
-          nodes.map((node) => lab.on(node, 'journalctl -u ev-node.service -n 400')),
+          nodes.map((node) => lab.on(node, `${before}\njournalctl -u ev-node.service -n 400`)),
         )
         found = logs.find(({ stdout }) => error.test(stdout))?.stdout
         return found
@@ -60,7 +68,7 @@ printf '[Service]\\nPrivateNetwork=yes\\n' > ${alone}; systemctl daemon-reload; 
     await does(lab, 'node-3', 'systemctl start ev-node.service')
     advises(
       '`evha repair RUNBOOK NODE` replaces its store',
-      await logWith(lab, /invalid state|diverged/, ['node-3']),
+      await logWith(lab, /invalid state|diverged/, ['node-3'], restartIfDropped),
     )
     expect((await lab.evha('check', lab.runbook)).stdout).toContain(`evha repair ${lab.runbook} node-3`)
     await types(lab, 'repair', 'node-3')
