@@ -31,7 +31,7 @@ const composeText = () => `services:
     command: [start, "--evnode.rpc.address=0.0.0.0:7331", "--evnode.p2p.listen_address=/ip4/0.0.0.0/tcp/7676",
       "--evnode.instrumentation.prometheus"]
     environment:
-      { CHAIN_ID: hosts-chain, BLOCK_TIME: 1s, SIGNER_PASSPHRASE: mine, DA_ADDRESS: "http://local-da:7980", DA_AUTH_TOKEN: a, GOMEMLIMIT: 900MiB,
+      { CHAIN_ID: hosts-chain, BLOCK_TIME: 1s, SIGNER_PASSPHRASE: mine, DA_ADDRESS: "http://local-da:7980", DA_AUTH_TOKEN: a, GOMEMLIMIT: 9GiB,
         EVHA_STANDIN_ADDRESS: 0.0.0.0 }
     ulimits: { nofile: { soft: 4000, hard: 4001 } }
     logging: { options: { max-size: 7m } }
@@ -156,7 +156,7 @@ composeTest(
         for (const host of hosts.names) {
           const format = '{{.Config.Env}} {{json .HostConfig.Ulimits}} {{.HostConfig.LogConfig.Config}}'
           const { stdout } = await did(hosts, host, `docker inspect --format '${format}' ev-node-member`)
-          expect(stdout, host).toMatch(/GOMEMLIMIT=900MiB.*"Hard":4001.*max-size:7m/)
+          expect(stdout, host).toMatch(/GOMEMLIMIT=9GiB.*"Hard":4001.*max-size:7m/)
           expect(stdout, host).not.toMatch(/PASSPHRASE|MOVED/)
         }
 
