@@ -1,6 +1,6 @@
 /**
  * HAProxy's `tcp-check` rules that tell who makes the blocks (node.md: Health and role). A single sequencer has no page that
- * says so: it closes the connection when asked for its role, and writes a panic into its log. So the rules ask it once after
+ * says so: it closes the connection when asked for its role, and writes a panic into its log. So the rules ask it only after
  * each start, and after that only whether it is alive. `isSingle` is a sample expression that is true in between.
  */
 

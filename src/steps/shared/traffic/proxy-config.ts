@@ -8,8 +8,13 @@ export const holdMs = 15_000
 export const pollMs = 200
 /** A request waits this long for a producer; then it gets status 503. */
 export const waitMaxMs = 120_000
-/** A node that does not answer for this long may have been restarted, so it is asked again whether it is single. */
-const singleMs = 900
+/**
+ * A node that does not answer for 900 ms may have been restarted, so it is asked again whether it is single. The time
+ * counts from its second last answer.
+ */
+const singleMs = 900 + pollMs
+/** A member that closes its RPC during a check looks like a single sequencer, so a second check must agree. */
+const singleRise = 'rise 2 fastinter 50'
 
 /** The name under which the proxy knows the source while that is the single sequencer. No node can have it. */
 export const single = '_single'
@@ -63,6 +68,7 @@ global
   server-state-file ${states}
   set-var proc.digest str(${digest})
   set-var proc.single int(0)
+  set-var proc.passed int(0)
 ${counters.map((name) => `  set-var proc.${name} int(0)`).join('\n')}
 ${lines(({ name }) => `  set-var ${holdVariable(name)} int(0)`)}
 
@@ -116,13 +122,17 @@ function roleBackend({ name, rpc }: Target, first: Target | undefined): string {
   const isSource = first !== undefined && address(first.rpc) === address(rpc)
   const rules =
     name === single
-      ? [...singleCheck(isSingle), 'tcp-check set-var(proc.single) date(0,ms)']
+      ? [
+          ...singleCheck(isSingle),
+          'tcp-check set-var(proc.single) var(proc.passed)',
+          'tcp-check set-var(proc.passed) date(0,ms)',
+        ]
       : leaderCheck(isSource ? isSingle : 'bool(false)')
   return `backend role-${name}
   load-server-state-from-file global
   option tcp-check
 ${rules.map((rule) => `  ${rule}`).join('\n')}
   tcp-check expect string-lf %[${within(holdVariable(name), holdMs)},iif(evha-holds-it,HTTP)]
-  server rpc ${address(rpc)} check inter ${pollMs} rise 1 fall 1
+  server rpc ${address(rpc)} check inter ${pollMs} ${name === single ? singleRise : 'rise 1'} fall 1
 `
 }

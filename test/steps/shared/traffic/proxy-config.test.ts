@@ -7,8 +7,8 @@ import { type AddressInfo, connect, createServer, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { expect, onTestFinished, test } from 'vitest'
-import { exchange } from '../../../../src/evnode/rpc/exchange.ts'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { type Exchanged, exchange } from '../../../../src/evnode/rpc/exchange.ts'
 import type { HostPort } from '../../../../src/runbook/words.ts'
 import {
   proxyConfig,
@@ -28,46 +28,73 @@ async function served(server: Server): Promise<HostPort> {
   return { host, port: (server.address() as AddressInfo).port }
 }
 
-function start(dir: string, listen: HostPort, targets: readonly Target[]): void {
+/** Starts a proxy, and returns what sends a request through it. */
+async function proxyFor(targets: readonly Target[]): Promise<() => Promise<Exchanged>> {
+  const dir = mkdtempSync(join(tmpdir(), 'evha-proxy-'))
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }))
+  const [port = 0] = await freePorts(host, 1)
   const [file, socket, states] = [join(dir, 'cfg'), join(dir, 'sock'), join(dir, 'states')]
-  const config = proxyConfig({ chain: 'c', listen, socket, states, targets, digest: 'd' })
+  const config = proxyConfig({ chain: 'c', listen: { host, port }, socket, states, targets, digest: 'd' })
   writeFileSync(file, config.replaceAll(/^ {2}(user|group) haproxy\n/gm, ''))
   writeFileSync(states, startStates(targets))
   const child = spawn(haproxy, ['-db', '-q', '-f', file], { stdio: 'ignore' })
   onTestFinished(() => void child.kill('SIGKILL'))
+  const request = { method: 'POST', path: '/', body: 'a=b', timeoutMs: 20_000 } as const
+  const send = () => exchange(async () => connect({ host, port }), request)
+  return async () => {
+    let answer = await send()
+    // The proxy does not listen yet.
+    for (let tries = 0; tries < 500 && answer.kind === 'closed'; tries++) answer = await sleep(20).then(send)
+    return answer
+  }
 }
 
-test.skipIf(!existsSync(haproxy))(
-  'with haproxy there a new proxy sends no request to a node that it has not checked',
-  async () => {
-    const dir = mkdtempSync(join(tmpdir(), 'evha-proxy-'))
-    onTestFinished(() => rmSync(dir, { recursive: true, force: true }))
+describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 }, () => {
+  test('a new proxy sends no request to a node that it has not checked', async () => {
     const leader = await served(createHttp((_, response) => response.end('{"is_leader":true}')))
     // A node that is off, behind forwarders: its check takes a second, and a request to it ends without an answer.
     const off = {
       rpc: await served(createServer((socket) => socket.resume())),
       application: await served(createServer((socket) => socket.destroy())),
     }
-    const [port = 0] = await freePorts(host, 1)
     const targets = [
       { name: single, ...off },
       { name: 'node-1', ...off },
       { name: 'node-2', rpc: leader, application: leader },
     ]
-    start(dir, { host, port }, targets)
+    expect(await Promise.all(targets.map(await proxyFor(targets)))).toMatchObject(
+      targets.map(() => ({ status: 200 })),
+    )
+  })
 
-    const send = () =>
-      exchange(async () => connect({ host, port }), {
-        method: 'POST',
-        path: '/',
-        body: 'a=b',
-        timeoutMs: 20_000,
-      })
-    const sendAll = () => Promise.all(targets.map(send))
-    let answers = await sendAll()
-    for (let tries = 0; tries < 500 && answers.some(({ kind }) => kind === 'closed'); tries++)
-      answers = await sleep(20).then(sendAll)
-    expect(answers).toMatchObject(targets.map(() => ({ status: 200 })))
-  },
-  60_000,
-)
+  test('a member that closes its RPC during one check gets no request, and a single sequencer does', async () => {
+    const node = { checks: 0, closesAt: 0, isSingle: false, askedForRole: 0 }
+    const rpc = createServer((socket) =>
+      socket.once('data', (bytes) => {
+        const paths = [...String(bytes).matchAll(/^GET (\S+)/gm)].map(([, path]) => path)
+        if (paths.length === 2) node.checks += 1
+        if (paths.includes('/raft/node')) node.askedForRole += 1
+        const role =
+          node.isSingle || node.checks === node.closesAt ? '' : 'HTTP/1.1 200 OK\r\n\r\n{"is_leader":false}'
+        socket.end(paths.map((path) => (path === '/raft/node' ? role : 'HTTP/1.1 200 OK\r\n\r\n')).join(''))
+      }),
+    )
+    const application = createHttp((_, response) => response.end(node.isSingle ? 'sealed' : 'lost'))
+    const source = { rpc: await served(rpc), application: await served(application) }
+    const send = await proxyFor([single, 'node-1'].map((name) => ({ name, ...source })))
+    const checked = (more: number) =>
+      expect.poll(() => node.checks, { timeout: 20_000 }).toBeGreaterThan(node.checks + more)
+
+    const waiting = Promise.all([0, 50, 100, 150].map((ms) => sleep(ms).then(send)))
+    await checked(1)
+    node.closesAt = node.checks + 2
+    await checked(5)
+    node.isSingle = true
+    expect(await waiting).toMatchObject(Array(4).fill({ body: 'sealed' }))
+
+    // Each question for its role makes a single sequencer panic.
+    const [asked, checks] = [node.askedForRole, node.checks]
+    await checked(9)
+    expect(node.askedForRole - asked).toBeLessThan((node.checks - checks) / 2)
+  })
+})
