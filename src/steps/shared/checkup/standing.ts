@@ -19,7 +19,10 @@ import type { MemberInspection } from './inspect.ts'
 /** The next block comes within two block times plus this. */
 const newBlockMs = 3_000
 
-/** Asks a node again that did not answer, because one slow answer does not make it absent. */
+/** One slow answer does not make a node absent, and a member that is just closing its RPC answers like one without Raft. */
+const doubtful: readonly MemberStatus['reason'][] = ['timeout', 'noHead', 'hostUnreachable', 'noRaft']
+
+/** Asks a node again when its first answer is doubtful. */
 export async function probeTwice(
   context: StepContext,
   host: Host,
@@ -27,8 +30,7 @@ export async function probeTwice(
 ): Promise<MemberStatus> {
   if (!isReached) return unreachable(host)
   const first = await probeMember(context, host)
-  const isSlow = first.reason === 'timeout' || first.reason === 'noHead' || first.reason === 'hostUnreachable'
-  return isSlow ? probeMember(context, host) : first
+  return doubtful.includes(first.reason) ? probeMember(context, host) : first
 }
 
 /** Waits for a block above the members' head. It does not wait on a lazy chain, which may make none for minutes. */

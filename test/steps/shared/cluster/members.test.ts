@@ -105,8 +105,8 @@ test('behind: more than ten blocks and ten seconds below the highest head, and s
   expect(markBehind(all, 5_000).map(isIn)).toEqual([true, true, true, true, false])
 })
 
-test('check asks once more after a slow answer', async () => {
-  const [slow, quick] = [member({ role: 'timeout' }), member({})]
+test.each(['timeout', 'noRaft'] as const)('check asks once more after the answer %s', async (role) => {
+  const [slow, quick] = [member({ role }), member({})]
   let asked = 0
   const rpc = (host: Host) => ({
     ...quick.context.rpc(host),
