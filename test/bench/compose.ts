@@ -2,7 +2,7 @@
 // and under systemd in turn, on hosts that all run Docker. The gap comes from the blocks, not from evha.
 import { attach, writeRunbook } from '../hosts/compose-stack.ts'
 import { realNode, withHosts } from '../hosts/hosts.ts'
-import { quantile } from './figures.ts'
+import { medianOf } from './figures.ts'
 import { nodes, type WindowRound, windowOn } from './window-round.ts'
 
 const headBefore = 20
@@ -42,7 +42,7 @@ for (let k = 1; k <= count; k += 1)
       `| ${k} | ${way} | ${gapMs} | ${Math.round(ownMs)} | ${Math.round(predictedMs)} | ${voting} of ${nodes} | ${forks} |\n`,
     )
   }
-const median = (way: (typeof ways)[number]) => quantile(gaps[way], 0.5)
+const median = (way: (typeof ways)[number]) => medianOf(gaps[way])
 process.stdout.write(
   `\ngap, median: compose ${median('compose')} ms, systemd ${median('systemd')} ms, ${median('compose') - median('systemd')} ms more\n`,
 )
