@@ -13,7 +13,7 @@ const firstPollShare = 0.25
 /** The real node is up after 0.25 s at the earliest. A longer wait, after a trial on a busy host, would make the chain wait too. */
 const firstPollMaxMs = 200
 
-type PeerStart = Pick<MemberStart, 'permit' | 'stamp'>
+export type PeerStart = Pick<MemberStart, 'permit' | 'stamp'>
 
 /** How the migration starts a member: never beside the full node that warmed up its execution client. */
 export const startingOf = (context: StepContext, peer: Host, options: PeerStart = {}): Starting => ({

@@ -7,8 +7,11 @@ import { unitStateOn } from '../../shared/host/systemd/unit-state.ts'
 import { onEach, runOk } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
 import { joining } from './join-source.ts'
-import { startPeer } from './start-peer.ts'
+import { type PeerStart, startPeer } from './start-peer.ts'
 import { hostsNamed } from './start-quorum.ts'
+
+/** A lost or slow host keeps the others from being enabled for this long. */
+const enableAfterMs = 5_000
 
 export const startRest: Step<'startRest'> = {
   name: 'startRest',
@@ -19,14 +22,20 @@ export const startRest: Step<'startRest'> = {
   apply: async (context) => {
     const { equal } = fact(context, 'proveEqual')
     const rest = hostsNamed(context, equal)
+    const starts = new Map(rest.map((peer) => [peer, orLater(context, peer, { permit: 'durable' })]))
+    // When peers are lost, the quorum needs the source, so it joins whatever became of them.
+    const joined = joinSource(context)
+    const allRun = Promise.race([
+      Promise.allSettled([...starts.values(), joined]),
+      context.sleep(enableAfterMs),
+    ])
     const both = await Promise.allSettled([
       onEach(rest, async (peer) => {
-        // Enabling makes systemd read all units again, which takes half a second, so it waits until the chain runs.
+        // Enabling makes systemd read all units again. While only a quorum runs, one busy host ends the leader's lease.
+        await Promise.all([starts.get(peer), allRun])
         await runOk(context, peer, allowRaft(peer.spec))
-        await orLater(context, peer)
       }),
-      // When peers are lost, the quorum needs the source, so it joins whatever became of them.
-      joinSource(context),
+      joined,
     ])
     for (const one of both) if (one.status === 'rejected') throw one.reason
     return {}
@@ -70,9 +79,9 @@ async function joinSource(context: StepContext): Promise<void> {
 }
 
 /** A member that does not start now may start by itself in a moment, or the next step heals it; the others continue. */
-async function orLater(context: StepContext, host: Host): Promise<void> {
+async function orLater(context: StepContext, host: Host, options?: PeerStart): Promise<void> {
   try {
-    await startPeer(context, host)
+    await startPeer(context, host, options)
   } catch (thrown) {
     context.signal.throwIfAborted()
     if (!(thrown instanceof EvhaError) || thrown.kind === 'unreachable') throw thrown
