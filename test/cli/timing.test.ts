@@ -9,7 +9,7 @@ test('the settings for evnode.yaml on stdout, and their reason on stderr', async
     exitCode: 0,
     stdout: `raft.send_timeout: 200ms
 raft.heartbeat_timeout: 500ms
-raft.leader_lease_timeout: 250ms
+raft.leader_lease_timeout: 350ms
 raft.election_timeout: 2s
 `,
   })

@@ -27,29 +27,32 @@ export const skewMaxMs = 1_000
 const timeoutMsMin = 5
 
 /**
- * Timeouts from the largest average round trip between any two nodes, by the public guide's rules, and never below the
- * node's defaults (node.md: Raft timeouts). `rttMaxMs` null: not measured.
+ * The shortest timeouts that evha chooses. No follower starts an election before the heartbeat timeout, so a shorter lease
+ * only makes the leader exit when a busy host pauses (node.md: Raft timeouts).
  */
+const leastTiming: Timing = { ...nodeTiming, leaseMs: nodeTiming.heartbeatMs }
+
+/** The public guide's rules (node.md: Raft timeouts), and no value below `least`. */
+function byRule(rttMs: number, least: Timing): Timing {
+  const heartbeatMs = Math.ceil(5 * rttMs)
+  return {
+    heartbeatMs: Math.max(least.heartbeatMs, heartbeatMs),
+    electionMs: Math.max(least.electionMs, 4 * heartbeatMs),
+    leaseMs: Math.max(least.leaseMs, Math.ceil(heartbeatMs / 2)),
+    sendMs: Math.max(least.sendMs, Math.ceil(2 * rttMs)),
+  }
+}
+
+/** Timeouts from the largest average round trip between any two nodes. `rttMaxMs` null: not measured. */
 export function timingFor(rttMaxMs: number | null): ChosenTiming {
-  if (rttMaxMs === null) return { ...nodeTiming, because: "the node's defaults: no round trip was measured" }
-  const heartbeatMs = Math.ceil(5 * rttMaxMs)
-  const byRule: Timing = {
-    heartbeatMs,
-    electionMs: 4 * heartbeatMs,
-    leaseMs: Math.ceil(heartbeatMs / 2),
-    sendMs: Math.ceil(2 * rttMaxMs),
-  }
-  const chosen: Timing = {
-    heartbeatMs: Math.max(nodeTiming.heartbeatMs, byRule.heartbeatMs),
-    electionMs: Math.max(nodeTiming.electionMs, byRule.electionMs),
-    leaseMs: Math.max(nodeTiming.leaseMs, byRule.leaseMs),
-    sendMs: Math.max(nodeTiming.sendMs, byRule.sendMs),
-  }
+  const least = `the node's defaults with a lease of ${leastTiming.leaseMs} ms`
+  if (rttMaxMs === null) return { ...leastTiming, because: `${least}: no round trip was measured` }
+  const chosen = byRule(rttMaxMs, leastTiming)
   const rtt = `the largest round trip is ${Number(rttMaxMs.toFixed(1))} ms`
-  const raised = Object.entries(chosen).some(([name, ms]) => ms > nodeTiming[name as keyof Timing])
+  const raised = Object.entries(chosen).some(([name, ms]) => ms > leastTiming[name as keyof Timing])
   const because = raised
-    ? `${rtt}: heartbeat 5 x that, election 4 x heartbeat, lease half of it, send 2 x, none below the node's defaults`
-    : `the node's defaults: ${rtt}, and tighter values make leaders exit on a busy host`
+    ? `${rtt}: heartbeat 5 x that, election 4 x heartbeat, lease half of it, send 2 x, none below ${least}`
+    : `${least}: ${rtt}, and tighter values make leaders exit on a busy host`
   return { ...chosen, because }
 }
 
@@ -58,7 +61,7 @@ export function timingFor(rttMaxMs: number | null): ChosenTiming {
  * slower.
  */
 export function isTooShort(now: Omit<Timing, 'sendMs'>, rttMs: number): boolean {
-  const least = timingFor((rttMs * 4) / 5)
+  const least = byRule((rttMs * 4) / 5, nodeTiming)
   return (
     now.heartbeatMs < least.heartbeatMs || now.electionMs < least.electionMs || now.leaseMs < least.leaseMs
   )
