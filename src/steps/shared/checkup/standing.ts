@@ -19,8 +19,8 @@ import type { MemberInspection } from './inspect.ts'
 /** The next block comes within two block times plus this. */
 const newBlockMs = 3_000
 
-/** One slow answer does not make a node absent, and a member that is just closing its RPC answers like one without Raft. */
-const doubtful: readonly MemberStatus['reason'][] = ['timeout', 'noHead', 'hostUnreachable', 'noRaft']
+/** One slow answer does not make a node absent. */
+const doubtful: readonly MemberStatus['reason'][] = ['timeout', 'noHead', 'hostUnreachable']
 
 /** Asks a node again when its first answer is doubtful. */
 export async function probeTwice(

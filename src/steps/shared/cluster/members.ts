@@ -37,6 +37,12 @@ export interface MemberStatus {
 
 /** Reads the unit, then head and role where the unit is active. A failure of the host is a status, not an error. */
 export async function probeMember(context: CommonContext, host: Host): Promise<MemberStatus> {
+  const first = await probeOnce(context, host)
+  // A member that is just closing its RPC answers like a node without Raft.
+  return first.reason === 'noRaft' ? probeOnce(context, host) : first
+}
+
+async function probeOnce(context: CommonContext, host: Host): Promise<MemberStatus> {
   const silent = { host, height: null, isLeader: false }
   try {
     const unit = await unitStateOn(context, host)

@@ -105,14 +105,17 @@ test('behind: more than ten blocks and ten seconds below the highest head, and s
   expect(markBehind(all, 5_000).map(isIn)).toEqual([true, true, true, true, false])
 })
 
-test.each(['timeout', 'noRaft'] as const)('check asks once more after the answer %s', async (role) => {
+test.each([
+  ['check', 'timeout', (context: StepContext, host: Host) => probeTwice(context, host, true)],
+  ['every procedure', 'noRaft', probeMember],
+] as const)('%s asks once more after the answer %s', async (_who, role, probe) => {
   const [slow, quick] = [member({ role }), member({})]
   let asked = 0
   const rpc = (host: Host) => ({
     ...quick.context.rpc(host),
     raftNode: () => (asked++ === 0 ? slow : quick).context.rpc(host).raftNode(),
   })
-  const status = await probeTwice({ ...quick.context, rpc } as StepContext, quick.host, true)
+  const status = await probe({ ...quick.context, rpc } as StepContext, quick.host)
   expect([status.reason, asked]).toEqual([null, 2])
 })
 
