@@ -67,8 +67,8 @@ global
   stats socket ${socket} mode 600 level admin expose-fd listeners
   server-state-file ${states}
   set-var proc.digest str(${digest})
-  set-var proc.single int(0)
-  set-var proc.passed int(0)
+  set-var proc.single_before int(0)
+  set-var proc.single_last int(0)
 ${counters.map((name) => `  set-var proc.${name} int(0)`).join('\n')}
 ${lines(({ name }) => `  set-var ${holdVariable(name)} int(0)`)}
 
@@ -118,14 +118,14 @@ export const startStates = (targets: readonly Target[]): string =>
   `1\n${targets.map(({ name, rpc }) => `0 role-${name} 1 rpc ${rpc.host} 0 0 1 1 0 8 2 0 6 0 0 0 - ${rpc.port} -\n`).join('')}`
 
 function roleBackend({ name, rpc }: Target, first: Target | undefined): string {
-  const isSingle = within('proc.single', singleMs)
+  const isSingle = within('proc.single_before', singleMs)
   const isSource = first !== undefined && address(first.rpc) === address(rpc)
   const rules =
     name === single
       ? [
           ...singleCheck(isSingle),
-          'tcp-check set-var(proc.single) var(proc.passed)',
-          'tcp-check set-var(proc.passed) date(0,ms)',
+          'tcp-check set-var(proc.single_before) var(proc.single_last)',
+          'tcp-check set-var(proc.single_last) date(0,ms)',
         ]
       : leaderCheck(isSource ? isSingle : 'bool(false)')
   return `backend role-${name}

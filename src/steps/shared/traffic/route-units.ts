@@ -70,7 +70,7 @@ export function proxyUnit(
   const configWith = (digest: string) =>
     proxyConfig({ chain, listen: scene.route.listen, socket, states, targets, digest })
   const digest = hash('sha256', configWith('')).slice(0, 16)
-  const text = `# Written by evha. This HAProxy runs beside any other, and reads no file but its own.
+  const text = `# Written by evha. This HAProxy runs beside any other, and reads only its own files.
 [Unit]
 Description=HAProxy that sends the transactions of ${chain} to its producer
 After=network-online.target
