@@ -18,8 +18,8 @@ hostsTest('a cluster over three continents is made, restarted and checked', { ta
       expect(code, stderr).toBe(0)
       expect(report).toMatchObject({ outcome: 'migrated', nodesVoting: 3, forks: [] })
       const config = await did(hosts, 'node-2', 'cat /var/lib/ev-node/config/evnode.yaml')
-      // A leader hears from its quorum only after a round trip.
-      expect(readConfig(config.stdout).raft.leaseMs).toBeGreaterThan(2 * 4 * cableMs)
+      // A leader hears from its quorum only after a round trip, so the lease is above the shortest one.
+      expect(readConfig(config.stdout).raft.leaseMs).toBeGreaterThanOrEqual(2.5 * 4 * cableMs)
 
       const again = await hosts.evha('restart', hosts.runbook, '--json', ...confirm(hosts, 'restart'))
       expect(again.code, again.stderr).toBe(0)
