@@ -107,7 +107,7 @@ test('behind: more than ten blocks and ten seconds below the highest head, and s
 
 test.each([
   ['check', 'timeout', (context: StepContext, host: Host) => probeTwice(context, host, true)],
-  ['every procedure', 'noRaft', probeMember],
+  ['the probe of a member', 'noRaft', probeMember],
 ] as const)('%s asks once more after the answer %s', async (_who, role, probe) => {
   const [slow, quick] = [member({ role }), member({})]
   let asked = 0
