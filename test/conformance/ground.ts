@@ -19,7 +19,7 @@ const nobody = 'http://127.0.0.1:9'
 type Env = Readonly<Record<string, string>>
 
 /** Variables that change a node's configuration; the environment of the tests may have some of them. */
-const misread = ['DA', 'DB_PATH', 'CLEAR_CACHE', 'NODE', 'RAFT', 'P2P', 'LOG', 'RPC', 'SIGNER']
+const misread = ['DA', 'DB_PATH', 'CLEAR_CACHE', 'NODE', 'RAFT', 'P2P', 'LOG', 'RPC', 'SIGNER', 'NO_COLOR']
 
 function environment(subject: Subject, env: Env): NodeJS.ProcessEnv {
   const own = Object.entries(process.env).filter(([name]) => !misread.includes(name))

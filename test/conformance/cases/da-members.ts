@@ -58,11 +58,15 @@ export const daMemberCases: readonly Case[] = [
       'three refusals',
       () => stuck.stderr.split('catchup error, backing off').length > 3 || undefined,
     )
+    const submitted = () => counterOn(place, 'last-submitted-header-height')
+    const laterSubmissions = async (blocks: number) => {
+      const from = await submitted()
+      await until('later submissions', async () => (await submitted()) > from + blocks || undefined)
+    }
+    // The real node's included height may advance once more just after its start.
+    await laterSubmissions(15)
     const included = await counterOn(place, 'd')
-    await until(
-      'later submissions',
-      async () => (await counterOn(place, 'last-submitted-header-height')) > included + 30 || undefined,
-    )
+    await laterSubmissions(30)
     const stays = (await counterOn(place, 'd')) === included
     await stuck.stop()
     ground.member(place, places, ...pace, `--evnode.da.start_height=${start}`)
