@@ -164,10 +164,18 @@ composeTest(
           did(hosts, 'node-1', 'install -m 755 /dev/stdin /usr/local/bin/docker', dockerWith(words, fault))
         const isAsBefore = async () =>
           expect((await inFolder('ls; cat docker-compose.yml')).stdout).toBe(`docker-compose.yml\n${text}`)
-        await strike('cp -a', `cd ${stack.folder}; /usr/bin/docker compose up -d`)
-        expect((await refusal(...saving)).message, 'cron').toContain('during the copy')
-        await isAsBefore()
-        await produced(Math.max(...(await produced())))
+        const cron = `cd ${stack.folder}; /usr/bin/docker compose up -d`
+        const brokenCopy = "echo 'unexpected EOF' >&2; exit 1"
+        for (const [fault, cause] of [
+          [cron, 'during the copy'],
+          [`${cron}; ${brokenCopy}`, 'during the copy'],
+          [brokenCopy, 'unexpected EOF'],
+        ] as const) {
+          await strike('cp -a', fault)
+          expect((await refusal(...saving)).message, fault).toContain(cause)
+          await isAsBefore()
+          await produced(Math.max(...(await produced())))
+        }
         await strike('up --no-start', "echo 'no space left on device' >&2; exit 1")
         expect((await refusal(...saving)).message).toContain('no space left on device')
         await isAsBefore()

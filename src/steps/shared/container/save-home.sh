@@ -62,7 +62,8 @@ done
 
 docker stop -t 45 "$old" >/dev/null
 startedAt=$(about '{{.State.StartedAt}}')
-docker cp -a "$old:$home/." "$part"
+# A node that runs again breaks the copy, and Docker then says only "unexpected EOF".
+docker cp -a "$old:$home/." "$part" || { about '{{.Id}}' >/dev/null && stayedStopped; exit 1; }
 sync -f "$part"
 # The file names the copy only when that is whole, and when no reboot would start the old container any more.
 docker update --restart=no "$old" >/dev/null
