@@ -17,6 +17,13 @@ export async function ask(url: string, method: string, ...params: unknown[]): Pr
 
 export const headOf = async (url: string) => Number(await ask(url, 'eth_blockNumber'))
 
+/** `systemctl start` returns before the client listens. */
+export async function clientAnswers(lab: Lab, name: string): Promise<void> {
+  const url =
+    lab.hosts.find((host) => host.name === name)?.execution?.ethUrl ?? expect.fail(`${name}: no client`)
+  await expect.poll(() => headOf(url), { timeout: 60_000 }).toBeGreaterThanOrEqual(0)
+}
+
 /**
  * Copies a client's data as an operator does without disk snapshots: client and node are stopped for it. Returns the
  * copy's path.

@@ -8,6 +8,7 @@ import type { Report } from '../../src/run/api.ts'
 import { steps as realSteps } from '../../src/steps/migrate/steps.ts'
 import type { Facts } from '../../src/steps/shared/facts.ts'
 import type { StepContext } from '../../src/steps/shared/step.ts'
+import { clientAnswers } from './client-at-rest.ts'
 import { andThen, driveWith, type Lab, type Replaced, withLab } from './lab.ts'
 
 test(
@@ -111,6 +112,7 @@ find ${client?.dataDir} -mindepth 1 -delete
 systemctl start ${client?.unit}`,
   )
   expect(done.code, done.stderr).toBe(0)
+  await clientAnswers(lab, name)
 }
 
 async function reportOf(lab: Lab): Promise<Report> {

@@ -2,6 +2,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
 import { steps as realSteps } from '../../src/steps/migrate/steps.ts'
 import { type RunningClient, startExecutionClient } from '../execution-client.ts'
+import { clientAnswers } from './client-at-rest.ts'
 import { confirm, driveWith, type Lab, type Replaced, withLab } from './lab.ts'
 
 test(
@@ -14,6 +15,7 @@ test(
         const other = await goesBack(lab)
         await other.close()
         await lab.on('node-2', 'systemctl start ev-reth.service')
+        await clientAnswers(lab, 'node-2')
         const report = await migrates(lab)
         await rollsBack(lab, report)
       },

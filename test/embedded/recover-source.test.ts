@@ -4,6 +4,7 @@ import { labControl } from '../../src/lab/control.ts'
 import type { Report } from '../../src/run/api.ts'
 import { lastKept } from '../lab/witness.ts'
 import { killedAt, lastSigned, nextBlockOf, shownOf, slowDown } from './chain.ts'
+import { clientAnswers } from './client-at-rest.ts'
 import { confirm, does, type Lab, migrate, withLab } from './lab.ts'
 
 const recover = (lab: Lab, ...gates: string[]) =>
@@ -67,6 +68,7 @@ test(
           host,
           `sed -i 's/ node / node ${flag} /' etc/systemd/system/ev-reth.service; systemctl daemon-reload; systemctl restart ev-reth.service`,
         )
+        await clientAnswers(lab, host)
         await recovered(lab)
         for (const peer of ['node-2', 'node-3'])
           expect(await shownOf(lab, peer, 'LoadState', 'evha-warm-up-ev-node.service')).toContain('not-found')

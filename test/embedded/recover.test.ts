@@ -8,6 +8,7 @@ import { whileFlowing } from '../go-ethereum/traffic.ts'
 import { lastKept } from '../lab/witness.ts'
 import type { Ended } from '../output-of.ts'
 import { goesOnAlone, killedAt, lastSigned, nextBlock, nextBlockOf } from './chain.ts'
+import { clientAnswers } from './client-at-rest.ts'
 import { confirm, does, type Lab, migrate, withLab, withProxy } from './lab.ts'
 import { comesBack, loses } from './lost.ts'
 import { expectMesh } from './mesh.ts'
@@ -170,6 +171,7 @@ test(
           did.gone,
           `systemctl stop ev-reth.service; rm -r ${data}/*; systemctl start ev-reth.service`,
         )
+        await clientAnswers(lab, did.gone)
         await cluster(lab, 'finish')
         const checked = await lab.evha('check', lab.runbook, '--json')
         expect(checked.code, checked.stdout).toBe(0)

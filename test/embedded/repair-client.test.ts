@@ -8,6 +8,7 @@ import type { Failure } from '../../src/base/errors.ts'
 import type { Report } from '../../src/run/api.ts'
 import { goesAstray } from './astray.ts'
 import { lastSigned, shownOf, slowDown } from './chain.ts'
+import { clientAnswers } from './client-at-rest.ts'
 import { confirm, does, evha, type Lab, labForAll, migrate, pause } from './lab.ts'
 import { expectMesh } from './mesh.ts'
 
@@ -67,6 +68,7 @@ const dataOf = (node: string) => lab.hosts.find(({ name }) => name === node)?.ex
 test('a full node brings a client without data to the head, and only then its node votes', async () => {
   const data = dataOf('node-3')
   await does(lab, 'node-3', `systemctl stop ${member} ${client}; rm -rf ${data}/*; systemctl start ${client}`)
+  await clientAnswers(lab, 'node-3')
   const { repair: done } = await repaired('node-3')
   expect(done?.found).toMatch(/its execution client has lost its data/)
   expect(done?.done).toBe('client')
@@ -150,6 +152,7 @@ test('client data at rest beside a good node is copied, and the client continues
     'node-3',
     `systemctl stop ${member} ${client}; rm -rf ${dataOf('node-3')}/*; systemctl start ${client}`,
   )
+  await clientAnswers(lab, 'node-3')
   // The intent is on the disk and nothing is done. A resume must not take that for done.
   const killed = await repair('node-3', { EVHA_CRASH_AT: 'step.healClient.before' })
   expect(killed.code, killed.stderr).toBeNull()

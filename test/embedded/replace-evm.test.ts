@@ -6,7 +6,7 @@ import type { Failure } from '../../src/base/errors.ts'
 import type { Report } from '../../src/run/api.ts'
 import { withSomeNodes } from '../some-nodes.ts'
 import { slowDown } from './chain.ts'
-import { copyAtRest, wantCopy } from './client-at-rest.ts'
+import { clientAnswers, copyAtRest, wantCopy } from './client-at-rest.ts'
 import { confirm, type Lab, withLab } from './lab.ts'
 import { expectMesh } from './mesh.ts'
 
@@ -36,6 +36,7 @@ test('three become five on an EVM chain: without its client a new member is refu
       expect(hint).toMatch(/^start it, and check that it listens/)
 
       await lab.on('node-5', 'systemctl start ev-reth.service')
+      await clientAnswers(lab, 'node-5')
       wantCopy(lab, copy)
       onlyFollows(lab, 'node-5')
       const ended = await lab.evha('replace', lab.runbook, '--json', ...confirm(lab, 'replace'))
