@@ -1,3 +1,4 @@
+import { firstBlockAlone } from '../../shared/alone/first-block.ts'
 import { downtimeOfReturn } from '../../shared/chain/downtime.ts'
 import { heightOf } from '../../shared/chain/head.ts'
 import { lazyMs, lazyWords } from '../../shared/chain/lazy.ts'
@@ -122,15 +123,11 @@ export const seeBlock: Step<'seeBlock'> = {
     const { source } = context
     if (await fileExists(context, source, deadManFiles(source.spec).armed))
       return notYet(`${source.spec.name}: its dead-man switch is still armed`)
-    let before = fact(context, 'startSource').heightBefore
+    const above = fact(context, 'startSource').heightBefore
     const timeoutMs = newBlockTimeoutMs + lazyMs(context)
     if (lazyMs(context) > 0) context.tell(lazyWords(context))
-    const height = await until(context, { timeoutMs, everyMs: 100 }, async () => {
-      const now = await heightOf(context, source)
-      before ??= now
-      return now !== null && before !== null && now > before ? now : null
-    })
-    if (height === null) return notYet(`${source.spec.name}: no new block within ${timeoutMs / 1000} s`)
+    const height = await firstBlockAlone(context, source, { above, timeoutMs })
+    if (typeof height === 'string') return notYet(height)
     const standstill = context.dryRun ? null : await downtimeOfReturn(context, height)
     return done({
       height,

@@ -1,6 +1,6 @@
 import { EvhaError } from '../../../base/errors.ts'
+import { firstBlockAlone } from '../../shared/alone/first-block.ts'
 import { downtimeAfter } from '../../shared/chain/downtime.ts'
-import { heightOf } from '../../shared/chain/head.ts'
 import { lazyMs, lazyWords } from '../../shared/chain/lazy.ts'
 import { onReachable } from '../../shared/cluster/reach.ts'
 import { daWaitMs } from '../../shared/cluster/start.ts'
@@ -20,7 +20,7 @@ import { isUnitUp, unitStateOn } from '../../shared/host/systemd/unit-state.ts'
 import { helpersLeft } from '../../shared/member/helpers.ts'
 import { dropInFor } from '../../shared/member/install-base.ts'
 import { endWaitingContainer } from '../../shared/member/install-container.ts'
-import { runOk, until } from '../../shared/run-command.ts'
+import { runOk } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
 import { release } from '../../shared/traffic/intake.ts'
 import { single } from '../../shared/traffic/proxy-config.ts'
@@ -80,7 +80,7 @@ export const seeSingleBlock: Step<'seeSingleBlock'> = {
   name: 'seeSingleBlock',
   plan: ({ source }) => [`wait for a new block of ${source.spec.name}`],
   apply: async (context) => {
-    // With its permit and an enabled unit, systemd restarts it after any failure.
+    // With its permit and an enabled unit, the node needs no dead-man any more.
     await onReachable(context, context.nodes, async (host) => {
       await runOk(context, host, removeDeadMan(host.spec))
       await runOk(context, host, endWaitingContainer(host.spec))
@@ -98,12 +98,8 @@ export const seeSingleBlock: Step<'seeSingleBlock'> = {
     const before = fact(context, 'startSingle').heightBefore
     const timeoutMs = newBlockTimeoutMs + lazyMs(context) + daWaitMs(context.facts.weighCutover?.daAnswerMs)
     if (lazyMs(context) > 0) context.tell(lazyWords(context))
-    const height = await until(context, { timeoutMs, everyMs: 100 }, async () => {
-      const now = await heightOf(context, context.source)
-      return now !== null && now > before ? now : null
-    })
-    if (height === null)
-      return notYet(`${context.source.spec.name}: no new block within ${timeoutMs / 1000} s`)
+    const height = await firstBlockAlone(context, context.source, { above: before, timeoutMs })
+    if (typeof height === 'string') return notYet(height)
     const standstill = context.dryRun ? null : await downtimeAfter(context, context.source, before)
     return done({
       height,
