@@ -43,6 +43,10 @@ test('recorded answers of a stopped and of a running node', () => {
 test.each([
   ['', 'it said nothing'],
   ['Error: x\nno such command\n', 'no such command'],
+  [
+    'Error: while opening memtables\nruntime.goexit\n\truntime/asm_amd64.s:1771\n',
+    /^while opening memtables$/,
+  ],
   ['current height 39 is already less than or equal to rollback height 5', /rollback height 5/],
   [
     'current height 99999999999999999999 is already less than or equal to rollback height 18446744073709551615',

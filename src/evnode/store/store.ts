@@ -121,6 +121,8 @@ export function readOfflineHeight(output: string): OfflineHeight {
   const height = Number(refusal.exec(output)?.[1] ?? Number.NaN)
   if (Number.isSafeInteger(height)) return { kind: 'height', height }
   if (output.includes('Cannot acquire directory lock')) return { kind: 'locked' }
-  const said = output.trim().split('\n').at(-1) ?? ''
+  const last = output.trim().split('\n').at(-1) ?? ''
+  // An error of the database ends with its stack.
+  const said = /\.(go|s):\d+$/.test(last) ? (/^Error: (.+)$/m.exec(output)?.[1] ?? last) : last
   return { kind: 'unreadable', said: said === '' ? 'it said nothing' : said.slice(0, 300) }
 }
