@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { homedir, tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -24,6 +24,18 @@ const misread = ['DA', 'DB_PATH', 'CLEAR_CACHE', 'NODE', 'RAFT', 'P2P', 'LOG', '
 function environment(subject: Subject, env: Env): NodeJS.ProcessEnv {
   const own = Object.entries(process.env).filter(([name]) => !misread.includes(name))
   return { ...Object.fromEntries(own), ...subject.env, ...env }
+}
+
+/**
+ * A short-lived process of the real node leaves an empty memtable by chance, and the next start then fails
+ * (node.md: Database files). Chance is no case.
+ */
+function removeEmptyMemtables(home: string): void {
+  const dir = join(home, 'data', 'executor')
+  if (!existsSync(join(dir, 'MANIFEST'))) return
+  for (const name of readdirSync(dir).filter((one) => one.endsWith('.mem')))
+    if (statSync(join(dir, name), { throwIfNoEntry: false })?.size === 0)
+      rmSync(join(dir, name), { force: true })
 }
 
 /** The differences of a start from the usual one. */
@@ -105,6 +117,7 @@ export class Ground {
 
   start(home: string, flags: readonly string[], how: How = {}): RunningNode {
     const { env = {}, alias = 'start', withoutDaFlag = false } = how
+    removeEmptyMemtables(home)
     const [binary, ...first] = this.subject.argv
     const args = [alias, '--home', home, '--evnode.signer.passphrase_file', this.passphraseFile]
     const da = withoutDaFlag ? [] : ['--evnode.da.address', this.#daAddress]
@@ -172,6 +185,7 @@ export class Ground {
 
   /** Asks a stopped store for its height, as evha does. */
   offline(home: string): Promise<Ended> {
+    removeEmptyMemtables(home)
     const [, ...args] = offlineHeightArgv({ binary: 'testapp', home })
     return this.run(args)
   }
