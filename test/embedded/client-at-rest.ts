@@ -48,7 +48,7 @@ systemctl start ${clientUnit}`,
   )
   expect(made.code, made.stderr).toBe(0)
   // A node exits when its client does not answer yet.
-  await comesTo(0)
+  await clientAnswers(lab, name)
   const height = await headOf(url)
   expect((await lab.on(name, 'systemctl start ev-node.service')).code).toBe(0)
   await comesTo(height + 2)
