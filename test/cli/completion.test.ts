@@ -16,11 +16,15 @@ const program = buildProgram(() => () => Promise.resolve())
 const places = placesOf(treeOf(program))
 const dir = mkdtempSync(join(tmpdir(), 'evha-completion-'))
 const state = join(dir, 'state')
+/** The shells start here, beside one runbook. */
+const cwd = join(dir, 'cwd')
 afterAll(() => rmSync(dir, { recursive: true, force: true }))
 beforeAll(() => {
   for (const run of ['lab-chain-20260131T120000-a1b2', 'lab-chain-20260131T130000-c3d4'])
     mkdirSync(join(state, 'runs', run), { recursive: true })
   writeFileSync(join(dir, 'chain of mine.yaml'), '')
+  mkdirSync(cwd)
+  writeFileSync(join(cwd, 'runbook.yaml'), '')
 })
 
 interface Typed {
@@ -31,12 +35,13 @@ interface Typed {
 /** Directly from commander, and not from the source of the scripts. */
 function commandsAndFlags(command: Command, words: readonly string[] = ['evha']): Typed[] {
   const own = command.commands.map((one) => one.name())
+  const files = command.registeredArguments[0]?.name() === 'runbook' ? ['runbook.yaml'] : []
   const flags = [...new Set([command, program])].flatMap((one) =>
     one.options.map((option) => option.long ?? ''),
   )
   const without = command === program ? flags : flags.filter((flag) => flag !== '--version')
   return [
-    ...(own.length === 0 ? [] : [{ words: [...words, ''], expected: own }]),
+    ...(own.length === 0 ? [] : [{ words: [...words, ''], expected: [...own, ...files] }]),
     { words: [...words, '--'], expected: ['--help', ...without] },
     ...command.commands.flatMap((one) => commandsAndFlags(one, [...words, one.name()])),
   ]
@@ -68,6 +73,8 @@ const values: readonly Typed[] = [
   { words: ['evha', 'report', '--state-dir', state, ''], expected: runs },
   { words: ['evha', '--state-dir', state, 'status', 'lab-chain-20260131T13'], expected: runs.slice(1) },
   { words: ['evha', 'status', runs[0] ?? '', ''], expected: [] },
+  { words: ['evha', 'lock', 'ru'], expected: ['runbook.yaml'] },
+  { words: ['evha', 'lock', 'runbook.yaml', ''], expected: [] },
   { words: ['evha', 'check', join(dir, 'ch')], expected: [join(dir, 'chain of mine.yaml')] },
 ]
 const tree = commandsAndFlags(program)
@@ -85,6 +92,7 @@ function replies(
   cases: readonly Typed[],
 ): string[][] {
   const out = execFileSync(command, [...args, script], {
+    cwd,
     encoding: 'utf8',
     timeout: 60_000,
     env: { PATH: process.env['PATH'] ?? '', HOME: dir },

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2207,SC2034 # bash 3.2 has no mapfile; $prev is set and never read.
 # bash completion for evha. Made by `evha completion bash`.
 _evha() {
-  local cur prev word path='' taken=0 i skip='' values='' commands='' options='' arguments=''
+  local cur prev word path='' taken=0 i skip='' values='' commands='' subcommands='' options='' arguments=''
   local state="${XDG_STATE_HOME:-$HOME/.local/state}/evha"
   COMPREPLY=()
   cur="${COMP_WORDS[COMP_CWORD]}"
@@ -31,16 +31,17 @@ _evha() {
   else case "$cur" in
     -*) values="words $options" ;;
     *) values=$(printf '%s\n' "$arguments" | sed -n "$((taken + 1))p")
-       if [ -n "$commands" ]; then values="words $commands"; fi ;;
+       if [ "$taken" = 0 ]; then subcommands=$commands; fi ;;
   esac; fi
   local IFS=$'\n'
+  COMPREPLY=($(IFS=' '; compgen -W "$subcommands" -- "$cur"))
   case "$values" in
-    words\ *) COMPREPLY=($(compgen -W "$(printf '%s\n' "${values#words }" | tr ' ' '\n')" -- "$cur")) ;;
-    confirm\ *) COMPREPLY=($(compgen -W "$(printf '%s\n' "${values#confirm }" | tr ' ' '\n')" -- "$cur"))
+    words\ *) COMPREPLY+=($(compgen -W "$(printf '%s\n' "${values#words }" | tr ' ' '\n')" -- "$cur")) ;;
+    confirm\ *) COMPREPLY+=($(compgen -W "$(printf '%s\n' "${values#confirm }" | tr ' ' '\n')" -- "$cur"))
       compopt -o nospace 2>/dev/null || : ;;
-    runs) COMPREPLY=($(compgen -W "$(command ls -- "$state/runs" 2>/dev/null)" -- "$cur")) ;;
-    files) COMPREPLY=($(compgen -f -- "$cur")); compopt -o filenames 2>/dev/null || : ;;
-    directories) COMPREPLY=($(compgen -d -- "$cur")); compopt -o filenames 2>/dev/null || : ;;
+    runs) COMPREPLY+=($(compgen -W "$(command ls -- "$state/runs" 2>/dev/null)" -- "$cur")) ;;
+    files) COMPREPLY+=($(compgen -f -- "$cur")); compopt -o filenames 2>/dev/null || : ;;
+    directories) COMPREPLY+=($(compgen -d -- "$cur")); compopt -o filenames 2>/dev/null || : ;;
   esac
 }
 # Sets what may stand after the command $1; fails when there is no such command.

@@ -24,8 +24,9 @@ _evha() {
   fi
   if [[ -n $skip ]]; then _evha_wants "$at" "$skip"
   elif [[ $cur == -* ]]; then _describe option options; return
-  elif (( $#commands )); then _describe command commands; return
-  else values=(${=arguments[taken + 1]})
+  else
+    values=(${=arguments[taken + 1]})
+    if (( $#commands && ! taken )); then _describe command commands; fi
   fi
   case "${values[1]}" in
     words) compadd -- "${(@)values[2,-1]}" ;;
