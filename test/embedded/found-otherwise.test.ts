@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { labFiles } from '../../src/lab/layout.ts'
 import { goesOnAlone } from './chain.ts'
-import { confirm, type Lab, migrate, withLab } from './lab.ts'
+import { confirm, type Lab, migrate, readUnlessGone, withLab } from './lab.ts'
 
 const token = 'eyJhbGciOiJIUzI1NiJ9.a-token-of-this-test'
 
@@ -53,7 +53,7 @@ const holders = (lab: Lab) =>
     return (
       file?.isFile() === true &&
       file.size < 10_000_000 &&
-      readFileSync(join(lab.stateDir, path)).includes(token)
+      readUnlessGone(join(lab.stateDir, path))?.includes(token)
     )
   })
 

@@ -161,6 +161,16 @@ export function filesOf(lab: LabInfo): Map<string, string> {
   )
 }
 
+/** Null for a file that a running node renamed or removed after it was listed. */
+export function readUnlessGone(path: string): string | null {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
+    throw error
+  }
+}
+
 /** Every file below the lab's root by its content, and preallocated ones by size and time. */
 export function allFilesOf(lab: LabInfo): Map<string, string> {
   const found = new Map<string, string>()
@@ -168,10 +178,8 @@ export function allFilesOf(lab: LabInfo): Map<string, string> {
     const path = join(entry.parentPath, entry.name)
     const seen = statSync(path, { throwIfNoEntry: false })
     if (seen?.isFile() !== true) continue
-    found.set(
-      relative(lab.root, path),
-      seen.size > 1_000_000 ? `${seen.size} ${seen.mtimeMs}` : readFileSync(path, 'utf8'),
-    )
+    const content = seen.size > 1_000_000 ? `${seen.size} ${seen.mtimeMs}` : readUnlessGone(path)
+    if (content !== null) found.set(relative(lab.root, path), content)
   }
   return found
 }
@@ -179,14 +187,16 @@ export function allFilesOf(lab: LabInfo): Map<string, string> {
 /**
  * The whole file system of every host, as `what mode owner mtime content` by path. It shows everything that was
  * created, written, touched or removed, and by its directory also a file that came and went. It leaves out the chain's
- * own files and everything below /var/log and /run.
+ * own files and everything below /var/log and /run. It never reads a path that matches `changing`, because such a file
+ * may be gone a moment after it was listed.
  */
-export function worldOf(lab: LabInfo): Map<string, string> {
+export function worldOf(lab: LabInfo, changing?: RegExp): Map<string, string> {
   const found = new Map<string, string>()
   for (const entry of readdirSync(lab.root, { recursive: true, withFileTypes: true })) {
     const file = join(entry.parentPath, entry.name)
     const path = relative(lab.root, file)
     if (/^[^/]+\/(var\/log|run|var\/lib\/ev-node\/data)(\/|$)/.test(path)) continue
+    if (changing?.test(path)) continue
     const { mode, uid, gid, mtimeMs } = lstatSync(file)
     const content = entry.isFile()
       ? createHash('sha256').update(readFileSync(file)).digest('hex')

@@ -58,15 +58,14 @@ const nodesStarted = (...nodes: string[]) =>
 async function refused(args: readonly string[], code: number, words: RegExp, cure: RegExp): Promise<void> {
   // The chain makes blocks meanwhile, and each member renews its DA start height.
   const ofChain = /\/ev-node\/raft\/|\/evha\/da($|\/start-height)/
-  const world = () => [...worldOf(lab)].filter(([path]) => !ofChain.test(path))
-  const before = world()
+  const before = worldOf(lab, ofChain)
   const ended = await lab.evha('repair', ...args, '--json', ...confirm(lab, 'repair'))
   expect(ended.code, ended.stderr).toBe(code)
   const said = JSON.parse(ended.stdout) as { error?: Failure; failure?: Failure }
   const { message = '', hint = '' } = said.error ?? said.failure ?? {}
   expect(message).toMatch(words)
   expect(hint).toMatch(cure)
-  expect(world()).toEqual(before)
+  expect(worldOf(lab, ofChain)).toEqual(before)
 }
 
 test('wrong input: one sentence with the cure, and nothing is changed', async () => {
