@@ -48,7 +48,8 @@ for (const path of readdirSync('src', { recursive: true }).filter((one) => /\.(s
 const git = (...args) => spawnSync('git', args, { encoding: 'utf8' }).stdout?.trim() ?? ''
 const { version } = JSON.parse(readFileSync('package.json', 'utf8'))
 const commit = existsSync('.git') ? git('rev-parse', '--short=7', 'HEAD') : ''
-if (commit !== '' && !git('tag', '--points-at', 'HEAD').split('\n').includes(`v${version}`))
+// The subject marks a release, because a push or a fetch of a branch can leave its tags behind.
+if (commit !== '' && git('log', '-1', '--no-show-signature', '--format=%s') !== `Release ${version}`)
   writeFileSync(join('dist', 'commit'), `${commit}\n`)
 
 const program = join('dist', 'cli', 'main.js')

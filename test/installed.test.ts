@@ -27,6 +27,13 @@ function emptyDirectory(name: string): string {
   return path
 }
 
+/** Adds an empty commit to the clone, and returns its short id. */
+function commitAs(subject: string): string {
+  const author = ['-c', 'user.name=evha', '-c', 'user.email=evha@example.invalid']
+  typed(clone, 'git', ...author, 'commit', '--allow-empty', '--no-gpg-sign', '--no-verify', '-m', subject)
+  return typed(clone, 'git', 'rev-parse', '--short=7', 'HEAD')
+}
+
 beforeAll(() => {
   mkdirSync(dir)
   typed(root, 'git', 'clone', '--quiet', `file://${root}`, clone)
@@ -50,24 +57,23 @@ function isWhole(evha: string, name: string): void {
 }
 
 test('packed in a clone and installed globally: the program, its docs and its manual page', () => {
+  const commit = commitAs(`Release ${version} later`)
   const tarball = join(clone, typed(clone, 'npm', 'pack', '--silent'))
   const prefix = emptyDirectory('prefix')
   typed(prefix, 'npm', 'install', '--global', '--prefix', prefix, tarball)
   isWhole(join(prefix, 'bin', 'evha'), 'anywhere')
-  const isRelease = typed(clone, 'git', 'tag', '--points-at', 'HEAD') !== ''
-  expect(typed(prefix, join(prefix, 'bin', 'evha'), '--version')).toBe(
-    isRelease ? version : `${version}+${typed(clone, 'git', 'rev-parse', '--short=7', 'HEAD')}`,
-  )
+  expect(typed(prefix, join(prefix, 'bin', 'evha'), '--version')).toBe(`${version}+${commit}`)
   expect(readFileSync(join(prefix, 'share', 'man', 'man1', 'evha.1'), 'utf8')).toMatch(/^\.TH EVHA 1/)
   const dist = join(prefix, 'lib', 'node_modules', 'evha', 'dist')
   const files = readdirSync(dist, { recursive: true, encoding: 'utf8' })
   expect(files.filter((file) => file.endsWith('.map'))).toEqual([])
 })
 
-test('packed from a git URL, and typed by npx', () => {
+test('packed from a git URL, and typed by npx: a release has the plain version, without a tag', () => {
+  commitAs(`Release ${version}`)
   const here = emptyDirectory('by-npx')
   const tarball = join(here, typed(here, 'npm', 'pack', '--silent', `git+file://${clone}`))
-  expect(typed(here, 'npx', '--yes', '--package', tarball, 'evha', '--version').split('+')[0]).toBe(version)
+  expect(typed(here, 'npx', '--yes', '--package', tarball, 'evha', '--version')).toBe(version)
 })
 
 test('a git URL, installed into a project', () => {

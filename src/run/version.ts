@@ -7,7 +7,7 @@ export const evhaRelease: string = (
   JSON.parse(readFileSync(join(installedIn, 'package.json'), 'utf8')) as { version: string }
 ).version
 
-/** script/bundle.mjs writes it, unless the commit has the tag of the release. */
+/** script/bundle.mjs writes it, unless the commit is the release. */
 const commitFile = join(installedIn, 'dist', 'commit')
 
 /** The same with the commit of a build between releases. */
