@@ -98,10 +98,12 @@ export interface Hosts {
   evha(...args: string[]): Promise<Ended>
   /** The same, but it kills itself with SIGKILL at a named place. */
   killedAt(place: string, ...args: string[]): Promise<Ended>
-  /** `kill`, `boot`, `cut` or `join` of `script/hosts`. */
-  fault(what: 'kill' | 'boot' | 'cut' | 'join', host: string): Promise<void>
-  /** Makes the cable of each node slower by this much in each direction. */
-  far(ms: number): Promise<void>
+  /** `kill`, `boot`, `cut` or `join` of `script/hosts`. The first two take several hosts at once. */
+  fault(what: 'kill' | 'boot' | 'cut' | 'join', ...hosts: readonly string[]): Promise<void>
+  /** Makes the cable of each node slower by this much in each direction, and lets it lose frames. */
+  far(ms: number, lossPercent?: number): Promise<void>
+  /** Takes `far` back. */
+  near(): Promise<void>
   /** The port of the nodes' RPC on their hosts; Docker has taken a container's own port. */
   readonly rpcPort: number
   /** The file in which the stand-ins note what they sign. */
@@ -147,6 +149,8 @@ export async function withHosts(
       await (wish.bare === true ? foundBare(hosts) : foundChain(hosts, wish.intake))
       writeFileSync(hosts.runbook, runbookOf(hosts, wish.bare === true))
     }
+    // An operator's hosts have had their files for a long time.
+    await Promise.all(hosts.names.map((host) => did(hosts, host, 'sync -f / /var/lib')))
     await work(hosts)
   } catch (thrown) {
     // On CI nobody can look at the machines afterwards.
@@ -186,8 +190,9 @@ export function hostsOf(count: number, stateDir: string, wish: Wish = {}): Hosts
       timeoutMs: evhaMs,
     })
   const start = (...args: string[]) => within(args)
-  const typed = async (what: string, ...words: readonly string[]) => {
-    const ended = await run(script, [what, ...words], { timeoutMs: faultTimeoutMs, env }).ended
+  const typed = async (what: string, words: readonly string[], more = {}) => {
+    const ended = await run(script, [what, ...words], { timeoutMs: faultTimeoutMs, env: { ...env, ...more } })
+      .ended
     if (ended.code !== 0) throw new Error(`script/hosts ${what} ${words.join(' ')}: ${ended.stderr}`)
   }
   const on: Hosts['on'] = (host, command, stdin = '') =>
@@ -215,12 +220,15 @@ export function hostsOf(count: number, stateDir: string, wish: Wish = {}): Hosts
       return ended
     },
     killedAt: (place, ...args) => within(args, { EVHA_CRASH_AT: place }).ended,
-    fault: (what, host) => {
-      if (what === 'kill' || what === 'cut') away.add(host)
-      else away.delete(host)
-      return typed(what, host)
+    fault: (what, ...struck) => {
+      for (const host of struck)
+        if (what === 'kill' || what === 'cut') away.add(host)
+        else away.delete(host)
+      return typed(what, struck)
     },
-    far: (ms) => typed('far', String(ms), ...names),
+    far: (ms, lossPercent = 0) =>
+      typed('far', [String(ms), ...names], { EVHA_HOSTS_LOSS: String(lossPercent) }),
+    near: () => typed('near', names),
     rpcPort: wish.compose === true ? 17_331 : 7331,
     signedLog: wish.compose === true ? '/var/lib/ev-node/signed.log' : '/var/log/ev-node/signed.log',
     file(host, path) {

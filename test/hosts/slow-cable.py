@@ -1,8 +1,9 @@
-"""Holds every frame between two network interfaces back: slow-cable.py MS A:B [C:D ...]
+"""Holds every frame between two network interfaces back, and loses some: slow-cable.py MS LOSS_PERCENT A:B [C:D ...]
 
 `tc netem` does the same, where the kernel has it. Ends when one of the interfaces goes.
 """
 
+import random
 import select
 import socket
 import struct
@@ -27,7 +28,8 @@ def opened(name: str) -> socket.socket:
     return one
 
 
-def main(ms: str, *cables: str) -> None:
+def main(ms: str, loss: str, *cables: str) -> None:
+    chance = random.Random(1)
     ways = {}
     for cable in cables:
         one, other = map(opened, cable.split(":"))
@@ -39,7 +41,7 @@ def main(ms: str, *cables: str) -> None:
         due = time.monotonic() + float(ms) / 1000
         for one in ready:
             frame, source = one.recvfrom(FRAME_BYTES_MAX)
-            if source[2] != PACKET_OUTGOING:
+            if source[2] != PACKET_OUTGOING and chance.random() * 100 >= float(loss):
                 held.append((due, ways[one], frame))
         while held and held[0][0] <= time.monotonic():
             _, other, frame = held.popleft()
