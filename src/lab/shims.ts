@@ -10,7 +10,7 @@ import { usageText } from './standin/flag-specs.ts'
 /** Answered by the lab's process. */
 const asked = ['systemctl', 'journalctl', 'systemd-id128'] as const
 /** Commands that would change or describe the real machine; on a lab's host they do nothing. */
-const harmless = ['useradd', 'userdel', 'ip'] as const
+const harmless = ['useradd', 'userdel', 'ip', 'iptables'] as const
 
 /** Writes the commands that must not run on the real machine, first on the host's PATH. */
 export function writeShims(

@@ -6,12 +6,14 @@ export const permitDropInName = '90-evha-permit.conf'
 
 export const memberDropInName = '91-evha-member.conf'
 
+export const guardDropInName = '94-evha-guard.conf'
+
 /** The drop-ins with which a procedure refuses every start for some time. */
 export const holdDropInNames = { repair: '92-evha-repair.conf', recover: '93-evha-recover.conf' } as const
 
 /** Each host has its own, so they are no part of a unit that evha copies or tries. */
 export const isOwnDropIn = (path: string) =>
-  [permitDropInName, memberDropInName, ...Object.values(holdDropInNames)].some((name) =>
+  [permitDropInName, memberDropInName, guardDropInName, ...Object.values(holdDropInNames)].some((name) =>
     path.endsWith(`/${name}`),
   )
 

@@ -6,6 +6,7 @@ import { environmentFiles, variablesOf } from '../../evnode/unit/environment.ts'
 import { parseExecLine } from '../../evnode/unit/exec-start.ts'
 import { givenWords } from '../../evnode/unit/surroundings.ts'
 import { type Unit, unitValue } from '../../evnode/unit/unit.ts'
+import { guardProgramName } from '../../steps/shared/host/guard/member-guard.ts'
 
 /** The host's values for a unit's process. */
 export interface Around {
@@ -87,6 +88,8 @@ export function environmentOf(unit: Unit, host: Around['env']): Record<string, s
 /** The arguments of a command line after systemd's replacements. */
 export function wordsOf(line: string, unit: Unit, env: Around['env']): string[] {
   if (line === '') return []
+  // The guard of a member would filter this machine's own packets, so only the test hosts run it.
+  if (line.includes(guardProgramName) || line.includes(' start evha-guard-')) return ['true']
   const variables = new Map(Object.entries(env).map(([name, value]) => [name, new Secret(value)]))
   return givenWords(parseExecLine(line).words, { ...unit.surroundings, variables }).map(({ text }) => text)
 }

@@ -96,6 +96,11 @@ export class Users {
     }
   }
 
+  /** After `count`: when each transaction was sent that was refused, or is in no block. */
+  get missingAtMs(): number[] {
+    return [...this.#sent].filter(([body]) => !this.#found.has(body)).map(([, { atMs }]) => atMs)
+  }
+
   async #readFrom(node: HostPort): Promise<void> {
     const open = async () => connect(node)
     const state = await nodeRpc(open, { timeoutMs: askMs }).state()

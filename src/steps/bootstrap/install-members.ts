@@ -10,6 +10,7 @@ import { ownDaSettings } from '../shared/da/route.ts'
 import { keeperFile } from '../shared/da/start-height.ts'
 import { readSecretFile } from '../shared/host/files/files.ts'
 import { type InstalledFile, installInOrder, notAsInstalled } from '../shared/host/files/install-file.ts'
+import { installGuard } from '../shared/host/guard/member-guard.ts'
 import { allMembers, peerIdsOf, timingIn } from '../shared/host/members.ts'
 import { serviceUser } from '../shared/host/service-user.ts'
 import { reloadUnits } from '../shared/host/systemd/systemd.ts'
@@ -38,6 +39,7 @@ export const installMembers: Step<'layMembers', BootstrapFacts> = {
     if (planned === null) throw stuck('not every node has a node key')
     await onEach(context.nodes, async (host) => {
       await installInOrder(context, host, planned.files[host.spec.name] ?? [])
+      await runOk(context, host, installGuard(host.spec))
       await runOk(context, host, reloadUnits())
     })
     return undefined

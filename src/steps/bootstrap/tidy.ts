@@ -5,6 +5,7 @@ import { beforeDir } from '../shared/host/files/before.ts'
 import { remove } from '../shared/host/files/files.ts'
 import { ownDir } from '../shared/host/files/made.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
+import { guardIfPossible } from '../shared/host/guard/member-guard.ts'
 import { reloadUnits } from '../shared/host/systemd/systemd.ts'
 import { permitDropInPath, signerPath, unitPath } from '../shared/host/systemd/unit-files.ts'
 import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
@@ -24,6 +25,7 @@ export const tidy: Step<'tidy', BootstrapFacts> = {
   apply: async (context) => {
     await onEach(context.nodes, async (host) => {
       await runOk(context, host, installMemberFence(host.spec))
+      await guardIfPossible(context, host)
       await runOk(context, host, mergeDropIn(host))
       await runOk(context, host, reloadUnits())
       await runOk(

@@ -13,6 +13,7 @@ import { installMemberFence } from '../shared/host/fence/member-fence.ts'
 import { mergeDropIn } from '../shared/host/fence/permits.ts'
 import { remove } from '../shared/host/files/files.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
+import { guardFiles, guardIfPossible } from '../shared/host/guard/member-guard.ts'
 import { reloadUnits } from '../shared/host/systemd/systemd.ts'
 import { configPath, kept, permitDropInPath, unitPath } from '../shared/host/systemd/unit-files.ts'
 import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
@@ -32,6 +33,7 @@ export const finish: Step<'finish'> = {
   apply: async (context) => {
     await onEach(membersHere(context), async (host) => {
       await runOk(context, host, installMemberFence(host.spec))
+      await guardIfPossible(context, host)
       await runOk(context, host, mergeDropIn(host))
       await runOk(context, host, removeDeadMan(host.spec))
       await runOk(context, host, reloadUnits())
@@ -118,5 +120,5 @@ async function leftOn(host: Host, context: StepContext): Promise<string> {
   const beside = helpers.length === 0 ? '' : `; also ${helpers.join(', ')}`
   const extra =
     spec.name === context.source.spec.name ? `, the old unit and config in ${spec.paths.evha}/old` : ''
-  return `${spec.name}: the unit ${unitPath(spec)} (enabled) with its fence, the Raft permit and the decision in ${spec.paths.evha}${extra}${beside}`
+  return `${spec.name}: the unit ${unitPath(spec)} (enabled) with its fence and its guard ${guardFiles(spec).guard}, the Raft permit and the decision in ${spec.paths.evha}${extra}${beside}`
 }

@@ -19,6 +19,7 @@ import { givePermit } from '../shared/host/fence/permits.ts'
 import { bringBefore } from '../shared/host/files/before.ts'
 import { remove } from '../shared/host/files/files.ts'
 import { type InstalledFile, installInOrder, notAsInstalled } from '../shared/host/files/install-file.ts'
+import { guardFiles, installGuard, removeGuard } from '../shared/host/guard/member-guard.ts'
 import { allMembers, peerIdsOf, timingIn } from '../shared/host/members.ts'
 import { serviceUser } from '../shared/host/service-user.ts'
 import { readNodeFiles } from '../shared/host/systemd/started-node.ts'
@@ -57,8 +58,8 @@ import { done, fact, type Host, notYet, type Step, type StepContext } from '../s
 export const preparePeers: Step<'preparePeers'> = {
   name: 'preparePeers',
   plan: ({ peers, source }) => [
-    `on ${peers.map((peer) => peer.spec.name).join(', ')}: directories, environment files of the unit that they lack, genesis, a node key of their own, merged evnode.yaml, unit with the permit's drop-in, disabled; the dead-man's unit, not armed`,
-    `on ${source.spec.name}: permit and drop-in for single mode; config and unit of the member are staged beside the live ones`,
+    `on ${peers.map((peer) => peer.spec.name).join(', ')}: directories, environment files of the unit that they lack, genesis, a node key of their own, merged evnode.yaml, unit with the permit's drop-in, disabled; the member's guard; the dead-man's unit, not armed`,
+    `on ${source.spec.name}: permit and drop-in for single mode, and a guard that waits for the commit; config and unit of the member are staged beside the live ones`,
   ],
   precheck: refuseStaleInspection,
   apply: async (context) => {
@@ -83,6 +84,7 @@ export const preparePeers: Step<'preparePeers'> = {
     const plan = await planFiles(context, keys)
     await onEach(context.nodes, (host) => installFiles(context, host, plan.files[host.spec.name] ?? []))
     await onEach(context.nodes, async (host) => {
+      await runOk(context, host, installGuard(host.spec))
       await runOk(context, host, reloadUnits())
       await runOk(context, host, enableUnit(deadManUnit(host.spec)))
       if (isContained(host.spec, unit))
@@ -104,6 +106,8 @@ export const preparePeers: Step<'preparePeers'> = {
       const unit = await unitStateOn(context, host)
       if (!unit.dropIns.includes(permitDropInPath(host.spec)) || unit.needsReload)
         return notYet(`${host.spec.name}: systemd has not read the permit's drop-in`)
+      if (!unit.dropIns.includes(guardFiles(host.spec).dropIn))
+        return notYet(`${host.spec.name}: systemd has not read the guard's drop-in`)
       if (host !== context.source && unit.unitFileState === 'enabled')
         return notYet(`${host.spec.name}: ${host.spec.unit} is enabled; it must stay disabled until commit`)
       const deadMan = await unitStateOn(context, host, deadManUnit(host.spec))
@@ -136,6 +140,7 @@ export async function bringBack(context: StepContext): Promise<void> {
   const { source } = context
   await onEach(context.peers, async ({ spec, remote }) => {
     const host = { spec, remote }
+    await runOk(context, host, removeGuard(spec))
     await runOk(context, host, bringBefore(spec))
     await runOk(context, host, removeDeadMan(spec))
     await runOk(context, host, removeEnvironment(spec))
@@ -146,6 +151,7 @@ export async function bringBack(context: StepContext): Promise<void> {
   })
   // The drop-in goes first: without it the unit needs no permit, so removing the permit later blocks no start.
   await runOk(context, source, remove('remove the drop-in', [permitDropInPath(source.spec)]))
+  await runOk(context, source, removeGuard(source.spec))
   await runOk(context, source, removeDeadMan(source.spec))
   await runOk(context, source, endWaitingContainer(source.spec))
   await runOk(context, source, reloadUnits())

@@ -4,6 +4,7 @@ import { onlyEmpty } from '../shared/chain/only-empty.ts'
 import { sinceThen } from '../shared/cluster/clients.ts'
 import { onReachable } from '../shared/cluster/reach.ts'
 import { installMemberFence } from '../shared/host/fence/member-fence.ts'
+import { guardIfPossible } from '../shared/host/guard/member-guard.ts'
 import { runOk, stuck, until } from '../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../shared/step.ts'
 import { membersOf } from './members.ts'
@@ -24,6 +25,7 @@ export const soak: Step<'soak'> = {
     // The finish gate may wait for days, and a playbook may write the old files back meanwhile.
     await onReachable(context, membersOf(context), async (host) => {
       await runOk(context, host, installMemberFence(host.spec))
+      await guardIfPossible(context, host)
     })
     const before = await lowestThatAnswers(context)
     await context.sleep(soakSeconds * 1_000)

@@ -8,6 +8,7 @@ import { listPermits, takePermit } from '../shared/host/fence/permits.ts'
 import { installInOrder } from '../shared/host/files/install-file.ts'
 import { moveRaftDirAside } from '../shared/host/files/stamp.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
+import { removeGuard } from '../shared/host/guard/member-guard.ts'
 import { disableUnit, isUp } from '../shared/host/systemd/systemd.ts'
 import { kept, permitDropInPath } from '../shared/host/systemd/unit-files.ts'
 import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
@@ -71,6 +72,7 @@ export const leaving = (spec: NodeSpec, run: string): Command[] => [
   takePermit(spec, 'raft'),
   moveRaftDirAside(spec, `${spec.paths.evha}/old/raft`),
   removeMemberFence(spec),
+  removeGuard(spec),
 ]
 
 async function retire(context: RecoverContext, host: Host): Promise<void> {

@@ -4,6 +4,7 @@ import { installMemberFence } from '../shared/host/fence/member-fence.ts'
 import { allowRaft } from '../shared/host/fence/permits.ts'
 import { readStamp, writeStamp } from '../shared/host/files/stamp.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
+import { guardIfPossible } from '../shared/host/guard/member-guard.ts'
 import { killForGood, startAgain } from '../shared/host/systemd/systemd.ts'
 import { permitDropInPath } from '../shared/host/systemd/unit-files.ts'
 import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
@@ -55,4 +56,5 @@ async function fenceAndStamp(context: RepairContext): Promise<void> {
   const stamp = isOpen ? await runOk(context, good, readStamp(good.spec)) : ''
   if (stamp !== '') await runOk(context, member, writeStamp(member.spec, stamp))
   await runOk(context, member, installMemberFence(member.spec))
+  await guardIfPossible(context, member)
 }

@@ -6,6 +6,7 @@ import { beforeDir } from '../shared/host/files/before.ts'
 import { remove } from '../shared/host/files/files.ts'
 import { ownDir } from '../shared/host/files/made.ts'
 import { fileExists } from '../shared/host/files/swap.ts'
+import { guardIfPossible } from '../shared/host/guard/member-guard.ts'
 import { reloadUnits } from '../shared/host/systemd/systemd.ts'
 import { permitDropInPath } from '../shared/host/systemd/unit-files.ts'
 import { helpersLeft } from '../shared/member/helpers.ts'
@@ -34,6 +35,7 @@ export const tidy: Step<'tidy', ReplaceFacts> = {
     await onEach(hostsThat(context, 'comes'), async (host) => {
       const { spec } = host
       await runOk(context, host, installMemberFence(spec))
+      await guardIfPossible(context, host)
       await runOk(context, host, mergeDropIn(host))
       await runOk(
         context,

@@ -4,6 +4,7 @@ import { putBestInPlace } from '../../shared/alone/best-store.ts'
 import { putKeyBack } from '../../shared/host/fence/key-aside.ts'
 import { removeMemberFence } from '../../shared/host/fence/member-fence.ts'
 import { givePermit, permitDirs } from '../../shared/host/fence/permits.ts'
+import { removeGuard } from '../../shared/host/guard/member-guard.ts'
 import { enableUnit, reloadUnits } from '../../shared/host/systemd/systemd.ts'
 import { configPath, kept, permitDropInPath, unitPath } from '../../shared/host/systemd/unit-files.ts'
 import { fact, type StepContext } from '../../shared/step.ts'
@@ -19,6 +20,7 @@ export function goingAlone(context: StepContext): readonly Command[] {
     oldFilesBack(context),
     dropInBack(context),
     removeMemberFence(spec),
+    removeGuard(spec),
     putKeyBack(spec),
     givePermit(spec, 'single', 'durable'),
     reloadUnits(),

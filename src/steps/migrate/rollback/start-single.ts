@@ -14,6 +14,7 @@ import { removeMemberFence } from '../../shared/host/fence/member-fence.ts'
 import { beforeDir, bringOwnFiles } from '../../shared/host/files/before.ts'
 import { installInOrder } from '../../shared/host/files/install-file.ts'
 import { fileExists } from '../../shared/host/files/swap.ts'
+import { removeGuard } from '../../shared/host/guard/member-guard.ts'
 import { isUp, reloadUnits, startAgain } from '../../shared/host/systemd/systemd.ts'
 import { permitDropInPath } from '../../shared/host/systemd/unit-files.ts'
 import { isUnitUp, unitStateOn } from '../../shared/host/systemd/unit-state.ts'
@@ -68,6 +69,7 @@ async function ownFilesAgain(context: StepContext, peer: Host): Promise<void> {
     if (!(await fileExists(context, peer, permitDropInPath(peer.spec))))
       await installInOrder(context, peer, [dropInFor(peer.spec, 'raft')])
     await runOk(context, peer, removeMemberFence(peer.spec))
+    await runOk(context, peer, removeGuard(peer.spec))
     await runOk(context, peer, bringOwnFiles(peer.spec))
     await runOk(context, peer, reloadUnits())
   } catch (thrown) {

@@ -4,6 +4,7 @@ import { isContained } from '../container/contained.ts'
 import { keeperFile } from '../da/start-height.ts'
 import { installClient } from '../evm/install/install.ts'
 import { installInOrder } from '../host/files/install-file.ts'
+import { guardIfPossible } from '../host/guard/member-guard.ts'
 import type { MemberFacts } from '../host/service-user.ts'
 import { readNodeFiles } from '../host/systemd/started-node.ts'
 import { reloadUnits } from '../host/systemd/systemd.ts'
@@ -39,6 +40,7 @@ export async function installMember(context: Context, good: Host, host: Host): P
     keeperFile(spec),
     { path: unitPath(spec), text, mode: unitMode(text), owner: '' },
   ])
+  await guardIfPossible(context, host)
   await runOk(context, host, reloadUnits())
   if (isContained(spec, unit)) await makeContainer(context, host, text)
 }

@@ -4,6 +4,7 @@ import { bringBefore } from '../host/files/before.ts'
 import { remove } from '../host/files/files.ts'
 import { ownDir, removeMade } from '../host/files/made.ts'
 import { fileExists } from '../host/files/swap.ts'
+import { removeGuard } from '../host/guard/member-guard.ts'
 import { type MemberFacts, serviceUser } from '../host/service-user.ts'
 import { reloadUnits } from '../host/systemd/systemd.ts'
 import { onEach, runOk } from '../run-command.ts'
@@ -27,6 +28,7 @@ export async function bareAgain(context: StepContext<MemberFacts>, hosts: readon
 
 /** Brings back what was there before and removes what was not. */
 export async function restoreHost(context: StepContext<MemberFacts>, host: Host): Promise<void> {
+  await runOk(context, host, removeGuard(host.spec))
   await runOk(context, host, bringBefore(host.spec))
   await runOk(context, host, removeMade(host.spec, serviceUser(context, host.spec)))
   await runOk(context, host, reloadUnits())

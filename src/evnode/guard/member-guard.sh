@@ -1,0 +1,28 @@
+#!/bin/bash
+# Written by evha. The guard of a member: it keeps a stale leader from signing, and restarts a member that hangs or is behind.
+#   try      fails unless this host can filter Raft's packets
+#   before   runs before each start of the member
+#   watch    runs beside the member's process, in a unit of its own
+#   after    runs when that unit has ended
+# shellcheck disable=SC2154 # `read` sets the values.
+set -u
+verb=$1
+# The values are in a file, because a search for the node's processes must not find the guard's.
+for name in unit binary home state raftDir raftHost raftPort rpcHost rpcPort kept volatile singlePermit dropIn; do
+  IFS= read -r "${name?}" || exit 1
+done < "${0%.sh}.values"
+export LC_ALL=C PATH=$PATH:/usr/sbin:/sbin
+. guard-filter.sh
+. guard-start.sh
+. guard-watch.sh
+
+if [ "$verb" = try ]; then
+  try_filter
+elif [ "$verb" = after ] && [ ! -e "$dropIn" ]; then
+  remove_filter
+  exit 0
+# The single sequencer has the same unit until the commit.
+elif [ ! -e "$singlePermit" ]; then
+  mkdir -p "$kept" "$volatile"
+  "$verb"
+fi

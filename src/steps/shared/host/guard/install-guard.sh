@@ -1,0 +1,36 @@
+#!/bin/sh
+# Installs the guard of a member, and starts it beside a running node. The drop-in comes last: a host that cannot filter keeps its unit as it was.
+set -eu
+guard=$1 program=$2 programText=$3 unitFile=$4 unitText=$5 dropIn=$6 dropInText=$7 values=$8 valuesText=$9
+. atomic-write.sh
+has() { [ -e "$1" ] && [ "$(cat "$1")" = "$2" ]; }
+PATH=$PATH:/usr/sbin:/sbin
+if ! command -v iptables >/dev/null; then
+  if command -v apt-get >/dev/null; then
+    DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends iptables >/dev/null ||
+      { apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends iptables; } >/dev/null
+  elif command -v dnf >/dev/null; then
+    dnf install -y -q iptables >/dev/null
+  else
+    echo 'the guard of a member needs iptables; install that package' >&2
+    exit 1
+  fi
+fi
+if has "$program" "$programText" && has "$values" "$valuesText" && has "$unitFile" "$unitText" && has "$dropIn" "$dropInText"; then
+  systemctl start "$guard"
+  exit 0
+fi
+umask 022
+mkdir -p "${program%/*}"
+write_atomic "$values" "$valuesText"
+write_atomic "$program" "$programText"
+write_atomic "$unitFile" "$unitText"
+systemctl daemon-reload
+if ! systemctl restart "$guard"; then
+  systemctl stop "$guard"
+  echo "the guard of a member does not start; iptables needs the kernel's module xt_string. See: journalctl -u $guard" >&2
+  exit 1
+fi
+write_atomic "$dropIn" "$dropInText"
+sync "${dropIn%/*}" "${unitFile%/*}"
+systemctl daemon-reload
