@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Node } from './chain/node.ts'
-import { NodeFailure } from './failure.ts'
+import { LeadershipLost, NodeFailure } from './failure.ts'
 import { landingPollMs, Member } from './member.ts'
 import { P2p } from './p2p/p2p.ts'
+import { RaftDir } from './raft/disk/raft-dir.ts'
 import { membersOf } from './raft/membership.ts'
-import { RaftDir } from './raft/raft-dir.ts'
 import { RaftNode } from './raft/raft-node.ts'
 import { checkRaftSettings } from './raft/raft-settings.ts'
 import { startKvEndpoint } from './rpc/kv-endpoint.ts'
@@ -57,12 +57,25 @@ export async function runCluster(node: Node, stop: AbortSignal): Promise<void> {
       log.info('lost leadership')
       throw new NodeFailure('leader lock lost')
     }
+  } catch (thrown) {
+    if (thrown instanceof LeadershipLost && environment.hangs) await hang(node, member)
+    throw thrown
   } finally {
     await member.stop()
     raft.close()
     p2p.close()
     kv?.close()
   }
+}
+
+/**
+ * The real node waits without a limit for Raft's threads, and one that sends entries may be stuck (docs/dev/stand-in.md).
+ * It has no RPC then and keeps its store. Only a signal starts the time limit of a shutdown.
+ */
+async function hang({ log }: Node, member: Member): Promise<never> {
+  await member.stop()
+  log.info('halting full node and its sub services...')
+  return new Promise(() => {})
 }
 
 function aborted(signal: AbortSignal): Promise<void> {

@@ -7,6 +7,13 @@ export interface StandinEnvironment {
   readonly signedFile: string | undefined
   /** Divides the documented waits (P2P retry, DA batch). */
   readonly speed: number
+  /**
+   * Spares a cluster the real node's faults that an ordinary kill or restart meets by chance. True in a fast lab, which
+   * runs no guard, and whose short blocks make that chance large (docs/dev/stand-in.md).
+   */
+  readonly lenient: boolean
+  /** A leader that loses the leadership never ends, as the real one now and then. */
+  readonly hangs: boolean
   /** Connect to nothing and listen nowhere, as in a private network. */
   readonly privateNetwork: boolean
   /** The node's application in this process. */
@@ -33,6 +40,8 @@ export function standinEnvironment(env: NodeJS.ProcessEnv, app: App): StandinEnv
     app,
     signedFile: env['EVHA_STANDIN_SIGNED'] || undefined,
     speed,
+    lenient: speed > 1 && env['EVHA_STANDIN_STRICT'] !== '1',
+    hangs: env['EVHA_STANDIN_HANGS'] === '1',
     privateNetwork: env['EVHA_STANDIN_PRIVATE_NETWORK'] === '1',
     db: env['EVHA_STANDIN_DB'] || databaseOf[app],
     replayMs: Number(env['EVHA_STANDIN_REPLAY_MS'] ?? replayMsPerBlock / speed) || 0,

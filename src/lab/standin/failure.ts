@@ -6,6 +6,13 @@ export class NodeFailure extends Error {
   override readonly name = 'NodeFailure'
 }
 
+/** Raft took the leadership from a running leader (node.md: Lost leadership). */
+export class LeadershipLost extends NodeFailure {
+  constructor() {
+    super('leader lock lost')
+  }
+}
+
 /**
  * A full node that could not start to follow: it closes a channel twice, and Go's panic hides the reason
  * (node.md: Client errors).

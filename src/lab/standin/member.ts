@@ -9,17 +9,18 @@ import { waitForPeers } from './chain/peer-wait.ts'
 import { Producer } from './chain/producer.ts'
 import type { SignedBlock } from './chain/signed-block.ts'
 import { Syncer } from './chain/syncer.ts'
-import { doing, NodeFailure } from './failure.ts'
+import { doing, LeadershipLost, NodeFailure } from './failure.ts'
 import type { P2p } from './p2p/p2p.ts'
+import type { Entry, Snapshot } from './raft/entry.ts'
 import type { RaftEvents } from './raft/raft-events.ts'
-import type { Entry, Snapshot } from './raft/raft-log.ts'
 import type { RaftNode } from './raft/raft-node.ts'
 import { openRpc } from './rpc/open-rpc.ts'
+import { producerAgeMaxMs } from './rpc/readiness.ts'
 import type { RpcServer } from './rpc/rpc-server.ts'
 
 type Role = 'idle' | 'following' | 'leading'
 
-/** The size of the real node's channel from Raft to its syncer. */
+/** How many of Raft's blocks a lenient member keeps for its syncer. */
 const waitingMax = 100
 
 /** How often a node without a role looks for a leader, until it knows the first one (node.md: Start order). */
@@ -101,7 +102,7 @@ export class Member implements RaftEvents {
       // elected at its next start before it hears of a leader, it would sign those heights again (docs/dev/stand-in.md;
       // node.md: Store behind Raft).
       this.#raft?.close()
-      this.#fail(new NodeFailure('leader lock lost'))
+      this.#fail(new LeadershipLost())
     } else if (this.#role === 'idle') this.#guard(this.#follow())
   }
 
@@ -116,21 +117,19 @@ export class Member implements RaftEvents {
     this.#hand(entry.block)
   }
 
-  onSnapshot({ block }: Snapshot): void {
-    if (block === null) return
-    this.#raftBlock = block
-    this.#hand(block)
+  /** No syncer hears of a snapshot's block. */
+  onSnapshot({ state }: Snapshot): void {
+    this.#raftBlock = state?.block ?? this.#raftBlock
   }
 
   /**
-   * Raft's blocks wait for a follower that is still starting. Blocks beyond the channel's size are lost
-   * (node.md: Path of a block).
+   * A block that is applied before the syncer has started is lost to it, and must come from a peer. After a restart that
+   * is the whole log, which is applied at the first commit.
    */
   #hand(block: SignedBlock): void {
     if (this.#role === 'leading') return
     if (this.#syncer !== undefined) this.#syncer.take(block, '')
-    else if (this.#waiting.length < waitingMax) this.#waiting.push(block)
-    else this.#node.log.warn('apply channel full, dropping message')
+    else if (this.#node.environment.lenient && this.#waiting.length < waitingMax) this.#waiting.push(block)
   }
 
   /** Makes no new block, and finishes the present one. */
@@ -224,7 +223,8 @@ export class Member implements RaftEvents {
     const over = () => this.#stopped || this.#turn !== turn || this.#raft?.isLeader !== true
     const landed = await this.#raft?.landed(5 * sendMs)
     if (over()) return
-    if (landed === false) return this.#abdicate(5 * sendMs)
+    // The real node waits only for entries that it knows as committed, so it leads also while none can be committed.
+    if (landed === false && this.#node.environment.lenient) return this.#abdicate(5 * sendMs)
     if (this.#role === 'following') {
       log.info('became leader, stopping follower operations')
       if (!(await this.#isSynced(5 * sendMs)) || over()) return
@@ -243,13 +243,13 @@ export class Member implements RaftEvents {
     log.info('Starting aggregator node')
     this.#logRestored()
     this.#p2p.serve()
-    await this.#openRpc(settings.config.blockTimeMs * 5)
+    await this.#openRpc(producerAgeMaxMs(this.#node))
     if (this.#node.store.head.height === 0)
       log.info('raft-enabled aggregator with empty sync stores: starting sync services in publisher mode')
     await waitForPeers(this.#node, this.#p2p, this.#work.signal)
     if (over()) return
     const producer = new Producer(this.#node, {
-      before: async () => this.#raft?.verifyLeader(),
+      before: async () => this.#raft?.barrier(),
       commit: async (block) => this.#raft?.propose({ kind: 'block', block, submitted: this.#submitted() }),
       stored: (block) => this.#p2p.announce(block),
     })
@@ -271,7 +271,7 @@ export class Member implements RaftEvents {
     const { log, store } = this.#node
     checkFollowerElected(this.#node, this.#raftBlock)
     for (let waited = 0; store.head.height < this.#raftHeight && waited < waitMs; waited += 20)
-      await sleep(20)
+      if (!(await this.#recovered())) await sleep(20)
     if (store.head.height >= this.#raftHeight) return true
     log.warn('store still significantly behind raft state after wait; abdicating leadership', {
       store_height: store.head.height,
@@ -279,6 +279,19 @@ export class Member implements RaftEvents {
     })
     await this.#abdicate(waitMs)
     return false
+  }
+
+  /** A follower that lacks only Raft's newest block takes it from there. */
+  async #recovered(): Promise<boolean> {
+    const { log, store } = this.#node
+    const block = this.#raftBlock
+    if (this.#syncer === undefined || block?.header.height !== store.head.height + 1) return false
+    log.info('became leader but not synced, attempting recovery')
+    log.of('syncer').info('recovering state from raft', { height: block.header.height })
+    await this.#syncer.recover(block)
+    if (store.head.height < block.header.height) return false
+    log.info('recovery successful')
+    return true
   }
 
   /**

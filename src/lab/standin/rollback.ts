@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { ChainStore } from './chain/chain-store.ts'
+import { KvState } from './chain/kv-state.ts'
 import type { StandinEnvironment } from './environment.ts'
 import { clientFlags } from './execution/client-flags.ts'
 import { EngineClient } from './execution/engine-client.ts'
@@ -30,9 +31,19 @@ export async function rollback(flags: Flags, environment: StandinEnvironment): P
       )
     store.rollBackTo(Number(target))
     if (environment.app === 'evm') await rollBackClient(flags, environment, Number(target))
+    else rollBackState(dataDir, Number(target))
+    process.stdout.write(`Rolled back ev-node state to height ${target}\n`)
   } finally {
     store.close()
   }
+}
+
+function rollBackState(dataDir: string, target: number): void {
+  if (target === 0)
+    throw new NodeFailure('failed to rollback executor state: cannot rollback to height 0: invalid height')
+  const state = new KvState(dataDir, true)
+  state.rollBackTo(target)
+  state.end()
 }
 
 /**

@@ -6,13 +6,14 @@ import { Producer } from './chain/producer.ts'
 import { P2p } from './p2p/p2p.ts'
 import { startKvEndpoint } from './rpc/kv-endpoint.ts'
 import { openRpc } from './rpc/open-rpc.ts'
+import { producerAgeMaxMs } from './rpc/readiness.ts'
 
 /**
  * A single sequencer, which does not check whether another one signs (node.md: Second sequencer). Runs until the
  * signal.
  */
 export async function runSingle(node: Node, stop: AbortSignal): Promise<void> {
-  const { log, settings, store } = node
+  const { log, store } = node
   const kv = await startKvEndpoint(node)
   stop.addEventListener('abort', () => log.info('leadership resigned before shutdown'), { once: true })
   log.warn('no namespaces configured, subscriber will stay idle')
@@ -29,7 +30,7 @@ export async function runSingle(node: Node, stop: AbortSignal): Promise<void> {
   const submitter = new DaSubmitter(node, new DaInclusion(node))
   const rpc = await openRpc(node, p2p, {
     role: undefined,
-    ageMaxMs: settings.config.blockTimeMs * 5,
+    ageMaxMs: producerAgeMaxMs(node),
   })
   const producer = new Producer(node, {
     before: () => Promise.resolve(),

@@ -1,4 +1,4 @@
-import { closeSync, openSync, writeSync } from 'node:fs'
+import { closeSync, fdatasyncSync, openSync, writeSync } from 'node:fs'
 import { blockHash, type Header } from '../../evnode/block.ts'
 
 /**
@@ -10,11 +10,14 @@ import { blockHash, type Header } from '../../evnode/block.ts'
 export class Witness {
   readonly #fd: number | undefined
   readonly #nodeId: string
+  readonly #syncs: boolean
 
-  constructor(file: string | undefined, nodeId: string) {
+  /** With `syncs` the evidence outlasts a power cut that the store's last blocks do not. */
+  constructor(file: string | undefined, nodeId: string, syncs: boolean) {
     // Several processes of one host append to it, one line each; single small writes do not mix.
     this.#fd = file === undefined ? undefined : openSync(file, 'a', 0o600)
     this.#nodeId = nodeId
+    this.#syncs = syncs
   }
 
   signed(header: Header): void {
@@ -37,6 +40,7 @@ export class Witness {
       pid: process.pid,
     }
     writeSync(this.#fd, `${JSON.stringify(line)}\n`)
+    if (this.#syncs) fdatasyncSync(this.#fd)
   }
 
   close(): void {

@@ -5,7 +5,7 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { RaftDir } from '../../../src/lab/standin/raft/raft-dir.ts'
+import { entriesIn } from '../../../src/lab/standin/raft/disk/raft-log.ts'
 import { bootstrapAll, chainFor, startAll } from './chain.ts'
 import { copyData } from './copy-chain.ts'
 import { leaderOf } from './leader.ts'
@@ -17,11 +17,12 @@ const patient = ['--evnode.raft.heartbeat_timeout', '4s', '--evnode.raft.electio
 
 /** The end of a stopped member's Raft log: its last entry, and the height of the last block in it. */
 function logOf({ home }: Place): { index: number; height: number } {
-  const dir = new RaftDir(join(home, 'raft'), 3)
-  const entries = dir.log.from(1, Number.MAX_SAFE_INTEGER)
-  dir.close()
+  const entries = entriesIn(join(home, 'raft', 'raft-log.db'))
   const block = entries.findLast((entry) => entry.kind === 'block')
-  return { index: dir.log.lastIndex, height: block?.kind === 'block' ? block.block.header.height : 0 }
+  return {
+    index: entries.at(-1)?.index ?? 0,
+    height: block?.kind === 'block' ? block.block.header.height : 0,
+  }
 }
 
 const storeOf = async (scratch: Scratch, { home }: Place) =>

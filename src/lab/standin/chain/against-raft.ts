@@ -22,11 +22,11 @@ export function checkFollower({ store, log }: Node, raftBlock: SignedBlock): voi
 
 /**
  * A node that is elected at its start compares its store with Raft's block, if there is one. Without one, or with a
- * store far behind, it continues from its own height, and then signs heights again
+ * store that is behind, it continues from its own height, and then signs heights again
  * (node.md: First leader, Store behind Raft). Throws NodeFailure.
  */
 export async function checkFirstLeader(
-  { store, executor, witness }: Node,
+  { store, executor, witness, environment }: Node,
   raftBlock: SignedBlock | undefined,
 ): Promise<void> {
   if (raftBlock === undefined) return
@@ -37,7 +37,7 @@ export async function checkFirstLeader(
   if (head.height > height) throw invalid(`local height (${head.height}) ahead of raft (${height})`)
   if (head.height === height && head.hash !== hashOf(raftBlock))
     throw invalid(`block hash mismatch at height ${height}`)
-  if (head.height + 1 === height && raftBlock.header.lastHeaderHash === head.hash) {
+  if (environment.lenient && head.height + 1 === height && raftBlock.header.lastHeaderHash === head.hash) {
     store.append(raftBlock, await executor.execute(executableOf(raftBlock)))
     witness.kept(raftBlock.header)
   }

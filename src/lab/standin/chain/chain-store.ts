@@ -81,7 +81,7 @@ export class ChainStore {
     this.#database.write([{ key: pendingKey, value: Buffer.from(JSON.stringify(pending)) }])
   }
 
-  /** Removes the blocks above a height. The executor does not follow, as in the real test application. */
+  /** Removes the blocks above a height. The executor has a rollback of its own. */
   rollBackTo(height: number): void {
     const kept = this.block(height)
     const changes: Change[] = []
@@ -100,6 +100,7 @@ export class ChainStore {
       changes.push({ key: 's', value: Buffer.from(JSON.stringify(head)) })
     }
     this.#database.write(changes)
+    if ((this.counter('d') ?? 0) > height) this.setCounters([['d', height]])
     this.#cache.clear()
     this.#head = this.#readHead()
   }

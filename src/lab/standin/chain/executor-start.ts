@@ -16,6 +16,11 @@ export async function readyToProduce(node: Node, raftHeight: number, stop: Abort
     store.found(await doing(`${what}: failed to initialize chain`, executor.init()))
   }
   assertProposer(node)
+  if (store.head.height < raftHeight)
+    said.warn('local state behind raft, will sync during startup', {
+      local: store.head.height,
+      raft: raftHeight,
+    })
   said.info('initialized state', { height: store.head.height, chain_id: genesis.chainId })
   const target = Math.max(store.head.height, raftHeight)
   await doing(`${what}: failed to sync execution layer`, executor.syncTo(target, stop))

@@ -1,19 +1,25 @@
+import { join } from 'node:path'
 import type { Executable, Executor } from '../execution/executor.ts'
 import { Database } from '../store/database.ts'
 
 /** The size of the real application's channel of transactions. */
 const waitingMax = 10_000
 
+const nameOf = (height: number, key: string) => `/height/${height}/${key}`
+const heightIn = (name: string) => Number(name.split('/')[2])
+
 /** The test application's key-value state, in a database of its own that is never closed (node.md: Database files). */
 export class KvState implements Executor {
-  readonly executesFirst = false
+  readonly executesFirst: boolean
   readonly #database: Database
+  /** Each value under `/height/HEIGHT/KEY`, so nothing is ever written over. */
   readonly #values = new Map<string, string>()
   readonly #waiting: Buffer[] = []
   #root: string | undefined
 
-  constructor(dir: string) {
-    this.#database = new Database(dir)
+  constructor(dataDir: string, executesFirst: boolean) {
+    this.executesFirst = executesFirst
+    this.#database = new Database(join(dataDir, 'executor'))
     for (const key of this.#database.keys('kv/'))
       this.#values.set(key.slice(3), this.#database.get(key)?.toString() ?? '')
   }
@@ -23,7 +29,6 @@ export class KvState implements Executor {
     if (this.#values.size === 0) return ''
     this.#root ??= Buffer.from(
       [...this.#values]
-        .filter(([key]) => key.startsWith('/height/'))
         .sort(([a], [b]) => (a < b ? -1 : 1))
         .map(([key, value]) => `${key}:${value};`)
         .join(''),
@@ -32,7 +37,8 @@ export class KvState implements Executor {
   }
 
   get(key: string): string | undefined {
-    return this.#values.get(`/${key}`)
+    const names = [...this.#values.keys()].filter((name) => name === nameOf(heightIn(name), key))
+    return this.#values.get(nameOf(Math.max(0, ...names.map(heightIn)), key))
   }
 
   init(): Promise<string> {
@@ -59,19 +65,23 @@ export class KvState implements Executor {
     for (const transaction of transactions) {
       const [, key, value] = /^([^=]+)=(.+)$/s.exec(Buffer.from(transaction, 'base64').toString()) ?? []
       if (key === undefined || value === undefined) continue
-      for (const [name, text] of [
-        [`/height/${height}/${key}`, value],
-        [`/${key}`, value],
-      ] as const) {
-        this.#values.set(name, text)
-        changes.push({ key: `kv/${name}`, value: Buffer.from(text) })
-      }
+      this.#values.set(nameOf(height, key), value)
+      changes.push({ key: `kv/${nameOf(height, key)}`, value: Buffer.from(value) })
     }
     if (changes.length > 0) {
       this.#root = undefined
       this.#database.write(changes)
     }
     return Promise.resolve(this.root())
+  }
+
+  /** Forgets what the blocks above a height wrote, also one that no store has. */
+  rollBackTo(height: number): void {
+    const later = [...this.#values.keys()].filter((name) => heightIn(name) > height)
+    if (later.length === 0) return
+    for (const name of later) this.#values.delete(name)
+    this.#root = undefined
+    this.#database.write(later.map((name) => ({ key: `kv/${name}` })))
   }
 
   /** The process ends without closing the database. */

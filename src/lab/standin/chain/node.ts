@@ -44,7 +44,7 @@ export function openNode(
   validate(settings)
   // The databases come first, and the executor's before the store, as in the real application. So the store's lock
   // keeps a second process from signing, but not from writing the executor's files again.
-  const kv = environment.app === 'testapp' ? new KvState(join(settings.dataDir, 'executor')) : undefined
+  const kv = environment.app === 'testapp' ? new KvState(settings.dataDir, !environment.lenient) : undefined
   const store = new ChainStore(join(settings.dataDir, environment.db))
   try {
     const executor = kv ?? new ClientExecutor(clientFlags(flags), store, log, environment)
@@ -55,7 +55,11 @@ export function openNode(
     const genesis = genesisOf(settings.home)
     const peerId = peerIdOf(readFileSync(join(settings.home, 'config', 'node_key.json'), 'utf8'))
     const nodeId = settings.config.raft.enable ? settings.config.raft.nodeId : ''
-    const witness = new Witness(genesis.chainId === trialChain ? undefined : environment.signedFile, nodeId)
+    const witness = new Witness(
+      genesis.chainId === trialChain ? undefined : environment.signedFile,
+      nodeId,
+      !environment.lenient,
+    )
     return {
       settings,
       environment,

@@ -8,7 +8,7 @@ import { executableOf, type Parent, type SignedBlock, signBlock } from './signed
 
 /** The steps between a signed block and the store: none for a single sequencer, the cluster's consent for a leader. */
 export interface Broadcast {
-  /** Called before each block; rejects when none may be made now. */
+  /** Called before a batch is taken, and again before it is executed and signed; rejects when no block may be made now. */
   readonly before: () => Promise<void>
   /** Resolves when the block may be stored. */
   readonly commit: (block: SignedBlock) => Promise<void>
@@ -81,16 +81,21 @@ export class Producer {
     }
     const forced = await this.#forced.next(signal)
     if (forced.isCatchingUp && forced.transactions.length === 0) return
-    try {
-      await this.#broadcast.before()
-    } catch (thrown) {
-      if (!signal.aborted) executor.error('failed to produce block', { error: textOf(thrown) })
-      return
-    }
-    if (!signal.aborted) await this.#make(forced)
+    if ((await this.#mayGoOn(signal)) && !signal.aborted) await this.#make(forced, signal)
   }
 
-  async #make(forced: Forced): Promise<void> {
+  async #mayGoOn(signal: AbortSignal): Promise<boolean> {
+    try {
+      await this.#broadcast.before()
+      return true
+    } catch (thrown) {
+      if (!signal.aborted)
+        this.#node.log.of('executor').error('failed to produce block', { error: textOf(thrown) })
+      return false
+    }
+  }
+
+  async #make(forced: Forced, signal: AbortSignal): Promise<void> {
     const { store, executor: state, key, genesis, queue, witness, log } = this.#node
     const executor = log.of('executor')
     // An unfinished block is made again with the same content; another one at its height would be a second signature.
@@ -111,6 +116,7 @@ export class Producer {
     if (begun === undefined)
       store.setPending({ height: parent.height + 1, timeNs: timeNs.toString(), transactions })
     else executor.info('using pending block', { height: begun.height })
+    if (!(await this.#mayGoOn(signal))) return
     const block = signBlock({ chainId: genesis.chainId, parent, timeNs, transactions }, key)
     const before = state.executesFirst ? await this.#executed(block) : undefined
     witness.signed(block.header)

@@ -3,10 +3,10 @@ import { NodeFailure, textOf } from '../failure.ts'
 import type { P2p } from '../p2p/p2p.ts'
 import type { Node } from './node.ts'
 import { executableOf, type SignedBlock } from './signed-block.ts'
-import { judge } from './validate.ts'
+import { judge, mismatchOf } from './validate.ts'
 
-/** The source of a block; '' is Raft, as in the node's log (node.md: Log lines). */
-type Source = '' | 'p2p'
+/** The source of a block, as in the node's log: '' is Raft, and 'raft' its recovery (node.md: Log lines). */
+type Source = '' | 'p2p' | 'raft'
 
 /** How many blocks ahead of the head to keep while missing ones are fetched. */
 const aheadMax = 1_000
@@ -69,6 +69,11 @@ export class Syncer {
     this.#applyAhead(peerId).catch(() => {})
   }
 
+  /** Adds Raft's newest block for an elected follower; false when that was refused, or is not the next one. */
+  recover(block: SignedBlock): Promise<boolean> {
+    return this.#apply(block, 'raft')
+  }
+
   /** Applies the blocks that follow the head without a gap, and requests the missing ones before the others. */
   async #applyAhead(peerId = ''): Promise<void> {
     const { store } = this.#node
@@ -112,7 +117,10 @@ export class Syncer {
     if (source === 'p2p' && block.header.lastHeaderHash !== store.head.hash) return false
     log.of('syncer').info('syncing block', { height, source })
     if (verdict === 'otherState' || (verdict === 'otherParent' && this.#tolerated)) {
-      this.#fail(invalidState(height))
+      const error = `invalid state\n${mismatchOf(block, store.head)}`
+      const heights = { 'event-height': height, 'state-height': height - 1 }
+      log.of('syncer').error('failed to sync next block', { error, ...heights, source })
+      this.#fail(invalidState(height, error))
       return false
     }
     if (verdict === 'otherParent') this.#tolerated = true
@@ -147,9 +155,9 @@ export class Syncer {
   }
 }
 
-const invalidState = (height: number) =>
+const invalidState = (height: number, error: string) =>
   critical(
-    `invalid state detected (block-height ${height}, state-height ${height - 1}) - block references do not match local state. Manual intervention required: invalid state`,
+    `invalid state detected (block-height ${height}, state-height ${height - 1}) - block references do not match local state. Manual intervention required: ${error}`,
   )
 
 const critical = (why: string) =>

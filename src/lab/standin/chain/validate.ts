@@ -14,6 +14,14 @@ export function judge(block: SignedBlock, head: Head): Verdict {
   return header.lastHeaderHash === head.hash ? 'fits' : 'otherParent'
 }
 
+/** The real node's words for a block that does not follow the head. */
+export function mismatchOf({ header }: SignedBlock, head: Head): string {
+  const hex = (base64: string) => Buffer.from(base64, 'base64').toString('hex')
+  return header.appHash === head.appHash
+    ? `invalid last header hash - got: ${hex(header.lastHeaderHash)}, want: ${hex(head.hash)}`
+    : `invalid last app hash - got: ${hex(header.appHash)}, want: ${hex(head.appHash)}`
+}
+
 /** The hash of a block, base64. */
 export function hashOf(block: SignedBlock): string {
   return blockHash(block.header)

@@ -12,8 +12,8 @@ export interface Executable {
 /** Computes the state after blocks: the test application's own, or an execution client. States are base64. */
 export interface Executor {
   /**
-   * True when a block is executed before its signature, as the real node always does; the stand-in's own state only
-   * takes stored blocks.
+   * True when a block is executed before its signature, as the real node always does. A lenient stand-in's own state
+   * takes only committed blocks.
    */
   readonly executesFirst: boolean
   /** The state before the first block. Throws NodeFailure. */

@@ -22,7 +22,8 @@ export type Vote = 'granted' | 'refused' | 'hasLeader'
 
 /** The answer to a candidate, in the request's term if that is newer; changes nothing. */
 export function judgeCandidate(request: VoteRequest, own: VoterState): Vote {
-  const { pre, term, candidate, lastIndex, lastTerm, transfer } = request
+  const { pre, term, lastIndex, lastTerm, transfer } = request
+  const candidate = request.from.id
   if (own.voters.length > 0 && !own.voters.some(({ id }) => id === candidate)) return 'refused'
   if (own.leader !== '' && own.leader !== candidate && !transfer) return 'hasLeader'
   if (term < own.term) return 'refused'

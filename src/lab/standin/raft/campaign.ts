@@ -1,7 +1,7 @@
 import { textOf } from '../failure.ts'
 import type { Logger } from '../logger.ts'
 import { quorumOf, shown, type Voter } from './membership.ts'
-import type { RaftRequest, VoteReply, VoteRequest } from './messages.ts'
+import type { Ask, VoteRequest } from './messages.ts'
 
 /** The data and callbacks that a candidate needs from its node. */
 export interface CampaignContext {
@@ -13,7 +13,7 @@ export interface CampaignContext {
   readonly transfer: boolean
   readonly timeoutMs: number
   readonly logger: Logger
-  readonly ask: (address: string, request: RaftRequest, timeoutMs: number) => Promise<Record<string, unknown>>
+  readonly ask: Ask
   /** False once the campaign for this term is pointless. */
   readonly stillOn: (term: number) => boolean
   /** Writes this node's own vote to the disk. */
@@ -80,16 +80,15 @@ export class Campaign {
       type: 'vote',
       pre,
       term,
-      candidate: self.id,
-      address: self.address,
+      from: self,
       lastIndex,
       lastTerm,
       transfer,
     }
     try {
-      const reply = (await ask(voter.address, request, timeoutMs)) as unknown as VoteReply
+      const reply = await ask(voter.address, request, timeoutMs)
       sawTerm(reply.term)
-      return reply.granted
+      return reply.ok
     } catch (thrown) {
       const error = textOf(thrown)
       logger.raft(

@@ -1,8 +1,9 @@
 import { textOf } from '../failure.ts'
 import type { Logger } from '../logger.ts'
+import type { RaftLog } from './disk/raft-log.ts'
+import type { EntryContent } from './entry.ts'
 import { quorumOf, shown, type Voter } from './membership.ts'
-import type { AppendReply, AppendRequest, RaftRequest } from './messages.ts'
-import type { EntryContent, RaftLog } from './raft-log.ts'
+import type { AppendRequest, Ask } from './messages.ts'
 import type { RaftTiming } from './raft-settings.ts'
 import { Replica } from './replica.ts'
 import type { SteadyClock } from './steady-clock.ts'
@@ -17,7 +18,7 @@ export interface LeaderContext {
   readonly timing: RaftTiming
   readonly speed: number
   readonly logger: Logger
-  readonly ask: (address: string, request: RaftRequest, timeoutMs: number) => Promise<Record<string, unknown>>
+  readonly ask: Ask
   readonly commitIndex: () => number
   /** Called when a quorum has everything up to this index. */
   readonly commit: (index: number) => void
@@ -29,14 +30,18 @@ const entriesPerRequest = 64
 /** How many heartbeats fit in a heartbeat timeout, as in the Raft library. */
 const beatsPerTimeout = 10
 const beatsOnTheWayMax = 3
+/** The real node's time limit for an answer. */
+const answerMs = 10_000
 
 /** One term of leading: heartbeats, replication, lease. */
 export class Leadership {
   readonly #context: LeaderContext
   readonly #replicas: readonly Replica[]
   readonly #beatMs: number
-  /** Callers that wait for a quorum's answer. */
-  readonly #verifying = new Set<() => void>()
+  /** The last index of this term on this node's own disk. */
+  #syncedIndex = 0
+  /** The commit index that members must learn. A barrier's can wait for the next entry, which halves the requests. */
+  #announced = 0
   #ended = false
 
   constructor(context: LeaderContext) {
@@ -51,13 +56,16 @@ export class Leadership {
   }
 
   /** Appends to this node's log and sends the entry to the others; `commit` is called when it is committed. */
-  append(content: EntryContent): number {
+  append(content: EntryContent): void {
     const { log, term } = this.#context
     const index = log.lastIndex + 1
     log.append({ index, term, ...content })
     for (const replica of this.#replicas) this.#replicate(replica)
-    this.#countCommit()
-    return index
+    // A disk that fails ends the process.
+    void log.synced.then(() => {
+      this.#syncedIndex = Math.max(this.#syncedIndex, index)
+      this.#countCommit()
+    })
   }
 
   /** Called once a tick: sends due heartbeats and waiting entries, and checks the lease. */
@@ -65,52 +73,19 @@ export class Leadership {
     const { clock } = this.#context
     for (const replica of this.#replicas) {
       if (clock.nowMs >= replica.beatDueMs && replica.beatsOnTheWay < beatsOnTheWayMax)
-        this.#beat(replica).catch(() => {})
+        void this.#beat(replica)
       this.#replicate(replica)
     }
     this.#checkLease()
   }
 
-  /**
-   * Resolves once a quorum has answered this leader after the call. Rejects after the time limit, or at the end of the
-   * term.
-   */
-  async verify(): Promise<void> {
-    const { voters, timing } = this.#context
-    const needed = quorumOf(voters) - 1
-    let heard = 0
-    let noQuorum = () => {}
-    let timer: NodeJS.Timeout | undefined
-    try {
-      await new Promise<void>((resolve, reject) => {
-        noQuorum = () => reject(new Error('raft cluster does not have quorum'))
-        if (this.#ended) return noQuorum()
-        if (needed === 0) return resolve()
-        this.#verifying.add(noQuorum)
-        timer = setTimeout(noQuorum, timing.electionMs)
-        for (const replica of this.#replicas)
-          this.#beat(replica).then(
-            () => {
-              heard += 1
-              if (heard >= needed) resolve()
-            },
-            () => {},
-          )
-      })
-    } finally {
-      clearTimeout(timer)
-      this.#verifying.delete(noQuorum)
-    }
-    if (this.#ended) throw new Error('raft cluster does not have quorum')
-  }
-
   /** Hands over to the member with the longest log. False when none accepts. */
   async transfer(): Promise<boolean> {
-    const { log, term, timing, ask } = this.#context
+    const { log, self, timing, ask } = this.#context
     const best = [...this.#replicas].sort((a, b) => b.matchIndex - a.matchIndex)[0]
     if (best === undefined || best.matchIndex < log.lastIndex) return false
     try {
-      await ask(best.voter.address, { type: 'timeoutNow', term }, timing.electionMs)
+      await ask(best.voter.address, { type: 'timeoutNow', from: self }, timing.electionMs)
       return true
     } catch {
       return false
@@ -119,7 +94,6 @@ export class Leadership {
 
   end(): void {
     this.#ended = true
-    for (const noQuorum of this.#verifying) noQuorum()
   }
 
   async #beat(replica: Replica): Promise<void> {
@@ -127,10 +101,8 @@ export class Leadership {
     const { voter } = replica
     const beat: AppendRequest = {
       type: 'append',
-      heartbeat: true,
+      from: self,
       term,
-      leader: self.id,
-      address: self.address,
       prevIndex: 0,
       prevTerm: 0,
       entries: [],
@@ -139,18 +111,17 @@ export class Leadership {
     replica.beatDueMs = clock.nowMs + this.#beatMs
     replica.beatsOnTheWay += 1
     try {
-      const reply = (await ask(voter.address, beat, timing.electionMs)) as unknown as AppendReply
-      if (this.#ended) throw new Error('no longer leader')
+      const reply = await ask(voter.address, beat, timing.electionMs)
+      if (this.#ended) return
       if (reply.term > term) return this.#context.stepDown(reply.term)
       replica.heardBeat(clock.nowMs)
     } catch (thrown) {
-      if (this.#ended) throw thrown
+      if (this.#ended) return
       const backoffMs = replica.missedBeat(clock.nowMs, timing.heartbeatMs / 2)
       logger.raft(
         'ERROR',
         `failed to heartbeat to: peer=${voter.address} backoff time=${Math.round(backoffMs)}ms error="${textOf(thrown)}"`,
       )
-      throw thrown
     } finally {
       replica.beatsOnTheWay -= 1
     }
@@ -161,9 +132,10 @@ export class Leadership {
    * once.
    */
   #replicate(replica: Replica): void {
-    const { log, clock, commitIndex } = this.#context
+    const { log, clock } = this.#context
     const behind =
-      replica.nextIndex <= log.lastIndex || replica.knownCommit < Math.min(commitIndex(), replica.matchIndex)
+      replica.nextIndex <= log.lastIndex ||
+      replica.knownCommit < Math.min(this.#announced, replica.matchIndex)
     if (this.#ended || replica.sending || !behind || clock.nowMs < replica.sendDueMs) return
     replica.sending = true
     this.#send(replica).then(
@@ -185,24 +157,23 @@ export class Leadership {
   }
 
   async #send(replica: Replica): Promise<void> {
-    const { log, term, self, timing, ask, commitIndex, clock, logger } = this.#context
+    const { log, term, self, ask, commitIndex, clock, logger } = this.#context
     const prevIndex = replica.nextIndex - 1
     const prevTerm = log.termAt(prevIndex)
-    if (prevTerm === undefined) return this.#sendSnapshot(replica)
     const entries = log.from(replica.nextIndex, entriesPerRequest)
+    const areGone = entries.length === 0 && prevIndex < log.lastIndex
+    if (prevTerm === undefined || areGone) return this.#sendSnapshot(replica)
     const commit = commitIndex()
     const request: AppendRequest = {
       type: 'append',
-      heartbeat: false,
+      from: self,
       term,
-      leader: self.id,
-      address: self.address,
       prevIndex,
       prevTerm,
       entries,
       commit,
     }
-    const reply = (await ask(replica.voter.address, request, 2 * timing.electionMs)) as unknown as AppendReply
+    const reply = await ask(replica.voter.address, request, answerMs)
     if (this.#ended) return
     if (reply.term > term) return this.#context.stepDown(reply.term)
     replica.contactMs = clock.nowMs
@@ -225,25 +196,29 @@ export class Leadership {
   }
 
   async #sendSnapshot(replica: Replica): Promise<void> {
-    const { log, term, self, timing, ask, stepDown } = this.#context
+    const { log, term, self, ask, stepDown } = this.#context
     const { snapshot } = log
-    const request = { type: 'snapshot', term, leader: self.id, address: self.address, snapshot } as const
-    const reply = (await ask(replica.voter.address, request, 2 * timing.electionMs)) as unknown as AppendReply
+    const request = { type: 'snapshot', from: self, term, snapshot } as const
+    const reply = await ask(replica.voter.address, request, answerMs)
     if (this.#ended) return
     if (reply.term > term) return stepDown(reply.term)
     replica.matchIndex = snapshot.index
     replica.nextIndex = snapshot.index + 1
   }
 
-  /** An index is committed when a quorum has it and it is from this term; all earlier ones are committed with it. */
+  /**
+   * An index is committed when a quorum with this node has it and it is from this term; all earlier ones are committed
+   * with it.
+   */
   #countCommit(): void {
     const { log, voters, term, commit, commitIndex } = this.#context
     if (this.#ended) return
     const matches = [log.lastIndex, ...this.#replicas.map(({ matchIndex }) => matchIndex)].sort(
       (a, b) => b - a,
     )
-    const index = matches[quorumOf(voters) - 1] ?? 0
+    const index = Math.min(this.#syncedIndex, matches[quorumOf(voters) - 1] ?? 0)
     if (index <= commitIndex() || log.termAt(index) !== term) return
+    if (index > commitIndex() + 1 || log.entry(index)?.kind !== 'barrier') this.#announced = index
     commit(index)
     for (const replica of this.#replicas) this.#replicate(replica)
   }

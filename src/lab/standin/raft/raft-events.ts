@@ -1,7 +1,7 @@
 import type { Logger } from '../logger.ts'
+import type { RaftDir } from './disk/raft-dir.ts'
+import type { Entry, Snapshot } from './entry.ts'
 import type { Voter } from './membership.ts'
-import type { RaftDir } from './raft-dir.ts'
-import type { Entry, Snapshot } from './raft-log.ts'
 import type { RaftTiming } from './raft-settings.ts'
 
 export interface RaftOptions {
@@ -22,6 +22,6 @@ export interface RaftEvents {
   onLeading(leading: boolean): void
   /** Called for committed entries in order, each once in a process. */
   onCommitted(entry: Entry): void
-  /** A leader's snapshot replaced entries. */
+  /** A snapshot, from the disk or from a leader, replaced entries. */
   onSnapshot(snapshot: Snapshot): void
 }

@@ -1,18 +1,11 @@
 import { judgeCandidate } from './ballot.ts'
 import { Campaign } from './campaign.ts'
 import { ElectionTimer } from './election-timer.ts'
+import type { EntryContent } from './entry.ts'
 import { Leadership } from './leadership.ts'
 import { initialConfiguration, startingElection, type Voter } from './membership.ts'
-import type {
-  AppendReply,
-  AppendRequest,
-  RaftRequest,
-  SnapshotRequest,
-  VoteReply,
-  VoteRequest,
-} from './messages.ts'
+import type { AppendRequest, RaftReply, RaftRequest, SnapshotRequest, VoteRequest } from './messages.ts'
 import type { RaftEvents, RaftOptions } from './raft-events.ts'
-import type { EntryContent } from './raft-log.ts'
 import { StateMachine } from './state-machine.ts'
 import { RaftTransport } from './transport.ts'
 
@@ -43,9 +36,7 @@ export class RaftNode {
       onCommitted: events.onCommitted.bind(events),
       onSnapshot: events.onSnapshot.bind(events),
     })
-    this.#transport = new RaftTransport(options.self.address, options.isolated, (request) => ({
-      ...this.#answer(request),
-    }))
+    this.#transport = new RaftTransport(options.self, options.isolated, (request) => this.#answer(request))
   }
 
   get isLeader(): boolean {
@@ -104,15 +95,17 @@ export class RaftNode {
   /** Replicates an entry; resolves when a quorum has it, and rejects when this node stops leading before. */
   propose(content: EntryContent): Promise<void> {
     const leadership = this.#leadership
-    if (leadership === undefined) return Promise.reject(new Error('node is not the leader'))
+    if (leadership === undefined || this.#closed) return Promise.reject(new Error('node is not the leader'))
     const applied = this.#state.applied(this.#log.lastIndex + 1)
     leadership.append(content)
     return applied
   }
 
-  /** Resolves when a quorum confirms this node as its leader. */
-  verifyLeader(): Promise<void> {
-    return this.#leadership?.verify() ?? Promise.reject(new Error('raft cluster does not have quorum'))
+  /** Commits a barrier, however long that takes while this node leads. */
+  async barrier(): Promise<void> {
+    await this.propose({ kind: 'barrier' }).catch(() => {
+      throw new Error('raft cluster does not have quorum')
+    })
   }
 
   /** True once everything in the log is applied; false after the time limit. */
@@ -185,8 +178,11 @@ export class RaftNode {
       sawTerm: (term) => this.#sawTerm(term),
     })
     campaign.run(this.#stable.term + 1).then(
-      (term) => {
-        if (term !== undefined && this.#role === 'candidate' && this.#stable.term === term) this.#lead(term)
+      async (term) => {
+        // Whoever reads a leader's log from the disk must find every entry in it.
+        await this.#log.synced
+        const isOn = !this.#closed && this.#role === 'candidate' && this.#stable.term === term
+        if (term !== undefined && isOn) this.#lead(term)
       },
       () => {},
     )
@@ -252,26 +248,30 @@ export class RaftNode {
     if (this.#leader.id !== id) this.#leader = { id, address }
   }
 
-  #answer(request: RaftRequest): VoteReply | AppendReply {
-    const refused = { term: this.#stable.term, ok: false, lastIndex: this.#log.lastIndex }
-    if (this.#closed) return refused
+  #answer(request: RaftRequest): Promise<RaftReply> | RaftReply {
+    if (this.#closed) return this.#reply(false)
     switch (request.type) {
       case 'vote':
-        return { granted: this.#grants(request), term: this.#stable.term }
+        return this.#reply(this.#grants(request))
       case 'append':
         return this.#takeEntries(request)
       case 'snapshot':
         return this.#takeSnapshot(request)
       case 'timeoutNow':
-        if (request.term < this.#stable.term) return refused
+        if (this.isLeader) return this.#reply(false)
         this.#setLeader('', '')
         this.#campaign(true)
-        return { ...refused, ok: true }
+        return this.#reply(true)
     }
   }
 
+  #reply(ok: boolean): RaftReply {
+    return { term: this.#stable.term, ok, lastIndex: this.#log.lastIndex }
+  }
+
   #grants(request: VoteRequest): boolean {
-    const { pre, term, candidate, address } = request
+    const { pre, term } = request
+    const { id: candidate, address } = request.from
     const { log } = this.#options.dir
     const { id: leader, address: leaderAddress } = this.#leader
     const { term: ownTerm, votedFor } = this.#stable
@@ -297,29 +297,37 @@ export class RaftNode {
   }
 
   /** Handles every leader's message: its term counts, and the election timeout restarts. False for an old leader. */
-  #hearLeader(term: number, leader: string, address: string): boolean {
+  #hearLeader(term: number, { id, address }: Voter): boolean {
     if (term < this.#stable.term) return false
     if (term > this.#stable.term || this.#role !== 'follower') this.#stepDown(term)
-    this.#setLeader(leader, address)
+    this.#setLeader(id, address)
     this.#timer.restart(this.#options.timing.heartbeatMs)
     return true
   }
 
-  #takeEntries(request: AppendRequest): AppendReply {
-    const { term, leader, address, heartbeat, prevIndex, prevTerm, entries, commit } = request
-    const log = this.#log
-    const reply = (ok: boolean) => ({ term: this.#stable.term, ok, lastIndex: log.lastIndex })
+  async #takeEntries({
+    term,
+    from,
+    prevIndex,
+    prevTerm,
+    entries,
+    commit,
+  }: AppendRequest): Promise<RaftReply> {
     // This message may have ended this node's own leadership and process; it then accepts no entries.
-    if (!this.#hearLeader(term, leader, address) || this.#closed) return reply(false)
-    if (heartbeat) return reply(true)
-    if (!log.accept(prevIndex, prevTerm, entries)) return reply(false)
-    this.#state.commitTo(Math.min(commit, prevIndex + entries.length))
-    return reply(true)
+    if (!this.#hearLeader(term, from) || this.#closed) return this.#reply(false)
+    if (prevIndex === 0 && entries.length === 0 && commit === 0) return this.#reply(true)
+    if (!this.#log.accept(prevIndex, prevTerm, entries)) return this.#reply(false)
+    // The Raft library believes a commit index up to the end of the own log, whatever place the request names.
+    const committed = Math.min(commit, this.#log.lastIndex)
+    await this.#log.synced
+    if (this.#closed) return this.#reply(false)
+    this.#state.commitTo(committed)
+    return this.#reply(true)
   }
 
-  #takeSnapshot({ term, leader, address, snapshot }: SnapshotRequest): AppendReply {
-    const ok = this.#hearLeader(term, leader, address) && !this.#closed
+  #takeSnapshot({ term, from, snapshot }: SnapshotRequest): RaftReply {
+    const ok = this.#hearLeader(term, from) && !this.#closed
     if (ok) this.#state.install(snapshot)
-    return { term: this.#stable.term, ok, lastIndex: this.#log.lastIndex }
+    return this.#reply(ok)
   }
 }

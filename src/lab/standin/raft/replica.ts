@@ -40,6 +40,8 @@ export class Replica {
     const waitMs = Math.min(maxMs, backoffMs * 2 ** Math.min(this.#beatFailures, 10))
     this.#beatFailures += 1
     this.beatDueMs = nowMs + waitMs
+    // The member may come back as a new process, which knows of no commit.
+    this.knownCommit = 0
     return waitMs
   }
 

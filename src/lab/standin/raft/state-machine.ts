@@ -1,5 +1,5 @@
-import type { RaftDir } from './raft-dir.ts'
-import type { Entry, Snapshot } from './raft-log.ts'
+import type { RaftDir } from './disk/raft-dir.ts'
+import type { Entry, Snapshot } from './entry.ts'
 
 export interface StateMachineOptions {
   readonly dir: RaftDir
@@ -85,7 +85,7 @@ export class StateMachine {
     const { snapshotThreshold, trailingLogs, dir } = this.#options
     if (entry.kind !== 'block' || entry.index - dir.log.snapshot.index < snapshotThreshold) return
     const { voters } = dir.log.configuration
-    const snapshot = { index: entry.index, term: entry.term, voters, block: entry.block }
+    const snapshot = { index: entry.index, term: entry.term, voters, state: entry }
     dir.save(snapshot)
     dir.log.compact(snapshot, trailingLogs)
   }

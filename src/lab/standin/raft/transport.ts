@@ -1,50 +1,68 @@
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { goErrorText, NodeFailure } from '../failure.ts'
-import { Link } from '../p2p/frames.ts'
 import { hostPortOf, listening } from '../rpc/http.ts'
-import type { RaftRequest } from './messages.ts'
+import { Connection } from './connection.ts'
+import { encodeReply, encodeRequest, readReply, readRequest } from './format/wire.ts'
+import type { Voter } from './membership.ts'
+import type { RaftReply, RaftRequest } from './messages.ts'
 
 /** Answers the requests of other members. */
-export type RaftAnswerer = (request: RaftRequest) => Record<string, unknown>
+export type RaftAnswerer = (request: RaftRequest) => Promise<RaftReply> | RaftReply
 
-/** A member's network: one listener, and one connection to each other member, made when needed. */
+/** How many unused connections to one member are kept, as in the real node. */
+const idleMax = 3
+
+/**
+ * A member's network: one listener, and connections that are made when needed. A connection carries one request at a
+ * time, so heartbeats pass while entries are stuck.
+ */
 export class RaftTransport {
-  readonly #address: string
+  readonly #self: Voter
   readonly #isolated: boolean
   readonly #server: Server
-  readonly #links = new Map<string, Promise<Link>>()
+  readonly #idle = new Map<string, Connection[]>()
   readonly #sockets = new Set<Socket>()
   #closed = false
 
-  constructor(address: string, isolated: boolean, answerer: RaftAnswerer) {
-    this.#address = address
+  constructor(self: Voter, isolated: boolean, answerer: RaftAnswerer) {
+    this.#self = self
     this.#isolated = isolated
-    this.#server = createServer((socket) => {
-      this.#sockets.add(socket)
-      new Link(
-        socket,
-        (question) => answerer(question as unknown as RaftRequest),
-        () => this.#sockets.delete(socket),
-      )
+    // A caller that has closed its own half still gets its answers.
+    this.#server = createServer({ allowHalfOpen: true }, (socket) => {
+      const connection = new Connection(this.#owned(socket))
+      this.#serve(connection, answerer).catch(() => socket.destroySoon())
     })
   }
 
   /** Opens the listener. Throws NodeFailure. */
   async listen(): Promise<void> {
     if (this.#isolated) return
-    await listening(this.#server, hostPortOf(this.#address) ?? { host: '', port: 0 }).catch(
-      (thrown: unknown) => {
-        throw new NodeFailure(
-          `failed to create node: failed to initialize raft node: create raft node: create transport: listen tcp ${this.#address}: ${goErrorText(thrown)}`,
-        )
-      },
-    )
+    const { address } = this.#self
+    await listening(this.#server, hostPortOf(address) ?? { host: '', port: 0 }).catch((thrown: unknown) => {
+      throw new NodeFailure(
+        `failed to create node: failed to initialize raft node: create raft node: create transport: listen tcp ${address}: ${goErrorText(thrown)}`,
+      )
+    })
   }
 
   /** Sends a request to another member. Rejects with the Raft library's words. */
-  async ask(address: string, request: RaftRequest, timeoutMs: number): Promise<Record<string, unknown>> {
-    const link = await this.#link(address, timeoutMs)
-    return link.ask(request as unknown as Record<string, unknown>, timeoutMs)
+  async ask(address: string, request: RaftRequest, timeoutMs: number): Promise<RaftReply> {
+    const connection = this.#idleTo(address).pop() ?? (await this.#dial(address, timeoutMs))
+    const timer = setTimeout(() => connection.close('i/o timeout'), timeoutMs)
+    try {
+      connection.send(encodeRequest(request))
+      const reply = await connection.next(readReply)
+      const idle = this.#idleTo(address)
+      if (idle.length < idleMax) idle.push(connection)
+      else connection.close()
+      return reply
+    } catch (thrown) {
+      // What broke this connection, such as a reboot of the member's host, has broken the others too.
+      for (const one of [connection, ...this.#idleTo(address).splice(0)]) one.close()
+      throw thrown
+    } finally {
+      clearTimeout(timer)
+    }
   }
 
   close(): void {
@@ -53,22 +71,30 @@ export class RaftTransport {
     for (const socket of this.#sockets) socket.destroy()
   }
 
-  #link(address: string, timeoutMs: number): Promise<Link> {
-    const there = this.#links.get(address)
-    if (there !== undefined) return there
-    const made = this.#dial(address, timeoutMs)
-    this.#links.set(address, made)
-    made.catch(() => this.#links.delete(address))
-    return made
+  async #serve(connection: Connection, answerer: RaftAnswerer): Promise<never> {
+    for (;;) {
+      const request = await connection.next(readRequest)
+      connection.send(encodeReply(this.#self, request, await answerer(request)))
+    }
   }
 
-  async #dial(address: string, timeoutMs: number): Promise<Link> {
+  #idleTo(address: string): Connection[] {
+    const open = this.#idle.get(address)?.filter(({ isOpen }) => isOpen) ?? []
+    this.#idle.set(address, open)
+    return open
+  }
+
+  #owned(socket: Socket): Socket {
+    this.#sockets.add(socket)
+    return socket.once('close', () => this.#sockets.delete(socket))
+  }
+
+  async #dial(address: string, timeoutMs: number): Promise<Connection> {
     const failed = (why: string) => new Error(`dial tcp ${address}: ${why}`)
     const target = hostPortOf(address)
     if (this.#isolated || target === undefined || this.#closed)
       throw failed('connect: network is unreachable')
-    const socket = connect({ ...target, timeout: timeoutMs })
-    this.#sockets.add(socket)
+    const socket = this.#owned(connect({ ...target, timeout: timeoutMs }))
     await new Promise<void>((resolve, reject) => {
       socket.once('connect', () => resolve())
       socket.once('timeout', () => {
@@ -78,13 +104,6 @@ export class RaftTransport {
       socket.once('error', (error) => reject(failed(goErrorText(error))))
     })
     socket.setTimeout(0)
-    return new Link(
-      socket,
-      () => ({}),
-      () => {
-        this.#sockets.delete(socket)
-        this.#links.delete(address)
-      },
-    )
+    return new Connection(socket)
   }
 }

@@ -5,6 +5,7 @@ import { writeAtomically } from '../../../base/atomic-write.ts'
 import { objectOr } from '../../../evnode/json.ts'
 import { queuePrefix } from '../../../evnode/store/queue.ts'
 import type { Change, ValueLocation } from './batch.ts'
+import { syncDirectory } from './durable.ts'
 import { Memtable } from './memtable.ts'
 import { createSparse, shrinkToHead } from './sparse-file.ts'
 import { type StoreLock, takeStoreLock } from './store-lock.ts'
@@ -35,7 +36,8 @@ export class Database {
     mkdirSync(dir, { recursive: true, mode: 0o700 })
     this.#dir = dir
     this.#lock = takeStoreLock(dir)
-    if (!existsSync(join(dir, 'KEYREGISTRY'))) this.#write('KEYREGISTRY', randomBytes(28))
+    if (!existsSync(join(dir, 'KEYREGISTRY')))
+      writeAtomically(join(dir, 'KEYREGISTRY'), randomBytes(28), { sync: false })
     this.#tableNames = this.#listed()
     for (const name of this.#tableNames) this.#addTable(name)
     const left = this.#memFiles()
@@ -57,7 +59,7 @@ export class Database {
     return [...this.#index.keys()].filter((key) => key.startsWith(prefix))
   }
 
-  /** Applies all changes or none; after this they survive a SIGKILL. */
+  /** Applies all changes or none; after this they survive a SIGKILL, and a power cut only if somebody syncs them. */
   write(changes: readonly Change[]): void {
     if (this.#memtable.isFullFor(changes)) {
       this.#flush(this.#memtable)
@@ -101,6 +103,8 @@ export class Database {
       writeTable(join(this.#dir, name), this.#values(memtable))
       this.#tableNames.push(name)
       this.#writeManifest()
+      // A power cut must not find the memtable gone before its table is listed.
+      syncDirectory(this.#dir)
       this.#addTable(name)
     }
     memtable.remove()
@@ -155,10 +159,8 @@ export class Database {
   /** The nonce changes its bytes at each opening, as in the real database. */
   #writeManifest(more: object = {}): void {
     const nonce = randomBytes(8).toString('hex')
-    this.#write('MANIFEST', JSON.stringify({ standIn: true, nonce, tables: this.#tableNames, ...more }))
-  }
-
-  #write(name: string, content: string | Buffer): void {
-    writeAtomically(join(this.#dir, name), content, { sync: false })
+    const text = JSON.stringify({ standIn: true, nonce, tables: this.#tableNames, ...more })
+    // A manifest that a power cut left empty would lose every table.
+    writeAtomically(join(this.#dir, 'MANIFEST'), text, { sync: this.#tableNames.length > 0 })
   }
 }

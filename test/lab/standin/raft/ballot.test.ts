@@ -3,14 +3,14 @@ import { expect, test } from 'vitest'
 import { judgeCandidate, type VoterState } from '../../../../src/lab/standin/raft/ballot.ts'
 import type { VoteRequest } from '../../../../src/lab/standin/raft/messages.ts'
 
-const voters = ['a', 'b', 'c'].map((id) => ({ id, address: `${id}:1` }))
+const voter = (id: string) => ({ id, address: `${id}:1` })
+const voters = ['a', 'b', 'c'].map(voter)
 const own: VoterState = { term: 3, votedFor: '', lastIndex: 10, lastTerm: 3, leader: '', voters }
 const request: VoteRequest = {
   type: 'vote',
   pre: false,
   term: 4,
-  candidate: 'a',
-  address: 'a:1',
+  from: voter('a'),
   lastIndex: 10,
   lastTerm: 3,
   transfer: false,
@@ -24,7 +24,7 @@ test('a vote goes to a candidate whose log is not behind, once a term', () => {
   expect(judgeCandidate({ ...request, term: 2 }, own)).toBe('refused')
   const voted = { ...own, term: 4, votedFor: 'b' }
   expect(judgeCandidate(request, voted)).toBe('refused')
-  expect(judgeCandidate({ ...request, candidate: 'b' }, voted)).toBe('granted')
+  expect(judgeCandidate({ ...request, from: voter('b') }, voted)).toBe('granted')
   expect(judgeCandidate({ ...request, term: 5 }, voted)).toBe('granted')
 })
 
@@ -33,12 +33,12 @@ test('a node with a leader votes for nobody else, unless the leader handed over'
   expect(judgeCandidate(request, led)).toBe('hasLeader')
   expect(judgeCandidate({ ...request, pre: true }, led)).toBe('hasLeader')
   expect(judgeCandidate({ ...request, transfer: true }, led)).toBe('granted')
-  expect(judgeCandidate({ ...request, candidate: 'stranger' }, own)).toBe('refused')
+  expect(judgeCandidate({ ...request, from: voter('stranger') }, own)).toBe('refused')
 })
 
 test('no two candidates get the votes of one node in one term', () => {
   const candidate = fc.record({
-    candidate: fc.constantFrom('a', 'b', 'c'),
+    from: fc.constantFrom(...voters),
     lastIndex: fc.nat(20),
     lastTerm: fc.nat(5),
     term: fc.nat(8),
@@ -51,9 +51,9 @@ test('no two candidates get the votes of one node in one term', () => {
         const vote = judgeCandidate({ ...request, ...one }, state)
         if (one.term > state.term) state = { ...state, term: one.term, votedFor: '' }
         if (vote !== 'granted') continue
-        expect(given.get(one.term) ?? one.candidate).toBe(one.candidate)
-        given.set(one.term, one.candidate)
-        state = { ...state, votedFor: one.candidate }
+        expect(given.get(one.term) ?? one.from.id).toBe(one.from.id)
+        given.set(one.term, one.from.id)
+        state = { ...state, votedFor: one.from.id }
       }
     }),
   )

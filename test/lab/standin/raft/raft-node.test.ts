@@ -1,13 +1,14 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { Logger } from '../../../../src/lab/standin/logger.ts'
+import { RaftDir } from '../../../../src/lab/standin/raft/disk/raft-dir.ts'
+import type { Entry } from '../../../../src/lab/standin/raft/entry.ts'
 import type { Voter } from '../../../../src/lab/standin/raft/membership.ts'
-import { RaftDir } from '../../../../src/lab/standin/raft/raft-dir.ts'
-import type { Entry } from '../../../../src/lab/standin/raft/raft-log.ts'
 import { RaftNode } from '../../../../src/lab/standin/raft/raft-node.ts'
 import { freePorts, ownAddress } from '../../own-address.ts'
 import { withDir } from '../scratch-dir.ts'
 import { until } from '../until.ts'
+import { blockAt } from './blocks.ts'
 
 const timing = { heartbeatMs: 350, electionMs: 1_000, leaseMs: 175, sendMs: 200 }
 
@@ -75,16 +76,12 @@ async function withMembers(
   })
 }
 
-const submitted = { header: 0, data: 0 }
 const leaderAmong = (members: readonly Member[]) =>
   until('a leader', () => {
     const leaders = members.filter(({ node }) => node.isLeader)
     return leaders.length === 1 ? leaders[0] : undefined
   })
-const note = (text: string) =>
-  ({ kind: 'block', block: { header: { height: Number(text) } }, submitted }) as unknown as Parameters<
-    RaftNode['propose']
-  >[0]
+const note = (text: string) => blockAt(Number(text))
 const heights = ({ committed }: Member) =>
   committed.flatMap((entry) => (entry.kind === 'block' ? [entry.block.header.height] : []))
 
@@ -92,7 +89,7 @@ test('all members commit the same entries in the same order', () =>
   withMembers(3, async (members) => {
     const leader = await leaderAmong(members)
     for (const text of ['1', '2', '3']) await leader.node.propose(note(text))
-    await leader.node.verifyLeader()
+    await leader.node.barrier()
     for (const member of members)
       await until('all entries', () => (heights(member).length === 3 ? true : undefined))
     expect(members.map(heights)).toEqual([
@@ -148,7 +145,7 @@ test('a returning member gets what it lacks, by a snapshot if the log no longer 
 test('a member alone in its cluster leads at once', () =>
   withMembers(1, async (members) => {
     const leader = await leaderAmong(members)
-    await leader.node.verifyLeader()
+    await leader.node.barrier()
     await leader.node.propose(note('1'))
     expect(heights(leader)).toEqual([1])
   }))

@@ -1,6 +1,9 @@
-import { existsSync, readFileSync } from 'node:fs'
-import { writeAtomically } from '../../../base/atomic-write.ts'
-import { objectOr } from '../../../evnode/json.ts'
+import { closeSync, existsSync, fdatasyncSync, openSync, readFileSync, writeSync } from 'node:fs'
+import { objectOr } from '../../../../evnode/json.ts'
+import { writeDurably } from '../../store/durable.ts'
+
+/** One sector, which a disk writes as a whole. So it is written in place, and an election waits for no journal. */
+const fileBytes = 512
 
 /** Term and vote. They are on the disk before any answer, because otherwise a node could vote twice in one term. */
 export class Stable {
@@ -27,8 +30,22 @@ export class Stable {
   /** Sets the term and the vote in it. */
   set(term: number, votedFor: string): void {
     if (term === this.#term && votedFor === this.#votedFor) return
-    writeAtomically(this.#path, JSON.stringify({ term, votedFor }))
+    this.#write(JSON.stringify({ term, votedFor }).padEnd(fileBytes))
     this.#term = term
     this.#votedFor = votedFor
+  }
+
+  #write(text: string): void {
+    if (!existsSync(this.#path)) {
+      writeDurably(this.#path, text)
+      return
+    }
+    const fd = openSync(this.#path, 'r+')
+    try {
+      writeSync(fd, text)
+      fdatasyncSync(fd)
+    } finally {
+      closeSync(fd)
+    }
   }
 }
