@@ -13,7 +13,7 @@ const nodes = ['a', 'b', 'c'] as unknown as LoadedRunbook['nodes']
 function failed(): Proof {
   const [mutant] = effectMutants
   if (mutant === undefined) throw new Error('there is no mutant')
-  return { machines: [proveMachine(mutant[1], [3])], ok: false }
+  return { machines: [proveMachine(mutant[1], [3])], cluster: null, ok: false }
 }
 
 test('a production run is refused before it does anything when a path is unsafe', () => {

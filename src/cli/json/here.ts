@@ -96,6 +96,14 @@ export const graph = printed({
   edges: list(edge),
 })
 
+const brokenLaws = list(
+  object({
+    law: text('the law that is broken'),
+    says: text('how'),
+    path: texts('the counter-example, one sentence after the other'),
+  }),
+)
+
 export const proof = printed({
   machines: list(
     object({
@@ -124,17 +132,21 @@ export const proof = printed({
           worlds: number('different worlds'),
         }),
       ),
-      findings: list(
-        object({
-          law: text('the law that is broken'),
-          says: text('how'),
-          path: texts('the counter-example, one sentence after the other'),
-        }),
-      ),
+      findings: brokenLaws,
       ok: truth('nothing was found'),
     }),
   ),
-  ok: truth('nothing was found in any machine; else exit 3'),
+  cluster: object({
+    nodes: number('cluster size'),
+    blocks: number('blocks that the members may make'),
+    moments: number('moments seen'),
+    moves: number('moves made'),
+    findings: brokenLaws,
+    ok: truth('nothing was found'),
+  })
+    .nullable()
+    .describe('the running cluster with its guards; null when a procedure is named'),
+  ok: truth('nothing was found in any machine or in the cluster; else exit 3'),
 })
 
 const atMs = (meaning: string) => z.number().optional().describe(`epoch ms: ${meaning}; absent without dates`)

@@ -1,6 +1,7 @@
 import { type Edge, edges, states } from '../graph.ts'
 import { withUsers } from '../users.ts'
 import type { HostNeeds } from '../way-out.ts'
+import type { ClusterProof } from './cluster/prove.ts'
 import type { Beside } from './moves.ts'
 import { Pilots } from './pilot.ts'
 import { printedDeadEnds } from './printed.ts'
@@ -45,6 +46,8 @@ export interface MachineProof {
 
 export interface Proof {
   readonly machines: readonly MachineProof[]
+  /** The running cluster with its guards; null when it was not searched. */
+  readonly cluster: ClusterProof | null
   readonly ok: boolean
 }
 
@@ -64,8 +67,14 @@ export const provable = <W>(subject: Subject<W>): Provable => ({
 /** Searches the machines for clusters of the given sizes. The function is pure: no host, no file, no clock. */
 export function prove(all: readonly Provable[], nodes: readonly number[] = sizes): Proof {
   const machines = all.map((one) => one.prove(nodes))
-  return { machines, ok: machines.every((one) => one.ok) }
+  return { machines, cluster: null, ok: machines.every((one) => one.ok) }
 }
+
+export const withCluster = ({ machines, ok }: Proof, cluster: ClusterProof): Proof => ({
+  machines,
+  cluster,
+  ok: ok && cluster.ok,
+})
 
 export function proveMachine<W>(
   subject: Subject<W>,

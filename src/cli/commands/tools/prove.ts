@@ -1,5 +1,6 @@
 import { Argument, type Command } from 'commander'
-import { type Proof, prove } from '../../../machine/proof/prove.ts'
+import { proveCluster } from '../../../machine/proof/cluster/prove.ts'
+import { type Proof, prove, withCluster } from '../../../machine/proof/prove.ts'
 import { procedureNamed } from '../../../run/procedure-in.ts'
 import { procedures } from '../../../run/procedures/all.ts'
 import { proofText } from '../../../ui/text/proof.ts'
@@ -12,17 +13,22 @@ export function addProve(program: Command, act: Act): void {
   explain(program.command('prove'), 'search all paths of a run for an unsafe one; contacts no host', [
     ['evha prove', 'exit code 3 and the steps, if there is an unsafe path'],
     ['evha prove migrate', 'only the migration'],
+    ['evha prove cluster', 'only the running cluster with its guards'],
     ['evha prove --json', 'the same for a program'],
   ])
     .addArgument(
-      new Argument('[procedure]', 'search only this one').choices(procedures.map(({ name }) => name)),
+      new Argument('[procedure]', 'search only this one').choices([
+        ...procedures.map(({ name }) => name),
+        'cluster',
+      ]),
     )
-    .action((name: string | undefined) =>
-      act(() => {
-        const chosen = name === undefined ? procedures : [procedureNamed(name)]
-        return proofResult(prove(chosen.map(({ proof }) => proof)))
-      }),
-    )
+    .action((name: string | undefined) => act(() => proofResult(proofOf(name))))
+}
+
+function proofOf(name: string | undefined): Proof {
+  if (name !== undefined && name !== 'cluster') return prove([procedureNamed(name).proof])
+  const chosen = name === undefined ? procedures : []
+  return withCluster(prove(chosen.map(({ proof }) => proof)), proveCluster())
 }
 
 /** Exit 3 when a path is unsafe, as for a preflight of evha itself; nothing was changed. */
