@@ -1,4 +1,6 @@
+import { guardFiles } from '../../src/steps/shared/host/guard/member-guard.ts'
 import { HostGround } from './ground.ts'
+import { Watch } from './guard/watch.ts'
 import type { SimHost } from './host.ts'
 import { SimNode } from './node.ts'
 import { Text } from './shell/ground.ts'
@@ -31,6 +33,7 @@ export function spawn(host: SimHost, { argv, invocation, isolated, exited }: Spa
   if (name === 'flock' && args[0] === '-n' && args[2] === 'sleep')
     return new LockHolder(host, args[1] ?? '', exited)
   if (name === 'sleep') return new LockHolder(host, null, exited)
+  if (args[0] === guardFiles(host.spec).program && args[1] === 'watch') return new Watch(host, exited)
   if (name === 'sh') return new Script(host, args, invocation, exited)
   throw new Error(`nobody has modelled the program ${argv.join(' ')}`)
 }

@@ -37,7 +37,10 @@ export class Shell {
     this.args = args
     this.#vars = new Variables(from === undefined ? null : from.#vars)
     this.functions = new Variables(from === undefined ? null : from.functions)
-    if (from === undefined) return
+    if (from === undefined) {
+      this.set('PATH', '/usr/bin:/bin')
+      return
+    }
     this.cwd = from.cwd
     this.errexit = from.errexit
     this.nounset = from.nounset

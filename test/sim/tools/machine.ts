@@ -38,8 +38,16 @@ function ping(call: Call, args: readonly string[]): number {
   return 0
 }
 
+/** Every simulated host has iptables. */
+function command({ io }: Call, args: readonly string[]): number {
+  if (args.join(' ') !== '-v iptables') throw new Error(`nobody has modelled command ${args.join(' ')}`)
+  io.out.write('/usr/sbin/iptables\n')
+  return 0
+}
+
 /** Programs that ask the machine: its clock, units, log and network. */
 export const machineTools: Tools = {
+  command,
   date,
   systemctl,
   'systemd-id128': (call) => {
