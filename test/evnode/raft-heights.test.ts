@@ -1,5 +1,5 @@
 // The highest block in a Raft log, read from a few ranges of the file: a real log, one with large blocks, and the
-// stand-in's.
+// simulation's.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
@@ -91,7 +91,7 @@ test('a leader that proposes an old block again does not hide the higher one', a
   expect((await highestIn(bolt([entry(211, 10), entry(212, 10), entry(208, 10)]))).height).toBe(212)
 })
 
-test('the stand-in has one entry a line; an incomplete line does not count', async () => {
+test('the simulation has one entry a line; an incomplete line does not count', async () => {
   const lines = [6, 7, 8].map(
     (height) => `${JSON.stringify({ kind: 'block', block: { header: { height } } })}\n`,
   )

@@ -22,7 +22,7 @@ test('a missing or incomplete file names no member', async () => {
     expect(await membersInRaftLog(file)).toEqual([])
 })
 
-test('the stand-in has one entry a line', async () => {
+test('the simulation has one entry a line', async () => {
   const voters = [
     { id: 'node-2', address: '127.0.0.12:5001' },
     { id: 'node-1', address: '127.0.0.11:5001' },

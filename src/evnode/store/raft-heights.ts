@@ -13,7 +13,7 @@ export const raftLogName = 'raft-log.db'
 const entriesMax = 512
 /** Enough for Raft's own fields and the block's first one, its height. */
 const headBytes = 256
-/** The stand-in's log is text; its last lines fit in here. */
+/** The simulation's log is text; its last lines fit in here. */
 const textBytes = 256 * 1024
 
 /**
@@ -44,7 +44,7 @@ function heightIn(head: Buffer): number {
   return data?.[0] === 0x08 ? Number(readVarint(data, 1)?.value ?? 0n) : 0
 }
 
-/** The lab's stand-in writes one entry a line. */
+/** The simulation writes one entry a line. */
 async function highestInText(read: ReadRanges, fileBytes: number): Promise<number | null> {
   const at = Math.max(0, fileBytes - textBytes)
   const [bytes = Buffer.alloc(0)] = await read([{ at, length: fileBytes - at }])

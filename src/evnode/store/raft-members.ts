@@ -38,7 +38,7 @@ function membersIn(entry: Buffer): readonly string[] {
     .sort()
 }
 
-/** The lab's stand-in writes one entry a line. */
+/** The simulation writes one entry a line. */
 function membersInText(text: string): readonly string[] {
   const voters =
     text
@@ -55,7 +55,7 @@ function votersIn(line: string): readonly { readonly id: string; readonly addres
 
 /**
  * The members in the newest of these `meta.json` of snapshots, one a line, sorted; empty without a complete one. The
- * stand-in writes other keys than the real node.
+ * stand-in of earlier releases wrote other keys than the real node.
  */
 export function membersInSnapshots(text: string): readonly string[] {
   const all = text.split('\n').map((line) => {

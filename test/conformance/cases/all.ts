@@ -2,6 +2,7 @@ import type { Case } from '../case.ts'
 import { clusterCases } from './cluster.ts'
 import { daCases } from './da.ts'
 import { daMemberCases } from './da-members.ts'
+import { guardCases } from './guard.ts'
 import { harmCases } from './harms.ts'
 import { homeCases } from './home.ts'
 import { queueCases } from './queue.ts'
@@ -22,4 +23,5 @@ export const groups: Readonly<Record<string, readonly Case[]>> = {
   cluster: clusterCases,
   'a replacement of members': replaceCases,
   harms: harmCases,
+  'the guard': guardCases,
 }

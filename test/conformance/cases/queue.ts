@@ -9,7 +9,7 @@ import { localStore } from '../../steps/shared/chain/local-store.ts'
 import { aCase, type Case } from '../case.ts'
 import { at, type Ground } from '../ground.ts'
 
-const endpointOf = async ({ address }: Place) => `${address}:${(await freePorts(address, 1))[0]}`
+export const endpointOf = async ({ address }: Place) => `${address}:${(await freePorts(address, 1))[0]}`
 
 /** Posts numbered transactions as soon as the endpoint is open; returns the statuses. */
 export async function post(endpoint: string, name: string, count: number, value = 'v'): Promise<number[]> {

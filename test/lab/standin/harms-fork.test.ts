@@ -39,9 +39,11 @@ test('a stale store that leads signs heights again', () =>
     // A node with the true chain gets the fork's next block, which has another state, and exits.
     const [truth] = startAll(scratch, [first], places)
     expect(await truth?.ended()).toBe(1)
-    const height = /block-height (\d+)/.exec(truth?.last ?? '')?.[1] ?? ''
+    expect(truth?.last).toMatch(/^invalid last app hash - got: [0-9a-f]*, want: [0-9a-f]*$/)
+    const error = truth?.stderr.trimEnd().split('\n').at(-2)
+    const height = /block-height (\d+)/.exec(error ?? '')?.[1] ?? ''
     expect(Number(height)).toBeGreaterThan(single.produced.at(-1) ?? 0)
-    expect(truth?.last).toBe(
+    expect(error).toBe(
       said('stale store meets the chain')
         .replace('25', height)
         .replace('24', String(Number(height) - 1)),
