@@ -16,8 +16,12 @@ export const singleCheck = (isSingle: string): readonly string[] => [
   'tcp-check expect ! string is_leader',
 ]
 
-/** Passes for the leader of a cluster. */
-export const leaderCheck = (isSingle: string): readonly string[] => [
-  `tcp-check send-lf ${escaped(get(roleUnless(isSingle), close))}`,
+/**
+ * Passes for a leader that makes blocks. A lazy one is ready only after a block, and makes that for a request: so there its role
+ * is enough. Both answers come over one connection, and so from one process.
+ */
+export const leaderCheck = (isSingle: string, isLazy: boolean): readonly string[] => [
+  `tcp-check send-lf ${escaped((isLazy ? '' : get('/health/ready')) + get(roleUnless(isSingle), close))}`,
   'tcp-check expect rstring is_leader.:true',
+  ...(isLazy ? [] : ['tcp-check expect ! string UNREADY']),
 ]

@@ -10,7 +10,11 @@ export async function startProxy(host: Host, runbook: LoadedRunbook): Promise<vo
   const { route, hosts } = runbook.traffic
   const [spec] = hosts
   if (route === null || spec === undefined) throw new Error('the runbook of the lab has no proxy')
-  const { unit, files } = proxyUnit({ runbook, route, loopback: null }, spec, join(host.files.bin, 'haproxy'))
+  const { unit, files } = proxyUnit(
+    { runbook, route, loopback: null, isLazy: false },
+    spec,
+    join(host.files.bin, 'haproxy'),
+  )
   for (const { path, text } of files) {
     mkdirSync(dirname(path), { recursive: true })
     writeFileSync(path, text)

@@ -57,10 +57,12 @@ function changeFor({ host, what, fix }: Finding, reached: readonly Host[]): Chan
 }
 
 /** Runs one fix up to its first failure; null when all of it succeeded. */
-async function whyNotDone({ remote }: Host, { commands }: Fix): Promise<string | null> {
+async function whyNotDone({ remote }: Host, { commands, stdin }: Fix): Promise<string | null> {
+  // A fix may install a package.
+  const options = { timeoutMs: 180_000, ...(stdin === undefined ? {} : { stdin }) }
   for (const argv of commands) {
     try {
-      const ended = await remote.run(changes(`fix: ${argv.join(' ')}`, argv))
+      const ended = await remote.run(changes(`fix: ${argv.join(' ')}`, argv, options))
       if (ended.kind === 'unknown') return `not known whether this worked: ${ended.message}`
       if (ended.exitCode !== 0) return ended.stderr.trim() || `exit ${ended.exitCode ?? ended.signal}`
     } catch (thrown) {

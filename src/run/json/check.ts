@@ -12,6 +12,7 @@ const finding = object({
     commands: list(z.tuple([z.string()], z.string()).readonly()).describe(
       'argument lists, run in this order',
     ),
+    stdin: text('their standard input, if they read one').exactOptional(),
     undo: text('the command that takes it back'),
   })
     .exactOptional()

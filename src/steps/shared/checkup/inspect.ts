@@ -11,6 +11,7 @@ import type { SeenChain } from '../facts.ts'
 import type { Finding } from '../finding.ts'
 import { type Binary, inspectBinary, readBinary } from '../host/binary.ts'
 import { memberFenceFiles } from '../host/fence/member-fence.ts'
+import { guardDrift } from '../host/guard/member-guard.ts'
 import { type HostResources, readResources, surveyResources } from '../host/resources.ts'
 import { passphraseFileOf } from '../host/service-user.ts'
 import { readNodeFiles } from '../host/systemd/started-node.ts'
@@ -33,6 +34,8 @@ export interface MemberInspection {
   readonly damage: ConfigDamage | null
   /** The fence of a member. `notYet`: an open run has its permit there, and may need to start a single sequencer. */
   readonly fence: 'installed' | 'notYet' | 'missing'
+  /** The file of its guard that is missing or outdated; null when there is none. */
+  readonly guardDrift: string | null
   /** Its unit keeps a DA start height. */
   readonly hasKeeper: boolean
   readonly isContained: boolean
@@ -52,12 +55,13 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberI
   const { execution } = executionFact(nodeCommand(files.unit))
   const secrets = [passphraseFile, execution?.jwtSecretFile ?? ''].filter(Boolean)
   const isContained = holdsContainer(files.unit)
-  const [binary, resources, upkeep, damage, publicKey, ...exposed] = await Promise.all([
+  const [binary, resources, upkeep, damage, publicKey, drift, ...exposed] = await Promise.all([
     runOk(context, host, inspectBinary(nodeCommand(files.unit).binary)),
     runOk(context, host, surveyResources(spec, user)),
     runOk(context, host, inspectUpkeep(spec)),
     configDamageOf(context, host, files),
     runOk(context, host, readPublicKey(signerFile(files))),
+    guardDrift(context, host),
     isContained ? containerFindings(context, host, secrets) : [],
     openUnitFindings(context, host),
   ])
@@ -69,6 +73,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberI
     resources: readResources(resources),
     upkeep: readUpkeep(upkeep),
     damage,
+    guardDrift: drift,
     hasKeeper: hasKeeper(files.unitText),
     isContained,
     exposed: exposed.flat(),

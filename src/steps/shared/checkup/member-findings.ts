@@ -1,6 +1,7 @@
 import { isSameKmsKey, kmsKeyOf } from '../../../evnode/config/kms.ts'
 import { blocks, type Finding, notes, type RawFinding, warns } from '../finding.ts'
 import { installMemberFence, memberFenceFiles } from '../host/fence/member-fence.ts'
+import { guardFiles, installGuard } from '../host/guard/member-guard.ts'
 import { unmeasuredFindings } from '../host/measured.ts'
 import { enableUnit } from '../host/systemd/systemd.ts'
 import { damageInWords } from '../member/own-config.ts'
@@ -27,6 +28,7 @@ export function memberFindings(look: MemberInspection, pace: Pace): RawFinding[]
   const { host, resources, user } = look
   return [
     ...fenceFindings(look),
+    ...guardFindings(look),
     ...look.exposed,
     ...restartFindings(look),
     // Nothing waits for these numbers, so the cluster does not need the operator now.
@@ -119,6 +121,29 @@ function fenceFindings({ host: { spec }, damage, fence }: MemberInspection): Fin
       fix: { commands: [installMemberFence(spec).argv], undo: `rm ${dropIn}; systemctl daemon-reload` },
     })
   return found
+}
+
+/** A member with the files of a single sequencer gets its guard from `repair`. */
+function guardFindings({ host: { spec }, guardDrift, damage }: MemberInspection): Finding[] {
+  if (guardDrift === null || damage === 'raft') return []
+  const { guard, dropIn } = guardFiles(spec)
+  const { argv, stdin } = installGuard(spec)
+  return [
+    {
+      ...warns(
+        spec.name,
+        guardDrift === dropIn ? 'it has no guard' : 'its guard is not the one that this evha installs',
+        'without a guard, a member may sign heights twice after a power cut or a lost lead, and one that hangs stays out',
+        'evha check RUNBOOK --fix',
+        `${guardDrift} is missing or differs`,
+      ),
+      fix: {
+        commands: [argv],
+        stdin: String(stdin),
+        undo: `rm ${dropIn}; systemctl daemon-reload; systemctl stop ${guard}`,
+      },
+    },
+  ]
 }
 
 function restartFindings({ host, upkeep }: MemberInspection): Finding[] {

@@ -3,6 +3,7 @@ import { type Command, changes, reads, script, sh } from '../../../base/command.
 import { isLoopback } from '../../../evnode/config/listeners.ts'
 import type { Route } from '../../../runbook/traffic.ts'
 import { digests, readDigests } from '../host/files/files.ts'
+import { configOn } from '../host/systemd/started-node.ts'
 import { isUp, readUnit, showUnit } from '../host/systemd/systemd.ts'
 import { orNull, runOk } from '../run-command.ts'
 import type { Host, NodesContext } from '../step.ts'
@@ -31,9 +32,10 @@ export async function sceneOf(
     const own = all.filter(({ port }) => port === route.port).map((one) => one.host)
     if (own.length === 0) continue
     const isReached = own.some((at) => at === '*' || at === host.spec.address)
-    return { runbook, route, loopback: isReached ? null : (own.find(isLoopback) ?? null), isSeen: true }
+    const loopback = isReached ? null : (own.find(isLoopback) ?? null)
+    return { runbook, route, loopback, isLazy: (await configOn(context, host)).lazyMode, isSeen: true }
   }
-  return { runbook, route, loopback: null, isSeen: false }
+  return { runbook, route, loopback: null, isLazy: false, isSeen: false }
 }
 
 /** The path of HAProxy on a host; '' without it. */

@@ -35,6 +35,8 @@ export interface ProxyPlan {
   readonly states: string
   /** The single sequencer first. */
   readonly targets: readonly Target[]
+  /** The chain makes blocks only for transactions, and rarely without. */
+  readonly isLazy: boolean
   /** Tells this configuration from another one in a running proxy. */
   readonly digest: string
 }
@@ -51,10 +53,10 @@ const within = (variable: string, ms: number) => `date(0,ms),sub(${variable}),di
 const address = ({ host, port }: HostPort) => hostPort(host, port)
 
 /**
- * The whole configuration of a proxy. It finds the producer by itself, whether that is the single sequencer or a leader,
- * and lets requests wait while there is none. evha only begins a hold, through the socket.
+ * The whole configuration of a proxy. It finds the producer by itself, whether that is the single sequencer or a leader
+ * that makes blocks, and lets requests wait while there is none. evha only begins a hold, through the socket.
  */
-export function proxyConfig({ chain, listen, socket, states, targets, digest }: ProxyPlan): string {
+export function proxyConfig({ chain, listen, socket, states, targets, digest, isLazy }: ProxyPlan): string {
   const lines = (each: (target: Target) => string) => targets.map(each).join('\n')
   return `# Written by evha for ${chain}, from the runbook. \`evha check --fix\` writes it again.
 global
@@ -107,7 +109,7 @@ ${lines(({ name, application }) => `  server ${name} ${address(application)} tra
   # Nothing listens here: a request waits, and is tried again.
   server _waiting 127.0.0.1:1 backup
 
-${lines((target) => roleBackend(target, targets[0]))}`
+${lines((target) => roleBackend(target, targets[0], isLazy))}`
 }
 
 /**
@@ -117,7 +119,7 @@ ${lines((target) => roleBackend(target, targets[0]))}`
 export const startStates = (targets: readonly Target[]): string =>
   `1\n${targets.map(({ name, rpc }) => `0 role-${name} 1 rpc ${rpc.host} 0 0 1 1 0 8 2 0 6 0 0 0 - ${rpc.port} -\n`).join('')}`
 
-function roleBackend({ name, rpc }: Target, first: Target | undefined): string {
+function roleBackend({ name, rpc }: Target, first: Target | undefined, isLazy: boolean): string {
   const isSingle = within('proc.single_before', singleMs)
   const isSource = first !== undefined && address(first.rpc) === address(rpc)
   const rules =
@@ -127,7 +129,7 @@ function roleBackend({ name, rpc }: Target, first: Target | undefined): string {
           'tcp-check set-var(proc.single_before) var(proc.single_last)',
           'tcp-check set-var(proc.single_last) date(0,ms)',
         ]
-      : leaderCheck(isSource ? isSingle : 'bool(false)')
+      : leaderCheck(isSource ? isSingle : 'bool(false)', isLazy)
   return `backend role-${name}
   load-server-state-from-file global
   option tcp-check

@@ -20,6 +20,7 @@ export interface RouteScene {
   readonly route: Route
   /** The loopback address on which alone the application listens; null when other hosts reach it. */
   readonly loopback: string | null
+  readonly isLazy: boolean
 }
 
 /** Beside evha's own directories, because an abort removes those and users may depend on the proxy by then. */
@@ -68,7 +69,7 @@ export function proxyUnit(
     ...nodes.map((node) => targetOf(scene, node)),
   ]
   const configWith = (digest: string) =>
-    proxyConfig({ chain, listen: scene.route.listen, socket, states, targets, digest })
+    proxyConfig({ chain, listen: scene.route.listen, socket, states, targets, digest, isLazy: scene.isLazy })
   const digest = hash('sha256', configWith('')).slice(0, 16)
   const text = `# Written by evha. This HAProxy runs beside any other, and reads only its own files.
 [Unit]

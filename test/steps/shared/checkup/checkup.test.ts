@@ -52,6 +52,7 @@ function member(
     damage: null,
     fence: 'installed',
     hasKeeper: true,
+    guardDrift: null,
     isContained: false,
     exposed: [],
     publicKey: '',

@@ -29,12 +29,20 @@ async function served(server: Server): Promise<HostPort> {
 }
 
 /** Starts a proxy, and returns what sends a request through it. */
-async function proxyFor(targets: readonly Target[]): Promise<() => Promise<Exchanged>> {
+async function proxyFor(targets: readonly Target[], isLazy = false): Promise<() => Promise<Exchanged>> {
   const dir = mkdtempSync(join(tmpdir(), 'evha-proxy-'))
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }))
   const [port = 0] = await freePorts(host, 1)
   const [file, socket, states] = [join(dir, 'cfg'), join(dir, 'sock'), join(dir, 'states')]
-  const config = proxyConfig({ chain: 'c', listen: { host, port }, socket, states, targets, digest: 'd' })
+  const config = proxyConfig({
+    chain: 'c',
+    listen: { host, port },
+    socket,
+    states,
+    targets,
+    isLazy,
+    digest: 'd',
+  })
   writeFileSync(file, config.replaceAll(/^ {2}(user|group) haproxy\n/gm, ''))
   writeFileSync(states, startStates(targets))
   const child = spawn(haproxy, ['-db', '-q', '-f', file], { stdio: 'ignore' })
@@ -67,12 +75,32 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
     )
   })
 
+  test.each([false, true])(
+    'requests wait for a leader that makes blocks, unless the chain is lazy (%s)',
+    async (isLazy) => {
+      const node = { checks: 0, isReady: false }
+      const rpc = createHttp(({ url }, response) => {
+        if (url === '/raft/node') node.checks += 1
+        if (url === '/health/ready' && !node.isReady) response.statusCode = 503
+        response.end(url === '/health/ready' ? `${node.isReady ? '' : 'UN'}READY` : '{"is_leader":true}')
+      })
+      const application = createHttp((_, response) => response.end(node.isReady ? 'ready' : 'not ready'))
+      const off = { rpc: { host, port: 1 }, application: { host, port: 1 } }
+      const leader = { name: 'node-2', rpc: await served(rpc), application: await served(application) }
+      const waiting = (await proxyFor([{ name: single, ...off }, leader], isLazy))()
+      await expect.poll(() => node.checks, { timeout: 20_000 }).toBeGreaterThan(6)
+      if (isLazy) await waiting
+      node.isReady = true
+      expect(await waiting).toMatchObject({ body: isLazy ? 'not ready' : 'ready' })
+    },
+  )
+
   test('a member that closes its RPC during one check gets no request, and a single sequencer does', async () => {
     const node = { checks: 0, closesAt: 0, isSingle: false, askedForRole: 0 }
     const rpc = createServer((socket) =>
       socket.once('data', (bytes) => {
         const paths = [...String(bytes).matchAll(/^GET (\S+)/gm)].map(([, path]) => path)
-        if (paths.length === 2) node.checks += 1
+        if (paths[0] === '/health/live') node.checks += 1
         if (paths.includes('/raft/node')) node.askedForRole += 1
         const role =
           node.isSingle || node.checks === node.closesAt ? '' : 'HTTP/1.1 200 OK\r\n\r\n{"is_leader":false}'

@@ -1,8 +1,10 @@
 #!/bin/sh
 # Installs the guard of a member, and starts it beside a running node. The drop-in comes last: a host that cannot filter keeps its unit as it was.
+# The program comes on the standard input.
 set -eu
-guard=$1 program=$2 programText=$3 unitFile=$4 unitText=$5 dropIn=$6 dropInText=$7 values=$8 valuesText=$9
+guard=$1 program=$2 unitFile=$3 unitText=$4 dropIn=$5 dropInText=$6 values=$7 valuesText=$8
 . atomic-write.sh
+programText=$(cat)
 has() { [ -e "$1" ] && [ "$(cat "$1")" = "$2" ]; }
 PATH=$PATH:/usr/sbin:/sbin
 if ! command -v iptables >/dev/null; then

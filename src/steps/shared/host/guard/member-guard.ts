@@ -8,6 +8,7 @@ import type { NodeSpec } from '../../../../runbook/node-spec.ts'
 import { runOk } from '../../run-command.ts'
 import type { CommonContext, Host } from '../../step.ts'
 import { permitDirs } from '../fence/permits.ts'
+import { notAsInstalled } from '../files/install-file.ts'
 
 // The guard keeps a stale member from signing, and restarts one that hangs or is behind (docs/dev/decisions/0013).
 
@@ -73,7 +74,6 @@ export function installGuard(spec: NodeSpec): Command {
     sh('install-guard.sh', {
       guard,
       program,
-      programText,
       unitFile,
       unitText,
       dropIn,
@@ -82,8 +82,20 @@ export function installGuard(spec: NodeSpec): Command {
       valuesText,
     }),
     // It may have to install iptables.
-    { timeoutMs: 180_000 },
+    { stdin: programText, timeoutMs: 180_000 },
   )
+}
+
+/** The first file of the guard that is missing, or of another release; null when there is none. */
+export function guardDrift(context: CommonContext, host: Host): Promise<string | null> {
+  const [files, texts] = [guardFiles(host.spec), guardTexts(host.spec)]
+  const file = (path: string, text: string) => ({ path, text: `${text}\n`, mode: 0o644, owner: '' })
+  return notAsInstalled(context, host, [
+    file(files.dropIn, texts.dropInText),
+    file(files.program, texts.programText),
+    file(files.values, texts.valuesText),
+    file(files.unitFile, texts.unitText),
+  ])
 }
 
 /** For a member of a running cluster: a host that cannot have the guard must not stop a repair, and `check` names it. */
