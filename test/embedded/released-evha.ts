@@ -7,7 +7,7 @@ import { evhaTimeoutMs, type Lab } from './lab.ts'
 
 const top = join(import.meta.dirname, '..', '..')
 /** The released commits: the first has the migration, the second all six procedures. */
-export const releases = { first: '98ac6e9', second: 'be8944d' } as const
+export const releases = { first: '98ac6e9', second: 'be8944d', third: '03a4162' } as const
 
 /** False in a copy of the sources without the git history. */
 export function hasReleased(commit: string): boolean {

@@ -5,7 +5,7 @@ import type { StepName } from '../../src/base/names.ts'
 import type { Report } from '../../src/run/api.ts'
 import { chainOf, makesBlocks } from './blocks.ts'
 import { changesOf, filesOf } from './files.ts'
-import { deadMan, dropIn, permitDropIn, unit, wants } from './found-chain.ts'
+import { deadMan, dropIn, guard, permitDropIn, unit, wants } from './found-chain.ts'
 import { confirm, type Hosts, homeOf, migrate, type Started, signedTwice, until, withHosts } from './hosts.ts'
 import { hostsTest } from './hosts-test.ts'
 
@@ -186,7 +186,7 @@ function laidOn(host: string): string[] {
 function preparedOn({ names }: Hosts): Record<string, 'new'> {
   const [source = '', ...peers] = names
   const paths = [
-    ...names.flatMap((host) => deadMan.map((path) => `${host} ${path}`)),
+    ...names.flatMap((host) => [...deadMan, ...guard].map((path) => `${host} ${path}`)),
     ...[permitDropIn, '/var/lib/evha'].map((path) => `${source} ${path}`),
     ...peers.flatMap((host) => laidOn(host)),
   ]

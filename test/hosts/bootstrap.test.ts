@@ -37,8 +37,8 @@ hostsTest(
         await oneChain(hosts, hosts.names)
 
         const head = (await heightOf(hosts, 'node-1')) ?? 0
-        await Promise.all(hosts.names.map((host) => hosts.fault('kill', host)))
-        await Promise.all(hosts.names.map((host) => hosts.fault('boot', host)))
+        await hosts.fault('kill', ...hosts.names)
+        await hosts.fault('boot', ...hosts.names)
         await until('blocks after the power cut', async () =>
           ((await heightOf(hosts, 'node-1')) ?? 0) > head + 3 ? true : undefined,
         )

@@ -143,8 +143,8 @@ hostsTest(
       expect(
         (await hosts.killedAt('step.decide.after', 'migrate', hosts.runbook, '--json', ...gates)).code,
       ).toBeNull()
-      await Promise.all(hosts.names.map((host) => hosts.fault('kill', host)))
-      await Promise.all(hosts.names.map((host) => hosts.fault('boot', host)))
+      await hosts.fault('kill', ...hosts.names)
+      await hosts.fault('boot', ...hosts.names)
       const bootedMs = Date.now()
       await until('a block of the cluster', async () => {
         const chain = await chainOf(hosts, 'node-1', 1)

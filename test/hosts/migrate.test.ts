@@ -3,7 +3,7 @@ import { expect } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
 import { heightOf, oneChain } from './blocks.ts'
 import { changesOf, contentsOf, filesOf } from './files.ts'
-import { dropIn, unit, wants } from './found-chain.ts'
+import { dropIn, guard, unit, wants } from './found-chain.ts'
 import { confirm, type Hosts, homeOf, signedTwice, until, withHosts } from './hosts.ts'
 import { hostsTest } from './hosts-test.ts'
 
@@ -76,7 +76,10 @@ async function planned(hosts: Hosts): Promise<string> {
 async function finishedAsPromised(hosts: Hosts, before: ReadonlyMap<string, string>): Promise<void> {
   const after = filesOf(hosts)
   const laid = ['evnode.yaml', 'genesis.json', 'node_key.json', 'signer.json'].map((one) => `/config/${one}`)
-  const fence = ['91-evha-member.conf', 'evha-member-fence.sh'].map((one) => `${unit}.d/${one}`)
+  const fence = [
+    ...['91-evha-member.conf', 'evha-member-fence.sh'].map((one) => `${unit}.d/${one}`),
+    ...guard,
+  ]
   const onSource = ['/var/lib/evha', ...fence].map((path) => `node-1 ${path}`)
   const onPeers = hosts.names
     .slice(1)

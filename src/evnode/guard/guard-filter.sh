@@ -13,9 +13,9 @@ ownAppend=$(has "$sender|a7|Entries" '--to 200')
 barrier=$(has '|a4|Type|04|')
 ownVote=$(has "$sender" '--to 200')$(has LastLogTerm)
 
-# set_rules TABLE HOOKS [RULE...]: replaces the rules of the member's chain at once.
+# set_rules TABLE HOOK [RULE...]: replaces the rules of the member's chain at once.
 set_rules() {
-  local table=$1 hooks=$2 family hook rule
+  local table=$1 hook=$2 family rule
   shift 2
   for family in $families; do
     {
@@ -23,18 +23,17 @@ set_rules() {
       for rule in "$@"; do printf -- '-A %s -p tcp %s\n' "$chain" "$rule"; done
       echo COMMIT
     } | "$family-restore" -w 5 --noflush || return 1
-    for hook in $hooks; do
-      "$family" -w 5 -t "$table" -C "$hook" -j "$chain" 2>/dev/null || "$family" -w 5 -t "$table" -I "$hook" -j "$chain" || return 1
-    done
+    [ -n "$hook" ] || continue
+    "$family" -w 5 -t "$table" -C "$hook" -j "$chain" 2>/dev/null || "$family" -w 5 -t "$table" -I "$hook" -j "$chain" || return 1
   done
 }
 
-# remove_rules TABLE HOOKS
+# remove_rules TABLE HOOK
 remove_rules() {
-  local family hook
+  local family
   for family in $families; do
     "$family" -w 5 -t "$1" -F "$chain" 2>/dev/null || continue
-    for hook in $2; do "$family" -w 5 -t "$1" -D "$hook" -j "$chain" 2>/dev/null; done
+    [ -z "$2" ] || "$family" -w 5 -t "$1" -D "$2" -j "$chain" 2>/dev/null
     "$family" -w 5 -t "$1" -X "$chain"
   done
 }
@@ -47,17 +46,9 @@ allow_signing() { set_rules raw ''; }
 # Lets the barriers of earlier terms pass, which a follower with a shorter log needs. $1 is the present term in hex.
 forbid_signing_in_term() { set_rules raw OUTPUT "$ownAppend$(has "|a4|Term|$1a4|Type|04|")-j DROP"; }
 
-# $1 is the P2P port. The node also dials its peers from that port.
-cut_off() {
-  local reject='-j REJECT --reject-with tcp-reset'
-  set_rules filter INPUT "! -i lo -m multiport --dports $raftPort,$1 $reject" &&
-    chain=$chain-out set_rules filter OUTPUT "--sport $1 --syn $reject"
-}
-
-reconnect() {
-  remove_rules filter INPUT
-  chain=$chain-out remove_rules filter OUTPUT
-}
+# No leader reaches the member's Raft port; the guard does.
+cut_off() { set_rules filter INPUT "! -i lo --dport $raftPort -j REJECT --reject-with tcp-reset"; }
+reconnect() { remove_rules filter INPUT; }
 
 remove_filter() {
   reconnect

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154 # member-guard.sh sets the variables.
+# shellcheck shell=bash disable=SC2154,SC2034 # The files of the guard share their variables.
 # Reads the member's Raft log, a bolt file with msgpack entries (node.md: Raft log). src/evnode/store/bolt.ts reads the same format.
 
 blockEntry=0 barrierEntry=4
@@ -11,7 +11,7 @@ raft_entries() {
     function byte(at,   chunk, od, line, words, count, i, k) {
       chunk = int(at / 4096)
       if (!(chunk in size)) {
-        od = sprintf("od -An -v -tu1 -w4096 -j %.0f -N 4096 \"$RAFT_LOG\"", chunk * 4096)
+        od = sprintf("exec od -An -v -tu1 -w4096 -j %.0f -N 4096 \"$RAFT_LOG\"", chunk * 4096)
         if (++chunks % 64 == 0) { split("", size); split("", bytes) }
         while ((od | getline line) > 0) {
           count = split(line, words)
@@ -72,11 +72,11 @@ raft_entries() {
     }'
 }
 
-# Sets $logged to the last block that the log or a snapshot has, 0 without one. It fails as raft_entries does.
+# Sets $logged to the last block that the log or a snapshot has, 0 without one, and $lastEntry. It fails as raft_entries does.
 read_logged() {
   local entries code=0 file byte height shift
   entries=$(raft_entries 1e18) || code=$?
-  logged=${entries##* }
+  lastEntry=${entries%%$'\n'*} logged=${entries##* }
   logged=${logged:-0}
   for file in "$raftDir"/snapshots/*[0-9]/state.bin; do
     [ -s "$file" ] || continue

@@ -62,16 +62,15 @@ roll_back_if_in_doubt() {
     [ "$synced" -ge "$target" ] || target=$synced
   fi
   [ -n "$isInDoubt" ] && [ "$target" -gt 0 ] || return 0
-  if [ "$target" -lt "$logged" ] && [ -z "$(index_of $((target + 1)) "$(raft_entries $((target + 1)))")" ]; then
-    echo "evha: the application's state may not fit the store. It stays as it is, because the Raft log lacks block $((target + 1))."
-    return 0
-  fi
-  echo "evha: the application's state may not fit the store. Both go back from height $height to $target; Raft has the blocks above."
-  if node_rollback --height "$target" --sync-node && checkpoint "$target"; then
+  # Blocks from before the cluster are in no Raft log, and after a power cut of all members each would give up the same block.
+  if [ -n "$hasRebooted" ] && [[ $(raft_entries $((target + 1)) | tail -n 1) == '1 '* ]]; then
+    said="its Raft log lacks block $((target + 1))"
+  elif node_rollback --height "$target" --sync-node && checkpoint "$target"; then
+    echo "evha: the application's state may not have fitted the store. Both went back from height $height to $target; Raft has the blocks above."
     synced=$target
     return 0
   fi
-  echo "evha refuses to start $unit: its rollback failed, so it could sign a wrong state: ${said##*$'\n'}" >&2
+  echo "evha refuses to start $unit: its application's state may not fit its store, and cannot go back: ${said##*$'\n'}" >&2
   echo 'To give it a new store, type on the workstation: evha repair RUNBOOK NODE' >&2
   return 1
 }

@@ -38,12 +38,25 @@ end_stalled() {
   end 5 "$1"
 }
 
+# has_logged WORDS LINES
+has_logged() {
+  journalctl -q -o cat -n "$2" "_SYSTEMD_INVOCATION_ID=$invocation" | grep -F "$1" > /dev/null
+}
+
+# An elected follower may give the lead away and win it again. Only a process whose leader's part runs exits with the lead. Its log says
+# so one block time before its first barrier does.
+runs_as_leader() {
+  local type entryTerm
+  read -r _ type entryTerm _ <<< "$lastEntry"
+  [[ $entryTerm == "$term" && ($type == "$blockEntry" || $type == "$barrierEntry") ]] || has_logged 'starting leader operations' 200
+}
+
 # Lifts the filter if the member leads and its store has every block of its log. The log is read first, because the store only rises.
 allow_if_current() {
   read_logged && ask_height && [ "$stored" -ge "$logged" ] || return 1
-  append_entries 00 0 && ask_role && [ "$role" = leader ] || return 1
+  append_entries 00 0 && runs_as_leader && ask_role && [ "$role" = leader ] || return 1
   write_durably "$kept/led" "$term" && : > "$volatile/allowed" && allow_signing || return 1
-  allowedAt=$stored roseAt=$now staleSince=
+  allowedAt=$stored roseAt=$now
 }
 
 forbid_again() {
@@ -55,7 +68,7 @@ as_new_leader() {
   if allow_if_current; then return; fi
   [ $((now - ${staleSince:=$now})) -ge 2 ] || return
   if ! read_logged || ! ask_height || [ "$stored" -ge "$logged" ]; then
-    [ $((now - staleSince)) -lt "$stallMax" ] || end 2 'This member leads, and its store cannot be compared with its Raft log. It may not sign.'
+    [ $((now - staleSince)) -lt $((peerWait + blockWait)) ] || end 2 'This member was elected, and has not shown that it may sign.'
     return
   fi
   [ "$logged" -le $((stored + 1)) ] || : > "$volatile/catch-up"
@@ -80,7 +93,8 @@ as_leader() {
 }
 
 as_follower() {
-  staleSince=
+  # A follower that is behind gives the lead away each time, so its time as a stale leader adds up.
+  [ -z "$staleSince" ] || [ "$stored" -lt "${logged:-0}" ] || staleSince=
   [ -z "$allowedAt" ] || forbid_again
   [ $((now - roseAt)) -gt $((peerWait << stalls)) ] || return
   roseAt=$now
@@ -114,13 +128,18 @@ without_rpc() {
   fi
 }
 
-# Applies the member's own Raft log to its store, up to the block before the last (node.md: Raft log). Cut off from its peers, the node
-# does not wait for them, and no leader applies the log before the node listens to it.
+# Only a line of its log shows that the node listens to Raft. Where the journal lacks that line, its wait for peers ends by itself.
+await_syncer() {
+  local until=$((now + (peerWait << stalls)))
+  while [ "$now" -lt "$until" ] && ! has_logged 'syncer started' all; do tick 0.5; done
+}
+
+# Applies the member's own Raft log to its store, up to the block before the last (node.md: Raft log). The member is cut off,
+# because a leader would apply the log before the node listens to it.
 catch_up() {
-  local p2p entries index step target from
+  local entries index step target from
   rm -f "$volatile/catch-up"
-  p2p=$(setting p2p listen_address | sed -n 's|.*/tcp/\([0-9]\{1,5\}\).*|\1|p')
-  forbid_signing_and_elections && cut_off "${p2p:-7676}" || return
+  forbid_signing_and_elections && cut_off || return
   until append_entries 00 0 && append_entries "$term" 0 && ask_height; do
     tick 0.2
     [ $((now - beganAt)) -le "$startMax" ] || end 5 "This member has not started in $startMax s."
@@ -131,7 +150,7 @@ catch_up() {
   if [ -n "$index" ] && [ "$logged" -gt $((stored + 1)) ]; then
     say "This member's store has block $stored, and its Raft log has block $logged. It takes the blocks between from that log."
     append_entries "$term" $((index - 1))
-    tick $((2 << stalls))
+    await_syncer
     # The node holds 100 blocks that Raft delivers, and drops further ones.
     for ((step = stored + 50; stored < logged - 1; step += 50)); do
       target=$((step < logged ? step : logged - 1))
@@ -165,7 +184,7 @@ read_settings() {
 note_height() {
   ask_height || return
   if [ "$stored" -gt "$seen" ]; then
-    seen=$stored roseAt=$now rises=$((rises + 1))
+    seen=$stored roseAt=$now staleSince='' rises=$((rises + 1))
     [ "$rises" -ne 4 ] || rm -f "$volatile/failures"
     [ "$rises" -ne 20 ] || { stalls=0 && rm -f "$volatile/stalls"; }
   fi
@@ -179,6 +198,9 @@ note_height() {
 watch() {
   pid=$(systemctl show "$unit" --property=MainPID --value)
   [ "${pid:-0}" -gt 0 ] || return 0
+  invocation=$(systemctl show "$unit" --property=InvocationID --value)
+  # A new leader waits for the guard, also on a busy host.
+  renice -n -5 -p $$ > /dev/null 2>&1
   trap '' PIPE
   exec 4<> <(:)
   tick 0.01

@@ -43,8 +43,9 @@ export const warmPeers: Step<'warmPeers'> = {
     const seeUp = onEach(warmSet(context), async (peer) => {
       up[peer.spec.name] = await seenUp(context, peer, begun[peer.spec.name], how(peer))
     })
-    // What the last pass wrote must be on the disk by the decision. The nodes were started first, because that takes longest.
-    const bringToDisk = onEach(context.peers, (peer) => runOk(context, peer, syncStore(storeTree(peer.spec))))
+    // Every store must be on the disk by the decision; a clean stop leaves the application's state of the source unsynced.
+    // The nodes were started first, because that takes longest.
+    const bringToDisk = onEach(context.nodes, (host) => runOk(context, host, syncStore(storeTree(host.spec))))
     // Nothing runs on the others before the decision, and one of them starts right after it.
     const letBe = onEach(resting(context), (peer) =>
       runOk(context, peer, disarmDeadMan(peer.spec, keyOf(context), 'nothing')),

@@ -1,9 +1,11 @@
 import { heightOf } from '../../shared/chain/head.ts'
 import { offlineHeight } from '../../shared/chain/offline-height.ts'
 import { deadManWasFirst, keyOf, whileArmed } from '../../shared/dead-man/commands.ts'
+import { storeTree } from '../../shared/host/files/tree.ts'
 import { highestInRaftLogOf } from '../../shared/host/raft-heights.ts'
 import { askToStop } from '../../shared/host/systemd/systemd.ts'
 import { isUnitUp } from '../../shared/host/systemd/unit-state.ts'
+import { syncStore } from '../../shared/host/transfer/store.ts'
 import { onEach, runCommand, runOk, stuck, until } from '../../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../../shared/step.ts'
 import { holdInWords, withoutIntake } from '../../shared/traffic/intake.ts'
@@ -37,6 +39,8 @@ export const stopMembers: Step<'stopMembers', ReplaceFacts> = {
     const [stores, logs] = await Promise.all([
       onEach(staying, (host) => offlineHeight(context, host)),
       onEach(staying, (host) => highestInRaftLogOf(context, host)),
+      // The new Raft logs are empty, so nothing could give back what a power cut takes from these stores.
+      onEach(staying, (host) => runOk(context, host, syncStore(storeTree(host.spec)))),
     ])
     const height = Math.max(...Object.values(stores))
     const ahead = Object.entries(logs).find(([, logged]) => (logged ?? 0) > height)

@@ -4,6 +4,7 @@ import { setStartHeight, startHeightFor } from '../da/start-height.ts'
 import { storeTree } from '../host/files/tree.ts'
 import { dropSnapshot, snapshotTree } from '../host/listing/snapshot.ts'
 import { serviceUser } from '../host/service-user.ts'
+import { syncStore } from '../host/transfer/store.ts'
 import { onEach, runOk, stuck } from '../run-command.ts'
 import { fact, type Host } from '../step.ts'
 import { closeWays, directWays } from './direct-ways.ts'
@@ -70,6 +71,8 @@ export async function copyRunning(context: CopyContext, good: Host, to: readonly
       bytes += moved.bytes
       if (moved.ms <= shortPassMs) break
     }
+    const timeoutMs = passTimeoutMs(scene, { source: 'resting', tree })
+    await onEach(to, (host) => runOk(context, host, syncStore(storeTree(host.spec), timeoutMs)))
   } finally {
     await endCopies(context, [good], to)
   }

@@ -25,9 +25,11 @@ export function allowRaft(spec: NodeSpec): Command {
   return changes(
     'give the durable Raft permit and enable the unit',
     script(
-      `mkdir -p "$1"\n: > "$1/raft"\nsync "$1/raft" "$1"\nsystemctl enable "$2"`,
+      `mkdir -p "$1"\n: > "$1/raft"\nsync "$1/raft" "$1"\nsystemctl enable "$2"
+for links in "$3"/*.wants; do [ ! -d "$links" ] || sync "$links"; done`,
       permitDirs(spec).durable,
       spec.unit,
+      spec.paths.units,
     ),
   )
 }

@@ -1,0 +1,111 @@
+// What a finished cluster does by itself when things fail: `script/bench faults`. Three hosts, blocks of 1 s, five transactions a second
+// through evha's proxy, or with --evm one transfer a second to every client. faults-cluster.ts strikes and judges each cluster.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { appendFileSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { releasedEvha } from '../embedded/released-evha.ts'
+import { did, type Hosts, hostsOf, migrate, realNode, script, withHosts } from '../hosts/hosts.ts'
+import { withRoute } from '../hosts/users.ts'
+import { Random } from '../sim/random.ts'
+import type { ClusterJob, Struck } from './faults-cluster.ts'
+import { type FaultKind, faultWords, rpcForwarded } from './faults-kinds.ts'
+import { counted } from './figures.ts'
+import { machine } from './page.ts'
+
+const { values } = parseArgs({
+  options: {
+    faults: { type: 'string', default: 'all=10,power=20,blip=20,loss=20,freeze=20,kill=20' },
+    seed: { type: 'string', default: '1' },
+    evha: { type: 'string' },
+    timing: { type: 'string' },
+    evm: { type: 'boolean', default: false },
+    patience: { type: 'string', default: '180' },
+  },
+})
+/** Every header of the test application holds its state, so an old chain measures that and not the faults. */
+const faultsPerCluster = 40
+const say = (text: string) => process.stdout.write(`${text}\n`)
+
+const random = new Random(Number(values.seed))
+const waiting = values.faults
+  .split(',')
+  .flatMap((word) => {
+    const [kind = '', count = '1'] = word.split('=')
+    if (!(kind in faultWords)) throw new Error(`${kind} is none of ${Object.keys(faultWords).join(', ')}`)
+    return Array.from({ length: Number(count) }, () => ({ kind: kind as FaultKind, order: random.next() }))
+  })
+  .sort((a, b) => a.order - b.order)
+  .map(({ kind }) => kind)
+
+/** The judge reads each node's RPC, which listens on loopback. */
+const forwarder = `cd /etc/systemd/system
+printf '[Socket]\\nListenStream=${rpcForwarded}\\n[Install]\\nWantedBy=sockets.target\\n' > judge.socket
+printf '[Service]\\nExecStart=/lib/systemd/systemd-socket-proxyd 127.0.0.1:7331\\n' > judge.service
+systemctl enable -q --now judge.socket && sync -f /`
+
+async function strikeOne(hosts: Hosts, main: string | undefined): Promise<Struck[]> {
+  if (values.timing !== undefined) {
+    const [heartbeatMs, electionMs, leaseMs, sendMs] = values.timing.split(',').map(Number)
+    appendFileSync(
+      hosts.runbook,
+      `raft:\n  timing: ${JSON.stringify({ heartbeatMs, electionMs, leaseMs, sendMs })}\n`,
+    )
+  }
+  const wish = { evhaMs: 600_000, ...(main === undefined ? {} : { main }) }
+  const operator = hostsOf(hosts.names.length, hosts.stateDir, wish)
+  if (!values.evm) await withRoute(operator)
+  const { code, report, stderr } = await migrate(operator, 'cutover', 'commit', 'finish')
+  if (code !== 0) throw new Error(`evha migrate: ${stderr}`)
+  process.stderr.write(`migrated with a gap of ${report.gapMs} ms\n`)
+  await Promise.all(hosts.names.map((host) => did(hosts, host, forwarder)))
+  const job: ClusterJob = {
+    stateDir: hosts.stateDir,
+    wish,
+    kinds: waiting.slice(0, faultsPerCluster),
+    seed: random.between(1, 1e9),
+    isEvm: values.evm,
+    patienceMs: Number(values.patience) * 1_000,
+    results: join(hosts.stateDir, 'struck.json'),
+  }
+  const program = ['--import', 'tsx', 'test/bench/faults-cluster.ts', JSON.stringify(job)]
+  const [exit] = await once(
+    spawn(script, ['within', process.execPath, ...program], { stdio: ['ignore', 2, 2] }),
+    'exit',
+  )
+  if (exit !== 0) throw new Error(`faults-cluster.ts ended with ${exit}`)
+  return JSON.parse(readFileSync(job.results, 'utf8')) as Struck[]
+}
+
+const released = values.evha === undefined ? undefined : await releasedEvha(values.evha)
+const all: Struck[] = []
+try {
+  while (waiting.length > 0)
+    await withHosts(
+      3,
+      async (hosts) => {
+        const struck = await strikeOne(hosts, released?.main)
+        all.push(...struck)
+        waiting.splice(0, struck.length)
+      },
+      values.evm ? { evm: true } : { intake: '127.0.0.1:9090' },
+    )
+} finally {
+  released?.remove()
+}
+
+say(
+  `${realNode ? 'The real node' : 'Stand-in nodes'}, evha ${values.evha ?? 'of this checkout'}, seed ${values.seed}, on ${machine()}\n`,
+)
+say(
+  '| fault | runs | heights signed twice | committed blocks missing | ms without a block | transactions lost | members out | commands |',
+)
+say('|---|---|---|---|---|---|---|---|')
+for (const [kind, words] of Object.entries(faultWords)) {
+  const runs = all.filter((one) => one.kind === kind)
+  const sum = (key: Exclude<keyof Struck, 'kind'>) => runs.reduce((total, one) => total + one[key], 0)
+  const [gaps, lost] = [counted(runs.map(({ gapMs }) => gapMs)), `${sum('lost')} of ${sum('sent')}`]
+  const cells = [words, runs.length, sum('twice'), sum('missing'), gaps, lost, sum('out'), sum('commands')]
+  if (runs.length > 0) say(`| ${cells.join(' | ')} |`)
+}

@@ -1,0 +1,66 @@
+// The guard's own reader of the Raft log, on logs that the real node wrote.
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
+import { expect, onTestFinished, test } from 'vitest'
+import { withLibraries } from '../../../src/base/shell-files.ts'
+
+const recorded = (name: string) =>
+  gunzipSync(
+    readFileSync(join(import.meta.dirname, '..', '..', 'fixtures', 'evnode', 'raft', `${name}.db.gz`)),
+  )
+
+function guardOn(log: Buffer, snapshots: Readonly<Record<string, readonly number[]>> = {}) {
+  const raftDir = mkdtempSync(join(tmpdir(), "evha-guard '$x "))
+  onTestFinished(() => rmSync(raftDir, { recursive: true }))
+  writeFileSync(join(raftDir, 'raft-log.db'), log)
+  for (const [name, bytes] of Object.entries(snapshots)) {
+    mkdirSync(join(raftDir, 'snapshots', name), { recursive: true })
+    writeFileSync(join(raftDir, 'snapshots', name, 'state.bin'), Buffer.from(bytes))
+  }
+  return (commands: string) => {
+    const program = withLibraries(`. guard-start.sh\n${commands}`)
+    const env = { ...process.env, raftDir, kept: raftDir }
+    return spawnSync('bash', ['-u', '-c', program], { env, encoding: 'utf8' }).stdout.trimEnd()
+  }
+}
+
+const logged = 'read_logged; echo "$? $logged"'
+
+test('it lists the entries from the last one down to a block', () => {
+  const guard = guardOn(recorded('raft-log'))
+  expect(guard('raft_entries 33')).toBe(
+    ['41 0 02 35', '40 4 02 0', '39 4 02 0', '38 0 02 34', '37 4 02 0', '36 4 02 0', '35 0 02 33'].join('\n'),
+  )
+  expect(guard('raft_entries 0 | cut -d " " -f 1 | xargs')).toBe(
+    Array.from({ length: 41 }, (_, k) => 41 - k).join(' '),
+  )
+  expect(guard(logged)).toBe('0 35')
+})
+
+test('a log without blocks has height 0, and a finished snapshot counts when it is higher', () => {
+  expect(guardOn(recorded('bootstrapped-log'))(logged)).toBe('0 0')
+  const snapshots = { '2-9-1': [8, 0xac, 2], '2-12-2.tmp': [8, 0xff, 0x7f], '2-3-0': [8, 5] }
+  expect(guardOn(recorded('raft-log'), snapshots)(logged)).toBe('0 300')
+})
+
+test.each([
+  ['empty', Buffer.alloc(0)],
+  ['no bolt file', Buffer.alloc(65_536, 1)],
+  ['cut off', recorded('raft-log').subarray(0, 8_192)],
+])('a log that is %s is a failure, and not a log without blocks', (_, log) => {
+  expect(guardOn(log)(logged)).toMatch(/^1 /)
+})
+
+test('a former leader is in doubt unless its term ends with a block that its store has on the disk', () => {
+  const guard = guardOn(recorded('raft-log'))
+  const isInDoubt = (synced: number, led: string) =>
+    guard(`synced=${synced}; write_durably "$kept/led" '${led}'; may_have_executed && echo yes`) === 'yes'
+  expect(isInDoubt(34, '')).toBe(false)
+  expect(isInDoubt(35, '02')).toBe(false)
+  expect(isInDoubt(34, '02')).toBe(true)
+  expect(isInDoubt(35, '03')).toBe(true)
+  expect(guard('last_of_term 02 "$(raft_entries 34 | tail -n +2)"')).toBe('barrier')
+})
