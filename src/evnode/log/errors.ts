@@ -156,6 +156,12 @@ export const knownErrors: readonly Entry[] = [
     false,
   ),
   entry(
+    /invalid last app hash/,
+    "the application's state does not fit the node's store: the host lost power, or the node executed a block that Raft never committed. Every start ends this way",
+    '`evha check RUNBOOK` prints the command: `evha repair RUNBOOK NODE` while a quorum of the others runs, otherwise `evha recover RUNBOOK`',
+    false,
+  ),
+  entry(
     otherBlocks,
     "this node's store has other blocks than the cluster: it was restored or has signed alone, or a leader started from an old copy",
     '`evha check RUNBOOK` compares the blocks of all members; if only this node differs, `evha repair RUNBOOK NODE` replaces its store',

@@ -98,7 +98,7 @@ function ofStore(look: RepairInspection, { head, blocks, blockTimeMs }: Reach): 
   if (look.ranAlone) return store('its store may hold blocks that it has signed alone')
   if (differsAt !== null) return store(`its block ${differsAt} is another one than that of the other nodes`)
   if (storeIsOther(words))
-    return store(`its store holds other blocks than the other nodes; it said: ${words}`)
+    return store(`it has another state or other blocks than the other nodes; it said: ${words}`)
   if (look.client !== null && tooFarBack.test(words))
     return store(
       `its store is older than its execution client, which does not go back so far; it said: ${words}`,

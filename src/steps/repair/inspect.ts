@@ -2,6 +2,7 @@ import { reads, sh } from '../../base/command.ts'
 import { EvhaError } from '../../base/errors.ts'
 import { fileNames } from '../../evnode/home.ts'
 import { type LogEvent, lastFatalError } from '../../evnode/log/logs.ts'
+import { refusedBlock } from '../../evnode/log/state-seen.ts'
 import { raftLogName } from '../../evnode/store/raft-heights.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { firstOther } from '../shared/chain/first-other.ts'
@@ -74,8 +75,9 @@ export async function inspectDamage(
   )
     .split('\n')
     .filter(Boolean)
-  const events = sinceWorking(await eventsOfUnit(context, host))
-  const words = lastFatalError(events)
+  const logged = await eventsOfUnit(context, host)
+  const events = sinceWorking(logged)
+  const words = refusedBlock(logged)?.error ?? lastFatalError(events)
   const damage = (await damagedConfig(context, host))?.damage ?? null
   const ranAlone = await hasRunAlone(context, host, damage)
   // A running node has logged its members before its first block.

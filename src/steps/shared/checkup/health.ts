@@ -17,7 +17,7 @@ import { inspectOrWhy } from './inspect.ts'
 import { kmsFindings, memberFindings, proposerFindings } from './member-findings.ts'
 import { membershipFindings, readMembership } from './membership.ts'
 import { notListed } from './not-listed.ts'
-import { goesOn, memberStandings, probeTwice, standsStill } from './standing.ts'
+import { goesOn, markRefusing, memberStandings, probeTwice, standsStill } from './standing.ts'
 
 /** The state of a running cluster, and what may harm it later. */
 export interface Health {
@@ -72,7 +72,9 @@ export async function healthOf(whole: StepContext, reached: readonly Host[]): Pr
   const blockTimeMs = members[0]?.config.blockTimeMs ?? 1_000
   const [produces, seen, named, da, proposer] = await Promise.all([
     goesOn(context, probed.filter(isIn), members[0]),
-    markCutOff(context, probed.filter(isMember)),
+    Promise.all(probed.filter(isMember).map((one) => markRefusing(context, one))).then((all) =>
+      markCutOff(context, all),
+    ),
     readMembership(context, probed.filter(isMember)),
     daHealth(context, withRaft, probed),
     proposerOf(context, probed),

@@ -1,3 +1,4 @@
+import { type RefusedBlock, refusedBlock } from '../../../evnode/log/state-seen.ts'
 import { heightOf } from '../chain/head.ts'
 import type { Producing } from '../chain/producing.ts'
 import {
@@ -10,10 +11,11 @@ import {
   unreachable,
 } from '../cluster/members.ts'
 import { blocks, everyNode, type Finding, warns } from '../finding.ts'
+import { eventsOfUnit } from '../host/systemd/log.ts'
 import { raftLinkFindings } from '../preflight/links.ts'
 import { mountFindings } from '../preflight/mounts.ts'
-import { until } from '../run-command.ts'
-import type { Host, StepContext } from '../step.ts'
+import { orNull, until } from '../run-command.ts'
+import type { CommonContext, Host, StepContext } from '../step.ts'
 import type { MemberInspection } from './inspect.ts'
 
 /** The next block comes within two block times plus this. */
@@ -32,6 +34,21 @@ export async function probeTwice(
   const first = await probeMember(context, host)
   return doubtful.includes(first.reason) ? probeMember(context, host) : first
 }
+
+/** With the block that ends it at every start, if there is one. */
+export type MemberStanding = MemberStatus & { readonly refuses?: RefusedBlock }
+
+/** Such a member answers as a healthy one for a moment at each start, so only its log tells. */
+export async function markRefusing(context: CommonContext, one: MemberStatus): Promise<MemberStanding> {
+  if (one.unit === null || one.reason === 'noRaft') return one
+  const refuses = refusedBlock((await orNull(context, () => eventsOfUnit(context, one.host))) ?? [])
+  if (refuses === null || (one.height ?? 0) >= refuses.height) return one
+  return { ...one, isLeader: false, reason: 'unitNotRunning', refuses }
+}
+
+const cannotVote = (seen: readonly MemberStanding[]) => seen.filter(({ refuses }) => refuses !== undefined)
+
+const computeAgain = "evha recover RUNBOOK; it computes the application's state again"
 
 /** Waits for a block above the members' head. It does not wait on a lazy chain, which may make none for minutes. */
 export async function goesOn(
@@ -55,18 +72,20 @@ export async function goesOn(
 export function standsStill(
   { quorum, nodes }: StepContext,
   { says }: Producing,
-  seen: readonly MemberStatus[],
+  seen: readonly MemberStanding[],
 ): Finding {
   const voting = seen.filter(isIn).length
+  const bringBack =
+    nodes.length - cannotVote(seen).length < quorum
+      ? computeAgain
+      : 'bring back the nodes that are named here; the chain continues when a quorum runs. If their disks are lost for good: evha recover RUNBOOK'
   return blocks(
     everyNode,
     'the cluster makes no block',
     voting < quorum
       ? `${quorum} of ${nodes.length} nodes must vote, but only ${voting} do`
       : `${voting} of ${nodes.length} nodes answer, but no leader makes a block`,
-    voting < quorum
-      ? 'bring back the nodes that are named here; the chain continues when a quorum runs. If their disks are lost for good: evha recover RUNBOOK'
-      : "read the leader's log: journalctl -u UNIT > FILE; evha explain-log FILE",
+    voting < quorum ? bringBack : "read the leader's log: journalctl -u UNIT > FILE; evha explain-log FILE",
     says,
   )
 }
@@ -74,7 +93,7 @@ export function standsStill(
 /** Members that are missing or behind now. `withoutRaft` names those whose files have Raft off. */
 export async function memberStandings(
   context: StepContext,
-  seen: readonly MemberStatus[],
+  seen: readonly MemberStanding[],
   blockTimeMs: number,
   withoutRaft: readonly string[] = [],
 ): Promise<Finding[]> {
@@ -87,7 +106,9 @@ export async function memberStandings(
       const barred = one.reason === 'cutOff' ? await raftLinkFindings(context, others, one.host) : []
       const unmounted = one.reason === 'unitNotRunning' ? await mountFindings(context, one.host) : []
       const spare = members.length - context.quorum
-      return barred[0] ?? unmounted[0] ?? absence(one, out, spare, withoutRaft.includes(one.host.spec.name))
+      const hasNoQuorum = seen.length - cannotVote(seen).length < context.quorum
+      const hasRaftOff = withoutRaft.includes(one.host.spec.name)
+      return barred[0] ?? unmounted[0] ?? absence(one, out, spare, { hasRaftOff, hasNoQuorum })
     }),
   )
   const behind = markBehind(members, blockTimeMs)
@@ -105,10 +126,10 @@ export async function memberStandings(
 }
 
 function absence(
-  one: MemberStatus,
+  one: MemberStanding,
   out: readonly MemberStatus[],
   spare: number,
-  hasRaftOff: boolean,
+  { hasRaftOff, hasNoQuorum }: { readonly hasRaftOff: boolean; readonly hasNoQuorum: boolean },
 ): Finding {
   const { name, unit } = one.host.spec
   const without = out.filter((other) => other !== one).map(({ host }) => ` --without ${host.spec.name}`)
@@ -127,6 +148,9 @@ function absence(
         ? 'bring its host back, with its disk'
         : 'bring its host back; if it is lost for good, write another host into the runbook, then: evha replace RUNBOOK'
     if (spare >= 0) return repair
+    if (hasNoQuorum) return computeAgain
+    if (one.refuses !== undefined)
+      return `bring the other nodes back first, then: evha repair RUNBOOK ${name}`
     if (hasRaftOff)
       return `do not start it, because its files have Raft off. Bring the other nodes back, then: evha repair RUNBOOK ${name}; if they are lost: evha recover RUNBOOK`
     // A repair needs a quorum of the others. The RPC of a member may stay closed while there is no leader.
@@ -134,6 +158,14 @@ function absence(
       ? `on ${name}: systemctl start ${unit}`
       : 'it waits for a quorum: bring the other nodes back first'
   }
+  if (one.refuses !== undefined)
+    return blocks(
+      name,
+      `it ends at every start: block ${one.refuses.height} does not fit its state`,
+      withoutIt(spare),
+      cure(),
+      `it said: ${one.refuses.error}`,
+    )
   return blocks(name, 'it is not in the cluster now', withoutIt(spare), cure(), explainStatus(one, 'check'))
 }
 
