@@ -7,6 +7,7 @@ import type { CheckReport, Report } from '../../src/run/api.ts'
 import { whileFlowing } from '../go-ethereum/traffic.ts'
 import { lastKept } from '../lab/witness.ts'
 import type { Ended } from '../output-of.ts'
+import { goesAstray } from './astray.ts'
 import { goesOnAlone, killedAt, lastSigned, nextBlock, nextBlockOf } from './chain.ts'
 import { clientAnswers } from './client-at-rest.ts'
 import { confirm, does, type Lab, migrate, withLab, withProxy } from './lab.ts'
@@ -108,7 +109,7 @@ test(
 )
 
 test(
-  'recover starts no sequencer beside a quorum that it cannot reach, or below a block on DA',
+  'recover starts no sequencer beside a quorum that it cannot reach, below a block on DA, or unasked after a fork',
   { tags: 'shard-4' },
   () =>
     withLab(3, async (lab) => {
@@ -132,6 +133,16 @@ test(
       for (const name of lost) await comesBack(lab, name)
       expect(await nextBlock(lab, 60_000)).not.toBeNull()
       expect(lab.signedTwice()).toEqual([])
+
+      await expect.poll(() => lastKept(lab.root, 'node-1') - lastKept(lab.root, 'node-3')).toBeLessThan(3)
+      await goesAstray(lab, 'node-1')
+      const forked = await lab.evha('recover', lab.runbook, '--json', ...confirm(lab, 'recover'))
+      expect(reportOf(forked, 4).state).toBe('gate.unseen')
+      expect(forked.stderr).toMatch(/the branch of node-1 ends at \d+/)
+      const twice = lab.signedTwice()
+      const chosen = await lab.evha('resume', '--json', ...confirm(lab, 'recover', 'unseen'))
+      expect(reportOf(chosen, 0).producing?.node).toMatch(/node-[23]/)
+      expect(lab.signedTwice()).toEqual(twice)
     }),
 )
 

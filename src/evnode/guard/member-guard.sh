@@ -15,11 +15,16 @@ export LC_ALL=C PATH=$PATH:/usr/sbin:/sbin
 . guard-filter.sh
 . guard-start.sh
 . guard-watch.sh
+# holdDropInNames.recover in permit.ts
+hold=93-evha-recover.conf
 
 if [ "$verb" = try ]; then
   try_filter
 elif [ "$verb" = after ] && [ ! -e "$dropIn" ]; then
   remove_filter
+  exit 0
+# A recovery runs this unit as a full node, which signs nothing, and whose store must stay as it is.
+elif [ "$verb" != after ] && grep -qs -e --evnode.node.aggregator=false "${dropIn%/*}/$hold"; then
   exit 0
 # The single sequencer has the same unit until the commit.
 elif [ ! -e "$singlePermit" ]; then

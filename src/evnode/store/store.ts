@@ -107,6 +107,20 @@ export function offlineHeightArgv(node: {
   return [node.binary, 'rollback', '--home', node.home, '--height', beyondEveryHeight]
 }
 
+/** Removes the blocks above `height` from a stopped store, also those on DA, and takes the application's state back. */
+export const rollbackArgv = (
+  { binary, home }: { readonly binary: string; readonly home: string },
+  height: number,
+): readonly [string, ...string[]] => [
+  binary,
+  'rollback',
+  '--home',
+  home,
+  '--height',
+  `${height}`,
+  '--sync-node',
+]
+
 export type OfflineHeight =
   | { readonly kind: 'height'; readonly height: number }
   /** Another process has the store open. */

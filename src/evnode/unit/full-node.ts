@@ -1,5 +1,5 @@
 import { type ExecutionPlaces, executionFlags } from '../execution.ts'
-import { daStartEnvironment, daStartWord } from './da-start.ts'
+import { daStartEnvironment, daStartFlag, daStartWord } from './da-start.ts'
 import { execQuote } from './exec-start.ts'
 import { type Unit, unitEntries } from './file.ts'
 import { type NodeFlag, nodeCommand, writtenWords } from './node-command.ts'
@@ -23,6 +23,10 @@ export interface FullNodeInput {
   readonly execution?: ExecutionPlaces
   /** The live unit is a member's, whose evnode.yaml enables Raft. */
   readonly besideRaft?: boolean
+  /** The DA height from which it reads, in place of the member's. */
+  readonly daStart?: number
+  /** Its store was rolled back, so it must forget which blocks it has seen. */
+  readonly isRolledBack?: boolean
 }
 
 /** Parts of the sequencer's command line that a full node must not have: it signs nothing, and needs its own ports. */
@@ -72,7 +76,7 @@ export const followDropIn = (
     '[Service]',
     'ExecStartPre=',
     'ExecStart=',
-    `ExecStart=${fullNodeCommand(member, input)}${daStartWord}`,
+    `ExecStart=${fullNodeCommand(member, input)}${input.daStart === undefined ? daStartWord : ''}`,
     ...daStartEnvironment(daStartDir),
     '',
   ].join('\n')
@@ -92,6 +96,8 @@ function fullNodeCommand(source: Unit, input: Omit<FullNodeInput, 'permit'>): st
     ...Object.entries({ ...execution, ...ownFlags(input) }).map(([name, value]) =>
       execQuote(`--${name}=${value}`),
     ),
+    ...(input.daStart === undefined ? [] : [`${daStartFlag}=${input.daStart}`]),
+    ...(input.isRolledBack === true ? ['--evnode.clear_cache=true'] : []),
   ]
   return words.join(' ')
 }

@@ -1,111 +1,127 @@
-import { hostPort } from '../../base/host-port.ts'
-import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { tooFarBack } from '../../evnode/log/errors.ts'
-import { counterKeys } from '../../evnode/rpc/rpc.ts'
-import { followDropIn } from '../../evnode/unit/full-node.ts'
-import { heightOf } from '../shared/chain/head.ts'
-import { readLastFatalError } from '../shared/cluster/members.ts'
+import { hashAt, heightOf } from '../shared/chain/head.ts'
 import { stopForGood } from '../shared/cluster/stop.ts'
-import { holdsContainer } from '../shared/container/contained.ts'
-import { updateLauncher } from '../shared/container/way-back.ts'
-import { counterOf } from '../shared/da/progress.ts'
-import { daStartDir } from '../shared/da/start-height.ts'
 import { backFlag } from '../shared/evm/client-start.ts'
 import { stopFullNode } from '../shared/evm/warm-up/end.ts'
-import { installHold } from '../shared/host/fence/hold.ts'
-import { readNodeFiles } from '../shared/host/systemd/started-node.ts'
-import { startAgain } from '../shared/host/systemd/systemd.ts'
-import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
-import { orNull, runOk, stuck, until } from '../shared/run-command.ts'
+import { fullNodeOf } from '../shared/evm/warm-up/place.ts'
+import { configOn } from '../shared/host/systemd/started-node.ts'
+import { onEach, stuck } from '../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../shared/step.ts'
+import { compare } from './compare.ts'
 import type { RecoverFacts } from './facts.ts'
+import { fetched, openStore, startAsFullNode } from './full-node.ts'
 import { hold } from './hold.ts'
 import { livePeers } from './lost.ts'
+import { dropCopy, recompute } from './recompute.ts'
 import { fencedIn, hostNamed, type RecoverContext } from './survey.ts'
 import { warmUpAddress, withWarmUp } from './warm-ups.ts'
-
-/** A node may wait 30 s for its peers before it fetches anything (node.md: P2P wait). */
-const progressMs = 45_000
-/** A node that has every known block gets this long for one that only its peers know. */
-const quietMs = 4_000
-const fetchMaxMs = 60 * 60_000
 
 /** The node checks each block that it fetches, and a full node signs nothing. The next ranking judges the result. */
 export const catchUp: Step<'catchUp', RecoverFacts> = {
   name: 'catchUp',
   plan: () => [
+    'start the stores as full nodes that take no block, and compare their blocks with one another, DA and the full nodes',
     'start the node with the best store as a full node, until it has read DA and has the blocks of its peers; then stop it',
+    'if the application has a state of its own, do that in a copy of the store that computes the last blocks again',
   ],
   apply: async (context) => {
-    const host = hostNamed(context, fact(context, 'rankStores').best)
-    const { spec } = host
-    const files = await readNodeFiles(context, host)
-    const { p2pListen, p2pPeers } = effectiveConfig(files)
-    if ((await withWarmUp(context, [host])).length > 0) await stopFullNode(context, host)
-    if (holdsContainer(files.unit)) await updateLauncher(context, host)
-    const peers = await servingPeers(context, host, p2pPeers)
-    const dropIn = followDropIn(
-      files.unit,
-      {
-        home: spec.home,
-        binary: spec.binary,
-        p2pListen,
-        p2pPeers: peers,
-        rpcAddress: hostPort(spec.rpc.host, spec.rpc.port),
-        besideRaft: true,
-      },
-      daStartDir(spec),
-    )
-    await runOk(context, host, installHold(spec, 'recover', context.run, dropIn))
-    const isStarted = (await orNull(context, () => runOk(context, host, startAgain(spec.unit)))) !== null
-    const refusal = isStarted ? await fetched(context, host, peers.length === 0 ? 0 : quietMs) : ''
-    await hold(context, host)
-    await stopForGood(context, host)
-    // The single sequencer would fail in the same way, after the point of no return.
-    if (refusal !== '')
-      throw stuck(
-        `${spec.name}: its execution client is ahead of its store and does not go back; the node said: ${refusal}`,
-        `restart the execution client of ${spec.name} with ${backFlag}; then \`evha resume\``,
-      )
-    return { epoch: context.epoch }
+    await onEach(fencedIn(context), (host) => dropCopy(context, host))
+    const { host, head, mayMisfit, branches, astray, isContradicted } = await choose(context)
+    // What contradicts the store would mix two branches in it.
+    const peers = isContradicted ? null : await servingPeers(context, host)
+    const recomputed = mayMisfit ? await recompute(context, host, head, peers) : undefined
+    if (!mayMisfit && peers !== null) await follow(context, host, peers)
+    const later =
+      branches.length > 0 ? [] : await forksAbove(context, mayMisfit ? fullNodeOf(host) : host, head)
+    if (mayMisfit) await stopFullNode(context, host)
+    await close(context, host)
+    return {
+      epoch: context.epoch,
+      on: host.spec.name,
+      branches: [...branches, ...later],
+      astray,
+      ...(recomputed === undefined ? {} : { recomputed }),
+    }
   },
   verify: (_context, measured) =>
     Promise.resolve(
       measured?.epoch === undefined
         ? notYet('the node has not run as a full node yet')
-        : done({ epoch: measured.epoch }),
+        : done({ ...measured, epoch: measured.epoch }),
     ),
   keepsJournal: 'first',
 }
 
-async function servingPeers(
-  context: RecoverContext,
-  host: Host,
-  listed: readonly string[],
-): Promise<string[]> {
+async function close(context: RecoverContext, host: Host): Promise<void> {
+  await hold(context, host)
+  await stopForGood(context, host)
+}
+
+/** A stopped store tells only its height, so all are opened for a moment. */
+async function choose(context: RecoverContext) {
+  const { best, heights } = fact(context, 'rankStores')
+  const highest = hostNamed(context, best)
+  const stores = fencedIn(context).filter((host) => host !== highest && host.spec.name in heights)
+  // A warm-up drives the client of its host, and may serve later blocks.
+  const warm = await withWarmUp(context, stores)
+  const hosts = [highest, ...stores.filter((host) => !warm.includes(host))]
+  const opened = await onEach(hosts, (host) => openStore(context, host))
+  const open = hosts.flatMap((host) => {
+    const height = opened[host.spec.name]
+    if (typeof height === 'number') return [{ host, height }]
+    context.tell(`${host.spec.name}: its blocks are not compared, because its store does not open: ${height}`)
+    return []
+  })
+  const { branches, forkAt, says } = await compare(context, open)
+  const [top] = branches[0]?.stores ?? []
+  const host = top === undefined || forkAt === null ? highest : hostNamed(context, top.name)
+  const state = await context.rpc(host).state()
+  await onEach(hosts, (one) => close(context, one))
+  // An EVM node takes its client back or forward by itself, and an empty root is no state.
+  const hasState =
+    fact(context, 'check').execution === undefined && (state.kind !== 'ok' || state.value.appHash !== '')
+  const mayMisfit = hasState && fact(context, 'stopMembers').sound?.includes(host.spec.name) !== true
+  const isContradicted = (branches[0]?.contradicted.size ?? 0) > 0
+  const astray = branches.slice(1).flatMap(({ stores: others }) => others.map(({ name }) => name))
+  return { host, head: heights[host.spec.name] ?? 0, mayMisfit, branches: says, astray, isContradicted }
+}
+
+async function follow(context: RecoverContext, host: Host, peers: readonly string[]): Promise<void> {
+  const { name } = host.spec
+  const { published, onDa = 0 } = fact(context, 'rankStores')
+  const wanted = {
+    height: published,
+    onDa,
+    hasPeers: peers.length > 0,
+    says: `${name} has`,
+  }
+  const refusal = (await startAsFullNode(context, host, peers)) ? await fetched(context, host, wanted) : ''
+  if (!tooFarBack.test(refusal)) return
+  await close(context, host)
+  // The single sequencer would fail in the same way, after the point of no return.
+  throw stuck(
+    `${name}: its execution client is ahead of its store and does not go back; the node said: ${refusal}`,
+    `restart the execution client of ${name} with ${backFlag}; then \`evha resume\``,
+  )
+}
+
+/** The fetched blocks may be of another branch: a node takes one block with another parent (node.md: Fork on a follower). */
+async function forksAbove(context: RecoverContext, host: Host, head: number): Promise<readonly string[]> {
+  const height = (await heightOf(context, host)) ?? 0
+  if (height <= head) return []
+  const [own, next] = await Promise.all([hashAt(context, host, head), context.rpc(host).block(head + 1)])
+  if (own !== null && next.kind === 'ok' && next.value.header.lastHeaderHash !== own)
+    return [
+      `the store of ${host.spec.name} ended at ${head} on another branch than the blocks that it has fetched, up to ${height}; it now has parts of both`,
+    ]
+  return (await compare(context, [{ host, height }])).says
+}
+
+async function servingPeers(context: RecoverContext, host: Host): Promise<string[]> {
   const others = fencedIn(context).filter((one) => one !== host)
   const warmUps = await Promise.all(
     (await withWarmUp(context, others)).map((one) => warmUpAddress(context, one)),
   )
-  return [...livePeers(context, listed, fact(context, 'rankStores').running), ...warmUps]
-}
-
-/** Returns when head and DA-included height no longer rise: '', or the error of a node whose execution client refuses its store. */
-async function fetched(context: RecoverContext, host: Host, lingerMs: number): Promise<string> {
-  const { published, onDa = 0 } = fact(context, 'rankStores')
-  let [head, included, risenMs, refusal] = [0, 0, context.now(), '']
-  await until(context, { timeoutMs: fetchMaxMs, everyMs: 200 }, async () => {
-    const now = (await heightOf(context, host)) ?? 0
-    if (now === 0) {
-      const said = await readLastFatalError(context, host, [(await unitStateOn(context, host)).invocation])
-      if (tooFarBack.test(said)) refusal = said
-    }
-    if (now > head) [head, risenMs] = [now, context.now()]
-    const read = (await counterOf(context, host, counterKeys.included)) ?? 0
-    if (read > included) [included, risenMs] = [read, context.now()]
-    context.passing(`${host.spec.name} has block ${head}, and has seen ${included} on DA`)
-    const patienceMs = head > 0 && head >= published && included >= onDa ? lingerMs : progressMs
-    return refusal !== '' || context.now() - risenMs >= patienceMs ? true : null
-  })
-  return refusal
+  const { p2pPeers } = await configOn(context, host)
+  return [...livePeers(context, p2pPeers, fact(context, 'rankStores').running), ...warmUps]
 }

@@ -136,18 +136,28 @@ export const collectUnseenEvidence: Step<'weighUnseen', RecoverFacts> = {
   verify: (context) => {
     // The ranking is this process's own, because a resume leads back to the first gate.
     const { unseen, target, best, sequencer } = fact(context, 'rankStores')
-    const cures = [...new Set(unseen.map(({ cure }) => cure))].join('; ')
+    const cures = [...new Set(unseen.flatMap(({ cure, isOtherWay }) => (isOtherWay ? [] : cure)))].join('; ')
+    const branches = context.facts.catchUp?.branches ?? []
+    const risk =
+      branches.length > 0
+        ? 'each node that follows another branch must be reset, and the transactions of that branch are lost'
+        : `block ${target + 1} is signed a second time, and each node that has the first one must be reset`
     return Promise.resolve(
       done({
         digest: boundDigest({ run: context.run, unseen, target, best }),
         evidence: [
-          ...unseen.map(({ what }) => ['not seen', what] as const),
+          ...unseen.map(({ what }) => [branches.includes(what) ? 'fork' : 'not seen', what] as const),
           ['best store', `on ${best}, ends at block ${target}`],
-          ['to wait', `${cures}; then \`evha resume\`. No risk; the chain is down until then`],
+          ...unseen.flatMap(({ cure, isOtherWay }): Rows => (isOtherWay ? [['to keep it', cure]] : [])),
+          ...(cures === ''
+            ? []
+            : [
+                ['to wait', `${cures}; then \`evha resume\`. No risk; the chain is down until then`] as const,
+              ]),
           ['to go back', '`evha abort` starts the members again as they were'],
           [
             'to continue',
-            `${sequencer} continues alone from block ${target} (a script gives --confirm for both gates, recover and unseen, and --lost as before). Risk: block ${target + 1} is signed a second time, and each node that has the first one must be reset`,
+            `${sequencer} continues alone from block ${target} (a script gives --confirm for both gates, recover and unseen, and --lost as before). Risk: ${risk}`,
           ],
         ],
       }),

@@ -29,8 +29,13 @@ export interface RecoverFacts extends CopyFacts {
   check: SeenChain & CopyFacts['check'] & Survey
   /** `maySignAlone` names a lost source that may still have the permit of the single sequencer. */
   weighRecover: GateEvidence & Survey & { readonly maySignAlone?: string }
-  /** `readDa`: the members that had read DA as far as a running leader had written. */
-  stopMembers: { readonly stopped: readonly string[]; readonly readDa?: readonly string[] }
+  stopMembers: {
+    readonly stopped: readonly string[]
+    /** The members that had read DA as far as a running leader had written. */
+    readonly readDa?: readonly string[]
+    /** The members that worked until the stop, with the blocks of one another, of DA and of the full nodes. */
+    readonly sound?: readonly string[]
+  }
   rankStores: {
     readonly heights: Readonly<Record<string, number>>
     /** The last block of the best store, and its host. */
@@ -44,11 +49,23 @@ export interface RecoverFacts extends CopyFacts {
     readonly onDa?: number
     /** The lost hosts whose member may still serve blocks. */
     readonly running?: readonly string[]
+    /** The best store is the copy on that host whose state was computed again. */
+    readonly isRecomputed?: boolean
     readonly catchesUp: boolean
     readonly unseen: readonly Unseen[]
   }
-  /** `epoch` is that of the process, because a later one may find more to fetch. */
-  catchUp: { readonly epoch: number }
+  catchUp: {
+    /** That of the process, because a later one may find more to fetch. */
+    readonly epoch: number
+    /** The host whose store was caught up. */
+    readonly on?: string
+    /** One sentence for each branch, that of `on` first; empty without a fork. */
+    readonly branches?: readonly string[]
+    /** The hosts whose stores have other blocks than that of `on`. */
+    readonly astray?: readonly string[]
+    /** The last block of the copy on that host whose state was computed again, and the error that the next one gave. */
+    readonly recomputed?: { readonly height: number; readonly refused: string }
+  }
   weighUnseen: GateEvidence
   copyBest: { readonly from: string }
   retireMembers: { readonly retired: readonly string[] }

@@ -14,7 +14,9 @@ import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
 import { onEach, runOk } from '../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../shared/step.ts'
 import { holdAndSeal, holdInWords } from '../shared/traffic/intake.ts'
+import { soundAmong } from './compare.ts'
 import type { RecoverFacts } from './facts.ts'
+import { dropCopy } from './recompute.ts'
 import { fencedIn, having, type RecoverContext } from './survey.ts'
 
 /** Refuses every start of the node's unit, also after a reboot. */
@@ -53,6 +55,7 @@ export const stopMembers: Step<'stopMembers', RecoverFacts> = {
   apply: async (context) => {
     const hosts = fencedIn(context)
     const led = await letReadDa(context, hosts)
+    const sound = led === null ? [] : await soundAmong(context, hosts)
     await onEach(hosts, (host) => hold(context, host))
     const heads = await onEach(hosts, (host) => heightOf(context, host))
     const running = hosts.filter(({ spec }) => heads[spec.name] !== null)
@@ -74,7 +77,7 @@ export const stopMembers: Step<'stopMembers', RecoverFacts> = {
       await inTurn(() => runOk(context, host, askToStop(host.spec.unit)))
       await stopForGood(context, host)
     })
-    return { readDa: level.map(({ spec }) => spec.name) }
+    return { readDa: level.map(({ spec }) => spec.name), sound }
   },
   verify: async (context, measured) => {
     const hosts = fencedIn(context)
@@ -85,7 +88,8 @@ export const stopMembers: Step<'stopMembers', RecoverFacts> = {
         return notYet(`${name}: ${unit} can still be started`)
       if (isUp(state)) return notYet(`${name}: ${unit} is ${state.active}`)
     }
-    return done({ stopped: hosts.map(({ spec }) => spec.name), readDa: measured?.readDa ?? [] })
+    const { readDa = [], sound = [] } = measured ?? {}
+    return done({ stopped: hosts.map(({ spec }) => spec.name), readDa, sound })
   },
   keepsJournal: 'first',
 }
@@ -114,7 +118,8 @@ export const startAgain: Step<'startAgain', RecoverFacts> = {
       const { spec } = host
       if (!(await isHeld(context, host))) return false
       // It may still run as a full node.
-      if (context.facts.rankStores?.best === spec.name) await stopForGood(context, host)
+      if (context.facts.rankStores !== undefined) await stopForGood(context, host)
+      await dropCopy(context, host)
       if (!members.includes(host) && seen.roles[spec.name] !== undefined) {
         await runOk(context, host, releaseHolds(spec, 'recover'))
         return false

@@ -1,9 +1,11 @@
+import type { HeaderBlob } from '../../evnode/da-blob.ts'
 import { daUnseen, firstThatAnswers, readBack } from '../shared/alone/ask-da.ts'
 import type { Signed } from '../shared/alone/ranking.ts'
 import type { Unseen } from '../shared/alone/unseen.ts'
 import { heightOf } from '../shared/chain/head.ts'
 import { fullNodeOf } from '../shared/evm/warm-up/place.ts'
 import { orNull } from '../shared/run-command.ts'
+import type { Host } from '../shared/step.ts'
 import type { Survey } from './facts.ts'
 import { type RecoverContext, storesIn } from './survey.ts'
 import { withWarmUp } from './warm-ups.ts'
@@ -13,6 +15,10 @@ export interface Published {
   readonly signed: readonly Signed[]
   /** The highest block on DA; 0 when DA does not say. */
   readonly onDa: number
+  /** The hashes of DA's newest blocks by height; a height that was signed twice may have two. */
+  readonly hashesOnDa: ReadonlyMap<number, ReadonlySet<string>>
+  /** The full nodes that answer. */
+  readonly fullNodes: readonly { readonly host: Host; readonly by: string; readonly height: number }[]
   readonly unseen: readonly Unseen[]
   /** A full node is known that evha cannot ask over SSH; only a node can learn its head. */
   readonly hasUnasked: boolean
@@ -24,9 +30,17 @@ export async function readPublished(context: RecoverContext, seen: Survey): Prom
     ...context.others.filter(({ spec }) => traffic.fullNodes.includes(spec.name)),
     ...(await withWarmUp(context, storesIn(context, seen))).map(fullNodeOf),
   ]
+  const hashesOnDa = new Map<number, Set<string>>()
+  const note = (height: number, hash: string) => {
+    if (hash !== '') hashesOnDa.set(height, (hashesOnDa.get(height) ?? new Set<string>()).add(hash))
+  }
   const [da, ...heads] = await Promise.all([
-    highestOnDa(context, seen),
+    highestOnDa(context, seen, ({ header, hash }) => {
+      note(header.height, hash)
+      note(header.height - 1, header.lastHeaderHash)
+    }),
     ...fullNodes.map(async (host) => ({
+      host,
       by: `the full node ${host.spec.name}`,
       height: (await orNull(context, () => heightOf(context, host))) ?? 0,
     })),
@@ -35,14 +49,20 @@ export async function readPublished(context: RecoverContext, seen: Survey): Prom
   return {
     signed: [...(typeof da === 'number' ? [{ by: 'DA', height: da }] : []), ...answered],
     onDa: typeof da === 'number' ? da : 0,
+    hashesOnDa,
+    fullNodes: answered,
     unseen: typeof da === 'number' ? [] : [da],
     hasUnasked: p2p.fullNodes.length > 0 || answered.length < heads.length,
   }
 }
 
-async function highestOnDa(context: RecoverContext, seen: Survey): Promise<number | Unseen> {
+async function highestOnDa(
+  context: RecoverContext,
+  seen: Survey,
+  each: (header: HeaderBlob) => void,
+): Promise<number | Unseen> {
   const da = await firstThatAnswers(context, storesIn(context, seen))
-  const read = typeof da === 'string' ? da : await readBack(context, da, 1)
+  const read = typeof da === 'string' ? da : await readBack(context, da, 1, each)
   if (typeof read === 'string') return daUnseen(read)
   return read.highest > 0 ? read.highest : daUnseen('evha finds no header of this chain there')
 }

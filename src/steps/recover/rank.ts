@@ -1,13 +1,16 @@
-import { dropBest, readWhole, stageBestStore } from '../shared/alone/best-store.ts'
-import { type NodeAnswers, rankedBy, readStopped, signedBy, storeUnread } from '../shared/alone/ranking.ts'
+import { dropBest, readWhole, stageBestStore, stageLocalStore } from '../shared/alone/best-store.ts'
+import { type NodeAnswers, readStopped, storeUnread } from '../shared/alone/ranking.ts'
 import { heightOf } from '../shared/chain/head.ts'
 import { askStore } from '../shared/chain/offline-height.ts'
+import { fullNodeOf } from '../shared/evm/warm-up/place.ts'
 import { isUnitUp } from '../shared/host/systemd/unit-state.ts'
 import { onEach, runOk, stuck } from '../shared/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../shared/step.ts'
+import { chosenAmong } from './choice.ts'
 import type { RecoverFacts } from './facts.ts'
 import { lostSequencer, stillRunning } from './lost.ts'
 import { readPublished } from './published.ts'
+import { keepStore } from './recompute.ts'
 import { having, hostNamed, type RecoverContext, storesIn } from './survey.ts'
 
 type Ranking = RecoverFacts['rankStores']
@@ -64,30 +67,40 @@ async function rank(context: RecoverContext): Promise<Ranking> {
   const unread = answers.filter(({ store }) => store === null)
   // With every store read, nobody else can have a higher block.
   const mayLack = answers.length - unread.length < context.nodes.length
-  const { ranked, unseen } = rankedBy(
-    context,
+  const caught = caughtUp(context)
+  const { ranked, unseen } = chosenAmong(context, {
     answers,
-    [...published.signed, ...all.flatMap(signedBy)],
-    mayLack ? [...published.unseen, ...lostSequencer(context, seen, all)] : [],
-  )
+    all,
+    published: published.signed,
+    unseen: mayLack ? [...published.unseen, ...lostSequencer(context, seen, all)] : [],
+    caught,
+  })
   if (ranked === null) throw noStore(unread)
   const highest = Math.max(0, ...published.signed.map(({ height }) => height))
+  const source = context.source.spec.name
+  // The store of another branch is not overwritten.
   const isSource =
-    seen.roles[context.source.spec.name] === 'member' && context.source.spec.name in ranked.heights
+    seen.roles[source] === 'member' && source in ranked.heights && caught?.astray?.includes(source) !== true
   const mayFetch = highest > ranked.target || (mayLack && (published.hasUnasked || running.length > 0))
   // Otherwise its DA-included height would stay for good, and with it finality and pruning.
   const mustReadDa = published.onDa > 0 && fact(context, 'stopMembers').readDa?.includes(ranked.best) !== true
+  const { sound = [] } = fact(context, 'stopMembers')
+  const isUnproved = Object.keys(ranked.heights).some((name) => !sound.includes(name))
   const canFollow = ['member', 'retired', 'copy'].includes(seen.roles[ranked.best] ?? '')
   return {
     ...ranked,
-    sequencer: isSource ? context.source.spec.name : ranked.best,
+    sequencer: isSource ? source : ranked.best,
     published: highest,
     onDa: published.onDa,
     running,
-    catchesUp: (mayFetch || mustReadDa) && canFollow && context.facts.catchUp?.epoch !== context.epoch,
+    ...(caught?.recomputed === undefined ? {} : { isRecomputed: true }),
+    catchesUp: (mayFetch || mustReadDa || isUnproved) && canFollow && caught === undefined,
     unseen,
   }
 }
+
+const caughtUp = ({ facts, epoch }: RecoverContext) =>
+  facts.catchUp?.epoch === epoch ? facts.catchUp : undefined
 
 function noStore(unread: readonly NodeAnswers[]) {
   const all = unread.map(({ host, why }) => storeUnread(host, why))
@@ -108,8 +121,11 @@ export const copyBest: Step<'copyBest', RecoverFacts> = {
     const ranking = fact(context, 'rankStores')
     const source = hostNamed(context, ranking.sequencer)
     await runOk(context, source, dropBest(source.spec))
-    if (ranking.best !== ranking.sequencer)
-      await stageBestStore({ ...context, source }, hostNamed(context, ranking.best), noteOf(ranking))
+    const best = hostNamed(context, ranking.best)
+    const from = ranking.isRecomputed === true ? fullNodeOf(best) : best
+    if (from !== best) await keepStore(context, source)
+    if (best !== source) await stageBestStore({ ...context, source }, from, noteOf(ranking))
+    else if (from !== best) await stageLocalStore(context, source, from.spec.home, noteOf(ranking))
     return {}
   },
   verify: async (context, measured) => {
@@ -117,7 +133,8 @@ export const copyBest: Step<'copyBest', RecoverFacts> = {
     const { best, sequencer } = ranking
     const host = hostNamed(context, sequencer)
     const staged = await runOk(context, host, readWhole(host.spec))
-    return measured !== undefined && staged === (best === sequencer ? '' : noteOf(ranking))
+    return measured !== undefined &&
+      staged === (best === sequencer && ranking.isRecomputed !== true ? '' : noteOf(ranking))
       ? done({ from: best })
       : notYet(`${sequencer}: the store of ${best} is not there yet`)
   },

@@ -1,5 +1,6 @@
 import { EvhaError } from '../../../base/errors.ts'
 import { type DaClient, isPruned, wordsOf } from '../../../evnode/da.ts'
+import type { HeaderBlob } from '../../../evnode/da-blob.ts'
 import { daOf, signedHeaders } from '../chain/da.ts'
 import type { DaContext } from '../da/route.ts'
 import { stuck } from '../run-command.ts'
@@ -47,12 +48,13 @@ const heightsMax = 100_000
 /**
  * Reads DA back from its head, down to `floor` at most, until it has found the chain's highest block; 0 without one.
  * A new leader may submit older headers again, so the piece before the newest header is read too. Returns why not when
- * DA fails.
+ * DA fails. `each` gets the headers that were read.
  */
 export async function readBack(
   context: Parameters<typeof signedHeaders>[0] & Pick<StepContext, 'passing'>,
   { da, head }: AnsweringDa,
   floor: number,
+  each?: (header: HeaderBlob) => void,
 ): Promise<{ readonly from: number; readonly highest: number } | string> {
   let [from, highest, isLast] = [head + 1, 0, false]
   while (!isLast && from > Math.max(1, floor, head - heightsMax)) {
@@ -61,6 +63,7 @@ export async function readBack(
     isLast = highest > 0
     from = first
     for await (const [height, headers] of signedHeaders(context, da, first, last)) {
+      if (headers.kind === 'ok' && each !== undefined) headers.value.forEach(each)
       if (headers.kind === 'ok')
         highest = Math.max(highest, ...headers.value.map(({ header }) => header.height))
       else if (isPruned(headers) && height < head) [from, isLast] = [height + 1, true]

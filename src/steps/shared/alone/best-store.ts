@@ -9,7 +9,7 @@ import { difference } from '../host/listing/manifest.ts'
 import { serviceUser } from '../host/service-user.ts'
 import { storeIsLocked } from '../host/transfer/store.ts'
 import { runOk } from '../run-command.ts'
-import { fact, type Host } from '../step.ts'
+import { type CommonContext, fact, type Host } from '../step.ts'
 
 // The best store is installed beside the source's own, with only the files that differ. Until the point of no return the
 // source may have to become a member again, with its own store and Raft log.
@@ -44,6 +44,24 @@ export async function stageBestStore(context: CopyContext, best: Host, says: str
     bytes: fact(context, 'check').dataBytes,
   }
   await copyPass(scene, { source: 'still', tree, listed })
+  await runOk(context, source, markComplete(spec, says))
+}
+
+/** The same for a store in another home on the source's own host; its files are moved. */
+export async function stageLocalStore(
+  context: CommonContext,
+  source: Host,
+  home: string,
+  says: string,
+): Promise<void> {
+  const { spec } = source
+  const stage = sh('stage-local-store.sh', {
+    from: home,
+    place: place(spec),
+    home: spec.home,
+    dir: dataDirName,
+  })
+  await runOk(context, source, changes('move the best store beside its own', stage, { timeoutMs: 120_000 }))
   await runOk(context, source, markComplete(spec, says))
 }
 

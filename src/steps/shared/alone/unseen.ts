@@ -6,6 +6,8 @@ export interface Unseen {
   readonly what: string
   /** How to make it readable again. */
   readonly cure: string
+  /** The cure ends the run, so no `evha resume` follows it. */
+  readonly isOtherWay?: boolean
 }
 
 export const hostSilent = (name: string): Unseen => ({

@@ -9,7 +9,7 @@ import { unitMode } from '../../../../evnode/unit/mode.ts'
 import { hostPort } from '../../../../runbook/address.ts'
 import { digests, makeDirs, readDigests } from '../../host/files/files.ts'
 import { type InstalledFile, installInOrder } from '../../host/files/install-file.ts'
-import { serviceUser } from '../../host/service-user.ts'
+import { type MemberFacts, serviceUser } from '../../host/service-user.ts'
 import { reloadUnits } from '../../host/systemd/systemd.ts'
 import { configPath, genesisPath, nodeKeyPath, unitPath } from '../../host/systemd/unit-files.ts'
 import { installNodeKey, readNodeKeyPublic } from '../../member/install-identity.ts'
@@ -72,14 +72,17 @@ export async function planFullNodes(context: StepContext): Promise<readonly Full
   })
 }
 
-const listenAddress = (address: string, port: number) =>
+export const listenAddress = (address: string, port: number) =>
   `/${isIP(address) === 0 ? 'dns' : `ip${isIP(address)}`}/${address}/tcp/${port}`
 
 /**
  * Installs the missing or different files of each full node. Its key is its own, because a copied key would give two nodes
  * one peer id.
  */
-export async function installFullNodes(context: StepContext, nodes: readonly FullNode[]): Promise<void> {
+export async function installFullNodes(
+  context: StepContext<MemberFacts>,
+  nodes: readonly FullNode[],
+): Promise<void> {
   const of = (host: Host) => nodes.find(({ node }) => node === host)
   await onEach(
     nodes.map(({ node }) => node),

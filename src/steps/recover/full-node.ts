@@ -1,0 +1,113 @@
+// A member's own unit as a full node on its own store. A full node signs nothing.
+import { hostPort } from '../../base/host-port.ts'
+import { effectiveConfig } from '../../evnode/config/effective.ts'
+import { tooFarBack } from '../../evnode/log/errors.ts'
+import { lastFatalError } from '../../evnode/log/logs.ts'
+import { refusedBlock } from '../../evnode/log/state-seen.ts'
+import { counterKeys } from '../../evnode/rpc/rpc.ts'
+import { followDropIn } from '../../evnode/unit/full-node.ts'
+import { heightOf } from '../shared/chain/head.ts'
+import { holdsContainer } from '../shared/container/contained.ts'
+import { updateLauncher } from '../shared/container/way-back.ts'
+import { counterOf } from '../shared/da/progress.ts'
+import { daStartDir } from '../shared/da/start-height.ts'
+import { stopFullNode } from '../shared/evm/warm-up/end.ts'
+import { listenAddress } from '../shared/evm/warm-up/install.ts'
+import { away } from '../shared/evm/warm-up/place.ts'
+import { installHold } from '../shared/host/fence/hold.ts'
+import { eventsIn } from '../shared/host/systemd/log.ts'
+import { readNodeFiles } from '../shared/host/systemd/started-node.ts'
+import { startAgain } from '../shared/host/systemd/systemd.ts'
+import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
+import { orNull, runOk, until } from '../shared/run-command.ts'
+import { fact, type Host } from '../shared/step.ts'
+import type { RecoverContext } from './survey.ts'
+import { withWarmUp } from './warm-ups.ts'
+
+/** A node may wait 30 s for its peers before it fetches anything (node.md: P2P wait). */
+const progressMs = 45_000
+/** A node that has every known block gets this long for one that only its peers know. */
+const quietMs = 4_000
+const fetchMaxMs = 60 * 60_000
+/** A node opens every table first, and a long chain has tens of thousands (node.md: Opening a store). */
+const opensMs = 120_000
+/** A height that no DA reaches. */
+export const neverOnDa = 10 ** 15
+
+/** The P2P address of a store that only serves. No other node knows this port, so none brings it a block. */
+export const servingAt = ({ spec }: Host) => listenAddress(spec.address, away(spec.raftPort))
+
+/** With `peers` null it takes no block, so its store stays as it is, and a wrong state does not end it. */
+export async function startAsFullNode(
+  context: RecoverContext,
+  host: Host,
+  peers: readonly string[] | null,
+): Promise<boolean> {
+  const { spec } = host
+  const files = await readNodeFiles(context, host)
+  const hasClient = fact(context, 'check').execution !== undefined
+  if (hasClient && (await withWarmUp(context, [host])).length > 0) await stopFullNode(context, host)
+  if (holdsContainer(files.unit)) await updateLauncher(context, host)
+  const dropIn = followDropIn(
+    files.unit,
+    {
+      home: spec.home,
+      binary: spec.binary,
+      rpcAddress: hostPort(spec.rpc.host, spec.rpc.port),
+      besideRaft: true,
+      ...(peers === null
+        ? { p2pListen: servingAt(host), p2pPeers: [], daStart: neverOnDa }
+        : { p2pListen: effectiveConfig(files).p2pListen, p2pPeers: peers }),
+    },
+    daStartDir(spec),
+  )
+  await runOk(context, host, installHold(spec, 'recover', context.run, dropIn))
+  return (await orNull(context, () => runOk(context, host, startAgain(spec.unit)))) !== null
+}
+
+const newestLog = async (context: RecoverContext, host: Host) =>
+  eventsIn(context, host, (await unitStateOn(context, host)).invocation)
+
+/** Starts a store so that it only serves. Returns its height, or why it does not open. */
+export async function openStore(context: RecoverContext, host: Host): Promise<number | string> {
+  if (!(await startAsFullNode(context, host, null))) return 'its unit does not start'
+  const opened = await until(
+    context,
+    { timeoutMs: opensMs, everyMs: 200 },
+    async () => (await heightOf(context, host)) ?? (lastFatalError(await newestLog(context, host)) || null),
+  )
+  return opened ?? 'its RPC does not answer'
+}
+
+export interface Wanted {
+  /** The last block that somebody is known to serve. */
+  readonly height: number
+  /** The last block that it can see on DA. */
+  readonly onDa: number
+  readonly hasPeers: boolean
+  /** The beginning of the line of progress. */
+  readonly says: string
+}
+
+/** Returns when head and DA-included height no longer rise: '', or the error of a node that can take no more blocks. */
+export async function fetched(context: RecoverContext, host: Host, wanted: Wanted): Promise<string> {
+  let [head, included, risenMs, refusal] = [0, 0, context.now(), '']
+  await until(context, { timeoutMs: fetchMaxMs, everyMs: 200 }, async () => {
+    const now = (await heightOf(context, host)) ?? 0
+    if (now === 0) {
+      const events = await newestLog(context, host)
+      const said = lastFatalError(events)
+      refusal = refusedBlock(events)?.error ?? (tooFarBack.test(said) ? said : '')
+    }
+    if (now > head) [head, risenMs] = [now, context.now()]
+    const read = (await counterOf(context, host, counterKeys.included)) ?? 0
+    if (read > included) [included, risenMs] = [read, context.now()]
+    context.passing(
+      `${wanted.says} block ${head} of ${Math.max(head, wanted.height)}, and has seen ${included} on DA`,
+    )
+    const hasAll = now > 0 && head >= wanted.height && included >= wanted.onDa
+    const patienceMs = hasAll ? (wanted.hasPeers ? quietMs : 0) : progressMs
+    return refusal !== '' || context.now() - risenMs >= patienceMs ? true : null
+  })
+  return refusal
+}

@@ -1,0 +1,179 @@
+// The application's state and the store are two databases, and a power cut or a leader's last block leaves them apart.
+// No command shows that, and a sequencer would sign the wrong state root. So a copy of the store goes back, and takes the
+// blocks again as a full node, which checks each root. The store itself serves them and stays as it is.
+import { type Command, changes, script, sh } from '../../base/command.ts'
+import { hostPort } from '../../base/host-port.ts'
+import { defaultP2pPort, mergeConfig } from '../../evnode/config/config.ts'
+import { effectiveConfig } from '../../evnode/config/effective.ts'
+import { withoutRaft } from '../../evnode/config/raft-changes.ts'
+import { homeFiles } from '../../evnode/home.ts'
+import { peerIdOfPublicKey } from '../../evnode/peer-id.ts'
+import { counterKeys } from '../../evnode/rpc/rpc.ts'
+import { rollbackArgv } from '../../evnode/store/store.ts'
+import { fullNodeUnit } from '../../evnode/unit/full-node.ts'
+import { unitMode } from '../../evnode/unit/mode.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { heightOf } from '../shared/chain/head.ts'
+import { offlineHeight } from '../shared/chain/offline-height.ts'
+import { counterOf } from '../shared/da/progress.ts'
+import { startHeightFor } from '../shared/da/start-height.ts'
+import { removeFullNode, stopFullNode } from '../shared/evm/warm-up/end.ts'
+import { installFullNodes, listenAddress } from '../shared/evm/warm-up/install.ts'
+import { away, fullNodeOf, warmUpPermit, warmUpUnit } from '../shared/evm/warm-up/place.ts'
+import { readFencedGenesis } from '../shared/host/fence/key-aside.ts'
+import { makeDirs, remove } from '../shared/host/files/files.ts'
+import { asServiceUser, serviceUser } from '../shared/host/service-user.ts'
+import { readNodeFiles } from '../shared/host/systemd/started-node.ts'
+import { configPath, genesisPath, unitPath } from '../shared/host/systemd/unit-files.ts'
+import { readNodeKeyPublic } from '../shared/member/install-identity.ts'
+import { runOk, stuck, succeeds } from '../shared/run-command.ts'
+import { fact, type Host } from '../shared/step.ts'
+import type { RecoverFacts } from './facts.ts'
+import { fetched, neverOnDa, openStore, servingAt } from './full-node.ts'
+import type { RecoverContext } from './survey.ts'
+import { withWarmUp } from './warm-ups.ts'
+
+/** The second block above a height is the first whose root a node compares with one that it has computed. */
+const provingBlocks = 2
+/** How many blocks the copy goes back, in turn; after that it begins empty. */
+const depths = [provingBlocks, 64, 4_096]
+/** A later block's data may lie some DA heights below its header. */
+const daMargin = 10
+const longMs = 6 * 3_600_000
+
+const cloneStore = (says: string, { home }: NodeSpec, to: string): Command =>
+  changes(says, sh('clone-store.sh', { from: homeFiles(home).data, to }), { timeoutMs: longMs })
+
+/** Keeps the store that the computed one replaces. */
+export async function keepStore(context: RecoverContext, host: Host): Promise<void> {
+  const place = `${host.spec.home}/evha-old/store-${context.run}`
+  await runOk(context, host, cloneStore('keep its old store', host.spec, place))
+  context.tell(`${host.spec.name}: its old store is kept in ${place}`)
+}
+
+/** The copy has the place of an EVM chain's warm-up, which is no copy of a recovery. */
+export async function dropCopy(context: RecoverContext, host: Host): Promise<void> {
+  if (context.facts.rankStores === undefined || fact(context, 'check').execution !== undefined) return
+  if ((await withWarmUp(context, [host])).length > 0) await removeFullNode(context, host)
+}
+
+/** The host's store must be stopped, and end at `head`. Leaves it and the copy running, unless the copy refuses a block.
+ * `outside` are the other peers; with null the copy takes blocks from the store alone, and not from DA.
+ */
+export async function recompute(
+  context: RecoverContext,
+  host: Host,
+  head: number,
+  outside: readonly string[] | null,
+): Promise<NonNullable<RecoverFacts['catchUp']['recomputed']>> {
+  const copy = fullNodeOf(host)
+  const { name } = host.spec
+  const peers = outside ?? []
+  const { data } = homeFiles(copy.spec.home)
+  const user = serviceUser(context, host.spec)
+  // First, because the unit's file tells an abort that there is a copy.
+  await installCopy(context, host, peers, 0)
+  await runOk(context, host, cloneStore('copy its store', host.spec, data))
+  const opened = await openStore(context, host)
+  if (typeof opened === 'string') throw stuck(`${name}: its store does not open as a full node: ${opened}`)
+  const { published = 0, onDa = 0 } = outside === null ? {} : fact(context, 'rankStores')
+  const height = Math.max(head, published)
+  for (const from of [...depths.map((depth) => head - depth).filter((one) => one > 0), 0]) {
+    context.tell(
+      `${name}: computing the application's state again from ${from === 0 ? 'the first block' : `block ${from}`}, in a copy of its store`,
+    )
+    await installCopy(
+      context,
+      host,
+      peers,
+      outside === null ? neverOnDa : await daStartFor(context, host, from),
+    )
+    if (from === 0) {
+      await runOk(context, host, remove('empty the copy', [data]))
+      await runOk(context, host, makeDirs('0750', user, [data]))
+    } else {
+      const back = changes(
+        `take the copy back to block ${from}`,
+        asServiceUser(user, rollbackArgv(copy.spec, from)),
+        { timeoutMs: longMs },
+      )
+      // A store that has pruned these blocks refuses.
+      if (!(await succeeds(context, host, back))) continue
+    }
+    await runOk(context, host, startCopy(host.spec))
+    const refused = await fetched(context, copy, {
+      height,
+      onDa,
+      hasPeers: peers.length > 0,
+      says: `${name}: the copy has`,
+    })
+    const reached = await reachedBy(context, host, refused)
+    if (refused === '' && reached < head)
+      throw stuck(
+        `${name}: the copy of its store gets no block above ${reached}, and the store has ${head}; the store is unchanged`,
+        `read the copy's log on ${name}: journalctl -u ${copy.spec.unit}; then \`evha resume\``,
+      )
+    if (refused === '' || from === 0 || reached >= from + provingBlocks) return { height: reached, refused }
+  }
+  throw new Error('the empty copy ends the search')
+}
+
+async function reachedBy(context: RecoverContext, host: Host, refused: string): Promise<number> {
+  const running = refused === '' ? await heightOf(context, fullNodeOf(host)) : null
+  if (running !== null) return running
+  await stopFullNode(context, host)
+  return offlineHeight(context, fullNodeOf(host))
+}
+
+/** The copy must see the blocks above `from` on DA again, or its DA-included height would stay. */
+async function daStartFor(context: RecoverContext, host: Host, from: number): Promise<number> {
+  if (from === 0) return 0
+  const at = (await counterOf(context, host, counterKeys.daHeightOf(from))) ?? 0
+  return at === 0 ? startHeightFor(context, host) : Math.max(1, at - daMargin)
+}
+
+async function installCopy(
+  context: RecoverContext,
+  host: Host,
+  peers: readonly string[],
+  daStart: number,
+): Promise<void> {
+  const node = fullNodeOf(host)
+  const { spec } = node
+  const [files, genesis, key] = await Promise.all([
+    readNodeFiles(context, host),
+    runOk(context, host, readFencedGenesis(host.spec)),
+    readNodeKeyPublic(context, host),
+  ])
+  const unit = fullNodeUnit(files.unit, {
+    home: spec.home,
+    binary: spec.binary,
+    p2pListen: listenAddress(
+      spec.address,
+      spec.p2pPort ?? away(effectiveConfig(files).p2pPort ?? defaultP2pPort),
+    ),
+    p2pPeers: [`${servingAt(host)}/p2p/${peerIdOfPublicKey(Buffer.from(key, 'base64'))}`, ...peers],
+    rpcAddress: hostPort(spec.rpc.host, spec.rpc.port),
+    permit: warmUpPermit(host.spec),
+    besideRaft: true,
+    daStart,
+    isRolledBack: true,
+  })
+  const own = { mode: 0o600, owner: serviceUser(context, spec) }
+  const installed = [
+    { path: genesisPath(spec), text: `${genesis}\n`, ...own },
+    { path: configPath(spec), text: mergeConfig(files.configText, withoutRaft).text, ...own },
+    { path: unitPath(spec), text: unit, mode: unitMode(unit), owner: '' },
+  ]
+  await installFullNodes(context, [{ peer: host, node, files: installed }])
+}
+
+const startCopy = (spec: NodeSpec): Command =>
+  changes(
+    'start the copy as a full node',
+    script(
+      '. unit-control.sh\nmkdir -p "${2%/*}"\n: > "$2"\nstart_unit "$1"',
+      warmUpUnit(spec),
+      warmUpPermit(spec),
+    ),
+  )
