@@ -20,6 +20,9 @@ function hasMore({ raft: one }: SimNode, { raft: other }: SimNode): boolean {
   return own > its || (own === its && (one?.height ?? 0) > (other?.height ?? 0))
 }
 
+/** How long an elected follower waits for the blocks that it lacks. */
+const abdicatesMs = 5_000
+
 /** The running members and their leader. */
 export class Cluster {
   readonly members = new Set<SimNode>()
@@ -72,6 +75,8 @@ export class Cluster {
   }
 
   replicate(leader: SimNode, block: Signed): void {
+    // Raft's state machine refuses a repeated height, and the leader does not look.
+    if (block.height <= (leader.raft?.height ?? 0)) return
     leader.committed(leader, block)
     for (const node of this.#reached(leader)) if (node !== leader) node.committed(leader, block)
   }
@@ -128,15 +133,23 @@ export class Cluster {
       elected.fail(`invalid state: local height (${own}) ahead of raft (${committed})`)
       return
     }
-    if (committed > 0 && own < committed) {
+    // Only a follower is compared with Raft, and it can take only the last block from there.
+    if (elected.following && own === committed - 1) {
       elected.applyUpTo(sim.chain.store(elected.raft?.store ?? 0))
       this.changed(elected)
       return
     }
     this.leader = elected
     elected.hears(1 + Math.max(...this.#reached(elected).map(termOf)))
-    elected.lead()
+    if (elected.following && own < committed) elected.host.in(abdicatesMs, () => this.#abdicate(elected))
+    else elected.lead()
     this.#followAll(elected)
+  }
+
+  #abdicate(node: SimNode): void {
+    if (this.leader !== node) return
+    this.leader = null
+    this.changed(node)
   }
 
   #follow(node: SimNode): void {
@@ -147,8 +160,10 @@ export class Cluster {
     // A late member gets the blocks from the leader's log and over P2P.
     if (committed > 0 && node.raft !== null && this.leader !== null && this.leader !== node) {
       node.raft.height = Math.max(node.raft.height, committed)
-      node.raft.store = store?.id ?? 0
+      node.raft.store = this.leader.raft?.store ?? 0
+      node.raft.first ||= this.leader.raft?.first ?? 0
       node.raft.logTerm = Math.max(node.raft.logTerm, this.leader.raft?.logTerm ?? 0)
+      node.saveRaft()
       node.applyUpTo(store)
     }
   }

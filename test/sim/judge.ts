@@ -33,6 +33,7 @@ export class Judge {
   signed(node: SimNode, block: Signed): void {
     const { chain } = this.#sim
     if ((chain.signed.get(block.height)?.length ?? 0) > 1) this.say(`height ${block.height} is signed twice`)
+    if (!node.fitsItsStore) this.say(`${node.name} signs on application state that does not fit its store`)
     for (const other of this.#sim.nodes())
       if (other !== node && other.writes) this.say(`two write at once: ${node.name} and ${other.name}`)
   }

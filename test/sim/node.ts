@@ -2,8 +2,13 @@ import { type NodeConfig, readConfig } from '../../src/evnode/config/config.ts'
 import { homeOfStart } from '../../src/evnode/unit/unit.ts'
 import { keyAsidePath } from '../../src/steps/shared/host/fence/key-aside.ts'
 import { heightOf, type Signed, type Store } from './chain.ts'
+import { isNoted } from './guard/notes.ts'
 import type { SimHost } from './host.ts'
+import { misfitFile } from './node-disk.ts'
 import type { Running } from './programs.ts'
+
+/** systemd's default, after which it kills. */
+const stopTimeoutMs = 90_000
 
 const configs = new Map<string, NodeConfig>()
 
@@ -27,6 +32,10 @@ export interface RaftDir {
   /** The newest block that Raft has committed, as far as this member knows; 0 before the first. */
   height: number
   store: number
+  /** The lowest block in its log; 0 before the first. */
+  first: number
+  /** Its last entry is a leader's barrier, so that leader may have executed one more block. */
+  endsInBarrier: boolean
   /** The newest term that it knows, and the term of its newest entry. A log with a newer term wins. */
   term: number
   logTerm: number
@@ -53,6 +62,9 @@ export class SimNode implements Running {
   stopping = false
   gone = false
   following = false
+  /** The guard keeps the other members away from it. */
+  isCutOff = false
+  #hangs = false
   #rewrites = 0
   #tolerated = false
   #produceOff: (() => void) | null = null
@@ -99,6 +111,15 @@ export class SimNode implements Running {
     return this.isSingle ? !this.stopping : this.host.sim.cluster.leader === this
   }
 
+  /** True when it writes, and no filter of a guard drops its barriers. */
+  get maySign(): boolean {
+    return this.writes && (this.isSingle || !isNoted(this.host, 'filter'))
+  }
+
+  get fitsItsStore(): boolean {
+    return !this.host.files.exists(misfitFile(this.home))
+  }
+
   /** True when RPC is open: always for a single sequencer, and while there is a leader for a member. */
   get answers(): boolean {
     if (!this.up || this.gone || this.#isolated || this.stopping) return false
@@ -110,6 +131,7 @@ export class SimNode implements Running {
   }
 
   term(): void {
+    if (this.#hangs) this.host.in(stopTimeoutMs, () => this.kill())
     if (this.stopping || this.gone) return
     this.stopping = true
     const { sim } = this.host
@@ -230,7 +252,7 @@ export class SimNode implements Running {
         this.fail('bootstrap cluster: bootstrap only works on new clusters')
         return
       }
-      this.raft = { voters, height: 0, store: 0, term: 1, logTerm: 1 }
+      this.raft = { voters, height: 0, store: 0, first: 0, endsInBarrier: false, term: 1, logTerm: 1 }
       this.#log('"level":"info","message":"bootstrapped raft cluster"')
     } else {
       this.raft = JSON.parse(kept) as RaftDir
@@ -238,11 +260,9 @@ export class SimNode implements Running {
       this.#log('"level":"info","message":"raft node started with existing local state"')
     }
     files.makeDirs(dir)
-    this.#saveRaft()
-    if (this.#isolated) return
-    // The node applies again what Raft has committed in its log.
-    if (this.raft.height > heightOf(this.store)) this.applyUpTo(sim.chain.store(this.raft.store))
-    if (!this.gone) sim.cluster.joined(this)
+    this.saveRaft()
+    // The node applies its log before it listens to it, so a store that is behind stays behind.
+    if (!this.#isolated && !this.isCutOff) sim.cluster.joined(this)
   }
 
   #members(index: number, voters: RaftDir['voters']): void {
@@ -254,7 +274,7 @@ export class SimNode implements Running {
   hears(term: number): void {
     if (this.raft === null || this.raft.term >= term) return
     this.raft.term = term
-    this.#saveRaft()
+    this.saveRaft()
   }
 
   follow(): void {
@@ -274,6 +294,14 @@ export class SimNode implements Running {
 
   loseLock(): void {
     if (this.gone) return
+    const { cluster, random, shutdownHangs } = this.host.sim
+    if (shutdownHangs > 0 && random.chance(shutdownHangs)) {
+      this.#log('"level":"info","message":"halting full node and its sub services..."')
+      this.#hangs = true
+      this.stopping = true
+      cluster.left(this)
+      return
+    }
     this.#log('"level":"error","error":"leader lock lost","message":"node error"')
     this.#end(1)
   }
@@ -292,6 +320,10 @@ export class SimNode implements Running {
       this.loseLock()
       return
     }
+    if (!this.maySign) {
+      this.#produceNext(200)
+      return
+    }
     const block = sim.chain.sign(this.store, sim.timeline.now, this.name)
     sim.judge.signed(this, block)
     this.store = sim.chain.onTop(block, this.store)
@@ -304,10 +336,12 @@ export class SimNode implements Running {
   /** Raft has committed this block; the store follows now or a little later. */
   committed(leader: SimNode, block: Signed): void {
     if (this.raft === null || leader.store === null) return
+    this.raft.first ||= block.height
+    this.raft.endsInBarrier = false
     this.raft.height = block.height
     this.raft.store = leader.store.id
     this.raft.logTerm = leader.raft?.term ?? 0
-    this.#saveRaft()
+    this.saveRaft()
     if (leader === this) return
     const { random } = this.host.sim
     const store = leader.store
@@ -321,6 +355,10 @@ export class SimNode implements Running {
     const missing: Signed[] = []
     for (let at: Store | null = store; at !== null && at.top.height > heightOf(this.store); at = at.below)
       missing.push(at.top)
+    if (missing.length > 0 && !this.fitsItsStore) {
+      this.fail('invalid last app hash')
+      return
+    }
     for (const block of missing.reverse()) {
       if (block.parent !== (this.store?.top.hash ?? '')) {
         // A process takes its first mismatch for a change of keys.
@@ -346,7 +384,7 @@ export class SimNode implements Running {
     files.write(memory, text)
   }
 
-  #saveRaft(): void {
+  saveRaft(): void {
     const dir = this.config?.raft.dir ?? ''
     this.host.files.makeDirs(dir)
     this.host.files.write(`${dir}/raft-log.db`, JSON.stringify(this.raft))

@@ -78,6 +78,8 @@ export class Sim {
   saysItLeads: ((host: SimHost) => boolean) | null = null
   /** The nodes' units log to files, so no journal has a line of them. */
   logsIntoFiles = false
+  /** How likely a leader that loses its lock hangs in its shutdown. */
+  shutdownHangs = 0
   /** How many blocks below its head a node still serves. */
   keepsBlocks = Number.POSITIVE_INFINITY
   /** What the operator was asked at gates. */

@@ -1,6 +1,8 @@
 import { nodeCommand, parseUnit, type Unit, unitList, unitValue } from '../../src/evnode/unit/unit.ts'
 import { type ActiveState, afterExit, pathsHold } from '../../src/lab/systemd/unit-rules.ts'
+import { guardFiles } from '../../src/steps/shared/host/guard/member-guard.ts'
 import { parentOf } from './files.ts'
+import { before } from './guard/before.ts'
 import type { SimHost } from './host.ts'
 import { type Running, spawn } from './programs.ts'
 
@@ -103,6 +105,10 @@ export class Systemd {
     if (!pathsHold(unit, 'ConditionPathExists', (path) => this.#host.files.exists(path))) return ''
     const argv = argvOf(unit)
     if (argv === null) return `Unit ${service.name} has no command.`
+    const { program, guard } = guardFiles(this.#host.spec)
+    const runs = (key: string, words: string) =>
+      unitList(unit, 'Service', key).some((line) => line.endsWith(words))
+    if (runs('ExecStartPre', `${program} before`)) before(this.#host)
     service.invocation = `${this.#host.bootId.slice(0, 16)}${String(++this.#invocations).padStart(16, '0')}`
     service.active = 'active'
     service.result = 'success'
@@ -114,6 +120,8 @@ export class Systemd {
       isolated: service.setting('PrivateNetwork') === 'yes',
       exited: (code) => this.#exited(service, code),
     })
+    const watch = runs('ExecStartPost', ` start ${guard}`) ? this.service(guard) : null
+    if (watch !== null) this.start(watch)
     const maxSeconds = service.setting('RuntimeMaxSec')
     if (maxSeconds !== undefined)
       service.runtimeOff = this.#host.in(Number(maxSeconds) * 1_000, () => this.stop(service))
