@@ -71,7 +71,8 @@ as_new_leader() {
     [ $((now - staleSince)) -lt $((peerWait + blockWait)) ] || end 2 'This member was elected, and has not shown that it may sign.'
     return
   fi
-  [ "$logged" -le $((stored + 1)) ] || : > "$volatile/catch-up"
+  # A member that wins again and again may be the only one that can, and a leader takes no block from its peers.
+  if [ "$logged" -gt $((stored + 1)) ] || [ "$failures" -gt 2 ]; then : > "$volatile/catch-up"; fi
   if [ "$failures" -gt 2 ] && append_entries 00 0 && forbid_signing_in_term "$term"; then
     tick 4
     forbid_signing
@@ -163,6 +164,12 @@ catch_up() {
     done
     checkpoint "$stored"
     rm -f "$volatile/failures"
+  elif [ "$logged" -gt "$stored" ]; then
+    await_syncer
+    for ((roseAt = now; stored < logged && now - roseAt < 5; )); do
+      tick 0.2
+      ask_height
+    done
   fi
   end 10 "This member has taken what it can from its Raft log, and has block $stored."
 }

@@ -29,7 +29,7 @@ function rollBackIfInDoubt(host: SimHost, log: RaftDir, hasRebooted: boolean): v
   const mayHaveExecuted = isNoted(host, 'led') && log.endsInBarrier
   if (!mayHaveExecuted && !(mayHaveLost && (height !== synced || log.height > synced + 1))) return
   const target = Math.min(height - 1, mayHaveLost ? synced : height)
-  if (target <= 0 || target + 1 < log.first) return
+  if (target <= 0 || (hasRebooted && target + 1 < log.first)) return
   dropBlocksAbove(host, target)
   const misfit = misfitFile(host.spec.home)
   if (Number(host.files.read(misfit)) >= target) host.files.remove(misfit)

@@ -8,6 +8,7 @@ const dirs = {
   led: 'kept',
   booted: 'volatile',
   'catch-up': 'volatile',
+  failures: 'volatile',
   filter: 'volatile',
 } as const
 

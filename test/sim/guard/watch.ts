@@ -77,19 +77,23 @@ export class Watch implements Running {
       this.#isAllowed = true
       note(host, 'led')
       forget(host, 'filter')
+      forget(host, 'failures')
       return
     }
     this.#staleMs += tickMs
     if (this.#staleMs <= staleMaxMs) return
-    if (logged > stored + 1) note(host, 'catch-up')
+    if (logged > stored + 1 || isNoted(host, 'failures')) note(host, 'catch-up')
+    note(host, 'failures')
     if (this.#mayEnd(node, `it leads with block ${stored} in its store and ${logged} in its log`)) node.term()
   }
 
-  /** Up to the block before the last, which Raft may never have committed. */
+  /** Up to the block before the last, which Raft may never have committed; that one comes only from a peer's store. */
   #catchUp(node: SimNode): void {
     const { raft } = node
     if (raft === null || node.stopping) return
-    node.applyUpTo(storeUpTo(this.#host.sim.chain.store(raft.store), raft.height - 1))
+    const { chain, cluster } = this.#host.sim
+    const isStored = [...cluster.members].some((peer) => heightOf(peer.store) >= raft.height)
+    node.applyUpTo(storeUpTo(chain.store(raft.store), raft.height - (isStored ? 0 : 1)))
     if (this.#mayEnd(node, `it has caught up to block ${this.#checkpoint(node)}`)) node.term()
   }
 
