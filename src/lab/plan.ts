@@ -219,7 +219,7 @@ nodes:
 ${plan.hosts.map(node).join('')}${plan.bare ? newChainText(plan) : `source: ${first?.name}\n`}raft:
   port: ${first?.raftPort}
   dir: raft
-  timing: auto
+  timing: ${plan.fast ? '{ heartbeatMs: 350, electionMs: 1000, leaseMs: 350, sendMs: 200 }' : 'auto'}
 p2p:
   port: ${first?.p2pPort}
 ${trafficText(plan)}window:

@@ -8,14 +8,14 @@ test('the settings for evnode.yaml on stdout, and their reason on stderr', async
   expect({ exitCode, stdout }).toEqual({
     exitCode: 0,
     stdout: `raft.send_timeout: 200ms
-raft.heartbeat_timeout: 500ms
-raft.leader_lease_timeout: 350ms
+raft.heartbeat_timeout: 2s
+raft.leader_lease_timeout: 2s
 raft.election_timeout: 2s
 `,
   })
   expect(stderr).toContain('the largest round trip is 100 ms')
   expect(JSON.parse((await evha(['timing', '--rtt', '100', '--json'])).stdout)).toMatchObject({
-    heartbeatMs: 500,
+    heartbeatMs: 2000,
     settings: { 'raft.election_timeout': '2s' },
   })
 })

@@ -8,19 +8,15 @@ import {
   timingFor,
 } from '../../src/evnode/config/timing.ts'
 
-test.each([null, 0.2, 23, 50])(
-  "with %s ms the node's defaults apply, and the lease lasts until an election can begin",
-  (rtt) => {
-    expect(timingFor(rtt)).toMatchObject({ heartbeatMs: 350, electionMs: 1000, leaseMs: 350, sendMs: 200 })
-    expect(timingFor(rtt).because).toContain("the node's defaults")
-  },
-)
+test.each([null, 0.2, 23, 50])('with %s ms a leader outlasts a second without its network', (rtt) => {
+  expect(timingFor(rtt)).toMatchObject({ heartbeatMs: 2000, electionMs: 2000, leaseMs: 2000, sendMs: 200 })
+  expect(timingFor(rtt).because).toMatch(/^timeouts of 2000 ms/)
+})
 
 test("with a long round trip the guide's rules apply", () => {
-  expect(timingFor(200)).toMatchObject({ heartbeatMs: 1000, electionMs: 4000, leaseMs: 500, sendMs: 400 })
-  expect(timingFor(100)).toMatchObject({ heartbeatMs: 500, electionMs: 2000, leaseMs: 350, sendMs: 200 })
-  expect(timingFor(60.2)).toMatchObject({ heartbeatMs: 350, electionMs: 1204, leaseMs: 350, sendMs: 200 })
-  expect(timingFor(100).because).toContain('the largest round trip is 100 ms')
+  expect(timingFor(200)).toMatchObject({ heartbeatMs: 2000, electionMs: 4000, leaseMs: 2000, sendMs: 400 })
+  expect(timingFor(900)).toMatchObject({ heartbeatMs: 4500, electionMs: 18_000, leaseMs: 2250, sendMs: 1800 })
+  expect(timingFor(200).because).toContain('the largest round trip is 200 ms')
 })
 
 test('chosen timeouts last while the network gets a fifth slower, and not for twice the distance', () => {

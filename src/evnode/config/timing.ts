@@ -27,10 +27,11 @@ export const skewMaxMs = 1_000
 const timeoutMsMin = 5
 
 /**
- * The shortest timeouts that evha chooses. No follower starts an election before the heartbeat timeout, so a shorter lease
- * only makes the leader exit when a busy host pauses (node.md: Raft timeouts).
+ * The shortest timeouts that evha chooses (docs/benchmarks.md). A leader that loses its lease exits, and loses what users have just
+ * sent. After a network was away for a second, TCP sends again within 1.5 s; this lease outlasts that. Raft allows no shorter heartbeat
+ * or election timeout beside it.
  */
-const leastTiming: Timing = { ...nodeTiming, leaseMs: nodeTiming.heartbeatMs }
+export const leastTiming: Timing = { ...nodeTiming, heartbeatMs: 2_000, electionMs: 2_000, leaseMs: 2_000 }
 
 /** The public guide's rules (node.md: Raft timeouts), and no value below `least`. */
 function byRule(rttMs: number, least: Timing): Timing {
@@ -45,14 +46,14 @@ function byRule(rttMs: number, least: Timing): Timing {
 
 /** Timeouts from the largest average round trip between any two nodes. `rttMaxMs` null: not measured. */
 export function timingFor(rttMaxMs: number | null): ChosenTiming {
-  const least = `the node's defaults with a lease of ${leastTiming.leaseMs} ms`
+  const least = `timeouts of ${leastTiming.leaseMs} ms`
   if (rttMaxMs === null) return { ...leastTiming, because: `${least}: no round trip was measured` }
   const chosen = byRule(rttMaxMs, leastTiming)
   const rtt = `the largest round trip is ${Number(rttMaxMs.toFixed(1))} ms`
   const raised = Object.entries(chosen).some(([name, ms]) => ms > leastTiming[name as keyof Timing])
   const because = raised
     ? `${rtt}: heartbeat 5 x that, election 4 x heartbeat, lease half of it, send 2 x, none below ${least}`
-    : `${least}: ${rtt}, and tighter values make leaders exit on a busy host`
+    : `${least}: ${rtt}, and with shorter ones a leader exits when its network is away for a second`
   return { ...chosen, because }
 }
 

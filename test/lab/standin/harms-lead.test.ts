@@ -115,7 +115,7 @@ test("the guide's example of timeouts makes leaders exit on busy hosts; evha's t
     })
     expect(await losesLease(scratch, places, [...guide, '--evnode.raft.send_timeout=50ms'])).toBe(true)
     // The example is for a round trip of 23 ms; evha's lease for the same is longer than that pause.
-    expect(timingFor(23).leaseMs).toBe(350)
+    expect(timingFor(23).leaseMs).toBe(2_000)
     expect(nodeTiming.leaseMs).toBeGreaterThan(2 * busyMs)
     expect(await losesLease(scratch, places, [])).toBe(false)
   }))

@@ -4,12 +4,13 @@ import { durationText } from '../../../evnode/config/go-duration.ts'
 import {
   distantNodes,
   isTooShort,
+  leastTiming,
   type MeasuredLink,
   skewMaxMs,
   timingFor,
 } from '../../../evnode/config/timing.ts'
 import { knownFaults } from '../../../evnode/version.ts'
-import { blocks, everyNode, type Finding, warns } from '../finding.ts'
+import { blocks, everyNode, type Finding, notes, warns } from '../finding.ts'
 import type { MemberInspection } from './inspect.ts'
 
 /** Each block has two barriers and itself in the Raft log (node.md: Raft log). */
@@ -22,12 +23,13 @@ export function clusterFindings(
   members: readonly MemberInspection[],
   links: readonly MeasuredLink[] | null,
   tookMs: number,
+  isAutoTiming = false,
 ): Finding[] {
   return [
     ...otherPeers(members),
     ...otherBinaries(members),
     ...otherClocks(members, tookMs),
-    ...onceForAll(members, (one) => shortTimeouts(one, links)),
+    ...onceForAll(members, (one) => shortTimeouts(one, links, isAutoTiming)),
     ...onceForAll(members, shortLog),
     ...onceForAll(members, oldRelease),
   ]
@@ -113,25 +115,41 @@ function otherClocks(members: readonly MemberInspection[], tookMs: number): Find
   })
 }
 
-function shortTimeouts({ host, config }: MemberInspection, links: readonly MeasuredLink[] | null): Finding[] {
+function shortTimeouts(
+  { host, config }: MemberInspection,
+  links: readonly MeasuredLink[] | null,
+  isAuto: boolean,
+): Finding[] {
   if (links === null || links.length === 0) return []
   const rttMs = Math.max(...links.map((link) => link.rttMs))
   const { heartbeatMs, electionMs, leaseMs } = config.raft
-  if (!isTooShort(config.raft, rttMs)) return []
   const { because, ...wanted } = timingFor(rttMs)
-  const far = distantNodes(links)
   const [heartbeat, election, lease, send] = [
     wanted.heartbeatMs,
     wanted.electionMs,
     wanted.leaseMs,
     wanted.sendMs,
   ].map(durationText)
+  const cure = `\`evha restart RUNBOOK --config raft.heartbeat_timeout=${heartbeat} --config raft.election_timeout=${election} --config raft.leader_lease_timeout=${lease} --config raft.send_timeout=${send}\``
+  if (isTooShort(config.raft, rttMs)) {
+    const far = distantNodes(links)
+    return [
+      warns(
+        host.spec.name,
+        `its Raft timeouts are too short for the network: heartbeat ${heartbeatMs} ms, election ${electionMs} ms, lease ${leaseMs} ms`,
+        `leaders lose the lead without a fault, and an election may take minutes${far.length === 0 ? '' : `; ${far.join(' and ')} is far from the others`}`,
+        cure,
+        because,
+      ),
+    ]
+  }
+  if (!isAuto || leaseMs >= leastTiming.leaseMs) return []
   return [
-    warns(
+    notes(
       host.spec.name,
-      `its Raft timeouts are too short for the network: heartbeat ${heartbeatMs} ms, election ${electionMs} ms, lease ${leaseMs} ms`,
-      `leaders lose the lead without a fault, and an election may take minutes${far.length === 0 ? '' : `; ${far.join(' and ')} is far from the others`}`,
-      `\`evha restart RUNBOOK --config raft.heartbeat_timeout=${heartbeat} --config raft.election_timeout=${election} --config raft.leader_lease_timeout=${lease} --config raft.send_timeout=${send}\``,
+      `its leader's lease is ${leaseMs} ms`,
+      'a leader exits when its network is away for a second, and loses the transactions that it has just accepted',
+      cure,
       because,
     ),
   ]

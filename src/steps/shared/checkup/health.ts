@@ -109,7 +109,7 @@ export async function healthOf(whole: StepContext, reached: readonly Host[]): Pr
       // A member that does not answer has a finding already.
       look instanceof EvhaError && look.kind !== 'unreachable' ? [unread(host.spec.name, look)] : [],
     ),
-    ...clusterFindings(withRaft, links, tookMs),
+    ...clusterFindings(withRaft, links, tookMs, context.runbook.raft.timing === 'auto'),
     ...members.flatMap((member) => [
       ...proposerFindings(member, proposer),
       ...kmsFindings(member, leader),

@@ -120,8 +120,13 @@ test('timeouts that are too short for one distant node are reported once, with t
   expect(found).toMatchObject({
     host: everyNode,
     why: expect.stringContaining('node-3 is far from the others'),
-    cure: expect.stringContaining('--config raft.heartbeat_timeout=600ms'),
+    cure: expect.stringContaining('--config raft.heartbeat_timeout=2s'),
   })
+  const near = between(() => 1)
+  expect(clusterFindings(all(member('node-1')), near, 0)).toEqual([])
+  expect(clusterFindings(all(member('node-1')), near, 0, true)).toMatchObject([
+    { level: 'notes', cure: expect.stringContaining('--config raft.leader_lease_timeout=2s') },
+  ])
 })
 
 test("a Raft log of seconds is reported with the setting for ten minutes at the chain's pace", () => {
