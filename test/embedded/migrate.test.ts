@@ -48,8 +48,10 @@ async function everyNodeIsPermanent(nodes: number, lab: Lab): Promise<void> {
       `node-${k}`,
       'systemctl show ev-node.service --property=UnitFileState,ActiveState,DropInPaths',
     )
-    const fence = `${lab.root}/node-${k}/etc/systemd/system/ev-node.service.d/91-evha-member.conf`
-    expect(shown.stdout).toBe(`UnitFileState=enabled\nActiveState=active\nDropInPaths=${fence}\n`)
+    const dropIns = ['91-evha-member.conf', '94-evha-guard.conf'].map(
+      (name) => `${lab.root}/node-${k}/etc/systemd/system/ev-node.service.d/${name}`,
+    )
+    expect(shown.stdout).toBe(`UnitFileState=enabled\nActiveState=active\nDropInPaths=${dropIns.join(' ')}\n`)
     const unit = readFileSync(`${lab.root}/node-${k}/etc/systemd/system/ev-node.service`, 'utf8')
     expect(unit).toMatch(/^AssertPathExists=\|.*\/permits\/raft$/m)
   }

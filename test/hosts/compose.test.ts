@@ -40,6 +40,8 @@ composeTest(
           expect(await runs(hosts), `${starter}, without the fence`).toBe(true)
           await did(hosts, 'node-1', `rm /run/ev-node.door; docker stop ${stack.container}`)
         }
+        // Docker has just made the container again, and does not sync it.
+        await did(hosts, 'node-1', 'sync -f / /var/lib')
         await powerCut(hosts)
         expect(await runs(hosts), 'a power cut').toBe(false)
 

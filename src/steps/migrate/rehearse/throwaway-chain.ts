@@ -4,6 +4,7 @@ import { ballastDir } from '../../../evnode/config/throwaway.ts'
 import { homeFiles, initArgv } from '../../../evnode/home.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { warmUpUnit, warmUpUnitPath } from '../../shared/evm/warm-up/place.ts'
+import { guardFiles } from '../../shared/host/guard/member-guard.ts'
 import { asServiceUser } from '../../shared/host/service-user.ts'
 import { permitDropInPath, unitPath } from '../../shared/host/systemd/unit-files.ts'
 
@@ -111,6 +112,8 @@ export const removeInstalled = (spec: NodeSpec, chain: string): Command =>
         chain,
         pass: spec.passphraseFile ?? '',
         full: warmUpUnit(spec),
+        guardUnit: guardFiles(spec).unitFile,
+        guardDropIn: guardFiles(spec).dropIn,
       },
       ...installed(spec),
       permitDropInPath(spec).replace(/\/[^/]*$/, ''),

@@ -12,10 +12,13 @@ while [ "$#" -gt 1 ]; do
   mkdir -p "${2%/*}"
   # Read inside, so that a link leads to no file of the host.
   (umask 077 && docker exec "$container" cat -- "$1" > "$2")
+  sync -- "$2" "${2%/*}"
   shift 2
 done
 docker update --restart=no "$container" >/dev/null
 systemctl daemon-reload
 for socket in "$reach"*.socket; do [ ! -e "$socket" ] || systemctl enable --now "${socket##*/}"; done
 systemctl enable "$unit"
+# From here on only the unit starts the sequencer, also after a power cut.
+sync -f "${reach%/*}"
 systemctl start "$unit"

@@ -35,3 +35,4 @@ fi
 docker update --restart="$restart" "$container" >/dev/null
 docker rm --force "$member" >/dev/null 2>&1 || :
 rm -rf -- "$dir" "$secrets"
+sync -f "${file%/*}"

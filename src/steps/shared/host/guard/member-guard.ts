@@ -1,4 +1,4 @@
-import { type Command, changes, sh } from '../../../../base/command.ts'
+import { type Command, changes, script, sh } from '../../../../base/command.ts'
 import { EvhaError } from '../../../../base/errors.ts'
 import { shellFile, withLibraries } from '../../../../base/shell-files.ts'
 import { evmDatabase } from '../../../../evnode/execution.ts'
@@ -110,9 +110,17 @@ export async function guardIfPossible(context: CommonContext, host: Host): Promi
 
 /** systemd must read its units again afterwards. */
 export function removeGuard(spec: NodeSpec): Command {
-  const { guard, program, unitFile, dropIn, kept, volatile, values } = guardFiles(spec)
+  const { program, unitFile, dropIn, kept, volatile, values } = guardFiles(spec)
   return changes(
     'remove the guard of a member',
-    sh('remove-guard.sh', { guard, program, unitFile, dropIn, kept, volatile, values }),
+    script(
+      '. end-guard.sh\nend_guard "$1" "$2"\nrm -rf "$@"',
+      unitFile,
+      dropIn,
+      program,
+      values,
+      kept,
+      volatile,
+    ),
   )
 }

@@ -26,7 +26,7 @@ for trigger in $(systemctl show "$unit" --property=TriggeredBy --value 2>/dev/nu
     /etc/cron.daily/* /etc/cron.weekly/* /etc/cron.monthly/* /var/spool/cron/* /var/spool/cron/crontabs/*
   for other in "${file%/*}"/*.service; do
     # The guard of a member ends its process, and starts none.
-    [ "$other" != "${file%/*}/evha-guard-$unit" ] || continue
+    case ${other##*/} in evha-guard-*) continue ;; esac
     if [ "$other" != "$file" ] && [ ! -e "$other.d/$replaced" ]; then grep -sHE '^[[:space:]]*Exec[A-Za-z]*=' "$other" | grep -F -e "${unit%.service}" -e "$binary"; fi
   done
 } | grep -v '^[^:]*:[[:space:]]*#' | head -n 20 | cut -c 1-300 | while IFS= read -r found; do
