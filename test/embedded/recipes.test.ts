@@ -47,7 +47,7 @@ test('from a plan to a cluster that is upgraded, drilled and repaired', { tags: 
     appendFileSync(build, '\n# the new build\n')
     await types('evha restart runbook.yaml --binary ./new-build', 0, 'restart')
     expect(readFileSync(installed).includes('# the new build')).toBe(true)
-    await types('evha restart runbook.yaml --config raft.heartbeat_timeout=500ms', 0, 'restart')
+    await types('evha restart runbook.yaml --config raft.election_timeout=3s', 0, 'restart')
     await types('evha drill runbook.yaml --by kill', 0, 'drill')
     await does(lab, 'node-3', 'systemctl stop ev-node.service; rm -rf var/lib/ev-node/*')
     await types('evha repair runbook.yaml node-3', 0, 'repair')

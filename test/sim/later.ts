@@ -29,7 +29,7 @@ export const laterIn = (goal: string): Later | null => {
 
 /** The request to each of them. */
 export const asked = {
-  restart: { config: { 'raft.heartbeat_timeout': '400ms' } } satisfies AskedRestart,
+  restart: { config: { 'raft.election_timeout': '3s' } } satisfies AskedRestart,
   drill: { rounds: 2, everyMs: 1_000, by: 'kill', node: null } satisfies AskedDrill,
   // Its disk was lost.
   repair: { node: 'node-3', without: [] } satisfies AskedRepair,

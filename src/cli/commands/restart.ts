@@ -29,7 +29,7 @@ export function addRestart(program: Command, act: Act): void {
     ],
     ['evha restart runbook.yaml --image example/ev-node:v2', 'the same for nodes in containers'],
     [
-      'evha restart runbook.yaml --config raft.heartbeat_timeout=500ms',
+      'evha restart runbook.yaml --config raft.election_timeout=3s',
       'with a changed setting of evnode.yaml',
     ],
   ])
