@@ -46,6 +46,8 @@ const allAbove = (hosts: Hosts, height: number) =>
 
 hostsTest(
   'a cluster comes back from a power cut of all members and from a hang; without its guards it signs heights twice',
+  // As long as the tests of the shards: it waits for two boots, a hang and a catch-up.
+  { timeout: 600_000 },
   () =>
     withHosts(
       3,
