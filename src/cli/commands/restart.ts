@@ -28,10 +28,7 @@ export function addRestart(program: Command, act: Act): void {
       'with a new binary; a node that fails gets the old one back',
     ],
     ['evha restart runbook.yaml --image example/ev-node:v2', 'the same for nodes in containers'],
-    [
-      'evha restart runbook.yaml --config raft.election_timeout=3s',
-      'with a changed setting of evnode.yaml',
-    ],
+    ['evha restart runbook.yaml --config raft.election_timeout=3s', 'with a changed setting of evnode.yaml'],
   ])
     .argument('<runbook>', 'the runbook file')
     .option('--binary <file>', 'a new build of the node, for nodes without a container')
