@@ -49,3 +49,13 @@ export function writeAll(file: number, content: string | Buffer): void {
     written += writeSync(file, bytes, written, bytes.length - written)
   }
 }
+
+/** Makes the names in a directory durable. */
+export function syncDirectory(path: string): void {
+  const directory = openSync(path, 'r')
+  try {
+    fsyncSync(directory)
+  } finally {
+    closeSync(directory)
+  }
+}

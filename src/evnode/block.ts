@@ -1,4 +1,4 @@
-import { createHash, createPublicKey, verify } from 'node:crypto'
+import { createHash, createPublicKey, type KeyObject, verify } from 'node:crypto'
 import { isObject, type Json } from './json.ts'
 import { proposerAddressOf } from './signer.ts'
 import { bytesField, fieldsOf, messageField, varintField } from './wire.ts'
@@ -159,13 +159,19 @@ export function libp2pPublicKey(raw: Buffer): string {
   return Buffer.concat([libp2pEd25519, raw]).toString('base64')
 }
 
+/** A chain has one key, and parsing it takes longer than checking a signature. */
+let lastKey: { readonly text: string; readonly key: KeyObject } | undefined
+
 /** True when `signature` (base64) over `bytes` is by the key (libp2p's encoding, base64). Never throws. */
 export function signedBy(pubKeyBase64: string, bytes: Buffer, signatureBase64: string): boolean {
   const raw = rawPublicKey(pubKeyBase64)
   const signature = Buffer.from(signatureBase64, 'base64')
   if (raw === undefined || signature.length !== 64) return false
-  const key = createPublicKey({ key: Buffer.concat([spkiEd25519, raw]), format: 'der', type: 'spki' })
-  return verify(null, bytes, key, signature)
+  if (lastKey?.text !== pubKeyBase64) {
+    const key = createPublicKey({ key: Buffer.concat([spkiEd25519, raw]), format: 'der', type: 'spki' })
+    lastKey = { text: pubKeyBase64, key }
+  }
+  return verify(null, bytes, lastKey.key, signature)
 }
 
 /**

@@ -1,10 +1,11 @@
 import { constants, openSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { syncDirectory } from '../base/atomic-write.ts'
 import { cannotWrite, JournalWriter, type WriterOptions } from './journal-writer.ts'
 import { lineHash, noPrevious } from './line.ts'
 import { type JournalContent, journalName, readJournal } from './read-journal.ts'
 import type { Body, Entry, JournalRecord, RecordOf } from './record.ts'
-import { replaceFile, syncDirectory } from './write-file.ts'
+import { replaceFile } from './write-file.ts'
 
 /** An incomplete last line that was set aside when the journal was opened. */
 export interface SetAside {

@@ -2,12 +2,13 @@ import { randomBytes } from 'node:crypto'
 import { linkSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
+import { syncDirectory } from '../base/atomic-write.ts'
 import { EvhaError, usage } from '../base/errors.ts'
 import { crashPoint } from './crash-point.ts'
 import { type LockOwner, locked, readOwnerFile } from './lock-owner.ts'
 import { inStateDirectory, makePrivateDirectory } from './private-directory.ts'
 import { type Liveness, livenessOf, ownIdentity } from './process-identity.ts'
-import { syncDirectory, writeNewFile } from './write-file.ts'
+import { writeNewFile } from './write-file.ts'
 
 export type { LockOwner }
 

@@ -2,13 +2,14 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, readdirSync, renameSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
+import { syncDirectory } from '../base/atomic-write.ts'
 import { usage } from '../base/errors.ts'
 import { crashPoint } from './crash-point.ts'
 import { createJournal, type Journal, openJournal } from './journal.ts'
 import { inStateDirectory, makePrivateDirectory } from './private-directory.ts'
 import { journalName } from './read-journal.ts'
 import type { Body } from './record.ts'
-import { syncDirectory, writeNewFile } from './write-file.ts'
+import { writeNewFile } from './write-file.ts'
 
 /** The files of a run on the workstation, in the state directory. */
 export interface RunFiles {

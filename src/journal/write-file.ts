@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto'
-import { closeSync, fsyncSync, openSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { writeAtomically, writeInPlace } from '../base/atomic-write.ts'
+import { syncDirectory, writeAtomically, writeInPlace } from '../base/atomic-write.ts'
 
 /**
  * Replaces a file as a whole: after a crash at any moment it has either the old or the new content on the disk. The
@@ -17,14 +16,4 @@ export function replaceFile(path: string, content: string | Buffer, mode = 0o600
 /** Writes a new file and syncs it; fails when it exists. Its name is durable only after syncDirectory. */
 export function writeNewFile(path: string, content: string | Buffer, mode = 0o600): void {
   writeInPlace(path, content, { flag: 'wx', mode })
-}
-
-/** Makes the names in a directory durable. */
-export function syncDirectory(path: string): void {
-  const directory = openSync(path, 'r')
-  try {
-    fsyncSync(directory)
-  } finally {
-    closeSync(directory)
-  }
 }

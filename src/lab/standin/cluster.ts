@@ -26,7 +26,7 @@ export async function runCluster(node: Node, stop: AbortSignal): Promise<void> {
     {
       self,
       timing: config,
-      dir: new RaftDir(settings.raftDir, settings.snapCount),
+      dir: new RaftDir(settings.raftDir, settings.snapCount, !environment.lenient),
       snapshotThreshold: settings.snapshotThreshold,
       trailingLogs: settings.trailingLogs,
       isolated: environment.privateNetwork,

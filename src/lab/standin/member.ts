@@ -23,6 +23,9 @@ type Role = 'idle' | 'following' | 'leading'
 /** How many of Raft's blocks a lenient member keeps for its syncer. */
 const waitingMax = 100
 
+/** Members with a new Raft directory need the whole log before a lenient leader's first entry is committed. */
+const lenientLandingMs = 20_000
+
 /** How often a node without a role looks for a leader, until it knows the first one (node.md: Start order). */
 const leaderPollMs = 300
 
@@ -221,10 +224,11 @@ export class Member implements RaftEvents {
     this.#turn += 1
     const turn = this.#turn
     const over = () => this.#stopped || this.#turn !== turn || this.#raft?.isLeader !== true
-    const landed = await this.#raft?.landed(5 * sendMs)
+    const { lenient } = this.#node.environment
+    const landed = await this.#raft?.landed(lenient ? lenientLandingMs : 5 * sendMs)
     if (over()) return
     // The real node waits only for entries that it knows as committed, so it leads also while none can be committed.
-    if (landed === false && this.#node.environment.lenient) return this.#abdicate(5 * sendMs)
+    if (landed === false && lenient) return this.#abdicate(5 * sendMs)
     if (this.#role === 'following') {
       log.info('became leader, stopping follower operations')
       if (!(await this.#isSynced(5 * sendMs)) || over()) return

@@ -112,7 +112,7 @@ export class RaftNode {
   async landed(timeoutMs: number): Promise<boolean> {
     const index = this.#log.lastIndex
     const untilMs = performance.now() + timeoutMs
-    while (this.#state.appliedIndex < index && performance.now() < untilMs && !this.#closed)
+    while (this.#state.appliedIndex < index && performance.now() < untilMs && this.isLeader && !this.#closed)
       await new Promise((resolve) => setTimeout(resolve, 5))
     return this.#state.appliedIndex >= index
   }

@@ -16,6 +16,7 @@ const [pagesMin, growthMax] = [8, 256]
 export class BoltFile {
   readonly #fd: number
   readonly #tree: BoltTree
+  readonly #syncs: boolean
   #filePages: number
   /** Counted from the time, so that a reader sees another number in a file that replaced this one. */
   #transaction = Date.now()
@@ -23,7 +24,8 @@ export class BoltFile {
   #closed = false
 
   /** Replaces the file by one with these values, whose keys count up from `firstKey`. It is on the disk at once. */
-  constructor(path: string, firstKey: number, values: readonly Buffer[]) {
+  constructor(path: string, firstKey: number, values: readonly Buffer[], syncs = true) {
+    this.#syncs = syncs
     this.#tree = new BoltTree(values[0]?.length ?? 0)
     for (const [k, value] of values.entries()) this.#tree.append(firstKey + k, value)
     this.#filePages = Math.max(pagesMin, this.#tree.pages)
@@ -57,7 +59,7 @@ export class BoltFile {
     for (const round of [[...this.#growth(), ...first, this.#nextMeta()], ...later]) {
       if (this.#closed) return
       for (const { id, bytes } of round) writeSync(this.#fd, bytes, 0, bytes.length, id * pageBytes)
-      await syncData(this.#fd)
+      if (this.#syncs) await syncData(this.#fd)
     }
   }
 

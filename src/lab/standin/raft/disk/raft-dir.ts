@@ -1,6 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { syncDirectory, writeDurably } from '../../store/durable.ts'
+import { syncDirectory } from '../../../../base/atomic-write.ts'
+import { writeDurably } from '../../store/durable.ts'
 import type { Snapshot } from '../entry.ts'
 import { decodeBlockState, encodeBlockState } from '../format/block-state.ts'
 import { serversOf } from '../format/log-entry.ts'
@@ -26,12 +27,13 @@ export class RaftDir {
   readonly #snapshots: string
   readonly #keep: number
 
-  constructor(dir: string, keep: number) {
+  /** Without `syncs` an entry survives a kill, but no power cut. */
+  constructor(dir: string, keep: number, syncs = true) {
     this.#snapshots = join(dir, 'snapshots')
     this.#keep = Math.max(1, keep)
     mkdirSync(this.#snapshots, { recursive: true, mode: 0o700 })
     this.stable = new Stable(join(dir, 'raft-stable.db'))
-    this.log = new RaftLog(join(dir, 'raft-log.db'), this.#newest())
+    this.log = new RaftLog(join(dir, 'raft-log.db'), this.#newest(), syncs)
   }
 
   /** True once there is a term, an entry or a snapshot; a bootstrap is then refused (node.md: Late joiner). */

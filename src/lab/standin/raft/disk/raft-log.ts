@@ -12,12 +12,14 @@ const nothing: Snapshot = { index: 0, term: 0, voters: [], state: null }
 /** The replicated log in a bolt file, after an optional snapshot for the removed entries. */
 export class RaftLog {
   readonly #path: string
+  readonly #syncs: boolean
   #file: BoltFile
   #snapshot: Snapshot
   #entries: Entry[]
 
   /** Throws NodeFailure. */
-  constructor(path: string, snapshot: Snapshot | undefined) {
+  constructor(path: string, snapshot: Snapshot | undefined, syncs = true) {
+    this.#syncs = syncs
     this.#path = path
     this.#snapshot = snapshot ?? nothing
     const found = entriesIn(path)
@@ -124,7 +126,7 @@ export class RaftLog {
   }
 
   #newFile(): BoltFile {
-    return new BoltFile(this.#path, this.#firstIndex, this.#entries.map(encodeEntry))
+    return new BoltFile(this.#path, this.#firstIndex, this.#entries.map(encodeEntry), this.#syncs)
   }
 }
 
