@@ -69,11 +69,12 @@ test('a job gets its arguments, and its end is reported with code and output', a
 })
 
 test('a job runs once, however often it is started', async () => {
-  const text = 'echo ran >>"$1"; sleep 0.5'
+  const text = 'echo ran >>"$1"; until [ -e "$1.end" ]; do sleep 0.05; done'
   const log = join(server.dir, `ran-${count}`)
   const all = await Promise.all(Array.from({ length: 5 }, () => startDetached(remote, job(text, log))))
   expect(new Set(all.map((status) => JSON.stringify(status))).size).toBe(1)
   expect(all[0]).toMatchObject({ kind: 'running' })
+  writeFileSync(`${log}.end`, '')
   await ended()
   expect(await startDetached(remote, job(text, log))).toMatchObject({ kind: 'ended', exitCode: 0 })
   expect(readFileSync(log, 'utf8')).toBe('ran\n')
