@@ -1,4 +1,4 @@
-import { blocksBetween, longestGapMs } from '../shared/chain/blocks.ts'
+import { blocksOfAny, longestGapMs } from '../shared/chain/blocks.ts'
 import { clusterOf } from '../shared/cluster/found.ts'
 import { healthyWithin, waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { copyRunning, goodFollower } from '../shared/copy/copy-running.ts'
@@ -65,8 +65,13 @@ export const joinRest: Step<'joinRest', ReplaceFacts> = {
     const whole = await healthyWithin(context, clusterWith(context), { timeoutMs })
     if (typeof whole === 'string') return notYet(whole)
     const { leader, voting, head } = whole
-    const blocks = await blocksBetween(context, context.source, height, Math.min(head, height + 2))
-    if (blocks === null) throw stuck(`${context.source.spec.name} does not give the blocks after ${height}`)
+    const blocks = await blocksOfAny(
+      context,
+      [context.source, ...context.peers],
+      height,
+      Math.min(head, height + 2),
+    )
+    if (blocks === null) throw stuck(`no member gives the blocks after ${height}`)
     return done({
       leader,
       voting,

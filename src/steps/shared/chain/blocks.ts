@@ -1,5 +1,6 @@
 import type { Block } from '../../../evnode/block.ts'
 import type { LogEvent } from '../../../evnode/log/logs.ts'
+import { orNull } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
 
 /** A block with its time as a number. */
@@ -35,6 +36,20 @@ export async function blocksBetween(
     blocks.push(block)
   }
   return blocks
+}
+
+/** The same from the first of these members that has them, because a member may restart at any time. */
+export async function blocksOfAny(
+  context: CommonContext,
+  members: readonly Host[],
+  from: number,
+  to: number,
+): Promise<readonly ReadBlock[] | null> {
+  for (const host of members) {
+    const blocks = await orNull(context, () => blocksBetween(context, host, from, to))
+    if (blocks !== null) return blocks
+  }
+  return null
 }
 
 /** The highest block that a node logged as its own; null when its log names none. */

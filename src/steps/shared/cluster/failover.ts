@@ -1,4 +1,4 @@
-import { blocksBetween, longestGapMs } from '../chain/blocks.ts'
+import { blocksOfAny, longestGapMs } from '../chain/blocks.ts'
 import { killUnit } from '../host/systemd/systemd.ts'
 import { runOk, stuck, until } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
@@ -48,8 +48,8 @@ export async function failOver(
   })
   if (after === null)
     throw stuck(`no other node led within ${healTimeoutMs / 1_000} s after ${leader.spec.name} was killed`)
-  const blocks = await blocksBetween(context, after.next, before.head, after.height)
-  if (blocks === null) throw stuck(`${after.next.spec.name} does not give the blocks around the failover`)
+  const blocks = await blocksOfAny(context, [after.next, ...members], before.head, after.height)
+  if (blocks === null) throw stuck('no member gives the blocks around the failover')
   const healed = await until(context, { timeoutMs: healTimeoutMs, everyMs: 250 }, async () => {
     const look = await inspectCluster(context, members, expected)
     return typeof look === 'string' ? null : look

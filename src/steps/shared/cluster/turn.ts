@@ -1,9 +1,9 @@
-import { blocksBetween, longestGapMs } from '../chain/blocks.ts'
+import { blocksOfAny, longestGapMs } from '../chain/blocks.ts'
 import { headOf } from '../chain/head.ts'
 import type { Head } from '../facts.ts'
 import { unitStateOn } from '../host/systemd/unit-state.ts'
 import { stuck } from '../run-command.ts'
-import type { CommonContext, Host } from '../step.ts'
+import type { CommonContext, Host, NodesContext } from '../step.ts'
 
 /** The node whose turn it is, in a procedure that takes one node after the other. */
 export interface Turn {
@@ -33,12 +33,17 @@ export async function turnOf(
 
 /** The longest time between two blocks since a node's turn began. */
 export async function gapSince(
-  context: CommonContext,
+  context: NodesContext,
   host: Host,
   { noted }: Turn,
   head: number,
 ): Promise<number> {
-  const blocks = await blocksBetween(context, host, noted.height, head)
-  if (blocks === null) throw stuck(`${host.spec.name} does not give the blocks ${noted.height} to ${head}`)
+  const blocks = await blocksOfAny(
+    context,
+    [host, ...context.nodes.filter((one) => one !== host)],
+    noted.height,
+    head,
+  )
+  if (blocks === null) throw stuck(`no member gives the blocks ${noted.height} to ${head}`)
   return longestGapMs(blocks)
 }
