@@ -4,11 +4,11 @@ export const limits = {
   outputBytesMax: 4 * 1024 * 1024,
   /** Parallel SSH sessions on one host; sshd allows ten. */
   sessionsPerHostMax: 8,
-  /** One SSH connection, from dial to ready. */
+  /** Until a host accepts a connection. Once it has, it gets three times as long for each answer. */
   connectTimeoutMs: 10_000,
   /**
-   * Keepalive probes: their interval, and how many may stay unanswered. A dead link is given up one interval later,
-   * after 5 s.
+   * Keepalive probes: their interval, and how many may stay unanswered. One interval later, after 5 s, evha
+   * dials the host, and gives the link up unless the host accepts.
    */
   keepaliveIntervalMs: 900,
   keepaliveCountMax: 4,

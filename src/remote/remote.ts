@@ -67,8 +67,12 @@ export interface Remote {
 }
 
 export interface OperatorLogin {
-  /** While the chain is stopped, no new connection asks the operator for anything. */
+  /** While the chain is stopped, no new connection asks the operator for anything, and a silent host gets no extra time. */
   quiet(is: boolean): void
+  /** How many times slower than an idle host this one starts commands now; at least 1. */
+  slowness(): number
+  /** The limit of a command on this host, by what evha has measured there. */
+  limitMs(usualMs: number): number
   /** When its certificate expires, epoch ms; null without one. */
   endsMs(): Promise<number | null>
 }

@@ -169,7 +169,7 @@ describe.skipIf(noSshd !== undefined).each(['ssh2', 'ssh'])(
       writeFileSync(known, `[127.0.0.1]:${proxy.port} ${key}\n`)
       const door = openSsh(
         { ...sshd.target, port: proxy.port, knownHostsFiles: [known] },
-        { keepaliveIntervalMs: 200, keepaliveCountMax: 2 },
+        { keepaliveIntervalMs: 200, keepaliveCountMax: 2, connectTimeoutMs: 2_000 },
       )
       const running = door.run(changes('hang', script(`exec ${long(3903)}`), { timeoutMs: 60_000 }))
       while (sleepers(3903).length === 0) await sleep(20)

@@ -7,6 +7,7 @@ import { changes } from '../../src/base/command.ts'
 import { openSsh } from '../../src/remote/ssh/ssh.ts'
 import { sshLimits } from '../../src/remote/ssh/target.ts'
 import { echo, host, sleepers } from './ssh-host.ts'
+import type { TestServer } from './ssh-server.ts'
 
 test('a port without a listener is unreachable, and so is a silent one', async () => {
   const { remote } = await host({}, { port: 1 })
@@ -39,15 +40,34 @@ test('a lost link is an unknown outcome, and the next command connects again', a
   expect(server.connections()).toBe(2)
 })
 
-test('keepalive notices a host that stops answering', async () => {
-  // ssh2 gives up at the first probe beyond the count.
+test.each([
+  ['is lost', (server: TestServer) => server.stopListening(), 30_000, false],
+  ['accepts connections, and stays silent for too long', () => undefined, 1_000, false],
+  ['accepts connections while the chain is stopped', () => undefined, 30_000, true],
+])('keepalive notices a host that %s', async (_, more, connectTimeoutMs, isUrgent) => {
   expect(sshLimits.keepaliveIntervalMs * (sshLimits.keepaliveCountMax + 1)).toBeLessThan(5_000)
-  const { server, remote } = await host({}, {}, { keepaliveIntervalMs: 50, keepaliveCountMax: 2 })
+  const { server, remote } = await host(
+    {},
+    {},
+    { keepaliveIntervalMs: 50, keepaliveCountMax: 2, connectTimeoutMs },
+  )
   await remote.run(echo)
   const running = remote.run(changes('wait', ['sleep', '3572'], { timeoutMs: 60_000 }))
   while (sleepers(3572).length === 0) await sleep(20)
+  more(server)
+  remote.login?.quiet(isUrgent)
   server.freeze()
   expect(await running).toMatchObject({ kind: 'unknown', why: 'linkLost' })
+})
+
+test('a busy host keeps its link through ten times the keepalive', async () => {
+  const { server, remote } = await host({}, {}, { keepaliveIntervalMs: 50, keepaliveCountMax: 2 })
+  await remote.run(echo)
+  server.freeze()
+  const running = remote.run(changes('say it', echo.argv))
+  await sleep(1_500)
+  server.thaw()
+  expect(await running).toMatchObject({ stdout: 'hello\n' })
 })
 
 test('a host that stopped answering is asked once and then left alone for a while', async () => {

@@ -39,6 +39,10 @@ export interface TestServer {
   cut(): void
   /** Stops every answer, like a cut cable. */
   freeze(): void
+  /** Answers again, like a host that was only busy. */
+  thaw(): void
+  /** Refuses new connections. */
+  stopListening(): void
   stop(): Promise<void>
 }
 
@@ -130,11 +134,12 @@ export async function startServer(options: ServerOptions = {}): Promise<TestServ
       for (const socket of sockets) socket.resetAndDestroy()
     },
     freeze() {
-      for (const socket of sockets) {
-        socket.removeAllListeners('data')
-        socket.pause()
-      }
+      for (const socket of sockets) socket.pause()
     },
+    thaw() {
+      for (const socket of sockets) socket.resume()
+    },
+    stopListening: () => void front.close(),
     async stop() {
       for (const socket of sockets) socket.destroy()
       for (const child of children) kill(child)

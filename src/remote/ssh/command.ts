@@ -2,12 +2,13 @@ import type { Readable } from 'node:stream'
 import type { Command } from '../../base/command.ts'
 import { limits } from '../../base/limits.ts'
 import { Secret } from '../../base/secret.ts'
+import { duration } from '../../base/time-words.ts'
 import { type Captured, capture, drain } from '../capture.ts'
 import type { Outcome, Running, Unknown } from '../remote.ts'
 import type { Channel, Exit } from './link.ts'
 import { commandRefused } from './refusals.ts'
 import { type KillableSession, launch, type WatchedSession } from './session.ts'
-import { type KillPlace, stop } from './stop.ts'
+import { isAtWork, type KillPlace, stop } from './stop.ts'
 import type { SshTarget } from './target.ts'
 
 /** The connection for a command and its settings. */
@@ -107,8 +108,10 @@ async function endOf(
   signal: AbortSignal | undefined,
   watched: KillableSession,
 ): Promise<Omit<Unknown, 'durationMs'> | undefined> {
-  const why = await endOrStop(watched.closed, command.timeoutMs, signal)
+  const startedAt = performance.now()
+  const why = await endOrStall(place, command, signal, watched)
   if (why === undefined) return undefined
+  const tookMs = performance.now() - startedAt
   if (!place.link.alive) return linkLost(place, command)
 
   const endedByItself = watched.exit() !== undefined
@@ -119,9 +122,35 @@ async function endOf(
   if (endedByItself || (exit !== undefined && !wasKilled(exit))) return undefined
 
   const { name } = place.target
-  const reason = why === 'timeout' ? `did not end within ${command.timeoutMs} ms` : 'was stopped'
+  const reason = why === 'timeout' ? `did not end within ${limitInWords(command, tookMs)}` : 'was stopped'
   const after = gone ? 'nothing of it is left running' : 'it may still be running'
   return { kind: 'unknown', why, message: `on ${name}, "${command.says}" ${reason}; ${after}` }
+}
+
+const limitInWords = ({ timeoutMs }: Command, tookMs: number) =>
+  tookMs < 2 * timeoutMs
+    ? `${timeoutMs} ms`
+    : `${timeoutMs} ms, nor in the ${duration(tookMs)} that evha waited`
+
+/** A command at work gets its limit this many times. */
+const limitsMax = 6
+
+/** A limit runs out only for a command that does nothing. A limit below the usual one is a probe's, and holds as it is. */
+async function endOrStall(
+  place: CommandChannel,
+  { timeoutMs }: Command,
+  signal: AbortSignal | undefined,
+  watched: KillableSession,
+): Promise<'timeout' | 'aborted' | undefined> {
+  const { pace, workTimeoutMinMs } = place.limits
+  let waitMs = pace.limitMs(timeoutMs)
+  for (let round = 1; ; round += 1) {
+    const why = await endOrStop(watched.closed, waitMs, signal)
+    if (why !== 'timeout' || pace.isUrgent || timeoutMs < workTimeoutMinMs || round === limitsMax) return why
+    const isLoggingIn = round === 1 && watched.finder.group === undefined
+    if (!isLoggingIn && !(await isAtWork(place, watched))) return why
+    waitMs = timeoutMs
+  }
 }
 
 /** TERM and KILL, as a signal or as the exit code of a shell or sudo. */

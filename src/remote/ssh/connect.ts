@@ -7,7 +7,7 @@ import { commandRefused, refused, unreachable } from './refusals.ts'
 import { type AsRoot, outputOf } from './session.ts'
 import { severalLinks } from './several-links.ts'
 import { sudoPassword } from './sudo.ts'
-import type { SshLimits, SshTarget } from './target.ts'
+import type { HostLimits, SshTarget } from './target.ts'
 import { openTunnel, tunnelSessionsMax } from './tunnel.ts'
 
 /** A link, and whether its commands need sudo. */
@@ -29,7 +29,7 @@ export interface Dialling {
 }
 
 /** Logs in through any jump hosts, and finds out whether commands need sudo. */
-export async function connect(target: SshTarget, limits: SshLimits, dialling: Dialling): Promise<Connected> {
+export async function connect(target: SshTarget, limits: HostLimits, dialling: Dialling): Promise<Connected> {
   const first = await logIn(target, limits, dialling.before, dialling.mayAsk)
   const another = async () => (await logIn(target, limits, first, dialling.mayAsk)).link
   const link = severalLinks(first.link, limits.sessionsPerHostMax + killersMax + tunnelSessionsMax, another)
@@ -46,7 +46,7 @@ type LoggedIn = Omit<Connected, 'asRoot'>
 /** With ssh2, and with the operator's own ssh where ssh2 cannot. */
 async function logIn(
   target: SshTarget,
-  limits: SshLimits,
+  limits: HostLimits,
   before: LoggedIn | undefined,
   mayAsk: () => boolean,
 ): Promise<LoggedIn> {
@@ -78,7 +78,7 @@ async function logIn(
 }
 
 /** Each jump host has its own connection, host key check and keepalive. */
-async function dialThrough(target: SshTarget, limits: SshLimits): Promise<Link> {
+async function dialThrough(target: SshTarget, limits: HostLimits): Promise<Link> {
   if (target.through === undefined) return dial(target, limits)
   const hop = await dialThrough(target.through, limits)
   try {
@@ -99,17 +99,18 @@ async function dialThrough(target: SshTarget, limits: SshLimits): Promise<Link> 
 
 async function needsSudo(
   target: SshTarget,
-  limits: SshLimits,
+  limits: HostLimits,
   link: Link,
   before?: AsRoot,
 ): Promise<boolean | Secret> {
   if (target.sudo !== undefined) return target.sudo
   try {
-    const answer = await outputOf(await link.exec('id -u'), limits.connectTimeoutMs)
+    const [startedAt, patienceMs] = [performance.now(), limits.pace.patienceMs(limits.connectTimeoutMs)]
+    const answer = await outputOf(await link.exec('id -u'), patienceMs)
     if (answer === undefined) throw unreachable(target, 'its login shell does not answer')
+    limits.pace.opened(performance.now() - startedAt)
     const uid = /^(\d+)\n$/.exec(answer.stdout)?.[1]
-    if (uid !== undefined)
-      return uid !== '0' && (before || (await sudoPassword(target, link, limits.connectTimeoutMs)))
+    if (uid !== undefined) return uid !== '0' && (before || (await sudoPassword(target, link, patienceMs)))
     if (!/\d+\n$/.test(answer.stdout))
       throw commandRefused(target, false, `${answer.stdout}\n${answer.stderr}`)
     throw refused(

@@ -4,7 +4,7 @@ import { type Connected, connect, endLink } from './connect.ts'
 import type { Link } from './link.ts'
 import { certificateEndsMs } from './own/certificates.ts'
 import { unreachable } from './refusals.ts'
-import type { SshLimits, SshTarget } from './target.ts'
+import type { HostLimits, SshTarget } from './target.ts'
 
 /** Keeps one connection to a host: made at the first use, and again after a loss. */
 export interface Connection {
@@ -16,14 +16,14 @@ export interface Connection {
   readonly login: OperatorLogin
 }
 
-export function connectionTo(target: SshTarget, limits: SshLimits): Connection {
+export function connectionTo(target: SshTarget, limits: HostLimits): Connection {
   let making: Promise<Connected> | undefined
   let current: Connected | undefined
   let closed = false
   let before: Connected | undefined
-  /** A ProxyCommand may need seconds for each connection. */
+  /** A ProxyCommand or a busy host may need seconds for each connection. */
   let loginMs = 0
-  let isQuiet = false
+  const { pace } = limits
   let silence: { readonly error: EvhaError; readonly until: number } | undefined
   const old = new Set<Link>()
 
@@ -38,21 +38,22 @@ export function connectionTo(target: SshTarget, limits: SshLimits): Connection {
     const timeoutMs =
       before === undefined
         ? connectTimeoutMs
-        : Math.min(connectTimeoutMs, Math.max(redialTimeoutMs, 2 * loginMs))
+        : Math.max(Math.min(connectTimeoutMs, redialTimeoutMs), 2 * loginMs)
     try {
       current = await connect(
         target,
         { ...limits, connectTimeoutMs: timeoutMs },
-        { before, mayAsk: () => !isQuiet },
+        { before, mayAsk: () => !pace.isUrgent },
       )
-      if (current.own !== undefined) loginMs = performance.now() - startedAt
+      // The first login may have waited for a passphrase.
+      loginMs = Math.min(connectTimeoutMs, performance.now() - startedAt)
       before = current
       return current
     } catch (error) {
       forget()
       // A host that refuses at once may be asked again at once. But each wait for a silent host may extend the chain's
       // downtime.
-      const slow = performance.now() - startedAt >= timeoutMs / 2
+      const slow = performance.now() - startedAt >= Math.min(connectTimeoutMs, timeoutMs) / 2
       if (slow && error instanceof EvhaError && error.kind === 'unreachable')
         silence = { error, until: performance.now() + silentMs }
       throw error
@@ -62,8 +63,10 @@ export function connectionTo(target: SshTarget, limits: SshLimits): Connection {
   return {
     login: {
       quiet(is) {
-        isQuiet = is
+        pace.isUrgent = is
       },
+      slowness: () => pace.slowness,
+      limitMs: (usualMs) => pace.limitMs(usualMs),
       endsMs: async () =>
         before?.own?.certificate ? certificateEndsMs(target, before.own.certificate) : null,
     },

@@ -1,12 +1,15 @@
+import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { ConnectConfig, ServerHostKeyAlgorithm } from 'ssh2'
 import ssh2 from 'ssh2'
 import { EvhaError } from '../../base/errors.ts'
+import { duration } from '../../base/time-words.ts'
 import { fingerprint, type HostKeyVerdict, type KnownHosts, keyText, readKnownHosts } from './known-hosts.ts'
 import { type Link, linkOf } from './link.ts'
 import { expandHome, type Login, loginFor } from './login.ts'
 import { hostKeyRefused, loginRefused, refused, unreachable } from './refusals.ts'
-import type { SshLimits, SshTarget } from './target.ts'
+import { watchSilence } from './silence.ts'
+import type { HostLimits, SshTarget } from './target.ts'
 
 /** Host key types by their names in known_hosts, each with its signature algorithms. */
 const algorithmsOfType: Readonly<Record<string, readonly ServerHostKeyAlgorithm[]>> = {
@@ -27,29 +30,47 @@ interface DialProgress {
 }
 
 /** Connects, checks the host key and logs in. Throws EvhaError `unreachable`, `refused` or `hostKey`. */
-export async function dial(target: SshTarget, limits: SshLimits, sock?: Duplex): Promise<Link> {
+export async function dial(target: SshTarget, limits: HostLimits, sock?: Duplex): Promise<Link> {
   const [known, login] = await Promise.all([
     readKnownHosts(target.knownHostsFiles.map(expandHome)),
     loginFor(target),
   ])
   if (login.methods.length === 0) throw loginRefused(target, login.tried)
-  return logIn(target, limits, sock, known, login)
+  return logIn(target, limits, sock ?? connect({ host: target.host, port: target.port }), known, login)
 }
 
 async function logIn(
   target: SshTarget,
-  limits: SshLimits,
-  sock: Duplex | undefined,
+  limits: HostLimits,
+  sock: Duplex,
   known: KnownHosts,
   login: Login,
 ): Promise<Link> {
   const client = new ssh2.Client()
   const course: DialProgress = { handshaken: false, agentFailed: false }
-  const link = linkOf(client, limits.connectTimeoutMs, () => course.verdict?.key ?? '')
+  const { connectTimeoutMs, pace } = limits
+  const patienceMs = () => pace.patienceMs(connectTimeoutMs)
+  const link = linkOf(client, patienceMs, () => course.verdict?.key ?? '')
+  let timer: NodeJS.Timeout | undefined
   await new Promise<void>((resolve, reject) => {
-    client.on('connect', () => client.setNoDelay(true))
-    client.on('handshake', () => {
+    // Each stage has its own limit, because a host that has reached it is up.
+    const allow = (ms: number, late: () => EvhaError) => {
+      clearTimeout(timer)
+      timer = setTimeout(() => reject(late()), ms)
+    }
+    const within = (ms: number, what: string) =>
+      allow(ms, () => unreachable(target, `${what} within ${duration(ms)}`))
+    within(connectTimeoutMs, 'no answer')
+    client.on('connect', () => {
+      client.setNoDelay(true)
+      if (!pace.isUrgent) within(patienceMs(), 'it accepts the connection, but its sshd does not answer')
+    })
+    client.once('handshake', () => {
       course.handshaken = true
+      // The host has answered, so the time may go to an agent that waits for a touch.
+      if (target.agent !== undefined)
+        allow(connectTimeoutMs, () => loginRefused(target, [...login.tried, { what: slowAgent }]))
+      else if (!pace.isUrgent) within(patienceMs(), 'its sshd does not finish the login')
     })
     client.once('ready', resolve)
     client.on('error', (error: Error & { level?: string }) => {
@@ -63,10 +84,14 @@ async function logIn(
     } catch (error) {
       reject(unreachable(target, error instanceof Error ? error.message : String(error), error))
     }
-  }).catch((error: unknown) => {
-    client.destroy()
-    throw error
   })
+    .catch((error: unknown) => {
+      client.destroy()
+      sock.on('error', () => {}).destroy()
+      throw error
+    })
+    .finally(() => clearTimeout(timer))
+  watchSilence(target, limits, sock, () => client.destroy())
   return link
 }
 
@@ -77,11 +102,11 @@ function knownAs({ host, port, hostKeyAlias }: SshTarget): [host: string, port: 
 
 function configOf(
   target: SshTarget,
-  limits: SshLimits,
+  limits: HostLimits,
   known: KnownHosts,
   login: Login,
   course: DialProgress,
-  sock: Duplex | undefined,
+  sock: Duplex,
 ): ConnectConfig {
   const types = known.keyTypes(...knownAs(target))
   const serverHostKey = types.flatMap((type) => algorithmsOfType[type] ?? [])
@@ -90,11 +115,12 @@ function configOf(
     host: target.host,
     port: target.port,
     username: target.user,
-    readyTimeout: limits.connectTimeoutMs,
+    readyTimeout: 0,
     keepaliveInterval: limits.keepaliveIntervalMs,
-    keepaliveCountMax: limits.keepaliveCountMax,
+    // ssh2 only sends the probes; `watchSilence` judges their answers.
+    keepaliveCountMax: Number.MAX_SAFE_INTEGER,
     ...(serverHostKey.length > 0 ? { algorithms: { serverHostKey } } : {}),
-    ...(sock === undefined ? {} : { sock }),
+    sock,
     // Without a verifier ssh2 accepts any key.
     hostVerifier: (key: Buffer): boolean => {
       const verdict = known.verify(...knownAs(target), key)
@@ -141,9 +167,6 @@ function failureOfDial(
       : login.tried
     return loginRefused(target, tried, error)
   }
-  // The host has answered, so the time went to an agent that waits for a touch.
-  if (course.handshaken && error.level === 'client-timeout' && target.agent !== undefined)
-    return loginRefused(target, [...login.tried, { what: slowAgent }], error)
   return unreachable(target, error.message, error)
 }
 

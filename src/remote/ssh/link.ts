@@ -59,7 +59,7 @@ export class LinkGone extends Error {
 }
 
 /** The link of a client that is connecting. */
-export function linkOf(client: Client, openTimeoutMs: number, hostKey: () => string): Link {
+export function linkOf(client: Client, openTimeoutMs: () => number, hostKey: () => string): Link {
   let alive = true
   const lost = new Promise<void>((resolve) => {
     client.on('close', () => {
@@ -79,7 +79,7 @@ export function linkOf(client: Client, openTimeoutMs: number, hostKey: () => str
       const timer = setTimeout(() => {
         late = true
         reject(new LinkGone('the host did not open a channel in time', true))
-      }, openTimeoutMs)
+      }, openTimeoutMs())
       const fail = (error: unknown): void => {
         clearTimeout(timer)
         const message = error instanceof Error ? error.message : String(error)

@@ -7,6 +7,7 @@ import { type Captured, capture } from '../capture.ts'
 import { groupFinder, type StdinMode, waitingShellArgv, waitingShellLine } from '../process-group.ts'
 import type { RunningCommand } from './command.ts'
 import type { Exit, Link } from './link.ts'
+import type { Pace } from './pace.ts'
 import { type AsRoot, launch, newNonce, type WatchedSession } from './session.ts'
 
 /**
@@ -52,7 +53,8 @@ export function fitsBecoming({ argv }: Command): boolean {
 }
 
 /** Opens a waiting shell; undefined when the host did not run it. Throws ChannelRefused, LinkGone. */
-export async function openShell(link: Link, asRoot: AsRoot): Promise<WaitingShell | undefined> {
+export async function openShell(link: Link, asRoot: AsRoot, pace: Pace): Promise<WaitingShell | undefined> {
+  const startedAt = performance.now()
   const session = await launch(link, waitingShellArgv, asRoot)
   const { channel, closed } = session
   let turn: ShellTurn | undefined
@@ -68,6 +70,7 @@ export async function openShell(link: Link, asRoot: AsRoot): Promise<WaitingShel
     session.drop()
     return undefined
   }
+  pace.opened(performance.now() - startedAt)
   return {
     get alive() {
       return alive
@@ -75,7 +78,7 @@ export async function openShell(link: Link, asRoot: AsRoot): Promise<WaitingShel
     closed,
     run(command) {
       const feeding = feedingOf(command)
-      turn = newTurn(command.outputBytesMax ?? limits.outputBytesMax, () => {
+      turn = newTurn(command.outputBytesMax ?? limits.outputBytesMax, pace, () => {
         alive = false
         session.drop()
       })
@@ -103,7 +106,8 @@ interface ShellTurn {
 }
 
 /** One command of a waiting shell: it ends with its mark on both outputs, or with the shell. */
-function newTurn(bytesMax: number, drop: () => void): ShellTurn {
+function newTurn(bytesMax: number, pace: Pace, drop: () => void): ShellTurn {
+  const startedAt = performance.now()
   const mark = newNonce()
   const finder = groupFinder(mark)
   const [out, err] = [capture(bytesMax), capture(bytesMax)]
@@ -118,7 +122,13 @@ function newTurn(bytesMax: number, drop: () => void): ShellTurn {
     close()
   }
   const outUntil = untilMark(`${mark} `, out)
-  const errUntil = untilMark(`${mark}\n`, { add: (bytes) => err.add(finder.feed(bytes)) })
+  const errUntil = untilMark(`${mark}\n`, {
+    add(bytes) {
+      const wasStarted = finder.group !== undefined
+      err.add(finder.feed(bytes))
+      if (!wasStarted && finder.group !== undefined) pace.started(performance.now() - startedAt)
+    },
+  })
   return {
     mark,
     going: {
@@ -128,7 +138,7 @@ function newTurn(bytesMax: number, drop: () => void): ShellTurn {
       drop: () => (exit === undefined ? drop() : undefined),
       out,
       err,
-      startedAt: performance.now(),
+      startedAt,
     },
     stdout(bytes) {
       code += outUntil(bytes)?.toString('latin1') ?? ''

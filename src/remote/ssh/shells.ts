@@ -1,4 +1,5 @@
 import type { Link } from './link.ts'
+import type { Pace } from './pace.ts'
 import type { AsRoot } from './session.ts'
 import type { Sessions } from './sessions.ts'
 import { openShell, type WaitingShell } from './shell.ts'
@@ -32,7 +33,7 @@ const slotsLeftMin = 2
 /** Most commands end within this time, and a login takes longer. */
 const patienceMs = 150
 
-export function shells(max: number, slots: Sessions): Shells {
+export function shells(max: number, slots: Sessions, pace: Pace): Shells {
   let kept: PooledShell[] = []
   let opening = 0
   let waiting: (() => void)[] = []
@@ -61,7 +62,7 @@ export function shells(max: number, slots: Sessions): Shells {
       const slot = await slots.take(0)
       if (slot === undefined) return undefined
       // When the host refuses or the link is gone, the command gets a session of its own, which reports the error.
-      const shell = await openShell(link, asRoot).catch(() => undefined)
+      const shell = await openShell(link, asRoot, pace).catch(() => undefined)
       if (shell === undefined) {
         slot()
         return undefined
@@ -89,10 +90,23 @@ export function shells(max: number, slots: Sessions): Shells {
       waiting.push(wake)
     })
 
+  /** Where a session takes seconds, the next free shell comes sooner than a new one. */
+  const nextFree = async (link: Link, asRoot: AsRoot): Promise<ReservedShell | undefined> => {
+    if (mayOpen()) void open(link, asRoot).then(wakeOne)
+    for (const endMs = performance.now() + pace.slackMs; link.alive && performance.now() < endMs; ) {
+      if (opening === 0 && !kept.some((one) => one.link === link)) break
+      await freed()
+      const [free] = freeOn(link)
+      if (free !== undefined) return lend(free)
+    }
+    return undefined
+  }
+
   return {
     async take(link, asRoot) {
       const now = freeOn(link)[0]
       if (now !== undefined) return lend(now)
+      if (pace.slackMs > 0) return nextFree(link, asRoot)
       if (mayOpen()) {
         const opened = await open(link, asRoot)
         return opened === undefined || opened.busy ? undefined : lend(opened)

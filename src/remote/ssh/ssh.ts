@@ -9,6 +9,7 @@ import { type CommandChannel, outcomeOf, type StartedCommand, start, startIn } f
 import { killersMax } from './connect.ts'
 import { connectionTo } from './connection.ts'
 import { ChannelRefused, type Link, LinkGone } from './link.ts'
+import { Pace } from './pace.ts'
 import { refused } from './refusals.ts'
 import type { AsRoot } from './session.ts'
 import { sessions } from './sessions.ts'
@@ -27,10 +28,11 @@ const commandBytesMax = 24_000
  * Commands run as root: directly when the login is root, else through sudo.
  */
 export function openSsh(target: SshTarget, adjusted: Partial<SshLimits> = {}): Remote {
-  const limits = { ...sshLimits, ...adjusted }
+  const given = { ...sshLimits, ...adjusted }
+  const limits = { ...given, pace: new Pace(given.connectTimeoutMs) }
   const slots = sessions(limits.sessionsPerHostMax)
   const killers = sessions(killersMax)
-  const waiting = shells(limits.shellsMax, slots)
+  const waiting = shells(limits.shellsMax, slots, limits.pace)
   const connection = connectionTo(target, limits)
 
   const tunnel = tunnels(target, limits)
@@ -81,7 +83,7 @@ export function openSsh(target: SshTarget, adjusted: Partial<SshLimits> = {}): R
 
   /** Waits for a session and a connection, then starts the command. */
   const begin = async (command: Command, signal: AbortSignal | undefined, keepStdout: boolean) => {
-    const slot = await slots.take(command.timeoutMs, signal)
+    const slot = await slots.take(limits.pace.limitMs(command.timeoutMs), signal)
     if (slot === undefined) return notStarted(target, command, signal)
     try {
       const started = await startSomewhere(command, signal, keepStdout)

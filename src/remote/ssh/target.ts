@@ -1,5 +1,6 @@
 import { limits } from '../../base/limits.ts'
 import type { Secret } from '../../base/secret.ts'
+import type { Pace } from './pace.ts'
 
 /** Asks for a secret, such as `passphrase of FILE`, until it fits; null when nobody can answer or knows it. */
 export type PassphraseOf = (
@@ -43,6 +44,8 @@ export interface SshLimits {
   readonly silentMs: number
   readonly keepaliveIntervalMs: number
   readonly keepaliveCountMax: number
+  /** A command with at least this limit gets more time while it is at work. */
+  readonly workTimeoutMinMs: number
   readonly sessionsPerHostMax: number
   /** The most waiting shells on a host, with which a short command costs one round trip. */
   readonly shellsMax: number
@@ -51,12 +54,16 @@ export interface SshLimits {
   readonly killMs: number
 }
 
+/** The same with what evha has measured on the host. */
+export type HostLimits = SshLimits & { readonly pace: Pace }
+
 export const sshLimits: SshLimits = {
   connectTimeoutMs: limits.connectTimeoutMs,
   redialTimeoutMs: 4_000,
   silentMs: 15_000,
   keepaliveIntervalMs: limits.keepaliveIntervalMs,
   keepaliveCountMax: limits.keepaliveCountMax,
+  workTimeoutMinMs: limits.commandTimeoutMs,
   sessionsPerHostMax: limits.sessionsPerHostMax,
   shellsMax: 5,
   termMs: 2_000,

@@ -6,7 +6,7 @@ import { EvhaError } from '../../../base/errors.ts'
 import { quote, quoteAll } from '../../../base/quote.ts'
 import type { Link } from '../link.ts'
 import { refused, unreachable } from '../refusals.ts'
-import type { SshLimits, SshTarget } from '../target.ts'
+import type { HostLimits, SshTarget } from '../target.ts'
 import { sharedLink } from './shared-link.ts'
 
 /** A connection of the operator's own ssh. */
@@ -33,9 +33,10 @@ let asking: Promise<unknown> = Promise.resolve()
  * Logs in with the operator's own ssh and configuration. `mayAsk`: it may wait for a person, and at a terminal ask for
  * a passphrase or a PIN. Throws EvhaError `unreachable`, `refused` or `hostKey`.
  */
-export async function dialOwn(target: SshTarget, limits: SshLimits, mayAsk: boolean): Promise<OwnLogin> {
+export async function dialOwn(target: SshTarget, limits: HostLimits, mayAsk: boolean): Promise<OwnLogin> {
   try {
-    return await logIn(target, limits, { waitMs: mayAsk ? personMs : limits.connectTimeoutMs, asks: false })
+    const waitMs = mayAsk ? personMs : limits.pace.patienceMs(limits.connectTimeoutMs)
+    return await logIn(target, limits, { waitMs, asks: false })
   } catch (error) {
     const canAsk = mayAsk && process.stdin.isTTY && target.passphraseOf !== undefined
     if (!canAsk || !(error instanceof EvhaError) || error.kind !== 'refused') throw error
@@ -48,7 +49,7 @@ export async function dialOwn(target: SshTarget, limits: SshLimits, mayAsk: bool
 
 async function logIn(
   target: SshTarget,
-  limits: SshLimits,
+  limits: HostLimits,
   { waitMs, asks }: { readonly waitMs: number; readonly asks: boolean },
 ): Promise<OwnLogin> {
   const dir = await mkdtemp(join(tmpdir().length > tmpdirBytesMax ? '/tmp' : tmpdir(), 'evha-'))
@@ -81,9 +82,11 @@ async function logIn(
     ).join('')
     if (isLate) throw unreachable(target, `ssh has not logged in after ${waitMs / 1_000} s`)
     if (exitCode !== 0) throw failureIn(target, said)
-    const link = await sharedLink(socket, limits.connectTimeoutMs).catch((error: Error) => {
-      throw unreachable(target, error.message, error)
-    })
+    const link = await sharedLink(socket, limits.pace.patienceMs(limits.connectTimeoutMs)).catch(
+      (error: Error) => {
+        throw unreachable(target, error.message, error)
+      },
+    )
     const emptying = setInterval(() => logFile.truncate().catch(() => undefined), emptyLogEveryMs).unref()
     void link.lost.then(() => {
       clearInterval(emptying)
@@ -105,16 +108,18 @@ async function logIn(
 }
 
 /** Of two values ssh takes the first, so these win over the operator's configuration. */
-function masterWords(socket: string, limits: SshLimits, asks: boolean): string[] {
+function masterWords(socket: string, limits: HostLimits, asks: boolean): string[] {
   const seconds = (ms: number) => Math.max(1, Math.round(ms / 1_000))
+  // ssh cannot tell a busy host from a lost one, so both get the longer limits.
+  const patienceMs = limits.pace.patienceMs(limits.connectTimeoutMs)
   const options = {
     ControlMaster: 'yes',
     ControlPath: `"${socket.replaceAll('%', '%%')}"`,
     ControlPersist: persistSeconds,
     BatchMode: asks ? 'no' : 'yes',
-    ConnectTimeout: seconds(limits.connectTimeoutMs),
+    ConnectTimeout: seconds(patienceMs),
     ServerAliveInterval: seconds(limits.keepaliveIntervalMs),
-    ServerAliveCountMax: limits.keepaliveCountMax,
+    ServerAliveCountMax: Math.ceil(seconds(patienceMs) / seconds(limits.keepaliveIntervalMs)),
     // The signing key travels over this connection.
     StrictHostKeyChecking: 'yes',
     UpdateHostKeys: 'no',
