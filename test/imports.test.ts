@@ -10,10 +10,11 @@ const rooms: Readonly<Record<string, readonly string[]>> = {
   machine: [],
   evnode: [],
   runbook: [],
-  steps: ['evnode', 'remote types', 'runbook'],
+  steps: ['check', 'evnode', 'remote types', 'runbook'],
+  check: ['steps', 'evnode', 'runbook'],
   remote: [],
   journal: ['remote'],
-  run: ['machine', 'steps', 'evnode', 'remote', 'journal', 'runbook'],
+  run: ['machine', 'steps', 'check', 'evnode', 'remote', 'journal', 'runbook'],
   lab: ['remote', 'evnode', 'runbook', 'steps'],
   ui: ['machine', 'steps', 'evnode', 'remote', 'journal', 'runbook', 'run', 'lab'],
   cli: ['machine', 'steps', 'evnode', 'remote', 'journal', 'runbook', 'run', 'lab', 'ui'],
@@ -60,6 +61,13 @@ test('an outside package is imported only where it belongs', () => {
 test('the machine is pure: it imports no module of Node', () => {
   const machine = imports.filter(({ room, from }) => room === 'machine' && from.startsWith('node:'))
   expect(machine.map(told)).toEqual([])
+})
+
+test('the rules of a cluster are pure: they await nothing and have no clock', () => {
+  const pure = files(join(src, 'check')).filter((file) => !/inspect|measured/.test(relative(src, file)))
+  expect(pure.length).toBeGreaterThan(8)
+  const impure = /\basync\b|\bawait\b|Date\.now|Math\.random|Context\b|inspect\//
+  expect(pure.filter((file) => impure.test(readFileSync(file, 'utf8')))).toEqual([])
 })
 
 test('the machine has no clock and no random numbers', () => {

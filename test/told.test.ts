@@ -24,7 +24,7 @@ test('no cure of a finding stops, moves or removes anything, except for a node t
   expect(hints.length).toBeGreaterThan(10)
   // The one exception is a node that signs beside its cluster.
   expect([...cures, ...hints].filter(({ text }) => takesAway.test(text)).map(said)).toEqual([
-    expect.stringMatching(/checkup\/standing\.ts: at once, on .*systemctl stop/),
+    expect.stringMatching(/rules\/members\.ts: at once, on .*systemctl stop/),
   ])
   // The search must find such a cure where one exists.
   const idle = toldAs('idleCure')
@@ -33,10 +33,12 @@ test('no cure of a finding stops, moves or removes anything, except for a node t
 })
 
 test('such a cure is only shown for an idle host', () => {
-  const found = whereIdle('mv a b', warns('node-2', 'what', 'why', 'name another one', 'seen'))
-  expect(toldOf(found, new Set(['node-2']))).toEqual({ ...warns('node-2', 'what', 'why', 'mv a b', 'seen') })
+  const found = whereIdle('mv a b', warns('file-exists', 'node-2', 'what', 'why', 'name another one', 'seen'))
+  expect(toldOf(found, new Set(['node-2']))).toEqual({
+    ...warns('file-exists', 'node-2', 'what', 'why', 'mv a b', 'seen'),
+  })
   expect(toldOf(found, new Set(['node-3']))).toEqual(
-    warns('node-2', 'what', 'why', 'name another one', 'seen'),
+    warns('file-exists', 'node-2', 'what', 'why', 'name another one', 'seen'),
   )
 })
 

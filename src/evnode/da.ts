@@ -11,6 +11,10 @@ import type { Answer } from './rpc/rpc.ts'
 export interface DaClient {
   /** The present DA height. A DA node that still syncs does not know it, and counts as one that refuses. */
   head(): Promise<Answer<number>>
+  /** The network and the time of its newest block. */
+  tip(): Promise<Answer<DaTip>>
+  /** The account that pays when a submission names none. */
+  account(): Promise<Answer<string>>
   /** Submits no blobs; `ok` when the DA node accepts a submission with this token. */
   maySubmit(): Promise<Answer<true>>
   /** The funds of an account, in its smallest unit; '' is the DA node's own account. */
@@ -20,6 +24,13 @@ export interface DaClient {
    * twice, and anybody may have written it: see `validSignature`.
    */
   headerBlobs(daHeight: number, namespaceHex: string): Promise<Answer<readonly HeaderBlob[]>>
+}
+
+export interface DaTip {
+  /** '' from the local DA. */
+  readonly network: string
+  /** Epoch ms; null from the local DA. */
+  readonly timeMs: number | null
 }
 
 export interface DaOptions {
@@ -55,6 +66,10 @@ export const isDenied = (answer: Answer<unknown>): boolean =>
 /** The DA node has no consensus node, and can only read. */
 export const isReadOnly = (answer: Answer<unknown>): boolean =>
   answer.kind === 'refused' && /without state access|read only/.test(answer.message)
+
+/** The DA node has lost its consensus node. */
+export const hasNoConsensus = (answer: Answer<unknown>): boolean =>
+  answer.kind === 'refused' && answer.message.includes('code = Unavailable')
 
 /** Why there was no answer, in the same words each time. */
 export function wordsOf(answer: Exclude<Answer<unknown>, { readonly kind: 'ok' }>): string {
@@ -103,6 +118,17 @@ export function daClient(open: Open, options: DaOptions): DaClient {
         message: `syncing in progress: at height ${local.value} of ${network.value}`,
       }
     },
+    tip: async () => {
+      const answer = await call('header.LocalHead', [])
+      return answer.kind === 'ok' ? { kind: 'ok', value: tipIn(answer.value) } : answer
+    },
+    account: async () => {
+      const answer = await call('state.AccountAddress', [])
+      if (answer.kind !== 'ok') return answer
+      return typeof answer.value === 'string'
+        ? { kind: 'ok', value: answer.value }
+        : { kind: 'garbled', why: 'the account is no text' }
+    },
     // Celestia checks the permission first, and refuses an empty list before it makes a transaction.
     maySubmit: async () => {
       const answer = await call('blob.Submit', [[], {}])
@@ -140,6 +166,12 @@ function headIn(result: unknown): Answer<number> {
   const height = named === undefined ? undefined : wholeOf(named)
   if (height === undefined) return { kind: 'garbled', why: 'header.LocalHead names no height' }
   return { kind: 'ok', value: height }
+}
+
+function tipIn(result: unknown): DaTip {
+  const header = isObject(result) && isObject(result['header']) ? result['header'] : {}
+  const timeMs = Date.parse(String(header['time']))
+  return { network: String(header['chain_id'] ?? ''), timeMs: timeMs > 0 ? timeMs : null }
 }
 
 function blobsIn(result: unknown, namespace: string): Answer<readonly HeaderBlob[]> {

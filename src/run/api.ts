@@ -7,7 +7,7 @@ import type { reportSchema } from './json/report.ts'
 import type { statusSchema } from './json/status.ts'
 import type { World } from './world.ts'
 
-export type { Producing } from '../steps/shared/chain/producing.ts'
+export type { Producing } from '../check/producing.ts'
 export type { Finding } from '../steps/shared/finding.ts'
 
 /** What every command that drives a run needs. */

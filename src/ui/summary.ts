@@ -1,4 +1,5 @@
 import type { Report } from '../run/api.ts'
+import { incidentRows } from '../run/window/incidents.ts'
 import { twoColumns, wrap } from './columns.ts'
 import { printable } from './printable.ts'
 import { downtimeRows, hasResult, resultRows, standInNote, userRows } from './report/result-rows.ts'
@@ -22,7 +23,7 @@ export function summaryText(
   const rows = [
     ...(hasResult(report)
       ? resultRows(report)
-      : userRows(went === 'back' ? report : { ...report, notes: [] })),
+      : [...incidentRows(report), ...userRows(went === 'back' ? report : { ...report, notes: [] })]),
     ...(isPlain ? [] : downtimeRows(report)),
   ]
   if (rows.length > 0) lines.push(...twoColumns(rows, width))

@@ -11,6 +11,7 @@ const report = (...findings: Finding[]): CheckReport => ({
   findings,
 })
 const finding = (level: Finding['level'], what: string): Finding => ({
+  id: 'member-stopped',
   level,
   host: 'node-2',
   what,

@@ -67,6 +67,9 @@ test(
       expect(lab.signedTwice()).toEqual([])
 
       for (const { name } of lab.hosts) await does(lab, name, 'systemctl stop ev-node.service')
+      for (const { name } of lab.hosts) await does(lab, name, 'mv var/lib/ev-node away')
+      expect(await checked(lab, 6)).toMatchObject({ isCluster: true, state: 'down' })
+      for (const { name } of lab.hosts) await does(lab, name, 'mv away var/lib/ev-node')
       await does(lab, 'node-1', playbook)
       const down = await checked(lab, 6)
       expect(down).toMatchObject({ isCluster: true, state: 'down' })

@@ -38,7 +38,10 @@ test(
         ) as CheckReport
         return findings.find(({ what }) => what.includes('does not fit its state'))
       }
-      await expect.poll(told).toMatchObject({ host: 'node-3', cure: `evha repair ${lab.runbook} node-3` })
+      await expect.poll(told).toMatchObject({
+        host: 'node-3',
+        cure: `evha repair ${lab.runbook} node-3 --state-dir ${lab.stateDir}`,
+      })
       const repaired = await lab.evha('repair', lab.runbook, 'node-3', ...confirm(lab, 'repair'))
       expect(repaired.code, repaired.stderr).toBe(0)
       expect(await told()).toBeUndefined()

@@ -100,6 +100,11 @@ test(
       )
       expect((await lab.on(serving, 'systemctl start ev-node.service')).code).toBe(1)
       await comesBack(lab, gone)
+      const findings = async () =>
+        (JSON.parse((await lab.evha('check', lab.runbook, '--json')).stdout) as CheckReport).findings
+      await expect
+        .poll(findings)
+        .toContainEqual(expect.objectContaining({ id: 'member-not-fenced', host: gone }))
       reportOf(await lab.evha('recover', lab.runbook, '--json', ...confirm(lab, 'recover')), 0)
       await cluster(lab, 'finish')
       const checked = await lab.evha('check', lab.runbook)

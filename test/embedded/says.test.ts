@@ -52,6 +52,8 @@ test('killed in the window: explain first sees no producer, then node-1 again; t
     const back = JSON.parse((await lab.evha('explain', '--json')).stdout)
     expect(back).toMatchObject({ state: 'window.warm', producing: { by: 'single', node: 'node-1' } })
     expect(back.runningNow).toMatch(/^node-1 produces as the single sequencer, block \d+ \(seen /)
+    expect(back.says).toContain('the hosts have gone back')
+    expect(back.choices[0].does).toMatch(/^records that the hosts went back/)
     for (const { command } of back.choices) {
       const words = command.split(' ').slice(1, -2)
       const typed = await lab.evha(...words)

@@ -48,7 +48,7 @@ async function finalFilesAreOffered(hosts: Hosts, printed: string): Promise<void
 async function oldFilesComeBack(hosts: Hosts): Promise<void> {
   await did(hosts, 'node-1', 'tar -xmf /root/git.tar -C /; systemctl daemon-reload')
   expect((await checked(hosts, 3)).blockers).toMatchObject([
-    { host: 'node-1', cure: `evha repair ${hosts.runbook} node-1` },
+    { host: 'node-1', cure: `evha repair ${hosts.runbook} node-1 --state-dir ${hosts.stateDir}` },
   ])
   expect((await hosts.on('node-1', 'systemctl restart ev-node.service')).code).toBe(1)
   await expect
@@ -80,11 +80,24 @@ async function raftPortIsDropped(hosts: Hosts): Promise<void> {
     await repair(hosts, node),
   ]
   expect(restarted.code, restarted.stderr).toBe(3)
-  expect(restarted.stderr).toContain(`not every node votes: ${node}`)
+  expect(restarted.stderr).toContain(node)
+  expect(restarted.stderr).toContain('5001')
   expect(repaired.code, repaired.stderr).toBe(3)
   expect(repaired.stderr).toContain('open TCP 5001')
   await firewall('del')
   await expect.poll(async () => (await hosts.evha('check', hosts.runbook)).code).toBe(0)
+}
+
+/** The leader keeps its own connections, so only the next election would show this. */
+async function leadersPortIsDropped(hosts: Hosts): Promise<void> {
+  const leader = (await checked(hosts, 0)).nodes?.find(({ leads }) => leads)?.node ?? ''
+  const rule = 'INPUT -p tcp --dport 5001 --syn -j DROP'
+  await did(hosts, leader, `iptables -I ${rule}`)
+  expect((await checked(hosts, 3)).blockers).toMatchObject([{ id: 'raft-port-closed', host: leader }])
+  const restarted = await hosts.evha('restart', hosts.runbook, ...confirm(hosts, 'restart'))
+  expect(restarted.code, restarted.stderr).toBe(3)
+  expect(restarted.stderr).toContain('5001')
+  await did(hosts, leader, `iptables -D ${rule}`)
 }
 
 async function volumeIsMissing(hosts: Hosts, node: string): Promise<void> {
@@ -171,6 +184,7 @@ hostsTest(
       expect(made.code, made.stderr).toBe(0)
       await finalFilesAreOffered(hosts, made.stderr)
       await oldFilesComeBack(hosts)
+      await leadersPortIsDropped(hosts)
       await raftPortIsDropped(hosts)
       await volumeIsMissing(hosts, 'node-2')
       await hostsAreOff(hosts)

@@ -82,6 +82,8 @@ test('stopped in the window, it says what the hosts answer now, or without an an
   }
   const back = explainRun(stateDir, undefined, seen)
   expect(back.runningNow).toBe(`${seen.says} (seen 2026-01-31 03:12:07 UTC)`)
+  expect(back.says).toContain('the hosts have gone back')
+  expect(back.choices[0]?.does).toContain('begins the next attempt')
   // No host waits for a heartbeat any more.
   expect(back.ifLost.workstation).toBe('the chain keeps running; no host waits for the workstation')
   const unknown = {

@@ -29,7 +29,8 @@ async function atCommit(confirms: Map<'commit', string>, meanwhile: () => void =
       },
     },
   } as unknown as DriveOptions
-  const run = { runbook: { chain }, journal: { appendWithNext: () => undefined } } as unknown as OpenRun
+  const journal = { records: [], appendWithNext: () => undefined }
+  const run = { runbook: { chain }, journal } as unknown as OpenRun
   const { clock } = realWorld
   const gates = new Gates(
     run,

@@ -18,7 +18,7 @@ async function approved({ hooks: commands = {}, by, isStopped = false }: Asked):
   const did: string[] = []
   const run = {
     runbook: { chain: 'demo', hooks: { commands }, window: { budgetSeconds: 60 } },
-    journal: { appendWithNext: () => undefined },
+    journal: { records: [], appendWithNext: () => undefined },
   } as unknown as OpenRun
   const options = {
     confirms: new Map(by === '--confirm' ? [['cutover', 'demo']] : []),

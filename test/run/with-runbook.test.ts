@@ -2,6 +2,14 @@ import { resolve } from 'node:path'
 import { expect, test } from 'vitest'
 import { failureWithRunbook, withRunbook } from '../../src/run/with-runbook.ts'
 
+test('every command with a runbook gets the state directory, and nothing else does', () => {
+  const text =
+    'evha check RUNBOOK --fix; then: `evha restart RUNBOOK --config a.b=1.5s` keeps it. Or: evha repair RUNBOOK n-1.'
+  expect(withRunbook(text, 'a.yaml', '/s')).toBe(
+    'evha check a.yaml --fix --state-dir /s; then: `evha restart a.yaml --config a.b=1.5s --state-dir /s` keeps it. Or: evha repair a.yaml n-1 --state-dir /s.',
+  )
+})
+
 test('a command of a step names the runbook, so that it can be pasted', () => {
   expect(withRunbook('`evha repair RUNBOOK node-3`', 'my chain.yaml')).toBe(
     "`evha repair 'my chain.yaml' node-3`",

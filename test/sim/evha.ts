@@ -305,6 +305,17 @@ export class Evha implements Watcher {
               ? { kind: 'missing' }
               : { kind: 'ok', value: sim.chain.block(answer.value) }
           },
+          blocks: async (heights) => {
+            const answer = await asked(({ store }) =>
+              heights.map((height) =>
+                heightOf(store) - height > sim.keepsBlocks ? null : blockAt(store, height),
+              ),
+            )
+            if (answer.kind !== 'ok') return heights.map(() => answer)
+            return answer.value.map((one) =>
+              one === null ? { kind: 'missing' } : { kind: 'ok', value: sim.chain.block(one) },
+            )
+          },
           counter: async (key) => {
             const answer = await asked(({ store }) =>
               key.startsWith('rhb/') ? sim.chain.da.length - 1 : Math.min(heightOf(store), sim.chain.onDa),
@@ -339,7 +350,9 @@ export class Evha implements Watcher {
         return {
           head: () => asked(() => sim.chain.da.length - 1),
           maySubmit: () => asked(() => true as const),
-          balance: () => asked(() => 1),
+          tip: () => asked(() => ({ network: '', timeMs: null })),
+          account: () => asked(() => 'celestia1sim'),
+          balance: () => asked(() => 1e12),
           headerBlobs: (height) => asked(() => sim.chain.blobsAt(height)),
         }
       },

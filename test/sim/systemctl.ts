@@ -107,6 +107,7 @@ const properties: Record<string, (host: SimHost, name: string, service: Service)
   MainPID: (_host, _name, { process }) => String(process?.pid ?? 0),
   ExecMainStatus: (_host, _name, { status }) => String(status),
   InvocationID: (_host, _name, { invocation }) => invocation,
+  NRestarts: (_host, _name, { restarts }) => String(restarts),
   FragmentPath: (_host, _name, { loaded }) => loaded?.fragment ?? '',
   DropInPaths: (_host, _name, { loaded }) => loaded?.dropIns.join(' ') ?? '',
   UnitFileState: ({ systemd }, name) => (systemd.isEnabled(name) ? 'enabled' : 'disabled'),

@@ -22,6 +22,8 @@ export class Service {
   active: ActiveState = 'inactive'
   result = 'success'
   status = 0
+  /** Restarts by systemd since the last start by a command. */
+  restarts = 0
   invocation = ''
   process: Running | null = null
   restartOff: (() => void) | null = null
@@ -94,8 +96,9 @@ export class Systemd {
   }
 
   /** '' when it was started, or the reason why systemctl refuses. */
-  start(service: Service): string {
+  start(service: Service, restarts = 0): string {
     if (service.isUp) return ''
+    service.restarts = restarts
     service.restartOff?.()
     service.restartOff = null
     const { unit } = service.loaded
@@ -180,7 +183,7 @@ export class Systemd {
     service.restartOff = this.#host.in(1_000, () => {
       service.restartOff = null
       service.active = 'inactive'
-      if (this.start(service) !== '') service.active = after.active
+      if (this.start(service, service.restarts + 1) !== '') service.active = after.active
     })
   }
 

@@ -43,7 +43,7 @@ export async function executionHosts(
     source,
     peers: nodes.slice(1),
     quorum: Math.floor(nodes.length / 2) + 1,
-    facts: { check: { execution } as Facts['check'], ...facts },
+    facts: { check: { execution, blockTimeMs: 1_000 } as Facts['check'], ...facts },
     dryRun: false,
     seen: [],
     signal,

@@ -10,6 +10,7 @@ test('findings are listed by host, the worst first, each with its reason and cur
     facts: [['head', '48213'] as const, ['block time', '1000 ms'] as const],
     findings: [
       {
+        id: 'no-ntp' as const,
         level: 'notes' as const,
         host: 'node-2',
         what: 'no ping',
@@ -18,6 +19,7 @@ test('findings are listed by host, the worst first, each with its reason and cur
         cure: 'none',
       },
       {
+        id: 'disk-fills' as const,
         level: 'warns' as const,
         host: 'node-3',
         what: 'slow disk',
@@ -26,6 +28,7 @@ test('findings are listed by host, the worst first, each with its reason and cur
         cure: 'look at it',
       },
       {
+        id: 'port-taken' as const,
         level: 'blocks' as const,
         host: 'node-2',
         what: 'port 5001 is taken',
@@ -39,16 +42,16 @@ test('findings are listed by host, the worst first, each with its reason and cur
   block time  1000 ms
 
 node-2
-  blocks  port 5001 is taken
+  blocks  port 5001 is taken [port-taken]
           seen  /proc/net/tcp
           why   Raft needs it
           fix   ss -ltnp | grep 5001
-  notes   no ping
+  notes   no ping [no-ntp]
           why  round trips are not measured
           fix  none
 
 node-3
-  warns   slow disk
+  warns   slow disk [disk-fills]
           seen  dd: 3 MB/s
           why   the window grows
           fix   look at it
@@ -64,7 +67,15 @@ test('the text says so when there are no findings', () => {
 })
 
 test('a running cluster is reported as one: whether every node votes, and how many findings need somebody now', () => {
-  const finding = { level: 'blocks', host: 'node-1', what: 'a', evidence: '', why: 'b', cure: 'c' } as const
+  const finding = {
+    id: 'member-stopped',
+    level: 'blocks',
+    host: 'node-1',
+    what: 'a',
+    evidence: '',
+    why: 'b',
+    cure: 'c',
+  } as const
   const report = {
     version: 1,
     chain: 'lab-chain',
@@ -73,7 +84,9 @@ test('a running cluster is reported as one: whether every node votes, and how ma
     facts: [],
     findings: [finding],
   } as const
-  expect(checkText(report, 80)).toContain('\nlab-chain runs as a cluster, 1 problem to fix now\n')
+  expect(checkText({ ...report, cause: finding }, 80)).toContain(
+    '\nlab-chain runs as a cluster, 1 problem to fix now\n  cause  node-1: a\n  first  c\n',
+  )
   const warned = { ...finding, level: 'warns' } as const
   expect(checkText({ ...report, ok: true, findings: [warned] }, 80)).toContain(
     '\nlab-chain runs as a cluster, and every node votes; 1 warning\n',

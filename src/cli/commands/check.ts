@@ -3,6 +3,8 @@ import { quote } from '../../base/quote.ts'
 import type { CheckReport } from '../../run/api.ts'
 import { checkRunbook, unitFileFor } from '../../run/check/check.ts'
 import { type Fixed, fixHosts, type PlannedFix } from '../../run/check/fix.ts'
+import { stateDirOption } from '../../run/drive/command-on.ts'
+import { withRunbook } from '../../run/with-runbook.ts'
 import { widthOf } from '../../ui/columns.ts'
 import { paletteOf, wantsColour } from '../../ui/style.ts'
 import { whyNotAsked } from '../../ui/terminal/approver.ts'
@@ -56,16 +58,23 @@ export function addCheck(program: Command, act: Act): void {
 }
 
 async function check(runbook: string, shared: SharedOptions): Promise<Result> {
-  const report = await checkRunbook(runbook, terminalPassphrase(terminal(shared)))
+  const report = await checkRunbook(runbook, shared.stateDir, terminalPassphrase(terminal(shared)))
   const curable = report.findings.filter((finding) => finding.fix !== undefined).length
-  const last = curable === 0 ? [] : [`evha can fix ${curable} of these: evha check ${quote(runbook)} --fix`]
+  const last =
+    curable === 0
+      ? []
+      : [
+          `evha can fix ${curable} of these: ${withRunbook('evha check RUNBOOK --fix', runbook, shared.stateDir)}`,
+        ]
   if (report.ok && !report.isCluster)
-    last.push(`continue with: evha ${report.isNew === true ? 'bootstrap' : 'plan'} ${quote(runbook)}`)
+    last.push(
+      `continue with: evha ${report.isNew === true ? 'bootstrap' : 'plan'} ${quote(runbook)}${stateDirOption(shared.stateDir)}`,
+    )
   return { ...told(report, shared), last }
 }
 
 async function watch(runbook: string, shared: SharedOptions, everyMs: number): Promise<Result> {
-  const look = () => checkRunbook(runbook, terminalPassphrase(terminal(shared)))
+  const look = () => checkRunbook(runbook, shared.stateDir, terminalPassphrase(terminal(shared)))
   const first = await look()
   if (!shared.json) writeData(told(first, shared).text)
   const last = await watchCheck(first, look, { everyMs, json: shared.json })
@@ -106,7 +115,7 @@ function notDone(
     exitCode: 4,
     last: [
       `nothing was changed: ${refusal}; to apply these fixes:`,
-      `  evha check ${quote(runbook)} --fix --yes`,
+      `  ${withRunbook('evha check RUNBOOK --fix --yes', runbook, shared.stateDir)}`,
     ],
   }
 }

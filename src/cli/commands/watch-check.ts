@@ -36,7 +36,8 @@ export async function watchCheck(
 }
 
 /** A finding stays the same when only its figures change. */
-const keyOf = ({ level, host, what }: Finding) => `${level} ${host} ${what.replaceAll(/\d+(\.\d+)?/g, 'N')}`
+const keyOf = ({ id, level, host, what }: Finding) =>
+  `${id} ${level} ${host} ${what.replaceAll(/\d+(\.\d+)?/g, 'N')}`
 
 /** New findings, the worst first, then the resolved ones, one a line. */
 export function changesBetween(before: CheckReport, now: CheckReport): string[] {

@@ -56,6 +56,8 @@ export interface NodeConfig {
   readonly daAuthToken: Secret | undefined
   /** The DA node's accounts that pay for submissions; empty for its default account. */
   readonly daSigningAddresses: readonly string[]
+  /** Another account pays the fees of its submissions. */
+  readonly daHasFeeGranter: boolean
   readonly daBlockTimeMs: number
   /** How long the node waits for an answer of DA. */
   readonly daTimeoutMs: number
@@ -114,6 +116,7 @@ export const readConfig = remembering((yaml: string, flags: FlagValues = {}): No
     forcedInclusionNamespace: text('da.forced_inclusion_namespace', ''),
     daAuthToken: token === '' ? undefined : new Secret(token),
     daSigningAddresses: list(text('da.signing_addresses', '')),
+    daHasFeeGranter: text('da.submit_options', '').includes('fee_granter_address'),
     daBlockTimeMs,
     daTimeoutMs: ms('da.request_timeout', 0) || defaultDaTimeoutMs,
     daBatchMs:

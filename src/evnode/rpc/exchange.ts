@@ -18,6 +18,8 @@ export interface HttpRequest {
   readonly signal?: AbortSignal | undefined
 }
 
+type Limits = Pick<HttpRequest, 'timeoutMs' | 'connectMs' | 'signal'>
+
 /** A failed exchange as a value, because each kind is an expected state of a node. */
 export type NoAnswer =
   /** Nothing listens there, or the listener closed the connection. */
@@ -58,7 +60,7 @@ export async function exchange(open: Open, asked: HttpRequest): Promise<Exchange
   }
 }
 
-async function opened(open: Open, asked: HttpRequest): Promise<{ stream: Duplex } | NoAnswer> {
+export async function opened(open: Open, asked: Limits): Promise<{ stream: Duplex } | NoAnswer> {
   asked.signal?.throwIfAborted()
   let late = false
   const opening = open().then((stream) => {
@@ -95,10 +97,7 @@ function closedBy(thrown: unknown): NoAnswer {
 }
 
 /** Resolves when the time is up, and rejects when the signal aborts. */
-function waiting(
-  asked: HttpRequest,
-  shownMs = asked.timeoutMs,
-): { over: Promise<NoAnswer>; stop: () => void } {
+function waiting(asked: Limits, shownMs = asked.timeoutMs): { over: Promise<NoAnswer>; stop: () => void } {
   let stop = () => {}
   const over = new Promise<NoAnswer>((resolve, reject) => {
     const timer = setTimeout(() => resolve({ kind: 'timeout', afterMs: shownMs }), asked.timeoutMs)

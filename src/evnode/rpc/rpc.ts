@@ -1,7 +1,8 @@
 import { type Block, blockOf } from '../block.ts'
 import { type Json, objectOr } from '../json.ts'
 import { type ChainState, counterIn, namespacesIn, netInfoIn, peerAddressesIn, stateIn } from './answers.ts'
-import { exchange, type NoAnswer, type Open, withoutEmpty } from './exchange.ts'
+import { exchange, type NoAnswer, type Open, opened, withoutEmpty } from './exchange.ts'
+import { postAll, type Reply } from './pipelined.ts'
 
 export type { ChainState } from './answers.ts'
 export type { Open } from './exchange.ts'
@@ -34,6 +35,8 @@ export interface NodeRpc {
   state(): Promise<Answer<ChainState>>
   /** The block of a height; `missing` when the node does not have it. Height 0 means the newest. */
   block(height: number): Promise<Answer<Block> | Missing>
+  /** The same for many heights over one stream; the time limit holds for each answer. */
+  blocks(heights: readonly number[]): Promise<readonly (Answer<Block> | Missing)[]>
   /** A number in the store's metadata; see `counterKeys`. `missing` until the node has set it. */
   counter(key: string): Promise<Answer<number> | Missing>
   /** Namespaces of the running process: 29 bytes each, hex without 0x. */
@@ -58,6 +61,7 @@ export function nodeRpc(open: Open, options: RpcOptions): NodeRpc {
   return {
     state: async () => known(await call('StoreService/GetState', {}, stateIn)),
     block: (height) => call('StoreService/GetBlock', { height: String(height) }, blockOf),
+    blocks: (heights) => blocksAt(open, options, heights),
     counter: (key) => call('StoreService/GetMetadata', { key }, counterIn),
     namespace: async () => known(await call('ConfigService/GetNamespace', {}, namespacesIn)),
     netInfo: async () => known(await call('P2PService/GetNetInfo', {}, netInfoIn)),
@@ -81,7 +85,31 @@ export async function ask<T>(
     timeoutMs,
     signal,
   })
-  if (answer.kind !== 'answer') return withoutEmpty(answer)
+  return answer.kind === 'answer' ? answerIn(answer, path, read) : withoutEmpty(answer)
+}
+
+async function blocksAt(
+  open: Open,
+  options: RpcOptions,
+  heights: readonly number[],
+): ReturnType<NodeRpc['blocks']> {
+  if (heights.length === 0) return []
+  const opening = await opened(open, options)
+  if (!('stream' in opening)) return heights.map(() => withoutEmpty(opening))
+  const path = 'StoreService/GetBlock'
+  const bodies = heights.map((height) => JSON.stringify({ height: String(height) }))
+  const asked = { path: `/evnode.v1.${path}`, bodies, timeoutMs: options.timeoutMs }
+  const answers = await postAll(opening.stream, asked, (reply) => answerIn(reply, path, blockOf))
+  return heights.map(
+    (_, k) => answers[k] ?? { kind: 'closed', why: 'the connection ended before its answer' },
+  )
+}
+
+function answerIn<T>(
+  answer: Reply,
+  path: string,
+  read: (answer: Json) => T | undefined,
+): Answer<T> | Missing {
   const parsed = objectOr(answer.body)
   if (answer.status !== 200) return refusal(answer.status, parsed, answer.body)
   const value = parsed === undefined ? undefined : read(parsed)

@@ -71,7 +71,8 @@ export class JournalCopies {
    */
   async kept(signal?: AbortSignal): Promise<void> {
     const wanted = this.#journal.lines.length
-    const deadlineMs = this.#time.now() + majorityTimeoutMs
+    const limits = this.#followers.map(({ place }) => place.remote.login?.limitMs(majorityTimeoutMs) ?? 0)
+    const deadlineMs = this.#time.now() + Math.max(majorityTimeoutMs, ...limits)
     for (const one of this.#followers) void this.#follow(one)
     while (this.#behind(wanted) < this.#quorum) {
       signal?.throwIfAborted()

@@ -1,6 +1,8 @@
 import { createWriteStream, existsSync, readFileSync } from 'node:fs'
 import { createServer, type IncomingMessage } from 'node:http'
 import { type WebSocket, WebSocketServer } from 'ws'
+import { Secret } from '../../base/secret.ts'
+import { tokenEndsMs } from '../../evnode/celestia.ts'
 import { objectOr } from '../../evnode/json.ts'
 import { textBody } from '../standin/rpc/http.ts'
 import { Ledger, Refusal } from './ledger.ts'
@@ -33,7 +35,16 @@ export async function startDa({ host, port, blockTimeMs, logFile, tokenFile }: D
   const log = createWriteStream(logFile, { flags: 'a', mode: 0o600 })
   const note = (text: string) => log.write(`${new Date().toISOString()} ${text}\n`)
   const ledger = new Ledger()
-  const manner: DaManner = { silent: false, delayMs: 0, window: 0, tail: 0, behind: 0, balance: 1_000_000 }
+  const manner: DaManner = {
+    silent: false,
+    delayMs: 0,
+    window: 0,
+    tail: 0,
+    behind: 0,
+    balance: 1e12,
+    network: '',
+    frozenMs: 0,
+  }
   const served = { ledger, manner, note }
   const ticking = setInterval(() => ledger.makeBlock(), blockTimeMs)
   const later = (send: () => void) => {
@@ -130,7 +141,8 @@ function permissionOf(
   const found = lines
     .map((line) => line.split(' '))
     .find(([token, , path = url]) => authorization === `Bearer ${token}` && path === url)
-  return found === undefined ? null : found[1] === 'read' ? 'read' : 'write'
+  const endsMs = tokenEndsMs(new Secret(found?.[0] ?? '')) ?? Number.POSITIVE_INFINITY
+  return found === undefined || endsMs < Date.now() ? null : found[1] === 'read' ? 'read' : 'write'
 }
 
 async function answerTo(

@@ -14,6 +14,10 @@ export interface DaManner {
   behind: number
   /** The funds of every account. */
   balance: number
+  /** The chain id of a Celestia network; '' for the local DA, whose header is empty. */
+  network: string
+  /** The DA node has lost its consensus node so many ms ago; 0 while it has one. */
+  frozenMs: number
 }
 
 export type Permission = 'none' | 'read' | 'write'
@@ -35,27 +39,40 @@ export async function call(da: Served, method: string, params: readonly unknown[
   const { ledger, manner } = da
   switch (method) {
     case 'header.LocalHead':
-      return headerAt(ledger, Math.max(1, ledger.head - manner.behind))
+      return headerAt(da, Math.max(1, ledger.head - manner.behind))
     case 'header.NetworkHead':
-      return headerAt(ledger, ledger.head)
+      return headerAt(da, ledger.head)
     case 'header.GetByHeight':
-      return headerAt(ledger, heightIn(da, params[0]))
+      return headerAt(da, heightIn(da, params[0]))
     case 'blob.GetAll': {
       const found = ledger.blobsAt(heightIn(da, params[0]), Array.isArray(params[1]) ? params[1] : [])
-      if (found.length === 0) throw new Refusal('blob: not found')
-      return found
+      if (found.length === 0 && manner.network === '') throw new Refusal('blob: not found')
+      return found.length === 0 ? null : found
     }
     case 'blob.Submit':
       return submit(da, params[0])
     case 'state.Balance':
     case 'state.BalanceForAddress':
+      if (manner.frozenMs > 0) throw new Refusal(noConsensus)
       return { denom: 'utia', amount: String(manner.balance) }
+    case 'state.AccountAddress':
+      if (manner.network === '') throw new Refusal(`method '${method}' not found`)
+      return labAccount
     default:
       throw new Refusal(`method '${method}' not found`)
   }
 }
 
-const headerAt = (ledger: Ledger, height: number) => ({
+export const labAccount = 'celestia1lab'
+const noConsensus = 'failed to query balance: rpc error: code = Unavailable desc = connection refused'
+
+function headerAt({ ledger, manner: { network, frozenMs } }: Served, height: number) {
+  if (network === '') return localHeaderAt(ledger, height)
+  const time = new Date(Date.parse(ledger.timeAt(height)) - frozenMs).toISOString()
+  return { header: { chain_id: network, height: String(height), time } }
+}
+
+const localHeaderAt = (ledger: Ledger, height: number) => ({
   header: { chain_id: '', height: 0, time: '0001-01-01T00:00:00Z' },
   commit: { height: 0 },
   dah: { row_roots: null, column_roots: null },

@@ -1,13 +1,16 @@
+import { reads } from '../../base/command.ts'
 import { EvhaError } from '../../base/errors.ts'
-import { duration } from '../../base/time-words.ts'
+import { inspectCluster } from '../../check/inspect/cluster.ts'
+import { isSettledCluster } from '../../check/inspect/settled.ts'
+import { ifKnown } from '../../check/measured.ts'
+import type { LastCheck, Snapshot } from '../../check/snapshot.ts'
+import { judge, lastCheckAfter } from '../../check/verdict.ts'
 import { versionInWords } from '../../evnode/version.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
 import type { BootstrapFacts } from '../../steps/bootstrap/facts.ts'
 import { daOfNew, inspectBareHosts } from '../../steps/bootstrap/inspect.ts'
 import { checkHosts } from '../../steps/migrate/check.ts'
-import { type Health, healthOf } from '../../steps/shared/checkup/health.ts'
-import { isSettledCluster } from '../../steps/shared/checkup/settled.ts'
 import type { Facts } from '../../steps/shared/facts.ts'
 import { blocks, type Finding } from '../../steps/shared/finding.ts'
 import { type UnitForProcess, unitForProcess } from '../../steps/shared/preflight/starters/no-unit.ts'
@@ -18,6 +21,9 @@ import type { CheckReport } from '../api.ts'
 import { unusableHooks } from '../hooks/hooks.ts'
 import { withRunbook } from '../with-runbook.ts'
 import { withoutRun } from '../without-run.ts'
+import { clusterReport, roundTripInWords } from './cluster-report.ts'
+import { keepLastCheck, readLastCheck } from './last-check.ts'
+import { singleAgainstDa } from './single-against-da.ts'
 
 /** A finished preflight, with the hosts still connected. */
 export interface Preflight {
@@ -28,9 +34,13 @@ export interface Preflight {
   readonly reached: readonly Host[]
 }
 
-/** Runs the whole preflight and returns every finding; changes nothing on hosts or workstation. */
-export async function checkRunbook(runbookPath: string, ask?: PassphraseOf): Promise<CheckReport> {
-  return afterCheck(loadRunbook(runbookPath), ask, ({ report }) => Promise.resolve(report))
+/** Returns every finding, and changes nothing on a host. It notes in `stateDir` how far it has compared the blocks. */
+export async function checkRunbook(
+  runbookPath: string,
+  stateDir: string,
+  ask?: PassphraseOf,
+): Promise<CheckReport> {
+  return afterCheck(loadRunbook(runbookPath), ask, ({ report }) => Promise.resolve(report), stateDir)
 }
 
 /** Writes a unit from the sequencer's process, which has none; changes nothing on the host. */
@@ -38,14 +48,16 @@ export async function unitFileFor(runbookPath: string, ask?: PassphraseOf): Prom
   return withoutRun(loadRunbook(runbookPath), { ask }, unitForProcess)
 }
 
-/** Runs the preflight, then `work` while the hosts are still connected. */
+/** Runs the preflight, then `work` while the hosts are still connected. Only `check` itself gives a `stateDir`. */
 export async function afterCheck<T>(
   runbook: LoadedRunbook,
   ask: PassphraseOf | undefined,
   work: (preflight: Preflight) => Promise<T>,
+  stateDir?: string,
 ): Promise<T> {
   const hooks = unusableHooks(runbook).map((sentence) =>
     blocks(
+      'hook-unusable',
       'this workstation',
       sentence,
       'evha checks that every hook can run before it begins',
@@ -53,20 +65,38 @@ export async function afterCheck<T>(
       `hooks of ${runbook.path}`,
     ),
   )
-  return withoutRun(runbook, { ask }, async (context) => work(await preflight(context, hooks)))
+  return withoutRun(runbook, { ask }, async (context) => work(await preflight(context, hooks, stateDir)))
 }
 
-async function preflight(context: StepContext, hooks: readonly Finding[]): Promise<Preflight> {
-  const seen = await preflightOf(context, hooks)
-  const { path } = context.runbook
-  const findings = seen.report.findings.map((one) => ({ ...one, cure: withRunbook(one.cure, path) }))
-  return { ...seen, report: { ...seen.report, findings } }
+async function preflight(
+  context: StepContext,
+  hooks: readonly Finding[],
+  stateDir?: string,
+): Promise<Preflight> {
+  const { path, chain } = context.runbook
+  const last = stateDir === undefined ? undefined : { before: readLastCheck(stateDir, chain) }
+  const { next, ...seen } = await afterLogins(context, (reached, logins) =>
+    preflightOn(context, hooks, reached, logins, last),
+  )
+  if (stateDir !== undefined && next !== undefined) keepLastCheck(stateDir, chain, next)
+  const pasteable = (one: Finding) => ({ ...one, cure: withRunbook(one.cure, path, stateDir) })
+  const { findings, cause } = seen.report
+  const report = {
+    ...seen.report,
+    findings: findings.map(pasteable),
+    ...(cause === undefined ? {} : { cause: pasteable(cause) }),
+  }
+  return { ...seen, report }
 }
 
 /** A host that is switched off takes ten seconds to fail. The others are inspected from this time on. */
 const loginsMs = 4_000
 
-async function preflightOf(whole: StepContext, hooks: readonly Finding[]): Promise<Preflight> {
+/** Inspects the hosts that evha can log in to. `logins` has a finding for each of the others. */
+export async function afterLogins<T>(
+  whole: StepContext,
+  inspect: (loggedIn: ReadonlySet<Host>, logins: Promise<readonly Finding[]>) => Promise<T>,
+): Promise<T> {
   const reached = new Set<Host>()
   const logins = Promise.all(
     [...whole.nodes, ...whole.others].map(async (host) => {
@@ -77,8 +107,8 @@ async function preflightOf(whole: StepContext, hooks: readonly Finding[]): Promi
   ).then((all) => all.flat())
   await Promise.race([logins, whole.sleep(loginsMs)])
   const early = new Set(reached)
-  const [first] = await Promise.all([preflightOn(whole, hooks, early, logins), logins])
-  return early.size === reached.size ? first : preflightOn(whole, hooks, reached, logins)
+  const [first] = await Promise.all([early.size === 0 ? null : inspect(early, logins), logins])
+  return first !== null && early.size === reached.size ? first : inspect(reached, logins)
 }
 
 async function preflightOn(
@@ -86,17 +116,14 @@ async function preflightOn(
   hooks: readonly Finding[],
   loggedIn: ReadonlySet<Host>,
   logins: Promise<readonly Finding[]>,
-): Promise<Preflight> {
+  last: { readonly before: LastCheck | undefined } | undefined,
+): Promise<Preflight & { readonly next?: LastCheck }> {
   const { runbook } = whole
   const reached = whole.nodes.filter((host) => loggedIn.has(host))
   const others = whole.others.filter((host) => loggedIn.has(host))
   const context = { ...whole, others, nodes: reached, peers: reached.filter((host) => host !== whole.source) }
   const refusalsOf = async (hosts: readonly Host[]) =>
     (await logins).filter(({ host }) => hosts.some(({ spec }) => spec.name === host))
-  const ofRoute = async (isDue: boolean) => {
-    const found = reached.length === 0 ? [] : await trafficFindings(context, isDue)
-    return [...(await refusalsOf(whole.others)), ...found]
-  }
   const all = [...reached, ...others]
   const isNew = runbook.newChain !== null
   const inspect = isNew ? bareHosts : liveHosts
@@ -109,17 +136,22 @@ async function preflightOn(
     ? { findings: [], facts: null, rows: null, isCluster: true }
     : await inspect(context)
   if (isCluster) {
-    const [health, route] = await Promise.all([healthOf({ ...whole, others }, reached), ofRoute(true)])
-    const refusals = await refusalsOf(whole.nodes)
-    const findings = health.findings.map((one) => withRefusal(one, refusals))
-    return running(runbook, { ...health, findings: [...findings, ...route] }, all)
+    const snapshot = await snapshotOf(whole, loggedIn, logins, last?.before)
+    const verdict = judge(snapshot)
+    const heights = verdict.roster.seats.map(({ is, height }) => (is === 'in' ? height : null))
+    const next = lastCheckAfter(snapshot, heights, last?.before)
+    return { report: clusterReport(runbook.chain, snapshot, verdict), seen: null, reached: all, next }
   }
+  const onDa =
+    last === undefined || facts === null ? null : await singleAgainstDa(context, facts.head, last.before)
   const unreached = await refusalsOf(whole.nodes)
   const findings = [
     ...hooks,
     ...unreached,
     ...onHosts,
-    ...(rows === null ? await refusalsOf(whole.others) : await ofRoute(false)),
+    ...(onDa?.findings ?? []),
+    ...(await refusalsOf(whole.others)),
+    ...(rows === null || reached.length === 0 ? [] : await trafficFindings(context, false)),
   ]
   const ok = rows !== null && !findings.some((finding) => finding.level === 'blocks')
   return {
@@ -135,13 +167,24 @@ async function preflightOn(
     },
     seen: facts === null || unreached.length > 0 ? null : { context: whole, facts },
     reached: all,
+    ...(onDa?.next === undefined ? {} : { next: onDa.next }),
   }
 }
 
-/** A refused login has another cure than a host that is off, so the finding on its member says what the login met. */
-function withRefusal(finding: Finding, refusals: readonly Finding[]): Finding {
-  const refusal = refusals.find(({ host }) => host === finding.host)
-  return refusal === undefined ? finding : { ...finding, evidence: `${finding.evidence}: ${refusal.what}` }
+/** The snapshot of a cluster, with the proxies and full nodes that evha cannot log in to. */
+export async function snapshotOf(
+  whole: StepContext,
+  loggedIn: ReadonlySet<Host>,
+  logins: Promise<readonly Finding[]>,
+  last?: LastCheck,
+): Promise<Snapshot> {
+  const [reached, others] = [whole.nodes, whole.others].map((hosts) =>
+    hosts.filter((host) => loggedIn.has(host)),
+  )
+  const snapshot = await inspectCluster({ ...whole, others: others ?? [] }, reached ?? [], last)
+  const refusals = (await logins).filter(({ host }) => whole.others.some(({ spec }) => spec.name === host))
+  if (refusals.length === 0) return snapshot
+  return { ...snapshot, route: { value: [...refusals, ...(ifKnown(snapshot.route) ?? [])] } }
 }
 
 /** The result for the hosts; `rows` is null when too little could be read. */
@@ -169,50 +212,6 @@ async function bareHosts(context: StepContext): Promise<InspectedHosts> {
     isCluster: false,
   }
 }
-
-/** There is nothing to migrate, so the state of the cluster matters. */
-function running(
-  { chain }: LoadedRunbook,
-  { producing, state, spare, nodes, findings, rttMaxMs, logReachMs, versions }: Health,
-  reached: readonly Host[],
-): Preflight {
-  const isIn = nodes.filter((node) => node.isIn).length
-  return {
-    report: {
-      version: 1,
-      chain,
-      ok: !findings.some((finding) => finding.level === 'blocks'),
-      findings,
-      isCluster: true,
-      state,
-      spare,
-      nodes,
-      facts: [
-        ['chain', chain],
-        ['head', String(producing.height ?? 'not known')],
-        ['leader', producing.node ?? 'not known'],
-        ['nodes in', `${isIn} of ${nodes.length}`],
-        ['more may fail', String(spare)],
-        ...nodes
-          .filter(({ included }) => included !== null)
-          .map(
-            ({ node, height, submitted, included }, i) =>
-              [
-                i === 0 ? 'on DA' : '',
-                `${node}: head ${height}, submitted ${submitted}, included ${included}`,
-              ] as const,
-          ),
-        ...versions.map((version) => ['version', version] as const),
-        ['Raft log reaches back', logReachMs === null ? 'not known' : duration(logReachMs)],
-        ['largest round trip', roundTripInWords(rttMaxMs)],
-      ],
-    },
-    seen: null,
-    reached,
-  }
-}
-
-const roundTripInWords = (ms: number | null) => (ms === null ? 'not measured' : `${ms} ms`)
 
 function told(facts: Facts['check']): CheckReport['facts'] {
   return [
@@ -243,12 +242,19 @@ const toldOfNew = (
 /** A failed login is a finding, so that the operator sees all of them at once. */
 async function whyNoLogin({ spec, remote }: Host): Promise<Finding | null> {
   try {
-    await remote.run({ argv: ['true'], says: 'log in', timeoutMs: 10_000, mutates: false })
+    await remote.run(reads('log in', ['true']))
     return null
   } catch (thrown) {
     if (!(thrown instanceof EvhaError)) throw thrown
     const { host: to, port, user } = spec.ssh
     const login = `a login as ${user ?? 'the user of your ssh configuration'} to ${to}${port === undefined ? '' : `, port ${port}`}`
-    return blocks(spec.name, thrown.message, 'evha must log in to every host', thrown.hint, login)
+    return blocks(
+      'login-failed',
+      spec.name,
+      thrown.message,
+      'evha must log in to every host',
+      thrown.hint,
+      login,
+    )
   }
 }

@@ -33,18 +33,23 @@ export async function fixHosts(
   ask?: PassphraseOf,
 ): Promise<Fixed> {
   const runbook = loadRunbook(runbookPath)
-  const first = await afterCheck(runbook, ask, async ({ report, reached, seen }) => {
-    const all = [
-      ...report.findings.flatMap((finding) => changeFor(finding, reached)),
-      ...(seen === null ? [] : await runbookChanges(seen.context, stateDir)),
-    ]
-    const planned = all.map(({ apply: _, ...listed }) => listed)
-    if (planned.length === 0 || !(await consent(planned))) return { report, planned, done: null }
-    const done: DoneFix[] = []
-    for (const { apply, ...listed } of all) done.push({ ...listed, failed: await apply() })
-    return { report, planned, done }
-  })
-  return first.done === null ? first : { ...first, report: await checkRunbook(runbookPath, ask) }
+  const first = await afterCheck(
+    runbook,
+    ask,
+    async ({ report, reached, seen }) => {
+      const all = [
+        ...report.findings.flatMap((finding) => changeFor(finding, reached)),
+        ...(seen === null ? [] : await runbookChanges(seen.context, stateDir)),
+      ]
+      const planned = all.map(({ apply: _, ...listed }) => listed)
+      if (planned.length === 0 || !(await consent(planned))) return { report, planned, done: null }
+      const done: DoneFix[] = []
+      for (const { apply, ...listed } of all) done.push({ ...listed, failed: await apply() })
+      return { report, planned, done }
+    },
+    stateDir,
+  )
+  return first.done === null ? first : { ...first, report: await checkRunbook(runbookPath, stateDir, ask) }
 }
 
 /** `reached` has the members, and the hosts of proxies and full nodes. */

@@ -5,6 +5,7 @@ import { takeUpAgain } from '../../journal/put-away.ts'
 import { begin, type StateView, viewOf } from '../../machine/decider.ts'
 import { newGuard } from '../../remote/guarded.ts'
 import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
+import type { SeenChain } from '../../steps/shared/facts.ts'
 import { whoDrives } from '../../steps/shared/host/who.ts'
 import type { Host, Steps } from '../../steps/shared/step.ts'
 import type { DriveOptions, RunEnd } from '../api.ts'
@@ -300,9 +301,17 @@ async function finishDrive(
   tellLeftOut(run, options)
   await engine.tellEnd(end)
   const { records } = run.journal
-  const producing =
+  const [producing] = await Promise.all([
     justSeen(records, run.runbook.source.name, clock.now()) ??
-    (await askHosts(run.runbook, hosts, options.stopNow, options.world))
+      askHosts(
+        run.runbook,
+        hosts,
+        options.stopNow,
+        options.world,
+        view.context.facts['check'] as Partial<SeenChain>,
+      ),
+    engine.noteIncidents(),
+  ])
   run.journal.append({
     type: 'ended',
     outcome: end.outcome,

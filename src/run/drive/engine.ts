@@ -10,6 +10,7 @@ import type { RunLease } from '../hold/run-lease.ts'
 import { Hooks } from '../hooks/hooks.ts'
 import { DeadMen } from '../window/dead-men.ts'
 import { Forecast } from '../window/forecast.ts'
+import { hasInspected, inspectIncidents } from '../window/incidents.ts'
 import { type Preemption, Preemptions } from '../window/preemptions.ts'
 import { Watch } from '../window/watch.ts'
 import { WindowBudget } from '../window/window-budget.ts'
@@ -238,9 +239,26 @@ export class Engine {
 
   async #advanceOnce(view: StateView): Promise<Stop | null> {
     const { gate } = view
-    if (gate !== null && view.context.evidence[gate] !== undefined && view.context.failure === null)
-      return this.#gates.ask(this.#atGate(view, gate))
-    return this.#work(view, view.work as string)
+    const asks = gate !== null && view.context.evidence[gate] !== undefined && view.context.failure === null
+    // The chain does not wait for that.
+    const mayInspect = !view.tags.has('chain-stopped') && view.phase !== 'window'
+    if (mayInspect && (asks || !hasInspected(this.#run.journal.records))) await this.noteIncidents()
+    return asks ? this.#gates.ask(this.#atGate(view, gate)) : this.#work(view, view.work as string)
+  }
+
+  /** Writes the stalls and restarts since the last call into the journal. */
+  async noteIncidents(): Promise<void> {
+    const { view } = this.state
+    const { stopNow } = this.#options
+    if (view.tags.has('untouched') || stopNow.aborted) return
+    const { journal } = this.#run
+    const note = await inspectIncidents(this.#context(view, stopNow), journal.records).catch(
+      (thrown: unknown) => {
+        if (!stopNow.aborted) throw thrown
+        return null
+      },
+    )
+    if (note !== null && this.#runLease.lost === null) journal.append(note)
   }
 
   /** One try at the state's step: intent on the disk, effect, verify, outcome on the disk. */
@@ -252,7 +270,8 @@ export class Engine {
     const asked = this.#requests.watch(view, this.#canAbort, ['abort'])
     const gone = [...this.#preemptions.signals, ...(this.#turnBack === undefined ? [] : [this.#turnBack])]
     const signal = AbortSignal.any([window.signal, asked.signal, this.#runLease.signal, ...gone])
-    const ended = await this.#try(view, name, signal).finally(() => {
+    const tried = this.#reporter.whileWaiting((waitsFor) => this.#try(view, name, signal, waitsFor))
+    const ended = await tried.finally(() => {
       window.clear()
       asked.release()
     })
@@ -277,8 +296,13 @@ export class Engine {
     return null
   }
 
-  async #try(view: StateView, name: string, signal: AbortSignal): Promise<Ended> {
-    const all = this.#context(view, signal)
+  async #try(
+    view: StateView,
+    name: string,
+    signal: AbortSignal,
+    waitsFor: StepContext['waitsFor'],
+  ): Promise<Ended> {
+    const all = this.#context(view, signal, waitsFor)
     const context = this.#lost.length === 0 ? all : onlyNodes(all, (name) => !this.#lost.includes(name))
     setMaxListeners(0, signal)
     const wasUnsettled = this.state.begin(this.#run.files.run, name)
@@ -320,7 +344,7 @@ export class Engine {
   }
 
   async #failed(view: StateView, name: string, thrown: Failure): Promise<Stop | null> {
-    const failure = failureWithRunbook(thrown, this.#run.runbook.path)
+    const failure = failureWithRunbook(thrown, this.#run.runbook.path, this.#run.stateDir)
     this.state.failed(name, failure)
     const moved = this.state.view.path !== view.path
     const turn = turnedBy(view, failure)
@@ -366,8 +390,8 @@ export class Engine {
     return null
   }
 
-  #context(view: StateView, signal: AbortSignal): StepContext {
-    return this.#contexts.in(view, signal, () => this.#watch.watched())
+  #context(view: StateView, signal: AbortSignal, waitsFor?: StepContext['waitsFor']): StepContext {
+    return this.#contexts.in(view, signal, () => this.#watch.watched(), waitsFor)
   }
 
   /** The run at a gate, for the code that asks the operator. */

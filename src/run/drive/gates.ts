@@ -7,6 +7,7 @@ import type { Host } from '../../steps/shared/step.ts'
 import type { DriveOptions } from '../api.ts'
 import type { Clock } from '../clock.ts'
 import type { Hooks } from '../hooks/hooks.ts'
+import { incidentRows, incidentsIn } from '../window/incidents.ts'
 import { budgetCounts, type WindowBudget } from '../window/window-budget.ts'
 import type { Answer } from './observer.ts'
 import type { OpenRun } from './open-run.ts'
@@ -70,7 +71,9 @@ export class Gates {
   async ask(at: AtGate): Promise<Stop | null> {
     // The digest of the evidence shown; if the evidence changes, the approval is void.
     const digest = at.view.context.evidence[at.gate] as string
-    const gateEvidence = at.view.context.facts[at.view.work as string] as GateEvidence
+    const weighed = at.view.context.facts[at.view.work as string] as GateEvidence
+    const incidents = incidentRows(incidentsIn(this.#run.journal.records))
+    const gateEvidence = { ...weighed, evidence: [...weighed.evidence, ...incidents] }
     const answered = await this.#answer(at, gateEvidence)
     // Another request takes precedence over the answer. This is checked again right before the answer counts.
     if (answered.isPreempted()) return null

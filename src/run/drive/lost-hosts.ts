@@ -11,8 +11,6 @@ import { commandOn, stateDirOption } from './command-on.ts'
 import type { OpenRun } from './open-run.ts'
 import { snapshotOf } from './rebuild.ts'
 
-const answerMs = 5_000
-
 /** Throws EvhaError 'usage' when `--lost` names a host that the runbook lacks. */
 export function refuseUnknownHosts({ nodes }: LoadedRunbook, lost: readonly string[] = []): void {
   const names = nodes.map(({ name }) => name)
@@ -23,7 +21,7 @@ export function refuseUnknownHosts({ nodes }: LoadedRunbook, lost: readonly stri
 
 /** The hosts that do not answer now. */
 export async function silentAmong(hosts: readonly Host[]): Promise<string[]> {
-  const ask = reads('see that it answers', ['true'], { timeoutMs: answerMs, often: true })
+  const ask = reads('see that it answers', ['true'], { often: true })
   const answers = await Promise.all(
     hosts.map(({ remote }) =>
       remote.run(ask).then(

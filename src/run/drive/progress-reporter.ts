@@ -4,6 +4,42 @@ import { LiveFile } from '../report/live.ts'
 import type { Observer } from './observer.ts'
 import type { OpenRun } from './open-run.ts'
 
+const silenceMaxMs = 10_000
+/** A step that polls has asked again by then. */
+const pollsWithinMs = 5_000
+
+interface Wait {
+  readonly what: string
+  readonly atMs: number
+}
+
+/** What a step waits for: the reason that it gave, its oldest open question, or its last one. */
+class Waits {
+  readonly #clock: Clock
+  readonly #open = new Set<Wait>()
+  #reason: Wait | undefined
+  #last: Wait | undefined
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  note(what: string, isReason?: true): () => void {
+    const wait = { what, atMs: this.#clock.now() }
+    if (isReason) this.#reason = wait
+    else this.#last = wait
+    this.#open.add(wait)
+    return () => this.#open.delete(wait)
+  }
+
+  now(): string | null {
+    const recent = (wait: Wait | undefined) =>
+      wait !== undefined && this.#clock.now() - wait.atMs <= pollsWithinMs ? wait : undefined
+    const [oldest] = this.#open
+    return (recent(this.#reason) ?? oldest ?? recent(this.#last))?.what ?? null
+  }
+}
+
 /**
  * Reports the progress inside a step to this terminal, to other terminals through the run's live file, and later to the
  * report.
@@ -14,6 +50,7 @@ export class ProgressReporter {
   readonly #clock: Clock
   readonly #heights = new Heights()
   readonly #live: LiveFile
+  #toldMs = 0
 
   constructor(run: OpenRun, observer: Observer, clock: Clock) {
     this.#run = run
@@ -29,14 +66,27 @@ export class ProgressReporter {
 
   /** One line that is worth keeping. */
   progress(text: string): void {
+    this.#toldMs = this.#clock.now()
     this.#observer.progress(text)
     this.#live.progress(text)
   }
 
   /** Progress of something; the next line replaces it. */
   passing(text: string): void {
+    this.#toldMs = this.#clock.now()
     this.#observer.passing(text)
     this.#live.progress(text)
+  }
+
+  /** Runs a step, and says what it waits for whenever the operator has heard nothing for ten seconds. */
+  async whileWaiting<T>(work: (waitsFor: Waits['note']) => Promise<T>): Promise<T> {
+    const waits = new Waits(this.#clock)
+    this.#toldMs = this.#clock.now()
+    const end = this.#clock.every(silenceMaxMs / 2, () => {
+      const what = waits.now()
+      if (what !== null && this.#clock.now() - this.#toldMs >= silenceMaxMs) this.progress(`waiting: ${what}`)
+    })
+    return work((what, isReason) => waits.note(what, isReason)).finally(end)
   }
 
   sawHeight(node: string, height: number): void {

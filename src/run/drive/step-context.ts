@@ -34,6 +34,7 @@ interface ContextParts {
   readonly passing: (text: string) => void
   /** Called with each height that a step reads. */
   readonly sawHeight: (node: string, height: number) => void
+  readonly waitsFor?: StepContext['waitsFor']
 }
 
 /** Outside of a run there is no lease, no journal and no watch. */
@@ -62,6 +63,7 @@ export function stepContext({
   tell,
   passing,
   sawHeight,
+  waitsFor = () => () => undefined,
 }: ContextParts): StepContext {
   const source = hosts.find((host) => host.spec.name === runbook.source.name)
   if (source === undefined) throw new Error('the source is not among the hosts')
@@ -71,6 +73,7 @@ export function stepContext({
   const nodes = hosts.filter((host) => !others.includes(host))
   const peers = nodes.filter((host) => host !== source)
   const keyed = withKms(withKeyAt({ nodes, source, peers }, facts.check?.signerFile), facts.check?.kms)
+  const slowness = () => Math.max(1, ...hosts.map(({ remote }) => remote.login?.slowness() ?? 1))
   return {
     run,
     attempt: machine.attempt,
@@ -93,9 +96,12 @@ export function stepContext({
     signal,
     ops: realOps(signal),
     rpc: (host) =>
-      heard(world.rpc(host, { timeoutMs: rpcTimeoutMs, signal }), (height) =>
-        sawHeight(host.spec.name, height),
-      ),
+      heard(world.rpc(host, { timeoutMs: rpcTimeoutMs * slowness(), signal }), (height) => {
+        sawHeight(host.spec.name, height)
+        waitsFor(`${host.spec.name}: its head is ${height}`)()
+      }),
+    slowness,
+    waitsFor,
     da: (host, options) => world.da(host, options),
     tell,
     passing,

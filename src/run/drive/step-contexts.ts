@@ -37,7 +37,12 @@ export class StepContexts {
   }
 
   /** For one call of a step. `watched` returns when the run's watch has finished a round. */
-  in(view: StateView, signal: AbortSignal, watched: () => Promise<WatchResult>): StepContext {
+  in(
+    view: StateView,
+    signal: AbortSignal,
+    watched: () => Promise<WatchResult>,
+    waitsFor?: StepContext['waitsFor'],
+  ): StepContext {
     const { run, hosts, others, runLease } = this.#driven
     const { confirms, world = realWorld } = this.#options
     if (view.gate !== null) this.#windows = null
@@ -52,6 +57,7 @@ export class StepContexts {
       epoch: runLease.epoch,
       journalKept: () => runLease.kept(signal),
       watched,
+      waitsFor,
       fresh: this.#fresh,
       chosen: chosenAhead(confirms, run.runbook.chain),
       signal,

@@ -1,7 +1,11 @@
 import * as z from 'zod'
+import type { FindingId } from '../../steps/shared/finding-ids.ts'
 import { chain, list, object, orNull, pairs, text, truth } from './fields.ts'
 
 const finding = object({
+  id: (z.string() as z.ZodType<FindingId>).describe(
+    'the kind of finding; it stays when the words change. docs/findings.md lists them',
+  ),
   level: z.enum(['blocks', 'warns', 'notes']).describe('`blocks`: no migration until it is fixed'),
   host: text('the node, or what else it is about'),
   what: text('what is wrong'),
@@ -23,6 +27,9 @@ export const checkSchema = object({
   chain,
   ok: truth('false: something blocks (exit 3; exit 6 when a cluster makes no block)'),
   findings: list(finding).describe('in the order they were looked for; the text has the worst first'),
+  cause: finding
+    .exactOptional()
+    .describe('of a cluster: the finding to begin with; absent when nothing blocks'),
   isCluster: truth('the chain runs as a cluster already; the findings are about it'),
   isNew: z
     .literal(true)
@@ -32,13 +39,13 @@ export const checkSchema = object({
     .enum(['healthy', 'degraded', 'down', 'unknown'])
     .exactOptional()
     .describe(
-      'of a cluster. `degraded`: blocks come, and a member does not vote. `down`: no block comes. `unknown`, of any chain: no host answers',
+      'of a cluster. `healthy`: every rule that can block was checked, and passed. `degraded`: blocks come, and a finding blocks. `down`: no block comes. `unknown`, of any chain: evha could not check enough',
     ),
   spare: z.number().exactOptional().describe('how many more members of a cluster may fail before it stops'),
   nodes: list(
     object({
       node: text('its name'),
-      isIn: truth("it answers as a member, and the leader's Raft reaches it"),
+      isIn: truth("it answers as a member, has stayed up, its head rises, and the leader's Raft reaches it"),
       leads: truth('it makes the blocks'),
       height: orNull(z.number(), 'its head'),
       submitted: orNull(z.number(), 'the last block that it knows to be submitted to DA'),

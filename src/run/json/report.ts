@@ -157,6 +157,21 @@ export const reportSchema = ({ procedure, outcome, gate }: Names) =>
         durationMs: ms('from the one to the other'),
       }),
     ).describe('every time the chain was down for this run; null: not measured'),
+    stalls: list(
+      object({
+        lastHeight: number('the last block before it'),
+        lastBlockAt: time("that block's own time"),
+        durationMs: number('from that block to the next one'),
+      }),
+    )
+      .exactOptional()
+      .describe(
+        'every other time without a block during the run, from 3 s or three block times on; absent when not searched',
+      ),
+    blocksUnread: number('blocks of the run that evha could not search for stalls').exactOptional(),
+    restarts: list(object({ node: text('node'), times: number('how often at least') }))
+      .exactOptional()
+      .describe('the nodes whose process was restarted during the run, by evha or otherwise'),
     producing,
     steps: list(step).describe('each step, in order'),
     leftBehind: list(z.string()).describe('what stays on the hosts, as sentences'),

@@ -93,7 +93,10 @@ export const explanationSchema = object({
   producing: orNull(
     object({
       ...producingNow,
-      state: z.enum(['healthy', 'degraded', 'down']).exactOptional().describe('of a cluster, as in `check`'),
+      state: z
+        .enum(['healthy', 'degraded', 'down', 'unknown'])
+        .exactOptional()
+        .describe('of a cluster, as in `check`'),
       spare: z.number().exactOptional().describe('how many more members of a cluster may fail'),
     }),
     'what the hosts answered just now; null: they were not asked, or did not answer',

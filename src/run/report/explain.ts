@@ -1,5 +1,4 @@
 import { usage } from '../../base/errors.ts'
-import { quote } from '../../base/quote.ts'
 import { time } from '../../base/time-words.ts'
 import { isDriven } from '../../journal/lock.ts'
 import { isSuspended, putAwayMark } from '../../journal/put-away.ts'
@@ -16,6 +15,7 @@ import type { explanationSchema } from '../json/status.ts'
 import type { Procedure } from '../procedure.ts'
 import { procedureIn } from '../procedure-in.ts'
 import { procedures } from '../procedures/all.ts'
+import { withRunbook } from '../with-runbook.ts'
 import type { Producing } from './who-produces.ts'
 
 /** A command that the operator may type in a state. */
@@ -49,8 +49,22 @@ export function explainRun(stateDir: string, run?: string, seen: Producing | nul
   const possible = (type: 'ABORT' | 'ROLLBACK') => !ignores(snapshot, { type })
   const typed: Typed = (verb) => commandOn(verb, header.run, stateDir)
   const procedure = procedureIn(stored.records)
-  const choices = choicesIn(procedure, { ...view, source: names.source }, typed, goOn, possible)
   const isAtWork = isDriven(stateDir, stored.header)
+  const isBack =
+    !isAtWork &&
+    seen?.by === 'single' &&
+    view.tags.has('armed') &&
+    view.tags.has('chain-stopped') &&
+    view.tags.has('reversible')
+  const choices = choicesIn(procedure, { ...view, source: names.source }, typed, goOn, possible).map(
+    (choice) =>
+      isBack && choice.command === goOn
+        ? { ...choice, does: resumesAfterReturn, irreversible: null }
+        : choice,
+  )
+  const says = isBack
+    ? 'the run was left here, and since then the hosts have gone back to the single sequencer'
+    : view.says
   const driven: Choice[] = isAtWork
     ? [
         {
@@ -66,7 +80,7 @@ export function explainRun(stateDir: string, run?: string, seen: Producing | nul
     isWanting || (isDone && seen !== null && seen.by !== 'single')
       ? [
           {
-            command: `evha check ${quote(stored.runbook.path)}`,
+            command: withRunbook('evha check RUNBOOK', stored.runbook.path, stateDir),
             does: 'says what each node lacks, and what to type for it',
             irreversible: null,
           },
@@ -81,7 +95,7 @@ export function explainRun(stateDir: string, run?: string, seen: Producing | nul
       : []
   const standing = isAtWork ? view.standing : standingSince(view, seen)
   return {
-    ...explained({ ...view, standing }, names, [...driven, ...choices, ...completes, ...checks]),
+    ...explained({ ...view, says, standing }, names, [...driven, ...choices, ...completes, ...checks]),
     // No abort undoes a run that has ended.
     ...(isDone ? { reversible: false } : {}),
     runningNow: runningNow(view, seen, stored.records.at(-1)?.at ?? header.at, isAtWork),
@@ -89,6 +103,9 @@ export function explainRun(stateDir: string, run?: string, seen: Producing | nul
     ...(putAway === null ? {} : { putAway }),
   }
 }
+
+const resumesAfterReturn =
+  'records that the hosts went back, then begins the next attempt with seeding; every gate asks again'
 
 /**
  * Without a driving process the hosts may have continued by themselves, so their present state counts, not the earlier

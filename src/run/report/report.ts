@@ -12,6 +12,7 @@ import { currentRun } from '../drive/other-runs.ts'
 import { eventOf, inputOf, readRun, type StoredRun, snapshotOf } from '../drive/rebuild.ts'
 import { procedureIn } from '../procedure-in.ts'
 import { rehearsedIn } from '../rehearse/rehearsed.ts'
+import { incidentsIn } from '../window/incidents.ts'
 import { withRunbook } from '../with-runbook.ts'
 import { standstillsIn } from './downtimes.ts'
 import { drillFigures, earlierDrill } from './earlier-drill.ts'
@@ -56,6 +57,7 @@ export function reportOf(stateDir: string, run?: string): Report {
     approvals: records.flatMap(approvalIn),
     rehearsal: namedRehearsal(records),
     standstills: standstillsIn(records),
+    ...incidentsIn(records),
     producing: lastSeen(records, runbook.source.name),
     steps: stepsIn(stored),
     failure: lastFailure(view.context, stored.records),

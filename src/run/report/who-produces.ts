@@ -1,23 +1,28 @@
+import { inspectStanding, paceOf } from '../../check/inspect/standing.ts'
+import { type Producing, producingIn } from '../../check/producing.ts'
+import { judge } from '../../check/verdict.ts'
 import type { JournalRecord } from '../../journal/record.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import { type Counted, type Producing, whoProduces } from '../../steps/shared/chain/producing.ts'
 import type { SeenChain } from '../../steps/shared/facts.ts'
-import type { Host } from '../../steps/shared/step.ts'
+import { unlessUnread } from '../../steps/shared/run-command.ts'
+import type { Host, StepContext } from '../../steps/shared/step.ts'
+import { afterLogins, snapshotOf } from '../check/check.ts'
+import { readLastCheck } from '../check/last-check.ts'
 import { currentRun } from '../drive/other-runs.ts'
-import { readRun, snapshotOf } from '../drive/rebuild.ts'
-import { closeHosts } from '../hosts.ts'
+import { snapshotOf as machineOf, readRun } from '../drive/rebuild.ts'
 import { procedureIn } from '../procedure-in.ts'
-import { contextWithoutRun } from '../without-run.ts'
+import { contextWithoutRun, withoutRun } from '../without-run.ts'
 import { realWorld, type World } from '../world.ts'
 
-export type { Producing } from '../../steps/shared/chain/producing.ts'
+export type { Producing } from '../../check/producing.ts'
 
 /** A run does not ask again for what it has seen this recently. */
 const freshMs = 5_000
-/** The operator waits at a terminal, so after this time evha prints what it already knows. */
-const askMaxMs = 14_000
-/** A chain with slower blocks need not make one while evha watches. */
-const quickBlockMs = 2_000
+/** A silent host holds up a run's last lines for this long at most. */
+const answersWithinMs = 4_000
+
+const paceIn = ({ blockTimeMs = 1_000, lazyIntervalMs }: Partial<SeenChain> = {}) =>
+  paceOf({ blockTimeMs, isLazy: lazyIntervalMs !== undefined })
 
 /** Who produces now. null when `signal` ended the question, or when no host could be asked. */
 export async function askHosts(
@@ -25,37 +30,46 @@ export async function askHosts(
   hosts: readonly Host[],
   signal: AbortSignal,
   world: World = realWorld,
-  counted?: Counted,
+  chain?: Partial<SeenChain>,
 ): Promise<Producing | null> {
   if (signal.aborted) return null
   try {
     const context = contextWithoutRun(runbook, hosts, { world, signal })
-    return await whoProduces(context, context.nodes, counted)
+    return producingIn(await inspectStanding(context, paceIn(chain), answersWithinMs))
   } catch {
     // The answer is only an addition, so its failure must not fail the command.
     return null
   }
 }
 
-/** The same for a run on this workstation, over its own connections; never asks for a passphrase. */
+/**
+ * The same for a run on this workstation, over its own connections; never asks for a passphrase. A cluster gets the
+ * verdict of `check`.
+ */
 export async function askHostsOf(stateDir: string, run: string | undefined): Promise<Producing | null> {
   const stored = readRun(currentRun(stateDir, run))
   const { records, runbook: began } = stored
-  const { blockTimeMs = 0, lazyIntervalMs } = (snapshotOf(stored).context.facts['check'] ??
-    {}) as Partial<SeenChain>
-  const mayRest = lazyIntervalMs !== undefined || blockTimeMs > quickBlockMs
+  const chain = machineOf(stored).context.facts['check'] as Partial<SeenChain> | undefined
   // A recovery may have made another node the sequencer.
   const seen = lastSeen(records, began.source.name)
   const source = began.nodes.find(({ name }) => seen?.by === 'single' && name === seen.node) ?? began.source
-  const runbook = { ...began, source }
-  const isCluster = lastSeen(records.filter(sawNoDowntime), began.source.name)?.by === 'cluster'
-  const hosts = await realWorld.openHosts(runbook, () => undefined).catch(() => [])
-  if (hosts.length === 0) return null
-  try {
-    return await askHosts(runbook, hosts, AbortSignal.timeout(askMaxMs), realWorld, { mayRest, isCluster })
-  } finally {
-    await closeHosts(hosts)
+  const wasCluster = lastSeen(records.filter(sawNoDowntime), began.source.name)?.by === 'cluster'
+  const ask = async (context: StepContext): Promise<Producing> => {
+    if (!wasCluster) {
+      const producing = producingIn(await inspectStanding(context, paceIn(chain)))
+      if (producing.by !== 'cluster') return producing
+    }
+    const last = readLastCheck(stateDir, began.chain)
+    const snapshot = await afterLogins(context, (loggedIn, logins) =>
+      snapshotOf(context, loggedIn, logins, last),
+    )
+    const { state, spare, cause, roster } = judge(snapshot)
+    const producing = producingIn(snapshot, roster)
+    if (producing.by === 'single') return producing
+    const says = cause === null ? producing.says : `${producing.says}; ${cause.host}: ${cause.what}`
+    return { ...producing, says, state, spare }
   }
+  return unlessUnread(() => withoutRun({ ...began, source }, { ask: undefined }, ask))
 }
 
 const sawNoDowntime = (record: JournalRecord) =>

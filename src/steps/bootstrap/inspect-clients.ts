@@ -46,6 +46,7 @@ function notFresh({ host, client, head }: ExecutionInspection): RawFinding[] {
   if (client.jwtSecretFile === '')
     found.push(
       blocks(
+        'client-secret',
         host,
         'the runbook names no JWT file for its execution client',
         'the node talks to its client over the Engine API, with a token made from this secret',
@@ -58,6 +59,7 @@ function notFresh({ host, client, head }: ExecutionInspection): RawFinding[] {
       whereIdle(
         'make sure that nobody needs it; then stop it, empty its data directory, initialize it with the genesis file and start it',
         blocks(
+          'client-has-chain',
           host,
           `its execution client at ${url} is at block ${head.value}, so it belongs to another chain`,
           'a new chain begins at the genesis of its clients; evha removes no data',

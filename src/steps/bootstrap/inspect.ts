@@ -109,6 +109,7 @@ function contained(nodes: readonly Host[]): RawFinding[] {
   if (one === undefined) return []
   return [
     blocks(
+      'bootstrap-in-container',
       one.spec.name,
       'evha cannot start a new chain in containers yet',
       'its node would need an image and a Compose file',
@@ -124,6 +125,7 @@ function binaries({ host, survey }: BareHost, here: BareHost, runbook: LoadedRun
   if (survey.binarySha256 !== '') return versionFindings(spec, survey)
   return [
     blocks(
+      'binary-missing',
       spec.name,
       `${spec.binary} is missing`,
       'the node itself makes the key and the genesis there',
@@ -141,6 +143,7 @@ function somePassphrases(seen: readonly BareHost[]): RawFinding[] {
     .filter(({ survey }) => !survey.passphraseThere)
     .map(({ host: { spec } }) =>
       blocks(
+        'passphrase-missing',
         spec.name,
         `the passphrase file ${spec.passphraseFile} is missing or empty, but ${first.host.spec.name} has one`,
         'all nodes sign with the same key, and need its passphrase',

@@ -1,7 +1,7 @@
 import { blocked } from '../../base/errors.ts'
 import { duration } from '../../base/time-words.ts'
+import { refuseOtherMembership } from '../../check/inspect/membership.ts'
 import { boundDigest } from '../shared/approval-digest.ts'
-import { refuseOtherMembership } from '../shared/checkup/membership.ts'
 import { findCluster } from '../shared/cluster/found.ts'
 import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { probeMember } from '../shared/cluster/members.ts'

@@ -1,10 +1,11 @@
 // What the hosts that do not answer over SSH may still do, or may have signed.
 import { blocked } from '../../base/errors.ts'
 import { quorumOf } from '../../base/quorum.ts'
+import { readMembership } from '../../check/inspect/membership.ts'
+import { unlistedMembers } from '../../check/rules/membership.ts'
 import { defaultP2pPort } from '../../evnode/config/config.ts'
 import type { NodeAnswers } from '../shared/alone/ranking.ts'
 import type { Unseen } from '../shared/alone/unseen.ts'
-import { readMembership, unlistedMembers } from '../shared/checkup/membership.ts'
 import { probeMembers } from '../shared/cluster/members.ts'
 import { configOn } from '../shared/host/systemd/started-node.ts'
 import { isOpen } from '../shared/preflight/links.ts'

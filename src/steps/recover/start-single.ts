@@ -80,7 +80,10 @@ export const seeSingleBlock: Step<'seeSingleBlock', RecoverFacts> = {
     const { lost } = fact(context, 'weighRecover')
     const nodes = context.nodes.filter(({ spec }) => !lost.includes(spec.name))
     const peers = context.runbook.nodes.filter(({ name }) => name !== source.spec.name)
-    const scene = { ...context, source, nodes, runbook: { ...context.runbook, source: source.spec, peers } }
+    // A lost member may come back and answer as a leader, so the proxies forget it until the next migration.
+    const listed = context.runbook.nodes.filter(({ name }) => !lost.includes(name))
+    const runbook = { ...context.runbook, source: source.spec, nodes: listed, peers }
+    const scene = { ...context, source, nodes, runbook }
     await nextBlock(context)
     const route = await routeAtEnd(scene)
     await release(scene, single)

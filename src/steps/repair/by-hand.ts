@@ -45,6 +45,6 @@ export async function refuseBadHost(context: RepairContext): Promise<void> {
     inspectResources(context, member),
     probeMembers(context, [member, ...others]).then((all) => markCutOff(context, all)),
   ])
-  const barred = seen[0]?.reason === 'cutOff' ? await raftLinkFindings(context, others, member) : []
+  const barred = seen[0]?.reason === 'cutOff' ? await raftLinkFindings(context, [member, ...others]) : []
   refuseBlocked([...mounts, ...roomFindings(member.spec, resources), ...barred], true)
 }

@@ -1,7 +1,7 @@
 import { blocked } from '../../base/errors.ts'
+import { votersIn } from '../../check/rules/settings.ts'
 import type { ExecutionClient } from '../../evnode/execution.ts'
 import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
-import { votersIn } from '../shared/checkup/cluster-findings.ts'
 import { dataBytesOf } from '../shared/cluster/data-bytes.ts'
 import { findCluster, pointless } from '../shared/cluster/found.ts'
 import { isIn, probeMember, probeMembers } from '../shared/cluster/members.ts'

@@ -1,4 +1,4 @@
-import { blocksInLog } from '../shared/checkup/cluster-findings.ts'
+import { blocksInLog } from '../../check/rules/settings.ts'
 import { replayPace } from '../shared/evm/client-behind.ts'
 import { configOn } from '../shared/host/systemd/started-node.ts'
 import { refuseBadHost, refuseUnhealable } from './by-hand.ts'

@@ -1,5 +1,9 @@
 import { reads, sh } from '../../base/command.ts'
 import { EvhaError } from '../../base/errors.ts'
+import { compareChains, comparedMax } from '../../check/inspect/chains.ts'
+import { logOf, staysUp } from '../../check/inspect/standing.ts'
+import { ifKnown, measure } from '../../check/measured.ts'
+import { isLooping } from '../../check/roster.ts'
 import { fileNames } from '../../evnode/home.ts'
 import { type LogEvent, lastFatalError } from '../../evnode/log/logs.ts'
 import { refusedBlock } from '../../evnode/log/state-seen.ts'
@@ -83,7 +87,12 @@ export async function inspectDamage(
   // A running node has logged its members before its first block.
   const sinceStart = unit.active === 'active' ? await eventsIn(context, host, unit.invocation) : events
   const named = await membersInRaftState(context, host, sinceStart)
-  const isIn = unit.active === 'active' && words === '' && !ranAlone && (await comesIn(context, host, found))
+  const isIn =
+    unit.active === 'active' &&
+    words === '' &&
+    !ranAlone &&
+    (await comesIn(context, host, found)) &&
+    (await hasStayedUp(context, host))
   const running = unit.active === 'active' ? await heightOf(context, host) : null
   return {
     unit,
@@ -97,7 +106,7 @@ export async function inspectDamage(
     foreign: named.join() === raftMembers(context.runbook).sort().join() ? [] : named,
     words,
     height: running ?? (await lastHeight(context, host, events)),
-    differsAt: running === null ? null : await differsAt(context, host, Math.min(running, found.head)),
+    differsAt: running === null ? null : await differsAt(context, host, Math.min(running, found.head), isIn),
     client: await inspectClient(context, host, found),
     hasLostDa: isIn && absent.length === 0 && (await hasLostDa(context, host)),
     isIn,
@@ -176,12 +185,35 @@ async function comesIn(context: RepairContext, host: Host, found: RepairFacts['c
   }
 }
 
-/** The first block that differs from a good member's; null when none was found. */
-export async function differsAt(context: RepairContext, host: Host, head: number): Promise<number | null> {
+/** As `check` judges it, so that a repair accepts a member that `check` sends there. */
+async function hasStayedUp(context: RepairContext, host: Host): Promise<boolean> {
+  const status = await probeMember(context, host)
+  const log = await logOf(context, status)
+  const isInLoop = (status.unit?.restarts ?? 0) > 0 && 'value' in log && isLooping(log.value)
+  return !isInLoop && ifKnown(await staysUp(context, status, log)) !== false
+}
+
+/** Ten times what one `check` compares, because its finding may be some hours old. */
+const everyBlock = { blocks: 10 * comparedMax.blocks, ms: 10 * comparedMax.ms }
+
+/**
+ * The first block that differs from a good member's; null when none was found. A member that `seemsWell` may differ in
+ * a single block.
+ */
+export async function differsAt(
+  context: RepairContext,
+  host: Host,
+  head: number,
+  seemsWell = false,
+): Promise<number | null> {
   const [good] = othersOf(context)
   if (good === undefined) return null
-  return firstOther(async (height) => {
+  const sampled = await firstOther(async (height) => {
     const [own, others] = await Promise.all([host, good].map((one) => hashAt(context, one, height)))
     return typeof own !== 'string' || typeof others !== 'string' ? null : own === others
   }, head)
+  if (sampled !== null || !seemsWell) return sampled
+  const stores = [host, good].map((one) => ({ host: one, height: head }))
+  const compared = await measure('', () => compareChains(context, stores, { from: 1, limits: everyBlock }))
+  return ifKnown(compared)?.differences[0]?.height ?? null
 }

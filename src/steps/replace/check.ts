@@ -1,8 +1,8 @@
 import { blocked } from '../../base/errors.ts'
+import { membersIn } from '../../check/rules/settings.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { listKeys } from '../../evnode/config/raft-changes.ts'
 import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
-import { membersIn } from '../shared/checkup/cluster-findings.ts'
 import { dataBytesOf } from '../shared/cluster/data-bytes.ts'
 import { findCluster } from '../shared/cluster/found.ts'
 import { refuseFlags } from '../shared/cluster/refuse-flags.ts'
@@ -91,6 +91,7 @@ async function inspectNew(
   return [
     ...found,
     blocks(
+      'passphrase-missing',
       spec.name,
       `the passphrase file ${path} is missing`,
       'all nodes sign with one key, and need its passphrase',

@@ -1,4 +1,4 @@
-import { refuseOtherMembership } from '../shared/checkup/membership.ts'
+import { refuseOtherMembership } from '../../check/inspect/membership.ts'
 import { findCluster } from '../shared/cluster/found.ts'
 import { done, readsOnly, type Step, type StepsOf } from '../shared/step.ts'
 import { chooseNode } from './choose-node.ts'

@@ -1,8 +1,11 @@
 import { EvhaError } from '../../base/errors.ts'
+import type { FindingId } from './finding-ids.ts'
 import type { Host } from './step.ts'
 
 /** One result of `check`. */
 export interface Finding {
+  /** Stays the same in later releases, whatever the words become. */
+  readonly id: FindingId
   readonly level: 'blocks' | 'warns' | 'notes'
   readonly host: string
   readonly what: string
@@ -36,11 +39,18 @@ export interface RawFinding extends Finding {
   readonly idleCure?: string
 }
 
-type FindingMaker = (host: string, what: string, why: string, cure: string, evidence: string) => Finding
+type FindingMaker = (
+  id: FindingId,
+  host: string,
+  what: string,
+  why: string,
+  cure: string,
+  evidence: string,
+) => Finding
 
 const make =
   (level: Finding['level']): FindingMaker =>
-  (host, what, why, cure, evidence) => ({ level, host, what, evidence, why, cure })
+  (id, host, what, why, cure, evidence) => ({ id, level, host, what, evidence, why, cure })
 
 export const blocks = make('blocks')
 export const warns = make('warns')
@@ -69,7 +79,9 @@ export async function tried<T>(
     if (!(thrown instanceof EvhaError) || thrown.kind === 'interrupted') throw thrown
     const what = thrown.message.replace(`${spec.name}: `, '')
     const why = 'evha does not touch a host that it cannot check'
-    findings.push(blocks(spec.name, what, why, thrown.hint, 'the answer when evha looked at it'))
+    findings.push(
+      blocks('not-checked', spec.name, what, why, thrown.hint, 'the answer when evha looked at it'),
+    )
     return null
   }
 }

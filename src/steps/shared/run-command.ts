@@ -5,7 +5,8 @@ import type { CommonContext, Host } from './step.ts'
 
 /** Runs a command and throws when its end was not seen; the caller judges the exit code. */
 export async function runCommand(context: CommonContext, host: Host, command: Command): Promise<Finished> {
-  const outcome = await host.remote.run(command, context.signal)
+  const answered = context.waitsFor?.(`${host.spec.name}: ${command.says}`)
+  const outcome = await host.remote.run(command, context.signal).finally(answered)
   if (outcome.kind === 'finished') return outcome
   throw new EvhaError({
     kind: outcome.why === 'timeout' ? 'timeout' : outcome.why === 'aborted' ? 'interrupted' : 'unreachable',
@@ -115,6 +116,10 @@ export interface Waits<T> {
   readonly dryRun?: T
 }
 
+/** A limit as it holds on the hosts now. */
+export const stretched = (context: Pick<CommonContext, 'slowness'>, ms: number): number =>
+  ms * (context.slowness?.() ?? 1)
+
 /** Calls `look` every `everyMs` until it answers; null when the time is up. */
 export async function until<T>(
   context: CommonContext,
@@ -122,13 +127,13 @@ export async function until<T>(
   look: () => Promise<T | null>,
 ): Promise<T | null> {
   if (context.dryRun && waits.dryRun !== undefined) return waits.dryRun
-  const deadlineMs = context.now() + waits.timeoutMs
+  const startedMs = context.now()
   for (;;) {
     context.signal.throwIfAborted()
     const seen = await look()
     if (seen !== null) return seen
     // In a dry run nothing changes, so a second look would see the same.
-    if (context.dryRun || context.now() >= deadlineMs) return null
+    if (context.dryRun || context.now() - startedMs >= stretched(context, waits.timeoutMs)) return null
     await context.sleep(waits.everyMs)
   }
 }

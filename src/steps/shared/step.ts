@@ -50,6 +50,10 @@ export interface CommonContext {
   rpc(host: Host): NodeRpc
   /** One line for the operator. */
   tell(text: string): void
+  /** How many times slower than idle hosts the hosts answer now; `until` waits so much longer. */
+  slowness?(): number
+  /** Notes what the step waits for, so that the operator learns it in a long wait. Returns the call that ends it. */
+  waitsFor?(what: string, isReason?: true): () => void
   now(): number
   sleep(ms: number): Promise<void>
 }

@@ -1,5 +1,6 @@
 import type { Report } from '../../run/api.ts'
 import { procedureNamed } from '../../run/procedure-in.ts'
+import { incidentRows } from '../../run/window/incidents.ts'
 import type { Row } from '../columns.ts'
 import { duration, time } from '../figures.ts'
 
@@ -8,7 +9,11 @@ const unknown = 'not measured'
 /**
  * The figures of a run as label and value, the same in summary and report. After a rollback they are the rollback's.
  */
-export const resultRows = (report: Report): Row[] => [...chainRows(report), ...userRows(report)]
+export const resultRows = (report: Report): Row[] => [
+  ...chainRows(report),
+  ...incidentRows(report),
+  ...userRows(report),
+]
 
 /** What users met, also in an attempt that went back. */
 export function userRows({ users, notes = [] }: Report): Row[] {

@@ -18,14 +18,24 @@ export function checkText(report: CheckReport, width: number, palette: Palette =
     for (const finding of findings) lines.push(...findingLines(finding, palette))
     lines.push('')
   }
-  lines.push(verdict(report, palette))
+  lines.push(verdict(report, palette), ...causeLines(report, palette))
   return `${lines.join('\n')}\n`
+}
+
+/** The one thing to begin with. Its command is never wrapped. */
+function causeLines({ cause }: CheckReport, palette: Palette): string[] {
+  if (cause === undefined) return []
+  const rows = [
+    ['cause', printable(`${cause.host}: ${cause.what}`)],
+    ['first', printable(cause.cure)],
+  ] as const
+  return twoColumns(rows, Number.POSITIVE_INFINITY, '  ', palette.dim)
 }
 
 function findingLines(finding: Finding, palette: Palette): string[] {
   const paint = { blocks: palette.bad, warns: palette.warn, notes: palette.dim }[finding.level]
   return [
-    `  ${paint(finding.level.padEnd(6))}  ${printable(finding.what)}`,
+    `  ${paint(finding.level.padEnd(6))}  ${printable(finding.what)} ${palette.dim(`[${finding.id}]`)}`,
     ...twoColumns(
       [
         ...(finding.evidence === '' ? [] : [['seen', printable(finding.evidence)] as const]),
@@ -61,7 +71,7 @@ function verdict({ chain, findings, ok, isCluster, isNew, state }: CheckReport, 
     )
   if (state === 'unknown')
     return palette.bad(
-      `the state of ${chain} is not known: no host lets evha in; ${counted(count('blocks'), 'problem')} to fix`,
+      `the state of ${chain} is not known: ${isCluster ? 'evha could not check every rule' : 'no host lets evha in'}; ${counted(count('blocks'), 'problem')} to fix`,
     )
   if (isCluster)
     return ok

@@ -10,6 +10,9 @@ import { notFencedIn } from './try-the-fence.ts'
 /** The decision rests on measurements from one round, which may not be older than this. */
 export const roundMaxMs = 2_000
 
+/** A round of 0.85 s at the gate has taken over 2 s beside starting nodes. */
+export const roundAtGateMaxMs = 800
+
 /** What the decision is expected to need after its round. If it needs more, it repeats the round. */
 const decidingMs = 500
 
@@ -20,7 +23,7 @@ export function isRecent(roundAtMs: number, nowMs: number): boolean {
 }
 
 /** A slow round is repeated whole, because nothing is decided yet. */
-const roundsMax = 3
+export const roundsMax = 3
 
 /**
  * One round over all hosts. Throws the first condition that no longer holds, or when no round was fast enough. Returns

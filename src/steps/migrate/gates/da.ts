@@ -40,7 +40,10 @@ export async function inspectDa(context: StepContext, roundMs: number): Promise<
   if (blocker !== undefined)
     throw blocked(`${blocker.host}: ${blocker.what}: ${blocker.why}`, `${blocker.cure}; then \`evha resume\``)
   const ms = slowestMs(all) - roundMs
-  return { height: Math.min(...all.flatMap(({ head }) => head ?? [])), answerMs: ms < noticedMs ? 0 : ms }
+  return {
+    height: Math.min(...all.flatMap(({ head }) => (head.kind === 'ok' ? head.value : []))),
+    answerMs: ms < noticedMs ? 0 : ms,
+  }
 }
 
 export const slowDaInWords = (answerMs: number) =>

@@ -17,7 +17,7 @@ import { routeNotes } from '../../shared/talkers/route.ts'
 import { sealingMs } from '../../shared/traffic/intake.ts'
 import { keepRoute, routeNote, routeRows, tryHold } from '../../shared/traffic/keep-route.ts'
 import type { PredictedPart } from '../../shared/window-figures.ts'
-import { isRecent, measureAll } from '../cutover/round.ts'
+import { isRecent, measureAll, roundAtGateMaxMs, roundMaxMs, roundsMax } from '../cutover/round.ts'
 import { notedBefore } from '../cutover/stop-source.ts'
 import { coldClients, coldInWords } from './cold-clients.ts'
 import { inspectDa, slowDaInWords } from './da.ts'
@@ -155,14 +155,33 @@ function kmsRows(context: StepContext): GateEvidence['evidence'] {
   ]
 }
 
-/** The duration of one inspection of all hosts, ms, of which the decision consists. Throws when a peer could not start. */
+/**
+ * The duration of one inspection of all hosts, ms, of which the decision consists. Throws when a peer could not start, or
+ * when the window's own round would be too slow.
+ */
 async function roundOf(context: StepContext): Promise<number> {
-  const startedMs = context.now()
-  const seen = await onEach(context.nodes, (host) => inspectResources(context, host))
-  const tookMs = context.now() - startedMs
-  refuseUnstartable(context, seen)
-  return tookMs
+  let best = { ms: Number.POSITIVE_INFINITY, slowest: '' }
+  for (let round = 0; round < roundsMax && best.ms > roundAtGateMaxMs; round++) {
+    const startedMs = context.now()
+    let slowest = ''
+    const seen = await onEach(context.nodes, async (host) => {
+      const inspection = await inspectResources(context, host)
+      slowest = host.spec.name
+      return inspection
+    })
+    const ms = context.now() - startedMs
+    if (ms < best.ms) best = { ms, slowest }
+    refuseUnstartable(context, seen)
+  }
+  if (best.ms > roundAtGateMaxMs) throw tooSlow(best.ms, best.slowest)
+  return best.ms
 }
+
+const tooSlow = (ms: number, host: string): EvhaError =>
+  blocked(
+    `the window would go back: its decision needs a round over all hosts within ${seconds(roundMaxMs)} while the nodes start, and the fastest of ${roundsMax} rounds takes ${seconds(ms)} already now; ${host} answers last`,
+    `see what keeps ${host} busy: \`uptime\` and \`top\` there. When a round takes ${seconds(roundAtGateMaxMs)} at most: \`evha resume\``,
+  )
 
 function overBudget(
   parts: readonly PredictedPart[],

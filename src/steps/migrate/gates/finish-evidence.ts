@@ -1,10 +1,12 @@
+import { inspectChain } from '../../../check/inspect/cluster.ts'
+import { paceOf } from '../../../check/inspect/standing.ts'
+import { judgeChain } from '../../../check/verdict.ts'
 import { boundDigest, planFields } from '../../shared/approval-digest.ts'
+import { lazyMs } from '../../shared/chain/lazy.ts'
 import { onlyEmptyNotes } from '../../shared/chain/only-empty.ts'
-import { forkFindings } from '../../shared/checkup/forks.ts'
 import { clientsOfCluster } from '../../shared/cluster/clients.ts'
-import { explainStatus, isIn, type MemberStatus, probeMembers } from '../../shared/cluster/members.ts'
-import { markCutOff } from '../../shared/cluster/raft-state.ts'
-import { leadsInWords, whoLeads } from '../../shared/cluster/who-leads.ts'
+import { isIn, probeMembers } from '../../shared/cluster/members.ts'
+import { leadsInWords } from '../../shared/cluster/who-leads.ts'
 import { type NotSubmitted, whyNotSubmitted } from '../../shared/da/turns.ts'
 import { wrongIn } from '../../shared/evm/client-state.ts'
 import type { ClientStands, GateEvidence } from '../../shared/facts.ts'
@@ -24,23 +26,23 @@ export const collectFinishEvidence: Step<'weighFinish'> = {
   ...readsOnly,
   verify: async (context) => {
     const soak = fact(context, 'soak')
-    const { voting, leader, out, clients, forks } = context.dryRun
-      ? { ...soak, out: [], forks: [] }
+    const { voting, leader, out, clients, others } = context.dryRun
+      ? { ...soak, out: [], others: [] }
       : await membersNow(context)
     const notVoting = {
-      ...Object.fromEntries(out.map((one) => [one.host.spec.name, explainStatus(one, 'check')])),
+      ...Object.fromEntries(out.map(({ host, evidence }) => [host, evidence])),
       ...Object.fromEntries(Object.entries(soak.notVoting).filter(([name]) => !voting.includes(name))),
     }
     // The finish would give up the way back and leave a cluster without blocks, or with two chains.
     const hasQuorum = voting.length >= context.quorum
-    const isSound = hasQuorum && !forks.some(({ level }) => level === 'blocks')
+    const isSound = hasQuorum && !others.some(({ level, id }) => level === 'blocks' || id === 'not-checked')
     const members = membersOf(context).filter(({ spec }) => voting.includes(spec.name))
     const unsubmitted =
       isSound && !context.dryRun
         ? await whyNotSubmitted(context, { members, leader }, soak.firstClusterHeight)
         : null
     const refusal = hasQuorum ? null : withoutQuorum
-    const lost = out.filter(({ reason }) => reason === 'hostUnreachable').map(({ host }) => host.spec.name)
+    const lost = out.filter(({ id }) => id === 'host-lost').map(({ host }) => host)
     const digest = boundDigest({
       ...planFields(context),
       run: context.run,
@@ -78,31 +80,40 @@ export const collectFinishEvidence: Step<'weighFinish'> = {
         ...clientRows(clients),
         ...onlyEmptyNotes(soak).map((note) => ['empty blocks', note] as const),
         ...(isSound ? daRows(unsubmitted, soak.firstClusterHeight) : []),
-        ...forkRows(forks, soak.daChecked),
+        ...findingRows(others),
+        ...(others.some((one) => isFork(one) || one.id === 'not-checked') ? [] : [noForkRow(soak.daChecked)]),
         ['finish', 'makes the drop-ins part of the units, and removes the staged files'],
       ],
     })
   },
 }
 
-/** The gate may have waited for days since the soak. */
+/** The gate may have waited for days since the soak. It judges by the rules of `check`. */
 async function membersNow(context: StepContext) {
-  const { voting, firstClusterHeight } = fact(context, 'soak')
-  let seen: readonly MemberStatus[] = []
+  const { voting, firstClusterHeight, head } = fact(context, 'soak')
+  const { execution, blockTimeMs } = fact(context, 'check')
+  const { nodes } = context
   await until(context, { timeoutMs: backMs, everyMs: 500 }, async () => {
-    seen = await probeMembers(context, membersOf(context))
+    const seen = await probeMembers(context, nodes)
     return seen.every((one) => isIn(one) || !voting.includes(one.host.spec.name)) ? true : null
   })
-  const all = await markCutOff(context, seen)
-  const members = all.filter(isIn)
-  const leader = await whoLeads(context, members)
-  const { execution } = fact(context, 'check')
-  const heads = members.map(({ host, height }) => ({ host, head: height }))
+  const pace = paceOf({ blockTimeMs, isLazy: lazyMs(context) > 0 })
+  const { roster, findings } = judgeChain(await inspectChain(context, pace, head))
+  const heads = roster.seats.flatMap(({ is, height }, k) =>
+    is === 'in' && nodes[k] ? [{ host: nodes[k], head: height }] : [],
+  )
+  const leader = roster.leader ?? ''
+  const out = roster.seats.filter(({ is }) => is !== 'in').map(({ spec }) => spec.name)
+  const isAbsence = ({ host, id }: Finding) =>
+    out.includes(host) && id !== 'not-checked' && id !== 'member-forked'
   return {
-    voting: members.map(({ host }) => host.spec.name),
+    voting: heads.map(({ host }) => host.spec.name),
     leader,
-    out: all.filter((one) => !isIn(one)),
-    forks: await forkFindings(context, all),
+    out: findings.filter(isAbsence),
+    // Without a quorum the gate says so itself.
+    others: findings.filter(
+      (one) => !isAbsence(one) && (one.id !== 'chain-down' || heads.length >= context.quorum),
+    ),
     clients:
       execution === undefined
         ? undefined
@@ -110,15 +121,19 @@ async function membersNow(context: StepContext) {
   }
 }
 
-const forkRows = (forks: readonly Finding[], daChecked: boolean): GateEvidence['evidence'] =>
-  forks.length === 0
-    ? [
-        [
-          'signed twice',
-          `none on the nodes now; ${daChecked ? 'none on DA' : 'DA did not answer'} in the soak`,
-        ],
-      ]
-    : forks.map(({ host, what, cure }) => ['chains', `${host}: ${what}; ${cure}`])
+const findingRows = (findings: readonly Finding[]): GateEvidence['evidence'] =>
+  findings.flatMap(({ level, host, what, cure }) => [
+    [level, `${host}: ${what}`] as const,
+    ['', cure] as const,
+  ])
+
+const isFork = ({ id }: Finding) => id === 'member-forked' || id === 'chain-forked'
+
+const noForkRow = (daChecked: boolean) =>
+  [
+    'signed twice',
+    `none on the nodes now; ${daChecked ? 'none on DA' : 'DA did not answer'} in the soak`,
+  ] as const
 
 const daRows = (not: NotSubmitted | null, first: number): GateEvidence['evidence'] =>
   not === null

@@ -10,6 +10,7 @@ import { Healer, type ToHeal } from './heal.ts'
 import { explainStatus, highestHead, isIn, type MemberStatus, probeMembers } from './members.ts'
 import { daWaitMs } from './start.ts'
 import { whoLeads } from './who-leads.ts'
+import { explainingWait } from './why-waiting.ts'
 
 /**
  * Long enough for two restarts of a silent member, a transient exit and the leader's P2P wait
@@ -63,6 +64,7 @@ export async function waitUntilConverged(
   expected: Expected & ToHeal,
 ): Promise<Record<string, string>> {
   const healer = new Healer(context, expected)
+  const explained = explainingWait(context)
   const areIn = await until(
     context,
     {
@@ -72,7 +74,9 @@ export async function waitUntilConverged(
     },
     async () => {
       const seen = await probeMembers(context, members)
-      if (typeof (await convergedIn(context, seen, expected)) === 'object') return true
+      const cluster = await convergedIn(context, seen, expected)
+      if (typeof cluster === 'object') return true
+      await explained(seen, cluster)
       await healer.round(seen)
       return null
     },

@@ -6,6 +6,7 @@ import type { CommonContext, Host } from '../step.ts'
 import { type ConvergedCluster, convergedIn, type Expected } from './converged.ts'
 import { explainStatus, isIn, type MemberStatus, probeMembers } from './members.ts'
 import { markCutOff } from './raft-state.ts'
+import { explainingWait } from './why-waiting.ts'
 
 /** A cluster that runs already, and what its chain is like. */
 export interface RunningCluster {
@@ -44,6 +45,7 @@ export async function healthyWithin(
   let why = 'no node reports its head'
   const { lazyIntervalMs = 0 } = cluster.chain
   const waits = { timeoutMs: timeoutMs + lazyIntervalMs, everyMs: 250 }
+  const explained = explainingWait(context)
   const whole = await until(context, waits, async () => {
     const seen = await probeMembers(context, cluster.members)
     noted ??= await highest(context, seen)
@@ -51,8 +53,8 @@ export async function healthyWithin(
       const look = await convergedIn(context, seen, expectedAfter(noted, cluster))
       const wrong = typeof look === 'string' ? look : clientsWrong(look) || (await whoIsCutOff(context, seen))
       if (typeof look === 'object' && wrong === '') return look
-      why = wrong
-    }
+      why = await explained(seen, wrong)
+    } else await explained(seen, why)
     await beside?.(seen)
     return null
   })

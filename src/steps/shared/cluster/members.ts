@@ -4,6 +4,7 @@ import { heightOf } from '../chain/head.ts'
 import { eventsIn } from '../host/systemd/log.ts'
 import type { UnitState } from '../host/systemd/systemd.ts'
 import { unitStateOn } from '../host/systemd/unit-state.ts'
+import { stretched } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
 
 /** A follower applies a block some moments after its leader; one that is this far behind is falling back. */
@@ -21,8 +22,6 @@ export type Reason =
   | 'noHead'
   /** Set by `markCutOff`: the member has the blocks by P2P alone. */
   | 'cutOff'
-  /** Set by `markBehind`. Such a member is still in the cluster. */
-  | 'behind'
 
 /** How a member stands at one moment. */
 export interface MemberStatus {
@@ -33,6 +32,10 @@ export interface MemberStatus {
   readonly isLeader: boolean
   /** null: the member is healthy. */
   readonly reason: Reason | null
+  /** Why its host did not answer. `isLost`: the login failed; otherwise the host may only be slow. */
+  readonly silence?: { readonly isLost: boolean; readonly why: string }
+  /** Set by `markCutOff`: why its Raft log could not be read. */
+  readonly unreadRaftLog?: string
 }
 
 /** Reads the unit, then head and role where the unit is active. A failure of the host is a status, not an error. */
@@ -52,37 +55,57 @@ async function probeOnce(context: CommonContext, host: Host): Promise<MemberStat
     return { host, unit, height, isLeader: role.value.isLeader, reason: height === null ? 'noHead' : null }
   } catch (thrown) {
     if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
-    return unreachable(host)
+    return silentHost(host, ['unreachable', 'refused', 'hostKey'].includes(thrown.kind), thrown.message)
   }
 }
 
-export const unreachable = (host: Host): MemberStatus => ({
+const silentHost = (host: Host, isLost: boolean, why: string): MemberStatus => ({
   host,
   unit: null,
   height: null,
   isLeader: false,
   reason: 'hostUnreachable',
+  silence: { isLost, why },
 })
+
+/** One slow answer does not make a node absent. */
+const doubtful: readonly MemberStatus['reason'][] = ['timeout', 'noHead', 'closed', 'hostUnreachable']
+
+export async function probeTwice(context: CommonContext, host: Host): Promise<MemberStatus> {
+  const first = await probeMember(context, host)
+  return doubtful.includes(first.reason) ? probeMember(context, host) : first
+}
+
+/** The same, but a silent host holds up nothing for longer than this. */
+export function probeWithin(context: CommonContext, host: Host, withinMs: number): Promise<MemberStatus> {
+  const late = context
+    .sleep(stretched(context, withinMs))
+    .then(() => silentHost(host, false, 'no answer in time'))
+  return Promise.race([probeTwice(context, host), late])
+}
 
 /** Probes all members at once. */
 export const probeMembers = (context: CommonContext, members: readonly Host[]): Promise<MemberStatus[]> =>
   Promise.all(members.map((host) => probeMember(context, host)))
 
 /** Its unit runs, and it answers as a member. */
-export const isIn = ({ reason }: MemberStatus) => reason === null || reason === 'behind'
+export const isIn = ({ reason }: Pick<MemberStatus, 'reason'>) => reason === null
 
 export const highestHead = (members: readonly Pick<MemberStatus, 'height'>[]): number =>
   Math.max(0, ...members.map(({ height }) => height ?? 0))
 
-/** Gives the reason `behind` to each otherwise healthy member that is far below the highest head. */
-export function markBehind(members: readonly MemberStatus[], blockTimeMs: number): MemberStatus[] {
-  const lowest = highestHead(members) - Math.max(behindMaxBlocks, behindMaxMs / blockTimeMs)
-  return members.map((one) => (isIn(one) && (one.height ?? 0) < lowest ? { ...one, reason: 'behind' } : one))
-}
+/** A member with a lower head is falling back. */
+export const lowestInTime = (head: number, blockTimeMs: number): number =>
+  head - Math.max(behindMaxBlocks, behindMaxMs / blockTimeMs)
 
 /** The reason in words. For a node that runs, `check`, a wait and the healer each have their own sentence. */
 export function explainStatus(
-  { host, unit, height, reason }: MemberStatus,
+  {
+    host,
+    unit,
+    height,
+    reason,
+  }: Pick<MemberStatus, 'unit' | 'height' | 'reason'> & { readonly host: Pick<Host, 'spec'> },
   to: 'check' | 'wait' | 'heal',
 ): string {
   if (unit === null) return 'its host does not answer'

@@ -1,8 +1,9 @@
 import { reads, script } from '../../../base/command.ts'
+import { EvhaError } from '../../../base/errors.ts'
 import type { LogEvent } from '../../../evnode/log/logs.ts'
 import { membersInSnapshots } from '../../../evnode/store/raft-members.ts'
 import { highestInRaftLogOf } from '../host/raft-heights.ts'
-import { orNull, runOk, until } from '../run-command.ts'
+import { runOk, until } from '../run-command.ts'
 import type { CommonContext, Host } from '../step.ts'
 import { highestHead, isIn, type MemberStatus } from './members.ts'
 
@@ -20,24 +21,32 @@ export async function markCutOff(
   seen: readonly MemberStatus[],
 ): Promise<MemberStatus[]> {
   const members = seen.filter(isIn)
-  const logged = await Promise.all(members.map(({ host }) => lastLogged(context, host)))
+  const unread = new Map<Host, string>()
+  const lastLogged = (host: Host) =>
+    highestInRaftLogOf(context, host, entriesRead).catch((thrown: unknown) => {
+      if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
+      unread.set(host, thrown.message)
+      return null
+    })
+  const logged = await Promise.all(members.map(({ host }) => lastLogged(host)))
+  const asRead = (one: MemberStatus): MemberStatus => {
+    const unreadRaftLog = unread.get(one.host)
+    return unreadRaftLog === undefined ? one : { ...one, unreadRaftLog }
+  }
   const head = highestHead(members)
   // New Raft directories of a lazy chain hold no block. A log that is written fast may be unreadable, and has the head.
   const wanted = Math.min(head, Math.max(0, ...logged.map((height) => height ?? head)))
   const has = (height: number | null) => height === null || height >= wanted
   return Promise.all(
     seen.map(async (one): Promise<MemberStatus> => {
-      if (has(logged[members.indexOf(one)] ?? null)) return one
+      if (has(logged[members.indexOf(one)] ?? null)) return asRead(one)
       const arrived = await until(context, { timeoutMs: arrivesMs, everyMs: 250 }, async () =>
-        has(await lastLogged(context, one.host)) ? true : null,
+        has(await lastLogged(one.host)) ? true : null,
       )
-      return arrived === null ? { ...one, isLeader: false, reason: 'cutOff' } : one
+      return arrived === null ? { ...one, isLeader: false, reason: 'cutOff' } : asRead(one)
     }),
   )
 }
-
-const lastLogged = (context: CommonContext, host: Host) =>
-  orNull(context, () => highestInRaftLogOf(context, host, entriesRead))
 
 /**
  * The members that a node's Raft directory names, as `id@address`, sorted; empty when unknown. The node logs them at its

@@ -33,6 +33,7 @@ export async function containerFindings(
   const isCurrent = value('launcher') === hash('sha256', launcherText())
   const exposed = (cure: string, evidence: string) =>
     warns(
+      'container-exposed',
       spec.name,
       `its container can write ${spec.paths.evha}`,
       "the host's root runs scripts from there, so a fault of the node would reach the whole host",
@@ -60,6 +61,7 @@ export async function containerFindings(
 
 const lostContainer = ({ name }: NodeSpec, container: string): Finding => ({
   ...blocks(
+    'container-left',
     name,
     `the container ${container} still runs beside the member`,
     "it is a node that evha left; while it drives the member's execution client, a stopped member cannot come back",
@@ -71,6 +73,7 @@ const lostContainer = ({ name }: NodeSpec, container: string): Finding => ({
 
 const oldLauncher = (spec: NodeSpec): Finding => ({
   ...warns(
+    'launcher-old',
     spec.name,
     `${spec.binary} is the launcher of another evha`,
     "it may lack this evha's fixes",

@@ -1,22 +1,24 @@
 import { duration } from '../../../base/time-words.ts'
-import type { DaRoute } from '../../../evnode/config/da-route.ts'
 import { isLoopback } from '../../../evnode/config/listeners.ts'
 import { daTarget, daTripsToLead, isDenied, isReadOnly, isSyncing, wordsOf } from '../../../evnode/da.ts'
 import type { Answer } from '../../../evnode/rpc/rpc.ts'
-import { hostPort } from '../../../runbook/address.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { blocks, everyNode, type Finding, notes, tried, warns } from '../finding.ts'
 import type { Host } from '../step.ts'
-import { type DaContext, daBy, ownRoute } from './route.ts'
+import { askDa, type DaAnswers, type Submitter } from './answers.ts'
+import {
+  cannotSubmit,
+  frozenFindings,
+  fundFindings,
+  keyFindings,
+  networkFindings,
+  placeOf,
+  tokenFindings,
+} from './outlook.ts'
+import { type DaContext, ownRoute } from './route.ts'
 
-/** What the DA node of one host answered to the host's own token. */
-export interface DaAccess {
-  readonly host: Host
-  readonly route: DaRoute
-  /** null when it did not tell. */
-  readonly head: number | null
-  /** The time of one answer, with the way through SSH; 0 without an answer. */
-  readonly answerMs: number
+/** The answers of one host's DA node, and what is wrong with them. */
+export interface DaAccess extends DaAnswers {
   readonly findings: readonly Finding[]
 }
 
@@ -28,59 +30,51 @@ export const inRunbook: Change = ({ name }) =>
 
 export const byRestart: Change = (spec) => `${inRunbook(spec)}, then: evha restart RUNBOOK`
 
-/** A faster answer is not measured twice. */
-const quickMs = 300
 /** From this time on DA is named as slow. */
 const slowMs = 2_000
 
-const cannotSubmit = 'as leader it would make blocks that never reach DA'
-
-/** Without user, password and path, because hosted DA nodes have a key there. */
-export function placeOf({ daAddress }: Pick<DaRoute, 'daAddress'>): string {
-  const { host, port } = daTarget(daAddress)
-  return hostPort(host, port)
-}
-
-/** Asks a host's DA node from that host whether it is synced, lets this token submit, and has funds. */
 export async function inspectAccess(
   context: DaContext,
   host: Host,
-  route: DaRoute,
+  route: Submitter,
   change: Change,
 ): Promise<DaAccess> {
-  const da = daBy(context, host, route)
-  const timed = async () => {
-    const beganMs = context.now()
-    return { head: await da.head(), ms: context.now() - beganMs }
-  }
-  const accounts = route.daSigningAddresses.length === 0 ? [''] : route.daSigningAddresses
-  const [{ head, ms }, submit, ...funds] = await Promise.all([
-    timed(),
-    da.maySubmit(),
-    ...accounts.map((one) => da.balance(one)),
-  ])
+  const answers = await askDa(context, host, route)
+  return { ...answers, findings: ownFindings(answers, change) }
+}
+
+/** What keeps one host from submitting, now or soon. */
+export function ownFindings(answers: DaAnswers, change: Change): Finding[] {
+  const { spec, route, head, submit } = answers
+  const token = tokenFindings(answers, change(spec))
   if (head.kind !== 'ok')
-    return { host, route, head: null, answerMs: 0, findings: [unread(host.spec, route, head, change)] }
-  // One slow answer may be a busy host.
-  const answerMs = ms <= quickMs ? ms : Math.min(ms, (await timed()).ms)
-  const empty = accounts.filter((_, i) => funds[i]?.kind === 'ok' && funds[i].value === 0)
-  const findings = [
-    ...(submit.kind === 'ok' ? [] : [unwritten(host.spec, route, submit, change)]),
-    ...empty.map((account) => unfunded(host.spec, route, account)),
+    return isDenied(head) && token[0]?.id === 'da-token-expired' ? token : [unread(answers, head, change)]
+  return [
+    ...(submit.kind === 'ok' ? [] : [unwritten(spec, route, submit, change)]),
+    ...token,
+    ...frozenFindings(answers),
+    ...fundFindings(answers),
+    ...keyFindings(answers),
   ]
-  return { host, route, head: head.value, answerMs, findings }
 }
 
 type Refusal = Exclude<Answer<unknown>, { readonly kind: 'ok' }>
 
-function unread(spec: NodeSpec, route: DaRoute, head: Refusal, change: Change): Finding {
+function unread({ spec, route, token }: DaAnswers, head: Refusal, change: Change): Finding {
   const place = placeOf(route)
   const { host, port } = daTarget(route.daAddress)
   const found = (what: string, cure: string) =>
-    blocks(spec.name, what, cannotSubmit, cure, `header.LocalHead, asked from there: ${wordsOf(head)}`)
+    blocks(
+      'da-unreachable',
+      spec.name,
+      what,
+      cannotSubmit,
+      cure,
+      `header.LocalHead, asked from there: ${wordsOf(head)}`,
+    )
   if (isDenied(head))
     return found(
-      route.daAuthToken === undefined ? `DA on ${place} demands a token` : `DA on ${place} refuses its token`,
+      token === null ? `DA on ${place} demands a token` : `DA on ${place} refuses its token`,
       `each DA node makes its own tokens: write one of this DA node into a file on ${spec.name}, and ${change(spec)}`,
     )
   if (isSyncing(head))
@@ -103,11 +97,12 @@ function unread(spec: NodeSpec, route: DaRoute, head: Refusal, change: Change): 
   )
 }
 
-function unwritten(spec: NodeSpec, route: DaRoute, submit: Refusal, change: Change): Finding {
+function unwritten(spec: NodeSpec, route: DaAnswers['route'], submit: Refusal, change: Change): Finding {
   const place = placeOf(route)
   const seen = `blob.Submit without blobs, asked from there: ${wordsOf(submit)}`
   if (isDenied(submit))
     return blocks(
+      'da-token-reads-only',
       spec.name,
       `its token may not write to DA on ${place}`,
       cannotSubmit,
@@ -116,6 +111,7 @@ function unwritten(spec: NodeSpec, route: DaRoute, submit: Refusal, change: Chan
     )
   if (isReadOnly(submit))
     return blocks(
+      'da-read-only',
       spec.name,
       `DA on ${place} can only read`,
       cannotSubmit,
@@ -123,6 +119,7 @@ function unwritten(spec: NodeSpec, route: DaRoute, submit: Refusal, change: Chan
       seen,
     )
   return warns(
+    'da-submit-unclear',
     spec.name,
     `DA on ${place} does not show that it would take blobs`,
     'only a submission will tell',
@@ -131,46 +128,33 @@ function unwritten(spec: NodeSpec, route: DaRoute, submit: Refusal, change: Chan
   )
 }
 
-const unfunded = ({ name }: NodeSpec, route: DaRoute, account: string): Finding =>
-  warns(
-    name,
-    `${account === '' ? 'the account' : account} of DA on ${placeOf(route)} has no funds`,
-    'a submission costs a fee, unless another account grants it',
-    'send funds to that account',
-    'state.Balance, asked from there: 0',
-  )
-
 /** The answer time of the slowest DA node. */
 export const slowestMs = (all: readonly Pick<DaAccess, 'answerMs'>[]): number =>
   Math.max(0, ...all.map(({ answerMs }) => answerMs))
 
-/** What the routes of all members mean together. */
-export function accessFindings(all: readonly DaAccess[]): Finding[] {
-  return [
-    ...all.flatMap(({ findings }) => findings),
-    ...singlePoints(all),
-    ...copiedAccounts(all),
-    ...slowness(all),
-  ]
+/** What the routes of all members mean together. `producer` submits now. */
+export function jointFindings(all: readonly DaAnswers[], producer?: string): Finding[] {
+  return [...networkFindings(all, producer), ...singlePoints(all), ...copiedAccounts(all), ...slowness(all)]
 }
 
 /** A DA node on loopback belongs to its own host. */
-const nodeOf = ({ host: { spec }, route }: DaAccess) =>
+const nodeOf = ({ spec, route }: DaAnswers) =>
   isLoopback(daTarget(route.daAddress).host) ? `${spec.name} ${placeOf(route)}` : placeOf(route)
 
-function singlePoints(all: readonly DaAccess[]): Finding[] {
+function singlePoints(all: readonly DaAnswers[]): Finding[] {
   const cure = "give each member a DA node of its own, and name it in the runbook under the member's `da`"
   const why = 'while it is down no block reaches DA, and no other leader can change that'
-  const hosted = all.flatMap(({ host: { spec } }) => {
-    const users = all.filter(({ host, route }) => {
+  const hosted = all.flatMap(({ spec }) => {
+    const users = all.filter(({ spec: user, route }) => {
       const at = daTarget(route.daAddress).host
-      return host.spec !== spec && !isLoopback(at) && [spec.address, spec.ssh.host].includes(at)
+      return user.name !== spec.name && !isLoopback(at) && [spec.address, spec.ssh.host].includes(at)
     })
     const [user] = users
     if (user === undefined) return []
     return warns(
+      'da-on-member',
       spec.name,
-      `its host also has the DA node of ${users.map(({ host }) => host.spec.name).join(', ')}: a single point of failure`,
+      `its host also has the DA node of ${users.map((one) => one.spec.name).join(', ')}: a single point of failure`,
       'when this host fails, the cluster survives but those members cannot submit',
       cure,
       `their da.address is ${placeOf(user.route)}`,
@@ -181,6 +165,7 @@ function singlePoints(all: readonly DaAccess[]): Finding[] {
     return hosted
   return [
     notes(
+      'da-shared',
       everyNode,
       `all members share the DA node on ${placeOf(first.route)}: a single point of failure`,
       why,
@@ -191,9 +176,9 @@ function singlePoints(all: readonly DaAccess[]): Finding[] {
 }
 
 /** An account signs only in the DA node whose keyring has it, and no question shows that without a fee. */
-function copiedAccounts(all: readonly DaAccess[]): Finding[] {
+function copiedAccounts(all: readonly DaAnswers[]): Finding[] {
   return all.flatMap((one, at) => {
-    const { spec } = one.host
+    const { spec } = one
     const own = one.route.daSigningAddresses
     const other = all
       .slice(0, at)
@@ -204,8 +189,9 @@ function copiedAccounts(all: readonly DaAccess[]): Finding[] {
       )
     if (other === undefined || spec.da?.signingAddresses !== undefined) return []
     return warns(
+      'da-signer-copied',
       spec.name,
-      `it has the signing addresses of ${other.host.spec.name}, but another DA node`,
+      `it has the signing addresses of ${other.spec.name}, but another DA node`,
       'a DA node submits only with the accounts in its own keyring',
       `write the accounts of its own DA node into the runbook: da.signingAddresses of ${spec.name}`,
       `da.signing_addresses is ${own.join(', ')}`,
@@ -213,13 +199,14 @@ function copiedAccounts(all: readonly DaAccess[]): Finding[] {
   })
 }
 
-function slowness(all: readonly DaAccess[]): Finding[] {
+function slowness(all: readonly DaAnswers[]): Finding[] {
   const slow = all.filter(({ answerMs }) => answerMs >= slowMs)
   if (slow.length === 0) return []
   const ms = slowestMs(slow)
   return [
     warns(
-      slow.length === all.length ? everyNode : slow.map(({ host }) => host.spec.name).join(', '),
+      'da-slow',
+      slow.length === all.length ? everyNode : slow.map(({ spec }) => spec.name).join(', '),
       `DA is slow: it answers after ${duration(ms)}`,
       `a node needs ${duration(daTripsToLead * ms)} longer from its start to its first block`,
       'a DA node near each host shortens every downtime',
@@ -232,7 +219,8 @@ function slowness(all: readonly DaAccess[]): Finding[] {
 export async function inspectRoutes(
   context: DaContext,
   hosts: readonly Host[],
-  given: (host: Host) => DaRoute | Promise<DaRoute>,
+  given: (host: Host) => Submitter | Promise<Submitter>,
+  producer?: string,
 ): Promise<{ readonly all: readonly DaAccess[]; readonly findings: readonly Finding[] }> {
   const failed: Finding[] = []
   const seen = await Promise.all(
@@ -244,5 +232,8 @@ export async function inspectRoutes(
     ),
   )
   const all = seen.filter((one) => one !== null)
-  return { all, findings: [...failed, ...accessFindings(all)] }
+  return {
+    all,
+    findings: [...failed, ...all.flatMap(({ findings }) => findings), ...jointFindings(all, producer)],
+  }
 }

@@ -29,6 +29,7 @@ export function forcedFindings(name: string, chain: Chain, { da }: Pick<LoadedRu
   return by === undefined
     ? [
         blocks(
+          'forced-inclusion',
           name,
           'the chain has forced inclusion, which a cluster cannot keep safely',
           why,
@@ -38,6 +39,7 @@ export function forcedFindings(name: string, chain: Chain, { da }: Pick<LoadedRu
       ]
     : [
         warns(
+          'forced-inclusion-waived',
           name,
           `the chain has forced inclusion; ${by} has waived that`,
           why,

@@ -20,6 +20,8 @@ export interface Late {
 
 export interface DaStalls {
   readonly progress: readonly DaProgress[]
+  /** False when a member did not answer, so that a late height may be missing here. */
+  readonly isComplete: boolean
   readonly submitted: Late | null
   /** The members that have not seen submitted blocks on DA. */
   readonly included: readonly (Late & { readonly host: Host })[]
@@ -41,7 +43,7 @@ export async function inspectStalls(
   const submitted = highest(progress, 'submitted')
   const best = progress.find((one) => one.submitted === submitted)?.host
   const waited = best === undefined ? null : await waitsOn(context, best, config)
-  if (waited === null) return { progress, submitted: null, included: [] }
+  if (waited === null) return { progress, isComplete: false, submitted: null, included: [] }
   const [unsubmittedMs, ...unseenMs] = await Promise.all([
     waited(submitted),
     ...progress.map(({ included }) => (included < submitted ? waited(included) : 0)),
@@ -63,6 +65,7 @@ export async function inspectStalls(
     })
   return {
     progress,
+    isComplete: progress.length === members.length,
     submitted: isUnsubmitted ? { height: submitted, waitedMs: unsubmittedMs, rises: hasSubmitted() } : null,
     included: late.map((one) => ({
       host: one.host,

@@ -63,5 +63,8 @@ const dataAheadMax = 10
 /** A start height for the store of a running member, and for every later copy of it. */
 export async function startHeightFor(context: CommonContext, host: Host): Promise<number> {
   const [kept, at] = await Promise.all([keptStartHeight(context, host), includedAt(context, host)])
-  return Math.max(kept, at === null || at === 0 ? 0 : Math.max(1, at - dataAheadMax))
+  return startHeightAt(kept, at)
 }
+
+export const startHeightAt = (kept: number, includedAt: number | null): number =>
+  Math.max(kept, includedAt === null || includedAt === 0 ? 0 : Math.max(1, includedAt - dataAheadMax))

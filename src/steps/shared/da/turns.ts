@@ -6,8 +6,9 @@ import type { Finding } from '../finding.ts'
 import { configOn } from '../host/systemd/started-node.ts'
 import { orNull, stuck, until } from '../run-command.ts'
 import type { Host } from '../step.ts'
-import { byRestart, type DaAccess, inspectAccess, placeOf, slowestMs } from './access.ts'
+import { byRestart, type DaAccess, inspectAccess, slowestMs } from './access.ts'
 import { downtimesInWords, forcedDowntimes } from './forced.ts'
+import { placeOf } from './outlook.ts'
 import { highest, progressOf, untilFollowersRead, untilSubmitted } from './progress.ts'
 import type { DaContext } from './route.ts'
 
@@ -118,7 +119,7 @@ export async function whyNotSubmitted(
     : { why: `${missing}; ${blocker.host}: ${blocker.what}`, cure: blocker.cure }
 }
 
-export const readLog = ({ spec }: Host) =>
+export const readLog = ({ spec }: Pick<Host, 'spec'>) =>
   `read what DA answers the leader, on ${spec.name}: journalctl -u ${spec.unit} | grep 'DA.*submission failed'`
 
 /** The same, and throws when the block is not on DA. `then` is what to type after the cure. */
@@ -144,7 +145,7 @@ export function tellingOfDa(context: DaContext): (seen: readonly MemberStatus[])
   const asked = new Set<string>()
   const tell = async (host: Host) => {
     const access = await accessOf(context, host)
-    const blocker = access.head === null ? blockerOf(access) : undefined
+    const blocker = access.head.kind !== 'ok' ? blockerOf(access) : undefined
     const ms = daTripsToStart * access.answerMs
     if (blocker !== undefined) context.tell(`${host.spec.name} waits for DA at its start: ${blocker.what}`)
     else if (ms >= upWithinMs / 2)

@@ -122,6 +122,7 @@ export function startFindings(starts: Readonly<Record<string, ClientStart | null
       .slice(0, 1)
       .map((first) =>
         notes(
+          'client-crash-cost',
           first,
           'if the execution client beside the leader is killed, the chain makes no block for about 15 s',
           'the transactions that waited in it are still in the pools of its peers; those that it had not passed on are lost',
@@ -133,6 +134,7 @@ export function startFindings(starts: Readonly<Record<string, ClientStart | null
       .slice(0, 1)
       .map((first) =>
         notes(
+          'client-loses-blocks',
           first,
           `an execution client that is killed comes back some blocks short (${short.join(', ')})`,
           'its node ends, starts again and replays them to it',
@@ -144,6 +146,7 @@ export function startFindings(starts: Readonly<Record<string, ClientStart | null
       .slice(0, 1)
       .map((first) =>
         notes(
+          'client-cannot-go-back',
           first,
           `an execution client that is ahead of its node makes no next block (${stuck.join(', ')})`,
           'that may be so after a crash or a way back; the node halts then, and at each start',
@@ -155,6 +158,7 @@ export function startFindings(starts: Readonly<Record<string, ClientStart | null
       .slice(0, 1)
       .map((first) =>
         notes(
+          'client-misses-pool',
           first,
           `an execution client that is restarted misses the transactions that wait at its peers (${deaf.join(', ')})`,
           'beside the leader, they and later ones of the same senders wait until another node leads',

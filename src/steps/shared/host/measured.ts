@@ -20,6 +20,7 @@ export function measurements() {
 export const unmeasuredFindings = (name: string, all: readonly Unmeasured[] = []): Finding[] =>
   all.map(({ what, why }) =>
     blocks(
+      'not-checked',
       name,
       `evha could not measure ${what}: ${why}`,
       'evha concludes nothing from a probe that failed',

@@ -6,6 +6,9 @@ import type { Unmeasured } from './measured.ts'
 import { socketOf } from './sockets.ts'
 import { configPath, signerPath } from './systemd/unit-files.ts'
 
+/** Room for the journal of the run, staged files, old Raft directories, and a Raft directory with its snapshots. */
+export const roomBytes = 64 * 1024 * 1024
+
 /** What a host offers to a node: room, rights, ports, clock. */
 export interface HostResources {
   /** Of home, Raft directory, evha and units: the nearest existing directories that cannot be written. */

@@ -27,6 +27,7 @@ export async function answeringPeer(context: NodesContext): Promise<Finding[]> {
   if (all.length === 0) return []
   return [
     notes(
+      'no-full-node',
       context.source.spec.name,
       `${all.length} P2P ${all.length === 1 ? 'peer runs' : 'peers run'} beside it, and the runbook names no full node`,
       'with a full node among its peers the first leader makes its block a second earlier',

@@ -47,6 +47,7 @@ export function takenFindings({ host: { spec }, survey, unit, isKept }: BareHost
   if (isUp(unit))
     return [
       blocks(
+        'unit-running',
         name,
         `${spec.unit} runs already`,
         'evha installs a node only where none runs',
@@ -68,6 +69,7 @@ export function takenFindings({ host: { spec }, survey, unit, isKept }: BareHost
       whereIdle(
         `check that nobody needs it, then: mv ${home} ${home}.before`,
         blocks(
+          'home-has-chain',
           name,
           `${home} already holds a chain`,
           'evha makes no second chain in one home, and leaves the first one untouched',
@@ -81,6 +83,7 @@ export function takenFindings({ host: { spec }, survey, unit, isKept }: BareHost
       whereIdle(
         `if that node is gone for good: mv ${spec.paths.evha} ${spec.paths.evha}.before; otherwise name other directories for this node in the runbook: paths.evha, paths.run`,
         blocks(
+          'permits-of-other-node',
           name,
           `${spec.paths.evha} has the permits of another node`,
           'each node on a host needs its own directory for evha',

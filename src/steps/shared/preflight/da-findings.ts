@@ -24,7 +24,7 @@ export async function daFindings(
       ? config
       : effectiveConfig({ ...live, unit: await withVariables(on(host), live.unit, '', on(source)) })
   const [routes, stalls] = await Promise.all([
-    inspectRoutes(context, nodes, routeOn),
+    inspectRoutes(context, nodes, routeOn, source.spec.name),
     stallFindings(context, config),
   ])
   return [...routes.findings, ...stalls, ...forcedFindings(source.spec.name, config, runbook)]
@@ -42,6 +42,7 @@ async function stallFindings(context: StepContext, config: NodeConfig): Promise<
   if (submitted?.rises === false)
     found.push(
       warns(
+        'da-not-submitted',
         name,
         `no block after ${submitted.height} reaches DA`,
         'the migration cannot be finished before a block of the cluster is on DA',
@@ -52,6 +53,7 @@ async function stallFindings(context: StepContext, config: NodeConfig): Promise<
   if (stuck?.rises === false)
     found.push(
       warns(
+        'da-inclusion-stuck',
         name,
         `its DA-included height stays at ${stuck.height}`,
         'a sequencer that crashed never includes a block again; as members, the nodes catch up if DA still has those blocks',

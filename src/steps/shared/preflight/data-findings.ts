@@ -17,6 +17,7 @@ export function dataThere({ name, home }: NodeSpec, survey: Survey): RawFinding[
   if (isLeftBehind(data, survey))
     return [
       notes(
+        'earlier-copy',
         name,
         `an earlier migration left its copy of the data in ${data}`,
         'evha uses it again: it copies only the files that differ, and compares all files before the cluster starts',
@@ -28,6 +29,7 @@ export function dataThere({ name, home }: NodeSpec, survey: Survey): RawFinding[
     whereIdle(
       `check that nobody needs it, then: mv ${data} ${data}.before`,
       blocks(
+        'data-exists',
         name,
         `there is already data below ${data}`,
         'evha overwrites only data that it copied itself',
@@ -56,6 +58,7 @@ export function dataRoom(
   const copy = sizeInWords(source.dataBytes)
   return [
     blocks(
+      'copy-no-room',
       name,
       `${sizeInWords(survey.freeBytes)} are free below ${home}, but ${sizeInWords(needed)} are needed`,
       `the copy of the data takes ${copy}${isEvm ? `, the store of the full node that leads the execution client to the head ${copy}` : ''}, new blocks up to ${sizeInWords(growth)}`,

@@ -31,6 +31,7 @@ export async function inspectDocker(context: StepContext, host: Host, live: Unit
   if (runs === 'compose' && !holdsContainer(live))
     return [
       blocks(
+        'container-without-image',
         name,
         'the runbook wants a container there, but the sequencer does not run in one',
         'so there is no image for it',
@@ -42,6 +43,7 @@ export async function inspectDocker(context: StepContext, host: Host, live: Unit
   const printed = await runOk(context, host, findDocker())
   const value = labelledLines(printed)
   const declared = blocks(
+    'raft-port-published',
     name,
     `a container or a service of Compose publishes Raft's port ${raftPort}`,
     'it and the member cannot run at the same time',
@@ -49,7 +51,14 @@ export async function inspectDocker(context: StepContext, host: Host, live: Unit
     'docker ps --all; docker compose config',
   )
   const found = (what: string, cure: string) =>
-    blocks(name, what, 'the sequencer runs in a container, so the members do too', cure, 'docker info')
+    blocks(
+      'docker-unusable',
+      name,
+      what,
+      'the sequencer runs in a container, so the members do too',
+      cure,
+      'docker info',
+    )
   const problem = problems[value('docker')]
   return [
     ...(problem === undefined ? [] : [found(...problem)]),

@@ -25,6 +25,7 @@ export async function inspectEnvironment(context: StepContext, unit: Unit): Prom
     .filter(isUnclear)
     .map(({ path }) =>
       blocks(
+        'environment-pattern',
         source.spec.name,
         `the unit has EnvironmentFile=${path}, a pattern`,
         'evha must know which files the members need',
@@ -52,6 +53,7 @@ export async function inspectEnvironment(context: StepContext, unit: Unit): Prom
 
 const missing = ({ spec }: Host, path: string) =>
   blocks(
+    'environment-missing',
     spec.name,
     `${path} is not there`,
     `the unit reads its environment from it; without it ${spec.unit} and the members cannot start`,
@@ -70,6 +72,7 @@ function different(
   if (there === undefined || here === there) return []
   return [
     warns(
+      'environment-differs',
       peer.spec.name,
       `${path} differs from the one on ${source.spec.name}`,
       'the members would run with different settings',

@@ -19,6 +19,7 @@ export function hostFindings(spec: NodeSpec, survey: Survey, skewMs: number): Ra
   if (!survey.passphraseThere)
     found.push(
       blocks(
+        'passphrase-missing',
         spec.name,
         `the passphrase file ${spec.passphraseFile} is missing or empty`,
         'the node cannot decrypt its key without it',
@@ -31,6 +32,7 @@ export function hostFindings(spec: NodeSpec, survey: Survey, skewMs: number): Ra
       whereIdle(
         `check that nobody needs it, then: mv ${spec.raftDir} ${spec.raftDir}.before`,
         blocks(
+          'raft-directory-exists',
           spec.name,
           `the Raft directory ${spec.raftDir} exists already`,
           'a directory of another cluster contains its members and terms; evha makes a new one',
@@ -42,6 +44,7 @@ export function hostFindings(spec: NodeSpec, survey: Survey, skewMs: number): Ra
   if (survey.badLink !== undefined)
     found.push(
       blocks(
+        'bad-link',
         spec.name,
         survey.badLink,
         'evha copies what the links of a store lead to, but only if root has made the link, or its owner owns that too',
@@ -52,6 +55,7 @@ export function hostFindings(spec: NodeSpec, survey: Survey, skewMs: number): Ra
   if (Math.abs(skewMs) > skewMaxMs)
     found.push(
       blocks(
+        'clock-off',
         spec.name,
         `its clock is ${Math.round(skewMs)} ms off the source's`,
         'a leader whose clock is behind makes no block',
@@ -77,6 +81,7 @@ export function peerFindings(
       whereIdle(
         `systemctl disable --now ${spec.unit}`,
         blocks(
+          'unit-running',
           spec.name,
           `${spec.unit} runs already`,
           'a peer must not run before the cutover',
@@ -90,6 +95,7 @@ export function peerFindings(
       ...whereIdle(
         `systemctl disable ${spec.unit}`,
         blocks(
+          'unit-enabled',
           spec.name,
           `${spec.unit} is enabled`,
           'a reboot would start it before the commit; evha enables it once the cluster produces',
@@ -106,6 +112,7 @@ export function peerFindings(
   for (const file of replaced)
     found.push(
       warns(
+        'file-exists',
         spec.name,
         `${file} exists already`,
         `evha replaces it; an abort or a rollback restores it from ${beforeDir(spec)}`,
@@ -120,6 +127,7 @@ export function peerFindings(
       whereIdle(
         `check that nobody needs it, then: mv ${homeFiles(spec.home).signer} ${homeFiles(spec.home).signer}.before`,
         blocks(
+          'key-exists',
           spec.name,
           'it already has a signer.json',
           "all members sign with the source's key, and evha overwrites no key",
@@ -133,6 +141,7 @@ export function peerFindings(
       whereIdle(
         `check that nobody needs it, then: mv ${homeFiles(spec.home).configDir} ${homeFiles(spec.home).configDir}.before`,
         blocks(
+          'genesis-of-other-chain',
           spec.name,
           'its genesis.json belongs to another chain',
           'all members need the same genesis',
@@ -157,6 +166,7 @@ export function binaryFindings(
       ? []
       : [
           blocks(
+            'binary-missing',
             spec.name,
             `${spec.binary} is missing`,
             'every node must run the same binary',
@@ -167,6 +177,7 @@ export function binaryFindings(
   if (binarySha256 === source.binarySha256) return []
   return [
     blocks(
+      'binary-differs',
       spec.name,
       `${spec.binary} is another binary than on ${runbook.source.name}`,
       'members of a cluster must run the same binary',
@@ -187,6 +198,7 @@ export function sharedNodeKeys(keys: Readonly<Record<string, string>>): RawFindi
         whereIdle(
           `remove node_key.json on ${name}; evha makes a new one`,
           blocks(
+            'node-key-shared',
             name,
             `it has the node key of ${other}`,
             'two nodes with one peer id cannot talk to each other',

@@ -23,6 +23,7 @@ export function groundFindings(spec: NodeSpec, survey: Survey): Finding[] {
   for (const tool of survey.missingTools)
     found.push(
       blocks(
+        'tool-missing',
         spec.name,
         `${tool} is missing`,
         'evha needs it on every host',
@@ -33,6 +34,7 @@ export function groundFindings(spec: NodeSpec, survey: Survey): Finding[] {
   for (const tool of survey.limitedTools)
     found.push(
       blocks(
+        'tool-lacks-options',
         spec.name,
         `${tool} lacks options that evha needs`,
         'evha lists, copies or compares files with it',
@@ -43,6 +45,7 @@ export function groundFindings(spec: NodeSpec, survey: Survey): Finding[] {
   if (!survey.missingTools.includes('tar') && !survey.gnuTar)
     found.push(
       blocks(
+        'tar-not-gnu',
         spec.name,
         'tar is not GNU tar',
         'only GNU tar skips holes in files',
@@ -54,6 +57,7 @@ export function groundFindings(spec: NodeSpec, survey: Survey): Finding[] {
   if (systemdVersion < oldestSystemd)
     found.push(
       blocks(
+        'systemd-old',
         spec.name,
         `its systemd is version ${systemdVersion}`,
         `evha needs ${oldestSystemd} or newer`,

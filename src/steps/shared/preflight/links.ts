@@ -2,8 +2,10 @@ import { blocked, EvhaError } from '../../../base/errors.ts'
 import { isLoopback } from '../../../evnode/config/listeners.ts'
 import type { Remote } from '../../../remote/remote.ts'
 import { hostPort } from '../../../runbook/address.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { blocks, type Finding, warns } from '../finding.ts'
 import { type Unmeasured, unmeasuredFindings } from '../host/measured.ts'
+import { stretched } from '../run-command.ts'
 import type { CommonContext, Host, NodesContext, StepContext } from '../step.ts'
 
 /** A dropped packet gets no answer; a reachable host answers or refuses at once. */
@@ -18,7 +20,7 @@ export async function linkFindings(
   p2pPortOf: (host: Host) => number,
 ): Promise<Finding[]> {
   const { nodes } = context
-  const late = context.sleep(linkTimeoutMs)
+  const late = context.sleep(stretched(context, linkTimeoutMs))
   const tried = nodes.flatMap((from) =>
     nodes
       .filter((to) => to !== from)
@@ -35,29 +37,87 @@ export async function linkFindings(
   return (await Promise.all(tried)).flat()
 }
 
-/** Whether the other members reach the Raft port of this one. */
-export async function raftLinkFindings(
+/** A member that cannot connect to the Raft port of another. */
+export interface ClosedLink {
+  readonly from: string
+  readonly to: string
+  readonly why: string
+}
+
+/**
+ * Tries the Raft port of each member from each other one. A refusal counts only while the member's own host can connect,
+ * because a node that is down refuses too. Throws EvhaError when a link cannot be measured.
+ */
+export async function closedRaftLinks(
   context: CommonContext,
-  others: readonly Host[],
-  to: Host,
-): Promise<Finding[]> {
-  const { name, address, raftPort: port } = to.spec
-  const late = context.sleep(linkTimeoutMs)
-  const whys = await Promise.all(
-    others.map((from) => whyNoLink(from, { host: address, port }, late, 'refused')),
+  members: readonly Host[],
+): Promise<ClosedLink[]> {
+  const attempt = async (from: Host, { spec }: Host) => {
+    const late = context.sleep(stretched(context, linkTimeoutMs))
+    const why = await whyNoLink(from, { host: spec.address, port: spec.raftPort }, late, 'refused')
+    return worksBy(why) ? null : String(why)
+  }
+  const pairs = members.flatMap((to) => members.filter((from) => from !== to).map((from) => ({ from, to })))
+  const found = pairs.map(async ({ from, to }) => {
+    if ((await attempt(from, to)) === null) return []
+    const [listened, why] = [await attempt(to, to), await attempt(from, to)]
+    if (why === null || (why === 'refused' && (listened ?? (await attempt(to, to))) !== null)) return []
+    return [{ from: from.spec.name, to: to.spec.name, why }]
+  })
+  return (await Promise.all(found)).flat()
+}
+
+/** One finding for a member that reaches no other, and one for each member that others do not reach. */
+export function closedLinkFindings(links: readonly ClosedLink[], members: readonly NodeSpec[]): Finding[] {
+  const known = links.filter(({ from, to }) =>
+    [from, to].every((one) => members.some(({ name }) => name === one)),
   )
-  const barred = others.filter((_, i) => typeof whys[i] === 'string').map(({ spec }) => spec)
-  if (barred.length === 0) return unmeasuredFindings(name, whys.filter(isUnmeasured))
+  const specsOf = (names: readonly string[]) => members.filter(({ name }) => names.includes(name))
+  const list = (specs: readonly NodeSpec[], key: 'name' | 'address' | 'raftPort') =>
+    [...new Set(specs.map((spec) => spec[key]))].join(', ')
+  const finding = (
+    host: string,
+    what: (from: NodeSpec[], to: NodeSpec[]) => string,
+    closed: readonly ClosedLink[],
+  ) => {
+    const [from, to] = [specsOf(closed.map((one) => one.from)), specsOf(closed.map((one) => one.to))]
+    return blocks(
+      'raft-port-closed',
+      host,
+      what(from, to),
+      'it follows the chain by P2P, but after the next election its vote does not count',
+      `open TCP ${list(to, 'raftPort')} from ${list(from, 'address')} to ${list(to, 'address')} in the firewalls between them`,
+      `connections from ${list(from, 'name')} to ${to.map(({ address, raftPort }) => hostPort(address, raftPort)).join(', ')}: ${[...new Set(closed.map(({ why }) => why))].join(', ')}`,
+    )
+  }
+  const outOf = (name: string) => known.filter(({ from }) => from === name)
+  const walledIn = members.filter(
+    ({ name }) => outOf(name).length > 1 && outOf(name).length === members.length - 1,
+  )
+  const rest = known.filter(({ from }) => !walledIn.some(({ name }) => name === from))
   return [
-    blocks(
-      name,
-      `${barred.map((spec) => spec.name).join(', ')} cannot reach its Raft port`,
-      'it follows the chain by P2P, but its vote does not count',
-      `open TCP ${port} from ${barred.map((spec) => spec.address).join(', ')} to ${address} in the firewalls between them`,
-      `connections from there to ${hostPort(address, port)}: ${[...new Set(whys.filter((why) => typeof why === 'string'))].join(', ')}`,
+    ...walledIn.map(({ name }) =>
+      finding(name, (_, to) => `it cannot reach the Raft port of ${list(to, 'name')}`, outOf(name)),
+    ),
+    ...specsOf(rest.map(({ to }) => to)).map(({ name }) =>
+      finding(
+        name,
+        (from) => `${list(from, 'name')} cannot reach its Raft port`,
+        rest.filter(({ to }) => to === name),
+      ),
     ),
   ]
 }
+
+/** For a command that takes a member down or brings it back. */
+export const raftLinkFindings = async (
+  context: CommonContext,
+  members: readonly Host[],
+): Promise<Finding[]> =>
+  closedLinkFindings(
+    await closedRaftLinks(context, members),
+    members.map(({ spec }) => spec),
+  )
 
 /**
  * Peers whose sshd the source cannot reach; their data will go through the workstation. The port is the one that evha
@@ -66,7 +126,7 @@ export async function raftLinkFindings(
 export async function seedingFindings(context: StepContext): Promise<Finding[]> {
   const { source, nodes, runbook } = context
   if (runbook.copy.via === 'relay' || !nodes.includes(source)) return []
-  const late = context.sleep(linkTimeoutMs)
+  const late = context.sleep(stretched(context, linkTimeoutMs))
   const found = await Promise.all(
     nodes
       .filter((to) => to !== source)
@@ -80,6 +140,7 @@ export async function seedingFindings(context: StepContext): Promise<Finding[]> 
             (one): Finding => ({ ...one, level: 'warns' }),
           )
         return warns(
+          'sshd-unreachable',
           source.spec.name,
           `it cannot reach the sshd of ${to.spec.name} on ${hostPort(address, port)} (${why})`,
           'the data for it passes through this workstation, at its bandwidth, instead of from host to host',
@@ -94,6 +155,7 @@ export async function seedingFindings(context: StepContext): Promise<Finding[]> 
 function finding(from: Host, to: Host, what: string, port: number, why: string): Finding {
   const { address } = to.spec
   return blocks(
+    'link-closed',
     from.spec.name,
     `it cannot reach ${to.spec.name} on ${hostPort(address, port)} (${why})`,
     `members talk ${what} to each other in both directions`,
@@ -145,7 +207,7 @@ export async function isOpen(
   from: Host,
   to: { readonly host: string; readonly port: number },
 ): Promise<boolean> {
-  const late = context.sleep(linkTimeoutMs)
+  const late = context.sleep(stretched(context, linkTimeoutMs))
   return worksBy(await whyNoLink(from, to, late, 'refused'))
 }
 

@@ -67,6 +67,7 @@ export function chainFindings(
   if (facts.chainId !== chain)
     found.push(
       blocks(
+        'other-chain',
         spec.name,
         `the live chain is ${facts.chainId}, but the runbook says ${chain}`,
         'evha works only on the chain in the runbook',
@@ -77,6 +78,7 @@ export function chainFindings(
   if (genesisChainId !== facts.chainId)
     found.push(
       blocks(
+        'genesis-of-other-chain',
         spec.name,
         `its genesis.json belongs to ${genesisChainId}`,
         'the running chain has another genesis',
@@ -90,6 +92,7 @@ export function chainFindings(
   if (key.signerSha256 === '')
     found.push(
       blocks(
+        'key-missing',
         spec.name,
         `${path} is not there`,
         'the node reads its key there',
@@ -100,6 +103,7 @@ export function chainFindings(
   else if (!isProposer(key.signerPublic, facts.proposerAddress))
     found.push(
       blocks(
+        'key-not-proposer',
         spec.name,
         `the key in ${path} is not the one that signs the chain`,
         'the running node has its key in memory; with this key it would not start again, and no member could lead',

@@ -27,6 +27,7 @@ export async function liveFindings(
     ...environment.findings,
     ...unitProblems(files.unit, environment.names).map((one) =>
       blocks(
+        'unit-unsupported',
         spec.name,
         config === null ? `${spec.unit}: ${one.problem}` : one.problem,
         one.why,

@@ -37,6 +37,7 @@ export const unmountedFindings = (
 ): Finding[] =>
   all.map(({ at, file }) =>
     blocks(
+      'volume-unmounted',
       name,
       `the volume at ${at} is not mounted`,
       "the node's files belong on it, and new ones would land on the disk below",

@@ -46,6 +46,7 @@ export function needFindings(
     const group = ['groupadd', '--system', name] as const
     return {
       ...blocks(
+        'unit-need-missing',
         spec.name,
         `${words[kind].what} ${name} is missing, but the unit of ${source.name} has ${written}`,
         isSource
@@ -122,6 +123,7 @@ export function commandFindings(source: NodeSpec, unit: Unit): Finding[] {
   const found = (commands: readonly string[], when: string) =>
     commands.map((command) =>
       warns(
+        'unit-command',
         source.name,
         `its unit has ${command}`,
         `the members get the same unit, and each runs this command ${when}`,

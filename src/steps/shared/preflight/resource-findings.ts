@@ -2,10 +2,7 @@ import { hostPort } from '../../../runbook/address.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { blocks, type Finding, type RawFinding, warns, whereIdle } from '../finding.ts'
 import { unmeasuredFindings } from '../host/measured.ts'
-import type { HostResources } from '../host/resources.ts'
-
-/** Room for the journal of the run, staged files, old Raft directories, and a Raft directory with its snapshots. */
-const roomBytes = 64 * 1024 * 1024
+import { type HostResources, roomBytes } from '../host/resources.ts'
 
 /** What is wrong with room, ports, clock and key files of one host. `user` is the service user, '' for root. */
 export function resourceFindings(
@@ -27,6 +24,7 @@ export function roomFindings(spec: NodeSpec, resources: HostResources): RawFindi
   return [
     ...resources.badLinks.map((link) =>
       blocks(
+        'bad-link',
         spec.name,
         link,
         "evha works there as root, and the node's user could lead it to any file of the host",
@@ -42,6 +40,7 @@ export function roomFindings(spec: NodeSpec, resources: HostResources): RawFindi
     ),
     ...resources.readOnly.map((dir) =>
       blocks(
+        'read-only',
         spec.name,
         `${dir} cannot be written`,
         'the file system is read-only, or the login may not write there',
@@ -53,9 +52,10 @@ export function roomFindings(spec: NodeSpec, resources: HostResources): RawFindi
       .filter(([dir, bytes]) => bytes < roomBytes && !resources.readOnly.includes(dir))
       .map(([dir, bytes]) =>
         blocks(
+          'disk-full',
           spec.name,
           `only ${bytes} bytes are free at ${dir}`,
-          'if the disk fills up in the window, the cutover fails',
+          'a node that cannot write stops, and so does a step of evha',
           `make room: at least ${roomBytes} bytes; df -h ${dir}`,
           `df -P ${dir}`,
         ),
@@ -68,6 +68,7 @@ export function unkeptClock({ name }: NodeSpec, { ntp }: HostResources): RawFind
   if (ntp === 'yes') return []
   return [
     warns(
+      'no-ntp',
       name,
       ntp === 'no' ? 'NTP does not keep its clock' : 'it is unknown whether NTP keeps its clock',
       'if the clocks drift apart, the leader or its followers stop',
@@ -99,6 +100,7 @@ function openKeys(spec: NodeSpec, resources: HostResources, user: string): RawFi
     .filter(([, mode]) => /[1-7]$|[1-7].$/.test(mode.slice(-2)))
     .map(([file, mode]) => ({
       ...warns(
+        'key-mode',
         spec.name,
         `${file} has mode ${mode}`,
         'other users of the host can read or change the file, and sign for the chain',
@@ -128,6 +130,7 @@ function passphraseWithoutUser(spec: NodeSpec, resources: HostResources, user: s
   return [
     {
       ...blocks(
+        'user-missing',
         spec.name,
         `the user ${user} does not exist, so it cannot own ${file}`,
         'the node could not read its passphrase',
@@ -152,6 +155,7 @@ function closedKey(
   const [mode, owner] = [resources.modes[file], resources.owners[file]]
   return {
     ...blocks(
+      'key-unreadable',
       spec.name,
       `${user} cannot read ${file}`,
       'the node runs as that user',
@@ -196,6 +200,7 @@ export function takenPorts(
       whereIdle(
         `ss -ltnp 'sport = :${port}' shows the process; end it, or name another port in the runbook`,
         blocks(
+          'port-taken',
           name,
           `another process already listens on ${hostPort(host, port)}`,
           `the node needs it for ${what}`,
@@ -225,6 +230,7 @@ export function sameHost(
       else if (found.length === 0)
         found.push(
           blocks(
+            'same-host',
             spec.name,
             `it is the same host as ${other.name}, with the same ${what} (${path})`,
             "one host must not count twice for a quorum, and the two nodes would overwrite each other's files",

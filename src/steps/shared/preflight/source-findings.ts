@@ -22,6 +22,7 @@ export function sourceFindings(
   if (unit.active !== 'active')
     found.push(
       blocks(
+        'sequencer-down',
         spec.name,
         `${spec.unit} is ${unit.active || 'unknown to systemd'}`,
         'a migration needs a running sequencer under systemd',
@@ -33,6 +34,7 @@ export function sourceFindings(
   if (survey.dataFiles > listedFilesMax)
     found.push(
       blocks(
+        'too-many-files',
         spec.name,
         `there are ${survey.dataFiles} files below ${data}`,
         `evha compares the files of all hosts, and can list ${listedFilesMax} of them`,
@@ -43,6 +45,7 @@ export function sourceFindings(
   for (const path of strayFiles(spec, unit))
     found.push(
       blocks(
+        'unit-file-shared',
         spec.name,
         `${path} is part of ${spec.unit}`,
         `evha changes and restores only files in ${spec.paths.units} that belong to this unit alone`,
@@ -53,6 +56,7 @@ export function sourceFindings(
   if (unit.needsReload)
     found.push(
       blocks(
+        'unit-needs-reload',
         spec.name,
         `a file of ${spec.unit} changed after systemd read it`,
         'evha reloads systemd during the preparation, so the next start would differ from the last one',
@@ -63,6 +67,7 @@ export function sourceFindings(
   if (unit.unitFileState !== 'enabled')
     found.push({
       ...warns(
+        'unit-disabled',
         spec.name,
         `${spec.unit} is not enabled`,
         'after a reboot of the host the chain would be down',
@@ -81,6 +86,7 @@ export function sourceFindings(
   if (survey.signerIsMount)
     found.push(
       blocks(
+        'key-is-mount',
         spec.name,
         `${signerPath(spec)} is a separate mount`,
         'evha renames the key while the chain is down, so that no other process can sign; a mount cannot be renamed',
@@ -91,6 +97,7 @@ export function sourceFindings(
   if (!survey.storeThere)
     found.push(
       blocks(
+        'database-missing',
         spec.name,
         `there is no database ${spec.db} below ${homeFiles(spec.home).data}`,
         'evha must lock the same database that the node opens',
@@ -101,6 +108,7 @@ export function sourceFindings(
   if (config.dbPath !== dataDirName)
     found.push(
       blocks(
+        'database-outside-home',
         spec.name,
         `db_path is ${config.dbPath}`,
         'evha copies only data below the home',
@@ -141,5 +149,5 @@ function strayFiles(spec: NodeSpec, unit: UnitState): readonly string[] {
 
 function fromProblem(spec: NodeSpec, problem: ConfigProblem, evidence: string): Finding {
   const level = problem.blocks ? blocks : warns
-  return level(spec.name, problem.problem, problem.why, problem.cure, evidence)
+  return level('node-setting', spec.name, problem.problem, problem.why, problem.cure, evidence)
 }

@@ -10,6 +10,7 @@ export function timingFindings(
   if (timing === 'auto' || rttMaxMs === null || timing.leaseMs > rttMaxMs) return []
   return [
     blocks(
+      'lease-too-short',
       source,
       `raft.timing.leaseMs in the runbook is ${timing.leaseMs} ms, and another node is ${Math.ceil(rttMaxMs)} ms away`,
       'a leader would give up the lead before the others can answer: the cluster would make no block',

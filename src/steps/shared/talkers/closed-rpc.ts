@@ -17,6 +17,7 @@ export function closedRpc(
     .filter(({ spec }) => isLocalhost(spec.rpc.host))
     .map(({ spec }) =>
       warns(
+        'rpc-loopback',
         spec.name,
         `its RPC would answer on loopback only, but that of ${source.spec.name} answers on ${config.rpcListen}`,
         'no balancer or monitor on another host could reach this member',

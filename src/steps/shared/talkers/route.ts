@@ -41,6 +41,7 @@ export async function talkerFindings(context: NodesContext, node: Intake): Promi
   const talkers = talkersInWords(ports ?? [], members)
   const { name } = node.host.spec
   const listed = notes(
+    'others-connected',
     name,
     'others are connected to it',
     `they lose their connection at the cutover, and know no member but ${name}`,
@@ -96,6 +97,7 @@ function withoutRoute({ spec }: Host, ports: Ports): Finding {
   const quiet =
     intakes.length === 0 ? 'evha found no port of the application' : 'nobody is connected there now'
   return warns(
+    'no-proxy',
     spec.name,
     `transactions sent to ${places.join(' or ') || spec.name} are included only while ${spec.name} leads`,
     `any member of a cluster may lead; ${staysThere}`,
@@ -127,6 +129,7 @@ async function bypassing(
   if (direct.length === 0) return []
   return [
     warns(
+      'proxy-bypassed',
       name,
       `transactions sent to ${intakes.map((one) => placeOf(one, address)).join(' or ')} bypass the proxies, and are included only while ${name} leads`,
       `only a proxy holds requests and follows the leader; ${staysThere}`,

@@ -42,6 +42,7 @@ async function proxyFindings(
   if (haproxy === '')
     return [
       blocks(
+        'haproxy-missing',
         proxy.spec.name,
         'HAProxy is not installed',
         'the runbook names this host as a proxy',
@@ -63,6 +64,7 @@ function driftFinding({ host, unit, what, install }: Drift, isDue: boolean): Fin
     : 'the run installs it before its gate; users must send to the proxy by the cutover'
   return {
     ...(isDue ? blocks : notes)(
+      'route-not-installed',
       host.spec.name,
       what,
       why,
@@ -75,6 +77,7 @@ function driftFinding({ host, unit, what, install }: Drift, isDue: boolean): Fin
 
 const noListener = ({ source }: NodesContext, port: number, isDue: boolean): Finding =>
   blocks(
+    'traffic-port-closed',
     source.spec.name,
     `${isDue ? 'no member that runs listens' : 'the node does not listen'} on port ${port}`,
     'the proxies would send transactions there',
@@ -108,6 +111,7 @@ export async function flowFindings(
     .map(({ host, port }) => hostPort(host, port))
   return [
     blocks(
+      'proxy-without-leader',
       proxy.spec.name,
       'its proxy finds no node that makes blocks',
       "users' requests wait there, and are refused after two minutes",
@@ -133,6 +137,7 @@ async function linkFindings(
     if (mayBeDown && !(await answers(remote, spec.rpc, context.sleep(linkTimeoutMs)).catch(() => false)))
       return []
     return blocks(
+      'proxy-link-closed',
       proxy.spec.name,
       `it cannot reach ${spec.name} on ${closed.map(({ host, port }) => hostPort(host, port)).join(' and ')}`,
       `while ${spec.name} leads, no transaction would reach it`,

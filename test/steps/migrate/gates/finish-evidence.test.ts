@@ -12,6 +12,7 @@ const soak = {
   voting: names,
   notVoting: {},
   firstClusterHeight: 105,
+  head: 103,
   hashContinuity: true,
   daChecked: true,
   clients: Object.fromEntries(names.map((name) => [name, good])),
@@ -30,11 +31,23 @@ test('a client that has ended and a member that has forked since the soak are na
     },
   }))
   const ok = (value: object) => Promise.resolve({ kind: 'ok', value })
-  const rpc = ({ spec: { name } }: Host) => ({
-    state: () => ok({ lastBlockHeight: 105 }),
-    raftNode: () => ok({ isLeader: name === 'node-1' }),
-    block: (height: number) => ok({ hash: name === 'node-3' && height === 105 ? 'its own' : 'the same' }),
-  })
+  let nowMs = 104_000
+  const sleep = async (ms: number) => {
+    nowMs += ms
+  }
+  const rpc = ({ spec: { name } }: Host) => {
+    const block = (height: number) =>
+      ok({
+        hash: name === 'node-3' && height >= 104 ? 'its own' : 'the same',
+        header: { height, timeNs: String(height * 1e9) },
+      })
+    return {
+      state: () => ok({ lastBlockHeight: Math.floor(nowMs / 1_000) }),
+      raftNode: () => ok({ isLeader: name === 'node-1' }),
+      block,
+      blocks: (heights: readonly number[]) => Promise.all(heights.map(block)),
+    }
+  }
   const runbook = { nodes: nodes.map(({ spec }) => spec), window: {} }
   const [source, ...peers] = nodes
   const seen = await collectFinishEvidence.verify({
@@ -43,6 +56,8 @@ test('a client that has ended and a member that has forked since the soak are na
     source,
     peers,
     rpc,
+    sleep,
+    now: () => nowMs,
     runbook,
   } as unknown as StepContext)
   expect(seen).toMatchObject({
@@ -50,7 +65,8 @@ test('a client that has ended and a member that has forked since the soak are na
       digest: '',
       evidence: expect.arrayContaining([
         ['clients', "2 of 3 have the cluster's first block and advance"],
-        ['chains', expect.stringMatching(/^node-3: from block 105 on .*evha repair/)],
+        ['blocks', expect.stringMatching(/^node-3: .*block 104/)],
+        ['', expect.stringContaining('evha repair')],
       ]),
     },
   })

@@ -8,11 +8,13 @@ import {
 } from '../../../../src/steps/shared/cluster/converged.ts'
 import type { CommonContext, Host } from '../../../../src/steps/shared/step.ts'
 import { recording } from '../../../remote/recording.ts'
+import { nodeIn } from '../host/locally.ts'
 
 interface Member {
   height: number
   readonly leads?: boolean
   readonly active?: 'failed'
+  readonly freeBytes?: number
   /** Its blocks differ from this one on. */
   readonly forksAt?: number
   /** It has pruned the blocks below this one. */
@@ -30,12 +32,14 @@ const expected: Expected = {
 
 function clusterOf(...members: readonly Member[]) {
   let nowMs = 0
-  const hosts = members.map(({ active = 'active' }, k) => {
+  const hosts = members.map(({ active = 'active', freeBytes = 1e12 }, k) => {
     const name = `node-${k + 1}`
     const remote = recording(name, ({ says }) => ({
-      stdout: says.startsWith('read the state') ? `ActiveState=${active}\nInvocationID=abc\n` : '',
+      stdout: says.startsWith('read the state')
+        ? `ActiveState=${active}\nInvocationID=abc\n`
+        : `--\n--\n--\nfree ${freeBytes} /srv/home\n`,
     }))
-    return { spec: { name, unit: 'ev-node.service' }, remote } as unknown as Host
+    return { spec: { ...nodeIn('/srv'), name, unit: 'ev-node.service' }, remote } as unknown as Host
   })
   const context: CommonContext = {
     run: '',
@@ -113,6 +117,23 @@ test('a missing member is awaited, and named in the end', async () => {
   expect(await waitUntilConverged(context, hosts, { ...expected, bootstrapAgain })).toMatchObject({
     'node-3': expect.stringMatching(/^ev-node.service is failed; restarted 2 times/),
   })
+})
+
+test('a long wait names the member and its full disk', async () => {
+  const { context, hosts } = clusterOf(
+    { height: 103 },
+    { height: 103, leads: true },
+    { height: 0, active: 'failed', freeBytes: 0 },
+  )
+  const waits: string[] = []
+  const waitsFor = (what: string) => {
+    waits.push(what)
+    return () => undefined
+  }
+  await waitUntilConverged({ ...context, waitsFor }, hosts, { ...expected, bootstrapAgain: async () => {} })
+  expect(waits).toContain(
+    'node-3: ev-node.service is failed; the disk of node-3 is full: 0 bytes are free at /srv/home',
+  )
 })
 
 test('pruned blocks need an earlier proof, and then the newest blocks must be the same', async () => {

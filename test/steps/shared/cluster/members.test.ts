@@ -1,11 +1,10 @@
 import { expect, test } from 'vitest'
 import type { NodeRpc } from '../../../../src/evnode/rpc/rpc.ts'
-import { probeTwice } from '../../../../src/steps/shared/checkup/standing.ts'
 import {
   explainStatus,
   isIn,
-  markBehind,
   probeMember,
+  probeTwice,
   readLastFatalError,
 } from '../../../../src/steps/shared/cluster/members.ts'
 import type { CommonContext, Host, StepContext } from '../../../../src/steps/shared/step.ts'
@@ -90,23 +89,8 @@ test('noHead: the node gives its role, and may lead', async () => {
   expect(explainStatus(status, 'heal')).toBe('its RPC does not answer')
 })
 
-test('behind: more than ten blocks and ten seconds below the highest head, and still in', async () => {
-  const members: Member[] = [
-    {},
-    { height: 90 },
-    { height: 89 },
-    { height: 79 },
-    { height: 1, role: 'noRaft' },
-  ]
-  const all = await Promise.all(members.map((one) => member(one).probe()))
-  const reasons = (blockTimeMs: number) => markBehind(all, blockTimeMs).map(({ reason }) => reason)
-  expect(reasons(5_000)).toEqual([null, null, 'behind', 'behind', 'noRaft'])
-  expect(reasons(500)).toEqual([null, null, null, 'behind', 'noRaft'])
-  expect(markBehind(all, 5_000).map(isIn)).toEqual([true, true, true, true, false])
-})
-
 test.each([
-  ['check', 'timeout', (context: StepContext, host: Host) => probeTwice(context, host, true)],
+  ['check', 'timeout', probeTwice],
   ['the probe of a member', 'noRaft', probeMember],
 ] as const)('%s asks once more after the answer %s', async (_who, role, probe) => {
   const [slow, quick] = [member({ role }), member({})]

@@ -12,7 +12,9 @@ const ok = <T>(value: T) => Promise.resolve({ kind: 'ok' as const, value })
 const healthy: DaClient = {
   head: () => ok(7),
   maySubmit: () => ok(true),
-  balance: () => ok(1),
+  tip: () => ok({ network: '', timeMs: null }),
+  account: () => ok('celestia1a'),
+  balance: () => ok(1e12),
   headerBlobs: () => ok([]),
 }
 
@@ -111,7 +113,9 @@ test('only a host without a connection is sent to its firewall, and secrets in t
 
 test("signing addresses that were copied to another DA node's member are named", async () => {
   const found = await findings(own, {}, 'da:\n  signing_addresses: [celestia1a, celestia1b]\n')
-  expect(found.map(({ host, what }) => `${host}: ${what}`)).toEqual(
+  expect(
+    found.filter(({ id }) => id === 'da-signer-copied').map(({ host, what }) => `${host}: ${what}`),
+  ).toEqual(
     ['node-2', 'node-3'].map(
       (name) => `${name}: it has the signing addresses of node-1, but another DA node`,
     ),

@@ -92,6 +92,29 @@ test('a peer whose sshd the source cannot reach is seeded through the workstatio
   expect(refused?.what).toContain('node-2 on 192.0.2.2:22 (refused)')
 })
 
+test.each([
+  ['a member that is down refuses everybody', {}, []],
+  [
+    'a firewall drops what comes in',
+    { 'node-2>192.0.2.1:5001': 'silence', 'node-3>192.0.2.1:5001': 'silence' },
+    ['node-1'],
+  ],
+  [
+    'a firewall drops what goes out',
+    { 'node-1>192.0.2.2:5001': 'silence', 'node-1>192.0.2.3:5001': 'silence' },
+    ['node-1'],
+  ],
+  [
+    'a firewall refuses one member',
+    { 'node-1>192.0.2.1:5001': 'open', 'node-2>192.0.2.1:5001': 'open' },
+    ['node-1'],
+  ],
+] as const)('the Raft ports: %s', async (_, said, hosts) => {
+  const context = contextWith(said)
+  const found = await raftLinkFindings(context, context.nodes)
+  expect(found).toMatchObject(hosts.map((host) => ({ id: 'raft-port-closed', host })))
+})
+
 test('an unknown error proves no link, no firewall and no closed port', async () => {
   const context = contextWith({ 'node-1>192.0.2.2:5001': 'Too many open files' })
   const [from, to] = context.nodes as [Host, Host]
@@ -99,7 +122,7 @@ test('an unknown error proves no link, no firewall and no closed port', async ()
     /^evha could not measure the link to 192.0.2.2:5001: .*Too many open files$/,
   )
   expect(await linkFindings(context, () => 7676)).toMatchObject([{ level: 'blocks', what }])
-  expect(await raftLinkFindings(context, [from], to)).toMatchObject([{ level: 'blocks', what }])
+  await expect(raftLinkFindings(context, [from, to])).rejects.toMatchObject({ message: what })
   await expect(isOpen(context, from, { host: '192.0.2.2', port: 5001 })).rejects.toMatchObject({
     message: what,
   })

@@ -9,6 +9,7 @@ export function installFindings(plan: ClientPlan): Finding[] {
   const why = `evha installs an execution client there, like that of ${from.spec.name}`
   const found = [
     notes(
+      'client-to-install',
       name,
       `it has no execution client; evha installs ${runs.kind === 'host' ? running.program : runs.image} as ${unit}, with its data in ${dataDir}`,
       `the client gets the flags and the genesis of that of ${from.spec.name}, and its own JWT secret and identity`,
@@ -19,6 +20,7 @@ export function installFindings(plan: ClientPlan): Finding[] {
   if (runs.kind === 'container' && !plan.hasDocker)
     found.push(
       blocks(
+        'docker-unusable',
         name,
         'Docker does not run there, and the execution client comes in an image',
         why,
@@ -29,6 +31,7 @@ export function installFindings(plan: ClientPlan): Finding[] {
   if (plan.isP2pTaken)
     found.push(
       blocks(
+        'port-taken',
         name,
         `the port ${p2pPort} is taken, at which the execution client waits for its peers`,
         why,
@@ -39,6 +42,7 @@ export function installFindings(plan: ClientPlan): Finding[] {
   if (freeBytes < dataBytes)
     found.push(
       warns(
+        'client-disk-low',
         name,
         `${freeBytes} bytes are free for ${dataDir}, and the client of ${from.spec.name} has ${dataBytes}`,
         'if its disk is full, the client stops, and its node too',

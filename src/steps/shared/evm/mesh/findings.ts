@@ -71,12 +71,15 @@ function lasting(
   const strangers = strangersInWords(all)
   const why = 'a client passes transactions only to its peers'
   return [
-    ...distinct(gaps).map(({ host, cause, cure }) => levelOf(context)(host, cause, loss, cure, evidence)),
+    ...distinct(gaps).map(({ host, cause, cure }) =>
+      levelOf(context)('mesh-obstacle', host, cause, loss, cure, evidence),
+    ),
     ...all
       .filter((one) => one.silent === '' && one.settings === null && notKeptBy(one, all).length > 0)
       .map((one) => byHand(one, all))
       .map(({ host, cause, cure }) =>
         warns(
+          'mesh-not-kept',
           host,
           cause,
           `it gets no transactions until a peer dials it, for up to ${redialMs / 1_000} s`,
@@ -86,7 +89,7 @@ function lasting(
       ),
     ...(strangers === null
       ? []
-      : [notes(context.source.spec.name, strangers.what, why, strangers.cure, evidence)]),
+      : [notes('mesh-strangers', context.source.spec.name, strangers.what, why, strangers.cure, evidence)]),
   ]
 }
 
@@ -117,6 +120,7 @@ function mendable(
   const finding =
     missed.length > 0
       ? levelOf(context)(
+          'mesh-gap',
           name,
           `its execution client is no peer of that of ${namesOf(missed)}`,
           loss,
@@ -124,6 +128,7 @@ function mendable(
           evidence,
         )
       : warns(
+          'mesh-not-kept',
           name,
           `the ${rethFiles.settings} of its execution client does not name that of ${namesOf(unkept)}`,
           'after a restart the client does not dial them, and misses their transactions',

@@ -14,11 +14,13 @@ export interface UnitState {
   readonly unitFileState: string
   readonly needsReload: boolean
   readonly user: string
+  /** How often systemd has restarted it since its last start by a command. */
+  readonly restarts: number
 }
 
 /** All that `readUnit` reads, as `--property` takes it. */
 export const unitProperties =
-  'LoadState,ActiveState,SubState,Result,MainPID,ExecMainStatus,InvocationID,FragmentPath,DropInPaths,UnitFileState,NeedDaemonReload,User'
+  'LoadState,ActiveState,SubState,Result,MainPID,ExecMainStatus,InvocationID,FragmentPath,DropInPaths,UnitFileState,NeedDaemonReload,User,NRestarts'
 
 export const stateOption = `--property=${unitProperties}`
 
@@ -48,6 +50,7 @@ export function readUnit(shown: string): UnitState {
     unitFileState: text('UnitFileState'),
     needsReload: text('NeedDaemonReload') === 'yes',
     user: text('User'),
+    restarts: Number(text('NRestarts')) || 0,
   }
 }
 

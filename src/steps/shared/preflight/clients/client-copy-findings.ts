@@ -65,6 +65,7 @@ export function restFindings({ spec }: Host, dir: string, rest: DirectoryState):
   if (why === '') return []
   return [
     blocks(
+      'client-copy-unusable',
       spec.name,
       why,
       'a client with half a database computes another state, or does not start',
@@ -84,6 +85,7 @@ export function placeFindings({ peer, client }: CopyPeer, place: CopyPlace, byte
   if (place.load !== 'loaded')
     found.push(
       blocks(
+        'client-unit-missing',
         name,
         `the runbook says that ${unit} runs its execution client, but there is no such unit`,
         'evha stops this unit while it puts the copied data in place, and then starts it again',
@@ -96,6 +98,7 @@ export function placeFindings({ peer, client }: CopyPeer, place: CopyPlace, byte
       whereIdle(
         `make room: df -h ${dataDir}; or stop ${unit} and remove the client's data there`,
         blocks(
+          'client-copy-no-room',
           name,
           `${place.freeBytes} bytes are free at ${dataDir}; the copy of the execution client's data needs ${Math.ceil(bytes * roomShare)}`,
           "evha puts the copy beside the client's present data, and replaces that only when the copy is complete",
@@ -107,6 +110,7 @@ export function placeFindings({ peer, client }: CopyPeer, place: CopyPlace, byte
   if (place.apart !== '')
     found.push(
       blocks(
+        'client-data-split',
         name,
         `${dataDir}/${place.apart} is a link or a separate mount`,
         'evha puts the copy in place by renames, which do not work across disks',

@@ -17,6 +17,7 @@ export function clientFindings(
       ? []
       : [
           blocks(
+            'client-silent',
             host,
             `its execution client at ${withoutLogin(client.ethUrl)} ${silence(look.head)}`,
             'a node without its execution client does not start',
@@ -49,6 +50,7 @@ function chainFindings(look: ExecutionInspection, here: ExecutionInspection | nu
   if (genesis.kind === 'ok' && client.genesisHash !== '' && genesis.value.hash !== client.genesisHash)
     found.push(
       blocks(
+        'client-genesis-flag',
         host,
         `its execution client has the genesis ${genesis.value.hash}, but the node's flags say ${client.genesisHash}`,
         'the node does not compare the two, and fails at its first block',
@@ -60,6 +62,7 @@ function chainFindings(look: ExecutionInspection, here: ExecutionInspection | nu
   if (chainId.kind === 'ok' && here.chainId.kind === 'ok' && chainId.value !== here.chainId.value)
     found.push(
       blocks(
+        'client-chain-id',
         host,
         `its execution client has the chain id ${chainId.value}, the client of ${here.host} has ${here.chainId.value}`,
         'a transaction is valid for one chain id only',
@@ -70,6 +73,7 @@ function chainFindings(look: ExecutionInspection, here: ExecutionInspection | nu
   if (genesis.kind === 'ok' && here.genesis.kind === 'ok' && genesis.value.hash !== here.genesis.value.hash)
     found.push(
       blocks(
+        'client-genesis',
         host,
         `its execution client has another genesis (${genesis.value.hash}) than that of ${here.host}`,
         'its states differ from the first block on: the node stops with `prevStateRoot mismatch at height 0`',
@@ -87,6 +91,7 @@ function versionFindings(
   if (version.kind !== 'ok' || here?.version.kind !== 'ok' || version.value === here.version.value) return []
   return [
     warns(
+      'client-version',
       host,
       `its execution client is ${version.value}, the client of ${here.host} is ${here.version.value}`,
       'another version may compute another state from the same block, or lack a method that the node needs',
@@ -104,6 +109,7 @@ function stateFindings({ host, client, shared }: ExecutionInspection): RawFindin
     whereIdle(
       'remove its data, initialize it with the genesis file and let it sync the chain from the beginning',
       blocks(
+        'client-state',
         host,
         stateRoot === ''
           ? `its execution client does not have block ${number}`
@@ -135,6 +141,7 @@ function blockFindings(
     whereIdle(
       `remove its data and let it sync the chain from the beginning, with a node that has ${clientFlags.feeRecipient} ${here.client.feeRecipient} and the version of ${here.host}`,
       blocks(
+        'client-blocks-differ',
         host,
         isFee
           ? `the blocks of its execution client pay their fees to ${own.feeRecipient || 'nobody'}, the blocks on ${here.host} to ${source.feeRecipient || 'nobody'}`
@@ -155,6 +162,7 @@ function ownFeeFindings({ host, client, shared }: ExecutionInspection): RawFindi
   if (paid === '' || paid === client.feeRecipient || shared?.number === 0) return []
   return [
     warns(
+      'fee-recipient',
       host,
       `its blocks pay their fees to ${paid}, but its unit says ${clientFlags.feeRecipient} ${client.feeRecipient}`,
       "the members get the unit's flag; a node that replays older blocks with it makes different blocks",
@@ -173,6 +181,7 @@ export function lostFindings(
   const source = here?.host ?? 'the sequencer'
   return [
     blocks(
+      'client-blocks-pruned',
       host,
       `the store of ${source} no longer has block ${lost}, the first block that its execution client lacks`,
       'the node replays missing blocks from its own store, a copy of that one; it cannot replay a pruned block',
@@ -191,6 +200,7 @@ function diskFindings({ host, disk }: ExecutionInspection): RawFinding[] {
   if (disk.kind === 'missing')
     return [
       blocks(
+        'client-directory-missing',
         host,
         `the runbook says that its execution client keeps its data in ${disk.dir}, but there is no such directory`,
         'evha checks the free space there',
@@ -201,6 +211,7 @@ function diskFindings({ host, disk }: ExecutionInspection): RawFinding[] {
   if (!(disk.freeBytes < roomWarnsBytes)) return []
   return [
     (disk.freeBytes < roomBlocksBytes ? blocks : warns)(
+      'client-disk-low',
       host,
       `only ${disk.freeBytes} bytes are free at ${disk.dir}, where its execution client keeps its data`,
       'if its disk is full, the client stops, and its node too',
@@ -217,6 +228,7 @@ export function unnamedDisks(inspections: readonly ExecutionInspection[]): RawFi
   if (first === undefined) return []
   return [
     {
+      id: 'client-disk-unnamed',
       level: 'notes',
       host: first,
       what: `the runbook does not name the data directories of the execution clients, so evha did not check their disks (${names.join(', ')})`,
@@ -236,6 +248,7 @@ function distance({ host, client }: ExecutionInspection, at: number, head: numbe
   const seconds = Math.ceil((behind * replayMsPerBlock) / 1_000)
   return [
     warns(
+      'client-behind',
       host,
       `its execution client is at block ${at}, ${behind} behind the chain`,
       `a leader replays the missing blocks before it makes a new one: the chain would be down for about ${seconds} s`,
@@ -251,6 +264,7 @@ function jwtFindings({ host, client, jwt }: ExecutionInspection): RawFinding[] {
   const url = withoutLogin(engineUrl)
   const found = (what: string, cure: string, evidence: string) => [
     blocks(
+      'client-secret',
       host,
       what,
       'the node talks to its client over the Engine API, with a token made from this secret',

@@ -30,6 +30,7 @@ function urlFindings(host: Host, client: ExecutionClient): Finding[] {
     if (!/^https?:\/\//i.test(url))
       return [
         blocks(
+          'client-address-not-http',
           name,
           `the address of its execution client's ${what} is not an HTTP address`,
           'evha asks the clients over HTTP; without an answer it cannot compare them',
@@ -40,6 +41,7 @@ function urlFindings(host: Host, client: ExecutionClient): Finding[] {
     if (withoutLogin(url) === url.replace(/\/$/, '').toLowerCase()) return []
     return [
       blocks(
+        'client-address-secret',
         name,
         `the address of its execution client's ${what} contains a login or a path`,
         'that may be a secret, and evha writes addresses into its journal',
@@ -56,6 +58,7 @@ function elsewhere({ spec }: Host, { engineUrl }: ExecutionClient): Finding[] {
   if (target === undefined || isLoopback(target.host) || isOf(spec, target.host)) return []
   return [
     warns(
+      'client-remote',
       spec.name,
       `its execution client is on another host: ${target.host}`,
       'the node stops if that host or the link to it fails, and evha sees neither its disk nor its clock',
@@ -77,6 +80,7 @@ export function oneClientTwice(nodes: readonly Host[], client: ExecutionClient):
       if (places[k] === '' || other === undefined || first === k) return []
       return [
         blocks(
+          'client-shared',
           host.spec.name,
           `it has the same execution client as ${other.spec.name}: ${what} at ${withoutLogin(clientOn(host, client)[key])}`,
           'two nodes would lead it to two different heads',

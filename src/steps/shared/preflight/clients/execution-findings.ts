@@ -57,7 +57,7 @@ export async function executionFindings(
   const here = seen.find(({ host }) => host === source.spec.name)
   return [
     ...executionFlagProblems(command).map(({ problem, why, cure }) =>
-      blocks(source.spec.name, problem, why, cure, `the flags of ${source.spec.unit}`),
+      blocks('client-flags', source.spec.name, problem, why, cure, `the flags of ${source.spec.unit}`),
     ),
     ...(here === undefined ? [] : ownClient(source, here, head)),
     ...seen.flatMap((look) => clientFindings(look, here ?? null, head)),
@@ -102,6 +102,7 @@ const notEvm =
   (source: Host) =>
   ({ spec }: Host): Finding =>
     warns(
+      'client-unused',
       spec.name,
       'the runbook names an execution client, but the sequencer has none',
       'its unit has no flag of an EVM node, so no node would use the client',
@@ -119,6 +120,7 @@ export function ownClient(source: Host, { client, head: at }: ExecutionInspectio
   if (at.kind !== 'ok')
     return [
       blocks(
+        'client-silent',
         name,
         `its execution client at ${url} ${silence(at)}`,
         "the sequencer makes its blocks with it, and evha compares the peers' clients with it",
@@ -129,6 +131,7 @@ export function ownClient(source: Host, { client, head: at }: ExecutionInspectio
   if (head - at.value <= ownBehindMax) return []
   return [
     blocks(
+      'client-not-own',
       name,
       `its execution client at ${url} is at block ${at.value}, behind the node's ${head}`,
       'a sequencer makes no block without its client, so this must be another client',

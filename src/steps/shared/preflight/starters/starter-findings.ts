@@ -38,6 +38,7 @@ export function starterFindings(
       whereIdle(
         `systemctl disable --now ${name}, at least until the migration is over`,
         warns(
+          'other-unit-starts-node',
           spec.name,
           `${name} starts ${spec.unit} by itself`,
           'the fence refuses such a start of the old sequencer, but after the migration it would start a member of the cluster',
@@ -61,6 +62,7 @@ export function startedOtherwise(
   if (running === undefined || isStartedAs(command, running)) return []
   return [
     warns(
+      'command-line-changed',
       spec.name,
       `its process ${mainPid} was started with another command line than ${spec.unit} has now`,
       'the members get the command line of the unit, which may not fit the running chain',
@@ -94,6 +96,7 @@ function besideUnit(spec: NodeSpec, one: HostProcess): Finding {
   const evidence = `/proc/${pid} runs ${one.program} in ${one.workingDirectory}`
   return isInContainer(one)
     ? blocks(
+        'node-in-container',
         spec.name,
         `process ${pid} runs this node in a container`,
         'evha can block a systemd unit, but not a container that Docker starts',
@@ -101,6 +104,7 @@ function besideUnit(spec: NodeSpec, one: HostProcess): Finding {
         evidence,
       )
     : blocks(
+        'node-outside-unit',
         spec.name,
         `process ${pid} of ${user} runs this node, outside of ${spec.unit}`,
         'this process signs beside the unit, and evha cannot block it',
@@ -117,6 +121,7 @@ function lineFindings(spec: NodeSpec, { file, line }: StarterLine, homes: readon
   if (home !== null)
     return [
       blocks(
+        'script-starts-node',
         spec.name,
         `${file} starts the node without its unit: ${line}`,
         'evha cannot block such a start: an old sequencer beside the cluster signs heights again',
@@ -127,6 +132,7 @@ function lineFindings(spec: NodeSpec, { file, line }: StarterLine, homes: readon
   if (!/\b(systemctl|service)\b/.test(line)) return []
   return [
     warns(
+      'script-controls-unit',
       spec.name,
       `${file} may start or stop ${spec.unit}: ${line}`,
       'evha blocks its starts, but not its stops: in the window a stop turns the migration back, later it takes a member away',

@@ -1,10 +1,15 @@
 import { EvhaError } from '../../../../base/errors.ts'
+import { inspectStanding } from '../../../../check/inspect/standing.ts'
+import { type Producing, producingIn } from '../../../../check/producing.ts'
 import { effectiveConfig } from '../../../../evnode/config/effective.ts'
 import { heightOf } from '../../chain/head.ts'
-import { type Producing, whoProduces } from '../../chain/producing.ts'
 import { blocks, type Finding } from '../../finding.ts'
-import { readNodeFiles } from '../../host/systemd/started-node.ts'
+import { permitDirs } from '../../host/fence/permits.ts'
+import { fileExists } from '../../host/files/swap.ts'
+import { raftMembers } from '../../host/members.ts'
+import { configOn, readNodeFiles } from '../../host/systemd/started-node.ts'
 import { isUnitUp } from '../../host/systemd/unit-state.ts'
+import { orNull } from '../../run-command.ts'
 import type { Host, StepContext } from '../../step.ts'
 import { refuseOtherRun } from '../other-run.ts'
 
@@ -37,7 +42,10 @@ export async function whoServes(context: StepContext): Promise<Serving> {
   const nothing = { idle, apart: new Set<string>(), findings: [], isAll: false, isCluster: false }
   const other = nodes.includes(source) ? await otherRun(context) : null
   const voting = named('votes')
-  const producing = voting.length === 0 ? null : await whoProduces(context)
+  const former = other === null && named('signs').includes(source) ? await formerMembers(context, voting) : []
+  if (former.length > 0)
+    return { ...nothing, findings: former.map((host) => notFenced(host, source)), isAll: true }
+  const producing = voting.length === 0 ? null : producingIn(await inspectStanding(context))
   if (producing !== null && (producing.by === 'cluster' || (producing.by !== 'single' && other === null)))
     return { ...nothing, findings: [clusterFound(source, producing)], isAll: true, isCluster: true }
   if (other !== null) return { ...nothing, findings: [other], isAll: true }
@@ -55,6 +63,29 @@ export async function whoServes(context: StepContext): Promise<Serving> {
     }),
   }
 }
+
+/** Members of the cluster that a recovery has ended. Only evha gives a node the permit of the single sequencer. */
+async function formerMembers(context: StepContext, voting: readonly Host[]): Promise<Host[]> {
+  const { source } = context
+  if (
+    voting.length === 0 ||
+    !(await fileExists(context, source, `${permitDirs(source.spec).durable}/single`))
+  )
+    return []
+  const [id = ''] = raftMembers({ nodes: [source.spec] })
+  const configs = await Promise.all(voting.map((host) => orNull(context, () => configOn(context, host))))
+  return voting.filter((_, k) => configs[k]?.raft.peers.includes(id) === true)
+}
+
+const notFenced = ({ spec }: Host, source: Host): Finding =>
+  blocks(
+    'member-not-fenced',
+    spec.name,
+    `it runs as a member of the old cluster, and ${source.spec.name} makes the blocks alone since the recovery`,
+    'a quorum of the old members would sign blocks beside the sequencer',
+    'evha recover RUNBOOK; it fences the hosts that are back, and the sequencer keeps running',
+    `${spec.unit} runs with Raft on, and lists ${source.spec.name} as a member`,
+  )
 
 async function partOf(context: StepContext, host: Host): Promise<NodeRole> {
   try {
@@ -78,6 +109,7 @@ async function otherRun(context: StepContext): Promise<Finding | null> {
       throw thrown
     const { name } = context.source.spec
     return blocks(
+      'other-run',
       name,
       thrown.message.replace(`${name}: `, ''),
       'the files on the hosts belong to that run, and the chain may need them',
@@ -89,6 +121,7 @@ async function otherRun(context: StepContext): Promise<Finding | null> {
 
 const clusterFound = ({ spec }: Host, { says }: Producing): Finding =>
   blocks(
+    'cluster-already',
     spec.name,
     'the chain is a cluster already; there is nothing to migrate',
     'evha migrates a single sequencer to a cluster; this migration is done',
@@ -100,6 +133,7 @@ async function wrongSource(context: StepContext, real: Host, runbook: string): P
   const { name, unit } = real.spec
   const height = await heightOf(context, real)
   return blocks(
+    'wrong-source',
     context.source.spec.name,
     `it is not the sequencer of this chain: ${name} is`,
     'evha compares all other hosts with the source, so the other findings would be wrong',
@@ -110,6 +144,7 @@ async function wrongSource(context: StepContext, real: Host, runbook: string): P
 
 const signsToo = ({ spec }: Host, source: Host): Finding =>
   blocks(
+    'second-sequencer',
     spec.name,
     `it runs as a sequencer too, beside ${source.spec.name}`,
     'two sequencers sign the same heights, and other nodes follow only one of them',
@@ -119,6 +154,7 @@ const signsToo = ({ spec }: Host, source: Host): Finding =>
 
 const votesElsewhere = ({ spec }: Host, source: Host): Finding =>
   blocks(
+    'member-of-other-cluster',
     spec.name,
     `it runs as a member of a cluster, but ${source.spec.name} makes the blocks of this chain alone`,
     'evha cannot see which cluster that is; without this node it may lose its quorum',
@@ -128,6 +164,7 @@ const votesElsewhere = ({ spec }: Host, source: Host): Finding =>
 
 const howItRuns = ({ spec }: Host): Finding =>
   blocks(
+    'role-unknown',
     spec.name,
     `${spec.unit} runs, but evha cannot read whether it signs or votes`,
     'evha does not touch a node that may be part of a chain',

@@ -1,0 +1,202 @@
+import type { NodeConfig } from '../../evnode/config/config.ts'
+import { isIn } from '../../steps/shared/cluster/members.ts'
+import { askDa } from '../../steps/shared/da/answers.ts'
+import { forcedDowntimes } from '../../steps/shared/da/forced.ts'
+import { configOn } from '../../steps/shared/host/systemd/started-node.ts'
+import { closedRaftLinks } from '../../steps/shared/preflight/links.ts'
+import { findUnmounted, readUnmounted } from '../../steps/shared/preflight/mounts.ts'
+import { dialled, roundTrips } from '../../steps/shared/preflight/round-trips.ts'
+import { orNull, runOk } from '../../steps/shared/run-command.ts'
+import type { Host, NodesContext, StepContext } from '../../steps/shared/step.ts'
+import { routeFindings } from '../../steps/shared/talkers/route.ts'
+import { trafficFindings } from '../../steps/shared/traffic/route-findings.ts'
+import { ifKnown, known, type Measured, measure, NotChecked } from '../measured.ts'
+import { rosterOf } from '../roster.ts'
+import type { ChainPace, ChainSnapshot, LastCheck, OnDa, Snapshot, Standing } from '../snapshot.ts'
+import { compareChains, contradictedBy, readDaHeaders, type Store } from './chains.ts'
+import { clientFindings } from './clients.ts'
+import { inspectDaHeights, inspectDaStart } from './da.ts'
+import { raftMembersOf } from './membership.ts'
+import { inspectSettings } from './settings.ts'
+import { inspectStanding, notAsked, paceOf, usualPace } from './standing.ts'
+
+const firstCheck: LastCheck = { height: 0, differences: [], daHeight: 0, contradicted: [] }
+
+/** Takes the snapshot of a cluster. Reads only. `reached`: the nodes that evha is logged in to. */
+export async function inspectCluster(
+  context: StepContext,
+  reached: readonly Host[],
+  last = firstCheck,
+): Promise<Snapshot> {
+  const startedMs = context.now()
+  const onReached = <T>(inspect: (host: Host) => Promise<Measured<T>>) =>
+    Promise.all(context.nodes.map(async (host) => (reached.includes(host) ? inspect(host) : notAsked)))
+  const reading = onReached((host) => inspectSettings(context, host))
+  const [standing, [settings, clocksMs], trips, route] = await Promise.all([
+    inspectStanding(context, paceAmong(context, reached)),
+    reading.then((all) => [all, context.now() - startedMs] as const),
+    measure('the round trips cannot be measured', async () => {
+      const links = await roundTrips(context, reached.map(dialled))
+      if (links === null)
+        throw new NotChecked({ unknown: 'a round trip between two members cannot be measured' })
+      return links
+    }),
+    measure('the proxies cannot be inspected', () => trafficFindings({ ...context, nodes: reached }, true)),
+  ])
+  const of = <T>(all: readonly T[], host: Host) => all[context.nodes.indexOf(host)] as T
+  const roster = rosterOf(standing)
+  const voting = context.nodes.filter((host) => of(roster.seats, host).is === 'in')
+  const readable = reached.flatMap((host) => {
+    const own = ifKnown(of(settings, host))
+    return own === undefined ? [] : [{ ...own, host: { ...host, spec: own.spec } }]
+  })
+  const configOf = (host: Host) => known(of(settings, host)).config
+  const asking = onReached((host) =>
+    measure('its DA node cannot be asked', () => askDa(context, host, configOf(host))),
+  )
+  const daMembers = asking.then((answers) =>
+    voting.flatMap((host) => {
+      const config = ifKnown(of(settings, host))?.config
+      return config === undefined
+        ? []
+        : [{ host, config, reachesDa: ifKnown(of(answers, host))?.head.kind === 'ok' }]
+    }),
+  )
+  const here = { ...context, nodes: reached }
+  const [
+    da,
+    compared,
+    daHeights,
+    daStart,
+    raftMembers,
+    unmounted,
+    closedLinks,
+    proposer,
+    forced,
+    clients,
+    users,
+  ] = await Promise.all([
+    asking,
+    daMembers.then((all) =>
+      compareWithDa(
+        context,
+        storesIn(context, standing),
+        all.find(({ reachesDa }) => reachesDa),
+        last,
+      ),
+    ),
+    measure('the heights on DA cannot be read', async () => inspectDaHeights(context, await daMembers)),
+    onReached((host) => measure('its DA start height cannot be read', () => inspectDaStart(context, host))),
+    onReached((host) =>
+      measure('its Raft state cannot be read', () =>
+        raftMembersOf(context, host, known(of(standing.nodes, host).status).unit),
+      ),
+    ),
+    onReached((host) =>
+      measure('its mounts cannot be read', async () =>
+        readUnmounted(await runOk(context, host, findUnmounted(host.spec))),
+      ),
+    ),
+    measure('the Raft ports cannot be tried', () => closedRaftLinks(context, reached)),
+    measure('the proposer cannot be read', () => proposerOf(context, voting)),
+    measure('forced inclusion cannot be inspected', async () =>
+      voting[0] === undefined ? [] : forcedDowntimes(context, voting, configOf(voting[0])),
+    ),
+    measure('the execution clients cannot be inspected', () => clientFindings(here, readable, roster)),
+    measure("users' connections cannot be read", () =>
+      routeFindings(
+        here,
+        readable.map(({ host, config, execution }) => ({ host, config, hasClient: execution !== undefined })),
+      ),
+    ),
+  ])
+  return {
+    ...standing,
+    ...compared,
+    nodes: context.nodes.map((host) => ({
+      ...of(standing.nodes, host),
+      settings: of(settings, host),
+      raftMembers: of(raftMembers, host),
+      unmounted: of(unmounted, host),
+      da: of(da, host),
+      daStart: of(daStart, host),
+    })),
+    isAutoTiming: context.runbook.raft.timing === 'auto',
+    clocksMs,
+    closedLinks,
+    roundTrips: trips,
+    proposer,
+    daHeights,
+    forced,
+    clients,
+    route,
+    users,
+  }
+}
+
+/** The part of the snapshot that a gate judges. The run has compared the blocks below `from` itself. */
+export async function inspectChain(
+  context: NodesContext,
+  pace: ChainPace,
+  from: number,
+): Promise<ChainSnapshot> {
+  const standing = await inspectStanding(context, pace)
+  const chains = await measure(notCompared, async () => {
+    const { hashes: _, ...compared } = await compareChains(context, storesIn(context, standing), { from })
+    return compared
+  })
+  return { ...standing, chains }
+}
+
+const notCompared = "the members' blocks cannot be compared"
+
+/** Compares the nodes with one another, and with DA as `through` reaches it. */
+export async function compareWithDa(
+  context: StepContext,
+  stores: readonly Store[],
+  through: { readonly host: Host; readonly config: NodeConfig } | undefined,
+  given = firstCheck,
+): Promise<Pick<Snapshot, 'chains' | 'onDa'>> {
+  // A chain that is lower than at the last check is another one, or was rolled back.
+  const last = stores.some(({ height }) => height >= given.height) ? given : firstCheck
+  const read = await measure('DA cannot be read', async () => {
+    if (through === undefined) throw new NotChecked({ unknown: 'no member reaches DA' })
+    return readDaHeaders(context, through.host, through.config, last.daHeight)
+  })
+  const headers = ifKnown(read)?.headers ?? []
+  const from = headers.reduce((low, { header }) => Math.min(low, header.height), last.height + 1)
+  const compared = await measure(notCompared, () =>
+    compareChains(context, stores, { from, also: last.differences }),
+  )
+  if (!('value' in compared)) return { chains: compared, onDa: compared }
+  const { hashes, ...chains } = compared.value
+  if (!('value' in read)) return { chains: { value: chains }, onDa: read }
+  const contradicted = contradictedBy(headers, hashes).filter((height) => !last.contradicted.includes(height))
+  const onDa: OnDa = { from: read.value.from, to: read.value.to, contradicted, earlier: last.contradicted }
+  return { chains: { value: chains }, onDa: { value: onDa } }
+}
+
+/** A member that is out has a finding already, and may not answer again. */
+const storesIn = ({ nodes }: NodesContext, standing: Standing): Store[] =>
+  rosterOf(standing).seats.flatMap(({ is, status, height }, k) => {
+    const host = nodes[k]
+    const answers = status !== undefined && isIn(status) && !['restarts', 'refuses', 'unknown'].includes(is)
+    return host !== undefined && height !== null && answers ? [{ host, height }] : []
+  })
+
+async function paceAmong(context: NodesContext, hosts: readonly Host[]): Promise<ChainPace> {
+  for (const host of hosts) {
+    const config = await orNull(context, () => configOn(context, host))
+    if (config !== null) return paceOf({ blockTimeMs: config.blockTimeMs, isLazy: config.lazyMode })
+  }
+  return usualPace
+}
+
+async function proposerOf(context: NodesContext, voting: readonly Host[]): Promise<string> {
+  const states = await Promise.all(voting.map((host) => context.rpc(host).state()))
+  const [newest] = states
+    .flatMap((state) => (state.kind === 'ok' ? [state.value] : []))
+    .sort((a, b) => b.lastBlockHeight - a.lastBlockHeight)
+  if (newest === undefined) throw new NotChecked({ unknown: 'no member names the proposer' })
+  return newest.nextProposerAddress
+}

@@ -1,0 +1,41 @@
+import type { NodeConfig } from '../../evnode/config/config.ts'
+import type { DaContext } from '../../steps/shared/da/route.ts'
+import { hasLostItsPlace, inspectStalls } from '../../steps/shared/da/stalls.ts'
+import { includedAt, keptStartHeight, startHeightAt } from '../../steps/shared/da/start-height.ts'
+import type { Host } from '../../steps/shared/step.ts'
+import { NotChecked } from '../measured.ts'
+import type { DaHeights, DaStart } from '../snapshot.ts'
+
+/** A member that answers. `reachesDa`: its DA node does. */
+export interface DaMember {
+  readonly host: Host
+  readonly config: NodeConfig
+  readonly reachesDa: boolean
+}
+
+/** The submitted and included heights of the members, and which of them are late. Throws NotChecked. */
+export async function inspectDaHeights(context: DaContext, members: readonly DaMember[]): Promise<DaHeights> {
+  const [first] = members
+  if (first === undefined) throw new NotChecked({ unknown: 'no member tells its heights on DA' })
+  const hosts = members.map(({ host }) => host)
+  const inspect = () => inspectStalls(context, hosts, first.config)
+  const once = await inspect()
+  const { progress, submitted, included, isComplete } = once.isComplete ? once : await inspect()
+  if (!isComplete) throw new NotChecked({ unknown: 'a member does not tell its heights on DA' })
+  const late = included.map(async ({ host, ...one }) => {
+    const member = members.find((other) => other.host === host)
+    const isPruned =
+      !one.rises && member?.reachesDa === true && (await hasLostItsPlace(context, host, member.config))
+    return { ...one, name: host.spec.name, isPruned }
+  })
+  return {
+    progress: progress.map(({ host, ...heights }) => ({ name: host.spec.name, ...heights })),
+    submitted,
+    included: await Promise.all(late),
+  }
+}
+
+export async function inspectDaStart(context: DaContext, host: Host): Promise<DaStart> {
+  const [kept, at] = await Promise.all([keptStartHeight(context, host), includedAt(context, host)])
+  return { kept, includedAt: at, wanted: startHeightAt(kept, at) }
+}

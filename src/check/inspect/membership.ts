@@ -1,0 +1,37 @@
+import { type MemberStatus, probeMembers } from '../../steps/shared/cluster/members.ts'
+import { membersInRaftState } from '../../steps/shared/cluster/raft-state.ts'
+import { refuseBlocked } from '../../steps/shared/finding.ts'
+import { eventsIn } from '../../steps/shared/host/systemd/log.ts'
+import { raftLinkFindings } from '../../steps/shared/preflight/links.ts'
+import { orNull } from '../../steps/shared/run-command.ts'
+import type { CommonContext, Host, NodesContext } from '../../steps/shared/step.ts'
+import { membershipFindings, type Named } from '../rules/membership.ts'
+
+/** Leaves out the nodes whose Raft state cannot be read. */
+export async function readMembership(
+  context: CommonContext,
+  seen: readonly MemberStatus[],
+): Promise<Named[]> {
+  const all = await Promise.all(
+    seen.map(async ({ host, unit }) => {
+      if (unit === null) return []
+      const members = await orNull(context, () => raftMembersOf(context, host, unit))
+      return members === null || members.length === 0 ? [] : [{ by: host.spec.name, members }]
+    }),
+  )
+  return all.flat()
+}
+
+/** The members that a node's Raft directory names; empty when it names none. */
+export const raftMembersOf = async (context: CommonContext, host: Host, unit: MemberStatus['unit']) =>
+  membersInRaftState(context, host, await eventsIn(context, host, unit?.invocation ?? ''))
+
+/**
+ * For a command that takes a node down. Throws EvhaError 'blocked' when it would count the votes of other members, or
+ * of one that an election would leave out.
+ */
+export async function refuseOtherMembership(context: NodesContext): Promise<void> {
+  const named = await readMembership(context, await probeMembers(context, context.nodes))
+  refuseBlocked(membershipFindings(context.runbook, named), true)
+  refuseBlocked(await raftLinkFindings(context, context.nodes), true)
+}

@@ -1,0 +1,30 @@
+import { effectiveConfig } from '../../evnode/config/effective.ts'
+import { claimPath } from '../../steps/shared/host/fence/claim.ts'
+import { memberFenceFiles } from '../../steps/shared/host/fence/member-fence.ts'
+import { fileExists } from '../../steps/shared/host/files/swap.ts'
+import { readNodeFiles } from '../../steps/shared/host/systemd/started-node.ts'
+import { permitDropInPath } from '../../steps/shared/host/systemd/unit-files.ts'
+import { unitStateOn } from '../../steps/shared/host/systemd/unit-state.ts'
+import { unlessUnread } from '../../steps/shared/run-command.ts'
+import type { Host, StepContext } from '../../steps/shared/step.ts'
+
+/**
+ * Whether the source, or without it another host, has the files of a finished cluster, and no run has claimed it. Such
+ * a chain is a cluster even while none of its nodes runs.
+ */
+export async function isSettledCluster(context: StepContext): Promise<boolean> {
+  const { nodes, source } = context
+  const asked = nodes.includes(source) ? [source] : nodes
+  return (await Promise.all(asked.map((host) => unlessUnread(() => isSettled(context, host))))).includes(true)
+}
+
+async function isSettled(context: StepContext, host: Host): Promise<boolean> {
+  const { spec } = host
+  const { load, dropIns } = await unitStateOn(context, host)
+  if (load !== 'loaded' || dropIns.includes(permitDropInPath(spec))) return false
+  // The fence says it also when the node's home cannot be read.
+  const isMember =
+    dropIns.includes(memberFenceFiles(spec).dropIn) ||
+    effectiveConfig(await readNodeFiles(context, host)).raft.enable
+  return isMember && !(await fileExists(context, host, claimPath(spec)))
+}

@@ -1,0 +1,169 @@
+// Whether a cluster's blocks reach DA now, and would after a failover or a restart.
+import { sh } from '../../base/command.ts'
+import { duration } from '../../base/time-words.ts'
+import { daStartLines, daStartWord } from '../../evnode/unit/da-start.ts'
+import { containerDir, entrypointLine } from '../../steps/shared/container/compose-file.ts'
+import { containerFiles } from '../../steps/shared/container/launcher.ts'
+import { byRestart, jointFindings, ownFindings } from '../../steps/shared/da/access.ts'
+import { downtimesInWords } from '../../steps/shared/da/forced.ts'
+import type { Late } from '../../steps/shared/da/stalls.ts'
+import { daStartPlace, keeperFile, setStartHeight, writeDaStart } from '../../steps/shared/da/start-height.ts'
+import { readLog } from '../../steps/shared/da/turns.ts'
+import { blocks, everyNode, type Finding, warns } from '../../steps/shared/finding.ts'
+import { unitPath } from '../../steps/shared/host/systemd/unit-files.ts'
+import { ifKnown, known } from '../measured.ts'
+import type { DaHeights, DaStart, MemberSettings, NodeSnapshot, Snapshot } from '../snapshot.ts'
+import { ofCluster, ofEachNode, type Rule } from './rule.ts'
+
+/** The files of a single sequencer have a finding of their own, and its route may not be the member's. */
+const hasRaftOff = ({ settings }: NodeSnapshot) => ifKnown(settings)?.damage === 'raft'
+
+export const daRules: readonly Rule[] = [
+  ofCluster('whether blocks reach DA', 'canBlock', (snapshot, { voting, leader, produces }) => {
+    // Without a leader nobody submits, and that has its own finding.
+    if (voting.length === 0) return []
+    const { submitted, included } = known(snapshot.daHeights)
+    const leads = snapshot.nodes.find(({ spec }) => spec.name === (leader ?? voting[0]?.spec.name))
+    return [
+      ...(submitted === null || leads === undefined || (produces !== true && leader === null)
+        ? []
+        : [notSubmitted(submitted, leads)]),
+      ...notIncluded(included, snapshot, voting.length),
+    ]
+  }),
+  ofEachNode('its way to DA', 'canBlock', (node) =>
+    hasRaftOff(node) ? [] : ownFindings(known(node.da), byRestart),
+  ),
+  ofCluster("the members' DA nodes", 'canBlock', ({ nodes }) =>
+    jointFindings(nodes.flatMap((node) => (hasRaftOff(node) ? [] : (ifKnown(node.da) ?? [])))),
+  ),
+  ofEachNode('its DA start height', 'onlyWarns', (node, { is }) =>
+    is !== 'in' || hasRaftOff(node) ? [] : startFindings(known(node.settings), known(node.daStart)),
+  ),
+  ofCluster('forced inclusion', 'onlyWarns', ({ forced }) =>
+    known(forced).length === 0
+      ? []
+      : [
+          warns(
+            'forced-inclusion-lag',
+            everyNode,
+            'forced inclusion makes a failover long',
+            downtimesInWords(known(forced)),
+            'change the leader only when you must; `evha recover RUNBOOK` goes back to one sequencer',
+            "each member's place on DA, against the leader's",
+          ),
+        ],
+  ),
+]
+
+const lateness = ({ height, waitedMs }: Late) => `block ${height + 1} was made ${duration(waitedMs)} ago`
+
+function blockerOf({ da }: NodeSnapshot): Finding | undefined {
+  const answers = ifKnown(da)
+  return answers === undefined
+    ? undefined
+    : ownFindings(answers, byRestart).find(({ level }) => level === 'blocks')
+}
+
+function notSubmitted(submitted: Late, leader: NodeSnapshot): Finding {
+  const { name } = leader.spec
+  const why = 'blocks that are not on DA are not final, and only this cluster has them'
+  const seen = `${lateness(submitted)}, and is not submitted`
+  if (submitted.rises)
+    return warns(
+      'da-catching-up',
+      name,
+      'it leads and catches up with DA',
+      why,
+      'wait, and check again',
+      seen,
+    )
+  const cure = blockerOf(leader)?.cure ?? readLog(leader)
+  return blocks(
+    'da-not-submitted',
+    name,
+    `it leads, and no block after ${submitted.height} reaches DA`,
+    why,
+    cure,
+    seen,
+  )
+}
+
+function notIncluded(late: DaHeights['included'], { nodes }: Snapshot, running: number): Finding[] {
+  const why = 'its pruning and its final blocks stop there; as leader it would not catch up'
+  const areAllLost = late.filter(({ isPruned }) => isPruned).length === running
+  return late.flatMap((one) => {
+    const { name } = one
+    const node = nodes.find(({ spec }) => spec.name === name)
+    if (node === undefined) return []
+    const seen = `${lateness(one)} and is submitted, but it has not seen that block on DA`
+    if (one.rises)
+      return warns(
+        'da-catching-up',
+        name,
+        'it catches up with DA',
+        'if it is elected before that, its DA-included height stops',
+        'wait, and check again',
+        seen,
+      )
+    const found = (what: string, cure: string) =>
+      blocks(
+        'da-inclusion-stuck',
+        name,
+        `its DA-included height stays at ${one.height}${what}`,
+        why,
+        cure,
+        seen,
+      )
+    if (known(node.da).head.kind !== 'ok')
+      return found('', 'fix its way to DA first: see the other finding of this node')
+    if (areAllLost)
+      return found(
+        ', and DA has pruned what follows',
+        `take an archival DA node for the members, and ${byRestart(node.spec)}`,
+      )
+    if (one.isPruned) return found(', and DA has pruned what follows', `evha repair RUNBOOK ${name}`)
+    return found('', known(node.settings).hasKeeper ? 'evha restart RUNBOOK' : fixAndRestart)
+  })
+}
+
+const fixAndRestart = 'evha check RUNBOOK --fix; evha restart RUNBOOK'
+
+/** A working keeper is some DA blocks behind; this is an hour of Celestia's. */
+const staleHeights = 600
+
+/** A member without a fresh start height reads DA from one that DA will have pruned. */
+function startFindings(
+  { spec, config, hasKeeper, isContained }: MemberSettings,
+  { kept, includedAt: at, wanted }: DaStart,
+): Finding[] {
+  if (hasKeeper && (at === null || at - kept <= staleHeights || kept === 0)) return []
+  const keeper = keeperFile(spec)
+  const unit = unitPath(spec)
+  const commands = [
+    writeDaStart('', keeper.path, keeper.text).argv,
+    setStartHeight(spec, wanted).argv,
+    sh('add-da-start.sh', {
+      unit,
+      word: isContained ? '' : daStartWord,
+      lines: daStartLines(daStartPlace(spec, config)),
+      compose: isContained ? containerFiles(containerDir(spec)).compose : '',
+      entrypoint: entrypointLine(spec),
+    }),
+  ]
+  const finding = warns(
+    'da-start-stale',
+    spec.name,
+    hasKeeper
+      ? 'its DA start height is not renewed'
+      : "at every start it reads DA from the chain's first height",
+    'once DA has pruned that height, its DA-included height stops at its next start',
+    fixAndRestart,
+    hasKeeper
+      ? `it would start at DA height ${kept}, and has included a block of ${at}`
+      : `${unit} does not run ${keeper.path}`,
+  )
+  return [
+    { ...finding, fix: { commands, undo: `mv ${unit}.before-da-start ${unit}; systemctl daemon-reload` } },
+  ]
+}

@@ -1,0 +1,204 @@
+import { duration } from '../../base/time-words.ts'
+import { explainStatus, highestHead, lowestInTime } from '../../steps/shared/cluster/members.ts'
+import { blocks, everyNode, type Finding, warns } from '../../steps/shared/finding.ts'
+import { closedLinkFindings } from '../../steps/shared/preflight/links.ts'
+import { unmountedFindings } from '../../steps/shared/preflight/mounts.ts'
+import { known, NotChecked } from '../measured.ts'
+import { producingIn } from '../producing.ts'
+import type { Roster, Seat } from '../roster.ts'
+import type { ChainSnapshot } from '../snapshot.ts'
+import { ofCluster, ofEachNode, type Rule } from './rule.ts'
+
+const computeAgain = "evha recover RUNBOOK; it computes the application's state again"
+
+const readLog = (unit: string) => `journalctl -u ${unit} > FILE; evha explain-log FILE`
+
+const among = ({ seats }: Roster, ...kinds: Seat['is'][]) => seats.filter(({ is }) => kinds.includes(is))
+
+/** A repair needs a quorum of the other members, and must be told of those that are out too. */
+export function repairOf(name: string, { seats, voting, quorum }: Roster): string | null {
+  if (voting.filter(({ spec }) => spec.name !== name).length < quorum) return null
+  const out = seats.filter((seat) => seat.spec.name !== name && !voting.includes(seat))
+  return `evha repair RUNBOOK ${name}${out.map(({ spec }) => ` --without ${spec.name}`).join('')}`
+}
+
+/** No quorum has a state from which it could continue. */
+const needsRecovery = (roster: Roster) =>
+  roster.seats.length - among(roster, 'refuses').length < roster.quorum
+
+export const blocksCome = ofCluster<ChainSnapshot>('whether blocks come', 'canBlock', (snapshot, roster) => {
+  const { produces, voting, quorum, seats } = roster
+  if (produces === true) return []
+  if (produces === null && among(roster, 'unknown').length > 0)
+    throw new NotChecked({ unknown: 'too few hosts answer to see a block' })
+  const withoutQuorum = needsRecovery(roster)
+    ? computeAgain
+    : 'bring back the nodes that are named here; the chain continues when a quorum runs. If their disks are lost for good: evha recover RUNBOOK'
+  const leader = seats.find(({ spec }) => spec.name === roster.leader) ?? voting[0]
+  const hasQuorum = voting.length >= quorum && leader !== undefined
+  return [
+    blocks(
+      'chain-down',
+      everyNode,
+      produces === null ? 'evha sees no block of the cluster' : 'the cluster makes no block',
+      hasQuorum
+        ? `${voting.length} of ${seats.length} nodes answer, but no leader makes a block`
+        : `${quorum} of ${seats.length} nodes must vote, but only ${voting.length} do`,
+      hasQuorum ? `read the log on ${leader.spec.name}: ${readLog(leader.spec.unit)}` : withoutQuorum,
+      producingIn(snapshot, roster).says,
+    ),
+  ]
+})
+
+export const membersAreIn: Rule<ChainSnapshot> = {
+  checks: 'whether it is in the cluster',
+  canBlock: true,
+  cases: (snapshot, roster) =>
+    roster.seats.map((seat) => ({
+      host: seat.spec.name,
+      judge: () => {
+        if (seat.missing !== undefined) throw new NotChecked(seat.missing)
+        return seat.is === 'in' ? behind(seat, roster, snapshot) : [absence(seat, roster)]
+      },
+    })),
+}
+
+function behind({ spec, height }: Seat, { voting }: Roster, { pace }: ChainSnapshot): Finding[] {
+  const head = highestHead(voting)
+  if ((height ?? 0) >= lowestInTime(head, pace.blockTimeMs)) return []
+  return [
+    warns(
+      'member-behind',
+      spec.name,
+      `it is ${head - (height ?? 0)} blocks behind the others`,
+      'it cannot lead while it lacks blocks',
+      `check whether it catches up, and read its log: ${readLog(spec.unit)}`,
+      `its head rises, and is ${height}; the highest is ${head}`,
+    ),
+  ]
+}
+
+function absence(seat: Seat, roster: Roster): Finding {
+  const { spec, is, status, log, height } = seat
+  const { name, unit } = spec
+  const repair = repairOf(name, roster)
+  const why = withoutIt(roster)
+  const out = (id: Finding['id'], cure: string, evidence: string, what = 'it is not in the cluster now') =>
+    blocks(id, name, what, why, cure, evidence)
+  const seen = status === undefined ? '' : explainStatus({ ...status, host: { spec } }, 'check')
+  switch (is) {
+    case 'alone':
+      return blocks(
+        'signs-alone',
+        name,
+        'EMERGENCY: it runs without Raft beside the cluster',
+        "it has the chain's key and signs other blocks than the cluster; full nodes and DA may take them",
+        `at once, on ${name}: systemctl stop ${unit}; then: ${repair ?? 'evha check RUNBOOK'}`,
+        `its RPC answers as a single node's, at block ${height}`,
+      )
+    case 'hostLost':
+      return out(
+        'host-lost',
+        repair === null
+          ? 'bring its host back, with its disk'
+          : 'bring its host back; if it is lost for good, write another host into the runbook, then: evha replace RUNBOOK',
+        `${seen}: ${status?.refusal ?? 'no login'}`,
+      )
+    case 'refuses': {
+      const what = `it ends at every start: block ${log?.refuses?.height} does not fit its state`
+      const cure = repair ?? (needsRecovery(roster) ? computeAgain : null)
+      const later = `${othersFirst(seat, roster)}, then: evha repair RUNBOOK ${name}`
+      return out(
+        cure === null ? 'member-waits' : 'member-state-broken',
+        cure ?? later,
+        `it said: ${log?.refuses?.error}`,
+        what,
+      )
+    }
+    case 'restarts': {
+      const said = log?.error ? `; it said: ${log.error}` : ''
+      const alone = `find out why, on ${name}: ${readLog(unit)}. If no quorum can start again: evha recover RUNBOOK`
+      const evidence = `systemd has restarted ${unit} ${status?.unit?.restarts ?? 0} times${said}`
+      return out('member-restarts', repair ?? alone, evidence)
+    }
+    case 'stopped':
+      return out('member-stopped', repair ?? `on ${name}: systemctl start ${unit}`, seen)
+    case 'stuck':
+      return out(
+        'member-stuck',
+        repair ?? `find out why, on ${name}: ${readLog(unit)}`,
+        `its head stays at ${height}; the chain is at ${roster.head}`,
+      )
+    default: {
+      const evidence =
+        is === 'cutOff'
+          ? explainStatus({ unit: status?.unit ?? null, height, reason: is, host: { spec } }, 'check')
+          : seen
+      if (repair !== null) return out('member-silent', repair, evidence)
+      // The RPC of a member stays closed while there is no leader.
+      if (causesAmong(seat, roster).length > 0)
+        return out('member-waits', `it waits for a quorum: ${othersFirst(seat, roster)}`, evidence)
+      return out('member-silent', `find out why no leader is elected, on ${name}: ${readLog(unit)}`, evidence)
+    }
+  }
+}
+
+/** The other nodes that the operator can bring back without a quorum. */
+const causesAmong = (seat: Seat, roster: Roster) =>
+  among(roster, 'hostLost', 'stopped', 'restarts', 'alone', 'stuck', 'unknown').filter(
+    (other) => other !== seat,
+  )
+
+function othersFirst(seat: Seat, roster: Roster): string {
+  const names = causesAmong(seat, roster).map(({ spec }) => spec.name)
+  return `bring ${names.join(', ') || 'the other nodes'} back first`
+}
+
+/** The effect of its absence, by how many more members may fail. */
+function withoutIt({ voting, quorum, produces }: Roster): string {
+  const spare = voting.length - quorum
+  if (spare < 0)
+    return produces === false
+      ? 'the chain is down until a quorum is back'
+      : 'the chain may stop when one more node fails'
+  if (spare === 0) return 'the chain stops when one more node fails'
+  return `the chain keeps running, and survives the loss of ${spare} more ${spare === 1 ? 'node' : 'nodes'}`
+}
+
+/** So many lost leads within this time are no accident, and the cluster is in doubt until a leader has lasted this long. */
+const [lossesMin, lossesWithinMs, lastsMs] = [3, 300_000, 60_000]
+
+export const leadersLast = ofCluster<ChainSnapshot>(
+  'whether leaders last',
+  'canBlock',
+  ({ nodes }, { seats }) => {
+    const losses = nodes
+      .flatMap(({ log }, k) => (seats[k]?.is === 'in' ? known(log).leadLostAgoMs : []))
+      .filter((agoMs) => agoMs <= lossesWithinMs)
+    if (losses.length < lossesMin) return []
+    const lastMs = Math.min(...losses)
+    return [
+      (lastMs < lastsMs ? blocks : warns)(
+        'leaders-lost',
+        everyNode,
+        `the cluster has lost its leader ${losses.length} times in ${duration(lossesWithinMs)}`,
+        'the chain pauses each time, and the transactions that the leader has just accepted are lost',
+        'look for lost packets or a busy host among the members: ping, uptime. `evha restart RUNBOOK --config` sets longer Raft timeouts',
+        `the members' logs; the last time was ${duration(lastMs)} ago`,
+      ),
+    ]
+  },
+)
+
+export const raftPorts = ofCluster('the Raft ports', 'canBlock', ({ closedLinks, nodes }) =>
+  closedLinkFindings(
+    known(closedLinks),
+    nodes.map(({ spec }) => spec),
+  ),
+)
+
+/** A member that runs has its files, wherever they are. */
+export const volumes = ofEachNode('its volumes', 'canBlock', ({ spec, unmounted }, { is }) => {
+  const missing = known(unmounted)
+  return is === 'stopped' || is === 'restarts' ? unmountedFindings(spec.name, missing) : []
+})

@@ -1,0 +1,203 @@
+import { duration } from '../../base/time-words.ts'
+import type { RaftConfig } from '../../evnode/config/config.ts'
+import { durationText } from '../../evnode/config/go-duration.ts'
+import {
+  distantNodes,
+  isTooShort,
+  leastTiming,
+  type MeasuredLink,
+  skewMaxMs,
+  timingFor,
+} from '../../evnode/config/timing.ts'
+import { knownFaults } from '../../evnode/version.ts'
+import { blocks, everyNode, type Finding, notes, warns } from '../../steps/shared/finding.ts'
+import { ifKnown, known } from '../measured.ts'
+import type { MemberSettings, Snapshot } from '../snapshot.ts'
+import { ofCluster, type Rule } from './rule.ts'
+
+/** Each block has two barriers and itself in the Raft log (node.md: Raft log). */
+const entriesPerBlock = 3
+/** A host that reboots and checks its disks may be away for this long. */
+const logMinMs = 600_000
+
+/** The settings of the members whose files have Raft on. A member with unknown settings is named by the rules of its own. */
+export const membersWithRaft = ({ nodes }: Snapshot): MemberSettings[] =>
+  nodes.flatMap(({ settings }) => ifKnown(settings) ?? []).filter(({ damage }) => damage !== 'raft')
+
+/** Settings that should be the same on all members, or fit the network between them. */
+export const settingsRules: readonly Rule[] = [
+  ofCluster('the clocks', 'canBlock', (snapshot) =>
+    otherClocks(membersWithRaft(snapshot), snapshot.clocksMs),
+  ),
+  ofCluster("the members' settings", 'onlyWarns', (snapshot) => {
+    const members = membersWithRaft(snapshot)
+    return [
+      ...otherPeers(members),
+      ...otherBinaries(members),
+      ...onceForAll(members, shortLog),
+      ...onceForAll(members, oldRelease),
+    ]
+  }),
+  ofCluster("Raft's timeouts", 'onlyWarns', (snapshot) =>
+    onceForAll(membersWithRaft(snapshot), (one) =>
+      shortTimeouts(one, known(snapshot.roundTrips), snapshot.isAutoTiming),
+    ),
+  ),
+]
+
+/** One finding when all members have the same. */
+function onceForAll(
+  members: readonly MemberSettings[],
+  findingsOf: (member: MemberSettings) => readonly Finding[],
+): Finding[] {
+  const all = members.map(findingsOf)
+  const same = new Set(all.map((findings) => JSON.stringify(findings.map((one) => ({ ...one, host: '' })))))
+  const [first = []] = all
+  if (members.length < 2 || same.size > 1) return all.flat()
+  return first.map((one) => ({ ...one, host: everyNode }))
+}
+
+/** The voters by a node's own configuration, with itself. */
+export const membersIn = ({ peers, nodeId, address }: RaftConfig): readonly string[] =>
+  [...new Set([...peers, `${nodeId}@${address}`])].sort()
+
+export const votersIn = (raft: RaftConfig) => membersIn(raft).join(', ')
+
+function otherPeers(members: readonly MemberSettings[]): Finding[] {
+  const [first, ...others] = members
+  if (first === undefined) return []
+  const voters = votersIn(first.config.raft)
+  return others
+    .filter(({ config }) => votersIn(config.raft) !== voters)
+    .map(({ spec, config }) =>
+      warns(
+        'peers-differ',
+        spec.name,
+        `its evnode.yaml names other members than the one on ${first.spec.name}`,
+        'a new Raft directory takes its members from this list; two different lists make two clusters',
+        'write the same members into raft.peers of every node; this needs no restart',
+        `${votersIn(config.raft)} here, ${voters} there`,
+      ),
+    )
+}
+
+function otherBinaries(members: readonly MemberSettings[]): Finding[] {
+  const [first, ...others] = members
+  if (first === undefined) return []
+  const { sha256 } = first.binary
+  return others
+    .filter(({ binary }) => binary.sha256 !== sha256)
+    .map(({ spec, binary }) =>
+      warns(
+        'binary-differs',
+        spec.name,
+        `it has another binary than ${first.spec.name}`,
+        'members with different binaries may compute different blocks',
+        '`evha restart RUNBOOK --binary FILE` gives every node the same binary, one after the other',
+        `sha256 ${binary.sha256.slice(0, 12)}… here, ${sha256.slice(0, 12)}… there`,
+      ),
+    )
+}
+
+function oldRelease({ spec, binary }: MemberSettings): Finding[] {
+  const found = knownFaults(binary.version)
+  if (found === null) return []
+  const cure = '`evha restart RUNBOOK --binary FILE` updates the members one after the other'
+  return [
+    warns(
+      'binary-old',
+      spec.name,
+      found.problem,
+      found.why,
+      cure,
+      `its \`version\`: ${binary.version.slice(0, 80)}`,
+    ),
+  ]
+}
+
+/** The error is the duration of the looks. */
+function otherClocks(members: readonly MemberSettings[], tookMs: number): Finding[] {
+  const [first, ...others] = members.filter(({ upkeep }) => !Number.isNaN(upkeep.clockMs))
+  if (first === undefined) return []
+  return others.flatMap(({ spec, upkeep }) => {
+    const offMs = upkeep.clockMs - first.upkeep.clockMs
+    if (Math.abs(offMs) <= skewMaxMs + tookMs) return []
+    return [
+      blocks(
+        'clock-off',
+        spec.name,
+        `its clock is ${duration(Math.abs(offMs))} ${offMs > 0 ? 'ahead of' : 'behind'} that of ${first.spec.name}`,
+        'a leader whose clock is behind makes no block, and followers refuse blocks from the future',
+        'let NTP set the clock in small steps: timedatectl set-ntp true',
+        'date on both hosts at once',
+      ),
+    ]
+  })
+}
+
+function shortTimeouts(
+  { spec, config }: MemberSettings,
+  links: readonly MeasuredLink[],
+  isAuto: boolean,
+): Finding[] {
+  if (links.length === 0) return []
+  const rttMs = Math.max(...links.map((link) => link.rttMs))
+  const { heartbeatMs, electionMs, leaseMs } = config.raft
+  const { because, ...wanted } = timingFor(rttMs)
+  const [heartbeat, election, lease, send] = [
+    wanted.heartbeatMs,
+    wanted.electionMs,
+    wanted.leaseMs,
+    wanted.sendMs,
+  ].map(durationText)
+  const cure = `\`evha restart RUNBOOK --config raft.heartbeat_timeout=${heartbeat} --config raft.election_timeout=${election} --config raft.leader_lease_timeout=${lease} --config raft.send_timeout=${send}\``
+  if (isTooShort(config.raft, rttMs)) {
+    const far = distantNodes(links)
+    return [
+      warns(
+        'timeouts-too-short',
+        spec.name,
+        `its Raft timeouts are too short for the network: heartbeat ${heartbeatMs} ms, election ${electionMs} ms, lease ${leaseMs} ms`,
+        `leaders lose the lead without a fault, and an election may take minutes${far.length === 0 ? '' : `; ${far.join(' and ')} is far from the others`}`,
+        cure,
+        because,
+      ),
+    ]
+  }
+  if (!isAuto || leaseMs >= leastTiming.leaseMs) return []
+  return [
+    notes(
+      'lease-short',
+      spec.name,
+      `its leader's lease is ${leaseMs} ms`,
+      'a leader exits when its network is away for a second, and loses the transactions that it has just accepted',
+      cure,
+      because,
+    ),
+  ]
+}
+
+/** How many blocks a member's Raft log holds. */
+export const blocksInLog = ({ trailingLogs }: Pick<RaftConfig, 'trailingLogs'>) =>
+  trailingLogs / entriesPerBlock
+
+/** How long a member may be away and still get every block from the others' Raft logs. */
+export const logReachMs = ({ config }: MemberSettings) => blocksInLog(config.raft) * config.blockTimeMs
+
+function shortLog(member: MemberSettings): Finding[] {
+  const { spec, config } = member
+  const { trailingLogs } = config.raft
+  const reachMs = logReachMs(member)
+  if (reachMs >= logMinMs) return []
+  const wanted = Math.ceil((logMinMs / config.blockTimeMs) * entriesPerBlock)
+  return [
+    warns(
+      'trailing-logs-few',
+      spec.name,
+      `its Raft log reaches back ${duration(reachMs)}`,
+      'a member that was down for longer gets a snapshot, and needs another source for the blocks before it',
+      `\`evha restart RUNBOOK --config raft.trailing_logs=${wanted}\` keeps ${duration(logMinMs)}`,
+      `raft.trailing_logs is ${trailingLogs}, with ${entriesPerBlock} entries a block of ${config.blockTimeMs} ms`,
+    ),
+  ]
+}

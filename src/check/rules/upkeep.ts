@@ -1,0 +1,254 @@
+import { isSameKmsKey, kmsKeyOf } from '../../evnode/config/kms.ts'
+import { blocks, type Finding, notes, warns } from '../../steps/shared/finding.ts'
+import { installMemberFence, memberFenceFiles } from '../../steps/shared/host/fence/member-fence.ts'
+import { guardFiles, installGuard } from '../../steps/shared/host/guard/member-guard.ts'
+import { unmeasuredFindings } from '../../steps/shared/host/measured.ts'
+import { enableUnit } from '../../steps/shared/host/systemd/systemd.ts'
+import { damageInWords } from '../../steps/shared/member/own-config.ts'
+import { isProposer } from '../../steps/shared/preflight/live-chain.ts'
+import { keyFindings, roomFindings, unkeptClock } from '../../steps/shared/preflight/resource-findings.ts'
+import { ifKnown, known } from '../measured.ts'
+import type { MemberSettings, Upkeep } from '../snapshot.ts'
+import { ofEachNode, type Rule } from './rule.ts'
+
+const dayMs = 86_400_000
+/** evha warns this many days before a disk is full. */
+const roomDaysMin = 30
+/** More restarts by systemd than this are no accident. */
+const restartsMax = 3
+
+/** The age of a chain, by its blocks. */
+interface Pace {
+  readonly head: number
+  readonly blockTimeMs: number
+  readonly nowMs: number
+}
+
+/** What may harm one member later, regardless of the others. */
+export const upkeepRules: readonly Rule[] = [
+  ofEachNode('its key', 'canBlock', ({ settings }, _seat, { nodes, proposer }, { leader, voting }) => {
+    const own = known(settings)
+    const leads = nodes.find(({ spec }) => spec.name === leader)
+    return [
+      ...proposerFindings(own, voting.length === 0 ? '' : known(proposer)),
+      ...kmsFindings(own, leads === undefined ? undefined : ifKnown(leads.settings)),
+      ...keyFindings(own.spec, own.resources, own.user, true),
+    ]
+  }),
+  ofEachNode('its unit, fence and guard', 'canBlock', ({ settings }) => {
+    const own = known(settings)
+    return [
+      ...fenceFindings(own),
+      ...guardFindings(own),
+      ...own.exposed,
+      ...restartFindings(own),
+      ...openRpc(own),
+    ]
+  }),
+  ofEachNode('its disks and its clock', 'canBlock', ({ settings }, _seat, { pace, atMs }, { head }) => {
+    const { spec, resources, upkeep } = known(settings)
+    return [
+      ...unmeasuredFindings(spec.name, upkeep.unmeasured).map(
+        (one): Finding =>
+          // Only a wrong clock would block.
+          Number.isNaN(upkeep.clockMs) ? one : { ...one, level: 'warns' },
+      ),
+      ...diskFindings(spec.name, upkeep, { head, blockTimeMs: pace.blockTimeMs, nowMs: atMs }),
+      ...roomFindings(spec, resources),
+      ...unkeptClock(spec, resources),
+    ]
+  }),
+]
+
+/** The node compares its key with the proposer only when it is elected (node.md: Proposer). `proposer` is '' when unknown. */
+function proposerFindings({ spec, config, publicKey }: MemberSettings, proposer: string): Finding[] {
+  if (config.signerType !== 'file' || publicKey === '' || proposer === '' || isProposer(publicKey, proposer))
+    return []
+  const { name } = spec
+  return [
+    blocks(
+      'key-not-proposer',
+      name,
+      'its key is not the one that signs the chain now',
+      'it follows and votes, but it ends each time it is elected',
+      `copy signer.json and its passphrase from the leader to ${name}, with owner and mode; then: evha restart RUNBOOK`,
+      `the address of its public key is not the proposer ${proposer}`,
+    ),
+  ]
+}
+
+/** Only the node can ask its KMS, so a member's key is compared by name with the leader's, which signs the chain now. */
+function kmsFindings({ spec, config }: MemberSettings, leader: MemberSettings | undefined): Finding[] {
+  if (config.kms === null || leader === undefined) return []
+  const [key, own] = kmsKeyOf(config.kms)
+  const [, signing = ''] = leader.config.kms === null ? [] : kmsKeyOf(leader.config.kms)
+  if (isSameKmsKey(own, signing)) return []
+  const [name, leads] = [spec.name, leader.spec.name]
+  return [
+    warns(
+      'kms-key-differs',
+      name,
+      `it names another KMS key than ${leads}, which signs the chain now`,
+      'unless both hold the same key, it ends each time it is elected',
+      `give ${name} the signer settings of ${leads}; then: evha restart RUNBOOK`,
+      `${key} is ${own}; ${leads} has ${signing || 'a key file'}`,
+    ),
+  ]
+}
+
+/** Configuration management may write the files of the single sequencer back at any time. */
+function fenceFindings({ spec, damage, fence }: MemberSettings): Finding[] {
+  const { name, unit } = spec
+  const cure = `evha repair RUNBOOK ${name}`
+  const { dropIn } = memberFenceFiles(spec)
+  const found: Finding[] = []
+  if (damage === 'raft')
+    found.push(
+      blocks(
+        'raft-off',
+        name,
+        damageInWords.raft,
+        fence !== 'installed'
+          ? 'at its next start the node would sign blocks alone, beside the cluster'
+          : 'the fence refuses its next start',
+        cure,
+        `raft.enable is false by the flags of ${unit} and its evnode.yaml`,
+      ),
+    )
+  if (damage === 'permit')
+    found.push(
+      warns(
+        'permit-missing',
+        name,
+        damageInWords.permit,
+        "the unit may be the single sequencer's, with flags that override the member's settings",
+        cure,
+        `${unit} has no line AssertPathExists=|…/raft`,
+      ),
+    )
+  if (fence === 'missing')
+    found.push({
+      ...warns(
+        'fence-missing',
+        name,
+        "its unit would also start with a configuration that is not a member's",
+        'if an old evnode.yaml comes back, the node signs blocks alone, beside the cluster',
+        'evha check RUNBOOK --fix',
+        `there is no ${dropIn}`,
+      ),
+      fix: { commands: [installMemberFence(spec).argv], undo: `rm ${dropIn}; systemctl daemon-reload` },
+    })
+  return found
+}
+
+/** A member with the files of a single sequencer gets its guard from `repair`. */
+function guardFindings({ spec, guardDrift, damage }: MemberSettings): Finding[] {
+  if (guardDrift === null || damage === 'raft') return []
+  const { guard, dropIn } = guardFiles(spec)
+  const { argv, stdin } = installGuard(spec)
+  return [
+    {
+      ...warns(
+        'guard-missing',
+        spec.name,
+        guardDrift === dropIn ? 'it has no guard' : 'its guard is not the one that this evha installs',
+        'without a guard, a member may sign heights twice after a power cut or a lost lead, and one that hangs stays out',
+        'evha check RUNBOOK --fix',
+        `${guardDrift} is missing or differs`,
+      ),
+      fix: {
+        commands: [argv],
+        stdin: String(stdin),
+        undo: `rm ${dropIn}; systemctl daemon-reload; systemctl stop ${guard}`,
+      },
+    },
+  ]
+}
+
+function restartFindings({ spec, upkeep }: MemberSettings): Finding[] {
+  const { name, unit } = spec
+  const { restart, unitFileState, restarts, limitInterval, limitBurst } = upkeep
+  const seen = (properties: string) => `systemctl show ${unit}: ${properties}`
+  const found: Finding[] = []
+  if (restart !== 'always')
+    found.push(
+      warns(
+        'restart-policy',
+        name,
+        `systemd does not always restart ${unit}`,
+        'a leader that loses the lead ends its process, and expects systemd to restart it',
+        `write Restart=always below [Service] of ${unit}, then: systemctl daemon-reload`,
+        seen(`Restart=${restart || 'no'}`),
+      ),
+    )
+  if (unitFileState === 'disabled')
+    found.push({
+      ...warns(
+        'unit-disabled',
+        name,
+        `a reboot does not start ${unit}`,
+        'after the next reboot of its host the member stays down',
+        `systemctl enable ${unit}`,
+        seen('UnitFileState=disabled'),
+      ),
+      fix: { commands: [enableUnit(unit).argv], undo: `systemctl disable ${unit}` },
+    })
+  if (limitInterval !== '' && limitInterval !== '0')
+    found.push(
+      warns(
+        'start-limit',
+        name,
+        `after ${limitBurst} starts within ${limitInterval} systemd leaves ${unit} down`,
+        'members may restart several times while the cluster elects a leader',
+        `write StartLimitIntervalSec=0 below [Unit] of ${unit}, then: systemctl daemon-reload`,
+        seen(`StartLimitIntervalUSec=${limitInterval}, StartLimitBurst=${limitBurst}`),
+      ),
+    )
+  if (restarts >= restartsMax)
+    found.push(
+      warns(
+        'restarted-often',
+        name,
+        `systemd has restarted ${unit} ${restarts} times`,
+        'the member was down each time, and if it led, the chain paused',
+        `read its last lines: journalctl -u ${unit} > FILE; evha explain-log FILE; when the cause is fixed: systemctl reset-failed ${unit}`,
+        seen(`NRestarts=${restarts}`),
+      ),
+    )
+  return found
+}
+
+/** Predicts from the bytes per block so far; a chain younger than a day is no basis for that. */
+function diskFindings(name: string, { dataBytes, freeBytes }: Upkeep, pace: Pace): Finding[] {
+  const ageDays = (pace.head * pace.blockTimeMs) / dayMs
+  if (ageDays < 1 || dataBytes === 0) return []
+  const bytesPerDay = dataBytes / ageDays
+  const days = freeBytes / bytesPerDay
+  if (!(days < roomDaysMin)) return []
+  const full = new Date(pace.nowMs + days * dayMs).toISOString().slice(0, 10)
+  return [
+    warns(
+      'disk-fills',
+      name,
+      `its disk will be full about ${full}`,
+      'a node that cannot write stops; if that happens on a quorum, the chain stops',
+      'give the disk more room',
+      `${freeBytes} bytes are free, the data has grown by ${Math.round(bytesPerDay)} bytes a day`,
+    ),
+  ]
+}
+
+function openRpc({ spec, config, resources }: MemberSettings): Finding[] {
+  const { port } = config.rpc
+  if (!resources.listening.includes(`*:${port}`)) return []
+  return [
+    notes(
+      'rpc-open',
+      spec.name,
+      `its RPC answers on every address of the host, port ${port}`,
+      "anybody who can reach the port can read the chain and the node's state",
+      `limit the port with a firewall; evha itself uses SSH`,
+      `a socket listens on *:${port}`,
+    ),
+  ]
+}

@@ -1,0 +1,209 @@
+// What evha has measured on a cluster at one time. It is plain data, so the rules can be tested on a recorded one.
+import type { NodeConfig } from '../evnode/config/config.ts'
+import type { MeasuredLink } from '../evnode/config/timing.ts'
+import type { RefusedBlock } from '../evnode/log/state-seen.ts'
+import type { NodeSpec } from '../runbook/node-spec.ts'
+import type { Reason } from '../steps/shared/cluster/members.ts'
+import type { DaAnswers } from '../steps/shared/da/answers.ts'
+import type { Late } from '../steps/shared/da/stalls.ts'
+import type { SeenChain } from '../steps/shared/facts.ts'
+import type { Finding } from '../steps/shared/finding.ts'
+import type { Binary } from '../steps/shared/host/binary.ts'
+import type { Unmeasured } from '../steps/shared/host/measured.ts'
+import type { HostResources } from '../steps/shared/host/resources.ts'
+import type { UnitState } from '../steps/shared/host/systemd/systemd.ts'
+import type { ConfigDamage } from '../steps/shared/member/own-config.ts'
+import type { ClosedLink } from '../steps/shared/preflight/links.ts'
+import type { Unmounted } from '../steps/shared/preflight/mounts.ts'
+import type { Measured } from './measured.ts'
+
+/** The quick part: who votes, and whether blocks come. */
+export interface Standing {
+  /** Epoch ms, by this workstation's clock. */
+  readonly atMs: number
+  readonly source: string
+  readonly pace: ChainPace
+  readonly nodes: readonly NodeStanding[]
+}
+
+export interface ChainPace {
+  readonly blockTimeMs: number
+  /** The chain is lazy or slow, so it may be healthy without a block while evha watches. */
+  readonly mayRest: boolean
+}
+
+export interface NodeStanding {
+  readonly spec: NodeSpec
+  /** Unknown for a host that is up and too slow to answer. */
+  readonly status: Measured<Status>
+  readonly log: Measured<LogSummary>
+  /** The same node some blocks later. */
+  readonly later: Measured<Later>
+  /** Its Raft log does not get the newest block. */
+  readonly isCutOff: Measured<boolean>
+}
+
+export interface Status {
+  /** null: evha cannot log in. */
+  readonly unit: UnitState | null
+  readonly height: number | null
+  readonly isLeader: boolean
+  readonly reason: Reason | null
+  /** What the login met. */
+  readonly refusal?: string
+}
+
+export interface Later {
+  readonly height: number | null
+  /** Its process is still the one of the first inspection. */
+  readonly hasStayedUp: boolean
+}
+
+/** Times are by the host's own clock. */
+export interface LogSummary {
+  readonly refuses: RefusedBlock | null
+  /** The last error that ended it, unless it has worked since; else ''. */
+  readonly error: string
+  /** The last block that its present process has made; 0 without one. */
+  readonly produced: number
+  /** Its present process has run for at least this long. */
+  readonly upMs: number
+  /** The time from each of its recent starts to the next one, the newest last. */
+  readonly livesMs: readonly number[]
+  /** How many of these processes in a row, up to the newest, ended with an error. */
+  readonly crashes: number
+  /** How long ago it lost the lead without being stopped, for each such time. */
+  readonly leadLostAgoMs: readonly number[]
+}
+
+/** The standing, and the members' blocks compared. A gate judges this much. */
+export interface ChainSnapshot extends Standing {
+  readonly chains: Measured<Chains>
+}
+
+export interface Chains {
+  /** Each height of this range was compared. */
+  readonly from: number
+  readonly to: number
+  /** How many heights since the last check lie below the range. */
+  readonly skipped: number
+  /** The heights at which members have different blocks, the lowest first, with each member's hash. */
+  readonly differences: readonly {
+    readonly height: number
+    readonly hashes: Readonly<Record<string, string>>
+  }[]
+}
+
+export interface Snapshot extends ChainSnapshot {
+  readonly nodes: readonly NodeSnapshot[]
+  readonly isAutoTiming: boolean
+  /** How long the inspection of the hosts' clocks took. */
+  readonly clocksMs: number
+  readonly closedLinks: Measured<readonly ClosedLink[]>
+  readonly roundTrips: Measured<readonly MeasuredLink[]>
+  /** The address that signs the next block; '' from a node that is too old to name it. */
+  readonly proposer: Measured<string>
+  readonly onDa: Measured<OnDa>
+  readonly daHeights: Measured<DaHeights>
+  /** The downtime by forced inclusion if a member were elected now. */
+  readonly forced: Measured<readonly (readonly [name: string, ms: number])[]>
+  /** Execution clients, proxies and users' connections. The code that a migration's preflight uses judges them. */
+  readonly clients: Measured<readonly Finding[]>
+  readonly route: Measured<readonly Finding[]>
+  readonly users: Measured<readonly Finding[]>
+}
+
+export interface NodeSnapshot extends NodeStanding {
+  readonly settings: Measured<MemberSettings>
+  /** The members that its Raft directory names, as `id@address`; empty when it names none. */
+  readonly raftMembers: Measured<readonly string[]>
+  readonly unmounted: Measured<readonly Unmounted[]>
+  readonly da: Measured<DaAnswers>
+  readonly daStart: Measured<DaStart>
+}
+
+/** A member's settings, and the state of its host. */
+export interface MemberSettings {
+  /** With the passphrase file that its unit names. */
+  readonly spec: NodeSpec
+  readonly config: NodeConfig
+  readonly user: string
+  readonly binary: Binary
+  readonly resources: HostResources
+  readonly upkeep: Upkeep
+  readonly execution: SeenChain['execution']
+  readonly damage: ConfigDamage | null
+  /** The fence of a member. `notYet`: an open run has its permit there, and may need to start a single sequencer. */
+  readonly fence: 'installed' | 'notYet' | 'missing'
+  /** The file of its guard that is missing or outdated; null when there is none. */
+  readonly guardDrift: string | null
+  /** Its unit keeps a DA start height. */
+  readonly hasKeeper: boolean
+  readonly isContained: boolean
+  /** The public key in its key file, base64; '' when there is none. */
+  readonly publicKey: string
+  /** What is wrong with its container, and with the secrets in its units. */
+  readonly exposed: readonly Finding[]
+}
+
+/** What a member needs to keep running for months: its unit's restarts, its disk, its clock. */
+export interface Upkeep {
+  /** `Restart=` of the unit. */
+  readonly restart: string
+  /** `enabled` when a reboot starts it. */
+  readonly unitFileState: string
+  /** How often systemd has restarted it. */
+  readonly restarts: number
+  /**
+   * More starts than `limitBurst` within this time leave it down; '0' when there is no limit, '' when the host does not
+   * report it.
+   */
+  readonly limitInterval: string
+  readonly limitBurst: string
+  /** Bytes of the node's data on the disk, without holes. */
+  readonly dataBytes: number
+  readonly freeBytes: number
+  /** Epoch ms by the host's clock. */
+  readonly clockMs: number
+  /** Why a number above is NaN. */
+  readonly unmeasured?: readonly Unmeasured[]
+}
+
+export interface DaStart {
+  /** The DA height of its next start; 0 without one. */
+  readonly kept: number
+  /** The DA height of its last included block; null when it does not answer. */
+  readonly includedAt: number | null
+  readonly wanted: number
+}
+
+/** The proposer's headers on DA, compared with the members' blocks. */
+export interface OnDa {
+  /** The DA heights that were read. */
+  readonly from: number
+  readonly to: number
+  /** The heights at which DA has a block that most members do not have. */
+  readonly contradicted: readonly number[]
+  /** The same from earlier checks. */
+  readonly earlier: readonly number[]
+}
+
+export interface DaHeights {
+  readonly progress: readonly {
+    readonly name: string
+    readonly submitted: number
+    readonly included: number
+  }[]
+  readonly submitted: Late | null
+  /** `isPruned`: its DA node no longer has the place after its last included block. */
+  readonly included: readonly (Late & { readonly name: string; readonly isPruned: boolean })[]
+}
+
+/** What a check leaves for the next one. */
+export interface LastCheck {
+  /** Every member had the same blocks up to here, but for `differences`. */
+  readonly height: number
+  readonly differences: readonly number[]
+  readonly daHeight: number
+  readonly contradicted: readonly number[]
+}

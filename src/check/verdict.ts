@@ -1,0 +1,194 @@
+import { blocks, everyNode, type Finding, notes, warns } from '../steps/shared/finding.ts'
+import { ifKnown, known, NotChecked, type Unknown } from './measured.ts'
+import { type Roster, rosterOf } from './roster.ts'
+import { sameChain, sameOnDa } from './rules/chains.ts'
+import { daRules } from './rules/da.ts'
+import { blocksCome, leadersLast, membersAreIn, raftPorts, volumes } from './rules/members.ts'
+import { sameMembers, strangerFindings } from './rules/membership.ts'
+import { ofCluster, type Rule } from './rules/rule.ts'
+import { settingsRules } from './rules/settings.ts'
+import { upkeepRules } from './rules/upkeep.ts'
+import type { ChainSnapshot, LastCheck, Snapshot } from './snapshot.ts'
+
+/** evha's word about a cluster. */
+export interface Verdict {
+  /**
+   * `healthy`: every rule that can block was checked, and passed. `degraded`: blocks come, and a finding blocks.
+   * `down`: no block comes. `unknown`: a rule that can block was not checked.
+   */
+  readonly state: 'healthy' | 'degraded' | 'down' | 'unknown'
+  /** How many more members may fail before the chain stops. */
+  readonly spare: number
+  readonly roster: Roster
+  readonly findings: readonly Finding[]
+  /** The finding to begin with; null when nothing blocks. */
+  readonly cause: Finding | null
+}
+
+const chainRules: readonly Rule<ChainSnapshot>[] = [blocksCome, membersAreIn, sameChain, leadersLast]
+
+export const rules: readonly Rule[] = [
+  ...chainRules,
+  raftPorts,
+  volumes,
+  sameMembers,
+  sameOnDa,
+  ofCluster('the execution clients', 'canBlock', ({ clients }) => known(clients)),
+  ...daRules,
+  ...settingsRules,
+  ...upkeepRules,
+  ofCluster("users' connections", 'onlyWarns', ({ users }) => known(users)),
+  ofCluster('the proxies', 'canBlock', ({ route }) => known(route)),
+]
+
+export function judge(whole: Snapshot): Verdict {
+  const strangers = strangerFindings(whole, rosterOf(whole))
+  const nodes = whole.nodes.filter(({ spec }) => !strangers.some(({ host }) => host === spec.name))
+  return verdictOf({ ...whole, nodes }, rules, strangers)
+}
+
+/** The same by the rules that need only the chain's part of the snapshot. */
+export const judgeChain = (snapshot: ChainSnapshot): Verdict => verdictOf(snapshot, chainRules, [])
+
+/** The rules that an unknown value has kept from judging. */
+interface Unchecked {
+  readonly host: string
+  readonly missing: Unknown
+  readonly rules: Pick<Rule, 'checks' | 'canBlock'>[]
+}
+
+function verdictOf<S extends ChainSnapshot>(
+  snapshot: S,
+  all: readonly Rule<S>[],
+  more: readonly Finding[],
+): Verdict {
+  const roster = rosterOf(snapshot)
+  const judged: Finding[] = []
+  const unchecked: Unchecked[] = []
+  for (const rule of all)
+    for (const { host, judge } of rule.cases(snapshot, roster)) {
+      try {
+        judged.push(...judge())
+      } catch (thrown) {
+        if (!(thrown instanceof NotChecked)) throw thrown
+        const owner = snapshot.nodes.find((node) => Object.values(node).includes(thrown.missing))
+        const at = host === everyNode ? (owner?.spec.name ?? host) : host
+        const same = unchecked.find(
+          (one) => one.host === at && one.missing.unknown === thrown.missing.unknown,
+        )
+        if (same === undefined) unchecked.push({ host: at, missing: thrown.missing, rules: [rule] })
+        else if (!same.rules.includes(rule)) same.rules.push(rule)
+      }
+    }
+  const found = withCauses([...judged, ...more], roster)
+  const isBlocked = found.some(({ level }) => level === 'blocks')
+  const hasTask = found.some(({ level, id }) => level === 'blocks' && id !== 'member-waits')
+  const findings = [...found, ...unchecked.map((one) => notChecked(one, hasTask))]
+  const cause = causeAmong(findings)
+  return {
+    state: stateOf(roster, isBlocked, cause),
+    spare: Math.max(0, roster.voting.length - roster.quorum),
+    roster,
+    findings,
+    cause,
+  }
+}
+
+function stateOf({ produces }: Roster, isBlocked: boolean, cause: Finding | null): Verdict['state'] {
+  if (produces === false) return 'down'
+  if (produces === true && isBlocked) return 'degraded'
+  return cause === null && produces === true ? 'healthy' : 'unknown'
+}
+
+/** Beside a finding that blocks it is a warning, so that the blockers are the things to do. */
+function notChecked({ host, missing, rules: left }: Unchecked, isBlocked: boolean): Finding {
+  const level = !left.some(({ canBlock }) => canBlock) ? notes : isBlocked ? warns : blocks
+  return level(
+    'not-checked',
+    host,
+    `not checked: ${missing.unknown.replace(`${host}: `, '')}`,
+    'evha concludes nothing from what it could not measure',
+    missing.cure ??
+      `see what keeps ${host === everyNode ? 'the hosts' : host} from answering: uptime; df -h; journalctl -p err -n 20`,
+    `without it evha cannot check ${left.map(({ checks }) => checks).join('; ')}`,
+  )
+}
+
+const absences: readonly Finding['id'][] = [
+  'member-stopped',
+  'member-restarts',
+  'member-silent',
+  'member-stuck',
+  'member-waits',
+]
+
+/** A repair refuses a host with one of these, so such a finding takes the place of the member's absence. */
+const hostCauses: readonly Finding['id'][] = [
+  'volume-unmounted',
+  'raft-port-closed',
+  'disk-full',
+  'read-only',
+]
+
+function withCauses(findings: readonly Finding[], { voting, quorum }: Roster): Finding[] {
+  const has = (host: string, ids: readonly Finding['id'][]) =>
+    findings.some((one) => one.host === host && ids.includes(one.id))
+  return findings.flatMap((one) => {
+    if (!absences.includes(one.id)) return [one]
+    if (has(one.host, hostCauses)) return []
+    if (voting.length >= quorum || !has(one.host, ['raft-off'])) return [one]
+    const cure = `do not start it, because its files have Raft off. Bring the other nodes back, then: evha repair RUNBOOK ${one.host}; if they are lost: evha recover RUNBOOK`
+    return [{ ...one, id: 'member-waits' as const, cure }]
+  })
+}
+
+/** What does harm first, then what makes other fixes fail, then the members, and last what only follows from those. */
+const order: readonly (Finding['id'] | 'any other')[] = [
+  'signs-alone',
+  'chain-forked',
+  ...hostCauses,
+  'not-a-member',
+  'members-unlisted',
+  'da-token-expired',
+  'da-unreachable',
+  'member-forked',
+  'member-state-broken',
+  'member-stopped',
+  'member-restarts',
+  'member-stuck',
+  'member-silent',
+  'host-lost',
+  'chain-down',
+  'any other',
+  'da-not-submitted',
+  'da-inclusion-stuck',
+  'not-checked',
+  'member-waits',
+]
+
+function causeAmong(findings: readonly Finding[]): Finding | null {
+  const rank = ({ id }: Finding) => order.indexOf(order.includes(id) ? id : 'any other')
+  return findings.filter(({ level }) => level === 'blocks').sort((a, b) => rank(a) - rank(b))[0] ?? null
+}
+
+/** The place from which the next check continues. Heights count as compared only when every node took part. */
+export function lastCheckAfter(
+  { chains, onDa }: Pick<Snapshot, 'chains' | 'onDa'>,
+  heights: readonly (number | null)[],
+  before: LastCheck | undefined,
+): LastCheck {
+  const [compared, read] = [ifKnown(chains), ifKnown(onDa)]
+  const isComplete = compared !== undefined && !heights.includes(null)
+  const differences = compared?.differences.map(({ height }) => height) ?? []
+  return {
+    height: isComplete ? Math.min(...heights.map((height) => height ?? 0)) : (before?.height ?? 0),
+    differences: isComplete ? differences : [...new Set([...differences, ...(before?.differences ?? [])])],
+    daHeight: read?.to ?? before?.daHeight ?? 0,
+    contradicted:
+      read === undefined
+        ? (before?.contradicted ?? [])
+        : [...read.earlier, ...read.contradicted].sort((a, b) => a - b).slice(0, contradictionsKept),
+  }
+}
+
+const contradictionsKept = 256

@@ -1,0 +1,116 @@
+// How the snapshot's values come from the nodes' answers.
+import { expect, test } from 'vitest'
+import { compareChains, contradictedBy } from '../../src/check/inspect/chains.ts'
+import { staysUp, summaryOf } from '../../src/check/inspect/standing.ts'
+import { NotChecked } from '../../src/check/measured.ts'
+import type { HeaderBlob } from '../../src/evnode/da-blob.ts'
+import type { LogEvent } from '../../src/evnode/log/logs.ts'
+import type { MemberStatus } from '../../src/steps/shared/cluster/members.ts'
+import type { CommonContext, Host } from '../../src/steps/shared/step.ts'
+import { recording } from '../remote/recording.ts'
+
+/** Three members at these heights. `hashOf` is null for a block that node-3 does not serve. */
+function compared(
+  heights: readonly number[],
+  hashOf: (height: number) => string | null,
+  from = 1,
+  also: number[] = [],
+) {
+  const block = (name: string, height: number) => {
+    const hash = name === 'node-3' ? hashOf(height) : 'good'
+    return hash === null ? { kind: 'closed' } : { kind: 'ok', value: { hash } }
+  }
+  const context = {
+    now: () => 0,
+    sleep: () => Promise.resolve(),
+    rpc: ({ spec: { name } }: Host) => ({
+      block: async (height: number) => block(name, height),
+      blocks: async (all: number[]) => all.map((height) => block(name, height)),
+    }),
+  } as unknown as CommonContext
+  const stores = heights.map((height, k) => ({ host: { spec: { name: `node-${k + 1}` } } as Host, height }))
+  return compareChains(context, stores, { from, also })
+}
+const heightsIn = async (...args: Parameters<typeof compared>) =>
+  (await compared(...args)).differences.map(({ height }) => height)
+
+test('one block that differs below common ones is found at any height since the last check', async () => {
+  for (const odd of [1, 159, 200, 201, 299])
+    expect(await heightsIn([300, 301, 299], (height) => (height === odd ? 'other' : 'good'))).toEqual([odd])
+})
+
+test('a fork is named with its first block, however old that is, and also on a member far behind', async () => {
+  const [first] = await heightsIn([2_000_000, 2_000_001, 1_500_000], (height) =>
+    height >= 1_234 ? 'other' : 'good',
+  )
+  expect(first).toBe(1_234)
+})
+
+test('the limit is stated, and a height that differed before is compared again', async () => {
+  const at7 = (height: number) => (height === 7 ? 'other' : 'good')
+  expect(await compared([5_000, 5_000, 5_000], at7, 101)).toMatchObject({
+    from: 4_001,
+    to: 5_000,
+    skipped: 3_900,
+    differences: [],
+  })
+  expect(await heightsIn([5_000, 5_000, 5_000], at7, 4_990, [7])).toEqual([7])
+})
+
+test('a member whose block cannot be read does not pass for equal', async () => {
+  await expect(compared([10, 11, 12], (height) => (height === 4 ? null : 'good'))).rejects.toThrow(NotChecked)
+})
+
+test("only the proposer's own signature on DA contradicts the members", () => {
+  const blob = (height: number, hash: string, validSignature = true) =>
+    ({ header: { height }, hash, validSignature }) as HeaderBlob
+  const hashes = new Map(
+    [1, 2, 3, 4].map((height) => [height, { a: 'x', b: 'x', c: height === 4 ? 'y' : 'x' }]),
+  )
+  const headers = [blob(1, 'x'), blob(2, 'forged', false), blob(3, 'y'), blob(4, 'y'), blob(9, 'unknown')]
+  expect(contradictedBy(headers, hashes)).toEqual([3, 4])
+})
+
+const logged = (text: string) =>
+  text.split(' ').map((word) => {
+    const [kind, seconds] = word.split('@')
+    return { kind, atMs: Number(seconds) * 1_000, height: 5, error: 'boom' } as LogEvent
+  })
+
+test('a log tells how long each process lived, and a lost lead from a stop', () => {
+  const events = logged(
+    'produced@0 shuttingDown@1 leaderLockLost@1 raftInitialized@2 leaderLockLost@10 raftInitialized@12 fatal@14 raftInitialized@15 fatal@17 raftInitialized@18 syncing@20',
+  )
+  expect(summaryOf(events)).toMatchObject({
+    upMs: 2_000,
+    livesMs: [10_000, 3_000, 3_000],
+    crashes: 2,
+    leadLostAgoMs: [10_000],
+    produced: 0,
+    error: '',
+  })
+  expect(summaryOf(logged('produced@0 leaderLockLost@4')).leadLostAgoMs).toEqual([0])
+})
+
+test.each([
+  ['a process that systemd never restarted is asked once', 0, 3_000, true, 0],
+  ['a young one that ends after 3 s has not stayed up', 4, 3_000, false, 3_000],
+  ['a young one is watched until it has run for 5 s', 4, 60_000, true, 5_000],
+])('%s', async (_, restarts, livesMs, hasStayedUp, tookMs) => {
+  let nowMs = 0
+  const remote = recording('node-1', () => ({
+    stdout: `ActiveState=active\nInvocationID=${nowMs < livesMs ? 'a' : 'b'}\n`,
+  }))
+  const status = {
+    host: { spec: { unit: 'u' }, remote },
+    unit: { active: 'active', invocation: 'a', restarts },
+  }
+  const sleep = async (ms: number) => {
+    nowMs += ms
+  }
+  const context = { now: () => nowMs, sleep } as unknown as CommonContext
+  expect(await staysUp(context, status as unknown as MemberStatus, { value: summaryOf([]) })).toEqual({
+    value: hasStayedUp,
+  })
+  expect(nowMs).toBe(tookMs)
+})
