@@ -57,7 +57,7 @@ const nodesStarted = (...nodes: string[]) =>
  */
 async function refused(args: readonly string[], code: number, words: RegExp, cure: RegExp): Promise<void> {
   // The chain makes blocks meanwhile, and each member renews its DA start height.
-  const ofChain = /\/ev-node\/raft\/|\/evha\/da($|\/start-height)/
+  const ofChain = /\/ev-node\/raft($|\/)|\/evha\/da($|\/start-height)/
   const before = worldOf(lab, ofChain)
   const ended = await lab.evha('repair', ...args, '--json', ...confirm(lab, 'repair'))
   expect(ended.code, ended.stderr).toBe(code)

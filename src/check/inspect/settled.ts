@@ -1,6 +1,7 @@
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { claimPath } from '../../steps/shared/host/fence/claim.ts'
 import { memberFenceFiles } from '../../steps/shared/host/fence/member-fence.ts'
+import { permitDirs } from '../../steps/shared/host/fence/permits.ts'
 import { fileExists } from '../../steps/shared/host/files/swap.ts'
 import { readNodeFiles } from '../../steps/shared/host/systemd/started-node.ts'
 import { permitDropInPath } from '../../steps/shared/host/systemd/unit-files.ts'
@@ -12,19 +13,22 @@ import type { Host, StepContext } from '../../steps/shared/step.ts'
  * Whether the source, or without it another host, has the files of a finished cluster, and no run has claimed it. Such
  * a chain is a cluster even while none of its nodes runs.
  */
-export async function isSettledCluster(context: StepContext): Promise<boolean> {
+export async function isSettledCluster(context: StepContext, isNew: boolean): Promise<boolean> {
   const { nodes, source } = context
   const asked = nodes.includes(source) ? [source] : nodes
-  return (await Promise.all(asked.map((host) => unlessUnread(() => isSettled(context, host))))).includes(true)
+  return (
+    await Promise.all(asked.map((host) => unlessUnread(() => isSettled(context, host, isNew))))
+  ).includes(true)
 }
 
-async function isSettled(context: StepContext, host: Host): Promise<boolean> {
+async function isSettled(context: StepContext, host: Host, isNew: boolean): Promise<boolean> {
   const { spec } = host
   const { load, dropIns } = await unitStateOn(context, host)
   if (load !== 'loaded' || dropIns.includes(permitDropInPath(spec))) return false
-  // The fence says it also when the node's home cannot be read.
-  const isMember =
-    dropIns.includes(memberFenceFiles(spec).dropIn) ||
-    effectiveConfig(await readNodeFiles(context, host)).raft.enable
+  // The fence says it also when the node's home cannot be read. On hosts that were emptied for a new chain it is a leftover.
+  const isFenced =
+    dropIns.includes(memberFenceFiles(spec).dropIn) &&
+    (!isNew || (await fileExists(context, host, `${permitDirs(spec).durable}/raft`)))
+  const isMember = isFenced || effectiveConfig(await readNodeFiles(context, host)).raft.enable
   return isMember && !(await fileExists(context, host, claimPath(spec)))
 }

@@ -132,7 +132,7 @@ async function preflightOn(
     facts,
     rows,
     isCluster,
-  } = (await isSettledCluster(context))
+  } = (await isSettledCluster(context, isNew))
     ? { findings: [], facts: null, rows: null, isCluster: true }
     : await inspect(context)
   if (isCluster) {
