@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
+import { defaults } from '../../src/runbook/defaults.ts'
 import { confirm, did, type Hosts, realNode, signedTwice, withHosts } from './hosts.ts'
 import { hostsTest } from './hosts-test.ts'
 import { runbooks } from './staging.ts'
@@ -43,7 +44,7 @@ hostsTest(
         await typed(hosts, 0, 'check', hosts.runbook)
         if (realNode) {
           const nodes = [1, 2, 3].map((k) => ({ host: 'node-3', address: `127.0.0.${40 + k}`, own: `/${k}` }))
-          const { production, staging } = runbooks(hosts, nodes)
+          const { production, staging } = runbooks(hosts, nodes, defaults.window.budgetSeconds)
           await typed(hosts, 0, 'rehearse', staging, '--production', production)
         }
         await typed(hosts, 4, 'migrate', hosts.runbook, ...confirm(hosts, 'cutover', 'commit'))

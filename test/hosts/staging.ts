@@ -10,7 +10,11 @@ export interface Staged {
   readonly own: string
 }
 
-export function runbooks(hosts: Hosts, nodes: readonly Staged[]): { production: string; staging: string } {
+export function runbooks(
+  hosts: Hosts,
+  nodes: readonly Staged[],
+  budgetSeconds = 20,
+): { production: string; staging: string } {
   const production = join(hosts.stateDir, 'production.yaml')
   writeFileSync(production, readFileSync(hosts.runbook, 'utf8').replace('staging: true', 'staging: false'))
   const node = ({ host, address, own }: Staged, k: number) => `  - name: stage-${k + 1}
@@ -39,7 +43,7 @@ nodes:
 ${nodes.map(node).join('')}source: stage-1
 raft: { port: 6001 }
 p2p: { port: 8676 }
-window: { budgetSeconds: 20, soakSeconds: 3 }
+window: { budgetSeconds: ${budgetSeconds}, soakSeconds: 3 }
 staging: true
 `,
   )

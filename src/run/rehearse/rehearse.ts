@@ -117,7 +117,7 @@ async function once(
   const first = await startRun(migration, runbookPath, confirmed('cutover', 'commit'), overrunning)
   seen.run = first.run
   read(seen, options.stateDir)
-  mustEnd(first, 'returned', 'after the overrun the old sequencer did not produce again')
+  mustEnd(first, 'returned', 'the cutover with an overrun did not end as planned')
   seen.overrunMs = returnedAfter(seen.records, runbook.window.budgetSeconds)
 
   tell('the migration again, complete')
@@ -131,7 +131,7 @@ async function once(
   tell('the rollback to the single sequencer')
   const back = await rollbackRun(first.run, confirmed('rollback'))
   read(seen, options.stateDir)
-  mustEnd(back, 'rolledBack', 'after the rollback the old sequencer did not produce again')
+  mustEnd(back, 'rolledBack', 'the rollback did not finish')
   seen.rollbackMs = rolledBackAfter(seen.records)
   if (seen.signedTwice.length > 0) throw failed(`heights were signed twice: ${seen.signedTwice.join(', ')}`)
 }

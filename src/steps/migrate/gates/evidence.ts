@@ -190,7 +190,7 @@ function overBudget(
   sealMs: number,
 ): EvhaError {
   const slowest = parts.reduce((one, other) => (other.p95Ms > one.p95Ms ? other : one))
-  const why = delays.map(([, words]) => `; ${words}`).join('')
+  const why = delays.map(([label, words]) => `; ${label}: ${words}`).join('')
   return blocked(
     `the chain would be down for up to ${seconds(sumP95(parts))} (p95)${sealMs === 0 ? '' : `, after ${seconds(sealMs)} in which it seals its last transactions`}, longer than the budget of ${seconds(budgetMs)}; the slowest part is "${windowParts[slowest.name]}" with ${seconds(slowest.p95Ms)}${why}`,
     'make the slow part faster, then `evha resume`, which copies the latest changes and predicts the window again; or allow a longer downtime: `evha resume --budget SECONDS`',
