@@ -104,7 +104,11 @@ test.skipIf(!hasReleased(releases.second))(
 
       const unfenced = ({ findings }: CheckReport) =>
         findings.filter(({ what }) => what.includes('would also start')).map(({ host }) => host)
-      expect(unfenced(await checked(lab, 0))).toEqual(['node-2', 'node-3'])
+      // The second signer's headers stay on DA: a blocker when they are first seen, and a warning afterwards.
+      expect(blockers(await checked(lab, 3))).toMatchObject([{ id: 'da-contradicts' }])
+      const again = await checked(lab, 0)
+      expect(again.findings).toContainEqual(expect.objectContaining({ id: 'da-contradicts', level: 'warns' }))
+      expect(unfenced(again)).toEqual(['node-2', 'node-3'])
       const fixed = await lab.evha('check', lab.runbook, '--fix', '--yes', '--json')
       expect(fixed.code, fixed.stderr).toBe(0)
       expect(unfenced(JSON.parse(fixed.stdout) as CheckReport)).toEqual([])

@@ -47,70 +47,84 @@ test(
   'a quorum is lost in a restart: abort ends the run, recover fetches the last blocks, and migrate leads to a cluster again',
   { tags: 'shard-12' },
   () =>
-    withLab(3, async (lab) => {
-      await cluster(lab, 'finish')
-      const restart = [
-        'restart',
-        lab.runbook,
-        '--config',
-        'raft.heartbeat_timeout=400ms',
-        ...confirm(lab, 'restart'),
-      ]
-      await killedAt('step.restartNode.before', lab, ...restart)
-      const { serving, gone, signedTwice } = await losesQuorum(lab)
+    withLab(
+      3,
+      async (lab) => {
+        await cluster(lab, 'finish')
+        const restart = [
+          'restart',
+          lab.runbook,
+          '--config',
+          'raft.heartbeat_timeout=400ms',
+          ...confirm(lab, 'restart'),
+        ]
+        await killedAt('step.restartNode.before', lab, ...restart)
+        const { serving, gone, signedTwice } = await losesQuorum(lab)
 
-      const aborted = reportOf(await lab.evha('abort', '--json'), 5)
-      expect(aborted.leftBehind.join()).toMatch(/node-1 was left out.*node-2 was left out/)
-      const down = await lab.evha('check', lab.runbook, '--json')
-      expect((JSON.parse(down.stdout) as CheckReport).findings.map(({ cure }) => cure).join()).toContain(
-        `evha recover ${lab.runbook}`,
-      )
+        const aborted = reportOf(await lab.evha('abort', '--json'), 5)
+        expect(aborted.leftBehind.join()).toMatch(/node-1 was left out.*node-2 was left out/)
+        const down = await lab.evha('check', lab.runbook, '--json')
+        expect((JSON.parse(down.stdout) as CheckReport).findings.map(({ cure }) => cure).join()).toContain(
+          `evha recover ${lab.runbook}`,
+        )
 
-      const mistyped = await lab.evha('recover', lab.runbook, '--dry-run', '--lost', 'node1')
-      expect(mistyped.code).toBe(2)
-      expect(mistyped.stderr).toContain('--lost: the runbook has no node node1')
-      const unnamed = await lab.evha('recover', lab.runbook, ...confirm(lab, 'recover'))
-      expect(unnamed.code, unnamed.stderr).toBe(4)
-      expect(unnamed.stderr).toContain('counts only together with --lost node-1,node-2')
-      expect(unnamed.stderr).toContain('FORK')
-      const recovered = await lab.evha(
-        'resume',
-        '--json',
-        '--lost',
-        'node-1,node-2',
-        ...confirm(lab, 'recover'),
-      )
-      expect(reportOf(recovered, 0)).toMatchObject({
-        procedure: 'recover',
-        outcome: 'recovered',
-        producing: { by: 'single', node: 'node-3' },
-      })
-      expect(await nextBlockOf(lab, 'node-3', 30_000)).not.toBeNull()
-      expect(readFileSync(lab.runbook, 'utf8')).toMatch(/^source: node-3$/m)
+        const mistyped = await lab.evha('recover', lab.runbook, '--dry-run', '--lost', 'node1')
+        expect(mistyped.code).toBe(2)
+        expect(mistyped.stderr).toContain('--lost: the runbook has no node node1')
+        const unnamed = await lab.evha('recover', lab.runbook, ...confirm(lab, 'recover'))
+        expect(unnamed.code, unnamed.stderr).toBe(4)
+        expect(unnamed.stderr).toContain('counts only together with --lost node-1,node-2')
+        expect(unnamed.stderr).toContain('FORK')
+        const recovered = await lab.evha(
+          'resume',
+          '--json',
+          '--lost',
+          'node-1,node-2',
+          ...confirm(lab, 'recover'),
+        )
+        expect(reportOf(recovered, 0)).toMatchObject({
+          procedure: 'recover',
+          outcome: 'recovered',
+          producing: { by: 'single', node: 'node-3' },
+        })
+        expect(await nextBlockOf(lab, 'node-3', 30_000)).not.toBeNull()
+        expect(readFileSync(lab.runbook, 'utf8')).toMatch(/^source: node-3$/m)
+        const proxied = readFileSync(`${lab.proxy?.dir}/var/lib/evha-proxy/${lab.chain}.cfg`, 'utf8')
+        expect([...new Set(proxied.match(/(?<=^\s*server )node-\d/gm))]).toEqual(['node-3'])
 
-      // Each host is fenced before the next one comes back, so the old members never are a quorum.
-      await labControl(lab.stateDir, 'accept-links', serving)
-      const unused = () => lab.on(serving, 'test -e var/lib/ev-node/config/evnode.yaml.evha-new')
-      expect((await unused()).code).toBe(0)
-      expect((await lab.evha('abort', aborted.run)).stderr).toContain(`cleaned: ${serving}`)
-      expect((await unused()).code).toBe(1)
-      reportOf(
-        await lab.evha('recover', lab.runbook, '--json', '--lost', gone, '--confirm', `recover=${lab.chain}`),
-        0,
-      )
-      expect((await lab.on(serving, 'systemctl start ev-node.service')).code).toBe(1)
-      await comesBack(lab, gone)
-      const findings = async () =>
-        (JSON.parse((await lab.evha('check', lab.runbook, '--json')).stdout) as CheckReport).findings
-      await expect
-        .poll(findings)
-        .toContainEqual(expect.objectContaining({ id: 'member-not-fenced', host: gone }))
-      reportOf(await lab.evha('recover', lab.runbook, '--json', ...confirm(lab, 'recover')), 0)
-      await cluster(lab, 'finish')
-      const checked = await lab.evha('check', lab.runbook)
-      expect(checked.code, checked.stdout + checked.stderr).toBe(0)
-      expect(signedTwice()).toEqual([])
-    }),
+        // Each host is fenced before the next one comes back, so the old members never are a quorum.
+        await labControl(lab.stateDir, 'accept-links', serving)
+        const unused = () => lab.on(serving, 'test -e var/lib/ev-node/config/evnode.yaml.evha-new')
+        expect((await unused()).code).toBe(0)
+        expect((await lab.evha('abort', aborted.run)).stderr).toContain(`cleaned: ${serving}`)
+        expect((await unused()).code).toBe(1)
+        reportOf(
+          await lab.evha(
+            'recover',
+            lab.runbook,
+            '--json',
+            '--lost',
+            gone,
+            '--confirm',
+            `recover=${lab.chain}`,
+          ),
+          0,
+        )
+        expect((await lab.on(serving, 'systemctl start ev-node.service')).code).toBe(1)
+        await comesBack(lab, gone)
+        const findings = async () =>
+          (JSON.parse((await lab.evha('check', lab.runbook, '--json')).stdout) as CheckReport).findings
+        await expect
+          .poll(findings)
+          .toContainEqual(expect.objectContaining({ id: 'member-not-fenced', host: gone }))
+        reportOf(await lab.evha('recover', lab.runbook, '--json', ...confirm(lab, 'recover')), 0)
+        await cluster(lab, 'finish')
+        const checked = await lab.evha('check', lab.runbook)
+        expect(checked.code, checked.stdout + checked.stderr).toBe(0)
+        expect(signedTwice()).toEqual([])
+      },
+      withProxy,
+    ),
 )
 
 test(

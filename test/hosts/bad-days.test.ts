@@ -80,8 +80,7 @@ async function raftPortIsDropped(hosts: Hosts): Promise<void> {
     await repair(hosts, node),
   ]
   expect(restarted.code, restarted.stderr).toBe(3)
-  expect(restarted.stderr).toContain(node)
-  expect(restarted.stderr).toContain('5001')
+  expect(restarted.stderr).toMatch(new RegExp(`${node}: .* cannot reach its Raft port`))
   expect(repaired.code, repaired.stderr).toBe(3)
   expect(repaired.stderr).toContain('open TCP 5001')
   await firewall('del')

@@ -87,7 +87,7 @@ const crashes: Fault = {
   fix: ['systemctl reset-failed', pastes('node-3', /systemctl reset-failed \S+/)],
 }
 
-const byEvha = (hosts: Hosts): readonly Fault[] => [
+const byRepair: readonly Fault[] = [
   {
     breaks: dropsLine('AssertPathExists', 'node-2'),
     says: /no longer asks for the permit/,
@@ -102,6 +102,9 @@ const byEvha = (hosts: Hosts): readonly Fault[] => [
     says: /its key is not the one that signs/,
     fix: ['copy signer.json and its passphrase', inTurn(copies(signer, 'node-1', 'node-3'), types)],
   },
+]
+
+const byRestart = (hosts: Hosts): readonly Fault[] => [
   {
     breaks: onAll((host) => configures(host, { 'raft.trailing_logs': 300 })),
     says: /its Raft log reaches back/,
@@ -126,16 +129,21 @@ const byEvha = (hosts: Hosts): readonly Fault[] => [
   },
 ]
 
-hostsTest('each fix for a cluster removes its finding', { tags: 'shard-13' }, () =>
+const onCluster = (rounds: (hosts: Hosts) => readonly (readonly Fault[])[]) =>
   withHosts(3, async (hosts) => {
     const { code, stderr } = await migrate(hosts, 'cutover', 'commit', 'finish')
     expect(code, stderr).toBe(0)
-    await tries(hosts, upkeep)
-    for (const fault of [fillingDisk, crashes, ...byEvha(hosts)])
-      await tries(hosts, [fault], { waitMs: 30_000 })
+    for (const round of rounds(hosts)) await tries(hosts, round, { waitMs: 30_000 })
     await oneChain(hosts, hosts.names)
     expect(signedTwice(hosts)).toEqual([])
-  }),
+  })
+
+hostsTest('each fix for a cluster, by hand or by a repair, removes its finding', { tags: 'shard-13' }, () =>
+  onCluster(() => [upkeep, ...[fillingDisk, crashes, ...byRepair].map((fault) => [fault])]),
+)
+
+hostsTest('each fix for a cluster by a restart removes its finding', { tags: 'shard-13' }, () =>
+  onCluster((hosts) => byRestart(hosts).map((fault) => [fault])),
 )
 
 const client = (to: string) =>
