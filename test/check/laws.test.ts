@@ -73,7 +73,9 @@ test('whatever is wrong with the members: one cause, whose fix is neither refuse
     // A slow host is never called lost, and never sent to a recovery.
     const slow = name.split(',').flatMap((one, k) => (one === 'slow' ? [`node-${k + 1}`] : []))
     expect(
-      findings.filter(({ host, id, level }) => slow.includes(host) && level === 'blocks' && id !== 'not-checked'),
+      findings.filter(
+        ({ host, id, level }) => slow.includes(host) && level === 'blocks' && id !== 'not-checked',
+      ),
       name,
     ).toEqual([])
     // A gate and the last lines say what check says.

@@ -1,4 +1,4 @@
-// Bad days of one cluster, one after the other, that need systemd, a network and hosts that are switched off.
+// Bad days of a cluster that need systemd, a network and hosts that are switched off.
 import { expect } from 'vitest'
 import type { CheckReport, Report } from '../../src/run/api.ts'
 import { includesHead, makesBlocks, oneChain } from './blocks.ts'
@@ -174,7 +174,7 @@ async function timed<T>(what: string, work: () => Promise<T>): Promise<T> {
 }
 
 hostsTest(
-  'old files, a dropped Raft port, a missing volume and hosts that are off are each named, with a cure; a lost quorum is recovered and migrated again',
+  'old files and a dropped Raft port are each named, with a cure',
   { tags: 'shard-10', timeout: 900_000 },
   () =>
     withHosts(count, async (hosts) => {
@@ -185,6 +185,17 @@ hostsTest(
       await oldFilesComeBack(hosts)
       await leadersPortIsDropped(hosts)
       await raftPortIsDropped(hosts)
+      expect(signedTwice(hosts)).toEqual([])
+    }),
+)
+
+hostsTest(
+  'a missing volume and hosts that are off are each named, with a cure; a lost quorum is recovered and migrated again',
+  { tags: 'shard-10', timeout: 900_000 },
+  () =>
+    withHosts(count, async (hosts) => {
+      const made = await migrate(hosts, 'cutover', 'commit', 'finish')
+      expect(made.code, made.stderr).toBe(0)
       await volumeIsMissing(hosts, 'node-2')
       await hostsAreOff(hosts)
       await recoversAndMigrates(hosts)

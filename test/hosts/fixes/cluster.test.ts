@@ -138,8 +138,12 @@ const onCluster = (rounds: (hosts: Hosts) => readonly (readonly Fault[])[]) =>
     expect(signedTwice(hosts)).toEqual([])
   })
 
-hostsTest('each fix for a cluster, by hand or by a repair, removes its finding', { tags: 'shard-13' }, () =>
-  onCluster(() => [upkeep, ...[fillingDisk, crashes, ...byRepair].map((fault) => [fault])]),
+hostsTest('each fix for a cluster by hand removes its finding', { tags: 'shard-13' }, () =>
+  onCluster(() => [upkeep, [fillingDisk], [crashes]]),
+)
+
+hostsTest('each fix for a cluster by a repair removes its finding', { tags: 'shard-13' }, () =>
+  onCluster(() => byRepair.map((fault) => [fault])),
 )
 
 hostsTest('each fix for a cluster by a restart removes its finding', { tags: 'shard-13' }, () =>
