@@ -71,7 +71,7 @@ test('each member submits with the token of its own DA node; check names a wrong
     expect(await whats()).toEqual(nodes.map((node) => `${node}: DA on ADDRESS still syncs`))
     await daBecomes(lab, { behind: 0, balance: 0 })
     expect((await check(lab)).findings.map(({ what }) => what)).toContainEqual(
-      expect.stringMatching(/^celestia12 of DA .* has no funds/),
+      expect.stringMatching(/^celestia12 of DA .* has no funds for a submission$/),
     )
     await daBecomes(lab, { balance: 1e12 })
 

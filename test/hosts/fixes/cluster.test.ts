@@ -129,25 +129,32 @@ const byRestart = (hosts: Hosts): readonly Fault[] => [
   },
 ]
 
-const onCluster = (rounds: (hosts: Hosts) => readonly (readonly Fault[])[]) =>
+async function triesEach(hosts: Hosts, faults: readonly Fault[]): Promise<void> {
+  for (const fault of faults) await tries(hosts, [fault], { waitMs: 30_000 })
+}
+
+const onCluster = (work: (hosts: Hosts) => Promise<void>) =>
   withHosts(3, async (hosts) => {
     const { code, stderr } = await migrate(hosts, 'cutover', 'commit', 'finish')
     expect(code, stderr).toBe(0)
-    for (const round of rounds(hosts)) await tries(hosts, round, { waitMs: 30_000 })
+    await work(hosts)
     await oneChain(hosts, hosts.names)
     expect(signedTwice(hosts)).toEqual([])
   })
 
 hostsTest('each fix for a cluster by hand removes its finding', { tags: 'shard-13' }, () =>
-  onCluster(() => [upkeep, [fillingDisk], [crashes]]),
+  onCluster(async (hosts) => {
+    await tries(hosts, upkeep)
+    await triesEach(hosts, [fillingDisk, crashes])
+  }),
 )
 
 hostsTest('each fix for a cluster by a repair removes its finding', { tags: 'shard-13' }, () =>
-  onCluster(() => byRepair.map((fault) => [fault])),
+  onCluster((hosts) => triesEach(hosts, byRepair)),
 )
 
 hostsTest('each fix for a cluster by a restart removes its finding', { tags: 'shard-13' }, () =>
-  onCluster((hosts) => byRestart(hosts).map((fault) => [fault])),
+  onCluster((hosts) => triesEach(hosts, byRestart(hosts))),
 )
 
 const client = (to: string) =>
