@@ -1,3 +1,6 @@
+export const hourMs = 3_600_000
+export const dayMs = 24 * hourMs
+
 /** A readable duration: `310 ms`, `5.1 s`, `2 min 5 s`, `3 h 4 min`. */
 export function duration(ms: number): string {
   const rounded = Math.round(ms)

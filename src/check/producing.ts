@@ -42,7 +42,7 @@ function ofCluster({ seats, voting, quorum, leader, head, hasRisen }: Roster): s
   const unknown = seats.filter(({ is }) => is === 'unknown')
   const out = seats.filter(({ is }) => is !== 'in' && is !== 'unknown')
   const spare = voting.length - quorum
-  // A new block proves a quorum, whoever evha could count.
+  // A new block proves a quorum, even when evha has counted fewer members.
   const mayFail =
     spare >= 0 && unknown.length === 0
       ? [`${spare === 0 ? 'no' : spare} more may fail`]

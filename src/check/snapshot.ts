@@ -135,12 +135,12 @@ export interface MemberSettings {
   readonly damage: ConfigDamage | null
   /** The fence of a member. `notYet`: an open run has its permit there, and may need to start a single sequencer. */
   readonly fence: 'installed' | 'notYet' | 'missing'
-  /** The file of its guard that is missing or outdated; null when there is none. */
+  /** The file of its guard that is missing or outdated; null when all of them are current. */
   readonly guardDrift: string | null
   /** Its unit keeps a DA start height. */
   readonly hasKeeper: boolean
   readonly isContained: boolean
-  /** The public key in its key file, base64; '' when there is none. */
+  /** The public key in its key file, base64; '' without a key file. */
   readonly publicKey: string
   /** What is wrong with its container, and with the secrets in its units. */
   readonly exposed: readonly Finding[]

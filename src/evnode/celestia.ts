@@ -1,5 +1,7 @@
 // What a submission costs on Celestia, and when one of its tokens ends (node.md: Celestia).
+
 import type { Secret } from '../base/secret.ts'
+import { dayMs } from '../base/time-words.ts'
 import { objectOr } from './json.ts'
 
 /** The lowest price that validators accept, utia for a unit of gas. */
@@ -7,8 +9,6 @@ const gasPriceMin = 0.004
 const submissionGas = 75_000
 /** A blob's place in the transaction, and its first share of 512 bytes at 8 gas each. */
 const [blobGas, shareGas] = [700, 4_096]
-
-const dayMs = 86_400_000
 
 /** The fee for the smallest blob, utia. */
 export const feeMin = Math.ceil(gasPriceMin * (submissionGas + blobGas + shareGas))

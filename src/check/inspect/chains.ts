@@ -14,7 +14,7 @@ import type { Chains } from '../snapshot.ts'
 /** One check compares at most this many blocks, the newest first, and begins no further batch after this time. */
 export const comparedMax = { blocks: 1_000, ms: 10_000 }
 /** The same for heights of DA. */
-export const daReadMax = { heights: 256, ms: 3_000 }
+const daReadMax = { heights: 256, ms: 3_000 }
 const [blocksAtOnce, daHeightsAtOnce] = [100, 8]
 const differencesMax = 32
 

@@ -20,7 +20,7 @@ import { raftMembersOf } from './membership.ts'
 import { inspectSettings } from './settings.ts'
 import { inspectStanding, notAsked, paceOf, usualPace } from './standing.ts'
 
-const firstCheck: LastCheck = { height: 0, differences: [], daHeight: 0, contradicted: [] }
+export const firstCheck: LastCheck = { height: 0, differences: [], daHeight: 0, contradicted: [] }
 
 /** Takes the snapshot of a cluster. Reads only. `reached`: the nodes that evha is logged in to. */
 export async function inspectCluster(

@@ -21,7 +21,7 @@ const entriesPerBlock = 3
 const logMinMs = 600_000
 
 /** The settings of the members whose files have Raft on. A member with unknown settings is named by the rules of its own. */
-export const membersWithRaft = ({ nodes }: Snapshot): MemberSettings[] =>
+const membersWithRaft = ({ nodes }: Snapshot): MemberSettings[] =>
   nodes.flatMap(({ settings }) => ifKnown(settings) ?? []).filter(({ damage }) => damage !== 'raft')
 
 /** Settings that should be the same on all members, or fit the network between them. */

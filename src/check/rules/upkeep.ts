@@ -1,3 +1,4 @@
+import { dayMs } from '../../base/time-words.ts'
 import { isSameKmsKey, kmsKeyOf } from '../../evnode/config/kms.ts'
 import { blocks, type Finding, notes, warns } from '../../steps/shared/finding.ts'
 import { installMemberFence, memberFenceFiles } from '../../steps/shared/host/fence/member-fence.ts'
@@ -11,7 +12,6 @@ import { ifKnown, known } from '../measured.ts'
 import type { MemberSettings, Upkeep } from '../snapshot.ts'
 import { ofEachNode, type Rule } from './rule.ts'
 
-const dayMs = 86_400_000
 /** evha warns this many days before a disk is full. */
 const roomDaysMin = 30
 /** More restarts by systemd than this are no accident. */

@@ -63,7 +63,7 @@ export async function call(da: Served, method: string, params: readonly unknown[
   }
 }
 
-export const labAccount = 'celestia1lab'
+const labAccount = 'celestia1lab'
 const noConsensus = 'failed to query balance: rpc error: code = Unavailable desc = connection refused'
 
 function headerAt({ ledger, manner: { network, frozenMs } }: Served, height: number) {

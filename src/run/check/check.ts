@@ -178,10 +178,12 @@ export async function snapshotOf(
   logins: Promise<readonly Finding[]>,
   last?: LastCheck,
 ): Promise<Snapshot> {
-  const [reached, others] = [whole.nodes, whole.others].map((hosts) =>
-    hosts.filter((host) => loggedIn.has(host)),
+  const reached = (hosts: readonly Host[]) => hosts.filter((host) => loggedIn.has(host))
+  const snapshot = await inspectCluster(
+    { ...whole, others: reached(whole.others) },
+    reached(whole.nodes),
+    last,
   )
-  const snapshot = await inspectCluster({ ...whole, others: others ?? [] }, reached ?? [], last)
   const refusals = (await logins).filter(({ host }) => whole.others.some(({ spec }) => spec.name === host))
   if (refusals.length === 0) return snapshot
   return { ...snapshot, route: { value: [...refusals, ...(ifKnown(snapshot.route) ?? [])] } }

@@ -1,4 +1,4 @@
-import { compareWithDa } from '../../check/inspect/cluster.ts'
+import { compareWithDa, firstCheck } from '../../check/inspect/cluster.ts'
 import { ifKnown } from '../../check/measured.ts'
 import { contradictionFindings } from '../../check/rules/chains.ts'
 import type { LastCheck } from '../../check/snapshot.ts'
@@ -20,7 +20,7 @@ export async function singleAgainstDa(
   const { source: host } = context
   const config = await orNull(context, () => configOn(context, host))
   if (config === null) return { findings: [] }
-  const since = { differences: [], daHeight: 0, contradicted: [], ...last, height: head }
+  const since = { ...(last ?? firstCheck), height: head }
   const compared = await compareWithDa(context, [{ host, height: head }], { host, config }, since)
   const onDa = ifKnown(compared.onDa)
   const findings = onDa === undefined ? [] : contradictionFindings(host.spec.name, onDa)

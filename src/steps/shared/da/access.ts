@@ -25,7 +25,7 @@ export interface DaAccess extends DaAnswers {
 /** Where the operator changes a node's route now, as the end of a cure. */
 export type Change = (spec: NodeSpec) => string
 
-export const inRunbook: Change = ({ name }) =>
+const inRunbook: Change = ({ name }) =>
   `name it in the runbook under \`da\` of ${name} (address, tokenFile, signingAddresses)`
 
 export const byRestart: Change = (spec) => `${inRunbook(spec)}, then: evha restart RUNBOOK`

@@ -1,4 +1,4 @@
-import { duration } from '../../../base/time-words.ts'
+import { dayMs, duration } from '../../../base/time-words.ts'
 import type { NodeConfig } from '../../../evnode/config/config.ts'
 import type { LoadedRunbook } from '../../../runbook/load.ts'
 import { blocks, type Finding, warns } from '../finding.ts'
@@ -8,8 +8,6 @@ import type { CommonContext, Host } from '../step.ts'
 // With forced inclusion each node keeps its own place on DA, and moves it only while it leads (node.md: Forced inclusion).
 
 type Chain = Pick<NodeConfig, 'forcedInclusionNamespace' | 'blockTimeMs' | 'daBlockTimeMs'>
-
-const dayMs = 86_400_000
 
 /** A new leader takes one block time for each DA height, and DA goes on meanwhile. */
 export const catchUpMs = (heights: number, { blockTimeMs, daBlockTimeMs }: Chain): number =>

@@ -1,5 +1,5 @@
 // What a DA node that answers today will not do tomorrow: its token ends, its funds run out, its chain stands.
-import { duration } from '../../../base/time-words.ts'
+import { dayMs, duration, hourMs } from '../../../base/time-words.ts'
 import { feeMin, headerFeesADay } from '../../../evnode/celestia.ts'
 import { daTarget, hasNoConsensus, wordsOf } from '../../../evnode/da.ts'
 import { hostPort } from '../../../runbook/address.ts'
@@ -14,7 +14,6 @@ export function placeOf({ daAddress }: { readonly daAddress: string }): string {
   return hostPort(host, port)
 }
 
-const [hourMs, dayMs] = [3_600_000, 86_400_000]
 /** evha warns this long before a token or the funds end, and blocks in their last hour. */
 const warnsMs = 7 * dayMs
 
