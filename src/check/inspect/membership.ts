@@ -1,3 +1,4 @@
+import { type FoundCluster, findCluster } from '../../steps/shared/cluster/found.ts'
 import { type MemberStatus, probeMembers } from '../../steps/shared/cluster/members.ts'
 import { membersInRaftState } from '../../steps/shared/cluster/raft-state.ts'
 import { refuseBlocked } from '../../steps/shared/finding.ts'
@@ -27,11 +28,14 @@ export const raftMembersOf = async (context: CommonContext, host: Host, unit: Me
   membersInRaftState(context, host, await eventsIn(context, host, unit?.invocation ?? ''))
 
 /**
- * For a command that takes a node down. Throws EvhaError 'blocked' when it would count the votes of other members, or
- * of one that an election would leave out.
+ * Finds the cluster for a command that takes a node down. Throws EvhaError 'blocked' also when it would count the votes
+ * of other members, or of one that an election would leave out.
  */
-export async function refuseOtherMembership(context: NodesContext): Promise<void> {
+export async function findVotingCluster(context: NodesContext): Promise<FoundCluster> {
+  // The ports come first: `findCluster` would send a member behind a closed one to a repair, which refuses it.
+  refuseBlocked(await raftLinkFindings(context, context.nodes), true)
+  const found = await findCluster(context)
   const named = await readMembership(context, await probeMembers(context, context.nodes))
   refuseBlocked(membershipFindings(context.runbook, named), true)
-  refuseBlocked(await raftLinkFindings(context, context.nodes), true)
+  return found
 }

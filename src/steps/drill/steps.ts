@@ -1,8 +1,7 @@
 import { blocked } from '../../base/errors.ts'
 import { duration } from '../../base/time-words.ts'
-import { refuseOtherMembership } from '../../check/inspect/membership.ts'
+import { findVotingCluster } from '../../check/inspect/membership.ts'
 import { boundDigest } from '../shared/approval-digest.ts'
-import { findCluster } from '../shared/cluster/found.ts'
 import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
 import { probeMember } from '../shared/cluster/members.ts'
 import { gapSince, turnOf } from '../shared/cluster/turn.ts'
@@ -31,8 +30,7 @@ const check: Step<'check', DrillFacts> = {
   ],
   ...readsOnly,
   verify: async (context) => {
-    const found = await findCluster(context)
-    await refuseOtherMembership(context)
+    const found = await findVotingCluster(context)
     const { by, node } = askedOf(context)
     for (const host of context.nodes) {
       if (node !== null && host.spec.name !== node) continue

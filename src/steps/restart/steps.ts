@@ -1,5 +1,4 @@
-import { refuseOtherMembership } from '../../check/inspect/membership.ts'
-import { findCluster } from '../shared/cluster/found.ts'
+import { findVotingCluster } from '../../check/inspect/membership.ts'
 import { done, readsOnly, type Step, type StepsOf } from '../shared/step.ts'
 import { chooseNode } from './choose-node.ts'
 import { clearUp } from './clear-up.ts'
@@ -14,11 +13,7 @@ const check: Step<'check', RestartFacts> = {
   name: 'check',
   plan: ({ nodes }) => [`look at ${nodes.length} nodes and see that all of them vote; nothing is changed`],
   ...readsOnly,
-  verify: async (context) => {
-    const found = await findCluster(context)
-    await refuseOtherMembership(context)
-    return done(found)
-  },
+  verify: async (context) => done(await findVotingCluster(context)),
 }
 
 export const restartSteps: StepsOf<RestartFacts> = {

@@ -7,7 +7,6 @@ import { withoutLogin } from '../../../evnode/rpc/json-rpc.ts'
 import { nodeCommand } from '../../../evnode/unit/unit.ts'
 import { executionFact } from '../evm/execution.ts'
 import type { SeenChain } from '../facts.ts'
-import { refuseBlocked } from '../finding.ts'
 import { type Binary, inspectBinary, readBinary } from '../host/binary.ts'
 import { refuseClaimedCluster } from '../host/fence/claim.ts'
 import { readFile } from '../host/files/files.ts'
@@ -15,8 +14,7 @@ import { type NodeFiles, readNodeFiles } from '../host/systemd/started-node.ts'
 import { isUp } from '../host/systemd/systemd.ts'
 import { genesisPath } from '../host/systemd/unit-files.ts'
 import { unitStateOn } from '../host/systemd/unit-state.ts'
-import { raftLinkFindings } from '../preflight/links.ts'
-import { orNull, runOk, until } from '../run-command.ts'
+import { runOk, until } from '../run-command.ts'
 import type { CommonContext, Host, NodesContext } from '../step.ts'
 import { type RunningCluster, waitUntilHealthy } from './healthy.ts'
 
@@ -53,10 +51,8 @@ export async function findCluster(context: NodesContext): Promise<FoundCluster> 
   const clients = clientsIn(inspections)
   const cluster = clusterOf(context, { ...chain, ...clients })
   const { leader, head } = await waitUntilHealthy(context, cluster, { timeoutMs: wholeTimeoutMs }).catch(
-    async (thrown: unknown) => {
+    (thrown: unknown) => {
       if (!(thrown instanceof EvhaError) || thrown.kind !== 'failed') throw thrown
-      // A repair would refuse a member behind a closed port.
-      refuseBlocked((await orNull(context, () => raftLinkFindings(context, nodes))) ?? [], true)
       throw blocked(
         `not every node votes: ${thrown.message}`,
         'bring that node back first with `evha repair RUNBOOK NODE`',
