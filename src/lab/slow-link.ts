@@ -51,10 +51,8 @@ export class SlowLink extends Duplex {
   }
 
   override _final(done: () => void): void {
-    this.#later(() => {
-      this.#socket.end()
-      done()
-    })
+    // `done` may destroy the socket, so it waits until the socket has sent everything.
+    this.#later(() => this.#socket.end(() => done()))
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {

@@ -42,6 +42,16 @@ test('bytes arrive complete and in order, even more than fit on the line, and th
   expect(heard.digest('hex')).toBe(createHash('sha256').update(sent).digest('hex'))
 })
 
+test('a reader that begins late still gets every byte', async () => {
+  const bytes = 16 * 1024 * 1024
+  const socket = connect(await echo(4), '127.0.0.1')
+  socket.end(Buffer.alloc(bytes))
+  await once(socket, 'finish')
+  await new Promise((resolve) => setTimeout(resolve, 500))
+  await once(socket.resume(), 'end')
+  expect(socket.bytesRead).toBe(bytes)
+})
+
 test('a line that breaks on one side also breaks on the other', async () => {
   let broke: Promise<unknown> = Promise.resolve()
   server = createServer((socket) => {
