@@ -27,7 +27,7 @@ const notAtFirst =
         'test/journal/{crash,lease,lock}.test.ts',
         'test/machine/proof/mutants.test.ts',
         'test/remote/{detached,relay,ssh-shells}.test.ts',
-        'test/steps/shared/host/modes.test.ts',
+        'test/host/modes.test.ts',
       ]
     : []
 

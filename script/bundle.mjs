@@ -1,4 +1,4 @@
-// Makes dist from src: a few files in place of hundreds, because each start of evha would find, read and compile every one of them.
+// Makes dist from src and lab: a few files in place of hundreds, because each start of evha would find, read and compile every one of them.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { chmodSync, cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -9,7 +9,7 @@ process.chdir(top)
 
 /** What is started by its path, or imported by it. */
 const entryPoints = [
-  'cli/main',
+  'src/cli/main',
   'lab/daemon',
   'lab/da/da',
   'lab/execution/main',
@@ -17,12 +17,11 @@ const entryPoints = [
   'lab/users/main',
   'lab/standin/main',
   'lab/standin/evm',
-].map((name) => `src/${name}.ts`)
+].map((name) => ({ in: `${name}.ts`, out: name.replace(/^src\//, '') }))
 
 rmSync('dist', { recursive: true, force: true })
 await build({
   entryPoints,
-  outbase: 'src',
   outdir: 'dist',
   bundle: true,
   splitting: true,

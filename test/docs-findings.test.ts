@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { rules } from '../src/check/verdict.ts'
-import { findingKinds } from '../src/steps/shared/finding-ids.ts'
+import { findingKinds } from '../src/step/finding-ids.ts'
 import { filesBelow } from './documented.ts'
 import { alone, rounds } from './hosts/worlds.ts'
 

@@ -38,9 +38,11 @@ test('every link between pages has a target', () => {
   expect(wrong).toEqual([])
 })
 
+const sources = ['src', 'lab', 'test'].flatMap((top) => filesBelow(top, '.ts'))
+
 test('every heading of docs/dev/node.md that a comment names exists', () => {
   const headings = headingsIn(join(root, 'docs', 'dev', 'node.md'))
-  const named = [...filesBelow('src', '.ts'), ...filesBelow('test', '.ts')].flatMap((file) =>
+  const named = sources.flatMap((file) =>
     [...readFileSync(join(root, file), 'utf8').matchAll(/(?<![\w-])node\.md: ([^);\n]+)/g)]
       .flatMap(([, list = '']) => list.split(', '))
       .map((heading) => ({ file, heading })),
@@ -50,11 +52,7 @@ test('every heading of docs/dev/node.md that a comment names exists', () => {
 })
 
 test('every page that evha prints, or that a comment names, exists', () => {
-  const files = [
-    ...filesBelow('src', '.ts'),
-    ...filesBelow('test', '.ts'),
-    ...filesBelow('runbooks', '.yaml'),
-  ]
+  const files = [...sources, ...filesBelow('runbooks', '.yaml')]
   const named = files.flatMap((file) => [
     ...readFileSync(join(root, file), 'utf8').matchAll(/(docs\/[a-z/-]+\.md)(?:#([\w-]+))?/g),
   ])

@@ -16,7 +16,6 @@ test('evha prints every message that the table of symptoms quotes', () => {
     [...(row.split('|')[1] ?? '').matchAll(/"([^"]+)"/g)].map(([, words = '']) => words),
   )
   const code = [...filesBelow('src', '.ts'), ...filesBelow('src', '.sh')]
-    .filter((file) => !file.startsWith('src/lab/'))
     .flatMap(linesOf)
     .filter((line) => !/^\s*(\/[/*]|\*|#)/.test(line))
     .join('\n')

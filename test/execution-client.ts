@@ -3,9 +3,9 @@
 import { createHash } from 'node:crypto'
 import type { Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import type { Methods } from '../src/lab/execution/methods.ts'
-import { rpcServer } from '../src/lab/execution/server.ts'
-import { tokenProblem } from '../src/lab/execution/token.ts'
+import type { Methods } from '../lab/execution/methods.ts'
+import { rpcServer } from '../lab/execution/server.ts'
+import { tokenProblem } from '../lab/execution/token.ts'
 
 export interface ExecutionClientOptions {
   /** For the Engine API; 32 bytes in hex. */

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { expect } from 'vitest'
 import { parseDocument } from 'yaml'
 import type { CheckReport } from '../src/run/api.ts'
-import type { Finding } from '../src/steps/shared/finding.ts'
+import type { Finding } from '../src/step/finding.ts'
 import type { Ended } from './output-of.ts'
 
 /** Test hosts, or an embedded lab. */

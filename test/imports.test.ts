@@ -1,8 +1,14 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { expect, test } from 'vitest'
+import { procedures } from '../src/run/procedures/all.ts'
+import { describing } from './rooms.ts'
 
-const src = join(import.meta.dirname, '..', 'src')
+const top = join(import.meta.dirname, '..')
+const src = join(top, 'src')
+
+const known = ['evnode', 'runbook']
+const belowRun = ['machine', ...describing, ...known, 'remote', 'journal']
 
 /** What each room may import besides itself and base. The rings are decide, describe, do, tell. */
 const rooms: Readonly<Record<string, readonly string[]>> = {
@@ -10,14 +16,15 @@ const rooms: Readonly<Record<string, readonly string[]>> = {
   machine: [],
   evnode: [],
   runbook: [],
-  steps: ['check', 'evnode', 'remote types', 'runbook'],
-  check: ['steps', 'evnode', 'runbook'],
+  ...Object.fromEntries(
+    describing.map((room, k) => [room, [...describing.slice(0, k), ...known, 'remote types']]),
+  ),
   remote: [],
   journal: ['remote'],
-  run: ['machine', 'steps', 'check', 'evnode', 'remote', 'journal', 'runbook'],
-  lab: ['remote', 'evnode', 'runbook', 'steps'],
-  ui: ['machine', 'steps', 'evnode', 'remote', 'journal', 'runbook', 'run', 'lab'],
-  cli: ['machine', 'steps', 'evnode', 'remote', 'journal', 'runbook', 'run', 'lab', 'ui'],
+  run: belowRun,
+  lab: ['remote', ...known, 'host', 'traffic'],
+  ui: [...belowRun, 'run', 'lab'],
+  cli: [...belowRun, 'run', 'lab', 'ui'],
 }
 
 /** Outside packages that only some rooms may import. */
@@ -40,7 +47,7 @@ interface Import {
   readonly from: string
 }
 
-const imports = files(src).flatMap(importsOf)
+const imports = [src, join(top, 'lab')].flatMap(files).flatMap(importsOf)
 
 test('there is something to test', () => {
   expect(new Set(imports.map((one) => one.room))).toEqual(new Set(Object.keys(rooms)))
@@ -64,7 +71,9 @@ test('the machine is pure: it imports no module of Node', () => {
 })
 
 test('the rules of a cluster are pure: they await nothing and have no clock', () => {
-  const pure = files(join(src, 'check')).filter((file) => !/inspect|measured/.test(relative(src, file)))
+  const pure = files(join(src, 'check')).filter(
+    (file) => !/inspect|measured|preflight/.test(relative(src, file)),
+  )
   expect(pure.length).toBeGreaterThan(8)
   const impure = /\basync\b|\bawait\b|Date\.now|Math\.random|Context\b|inspect\//
   expect(pure.filter((file) => impure.test(readFileSync(file, 'utf8')))).toEqual([])
@@ -78,33 +87,38 @@ test('the machine has no clock and no random numbers', () => {
 /** The folder below src/steps that a file belongs to. */
 const folderOfSteps = (file: string) => /^steps\/([^/]+)\//.exec(relative(src, file))?.[1]
 
-test('a procedure imports from shared and from itself, and shared imports from no procedure', () => {
+test('src/steps holds only procedures, and none imports from another', () => {
   const ofSteps = imports.filter(({ room }) => room === 'steps')
   expect(ofSteps.filter(({ file }) => folderOfSteps(file) === undefined).map(told)).toEqual([])
   const borrowed = ofSteps.filter(({ file, from }) => {
     const target = from.startsWith('.') ? folderOfSteps(join(file, '..', from)) : undefined
-    return target !== undefined && target !== 'shared' && target !== folderOfSteps(file)
+    return target !== undefined && target !== folderOfSteps(file)
   })
   expect(borrowed.map(told)).toEqual([])
+  expect(readdirSync(join(src, 'steps')).sort()).toEqual(
+    ['init', ...procedures.map(({ name }) => name)].sort(),
+  )
 })
 
 test('the value of a procedure in src/run imports neither value nor steps of another one', () => {
-  const names = readdirSync(join(src, 'steps')).filter((name) => name !== 'shared')
+  const names = readdirSync(join(src, 'steps'))
   const ownerOf = (file: string) =>
     names.find((name) => file === join(src, 'run', 'procedures', `${name}.ts`))
   const values = imports.filter(({ file }) => ownerOf(file) !== undefined)
   expect(new Set(values.map(({ file }) => file)).size).toBe(7)
   const borrowed = values.filter(({ file, from }) => {
     const target = join(file, '..', from)
-    const owner = ownerOf(target) ?? folderOfSteps(target) ?? 'shared'
-    return owner !== 'shared' && owner !== ownerOf(file)
+    const owner = ownerOf(target) ?? folderOfSteps(target)
+    return owner !== undefined && owner !== ownerOf(file)
   })
   expect(borrowed.map(told)).toEqual([])
 })
 
 test('no folder has more than 25 files', () => {
   const counts = new Map<string, number>()
-  for (const entry of readdirSync(src, { recursive: true, withFileTypes: true }))
+  for (const entry of [src, join(top, 'lab')].flatMap((dir) =>
+    readdirSync(dir, { recursive: true, withFileTypes: true }),
+  ))
     if (entry.isFile()) counts.set(entry.parentPath, (counts.get(entry.parentPath) ?? 0) + 1)
   expect([...counts].filter(([, count]) => count > 25)).toEqual([])
 })
@@ -146,7 +160,7 @@ function importsOf(file: string): Import[] {
 }
 
 function roomOf(file: string): string {
-  return relative(src, file).split(sep)[0] ?? ''
+  return relative(top, file).replace(`src${sep}`, '').split(sep)[0] ?? ''
 }
 
 function files(dir: string): string[] {

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { everyCommand, treeOf } from '../src/cli/command-tree.ts'
 import { buildProgram } from '../src/cli/program.ts'
 import { commandOn, verbs } from '../src/run/drive/command-on.ts'
-import { toldOf, warns, whereIdle } from '../src/steps/shared/finding.ts'
+import { toldOf, warns, whereIdle } from '../src/step/finding.ts'
 import { allTexts, type Told, toldAs, value } from './texts.ts'
 
 const takesAway =

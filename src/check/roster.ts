@@ -1,7 +1,7 @@
 // Who is in the cluster, who leads, and whether blocks come. Every word of evha about that comes from here.
 import { quorumOf } from '../base/quorum.ts'
+import { highestHead, isIn } from '../cluster/members.ts'
 import type { NodeSpec } from '../runbook/node-spec.ts'
-import { highestHead, isIn } from '../steps/shared/cluster/members.ts'
 import { ifKnown, known, NotChecked, type Unknown } from './measured.ts'
 import type { LogSummary, NodeStanding, Standing, Status } from './snapshot.ts'
 

@@ -1,4 +1,4 @@
-import { blocks, everyNode, type Finding, notes, warns } from '../steps/shared/finding.ts'
+import { blocks, everyNode, type Finding, notes, warns } from '../step/finding.ts'
 import { ifKnown, known, NotChecked, type Unknown } from './measured.ts'
 import { type Roster, rosterOf } from './roster.ts'
 import { sameChain, sameOnDa } from './rules/chains.ts'

@@ -8,7 +8,7 @@ import type { statusSchema } from './json/status.ts'
 import type { World } from './world.ts'
 
 export type { Producing } from '../check/producing.ts'
-export type { Finding } from '../steps/shared/finding.ts'
+export type { Finding } from '../step/finding.ts'
 
 /** What every command that drives a run needs. */
 export interface DriveOptions {

@@ -1,8 +1,9 @@
 import type { SignedTwice } from '../machine/context.ts'
+import type { ClientStand, ClientStands, Replayed } from '../step/facts.ts'
+import type { Replay } from '../step/window-figures.ts'
 import { membersLeft } from '../steps/migrate/abort/return-decision.ts'
+import type { MigrationFacts } from '../steps/migrate/facts.ts'
 import { replayInWords } from '../steps/migrate/gates/prediction.ts'
-import type { ClientStand, ClientStands, Facts, Replayed } from '../steps/shared/facts.ts'
-import type { Replay } from '../steps/shared/window-figures.ts'
 
 /** Label and value. */
 export type EvidenceRow = readonly [label: string, value: string]
@@ -14,7 +15,7 @@ export interface Evidence {
 }
 
 /** The evidence from the steps, in the order of the run, without parts that it has not reached. */
-export function evidenceOf(facts: Partial<Facts>): Evidence[] {
+export function evidenceOf(facts: Partial<MigrationFacts>): Evidence[] {
   const parts: readonly [string, readonly EvidenceRow[]][] = [
     ['the chain as it was found', found(facts)],
     ['the trial start', trial(facts)],
@@ -28,7 +29,7 @@ export function evidenceOf(facts: Partial<Facts>): Evidence[] {
   return parts.flatMap(([title, rows]) => (rows.length === 0 ? [] : [{ title, rows }]))
 }
 
-function found({ check }: Partial<Facts>): EvidenceRow[] {
+function found({ check }: Partial<MigrationFacts>): EvidenceRow[] {
   if (check === undefined) return []
   return [
     ['chain id', check.chainId],
@@ -41,7 +42,7 @@ function found({ check }: Partial<Facts>): EvidenceRow[] {
   ]
 }
 
-function trial({ smoke, preparePeers }: Partial<Facts>): EvidenceRow[] {
+function trial({ smoke, preparePeers }: Partial<MigrationFacts>): EvidenceRow[] {
   if (smoke === undefined) return []
   const starts = Object.entries(smoke.startMs).map(([name, ms]) => `${name} ${ms} ms`)
   const rows: EvidenceRow[] = [
@@ -51,7 +52,7 @@ function trial({ smoke, preparePeers }: Partial<Facts>): EvidenceRow[] {
   return preparePeers === undefined ? rows : [...rows, ['Raft timing', preparePeers.timing]]
 }
 
-function stopped({ fence, stopSource }: Partial<Facts>): EvidenceRow[] {
+function stopped({ fence, stopSource }: Partial<MigrationFacts>): EvidenceRow[] {
   const rows: EvidenceRow[] = []
   const noted = stopSource?.noted ?? fence?.noted
   if (noted !== undefined) rows.push(['hash noted before the stop', `${noted.hash} at ${noted.height}`])
@@ -64,7 +65,7 @@ function stopped({ fence, stopSource }: Partial<Facts>): EvidenceRow[] {
   ]
 }
 
-function equal({ proveEqual }: Partial<Facts>): EvidenceRow[] {
+function equal({ proveEqual }: Partial<MigrationFacts>): EvidenceRow[] {
   if (proveEqual === undefined) return []
   const { equal: same, different, manifestSha256, refusal } = proveEqual
   const others = Object.entries(different).map(([name, why]) => `${name}: ${why}`)
@@ -76,7 +77,7 @@ function equal({ proveEqual }: Partial<Facts>): EvidenceRow[] {
   ]
 }
 
-function clientsAtStop({ proveEqual }: Partial<Facts>): EvidenceRow[] {
+function clientsAtStop({ proveEqual }: Partial<MigrationFacts>): EvidenceRow[] {
   return clientRows(proveEqual?.clients)
 }
 
@@ -88,7 +89,7 @@ function standing({ height, hash, why }: ClientStand): string {
   return why === '' ? block : `${block}: ${why}`
 }
 
-function decided({ decide, readDecision, warmPeers, startQuorum }: Partial<Facts>): EvidenceRow[] {
+function decided({ decide, readDecision, warmPeers, startQuorum }: Partial<MigrationFacts>): EvidenceRow[] {
   const rows: EvidenceRow[] = []
   const fell = readDecision ?? decide
   if (fell !== undefined) rows.push(['decision file', fell.decision])
@@ -97,7 +98,7 @@ function decided({ decide, readDecision, warmPeers, startQuorum }: Partial<Facts
   return rows
 }
 
-function cluster({ proveEqual, soak, verifyElection }: Partial<Facts>): EvidenceRow[] {
+function cluster({ proveEqual, soak, verifyElection }: Partial<MigrationFacts>): EvidenceRow[] {
   const seen = soak ?? verifyElection
   if (seen === undefined) return []
   const rows: EvidenceRow[] = [
@@ -130,7 +131,7 @@ const replayRow = (replayed: Replayed | undefined, predicted: Replay | undefined
 /** The heights that were signed twice: where each header was seen, and the signatures as proof. */
 export function evidenceOfTwice(
   twice: SignedTwice | null,
-  stopped: Facts['stopWriters'] | undefined,
+  stopped: MigrationFacts['stopWriters'] | undefined,
 ): Evidence[] {
   if (twice === null) return []
   const rows: EvidenceRow[] = [
@@ -153,7 +154,7 @@ function rolledBack({
   restoreBest,
   seeSingleBlock,
   seeBlock,
-}: Partial<Facts>): EvidenceRow[] {
+}: Partial<MigrationFacts>): EvidenceRow[] {
   const rows: EvidenceRow[] = []
   if (seeBlock !== undefined) rows.push(['block of the single sequencer', String(seeBlock.height)])
   const unreached = disarm?.unreached ?? []

@@ -1,7 +1,8 @@
 import type { JournalRecord } from '../../src/journal/record.ts'
 import { windowsIn } from '../../src/run/window/seen-windows.ts'
-import type { Facts, Replayed } from '../../src/steps/shared/facts.ts'
-import type { Replay, WindowTimes } from '../../src/steps/shared/window-figures.ts'
+import type { Replayed } from '../../src/step/facts.ts'
+import type { Replay, WindowTimes } from '../../src/step/window-figures.ts'
+import type { MigrationFacts } from '../../src/steps/migrate/facts.ts'
 import type { WindowRound } from './window-round.ts'
 
 /**
@@ -56,9 +57,12 @@ export const leaderIn = (records: readonly JournalRecord[]) => outputOf(records,
 
 export const timesIn = (records: readonly JournalRecord[]): WindowTimes => windowsIn(records)[0] ?? {}
 
-function outputOf<K extends keyof Facts>(records: readonly JournalRecord[], step: K): Facts[K] | undefined {
+function outputOf<K extends keyof MigrationFacts>(
+  records: readonly JournalRecord[],
+  step: K,
+): MigrationFacts[K] | undefined {
   const found = records.findLast((record) => record.type === 'outcome' && record.step === step && record.ok)
-  return found?.type === 'outcome' ? (found.output as Facts[K]) : undefined
+  return found?.type === 'outcome' ? (found.output as MigrationFacts[K]) : undefined
 }
 
 /** The rounds of one run: both chains in turn, then those with a client that loses blocks. */

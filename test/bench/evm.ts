@@ -9,12 +9,12 @@
 // its `testapp`, for the rounds without clients.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
+import { replayedIn } from '../../src/evm/client-log.ts'
 import { readLog } from '../../src/evnode/log/logs.ts'
 import type { JournalRecord } from '../../src/journal/record.ts'
 import { listRuns } from '../../src/journal/runs.ts'
 import { readRun } from '../../src/run/drive/rebuild.ts'
-import { replayedIn } from '../../src/steps/shared/evm/client-log.ts'
-import type { Replayed } from '../../src/steps/shared/facts.ts'
+import type { Replayed } from '../../src/step/facts.ts'
 import { did, type Hosts, realNode, withHosts } from '../hosts/hosts.ts'
 import {
   type EvmRound,

@@ -3,7 +3,7 @@
 // each rate the cluster gets two later leaders by `evha restart`, and then three failovers by `evha drill`.
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import type { UsersCount } from '../../src/lab/users/users.ts'
+import type { UsersCount } from '../../lab/users/users.ts'
 import type { Report } from '../../src/run/api.ts'
 import { confirm, type Hosts, realNode } from '../hosts/hosts.ts'
 import { usersThrough, withRoute } from '../hosts/users.ts'

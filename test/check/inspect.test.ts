@@ -3,10 +3,10 @@ import { expect, test } from 'vitest'
 import { compareChains, contradictedBy } from '../../src/check/inspect/chains.ts'
 import { staysUp, summaryOf } from '../../src/check/inspect/standing.ts'
 import { NotChecked } from '../../src/check/measured.ts'
+import type { MemberStatus } from '../../src/cluster/members.ts'
 import type { HeaderBlob } from '../../src/evnode/da-blob.ts'
 import type { LogEvent } from '../../src/evnode/log/logs.ts'
-import type { MemberStatus } from '../../src/steps/shared/cluster/members.ts'
-import type { CommonContext, Host } from '../../src/steps/shared/step.ts'
+import type { CommonContext, Host } from '../../src/step/step.ts'
 import { recording } from '../remote/recording.ts'
 
 /** Three members at these heights. `hashOf` is null for a block that node-3 does not serve. */

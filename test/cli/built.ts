@@ -9,7 +9,7 @@ export const entry = join(root, 'dist', 'cli', 'main.js')
 const building = join(root, 'node_modules', '.evha-building')
 const buildTimeoutMs = 60_000
 
-/** Builds dist when it is missing or older than src; parallel callers wait for the first. */
+/** Builds dist when it is missing or older than its sources; parallel callers wait for the first. */
 export async function built(): Promise<void> {
   const deadlineMs = Date.now() + buildTimeoutMs
   while (isStale()) {
@@ -30,9 +30,10 @@ export async function built(): Promise<void> {
 
 function isStale(): boolean {
   const builtMs = statSync(entry, { throwIfNoEntry: false })?.mtimeMs ?? 0
-  const src = join(root, 'src')
-  return readdirSync(src, { recursive: true, encoding: 'utf8' }).some(
-    (name) => /\.\w+$/.test(name) && statSync(join(src, name)).mtimeMs > builtMs,
+  return [join(root, 'src'), join(root, 'lab')].some((top) =>
+    readdirSync(top, { recursive: true, encoding: 'utf8' }).some(
+      (name) => /\.\w+$/.test(name) && statSync(join(top, name)).mtimeMs > builtMs,
+    ),
   )
 }
 

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { join, resolve } from 'node:path'
-import { startDa } from '../../src/lab/da/da.ts'
+import { startDa } from '../../lab/da/da.ts'
 import { until } from '../lab/standin/until.ts'
 
 /** A running data availability node. */

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { appendFileSync, chmodSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { hostFiles, labFiles } from '../../src/lab/layout.ts'
+import { hostFiles, labFiles } from '../../lab/layout.ts'
 import type { FaultKind } from '../sim/faults.ts'
 import { ends, type Fault, faultAt, type Plan, type Strike } from './plan.ts'
 import type { Point } from './points.ts'

@@ -1,7 +1,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { hostFiles, type LabInfo } from '../../lab/layout.ts'
 import { leaseSeconds } from '../../src/journal/lease/standing.ts'
-import { hostFiles, type LabInfo } from '../../src/lab/layout.ts'
 
 /**
  * Ends the wait of another workstation for a silent holder on every host at once, because thousands of cells would wait

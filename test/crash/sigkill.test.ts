@@ -4,10 +4,10 @@
 // comes after the dead-man switch has acted ends its attempt, and the next resume makes another.
 
 import { expect, test } from 'vitest'
+import { hostFiles } from '../../lab/layout.ts'
+import { readJournalLines } from '../../lab/systemd/journal-files.ts'
 import { readJournal } from '../../src/journal/read-journal.ts'
 import { findRun } from '../../src/journal/runs.ts'
-import { hostFiles } from '../../src/lab/layout.ts'
-import { readJournalLines } from '../../src/lab/systemd/journal-files.ts'
 import { viewOf } from '../../src/machine/decider.ts'
 import type { Report } from '../../src/run/api.ts'
 import { readRun, snapshotOf } from '../../src/run/drive/rebuild.ts'

@@ -1,6 +1,6 @@
+import { labControl } from '../../lab/control.ts'
 import type { Command } from '../../src/base/command.ts'
 import { die } from '../../src/journal/crash-point.ts'
-import { labControl } from '../../src/lab/control.ts'
 import type { Outcome, Remote, Running } from '../../src/remote/remote.ts'
 import { sendCommand } from '../../src/remote/send.ts'
 import { untouched } from '../../src/remote/untouched.ts'

@@ -1,4 +1,4 @@
-import type { LabInfo } from '../../src/lab/layout.ts'
+import type { LabInfo } from '../../lab/layout.ts'
 import { confirm } from '../embedded/lab.ts'
 import { asked, isLater } from '../sim/later.ts'
 import type { Verb } from '../sim/operator.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { stuck } from '../../src/steps/shared/run-command.ts'
+import { stuck } from '../../src/step/run-command.ts'
 import { driveWith, filesOf, type Lab, migrate, pause, resumeWith, withLab } from './lab.ts'
 
 test(

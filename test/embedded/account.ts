@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { hostFiles, type LabInfo } from '../../src/lab/layout.ts'
-import { readJournalLines } from '../../src/lab/systemd/journal-files.ts'
+import { hostFiles, type LabInfo } from '../../lab/layout.ts'
+import { readJournalLines } from '../../lab/systemd/journal-files.ts'
 import { fullReportOf } from '../../src/run/report/full-report.ts'
 import { heightsSignedInVain, heightsSignedTwice } from '../lab/witness.ts'
 

@@ -2,7 +2,7 @@
 // Faults of a cluster. The test types the commands that `evha explain-log` prints for a member's log, and those of `check`.
 import { copyFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { labFiles } from '../../src/lab/layout.ts'
+import { labFiles } from '../../lab/layout.ts'
 import { advises } from '../advice.ts'
 import { inTurn, on, pastes, tries, types as typesFix, writes } from '../fixes.ts'
 import { withSomeNodes } from '../some-nodes.ts'

@@ -3,18 +3,19 @@
 // state.
 
 import { expect, test } from 'vitest'
+import { labControl } from '../../lab/control.ts'
 import { EvhaError } from '../../src/base/errors.ts'
 import type { Gate, StepName } from '../../src/base/names.ts'
 import { findRun } from '../../src/journal/runs.ts'
-import { labControl } from '../../src/lab/control.ts'
 import { viewOf } from '../../src/machine/decider.ts'
 import type { StateFacts } from '../../src/machine/graph.ts'
 import type { DriveOptions, RunEnd } from '../../src/run/api.ts'
 import { abortRun, resumeRun, rollbackRun, startRun } from '../../src/run/drive/drive.ts'
 import { readRun, snapshotOf } from '../../src/run/drive/rebuild.ts'
 import { migration } from '../../src/run/procedures/migrate.ts'
+import type { StepContext } from '../../src/step/step.ts'
+import type { MigrationSteps } from '../../src/steps/migrate/facts.ts'
 import { steps as realSteps } from '../../src/steps/migrate/steps.ts'
-import type { StepContext, StepRegistry } from '../../src/steps/shared/step.ts'
 import { silentObserver } from '../run/silent-observer.ts'
 import { cluster, oldSequencer, promised, statesAtWork } from '../who-writes.ts'
 import { lastSigned, nextBlockOf, setWindow, shownOf } from './chain.ts'
@@ -56,7 +57,7 @@ class CutOff {
 
   /** Runs one command after the other until every state of the way was cut off. */
   async all(
-    command: (state: string | null) => (options: DriveOptions, steps: StepRegistry) => Promise<RunEnd>,
+    command: (state: string | null) => (options: DriveOptions, steps: MigrationSteps) => Promise<RunEnd>,
   ) {
     for (let typed = 0; this.#pending.size > 0; typed++) {
       if (typed === commandsMax)
@@ -97,7 +98,7 @@ class CutOff {
   }
 
   /** The real steps; each cuts the links before its effect if its state has not been tested yet. */
-  #steps(): StepRegistry {
+  #steps(): MigrationSteps {
     const cut = (name: StepName) => async (context: StepContext) => {
       // The state `commit.settle` is only reached when evha was interrupted during the decision.
       if (name === 'decide' && this.#pending.has('commit.settle')) throw this.#brokenOff()
@@ -108,7 +109,7 @@ class CutOff {
     }
     return Object.fromEntries(
       Object.entries(realSteps).map(([name, step]) => [name, { ...step, apply: cut(name as StepName) }]),
-    ) as unknown as StepRegistry
+    ) as unknown as MigrationSteps
   }
 
   #brokenOff(): EvhaError {
@@ -170,7 +171,7 @@ class CutOff {
 const failed = (message: string) =>
   new EvhaError({ kind: 'failed', message, changedAnything: 'no', retryable: true, hint: '' })
 
-const resume = (options: DriveOptions, steps: StepRegistry) => resumeRun(undefined, options, steps)
+const resume = (options: DriveOptions, steps: MigrationSteps) => resumeRun(undefined, options, steps)
 
 test(
   'cut off in every state up to the decision: the old sequencer continues without evha, and so does the run afterwards',
@@ -179,9 +180,9 @@ test(
     withLab(3, async (lab) => {
       setWindow(lab, { deadManSeconds })
       const run = new CutOff(lab, 'there', ['cutover', 'commit'])
-      const start = (options: DriveOptions, steps: StepRegistry) =>
+      const start = (options: DriveOptions, steps: MigrationSteps) =>
         startRun(migration, lab.runbook, options, steps)
-      const abort = (options: DriveOptions, steps: StepRegistry) => abortRun(undefined, options, steps)
+      const abort = (options: DriveOptions, steps: MigrationSteps) => abortRun(undefined, options, steps)
       await run.all((state) => {
         if (state === null) return start
         // Only an abort reaches the state that removes the preparations.
@@ -200,7 +201,7 @@ test(
     withLab(3, async (lab) => {
       setWindow(lab, { deadManSeconds })
       const run = new CutOff(lab, 'on', ['cutover', 'commit', 'finish'])
-      const start = (options: DriveOptions, steps: StepRegistry) =>
+      const start = (options: DriveOptions, steps: MigrationSteps) =>
         startRun(migration, lab.runbook, options, steps)
       await run.all((state) => (state === null ? start : resume))
       const ended = await lab.evha('resume')
@@ -222,9 +223,9 @@ test(
     withLab(3, async (lab) => {
       setWindow(lab, { deadManSeconds })
       const run = new CutOff(lab, 'back', ['cutover', 'commit', 'rollback'])
-      const start = (options: DriveOptions, steps: StepRegistry) =>
+      const start = (options: DriveOptions, steps: MigrationSteps) =>
         startRun(migration, lab.runbook, options, steps)
-      const back = (options: DriveOptions, steps: StepRegistry) => rollbackRun(undefined, options, steps)
+      const back = (options: DriveOptions, steps: MigrationSteps) => rollbackRun(undefined, options, steps)
       await run.all((state) => (state === null ? start : state.startsWith('rollback') ? resume : back))
       const ended = await lab.evha('resume', '--json')
       expect(ended.code, `${ended.stderr}\n${run.told.join('\n')}`).toBeOneOf([0, 5])

@@ -8,8 +8,8 @@ import type { DriveOptions } from '../../src/run/api.ts'
 import { resumeRun, startRun } from '../../src/run/drive/drive.ts'
 import type { GateQuestion } from '../../src/run/drive/observer.ts'
 import { migration } from '../../src/run/procedures/migrate.ts'
+import type { MigrationSteps } from '../../src/steps/migrate/facts.ts'
 import { steps as realSteps } from '../../src/steps/migrate/steps.ts'
-import type { StepRegistry } from '../../src/steps/shared/step.ts'
 import { silentObserver } from '../run/silent-observer.ts'
 import { evha, type Lab, pause, withLab } from './lab.ts'
 
@@ -99,7 +99,7 @@ test('pause and abort from another terminal work at an open gate and in the midd
           return undefined
         },
       },
-    } satisfies StepRegistry
+    } satisfies MigrationSteps
     const third = openGates(lab, none, () => undefined)
     const slow = startRun(migration, lab.runbook, third.options, endless)
     await begun
@@ -133,7 +133,7 @@ test('an abort that comes too late stops nothing: the run continues to its end, 
           return realSteps.startQuorum.apply(context)
         },
       },
-    } satisfies StepRegistry
+    } satisfies MigrationSteps
     const running = startRun(migration, lab.runbook, options, slowStart)
     await starting
     const { dir } = findRun(lab.stateDir)

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { labControl } from '../../src/lab/control.ts'
+import { labControl } from '../../lab/control.ts'
 import type { Report } from '../../src/run/api.ts'
-import { stuck } from '../../src/steps/shared/run-command.ts'
+import { stuck } from '../../src/step/run-command.ts'
 import { confirm, type Lab, migrate, resumeWith, withLab } from './lab.ts'
 
 const unit = 'evha-warm-up-ev-node.service'

@@ -5,9 +5,8 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { replayMsPerBlock } from '../../src/evnode/execution.ts'
 import type { Report } from '../../src/run/api.ts'
+import type { MigrationContext, MigrationFacts } from '../../src/steps/migrate/facts.ts'
 import { steps as realSteps } from '../../src/steps/migrate/steps.ts'
-import type { Facts } from '../../src/steps/shared/facts.ts'
-import type { StepContext } from '../../src/steps/shared/step.ts'
 import { clientAnswers } from './client-at-rest.ts'
 import { andThen, driveWith, type Lab, type Replaced, withLab } from './lab.ts'
 
@@ -59,8 +58,8 @@ test(
 )
 
 interface Seen {
-  proved?: Partial<Facts['proveEqual']>
-  warm?: Partial<Facts['warmPeers']>
+  proved?: Partial<MigrationFacts['proveEqual']>
+  warm?: Partial<MigrationFacts['warmPeers']>
 }
 
 /**
@@ -93,7 +92,7 @@ const cold = (
   },
 })
 
-function withPace({ facts, ...others }: StepContext, msPerBlock: number): StepContext {
+function withPace({ facts, ...others }: MigrationContext, msPerBlock: number): MigrationContext {
   const { weighCutover: collectCutoverEvidence } = facts
   if (collectCutoverEvidence?.warmedUp === undefined) throw new Error('no client was warmed up')
   const warmedUp = { ...collectCutoverEvidence.warmedUp, msPerBlock }

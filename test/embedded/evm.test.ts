@@ -2,8 +2,8 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import type { MigrationContext } from '../../src/steps/migrate/facts.ts'
 import { steps } from '../../src/steps/migrate/steps.ts'
-import type { StepContext } from '../../src/steps/shared/step.ts'
 import { type TrafficOptions, whileFlowing } from '../go-ethereum/traffic.ts'
 import { confirm, driveWith, evha, type Lab, migrate, withLab } from './lab.ts'
 
@@ -70,9 +70,9 @@ test("a lab whose execution client refuses its flags ends at once, with the clie
 })
 
 /** The window's step, made to believe that the chain has no clients: it ends no full node. */
-const endsNoFullNode = ({ facts, ...others }: StepContext): StepContext => {
+const endsNoFullNode = ({ facts, ...others }: MigrationContext): MigrationContext => {
   const { execution: _, ...check } = facts.check ?? {}
-  return { ...others, facts: { ...facts, check } } as StepContext
+  return { ...others, facts: { ...facts, check } } as MigrationContext
 }
 
 test(
@@ -83,7 +83,7 @@ test(
       3,
       async (lab) => {
         const told: string[] = []
-        const apply = (context: StepContext) => steps.finalSync.apply(endsNoFullNode(context))
+        const apply = (context: MigrationContext) => steps.finalSync.apply(endsNoFullNode(context))
         const end = await driveWith(lab, { finalSync: { apply } }, (text) => told.push(text))
         expect(end.exitCode, told.join('; ')).toBe(5)
         expect(told.join('\n')).toMatch(

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { labFiles } from '../../src/lab/layout.ts'
+import { labFiles } from '../../lab/layout.ts'
 import { goesOnAlone } from './chain.ts'
 import { confirm, type Lab, migrate, readUnlessGone, withLab } from './lab.ts'
 

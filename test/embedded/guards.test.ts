@@ -1,17 +1,20 @@
 // Each guard is removed once, and the stand-in then does the harm that the guard prevents.
+
 import { readFileSync } from 'node:fs'
 import { expect, test, vi } from 'vitest'
+import { offlineHeight } from '../../src/chain/offline-height.ts'
 import { parseUnit, unitList } from '../../src/evnode/unit/unit.ts'
 import { fullReportOf } from '../../src/run/report/full-report.ts'
+import { fact } from '../../src/step/step.ts'
+import { freshOf } from '../../src/steps/migrate/cutover/fresh.ts'
 import { guardDir } from '../../src/steps/migrate/cutover/guard.ts'
+import type { MigrationContext } from '../../src/steps/migrate/facts.ts'
 import { steps } from '../../src/steps/migrate/steps.ts'
 import { SignatureWatch } from '../../src/steps/migrate/watch/signatures.ts'
-import { offlineHeight } from '../../src/steps/shared/chain/offline-height.ts'
-import { fact, type StepContext } from '../../src/steps/shared/step.ts'
 import { nextBlockOf } from './chain.ts'
 import { andThen, driveAlong, driveWith, type Lab, pause, type Replaced, withLab } from './lab.ts'
 
-type Deed = (context: StepContext) => Promise<void>
+type Deed = (context: MigrationContext) => Promise<void>
 
 /** Changes the hosts right after the commit. */
 const afterTheCommit = (...deeds: readonly Deed[]): Replaced => ({
@@ -55,7 +58,7 @@ const withoutFence: Replaced = {
   fence: {
     precheck: () => Promise.resolve(),
     apply: () => Promise.resolve(undefined),
-    verify: async (context: StepContext) => {
+    verify: async (context: MigrationContext) => {
       await steps.fence.apply(context)
       const verdict = await steps.fence.verify(context)
       await giveBack(context)
@@ -65,7 +68,7 @@ const withoutFence: Replaced = {
   stopSource: {
     apply: fencedFor(async (context) => {
       const stopped = await steps.stopSource.apply(context)
-      await context.fresh.fence?.refusal
+      await freshOf(context).fence?.refusal
       return stopped
     }),
   },
@@ -80,12 +83,12 @@ const withoutFence: Replaced = {
   },
 }
 
-async function giveBack(context: StepContext): Promise<void> {
+async function giveBack(context: MigrationContext): Promise<void> {
   await steps.unfence.apply(context)
 }
 
-function fencedFor<T>(work: (context: StepContext) => Promise<T>) {
-  return async (context: StepContext): Promise<T> => {
+function fencedFor<T>(work: (context: MigrationContext) => Promise<T>) {
+  return async (context: MigrationContext): Promise<T> => {
     await steps.fence.apply(context)
     try {
       return await work(context)
@@ -120,7 +123,7 @@ const staleCopies = (lab: Lab): Replaced => ({
 /** The proof's output without its check. */
 const withoutProof: Replaced = {
   proveEqual: {
-    verify: (context: StepContext) =>
+    verify: (context: MigrationContext) =>
       Promise.resolve({
         done: true as const,
         output: {
@@ -146,7 +149,7 @@ test('with the proof of equal content, peers with a stale copy are never started
 /** Takes the height of a copy for that of the last block, whatever the log of the stop says. */
 const withoutHeight: Replaced = {
   warmPeers: {
-    apply: async (context: StepContext) => {
+    apply: async (context: MigrationContext) => {
       const copy = context.peers.at(-1) ?? context.source
       const stopSource = { ...fact(context, 'stopSource'), height: await offlineHeight(context, copy) }
       return steps.warmPeers.apply({ ...context, facts: { ...context.facts, stopSource } })

@@ -5,8 +5,9 @@ import { expect, test } from 'vitest'
 import type { StepName } from '../../src/base/names.ts'
 import type { Remote } from '../../src/remote/remote.ts'
 import type { RunEnd } from '../../src/run/api.ts'
+import type { Host, StepContext } from '../../src/step/step.ts'
+import type { MigrationStep } from '../../src/steps/migrate/facts.ts'
 import { steps } from '../../src/steps/migrate/steps.ts'
-import type { Host, Step, StepContext } from '../../src/steps/shared/step.ts'
 import { abortWith, driveWith, filesOf, type Lab, type Replaced, withLab } from './lab.ts'
 
 /** Steps that change hosts and that a resumed run repeats. */
@@ -57,8 +58,11 @@ function dyingAfter(context: StepContext, commands: number): { mortal: StepConte
 }
 
 /** Tries the step with one more command before each death, until it survives; counts the deaths. */
-function dyingEverywhere<K extends StepName>(name: K, deaths: Map<StepName, number>): Partial<Step<K>> {
-  const real = steps[name] as unknown as Step<K>
+function dyingEverywhere<K extends StepName>(
+  name: K,
+  deaths: Map<StepName, number>,
+): Partial<MigrationStep<K>> {
+  const real = steps[name] as unknown as MigrationStep<K>
   return {
     apply: async (context) => {
       for (let commands = 0; ; commands++) {

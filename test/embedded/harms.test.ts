@@ -1,8 +1,8 @@
 // @module-tag shard-3
 // Faults of a peer that show only when its node really starts: found while the chain still runs, or too late.
 import { expect, test } from 'vitest'
+import type { StepContext } from '../../src/step/step.ts'
 import { steps } from '../../src/steps/migrate/steps.ts'
-import type { StepContext } from '../../src/steps/shared/step.ts'
 import { andThen, driveWith, type Lab, withLab } from './lab.ts'
 
 const passphrase = 'etc/ev-node/passphrase'

@@ -3,9 +3,9 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { stuck } from '../../src/step/run-command.ts'
+import type { MigrationFacts } from '../../src/steps/migrate/facts.ts'
 import { steps } from '../../src/steps/migrate/steps.ts'
-import type { Facts } from '../../src/steps/shared/facts.ts'
-import { stuck } from '../../src/steps/shared/run-command.ts'
 import { confirm, driveWith, type Lab, migrate, withLab } from './lab.ts'
 import { layOldTables } from './old-tables.ts'
 
@@ -13,7 +13,7 @@ const anHourMs = 3_600_000
 
 test('a copy that is old when the gate opens is updated before the gate is shown', () =>
   withLab(3, async (lab) => {
-    const passes: Facts['weighCutover']['pass'][] = []
+    const passes: MigrationFacts['weighCutover']['pass'][] = []
     const startedMs = Date.now()
     const end = await driveWith(
       lab,

@@ -4,7 +4,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { hostFiles } from '../../src/lab/layout.ts'
+import { hostFiles } from '../../lab/layout.ts'
 import type { Report } from '../../src/run/api.ts'
 import { advises } from '../advice.ts'
 import { withSomeNodes } from '../some-nodes.ts'

@@ -13,15 +13,15 @@ import {
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import type { Readable } from 'node:stream'
+import { labDown } from '../../lab/down.ts'
+import type { LabInfo } from '../../lab/layout.ts'
 import type { Gate, StepName } from '../../src/base/names.ts'
-import { labDown } from '../../src/lab/down.ts'
-import type { LabInfo } from '../../src/lab/layout.ts'
 import type { DriveOptions, Report, RunEnd } from '../../src/run/api.ts'
 import { abortRun, resumeRun, rollbackRun, startRun } from '../../src/run/drive/drive.ts'
 import { migration } from '../../src/run/procedures/migrate.ts'
 import { realWorld } from '../../src/run/world.ts'
+import type { MigrationContext, MigrationSteps } from '../../src/steps/migrate/facts.ts'
 import { steps as realSteps } from '../../src/steps/migrate/steps.ts'
-import type { StepContext, StepRegistry } from '../../src/steps/shared/step.ts'
 import { labEnvironment } from '../go-ethereum/as-ev-reth.ts'
 import { heldToSchema } from '../json-held.ts'
 import { heightsSignedTwice } from '../lab/witness.ts'
@@ -233,7 +233,7 @@ export async function migrate(
   return { code: ended.code, report: JSON.parse(ended.stdout) as Report, stderr: ended.stderr }
 }
 
-export type Replaced = { readonly [K in StepName]?: Partial<StepRegistry[K]> }
+export type Replaced = { readonly [K in StepName]?: Partial<MigrationSteps[K]> }
 
 /**
  * The same drive in this process, with parts of steps removed, to test without a guard. No flag can do that. It stops
@@ -319,7 +319,7 @@ export function abortWith(
 const withParts = (replaced: Replaced) =>
   Object.fromEntries(
     Object.entries(realSteps).map(([name, step]) => [name, { ...step, ...replaced[name as StepName] }]),
-  ) as unknown as StepRegistry
+  ) as unknown as MigrationSteps
 
 function untilHarm(
   lab: Lab,
@@ -362,10 +362,10 @@ const optionsFor = (
 
 /** Does what the real part of a step does, and then something else. */
 export function andThen<T>(
-  real: (context: StepContext) => Promise<T>,
-  more: (context: StepContext) => Promise<void>,
+  real: (context: MigrationContext) => Promise<T>,
+  more: (context: MigrationContext) => Promise<void>,
 ) {
-  return async (context: StepContext): Promise<T> => {
+  return async (context: MigrationContext): Promise<T> => {
     const result = await real(context)
     await more(context)
     return result

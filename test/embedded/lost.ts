@@ -1,4 +1,4 @@
-import { labControl } from '../../src/lab/control.ts'
+import { labControl } from '../../lab/control.ts'
 import { does, type Lab } from './lab.ts'
 
 export async function loses(lab: Lab, host: string): Promise<void> {

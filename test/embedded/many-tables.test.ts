@@ -2,11 +2,11 @@
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { hostFiles } from '../../lab/layout.ts'
 import { manyTables } from '../../src/evnode/store/store.ts'
-import { hostFiles } from '../../src/lab/layout.ts'
 import type { Report } from '../../src/run/api.ts'
+import type { StepContext } from '../../src/step/step.ts'
 import { steps } from '../../src/steps/migrate/steps.ts'
-import type { StepContext } from '../../src/steps/shared/step.ts'
 import { confirm, driveWith, type Lab, migrate, withLab } from './lab.ts'
 import { layOldTables } from './old-tables.ts'
 

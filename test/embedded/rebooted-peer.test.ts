@@ -1,9 +1,9 @@
 // @module-tag shard-5
 // A peer that is away for longer than a few tries take, like a rebooting machine.
 import { expect, test } from 'vitest'
-import { labControl } from '../../src/lab/control.ts'
+import { labControl } from '../../lab/control.ts'
+import type { StepContext } from '../../src/step/step.ts'
 import { steps } from '../../src/steps/migrate/steps.ts'
-import type { StepContext } from '../../src/steps/shared/step.ts'
 import { driveWith, pause, withLab } from './lab.ts'
 
 const awayMs = 15_000

@@ -1,6 +1,6 @@
 // The source of a migration is lost for good before the commit. Each test types the commands that evha prints.
 import { expect, test } from 'vitest'
-import { labControl } from '../../src/lab/control.ts'
+import { labControl } from '../../lab/control.ts'
 import type { Report } from '../../src/run/api.ts'
 import { lastKept } from '../lab/witness.ts'
 import { killedAt, lastSigned, nextBlockOf, shownOf, slowDown } from './chain.ts'

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { labControl } from '../../src/lab/control.ts'
+import { labControl } from '../../lab/control.ts'
 import type { CheckReport, Report } from '../../src/run/api.ts'
 import { whileFlowing } from '../go-ethereum/traffic.ts'
 import { lastKept } from '../lab/witness.ts'

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, expect, test, vi } from 'vitest'
-import { hostFiles, type LabInfo, labFiles } from '../../src/lab/layout.ts'
+import { hostFiles, type LabInfo, labFiles } from '../../lab/layout.ts'
 import { SecretWatch } from './secret-watch.ts'
 
 // The search that ends every test on a lab must itself be able to fail, so these tests leave secrets on purpose.

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import { hostFiles, type LabInfo, labFiles } from '../../src/lab/layout.ts'
+import { hostFiles, type LabInfo, labFiles } from '../../lab/layout.ts'
 
 /** Bytes that are allowed only in a few files of the hosts. */
 interface Canary {

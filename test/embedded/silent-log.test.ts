@@ -2,8 +2,8 @@
 // Sequencers whose journal has nothing about their blocks: N and the warm nodes are proved without it.
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { hostFiles } from '../../src/lab/layout.ts'
-import { readJournalLines } from '../../src/lab/systemd/journal-files.ts'
+import { hostFiles } from '../../lab/layout.ts'
+import { readJournalLines } from '../../lab/systemd/journal-files.ts'
 import type { Report } from '../../src/run/api.ts'
 import { nextBlockOf, setWindow } from './chain.ts'
 import { confirm, type Lab, withLab } from './lab.ts'

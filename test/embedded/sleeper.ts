@@ -3,10 +3,10 @@
 
 import type { Command } from '../../src/base/command.ts'
 import type { Gate } from '../../src/base/names.ts'
+import { deadManWasFirst } from '../../src/host/dead-man/commands.ts'
 import { startRun } from '../../src/run/drive/drive.ts'
 import { migration } from '../../src/run/procedures/migrate.ts'
 import { realWorld } from '../../src/run/world.ts'
-import { deadManWasFirst } from '../../src/steps/shared/dead-man/commands.ts'
 import { silentObserver } from '../run/silent-observer.ts'
 
 const [runbook = '', stateDir = '', chain = '', sleepBefore = '', guard = ''] = process.argv.slice(2)

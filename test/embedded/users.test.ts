@@ -3,8 +3,9 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import type { CheckReport, Report } from '../../src/run/api.ts'
+import { stuck } from '../../src/step/run-command.ts'
+import { freshOf } from '../../src/steps/migrate/cutover/fresh.ts'
 import { stopSource } from '../../src/steps/migrate/cutover/stop-source.ts'
-import { stuck } from '../../src/steps/shared/run-command.ts'
 import { withSomeNodes } from '../some-nodes.ts'
 import { andThen, confirm, driveWith, type Lab, migrate, withLab, withProxy } from './lab.ts'
 import { unnoticed, usersThrough } from './users.ts'
@@ -94,8 +95,8 @@ test('a queue that the seal has left sends the first attempt back', { tags: 'sha
     3,
     (lab) =>
       unnoticed(lab, async () => {
-        const apply = andThen(stopSource.apply, ({ fresh, attempt }) => {
-          fresh.queued = { attempt, count: Promise.resolve(7) }
+        const apply = andThen(stopSource.apply, (context) => {
+          freshOf(context).queued = { attempt: context.attempt, count: Promise.resolve(7) }
           return Promise.resolve()
         })
         const first = await driveWith(lab, { stopSource: { apply } })

@@ -1,6 +1,6 @@
 import { expect } from 'vitest'
-import { hostPortOf } from '../../src/lab/standin/rpc/http.ts'
-import { Users, type UsersCount } from '../../src/lab/users/users.ts'
+import { hostPortOf } from '../../lab/standin/rpc/http.ts'
+import { Users, type UsersCount } from '../../lab/users/users.ts'
 import { type Lab, pause } from './lab.ts'
 
 /** A fast lab seals ten times a second, so each block has some. */

@@ -2,11 +2,11 @@
 // A rollback that cannot see everything: refused while the cluster produces, and a choice after it is down.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { labControl } from '../../src/lab/control.ts'
-import { labFiles } from '../../src/lab/layout.ts'
+import { labControl } from '../../lab/control.ts'
+import { labFiles } from '../../lab/layout.ts'
 import type { Report } from '../../src/run/api.ts'
+import type { StepContext } from '../../src/step/step.ts'
 import { steps } from '../../src/steps/migrate/steps.ts'
-import type { StepContext } from '../../src/steps/shared/step.ts'
 import { goesOnAlone, nextBlock } from './chain.ts'
 import { confirm, type Lab, migrate, rollbackWith, withLab } from './lab.ts'
 

@@ -8,8 +8,8 @@ import { defaults } from '../../src/runbook/defaults.ts'
 
 const src = join(import.meta.dirname, '..', '..', 'src')
 
-/** Rooms that act on a node through src/evnode. src/lab is left out, because its stand-in is a node. */
-const rooms = ['base', 'machine', 'runbook', 'steps', 'run', 'remote', 'journal', 'cli', 'ui']
+/** Rooms that act on a node through src/evnode. */
+const rooms = readdirSync(src).filter((room) => room !== 'evnode')
 
 const facts: readonly (readonly [what: string, pattern: RegExp])[] = [
   ['a flag of the node', /--(evnode|rollkit|evm)\./],
@@ -46,7 +46,7 @@ const files = rooms.flatMap((room) =>
 const told: readonly string[] = [
   'a flag of the node: runbook/write.ts',
   // It is installed as it stands, and includes no library.
-  'a flag of the node: steps/shared/container/launcher.sh',
+  'a flag of the node: host/container/launcher.sh',
   'a key of evnode.yaml: runbook/write.ts',
   'a dotted key of evnode.yaml: runbook/schema.ts',
   'a database of an application: runbook/check-together.ts',

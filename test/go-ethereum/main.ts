@@ -2,9 +2,9 @@
 // `ev-reth`.
 import { appendFileSync, readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
+import { clientOptions, flag } from '../../lab/execution/command-line.ts'
+import { listening } from '../../lab/standin/rpc/http.ts'
 import { isObject } from '../../src/evnode/json.ts'
-import { clientOptions, flag } from '../../src/lab/execution/command-line.ts'
-import { listening } from '../../src/lab/standin/rpc/http.ts'
 import { startGeth } from './geth.ts'
 import { proxyServers } from './proxy.ts'
 

@@ -1,8 +1,8 @@
 // Both ports of an ev-reth, with a go-ethereum behind them.
 import { createServer, type Server, type ServerResponse } from 'node:http'
+import { RpcError } from '../../lab/execution/methods.ts'
+import { textBody } from '../../lab/standin/rpc/http.ts'
 import { isObject } from '../../src/evnode/json.ts'
-import { RpcError } from '../../src/lab/execution/methods.ts'
-import { textBody } from '../../src/lab/standin/rpc/http.ts'
 import { type Call, Translation } from './translation.ts'
 
 /** go-ethereum refused the request before it read it; 401 means a wrong token. */

@@ -1,7 +1,7 @@
 // Transfers with a wallet's signature, because a real execution client accepts nothing else.
 import { randomBytes } from 'node:crypto'
-import { hexOf, rlpBytes, rlpList, trimmed } from '../../src/lab/execution/block.ts'
-import { keccak256 } from '../../src/lab/execution/keccak.ts'
+import { hexOf, rlpBytes, rlpList, trimmed } from '../../lab/execution/block.ts'
+import { keccak256 } from '../../lab/execution/keccak.ts'
 
 /** secp256k1 (SEC 2, 2.4.1): field, order and base point. */
 const field = 2n ** 256n - 2n ** 32n - 977n

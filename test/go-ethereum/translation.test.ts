@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { expect, test } from 'vitest'
+import { RpcError } from '../../lab/execution/methods.ts'
 import { isObject } from '../../src/evnode/json.ts'
-import { RpcError } from '../../src/lab/execution/methods.ts'
 import type { Exchange } from './proxy.ts'
 import { type Call, Translation } from './translation.ts'
 

@@ -1,7 +1,7 @@
 // Translates a node's questions to ev-reth for go-ethereum, and the answers back.
 import { createHash } from 'node:crypto'
+import { RpcError } from '../../lab/execution/methods.ts'
 import { isObject } from '../../src/evnode/json.ts'
-import { RpcError } from '../../src/lab/execution/methods.ts'
 
 /** One question of JSON-RPC; rejects with RpcError, or with any other error that prevents an answer. */
 export type Call = (method: string, params: readonly unknown[]) => Promise<unknown>

@@ -1,6 +1,6 @@
 // An EVM chain in the shape of ev-toolbox's stack: DA, a sequencer and a full node, each node with its own execution
 // client. They know each other by their names in Compose, and only the full node's ports are published.
-import { labGenesis } from '../../src/lab/genesis.ts'
+import { labGenesis } from '../../lab/genesis.ts'
 import { stack, standInAs } from './compose-stack.ts'
 import { did, type Hosts, realEvm, until } from './hosts.ts'
 

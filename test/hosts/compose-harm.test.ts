@@ -1,12 +1,12 @@
 // What a chain in containers must survive: evha's own cures and leftovers, and the operator's housekeeping.
 import { expect, test } from 'vitest'
 import { quoteAll } from '../../src/base/quote.ts'
+import { endFullNode } from '../../src/evm/warm-up/commands.ts'
+import { storeTree } from '../../src/host/files/tree.ts'
+import { packStore } from '../../src/host/transfer/store.ts'
 import { render } from '../../src/remote/render.ts'
 import type { CheckReport, Report } from '../../src/run/api.ts'
 import { loadRunbook } from '../../src/runbook/load.ts'
-import { endFullNode } from '../../src/steps/shared/evm/warm-up/commands.ts'
-import { storeTree } from '../../src/steps/shared/host/files/tree.ts'
-import { packStore } from '../../src/steps/shared/host/transfer/store.ts'
 import { hasReleased, releasedEvha, releases } from '../embedded/released-evha.ts'
 import { chainOf, makesBlocks } from './blocks.ts'
 import {

@@ -1,7 +1,7 @@
 // A sequencer in Compose whose key a KMS holds. The stand-in's KMS is the file of its credentials.
 import { writeFileSync } from 'node:fs'
 import { expect } from 'vitest'
-import { openSigner } from '../../src/lab/standin/keys.ts'
+import { openSigner } from '../../lab/standin/keys.ts'
 import { scratch } from '../journal/scratch.ts'
 import { oneChain } from './blocks.ts'
 import { stack, writeRunbook } from './compose-stack.ts'

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
-import { peerFlags } from '../../src/lab/execution/command-line.ts'
-import { labGenesis } from '../../src/lab/genesis.ts'
+import { peerFlags } from '../../lab/execution/command-line.ts'
+import { labGenesis } from '../../lab/genesis.ts'
 import { did, ethUrlOf, type Hosts, until } from './hosts.ts'
 
 const genesisFile = '/etc/ev-reth/genesis.json'

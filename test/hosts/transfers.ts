@@ -1,5 +1,5 @@
 import { expect, onTestFinished } from 'vitest'
-import { labGenesis } from '../../src/lab/genesis.ts'
+import { labGenesis } from '../../lab/genesis.ts'
 import type { TrafficEnd } from '../go-ethereum/traffic.ts'
 import { run, script } from './hosts.ts'
 

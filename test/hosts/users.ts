@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { UsersCount } from '../../src/lab/users/users.ts'
+import type { UsersCount } from '../../lab/users/users.ts'
 import { outputOf } from '../output-of.ts'
 import { addressOf, type Hosts, script } from './hosts.ts'
 

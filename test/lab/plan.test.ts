@@ -4,7 +4,7 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { type LabPlan, planLab } from '../../src/lab/plan.ts'
+import { type LabPlan, planLab } from '../../lab/plan.ts'
 
 async function planned(): Promise<LabPlan> {
   const stateDir = mkdtempSync(join(tmpdir(), 'evha-plan-'))

@@ -2,7 +2,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { connect, createServer, type Server } from 'node:net'
 import { afterEach, expect, test } from 'vitest'
-import { SlowLink } from '../../src/lab/slow-link.ts'
+import { SlowLink } from '../../lab/slow-link.ts'
 
 let server: Server
 afterEach(() => server.close())

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import ssh2 from 'ssh2'
 import { expect, onTestFinished, test } from 'vitest'
-import { freshKey } from '../../src/lab/plan.ts'
-import { startSshServer } from '../../src/lab/ssh-server.ts'
+import { freshKey } from '../../lab/plan.ts'
+import { startSshServer } from '../../lab/ssh-server.ts'
 import { ownAddress } from './own-address.ts'
 
 /** A shell on its own host, which has reported that it runs. */

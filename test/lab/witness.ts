@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { hostFiles } from '../../src/lab/layout.ts'
+import { hostFiles } from '../../lab/layout.ts'
 
 /** One signed header, as the stand-in recorded it before sending it. */
 export interface SignedHeader {

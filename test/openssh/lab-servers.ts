@@ -1,8 +1,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseDocument } from 'yaml'
+import { hostFiles, type LabInfo, labFiles } from '../../lab/layout.ts'
 import { quote } from '../../src/base/quote.ts'
-import { hostFiles, type LabInfo, labFiles } from '../../src/lab/layout.ts'
 import { type Sshd, startSshd } from './openssh.ts'
 
 /** A real sshd for every host of a lab. */

@@ -2,9 +2,9 @@
 import { existsSync, rmSync, truncateSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { copyRunning } from '../../src/steps/shared/copy/copy-running.ts'
-import { largeFileBytes } from '../../src/steps/shared/host/transfer/read-parts.ts'
-import type { Host } from '../../src/steps/shared/step.ts'
+import { copyRunning } from '../../src/cluster/copy-running.ts'
+import { largeFileBytes } from '../../src/host/transfer/read-parts.ts'
+import type { Host } from '../../src/step/step.ts'
 import { noSshd } from './openssh.ts'
 import { expectEqualStores, ground, seed, useGround } from './seeding-ground.ts'
 

@@ -5,12 +5,12 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSy
 import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach } from 'vitest'
+import { closeWays, directWays } from '../../src/host/copy/direct-ways.ts'
+import { copyPass } from '../../src/host/copy/store-pass.ts'
 import { openSsh } from '../../src/remote/ssh/ssh.ts'
 import { realOps } from '../../src/run/drive/remote-ops.ts'
 import { type LoadedRunbook, runbookFromText } from '../../src/runbook/load.ts'
-import { closeWays, directWays } from '../../src/steps/shared/copy/direct-ways.ts'
-import { copyPass } from '../../src/steps/shared/copy/store-pass.ts'
-import type { Host, StepContext } from '../../src/steps/shared/step.ts'
+import type { Host, StepContext } from '../../src/step/step.ts'
 import { makeKey, type Sshd, startSshd } from './openssh.ts'
 
 interface Ground {

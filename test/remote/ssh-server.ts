@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { ServerChannel } from 'ssh2'
 import ssh2 from 'ssh2'
-import { sendOutputs } from '../../src/lab/channel-outputs.ts'
+import { sendOutputs } from '../../lab/channel-outputs.ts'
 import type { SshTarget } from '../../src/remote/ssh/target.ts'
 
 export type KeyKind = 'ed25519' | 'ecdsa' | 'rsa'

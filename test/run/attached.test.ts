@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import type { Command } from '../../src/base/command.ts'
 import type { Remote } from '../../src/remote/remote.ts'
 import { readAttached } from '../../src/run/attach/attached.ts'
-import { locally, scratch } from '../steps/shared/host/locally.ts'
+import { locally, scratch } from '../host/locally.ts'
 
 const noted = {
   unit: 'ev-node.service',

@@ -12,7 +12,7 @@ import { catchUp } from '../../src/run/hold/catch-up.ts'
 import { runDirOn } from '../../src/run/hold/run-lease.ts'
 import { migration } from '../../src/run/procedures/migrate.ts'
 import { loadRunbook } from '../../src/runbook/load.ts'
-import type { Host } from '../../src/steps/shared/step.ts'
+import type { Host } from '../../src/step/step.ts'
 import { type LocalHost, localHosts } from '../journal/local-host.ts'
 import { scratch } from '../journal/scratch.ts'
 

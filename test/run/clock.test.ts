@@ -1,10 +1,12 @@
 // A simulated run has its own time, which works only if no code that drives a run reads the real clock.
+
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { describing } from '../rooms.ts'
 
 const src = join(import.meta.dirname, '..', '..', 'src')
-const rooms = ['machine', 'steps', 'run']
+const rooms = ['machine', ...describing, 'run']
 /** The clock itself, and the limit for a real process of the operator's. */
 const mayLook = ['run/clock.ts', 'run/hooks/hook-process.ts']
 

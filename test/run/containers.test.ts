@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { neededFlags } from '../../src/evnode/version.ts'
+import { declaredIn } from '../../src/host/container/inspect.ts'
 import { containersIn, refuseOld, sequencerAmong } from '../../src/run/attach/containers.ts'
-import { declaredIn } from '../../src/steps/shared/container/inspect.ts'
 
 const words = (...argv: string[]) => Buffer.from(argv.map((word) => `${word}\0`).join('')).toString('base64')
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { openLog } from '../../src/journal/log.ts'
 import { createRun } from '../../src/journal/runs.ts'
 import { fullReportOf } from '../../src/run/report/full-report.ts'
-import type { Facts } from '../../src/steps/shared/facts.ts'
+import type { MigrationFacts } from '../../src/steps/migrate/facts.ts'
 import { reportPage } from '../../src/ui/report/html-page.ts'
 import { reportText } from '../../src/ui/report/text.ts'
 import { runbookOn } from '../cli/runbook.ts'
@@ -10,7 +10,7 @@ import { header } from '../journal/header.ts'
 import { scratch } from '../journal/scratch.ts'
 import { elementsOf } from '../ui/well-formed.ts'
 
-const found = (said: string): Facts['check'] => ({
+const found = (said: string): MigrationFacts['check'] => ({
   chainId: said,
   initialHeight: 1,
   head: 7,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
+import { findGaps, stallMs } from '../../src/chain/gaps.ts'
+import type { MemberStatus } from '../../src/cluster/members.ts'
 import { incidentRows, restartsSince } from '../../src/run/window/incidents.ts'
-import { findGaps, stallMs } from '../../src/steps/shared/chain/gaps.ts'
-import type { MemberStatus } from '../../src/steps/shared/cluster/members.ts'
 
 /** A chain of one block a second, with these pauses after these heights. */
 const chainWith = (pauses: ReadonlyMap<number, number>) => {

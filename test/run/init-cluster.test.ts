@@ -7,7 +7,7 @@ import { inspectMembers } from '../../src/run/init/init-cluster.ts'
 import type { NamedHost } from '../../src/run/init/init-hosts.ts'
 import type { FoundSource } from '../../src/run/init/init-source.ts'
 import { processLines } from '../../src/ui/text/attach.ts'
-import { locally } from '../steps/shared/host/locally.ts'
+import { locally } from '../host/locally.ts'
 
 const { username, homedir } = userInfo()
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import type { Command } from '../../src/base/command.ts'
 import { addressBehind, type NamedHost, parseTarget } from '../../src/run/init/init-hosts.ts'
 import { withoutUnit } from '../../src/run/init/init-source.ts'
-import { locally, scratch } from '../steps/shared/host/locally.ts'
+import { locally, scratch } from '../host/locally.ts'
 
 const node = {
   pid: 77,

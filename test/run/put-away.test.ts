@@ -9,7 +9,7 @@ import { migration } from '../../src/run/procedures/migrate.ts'
 import { explainRun } from '../../src/run/report/explain.ts'
 import { reportOf, statusOf } from '../../src/run/report/report.ts'
 import { realWorld } from '../../src/run/world.ts'
-import type { Host } from '../../src/steps/shared/step.ts'
+import type { Host } from '../../src/step/step.ts'
 import { localHosts } from '../journal/local-host.ts'
 import { storedRun } from './recorded-run.ts'
 

@@ -12,8 +12,9 @@ import {
 import { heldToRehearsal, rehearsedFor } from '../../src/run/rehearse/rehearsed.ts'
 import { subjectOf } from '../../src/run/rehearse/subject.ts'
 import { runbookFromText } from '../../src/runbook/load.ts'
+import type { StepContext } from '../../src/step/step.ts'
+import type { MigrationSteps } from '../../src/steps/migrate/facts.ts'
 import { steps } from '../../src/steps/migrate/steps.ts'
-import type { StepContext, StepRegistry } from '../../src/steps/shared/step.ts'
 
 let stateDir: string
 beforeEach(() => {
@@ -87,7 +88,7 @@ test.each([
 ])('check compares the hosts with the rehearsed %s', async (_key, found, says) => {
   kept()
   const rehearsed = rehearsedFor(runbook, asked(subjectDigest(subject)))
-  const real: StepRegistry = {
+  const real: MigrationSteps = {
     ...steps,
     check: { ...steps.check, verify: () => Promise.resolve({ done: true, output: found } as never) },
   }

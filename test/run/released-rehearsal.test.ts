@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { heldToRehearsal } from '../../src/run/rehearse/rehearsed.ts'
 import { subjectOf } from '../../src/run/rehearse/subject.ts'
 import type { LoadedRunbook } from '../../src/runbook/load.ts'
-import { done, type Steps } from '../../src/steps/shared/step.ts'
+import { done, type Steps } from '../../src/step/step.ts'
 
 const runbook = { raft: { timing: 'auto' }, nodes: [], path: 'runbook.yaml' } as unknown as LoadedRunbook
 const seen = { binarySha256: 'a', settingsSha256: 'b' }

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest'
 import type { JournalRecord } from '../../src/journal/record.ts'
 import { clientsIn, ownOverhead } from '../../src/run/report/migration-figures.ts'
-import type { Facts } from '../../src/steps/shared/facts.ts'
+import type { MigrationFacts } from '../../src/steps/migrate/facts.ts'
 
 const outcome = (step: string) => ({ type: 'outcome', step, ok: true }) as unknown as JournalRecord
 const resumed = { type: 'resumed' } as unknown as JournalRecord
 const records = [outcome('stopSource'), outcome('startQuorum')]
 
 /** A window in which the hosts' clocks are this far ahead of the workstation's. */
-function window(sourceAheadMs: number, peerAheadMs: number): Partial<Facts> {
+function window(sourceAheadMs: number, peerAheadMs: number): Partial<MigrationFacts> {
   const at = 1_000_000
   return {
     stopSource: {

@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto'
-import type { NodeSpec } from '../../src/runbook/node-spec.ts'
-import { storeTree } from '../../src/steps/shared/host/files/tree.ts'
-import { fromInlet, sendOn } from '../../src/steps/shared/host/transfer/direct-stream.ts'
+import { storeTree } from '../../src/host/files/tree.ts'
+import { fromInlet, sendOn } from '../../src/host/transfer/direct-stream.ts'
 import {
   authorizeKey,
   knock,
@@ -9,8 +8,9 @@ import {
   makeKey,
   noWay,
   revokeKey,
-} from '../../src/steps/shared/host/transfer/run-key.ts'
-import { packStore } from '../../src/steps/shared/host/transfer/store.ts'
+} from '../../src/host/transfer/run-key.ts'
+import { packStore } from '../../src/host/transfer/store.ts'
+import type { NodeSpec } from '../../src/runbook/node-spec.ts'
 import { parentOf } from './files.ts'
 import { HostGround } from './ground.ts'
 import type { SimHost } from './host.ts'
@@ -24,7 +24,7 @@ import { type Waits, waited } from './shell/soon.ts'
 export const authorizedKeys = '/root/.ssh/authorized_keys'
 
 /**
- * ssh between simulated hosts, and the scripts around it. test/steps/shared/host/transfer/run-key.test.ts checks what the real scripts
+ * ssh between simulated hosts, and the scripts around it. test/host/transfer/run-key.test.ts checks what the real scripts
  * do to files, with a real shell.
  */
 export function directScripts(spec: NodeSpec): readonly (readonly [string, Model])[] {

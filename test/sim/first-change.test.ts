@@ -1,7 +1,7 @@
 // After the first change on a host, its run must be found there, wherever evha died before.
 import { expect, test } from 'vitest'
+import { claimPath } from '../../src/host/fence/claim.ts'
 import { runDirOn } from '../../src/run/hold/run-lease.ts'
-import { claimPath } from '../../src/steps/shared/host/fence/claim.ts'
 import type { Sim } from './sim.ts'
 import { simulate } from './simulate.ts'
 

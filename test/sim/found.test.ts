@@ -1,10 +1,10 @@
 // Bugs that the simulation found, each with the run that showed it.
 import { expect, test } from 'vitest'
 import { EvhaError } from '../../src/base/errors.ts'
+import { refuseOtherRun } from '../../src/check/preflight/other-run.ts'
 import { writeControl } from '../../src/journal/control.ts'
+import type { MigrationSteps } from '../../src/steps/migrate/facts.ts'
 import { steps as realSteps } from '../../src/steps/migrate/steps.ts'
-import { refuseOtherRun } from '../../src/steps/shared/preflight/other-run.ts'
-import type { StepRegistry } from '../../src/steps/shared/step.ts'
 import { idleDeadMen, startPastUnit } from './faults.ts'
 import type { SimHost } from './host.ts'
 import type { Sim } from './sim.ts'
@@ -66,7 +66,7 @@ const knowsNoDecision = (sim: Sim): void => {
   sim.patch = (text) => text.replace('if [ -e "$evha/decision" ]; then cat "$evha/decision"; fi', '')
 }
 const { preparePeers } = realSteps
-const preparesAnything: StepRegistry = {
+const preparesAnything: MigrationSteps = {
   ...realSteps,
   preparePeers: { ...preparePeers, precheck: () => Promise.resolve() },
 }
@@ -86,7 +86,7 @@ test('a laptop whose run never began does not prepare the members of a cluster t
 })
 
 /** Still refuses another run and a cluster, but no longer an outdated check. */
-const looksNoMore: StepRegistry = {
+const looksNoMore: MigrationSteps = {
   ...realSteps,
   preparePeers: { ...preparePeers, precheck: async (context) => void (await refuseOtherRun(context)) },
 }

@@ -1,4 +1,4 @@
-import { listenerText } from '../../src/steps/shared/host/sockets.ts'
+import { listenerText } from '../../src/host/sockets.ts'
 import type { SimHost } from './host.ts'
 import { room } from './modelled.ts'
 import type { Ground, Io, Job } from './shell/ground.ts'

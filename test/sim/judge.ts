@@ -1,5 +1,5 @@
+import { signerPath } from '../../src/host/systemd/unit-files.ts'
 import { roundMaxMs } from '../../src/steps/migrate/cutover/round.ts'
-import { signerPath } from '../../src/steps/shared/host/systemd/unit-files.ts'
 import { weighs } from './approvals.ts'
 import type { Signed } from './chain.ts'
 import type { Evha } from './evha.ts'

@@ -1,6 +1,6 @@
 import { type NodeConfig, readConfig } from '../../src/evnode/config/config.ts'
 import { homeOfStart } from '../../src/evnode/unit/unit.ts'
-import { keyAsidePath } from '../../src/steps/shared/host/fence/key-aside.ts'
+import { keyAsidePath } from '../../src/host/fence/key-aside.ts'
 import { heightOf, type Signed, type Store } from './chain.ts'
 import { isNoted } from './guard/notes.ts'
 import type { SimHost } from './host.ts'

@@ -11,7 +11,7 @@ import { recover } from '../../src/run/procedures/recover.ts'
 import { repair } from '../../src/run/procedures/repair.ts'
 import { replace } from '../../src/run/procedures/replace.ts'
 import { restart } from '../../src/run/procedures/restart.ts'
-import type { StepRegistry } from '../../src/steps/shared/step.ts'
+import type { MigrationSteps } from '../../src/steps/migrate/facts.ts'
 import { Gone, mount, unwatched } from './disk.ts'
 import { Evha, type Workstation } from './evha.ts'
 import type { Faults } from './faults.ts'
@@ -42,13 +42,13 @@ export class Operator {
   readonly #sim: Sim
   readonly #faults: Faults
   /** Undefined for the procedure's own steps. */
-  readonly #steps: StepRegistry | undefined
+  readonly #steps: MigrationSteps | undefined
   readonly #begun: Evha[] = []
   current: Evha | null = null
   /** Called when a question is open, with the time until its answer. */
   thinks: (ms: number) => void = () => undefined
 
-  constructor(sim: Sim, faults: Faults, steps?: StepRegistry) {
+  constructor(sim: Sim, faults: Faults, steps?: MigrationSteps) {
     this.#sim = sim
     this.#faults = faults
     this.#steps = steps
@@ -145,7 +145,7 @@ function run(
   verb: Verb,
   evha: Evha,
   options: DriveOptions,
-  steps?: StepRegistry,
+  steps?: MigrationSteps,
   id?: string,
 ): Promise<RunEnd> {
   switch (verb) {

@@ -1,15 +1,16 @@
+import { headOf } from '../../src/chain/head.ts'
+import { disarmDeadMan, keyOf } from '../../src/host/dead-man/commands.ts'
+import { commitDecision } from '../../src/host/fence/commit-decision.ts'
+import { changeDecision } from '../../src/host/fence/decision.ts'
+import { takePermit } from '../../src/host/fence/permits.ts'
+import { readUnit, showUnit } from '../../src/host/systemd/systemd.ts'
+import { revokeKey } from '../../src/host/transfer/run-key.ts'
 import { migrateMachine } from '../../src/machine/migrate/table.ts'
 import type { NodeSpec } from '../../src/runbook/node-spec.ts'
+import { runOk } from '../../src/step/run-command.ts'
+import { done } from '../../src/step/step.ts'
+import type { MigrationContext, MigrationStep, MigrationSteps } from '../../src/steps/migrate/facts.ts'
 import { steps as realSteps } from '../../src/steps/migrate/steps.ts'
-import { headOf } from '../../src/steps/shared/chain/head.ts'
-import { disarmDeadMan, keyOf } from '../../src/steps/shared/dead-man/commands.ts'
-import { commitDecision } from '../../src/steps/shared/host/fence/commit-decision.ts'
-import { changeDecision } from '../../src/steps/shared/host/fence/decision.ts'
-import { takePermit } from '../../src/steps/shared/host/fence/permits.ts'
-import { readUnit, showUnit } from '../../src/steps/shared/host/systemd/systemd.ts'
-import { revokeKey } from '../../src/steps/shared/host/transfer/run-key.ts'
-import { runOk } from '../../src/steps/shared/run-command.ts'
-import { done, type Step, type StepContext, type StepRegistry } from '../../src/steps/shared/step.ts'
 import type { Fault, FaultKind } from './faults.ts'
 import type { Model } from './modelled.ts'
 import { textOf } from './script-text.ts'
@@ -19,7 +20,7 @@ import type { Scene } from './simulate.ts'
 /** A bug planted in evha on purpose, to prove that the simulation finds such bugs. */
 export interface Planted {
   readonly name: string
-  readonly steps?: StepRegistry
+  readonly steps?: MigrationSteps
   readonly prepare?: (sim: Sim) => void
   /** A fault that seeds do not choose on their own. */
   readonly kinds?: readonly FaultKind[]
@@ -31,15 +32,15 @@ export interface Planted {
   readonly around?: () => () => void
 }
 
-type Parts = { readonly [K in keyof StepRegistry]?: Partial<StepRegistry[K]> }
+type Parts = { readonly [K in keyof MigrationSteps]?: Partial<MigrationSteps[K]> }
 
-const withParts = (parts: Parts): StepRegistry =>
+const withParts = (parts: Parts): MigrationSteps =>
   Object.fromEntries(
     Object.entries(realSteps).map(([name, step]) => [
       name,
-      { ...step, ...parts[name as keyof StepRegistry] },
+      { ...step, ...parts[name as keyof MigrationSteps] },
     ]),
-  ) as unknown as StepRegistry
+  ) as unknown as MigrationSteps
 
 const nothing = () => Promise.resolve()
 
@@ -58,7 +59,7 @@ const scriptOf = (argv: readonly string[]): string => textOf({ argv })
 const fenceAfterStop: Parts = {
   fence: {
     apply: () => Promise.resolve(undefined),
-    verify: async (context: StepContext) => {
+    verify: async (context: MigrationContext) => {
       const { source } = context
       const unit = readUnit(await runOk(context, source, showUnit(source.spec.unit)))
       const noted = await headOf(context, source)
@@ -66,7 +67,7 @@ const fenceAfterStop: Parts = {
     },
   },
   stopSource: {
-    apply: async (context: StepContext) => {
+    apply: async (context: MigrationContext) => {
       const measured = await realSteps.stopSource.apply(context)
       await runOk(context, context.source, takePermit(context.source.spec, 'single'))
       return measured
@@ -74,8 +75,8 @@ const fenceAfterStop: Parts = {
   },
 }
 
-const oneMore = <K extends 'warmPeers'>(step: Step<K>): Partial<Step<K>> => {
-  const more = (context: StepContext): StepContext => ({ ...context, quorum: context.quorum + 1 })
+const oneMore = <K extends 'warmPeers'>(step: MigrationStep<K>): Partial<MigrationStep<K>> => {
+  const more = (context: MigrationContext): MigrationContext => ({ ...context, quorum: context.quorum + 1 })
   return {
     precheck: async (context) => step.precheck?.(more(context)),
     apply: (context) => step.apply(more(context)),
@@ -84,7 +85,7 @@ const oneMore = <K extends 'warmPeers'>(step: Step<K>): Partial<Step<K>> => {
 }
 
 /** The store that was written last, whatever it contains. */
-async function newestStore(context: StepContext, sim: Sim) {
+async function newestStore(context: MigrationContext, sim: Sim) {
   const measured = await realSteps.rankStores.apply(context)
   const { heights } = measured ?? {}
   if (heights === undefined) return measured

@@ -1,6 +1,6 @@
 // After a migration the members lose power, and nobody types a command.
 import { expect, test } from 'vitest'
-import { guardFiles } from '../../src/steps/shared/host/guard/member-guard.ts'
+import { guardFiles } from '../../src/host/guard/member-guard.ts'
 import { heightOf } from './chain.ts'
 import { discard, installDisks } from './disk.ts'
 import { judgeEnd } from './judge-end.ts'

@@ -1,4 +1,4 @@
-import { guardFiles } from '../../src/steps/shared/host/guard/member-guard.ts'
+import { guardFiles } from '../../src/host/guard/member-guard.ts'
 import { HostGround } from './ground.ts'
 import { Watch } from './guard/watch.ts'
 import type { SimHost } from './host.ts'

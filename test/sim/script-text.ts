@@ -1,4 +1,4 @@
-import { withoutLinks } from '../../src/steps/shared/host/transfer/store.ts'
+import { withoutLinks } from '../../src/host/transfer/store.ts'
 
 const wrapper = withoutLinks(['true']).slice(0, -1)
 

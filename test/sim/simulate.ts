@@ -1,4 +1,4 @@
-import type { StepRegistry } from '../../src/steps/shared/step.ts'
+import type { MigrationSteps } from '../../src/steps/migrate/facts.ts'
 import { Disk, discard, installDisks } from './disk.ts'
 import type { Workstation } from './evha.ts'
 import { chosen, type Fault, type FaultKind, Faults, type LoggedPoint, type WorldKind } from './faults.ts'
@@ -46,7 +46,7 @@ export interface Scene {
   /** Only the given faults happen, and the points are logged. */
   readonly quiet?: boolean
   /** Steps without one of their guards. */
-  readonly steps?: StepRegistry
+  readonly steps?: MigrationSteps
   /** Prepares the world before the run, for example with a planted bug. */
   readonly prepare?: (sim: Sim) => void
 }

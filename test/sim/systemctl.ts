@@ -1,5 +1,5 @@
+import { absentUnit } from '../../lab/systemd/unit-rules.ts'
 import { unitValue } from '../../src/evnode/unit/unit.ts'
-import { absentUnit } from '../../src/lab/systemd/unit-rules.ts'
 import type { SimHost } from './host.ts'
 import type { Waits } from './shell/soon.ts'
 import type { Service } from './systemd.ts'

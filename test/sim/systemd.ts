@@ -1,6 +1,6 @@
+import { type ActiveState, afterExit, pathsHold } from '../../lab/systemd/unit-rules.ts'
 import { nodeCommand, parseUnit, type Unit, unitList, unitValue } from '../../src/evnode/unit/unit.ts'
-import { type ActiveState, afterExit, pathsHold } from '../../src/lab/systemd/unit-rules.ts'
-import { guardFiles } from '../../src/steps/shared/host/guard/member-guard.ts'
+import { guardFiles } from '../../src/host/guard/member-guard.ts'
 import { parentOf } from './files.ts'
 import { before } from './guard/before.ts'
 import type { SimHost } from './host.ts'

@@ -1,7 +1,7 @@
 // Something that a rollback may need is lost during it, and stays away. Each choice that evha names must bring the
 // chain back.
 import { expect, test } from 'vitest'
-import { kept, signerPath } from '../../src/steps/shared/host/systemd/unit-files.ts'
+import { kept, signerPath } from '../../src/host/systemd/unit-files.ts'
 import type { FaultKind } from './faults.ts'
 import type { SimHost } from './host.ts'
 import type { Choice } from './session.ts'

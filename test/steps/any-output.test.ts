@@ -3,24 +3,19 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { EvhaError } from '../../src/base/errors.ts'
+import { readStarters } from '../../src/check/preflight/starters/starters.ts'
+import { readSurvey } from '../../src/check/preflight/survey.ts'
+import { parseDecision } from '../../src/host/fence/decision.ts'
+import { readDigests } from '../../src/host/files/files.ts'
+import { difference, readChanges, readListed, readManifest } from '../../src/host/listing/manifest.ts'
+import { readResources } from '../../src/host/resources.ts'
+import { parseStopRecord } from '../../src/host/systemd/stop-record.ts'
+import { isUp, readUnit } from '../../src/host/systemd/systemd.ts'
+import { readLargeFile } from '../../src/host/transfer/large-files.ts'
 import { parseLease } from '../../src/journal/lease/commands.ts'
 import { readSettings } from '../../src/remote/ssh/settings.ts'
 import { nodeProcessesIn, nodeUnits, readHost, readNode } from '../../src/steps/init/inspect.ts'
 import { readIdentity } from '../../src/steps/migrate/rehearse/identity.ts'
-import { parseDecision } from '../../src/steps/shared/host/fence/decision.ts'
-import { readDigests } from '../../src/steps/shared/host/files/files.ts'
-import {
-  difference,
-  readChanges,
-  readListed,
-  readManifest,
-} from '../../src/steps/shared/host/listing/manifest.ts'
-import { readResources } from '../../src/steps/shared/host/resources.ts'
-import { parseStopRecord } from '../../src/steps/shared/host/systemd/stop-record.ts'
-import { isUp, readUnit } from '../../src/steps/shared/host/systemd/systemd.ts'
-import { readLargeFile } from '../../src/steps/shared/host/transfer/large-files.ts'
-import { readStarters } from '../../src/steps/shared/preflight/starters/starters.ts'
-import { readSurvey } from '../../src/steps/shared/preflight/survey.ts'
 
 const digest = 'ab'.repeat(32)
 const readers: readonly (readonly [name: string, read: (text: string) => unknown, good: string])[] = [

@@ -2,11 +2,11 @@ import { setMaxListeners } from 'node:events'
 import { connect } from 'node:net'
 import { onTestFinished } from 'vitest'
 import { noFeeRecipient } from '../../src/evnode/execution.ts'
-import type { Facts } from '../../src/steps/shared/facts.ts'
-import type { Host, StepContext } from '../../src/steps/shared/step.ts'
+import type { Host, StepContext } from '../../src/step/step.ts'
+import type { MigrationFacts } from '../../src/steps/migrate/facts.ts'
 import { type ExecutionClientOptions, startExecutionClient } from '../execution-client.ts'
+import { nodeIn } from '../host/locally.ts'
 import { recording } from '../remote/recording.ts'
-import { nodeIn } from './shared/host/locally.ts'
 
 /** A test's client; 'down' for a client that was not started. */
 export type TestClient = Partial<ExecutionClientOptions> | 'down'
@@ -23,7 +23,7 @@ export interface ExecutionHosts {
  */
 export async function executionHosts(
   clients: readonly TestClient[],
-  facts: Partial<Facts> = {},
+  facts: Partial<MigrationFacts> = {},
 ): Promise<ExecutionHosts> {
   const opened: string[] = []
   const nodes = await Promise.all(clients.map((client, k) => hostWith(`node-${k + 1}`, client, opened)))
@@ -43,7 +43,7 @@ export async function executionHosts(
     source,
     peers: nodes.slice(1),
     quorum: Math.floor(nodes.length / 2) + 1,
-    facts: { check: { execution, blockTimeMs: 1_000 } as Facts['check'], ...facts },
+    facts: { check: { execution, blockTimeMs: 1_000 } as MigrationFacts['check'], ...facts },
     dryRun: false,
     seen: [],
     signal,

@@ -1,12 +1,14 @@
 // TypeScript calls systemd through systemd.ts. A script calls it by itself, but only in ways that the lab knows, so
 // that tests can run every script. Sentences for the operator may name any command to type.
+
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { describing } from '../rooms.ts'
 
 const src = join(import.meta.dirname, '..', '..', 'src')
 
-const files = ['steps', 'run'].flatMap((room) =>
+const files = [...describing, 'run'].flatMap((room) =>
   readdirSync(join(src, room), { recursive: true, encoding: 'utf8' })
     .filter((name) => /\.(ts|sh)$/.test(name))
     .map((name) => ({
@@ -17,7 +19,7 @@ const files = ['steps', 'run'].flatMap((room) =>
 
 test('only one file builds an argv for systemd', () => {
   const building = files.filter(({ code }) => /'(systemctl|journalctl|systemd-id128)',/.test(code))
-  expect(building.map(({ path }) => path)).toEqual(['steps/shared/host/systemd/systemd.ts'])
+  expect(building.map(({ path }) => path)).toEqual(['host/systemd/systemd.ts'])
 })
 
 /** A call where a shell expects a command; the group is its verb. */
@@ -28,8 +30,8 @@ test("only steps have scripts that call systemctl, and the lab's systemctl knows
   const calls = files.flatMap(({ path, code }) =>
     [...code.matchAll(call)].map(([, verb]) => ({ path, verb })),
   )
-  const lab = readFileSync(join(src, 'lab', 'systemd', 'systemctl.ts'), 'utf8')
+  const lab = readFileSync(join(src, '..', 'lab', 'systemd', 'systemctl.ts'), 'utf8')
   const known = [...lab.matchAll(/(?:verb ===|case) '([a-z-]+)'/g)].map(([, verb]) => verb)
   expect(calls.filter(({ path }) => path.endsWith('.sh')).length).toBeGreaterThan(20)
-  expect(calls.filter(({ path, verb }) => !path.startsWith('steps/') || !known.includes(verb))).toEqual([])
+  expect(calls.filter(({ path, verb }) => path.startsWith('run/') || !known.includes(verb))).toEqual([])
 })

@@ -1,13 +1,14 @@
 // Compares blocks height by height, because a follower can continue the common chain above a fork
 // (node.md: Fork on a follower).
+
+import { type DaContext, daBy } from '../../chain/da/route.ts'
+import { partingBelow } from '../../chain/first-other.ts'
+import { hashAt } from '../../chain/head.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import { isPruned, wordsOf } from '../../evnode/da.ts'
 import type { HeaderBlob } from '../../evnode/da-blob.ts'
-import { partingBelow } from '../../steps/shared/chain/first-other.ts'
-import { hashAt } from '../../steps/shared/chain/head.ts'
-import { type DaContext, daBy } from '../../steps/shared/da/route.ts'
-import { stretched } from '../../steps/shared/run-command.ts'
-import type { CommonContext, Host } from '../../steps/shared/step.ts'
+import { stretched } from '../../step/run-command.ts'
+import type { CommonContext, Host } from '../../step/step.ts'
 import { NotChecked } from '../measured.ts'
 import type { Chains } from '../snapshot.ts'
 

@@ -1,8 +1,8 @@
+import type { DaContext } from '../../chain/da/route.ts'
+import { hasLostItsPlace, inspectStalls } from '../../chain/da/stalls.ts'
+import { includedAt, keptStartHeight, startHeightAt } from '../../chain/da/start-height.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
-import type { DaContext } from '../../steps/shared/da/route.ts'
-import { hasLostItsPlace, inspectStalls } from '../../steps/shared/da/stalls.ts'
-import { includedAt, keptStartHeight, startHeightAt } from '../../steps/shared/da/start-height.ts'
-import type { Host } from '../../steps/shared/step.ts'
+import type { Host } from '../../step/step.ts'
 import { NotChecked } from '../measured.ts'
 import type { DaHeights, DaStart } from '../snapshot.ts'
 

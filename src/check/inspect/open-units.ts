@@ -1,9 +1,9 @@
 import { reads, script } from '../../base/command.ts'
 import { unitMode } from '../../evnode/unit/mode.ts'
-import { type Finding, warns } from '../../steps/shared/finding.ts'
-import { kept, unitPath } from '../../steps/shared/host/systemd/unit-files.ts'
-import { runOk } from '../../steps/shared/run-command.ts'
-import type { CommonContext, Host } from '../../steps/shared/step.ts'
+import { kept, unitPath } from '../../host/systemd/unit-files.ts'
+import { type Finding, warns } from '../../step/finding.ts'
+import { runOk } from '../../step/run-command.ts'
+import type { CommonContext, Host } from '../../step/step.ts'
 
 /** A member's unit, and the one that it had as the sequencer, where everybody on the host can read a secret in it. */
 export async function openUnitFindings(context: CommonContext, host: Host): Promise<Finding[]> {

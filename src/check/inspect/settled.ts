@@ -1,13 +1,13 @@
 import { effectiveConfig } from '../../evnode/config/effective.ts'
-import { claimPath } from '../../steps/shared/host/fence/claim.ts'
-import { memberFenceFiles } from '../../steps/shared/host/fence/member-fence.ts'
-import { permitDirs } from '../../steps/shared/host/fence/permits.ts'
-import { fileExists } from '../../steps/shared/host/files/swap.ts'
-import { readNodeFiles } from '../../steps/shared/host/systemd/started-node.ts'
-import { permitDropInPath } from '../../steps/shared/host/systemd/unit-files.ts'
-import { unitStateOn } from '../../steps/shared/host/systemd/unit-state.ts'
-import { unlessUnread } from '../../steps/shared/run-command.ts'
-import type { Host, StepContext } from '../../steps/shared/step.ts'
+import { claimPath } from '../../host/fence/claim.ts'
+import { memberFenceFiles } from '../../host/fence/member-fence.ts'
+import { permitDirs } from '../../host/fence/permits.ts'
+import { fileExists } from '../../host/files/swap.ts'
+import { readNodeFiles } from '../../host/systemd/started-node.ts'
+import { permitDropInPath } from '../../host/systemd/unit-files.ts'
+import { unitStateOn } from '../../host/systemd/unit-state.ts'
+import { unlessUnread } from '../../step/run-command.ts'
+import type { Host, StepContext } from '../../step/step.ts'
 
 /**
  * Whether the source, or without it another host, has the files of a finished cluster, and no run has claimed it. Such

@@ -1,19 +1,13 @@
+import { lastProduced } from '../../chain/blocks.ts'
+import { heightOf } from '../../chain/head.ts'
+import { highestHead, isIn, type MemberStatus, probeTwice, probeWithin } from '../../cluster/members.ts'
+import { markCutOff } from '../../cluster/raft-state.ts'
 import { type LogEvent, lastFatalError } from '../../evnode/log/logs.ts'
 import { refusedBlock } from '../../evnode/log/state-seen.ts'
-import { lastProduced } from '../../steps/shared/chain/blocks.ts'
-import { heightOf } from '../../steps/shared/chain/head.ts'
-import {
-  highestHead,
-  isIn,
-  type MemberStatus,
-  probeTwice,
-  probeWithin,
-} from '../../steps/shared/cluster/members.ts'
-import { markCutOff } from '../../steps/shared/cluster/raft-state.ts'
-import { eventsOfUnit } from '../../steps/shared/host/systemd/log.ts'
-import { unitStateOn } from '../../steps/shared/host/systemd/unit-state.ts'
-import { orNull, until } from '../../steps/shared/run-command.ts'
-import type { CommonContext, NodesContext } from '../../steps/shared/step.ts'
+import { eventsOfUnit } from '../../host/systemd/log.ts'
+import { unitStateOn } from '../../host/systemd/unit-state.ts'
+import { orNull, until } from '../../step/run-command.ts'
+import type { CommonContext, NodesContext } from '../../step/step.ts'
 import { ifKnown, type Measured, measure } from '../measured.ts'
 import { crashesMin } from '../roster.ts'
 import type { ChainPace, LogSummary, NodeStanding, Standing, Status } from '../snapshot.ts'

@@ -1,7 +1,7 @@
 import { reads, script } from '../../base/command.ts'
 import { homeFiles } from '../../evnode/home.ts'
+import { measurements } from '../../host/measured.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { measurements } from '../../steps/shared/host/measured.ts'
 import type { Upkeep } from '../snapshot.ts'
 
 export const inspectUpkeep = (spec: NodeSpec) =>

@@ -10,7 +10,7 @@ import {
   timingFor,
 } from '../../evnode/config/timing.ts'
 import { knownFaults } from '../../evnode/version.ts'
-import { blocks, everyNode, type Finding, notes, warns } from '../../steps/shared/finding.ts'
+import { blocks, everyNode, type Finding, notes, warns } from '../../step/finding.ts'
 import { ifKnown, known } from '../measured.ts'
 import type { MemberSettings, Snapshot } from '../snapshot.ts'
 import { ofCluster, type Rule } from './rule.ts'

@@ -65,3 +65,6 @@ export const withoutDaStart = (unit: string): string =>
     (line) =>
       line === `Environment=${daStartVariable}=0` || /^EnvironmentFile=-.*\/da\/start-height$/.test(line),
   )
+
+/** The directory of a member's DA start height, below evha's own directory on its host. */
+export const daStartDir = ({ paths }: { readonly paths: { readonly evha: string } }) => `${paths.evha}/da`

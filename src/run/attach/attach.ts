@@ -5,9 +5,8 @@ import { nodeRpc } from '../../evnode/rpc/rpc.ts'
 import { type HostView, type SeenFromHost, seenFromHost } from '../../evnode/rpc/seen-from-host.ts'
 import { unitMode } from '../../evnode/unit/mode.ts'
 import { flagOverrides, nodeCommand, parseUnit } from '../../evnode/unit/unit.ts'
-import type { PassphraseOf } from '../../remote/ssh/target.ts'
-import { defaults } from '../../runbook/defaults.ts'
-import { composeFile, composeMode, dirOf } from '../../steps/shared/container/compose-file.ts'
+import { readBinary } from '../../host/binary.ts'
+import { composeFile, composeMode, dirOf } from '../../host/container/compose-file.ts'
 import {
   type AttachedContainer,
   askProgram,
@@ -19,12 +18,13 @@ import {
   pinImage,
   reachUnits,
   seeFree,
-} from '../../steps/shared/container/hold.ts'
-import { declaredIn, findContainers, inspectData } from '../../steps/shared/container/inspect.ts'
-import { containerFiles, launcherText } from '../../steps/shared/container/launcher.ts'
-import { readBinary } from '../../steps/shared/host/binary.ts'
-import { readClaim } from '../../steps/shared/host/fence/claim.ts'
-import { everyLabelled, labelledLines } from '../../steps/shared/host/labelled-lines.ts'
+} from '../../host/container/hold.ts'
+import { declaredIn, findContainers, inspectData } from '../../host/container/inspect.ts'
+import { containerFiles, launcherText } from '../../host/container/launcher.ts'
+import { readClaim } from '../../host/fence/claim.ts'
+import { everyLabelled, labelledLines } from '../../host/labelled-lines.ts'
+import type { PassphraseOf } from '../../remote/ssh/target.ts'
+import { defaults } from '../../runbook/defaults.ts'
 import { realClock } from '../clock.ts'
 import { heard, type Keys, type NamedHost, openNamed, undone, writeOn } from '../init/init-hosts.ts'
 import type { Described } from '../json/fields.ts'

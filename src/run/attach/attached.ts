@@ -2,7 +2,7 @@ import * as z from 'zod'
 import { reads, script } from '../../base/command.ts'
 import { blocked } from '../../base/errors.ts'
 import { quote } from '../../base/quote.ts'
-import { containerFiles } from '../../steps/shared/container/launcher.ts'
+import { containerFiles } from '../../host/container/launcher.ts'
 import { heard, type NamedHost } from '../init/init-hosts.ts'
 
 const attached = z.object({

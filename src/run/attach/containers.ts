@@ -3,8 +3,8 @@ import { blocked } from '../../base/errors.ts'
 import { type Container, recreate } from '../../evnode/container.ts'
 import { isNodeStart } from '../../evnode/unit/unit.ts'
 import { binaryProblem } from '../../evnode/version.ts'
-import type { Binary } from '../../steps/shared/host/binary.ts'
-import { everyLabelled, labelledLines } from '../../steps/shared/host/labelled-lines.ts'
+import type { Binary } from '../../host/binary.ts'
+import { everyLabelled, labelledLines } from '../../host/labelled-lines.ts'
 
 const mount = z.object({ Source: z.string(), Destination: z.string() })
 const published = z.object({ HostIp: z.string(), HostPort: z.string() })

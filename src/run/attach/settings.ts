@@ -3,7 +3,7 @@ import { reads, script } from '../../base/command.ts'
 import { isKmsVariable, kmsFileVariables } from '../../evnode/config/kms.ts'
 import type { KeptSettings } from '../../evnode/container.ts'
 import { dangerousNames } from '../../evnode/unit/environment.ts'
-import { limitedLog } from '../../steps/shared/container/compose-file.ts'
+import { limitedLog } from '../../host/container/compose-file.ts'
 
 /** Docker reports this size for a service that sets none. */
 const usualShmBytes = 64 * 1024 * 1024

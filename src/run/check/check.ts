@@ -3,20 +3,20 @@ import { EvhaError } from '../../base/errors.ts'
 import { inspectCluster } from '../../check/inspect/cluster.ts'
 import { isSettledCluster } from '../../check/inspect/settled.ts'
 import { ifKnown } from '../../check/measured.ts'
+import { type UnitForProcess, unitForProcess } from '../../check/preflight/starters/no-unit.ts'
+import { whoServes } from '../../check/preflight/starters/who-serves.ts'
 import type { LastCheck, Snapshot } from '../../check/snapshot.ts'
 import { judge, lastCheckAfter } from '../../check/verdict.ts'
 import { versionInWords } from '../../evnode/version.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
+import { blocks, type Finding } from '../../step/finding.ts'
+import type { Host, StepContext } from '../../step/step.ts'
 import type { BootstrapFacts } from '../../steps/bootstrap/facts.ts'
 import { daOfNew, inspectBareHosts } from '../../steps/bootstrap/inspect.ts'
 import { checkHosts } from '../../steps/migrate/check.ts'
-import type { Facts } from '../../steps/shared/facts.ts'
-import { blocks, type Finding } from '../../steps/shared/finding.ts'
-import { type UnitForProcess, unitForProcess } from '../../steps/shared/preflight/starters/no-unit.ts'
-import { whoServes } from '../../steps/shared/preflight/starters/who-serves.ts'
-import type { Host, StepContext } from '../../steps/shared/step.ts'
-import { trafficFindings } from '../../steps/shared/traffic/route-findings.ts'
+import type { MigrationFacts } from '../../steps/migrate/facts.ts'
+import { trafficFindings } from '../../traffic/route-findings.ts'
 import type { CheckReport } from '../api.ts'
 import { unusableHooks } from '../hooks/hooks.ts'
 import { withRunbook } from '../with-runbook.ts'
@@ -29,7 +29,7 @@ import { singleAgainstDa } from './single-against-da.ts'
 export interface Preflight {
   readonly report: CheckReport
   /** null unless every host was reached and the chain could be read. */
-  readonly seen: { readonly context: StepContext; readonly facts: Facts['check'] } | null
+  readonly seen: { readonly context: StepContext; readonly facts: MigrationFacts['check'] } | null
   /** The hosts that were reached. */
   readonly reached: readonly Host[]
 }
@@ -192,7 +192,7 @@ export async function snapshotOf(
 /** The result for the hosts; `rows` is null when too little could be read. */
 interface InspectedHosts {
   readonly findings: readonly Finding[]
-  readonly facts: Facts['check'] | null
+  readonly facts: MigrationFacts['check'] | null
   readonly rows: CheckReport['facts'] | null
   readonly isCluster: boolean
 }
@@ -215,7 +215,7 @@ async function bareHosts(context: StepContext): Promise<InspectedHosts> {
   }
 }
 
-function told(facts: Facts['check']): CheckReport['facts'] {
+function told(facts: MigrationFacts['check']): CheckReport['facts'] {
   return [
     ['chain', facts.chainId],
     ['head', String(facts.head)],

@@ -1,11 +1,11 @@
 import { duration, time } from '../../base/time-words.ts'
+import { daysInWords, fundsLastMs } from '../../chain/da/outlook.ts'
 import { ifKnown } from '../../check/measured.ts'
+import { largestOf } from '../../check/preflight/round-trips.ts'
 import { logReachMs } from '../../check/rules/settings.ts'
 import type { Snapshot } from '../../check/snapshot.ts'
 import type { Verdict } from '../../check/verdict.ts'
 import { versionInWords } from '../../evnode/version.ts'
-import { daysInWords, fundsLastMs } from '../../steps/shared/da/outlook.ts'
-import { largestOf } from '../../steps/shared/preflight/round-trips.ts'
 import type { CheckReport } from '../api.ts'
 
 export const roundTripInWords = (ms: number | null): string => (ms === null ? 'not measured' : `${ms} ms`)

@@ -1,9 +1,9 @@
 import { existsSync, realpathSync, statSync } from 'node:fs'
 import { quoteAll } from '../../base/quote.ts'
+import { unnamedPeers } from '../../check/preflight/answering-peer.ts'
 import { listRuns } from '../../journal/runs.ts'
 import { withFullNodes } from '../../runbook/write.ts'
-import { unnamedPeers } from '../../steps/shared/preflight/answering-peer.ts'
-import type { NodesContext } from '../../steps/shared/step.ts'
+import type { NodesContext } from '../../step/step.ts'
 import { keptName, rewriteRunbook } from '../rewrite-runbook.ts'
 
 /** One change of `check --fix`, and how it is made. `apply` returns why it failed, or null. */

@@ -3,10 +3,10 @@ import { ifKnown } from '../../check/measured.ts'
 import { contradictionFindings } from '../../check/rules/chains.ts'
 import type { LastCheck } from '../../check/snapshot.ts'
 import { lastCheckAfter } from '../../check/verdict.ts'
-import type { Finding } from '../../steps/shared/finding.ts'
-import { configOn } from '../../steps/shared/host/systemd/started-node.ts'
-import { orNull } from '../../steps/shared/run-command.ts'
-import type { StepContext } from '../../steps/shared/step.ts'
+import { configOn } from '../../host/systemd/started-node.ts'
+import type { Finding } from '../../step/finding.ts'
+import { orNull } from '../../step/run-command.ts'
+import type { StepContext } from '../../step/step.ts'
 
 /**
  * A recovery may have continued a branch that DA contradicts. A DA node that cannot be read has a finding of the

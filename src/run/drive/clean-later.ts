@@ -1,14 +1,8 @@
 import { EvhaError } from '../../base/errors.ts'
+import { endClaim } from '../../host/fence/claim.ts'
 import { leaseDir } from '../../journal/lease/commands.ts'
 import { readLeases } from '../../journal/lease/standing.ts'
-import { endClaim } from '../../steps/shared/host/fence/claim.ts'
-import {
-  type AnyStep,
-  type Host,
-  onlyNodes,
-  type StepContext,
-  sourceIfThere,
-} from '../../steps/shared/step.ts'
+import { type AnyStep, type Host, onlyNodes, type StepContext, sourceIfThere } from '../../step/step.ts'
 import { leftOutIn, leftOutNote } from './lost-hosts.ts'
 import type { OpenRun } from './open-run.ts'
 import { tryStep } from './try-step.ts'

@@ -1,9 +1,9 @@
+import { withKeyAt, withKms } from '../../host/transfer/key-place.ts'
 import type { RunContext } from '../../machine/context.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import type { Facts } from '../../steps/shared/facts.ts'
-import { withKeyAt, withKms } from '../../steps/shared/host/transfer/key-place.ts'
-import type { Fresh, Host, StepContext, WatchResult } from '../../steps/shared/step.ts'
-import type { SeenWindows } from '../../steps/shared/window-figures.ts'
+import type { SeenSingle } from '../../step/facts.ts'
+import type { Host, StepContext, WatchResult } from '../../step/step.ts'
+import type { SeenWindows } from '../../step/window-figures.ts'
 import { watched as heard } from '../report/heights.ts'
 import { realWorld, type World } from '../world.ts'
 import { realOps } from './remote-ops.ts'
@@ -27,7 +27,7 @@ interface ContextParts {
   /** Returns when a majority of the hosts has the whole journal. */
   readonly journalKept: () => Promise<void>
   readonly watched: () => Promise<WatchResult>
-  readonly fresh?: Fresh
+  readonly fresh?: object
   readonly chosen?: StepContext['chosen']
   readonly signal: AbortSignal
   readonly tell: (text: string) => void
@@ -45,7 +45,7 @@ export const ofNoRun = {
 } as const
 
 /** The context for one call of a step. */
-export function stepContext({
+export function stepContext<F = object>({
   run,
   runbook,
   hosts,
@@ -64,15 +64,16 @@ export function stepContext({
   passing,
   sawHeight,
   waitsFor = () => () => undefined,
-}: ContextParts): StepContext {
+}: ContextParts): StepContext<F> {
   const source = hosts.find((host) => host.spec.name === runbook.source.name)
   if (source === undefined) throw new Error('the source is not among the hosts')
   // The journal keeps outputs as JSON; each was written by the step of that name.
-  const facts = machine.facts as Partial<Facts>
+  const facts = machine.facts as Partial<F>
+  const { signerFile, kms } = (machine.facts as { check?: Partial<SeenSingle> }).check ?? {}
   const others = hosts.filter(({ spec }) => runbook.traffic.hosts.some(({ name }) => name === spec.name))
   const nodes = hosts.filter((host) => !others.includes(host))
   const peers = nodes.filter((host) => host !== source)
-  const keyed = withKms(withKeyAt({ nodes, source, peers }, facts.check?.signerFile), facts.check?.kms)
+  const keyed = withKms(withKeyAt({ nodes, source, peers }, signerFile), kms)
   const slowness = () => Math.max(1, ...hosts.map(({ remote }) => remote.login?.slowness() ?? 1))
   return {
     run,

@@ -1,6 +1,6 @@
 import type { StateView } from '../../machine/decider.ts'
-import type { Fresh, Host, StepContext, WatchResult } from '../../steps/shared/step.ts'
-import type { SeenWindows } from '../../steps/shared/window-figures.ts'
+import type { Host, StepContext, WatchResult } from '../../step/step.ts'
+import type { SeenWindows } from '../../step/window-figures.ts'
 import type { DriveOptions } from '../api.ts'
 import type { RunLease } from '../hold/run-lease.ts'
 import { seenWindows } from '../window/seen-windows.ts'
@@ -26,7 +26,7 @@ export class StepContexts {
   readonly #options: DriveOptions
   readonly #window: WindowBudget
   readonly #reporter: ProgressReporter
-  readonly #fresh: Fresh = {}
+  readonly #fresh = {}
   #windows: readonly SeenWindows[] | null = null
 
   constructor(driven: Driven, options: DriveOptions, window: WindowBudget, reporter: ProgressReporter) {

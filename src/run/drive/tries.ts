@@ -1,6 +1,6 @@
 import type { Failure } from '../../base/errors.ts'
 import type { StateView } from '../../machine/decider.ts'
-import type { Host } from '../../steps/shared/step.ts'
+import type { Host } from '../../step/step.ts'
 import { budgetCounts } from '../window/window-budget.ts'
 import { silentAmong } from './lost-hosts.ts'
 

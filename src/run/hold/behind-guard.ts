@@ -1,7 +1,7 @@
 import { leaseDir } from '../../journal/lease/commands.ts'
 import { type Guard, guarded } from '../../remote/guarded.ts'
 import type { Remote } from '../../remote/remote.ts'
-import type { Host } from '../../steps/shared/step.ts'
+import type { Host } from '../../step/step.ts'
 
 /** A host whose changing commands go through the guard, with a connection that bypasses it. */
 export interface GuardedHost extends Host {

@@ -1,13 +1,13 @@
 // The end of an abort that can neither undo nor complete its run. Every state is safe to leave, as it is for a lost
 // workstation, so evha changes no node and puts the run away. The journal stays open for the clean-up.
 import { blocked, type Failure } from '../../base/errors.ts'
+import { whoDrives } from '../../host/who.ts'
 import { epochOf } from '../../journal/copies/choose.ts'
 import { markPutAway, putAwayMark } from '../../journal/put-away.ts'
 import type { JournalRecord } from '../../journal/record.ts'
 import { listRuns } from '../../journal/runs.ts'
 import { viewOf } from '../../machine/decider.ts'
-import { whoDrives } from '../../steps/shared/host/who.ts'
-import type { Host } from '../../steps/shared/step.ts'
+import type { Host } from '../../step/step.ts'
 import type { DriveOptions, RunEnd } from '../api.ts'
 import { nextAfterAbort } from '../drive/ends.ts'
 import { silentAmong } from '../drive/lost-hosts.ts'

@@ -1,7 +1,7 @@
 import type { HookName } from '../../base/names.ts'
 import type { StateView } from '../../machine/decider.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import type { Facts } from '../../steps/shared/facts.ts'
+import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 import type { RunEnd } from '../api.ts'
 
 /** The environment variables of a hook. None is secret; unknown ones are not set. */
@@ -49,7 +49,7 @@ interface HookFacts {
 /** The variables of one call. */
 export function hookEnvironment(told: HookFacts): Readonly<Partial<Record<Variable, string>>> {
   const { view, runbook, end } = told
-  const facts = view.context.facts as Partial<Facts>
+  const facts = view.context.facts as Partial<MigrationFacts>
   const seen = facts.soak ?? facts.verifyElection
   const failure = end?.failure ?? view.context.failure ?? view.context.returnFailure
   const all: Readonly<Record<Variable, string | number | null | undefined>> = {

@@ -5,7 +5,7 @@ import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import { hostPort } from '../../runbook/address.ts'
 import { defaults } from '../../runbook/defaults.ts'
 import type { RunbookDraft } from '../../runbook/write.ts'
-import { intakesAmong, placeOf, someOf, talkersInWords } from '../../steps/shared/talkers/talkers.ts'
+import { intakesAmong, placeOf, someOf, talkersInWords } from '../../traffic/talkers/talkers.ts'
 import type { FoundPeer, InitFindings } from './init-draft.ts'
 
 /** A fact for the new runbook: label, value, and its source. */

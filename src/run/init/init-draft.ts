@@ -8,7 +8,7 @@ import { hostPort } from '../../runbook/address.ts'
 import { defaults } from '../../runbook/defaults.ts'
 import type { DraftNode, RunbookDraft } from '../../runbook/write.ts'
 import { type InitHostInspection, pathOn } from '../../steps/init/inspect.ts'
-import { intakesAmong, likeliestPort, sortPeers } from '../../steps/shared/talkers/talkers.ts'
+import { intakesAmong, likeliestPort, sortPeers } from '../../traffic/talkers/talkers.ts'
 import type { NamedHost } from './init-hosts.ts'
 import type { FoundSource } from './init-source.ts'
 

@@ -1,4 +1,6 @@
 import { blocked, EvhaError, failureOf } from '../../base/errors.ts'
+import { isInContainer } from '../../check/preflight/starters/starter-findings.ts'
+import type { HostProcess } from '../../check/preflight/starters/starters.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import { effectiveConfig, signerFile } from '../../evnode/config/effective.ts'
 import { isLocalhost } from '../../evnode/config/listeners.ts'
@@ -15,6 +17,9 @@ import {
   type Unit,
   unitValue,
 } from '../../evnode/unit/unit.ts'
+import { readFile, readSecretFile } from '../../host/files/files.ts'
+import { readUnitOf } from '../../host/systemd/started-node.ts'
+import { unlessUnread } from '../../step/run-command.ts'
 import {
   findProcesses,
   findUnits,
@@ -28,18 +33,8 @@ import {
   readHost,
   readNode,
 } from '../../steps/init/inspect.ts'
-import { readFile, readSecretFile } from '../../steps/shared/host/files/files.ts'
-import { readUnitOf } from '../../steps/shared/host/systemd/started-node.ts'
-import { isInContainer } from '../../steps/shared/preflight/starters/starter-findings.ts'
-import type { HostProcess } from '../../steps/shared/preflight/starters/starters.ts'
-import { unlessUnread } from '../../steps/shared/run-command.ts'
-import {
-  listClientSockets,
-  listSockets,
-  readClientPeers,
-  readSockets,
-} from '../../steps/shared/talkers/ports.ts'
-import { type NamedPort, withPurposes } from '../../steps/shared/talkers/talkers.ts'
+import { listClientSockets, listSockets, readClientPeers, readSockets } from '../../traffic/talkers/ports.ts'
+import { type NamedPort, withPurposes } from '../../traffic/talkers/talkers.ts'
 import { heard, type NamedHost } from './init-hosts.ts'
 
 /** The sequencer runs in a container without a unit. */

@@ -1,4 +1,5 @@
 import { usage } from '../../base/errors.ts'
+import { largestOf, roundTrips } from '../../check/preflight/round-trips.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { defaults, runbookLimits } from '../../runbook/defaults.ts'
 import { runbookFromText } from '../../runbook/load.ts'
@@ -11,7 +12,6 @@ import {
   readHost,
   readNode,
 } from '../../steps/init/inspect.ts'
-import { largestOf, roundTrips } from '../../steps/shared/preflight/round-trips.ts'
 import { realClock } from '../clock.ts'
 import { assumptions, type FoundRow, foundRows, warningsIn } from './init-account.ts'
 import {

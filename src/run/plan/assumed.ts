@@ -1,12 +1,12 @@
 import type { StepName } from '../../base/names.ts'
-import type { Facts } from '../../steps/shared/facts.ts'
-import type { StepContext } from '../../steps/shared/step.ts'
+import type { StepContext } from '../../step/step.ts'
+import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 
 /**
  * The assumed results of each step on the straight path in a dry run: everything goes well on every host. They override
  * what a step measured in a dry run; for missing ones the step's own results count.
  */
-export type Assumed = { readonly [K in StepName]?: Partial<Facts[K]> }
+export type Assumed = { readonly [K in StepName]?: Partial<MigrationFacts[K]> }
 
 const noPass = { lastPassBytes: 0, lastPassMs: 0, manifestMs: 0, at: '' }
 

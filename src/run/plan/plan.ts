@@ -1,10 +1,11 @@
 import { resolve } from 'node:path'
 import type { StepName } from '../../base/names.ts'
+import { headOf } from '../../chain/head.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
-import { headOf } from '../../steps/shared/chain/head.ts'
-import type { Facts, Head } from '../../steps/shared/facts.ts'
-import type { StepContext } from '../../steps/shared/step.ts'
+import type { Head } from '../../step/facts.ts'
+import type { StepContext } from '../../step/step.ts'
+import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 import type { CheckReport } from '../api.ts'
 import { afterCheck } from '../check/check.ts'
 import { graphHash } from '../graph-hash.ts'
@@ -41,7 +42,11 @@ export async function planRunbook(runbookPath: string, ask?: PassphraseOf): Prom
   })
 }
 
-async function planFor(runbook: LoadedRunbook, live: StepContext, check: Facts['check']): Promise<Plan> {
+async function planFor(
+  runbook: LoadedRunbook,
+  live: StepContext,
+  check: MigrationFacts['check'],
+): Promise<Plan> {
   const head = await headOf(live, live.source)
   if (head === null) throw notPlanned(`${live.source.spec.name}: its RPC does not report its head`)
   const found: Assumed = { ...assumed(live), check }
@@ -50,7 +55,7 @@ async function planFor(runbook: LoadedRunbook, live: StepContext, check: Facts['
     inspected: new Set(),
     readOnly,
   })
-  const facts = walked.facts as Partial<Facts>
+  const facts = walked.facts as Partial<MigrationFacts>
   return {
     chain: runbook.chain,
     source: runbook.source.name,
@@ -66,7 +71,7 @@ async function planFor(runbook: LoadedRunbook, live: StepContext, check: Facts['
 }
 
 /** The facts of a preflight to which a plan is bound. */
-export function worldOf(check: Facts['check'], head: Head): World {
+export function worldOf(check: MigrationFacts['check'], head: Head): World {
   const { binarySha256, genesisSha256, sourceConfigSha256, sourceUnitSha256, proposerAddress } = check
   return { binarySha256, genesisSha256, sourceConfigSha256, sourceUnitSha256, proposerAddress, head }
 }
@@ -81,7 +86,7 @@ const readOnly: ReadonlySet<string> = new Set<StepName>([
   'weighFinish',
 ])
 
-function unknownIn(facts: Partial<Facts>, check: Facts['check'], head: Head): string[] {
+function unknownIn(facts: Partial<MigrationFacts>, check: MigrationFacts['check'], head: Head): string[] {
   const keyless = Object.values(facts.preparePeers?.diff ?? {}).flatMap((lines) =>
     lines.flatMap((line) => [...line.matchAll(/<peer id of ([^>]+)>/g)].map(([, name]) => name ?? '')),
   )

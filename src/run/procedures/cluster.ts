@@ -1,4 +1,4 @@
-import type { FoundCluster } from '../../steps/shared/cluster/found.ts'
+import type { FoundCluster } from '../../cluster/found.ts'
 import type { ProducerStatus } from '../procedure.ts'
 
 /** The run leaves the cluster running, because it is not known yet which node signed twice. */

@@ -3,8 +3,9 @@ import { everCommitted } from '../../machine/migrate/rules.ts'
 import { machineVersion, migrateMachine } from '../../machine/migrate/table.ts'
 import { migrate as searched } from '../../machine/proof/migrate.ts'
 import { provable } from '../../machine/proof/prove.ts'
+import type { Verified } from '../../step/facts.ts'
+import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 import { steps } from '../../steps/migrate/steps.ts'
-import type { Facts, Verified } from '../../steps/shared/facts.ts'
 import { evidenceOf } from '../evidence-of.ts'
 import { type ProducerStatus, procedure } from '../procedure.ts'
 import { figuresOf } from '../report/migration-figures.ts'
@@ -29,7 +30,7 @@ const nobody = (says: string, height: number | null = null): ProducerStatus => (
 })
 
 /** `evha migrate`: turns a single sequencer into a cluster, and back. */
-export const migration = procedure<Facts, StepName>({
+export const migration = procedure<MigrationFacts, StepName>({
   name: 'migrate',
   noun: 'migration',
   version: machineVersion,

@@ -1,20 +1,20 @@
 import { blocked, usage } from '../../base/errors.ts'
+import { readChain } from '../../check/preflight/live-chain.ts'
 import { effectiveConfig, signerFile } from '../../evnode/config/effective.ts'
 import { type Settings, settingsOf } from '../../evnode/config/throwaway.ts'
 import { type ExecutionClient, executionClientOf } from '../../evnode/execution.ts'
 import { nodeCommand } from '../../evnode/unit/node-command.ts'
+import { readSourceFiles } from '../../host/source-files.ts'
+import { withKeyAt } from '../../host/transfer/key-place.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
+import { runOk } from '../../step/run-command.ts'
 import {
   type Identity,
   inspectIdentity,
   readIdentity,
   sharedWithProduction,
 } from '../../steps/migrate/rehearse/identity.ts'
-import { withKeyAt } from '../../steps/shared/host/transfer/key-place.ts'
-import { readSourceFiles } from '../../steps/shared/member/source-files.ts'
-import { readChain } from '../../steps/shared/preflight/live-chain.ts'
-import { runOk } from '../../steps/shared/run-command.ts'
 import { withoutRun } from '../without-run.ts'
 
 /** The production chain, as its live sequencer shows it. */

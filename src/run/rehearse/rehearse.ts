@@ -1,15 +1,14 @@
 import { randomBytes } from 'node:crypto'
 import { EvhaError, failureOf } from '../../base/errors.ts'
 import type { Gate, WindowPart } from '../../base/names.ts'
+import type { Failover } from '../../cluster/failover.ts'
 import type { JournalRecord } from '../../journal/record.ts'
 import { findRun } from '../../journal/runs.ts'
 import { viewOf } from '../../machine/decider.ts'
 import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
+import type { MigrationFacts, MigrationSteps } from '../../steps/migrate/facts.ts'
 import { killLeader } from '../../steps/migrate/rehearse/failover.ts'
 import { steps as realSteps } from '../../steps/migrate/steps.ts'
-import type { Failover } from '../../steps/shared/cluster/failover.ts'
-import type { Facts } from '../../steps/shared/facts.ts'
-import type { StepRegistry } from '../../steps/shared/step.ts'
 import type { DriveOptions, RunEnd } from '../api.ts'
 import { realClock } from '../clock.ts'
 import { resumeRun, rollbackRun, startRun } from '../drive/drive.ts'
@@ -137,7 +136,7 @@ async function once(
 }
 
 /** The real steps, except one that does nothing until the budget is spent. */
-const overrunning: StepRegistry = {
+const overrunning: MigrationSteps = {
   ...realSteps,
   finalSync: {
     ...realSteps.finalSync,
@@ -177,7 +176,7 @@ async function failOver(runbook: LoadedRunbook, run: string, options: DriveOptio
 /** The measurements in the run's journal so far. */
 function read(seen: RehearsalMeasurements, stateDir: string): void {
   const stored = readRun(findRun(stateDir, seen.run))
-  const facts = viewOf(snapshotOf(stored)).context.facts as Partial<Facts>
+  const facts = viewOf(snapshotOf(stored)).context.facts as Partial<MigrationFacts>
   const report = reportOf(stateDir, seen.run)
   seen.records = stored.records
   if (report.gapMs !== null) seen.gapMs = report.gapMs - report.operatorWaitMs

@@ -1,7 +1,8 @@
 import { blocked } from '../../base/errors.ts'
 import type { JournalRecord } from '../../journal/record.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import type { Step, Steps } from '../../steps/shared/step.ts'
+import type { Steps } from '../../step/step.ts'
+import type { MigrationStep } from '../../steps/migrate/facts.ts'
 import type { DriveOptions } from '../api.ts'
 import { goesOnFrom } from '../graph-hash.ts'
 import { migration } from '../procedures/migrate.ts'
@@ -58,8 +59,8 @@ const words: Readonly<Record<keyof Subject, string>> = {
 /** The steps of a run; their check also compares the hosts with the rehearsal. */
 export function heldToRehearsal<S extends Steps>(steps: S, rehearsed: Rehearsed | null): S {
   if (rehearsed === null || 'waivedBy' in rehearsed) return steps
-  const check = steps['check'] as Step<'check'>
-  const held: Step<'check'> = {
+  const check = steps['check'] as MigrationStep<'check'>
+  const held: MigrationStep<'check'> = {
     ...check,
     verify: async (context, measured) => {
       const verdict = await check.verify(context, measured)

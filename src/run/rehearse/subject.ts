@@ -1,5 +1,5 @@
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import type { Facts } from '../../steps/shared/facts.ts'
+import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 import { graphHash } from '../graph-hash.ts'
 import { migration } from '../procedures/migrate.ts'
 import { evhaRelease } from '../version.ts'
@@ -8,7 +8,7 @@ import type { Subject } from './rehearsal-record.ts'
 /** The facts of a run that a rehearsal can cover. */
 export function subjectOf(
   runbook: Pick<LoadedRunbook, 'raft' | 'nodes'>,
-  check: Pick<Facts['check'], 'binarySha256' | 'settingsSha256'>,
+  check: Pick<MigrationFacts['check'], 'binarySha256' | 'settingsSha256'>,
 ): Subject {
   return {
     binarySha256: check.binarySha256,

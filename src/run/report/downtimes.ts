@@ -1,7 +1,7 @@
 import type { StepName } from '../../base/names.ts'
 import type { JournalRecord } from '../../journal/record.ts'
-import type { Facts } from '../../steps/shared/facts.ts'
-import type { Downtime } from '../../steps/shared/window-figures.ts'
+import type { Downtime } from '../../step/window-figures.ts'
+import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 import type { Report } from '../api.ts'
 
 /** One downtime of the chain for the run, by the blocks' own times; null when not measured. */
@@ -16,7 +16,7 @@ export function standstillsIn(records: readonly JournalRecord[]): ReportedDownti
     const { attempt } = record
     const step = record.step as StepName
     if (step === 'stopSource')
-      open = { ...unknown, attempt, lastHeight: (record.output as Facts['stopSource']).height }
+      open = { ...unknown, attempt, lastHeight: (record.output as MigrationFacts['stopSource']).height }
     if (step === 'stopAll') open ??= { ...unknown, attempt }
     // The first block was seen; its time comes with the next step.
     if (step === 'startQuorum' && open !== null) open = { ...open, endedBy: 'cluster' }
@@ -47,8 +47,8 @@ const ends: { readonly [K in StepName]?: NonNullable<ReportedDowntime['endedBy']
 }
 
 function measuredIn(step: StepName, output: unknown): Downtime | null {
-  if (step !== 'verifyElection') return (output as Facts['seeBlock']).standstill ?? null
-  const { firstClusterHeight, lastBlockTimeMs, firstBlockTimeMs } = output as Facts['verifyElection']
+  if (step !== 'verifyElection') return (output as MigrationFacts['seeBlock']).standstill ?? null
+  const { firstClusterHeight, lastBlockTimeMs, firstBlockTimeMs } = output as MigrationFacts['verifyElection']
   return { lastHeight: firstClusterHeight - 1, lastBlockTimeMs, firstBlockTimeMs }
 }
 

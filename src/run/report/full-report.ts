@@ -2,7 +2,7 @@ import { isDriven } from '../../journal/lock.ts'
 import type { HeightPoint, JournalRecord } from '../../journal/record.ts'
 import { findRun } from '../../journal/runs.ts'
 import { viewOf } from '../../machine/decider.ts'
-import type { Facts } from '../../steps/shared/facts.ts'
+import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 import type { Report } from '../api.ts'
 import { readRun, type StoredRun, snapshotOf } from '../drive/rebuild.ts'
 import { type Evidence, type EvidenceRow, evidenceOfTwice } from '../evidence-of.ts'
@@ -79,7 +79,7 @@ export function fullReportOf(stateDir: string, run?: string): FullReport {
   const stored = readRun(findRun(stateDir, run))
   const { header, records, runbook, files } = stored
   const view = viewOf(snapshotOf(stored))
-  const facts = view.context.facts as Partial<Facts>
+  const facts = view.context.facts as Partial<MigrationFacts>
   return {
     report: reportOf(stateDir, header.run),
     finished: view.final,
@@ -115,7 +115,7 @@ function rehearsalEvidence({ rehearsal }: Report): Evidence[] {
   return [{ title: 'the rehearsal', rows }]
 }
 
-function windowOf({ records, runbook }: StoredRun, facts: Partial<Facts>): Window | null {
+function windowOf({ records, runbook }: StoredRun, facts: Partial<MigrationFacts>): Window | null {
   if (!records.some((record) => record.type === 'approval' && record.gate === 'cutover')) return null
   const seen = facts.soak ?? facts.verifyElection
   return {

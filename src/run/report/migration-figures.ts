@@ -1,10 +1,13 @@
 import type { StepName } from '../../base/names.ts'
 import type { JournalRecord } from '../../journal/record.ts'
-import type { Facts } from '../../steps/shared/facts.ts'
+import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 import type { Figures, Report } from '../api.ts'
 
 /** The figures that the steps of a migration measured. */
-export function figuresOf(facts: Partial<Facts>, records: readonly JournalRecord[]): Partial<Figures> {
+export function figuresOf(
+  facts: Partial<MigrationFacts>,
+  records: readonly JournalRecord[],
+): Partial<Figures> {
   const operatorWaitMs = operatorWait(records)
   const seen = facts.soak ?? facts.verifyElection
   const gapMs = seen === undefined ? null : seen.firstBlockTimeMs - seen.lastBlockTimeMs
@@ -24,7 +27,7 @@ export function figuresOf(facts: Partial<Facts>, records: readonly JournalRecord
   }
 }
 
-const leftByRollback = ({ seeSingleBlock }: Partial<Facts>): readonly string[] =>
+const leftByRollback = ({ seeSingleBlock }: Partial<MigrationFacts>): readonly string[] =>
   seeSingleBlock === undefined
     ? []
     : [
@@ -35,7 +38,7 @@ const leftByRollback = ({ seeSingleBlock }: Partial<Facts>): readonly string[] =
 /** The facts that may have an inspection of the execution clients. */
 type ClientInspections = {
   readonly [K in 'seeSingleBlock' | 'seeBlock' | 'soak' | 'verifyElection' | 'proveEqual']?: Pick<
-    Facts[K],
+    MigrationFacts[K],
     'clients'
   >
 }
@@ -72,7 +75,7 @@ function operatorWait(records: readonly JournalRecord[]): number {
  */
 export function ownOverhead(
   records: readonly JournalRecord[],
-  facts: Partial<Facts>,
+  facts: Partial<MigrationFacts>,
   waitedMs: number,
 ): number | null {
   const { stopSource: stop, warmPeers: warm, startQuorum: start } = facts

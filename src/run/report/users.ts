@@ -1,7 +1,7 @@
 import type { JournalRecord } from '../../journal/record.ts'
 import type { RunContext } from '../../machine/context.ts'
-import type { Notes, SeenUsers, Users } from '../../steps/shared/traffic/facts.ts'
-import { totalOf } from '../../steps/shared/traffic/facts.ts'
+import type { Notes, SeenUsers, Users } from '../../traffic/facts.ts'
+import { totalOf } from '../../traffic/facts.ts'
 import type { Report } from '../api.ts'
 
 /** What users met in the whole run, from every step that counted it. A later reading of one count replaces the earlier one. */

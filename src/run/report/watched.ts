@@ -1,5 +1,5 @@
 import { viewOf } from '../../machine/decider.ts'
-import type { Facts } from '../../steps/shared/facts.ts'
+import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 import { currentRun } from '../drive/other-runs.ts'
 import { readRun, snapshotOf, windowDeadline } from '../drive/rebuild.ts'
 import type { Described } from '../json/fields.ts'
@@ -18,7 +18,7 @@ export function watchedOf(stateDir: string, run?: string): WatchedStatus {
   const stored = readRun(currentRun(stateDir, run))
   const view = viewOf(snapshotOf(stored))
   const status = statusOf(stateDir, stored.header.run)
-  const stop = (view.context.facts as Partial<Facts>).stopSource
+  const stop = (view.context.facts as Partial<MigrationFacts>).stopSource
   return {
     ...status,
     stateDir,

@@ -1,9 +1,9 @@
 import { EvhaError, type Failure, failureOf } from '../../base/errors.ts'
+import { beatAnswers, extendDeadline, keyOf } from '../../host/dead-man/commands.ts'
 import type { StateView } from '../../machine/decider.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import { beatAnswers, extendDeadline, keyOf } from '../../steps/shared/dead-man/commands.ts'
-import type { Facts } from '../../steps/shared/facts.ts'
-import type { Host } from '../../steps/shared/step.ts'
+import type { Host } from '../../step/step.ts'
+import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 import type { Clock } from '../clock.ts'
 import { Heartbeat } from './heartbeat.ts'
 
@@ -113,7 +113,7 @@ export class DeadMen {
       answer = resolve
     })
     const { source, window } = this.#runbook
-    const facts = context.facts as Partial<Facts>
+    const facts = context.facts as Partial<MigrationFacts>
     const key = keyOf({ run: this.#run, attempt, epoch: 0, facts })
     const listeners = this.#hosts.map(({ spec, remote }) => ({
       remote,

@@ -1,8 +1,8 @@
 import { type WindowPart, windowPartNames } from '../../base/names.ts'
 import type { StateView } from '../../machine/decider.ts'
+import type { PredictedPart } from '../../step/window-figures.ts'
+import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 import { seconds, withReplayLeft } from '../../steps/migrate/gates/prediction.ts'
-import type { Facts } from '../../steps/shared/facts.ts'
-import type { PredictedPart } from '../../steps/shared/window-figures.ts'
 import type { Clock } from '../clock.ts'
 
 const everyMs = 1_000
@@ -55,7 +55,7 @@ export class Forecast {
   /** Call it for each new state. `window` is null outside of an open window. */
   entered(view: StateView, window: Window | null): void {
     const { spends } = view
-    const { weighCutover: collectCutoverEvidence, proveEqual } = view.context.facts as Partial<Facts>
+    const { weighCutover: collectCutoverEvidence, proveEqual } = view.context.facts as Partial<MigrationFacts>
     const parts = withReplayLeft(collectCutoverEvidence?.parts ?? [], proveEqual?.replay)
     // The gate before the decision and the decision itself are one part.
     if (spends?.join() === this.#spends?.join()) return

@@ -1,13 +1,13 @@
 // What happened to the chain beside a run's own steps: stalls, and restarts of its nodes. It is read afterwards from the
 // blocks and from systemd, so it also covers the time in which no evha ran.
 import { duration } from '../../base/time-words.ts'
+import { readBlock } from '../../chain/blocks.ts'
+import { type BlockPace, findGaps } from '../../chain/gaps.ts'
+import { highestHead, type MemberStatus, probeWithin } from '../../cluster/members.ts'
 import type { Entry, JournalRecord } from '../../journal/record.ts'
-import { readBlock } from '../../steps/shared/chain/blocks.ts'
-import { type BlockPace, findGaps } from '../../steps/shared/chain/gaps.ts'
-import { highestHead, type MemberStatus, probeWithin } from '../../steps/shared/cluster/members.ts'
-import { orNull } from '../../steps/shared/run-command.ts'
-import type { StepContext } from '../../steps/shared/step.ts'
-import type { Downtime } from '../../steps/shared/window-figures.ts'
+import { orNull } from '../../step/run-command.ts'
+import type { SingleContext } from '../../step/step.ts'
+import type { Downtime } from '../../step/window-figures.ts'
 import type { Report } from '../api.ts'
 import { standstillsIn } from '../report/downtimes.ts'
 
@@ -41,7 +41,7 @@ export const hasInspected = (records: readonly JournalRecord[]): boolean => insp
 
 /** The note for the journal; null before the run knows its chain. Reads only. */
 export async function inspectIncidents(
-  context: StepContext,
+  context: SingleContext,
   records: readonly JournalRecord[],
 ): Promise<Entry | null> {
   const chain: (BlockPace & { readonly head?: number }) | undefined = context.facts.check

@@ -1,8 +1,9 @@
 import type { StepName } from '../../base/names.ts'
 import type { JournalRecord } from '../../journal/record.ts'
 import { listRuns } from '../../journal/runs.ts'
-import type { Facts, WarmedUp } from '../../steps/shared/facts.ts'
-import type { SeenWindows, WindowTimes } from '../../steps/shared/window-figures.ts'
+import type { WarmedUp } from '../../step/facts.ts'
+import type { SeenWindows, WindowTimes } from '../../step/window-figures.ts'
+import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 import { readRun, type StoredRun } from '../drive/rebuild.ts'
 
 /** How many earlier runs to read. */
@@ -84,7 +85,7 @@ function kindOf(records: readonly JournalRecord[]): Kind | null {
     (record) => record.type === 'outcome' && record.step === 'check' && record.ok,
   )
   if (check?.type !== 'outcome') return null
-  const { standIn, blockTimeMs } = check.output as Facts['check']
+  const { standIn, blockTimeMs } = check.output as MigrationFacts['check']
   return { standIn, blockTimeMs }
 }
 
@@ -146,10 +147,10 @@ function timesOf(window: readonly JournalRecord[]): WindowTimes {
   return Object.fromEntries(Object.entries(times).filter(([, ms]) => ms !== undefined && ms >= 0))
 }
 
-function outputIn<K extends StepName & keyof Facts>(
+function outputIn<K extends StepName & keyof MigrationFacts>(
   window: readonly JournalRecord[],
   step: K,
-): Facts[K] | undefined {
+): MigrationFacts[K] | undefined {
   const found = window.findLast((record) => record.type === 'outcome' && record.step === step && record.ok)
-  return found?.type === 'outcome' ? (found.output as Facts[K]) : undefined
+  return found?.type === 'outcome' ? (found.output as MigrationFacts[K]) : undefined
 }

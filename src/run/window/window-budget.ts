@@ -1,6 +1,6 @@
 import type { Failure } from '../../base/errors.ts'
 import type { StateView } from '../../machine/decider.ts'
-import type { Facts } from '../../steps/shared/facts.ts'
+import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 import type { Clock } from '../clock.ts'
 import { type Deadline, untilDeadline } from '../deadline.ts'
 import type { OpenWindow } from '../drive/observer.ts'
@@ -53,7 +53,7 @@ export class WindowBudget {
   /** The window for displays; null while the chain runs and the budget does not count. */
   openIn(view: StateView): OpenWindow | null {
     if (!budgetCounts(view) && !view.tags.has('chain-stopped')) return null
-    const { stopSource } = view.context.facts as Partial<Facts>
+    const { stopSource } = view.context.facts as Partial<MigrationFacts>
     return {
       stoppedSinceMs: stopSource?.stopAtMs ?? null,
       deadlineMs: budgetCounts(view) ? this.deadlineMs : null,

@@ -1,7 +1,7 @@
-import type { MeshFact } from '../shared/evm/mesh/facts.ts'
-import type { ClientStands, Facts, GateEvidence, SeenChain } from '../shared/facts.ts'
-import type { MemberFacts } from '../shared/host/service-user.ts'
-import type { Notes } from '../shared/traffic/facts.ts'
+import type { MeshFact } from '../../evm/mesh/facts.ts'
+import type { MemberFacts } from '../../host/service-user.ts'
+import type { ClientStands, GateEvidence, SeenChain, Smoke } from '../../step/facts.ts'
+import type { Notes } from '../../traffic/facts.ts'
 
 /** The results of a bootstrap's steps. Plain JSON without secrets, because it goes into the journal. */
 export interface BootstrapFacts {
@@ -25,7 +25,7 @@ export interface BootstrapFacts {
     readonly peerIds: Readonly<Record<string, string>>
     readonly timing: string
   }
-  smoke: Facts['smoke']
+  smoke: Smoke
   weighBootstrap: GateEvidence
   startNodes: { readonly started: readonly string[] }
   seeBlocks: {

@@ -1,13 +1,16 @@
+import { clientFindings, unnamedDisks } from '../../check/preflight/clients/client-findings.ts'
+import { ownClient } from '../../check/preflight/clients/execution-findings.ts'
+import {
+  type ExecutionInspection,
+  inspectExecution,
+} from '../../check/preflight/clients/inspect-execution.ts'
+import { clientOn } from '../../evm/execution.ts'
+import { meshObstacles } from '../../evm/mesh/findings.ts'
 import { drivesClient, type ExecutionClient, noFeeRecipient, usualClient } from '../../evnode/execution.ts'
 import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { clientOn } from '../shared/evm/execution.ts'
-import { meshObstacles } from '../shared/evm/mesh/findings.ts'
-import { blocks, type RawFinding, tried, whereIdle } from '../shared/finding.ts'
-import { clientFindings, unnamedDisks } from '../shared/preflight/clients/client-findings.ts'
-import { ownClient } from '../shared/preflight/clients/execution-findings.ts'
-import { type ExecutionInspection, inspectExecution } from '../shared/preflight/clients/inspect-execution.ts'
-import type { NodesContext } from '../shared/step.ts'
+import { blocks, type RawFinding, tried, whereIdle } from '../../step/finding.ts'
+import type { NodesContext } from '../../step/step.ts'
 
 /**
  * Checks the execution clients of an EVM chain's nodes, one on each host, all at block 0 of one genesis. Each node's

@@ -1,10 +1,10 @@
-import { begin } from '../shared/cluster/start.ts'
-import { changeDecision } from '../shared/host/fence/decision.ts'
-import { allowRaft } from '../shared/host/fence/permits.ts'
-import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
-import { stampOf } from '../shared/member/trial/smoke.ts'
-import { onEach, runOk } from '../shared/run-command.ts'
-import { done, notYet, type Step, sourceIfThere } from '../shared/step.ts'
+import { stampOf } from '../../cluster/member/trial/smoke.ts'
+import { begin } from '../../cluster/start.ts'
+import { changeDecision } from '../../host/fence/decision.ts'
+import { allowRaft } from '../../host/fence/permits.ts'
+import { unitStateOn } from '../../host/systemd/unit-state.ts'
+import { onEach, runOk } from '../../step/run-command.ts'
+import { done, notYet, type Step, sourceIfThere } from '../../step/step.ts'
 import type { BootstrapFacts } from './facts.ts'
 
 /**

@@ -1,17 +1,18 @@
-import { drivesClient } from '../../evnode/execution.ts'
-import { hashAt } from '../shared/chain/head.ts'
+import { hashAt } from '../../chain/head.ts'
 import {
   type ConvergedCluster,
   convergedIn,
   type Expected,
   waitUntilConverged,
-} from '../shared/cluster/converged.ts'
-import { probeMembers } from '../shared/cluster/members.ts'
-import { meshCluster, meshIn, meshPlan } from '../shared/evm/mesh/mesh.ts'
-import type { Head } from '../shared/facts.ts'
-import { bootstrapAgain } from '../shared/member/trial/smoke.ts'
-import { stuck, until } from '../shared/run-command.ts'
-import { done, fact, notYet, type Step, type StepContext, waitFor } from '../shared/step.ts'
+} from '../../cluster/converged.ts'
+import { bootstrapAgain } from '../../cluster/member/trial/smoke.ts'
+import { probeMembers } from '../../cluster/members.ts'
+import { meshCluster } from '../../cluster/mesh.ts'
+import { meshIn, meshPlan } from '../../evm/mesh/mesh.ts'
+import { drivesClient } from '../../evnode/execution.ts'
+import type { Head } from '../../step/facts.ts'
+import { stuck, until } from '../../step/run-command.ts'
+import { done, fact, notYet, type Step, type StepContext, waitFor } from '../../step/step.ts'
 import type { BootstrapFacts } from './facts.ts'
 
 type Context = StepContext<BootstrapFacts>

@@ -1,7 +1,7 @@
-import type { FoundCluster } from '../shared/cluster/found.ts'
-import type { Turn } from '../shared/cluster/turn.ts'
-import type { GateEvidence } from '../shared/facts.ts'
-import type { Notes, SeenUsers } from '../shared/traffic/facts.ts'
+import type { FoundCluster } from '../../cluster/found.ts'
+import type { Turn } from '../../cluster/turn.ts'
+import type { GateEvidence } from '../../step/facts.ts'
+import type { Notes, SeenUsers } from '../../traffic/facts.ts'
 
 /** How a node is made to fail. */
 export const strikes = ['stop', 'kill', 'reboot', 'cut'] as const

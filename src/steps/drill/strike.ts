@@ -1,6 +1,6 @@
 import { type Command, changes, reads, script } from '../../base/command.ts'
+import { killUnit, rebootHost, restartUnit } from '../../host/systemd/systemd.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { killUnit, rebootHost, restartUnit } from '../shared/host/systemd/systemd.ts'
 import type { Strike } from './facts.ts'
 
 /** How long a cut host sends nothing; it restores its network by itself. */

@@ -1,10 +1,10 @@
 import { reads, script, sh } from '../../base/command.ts'
+import type { HostProcess } from '../../check/preflight/starters/starters.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import { databaseMark } from '../../evnode/store/store.ts'
 import { isNodeStart } from '../../evnode/unit/unit.ts'
-import { labelledLines } from '../shared/host/labelled-lines.ts'
-import { showServices } from '../shared/host/systemd/systemd.ts'
-import type { HostProcess } from '../shared/preflight/starters/starters.ts'
+import { labelledLines } from '../../host/labelled-lines.ts'
+import { showServices } from '../../host/systemd/systemd.ts'
 
 /** What a host reports before evha knows anything about it. */
 export interface InitHostInspection {

@@ -1,4 +1,17 @@
 import { EvhaError } from '../../base/errors.ts'
+import { answeringPeer } from '../../check/preflight/answering-peer.ts'
+import { daFindings } from '../../check/preflight/da-findings.ts'
+import { besideUnits, inspectHosts, seenFindings, unitFindings } from '../../check/preflight/inspect-hosts.ts'
+import { linkFindings, seedingFindings } from '../../check/preflight/links.ts'
+import { readLive } from '../../check/preflight/live-chain.ts'
+import { liveFindings } from '../../check/preflight/live-findings.ts'
+import { refuseOtherRun } from '../../check/preflight/other-run.ts'
+import { largestRoundTrip } from '../../check/preflight/round-trips.ts'
+import { refuseWithoutUnit } from '../../check/preflight/starters/no-unit.ts'
+import { type Serving, whoServes } from '../../check/preflight/starters/who-serves.ts'
+import type { Survey } from '../../check/preflight/survey.ts'
+import { timingFindings } from '../../check/preflight/timing-findings.ts'
+import { executionFact } from '../../evm/execution.ts'
 import { defaultP2pPort, type NodeConfig } from '../../evnode/config/config.ts'
 import { effectiveConfig, signerFile } from '../../evnode/config/effective.ts'
 import { kmsFact } from '../../evnode/config/kms.ts'
@@ -6,38 +19,25 @@ import { settingsDigest } from '../../evnode/config/throwaway.ts'
 import { executionClientOf } from '../../evnode/execution.ts'
 import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
-import { executionFact } from '../shared/evm/execution.ts'
-import type { Facts } from '../shared/facts.ts'
-import { type Finding, type RawFinding, refuseBlocked, toldOf, tried } from '../shared/finding.ts'
-import { passphraseFileOf } from '../shared/host/service-user.ts'
-import { withKeyAt } from '../shared/host/transfer/key-place.ts'
-import { type SourceFiles, sha256 } from '../shared/member/source-files.ts'
-import { answeringPeer } from '../shared/preflight/answering-peer.ts'
-import { daFindings } from '../shared/preflight/da-findings.ts'
-import { besideUnits, inspectHosts, seenFindings, unitFindings } from '../shared/preflight/inspect-hosts.ts'
-import { linkFindings, seedingFindings } from '../shared/preflight/links.ts'
-import { readLive } from '../shared/preflight/live-chain.ts'
-import { liveFindings } from '../shared/preflight/live-findings.ts'
-import { refuseOtherRun } from '../shared/preflight/other-run.ts'
-import { largestRoundTrip } from '../shared/preflight/round-trips.ts'
-import { refuseWithoutUnit } from '../shared/preflight/starters/no-unit.ts'
-import { type Serving, whoServes } from '../shared/preflight/starters/who-serves.ts'
-import type { Survey } from '../shared/preflight/survey.ts'
-import { timingFindings } from '../shared/preflight/timing-findings.ts'
-import { done, type Host, readsOnly, type Step, type StepContext } from '../shared/step.ts'
-import { closedRpc } from '../shared/talkers/closed-rpc.ts'
-import { talkerFindings } from '../shared/talkers/route.ts'
+import { passphraseFileOf } from '../../host/service-user.ts'
+import { type SourceFiles, sha256 } from '../../host/source-files.ts'
+import { withKeyAt } from '../../host/transfer/key-place.ts'
+import { type Finding, type RawFinding, refuseBlocked, toldOf, tried } from '../../step/finding.ts'
+import { done, type Host, readsOnly } from '../../step/step.ts'
+import { closedRpc } from '../../traffic/talkers/closed-rpc.ts'
+import { talkerFindings } from '../../traffic/talkers/route.ts'
+import type { MigrationContext, MigrationFacts, MigrationStep } from './facts.ts'
 
 /** The findings, and the facts with which the migration continues when nothing blocks. */
 export interface CheckedHosts {
   readonly findings: readonly Finding[]
   /** null when the live sequencer could not be read well enough; a finding says why. */
-  readonly facts: Facts['check'] | null
+  readonly facts: MigrationFacts['check'] | null
   /** The chain is a cluster already, so there is nothing to migrate. */
   readonly isCluster: boolean
 }
 
-export const check: Step<'check'> = {
+export const check: MigrationStep<'check'> = {
   name: 'check',
   plan: ({ nodes }) => [`look at ${nodes.length} hosts over SSH; nothing is changed`],
   ...readsOnly,
@@ -54,7 +54,7 @@ export const check: Step<'check'> = {
  * Inspects every host at once, read-only. A failed look is a finding too, so that one sick host does not hide the
  * findings of the others. `context` has only the hosts that evha can log in to, with or without the source.
  */
-export async function checkHosts(context: StepContext): Promise<CheckedHosts> {
+export async function checkHosts(context: MigrationContext): Promise<CheckedHosts> {
   const serving = await whoServes(context)
   if (serving.isAll) return { ...serving, facts: null }
   const { findings, facts, besideUnits } = await heldAgainstRunbook(context, serving)
@@ -68,12 +68,12 @@ export async function checkHosts(context: StepContext): Promise<CheckedHosts> {
 
 interface CheckResult {
   readonly findings: readonly RawFinding[]
-  readonly facts: Facts['check'] | null
+  readonly facts: MigrationFacts['check'] | null
   /** Hosts on which a process runs the node outside its unit; what it does there is unknown. */
   readonly besideUnits: ReadonlySet<string>
 }
 
-async function heldAgainstRunbook(given: StepContext, { apart }: Serving): Promise<CheckResult> {
+async function heldAgainstRunbook(given: MigrationContext, { apart }: Serving): Promise<CheckResult> {
   const findings: RawFinding[] = []
   const isSeen = given.nodes.includes(given.source)
   const live = isSeen ? await tried(findings, given.source, () => liveFiles(given, given.source)) : null
@@ -118,7 +118,7 @@ async function heldAgainstRunbook(given: StepContext, { apart }: Serving): Promi
 }
 
 /** The same hosts with what the runbook may leave to the live unit: user, passphrase file, and the place of the key. */
-function asItRuns(given: StepContext, live: SourceFiles, isClear: boolean): StepContext {
+function asItRuns(given: MigrationContext, live: SourceFiles, isClear: boolean): MigrationContext {
   const context = isClear ? withKeyAt(given, signerFile(live)) : given
   const passphraseFile = isClear ? passphraseFileIn(nodeCommand(live.unit)) : ''
   const nodes = context.nodes.map(({ spec, remote }) => ({
@@ -135,7 +135,7 @@ function asItRuns(given: StepContext, live: SourceFiles, isClear: boolean): Step
 
 /** Whether the hosts reach each other. */
 async function connectionFindings(
-  context: StepContext,
+  context: MigrationContext,
   findings: Finding[],
   config: NodeConfig | null,
 ): Promise<Finding[]> {
@@ -151,13 +151,17 @@ async function connectionFindings(
 }
 
 /** What those who talk to the sequencer will notice. */
-async function userFindings(context: StepContext, live: SourceFiles, config: NodeConfig): Promise<Finding[]> {
+async function userFindings(
+  context: MigrationContext,
+  live: SourceFiles,
+  config: NodeConfig,
+): Promise<Finding[]> {
   const hasClient = executionClientOf(nodeCommand(live.unit)) !== null
   const talkers = await talkerFindings(context, { host: context.source, config, hasClient })
   return [...talkers, ...closedRpc(context, config)]
 }
 
-async function liveFiles(context: StepContext, source: Host): Promise<SourceFiles> {
+async function liveFiles(context: MigrationContext, source: Host): Promise<SourceFiles> {
   await refuseWithoutUnit(context, source)
   return readLive(context, source)
 }

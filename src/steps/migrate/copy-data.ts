@@ -1,15 +1,15 @@
-import { closeWays, type DirectWays, directWays } from '../shared/copy/direct-ways.ts'
-import { digestCacheOf, passTimeoutMs } from '../shared/copy/store-list.ts'
-import { copyPass } from '../shared/copy/store-pass.ts'
-import { endDeadMan } from '../shared/dead-man/commands.ts'
-import { clientCopy } from '../shared/evm/client-copy/copy.ts'
-import { hasClients, warmUp } from '../shared/evm/warm-up/warm-up.ts'
-import type { Facts, LastPass } from '../shared/facts.ts'
-import { takePermit } from '../shared/host/fence/permits.ts'
-import { keepEarlierDigests } from '../shared/host/listing/earlier-digests.ts'
-import { isUnitUp, unitStateOn } from '../shared/host/systemd/unit-state.ts'
-import { onEach, runOk, stuck } from '../shared/run-command.ts'
-import { done, notYet, type Step, type StepContext } from '../shared/step.ts'
+import { clientCopy } from '../../evm/client-copy/copy.ts'
+import { hasClients, warmUp } from '../../evm/warm-up/warm-up.ts'
+import { closeWays, type DirectWays, directWays } from '../../host/copy/direct-ways.ts'
+import { digestCacheOf, passTimeoutMs } from '../../host/copy/store-list.ts'
+import { copyPass } from '../../host/copy/store-pass.ts'
+import { endDeadMan } from '../../host/dead-man/commands.ts'
+import { takePermit } from '../../host/fence/permits.ts'
+import { keepEarlierDigests } from '../../host/listing/earlier-digests.ts'
+import { isUnitUp, unitStateOn } from '../../host/systemd/unit-state.ts'
+import { onEach, runOk, stuck } from '../../step/run-command.ts'
+import { done, notYet } from '../../step/step.ts'
+import type { LastPass, MigrationContext, MigrationFacts, MigrationStep } from './facts.ts'
 import { movingMs } from './gates/prediction.ts'
 
 /** The first pass moves everything, the second what changed meanwhile. More follow until one is short enough for the window. */
@@ -18,7 +18,7 @@ const passesMin = 2
 /** The next pass must fit into this part of the budget, with room for everything else in the window. */
 const budgetShare = 0.25
 
-export const seedData: Step<'seedData'> = {
+export const seedData: MigrationStep<'seedData'> = {
   name: 'seedData',
   plan: (context) => {
     const { peers, source, runbook } = context
@@ -89,14 +89,14 @@ export const seedData: Step<'seedData'> = {
 }
 
 /** Ends what the seeding left running, and removes its temporary files. Safe to repeat. */
-export async function endSeeding(context: StepContext): Promise<void> {
+export async function endSeeding(context: MigrationContext): Promise<void> {
   await closeWays(context)
   if (hasClients(context)) await warmUp.undo(context)
   await clientCopy.undo(context)
 }
 
 /** Does work with ways from the source straight to the peers. Afterwards their key is gone from all hosts, or the run says so. */
-async function withWays<T>(context: StepContext, work: (ways: DirectWays) => Promise<T>): Promise<T> {
+async function withWays<T>(context: MigrationContext, work: (ways: DirectWays) => Promise<T>): Promise<T> {
   const secondsMax = Math.ceil((passTimeoutMs(context, { source: 'hot' }) * passesMax) / 1_000)
   const result = await work(directWays(context, secondsMax)).catch(async (thrown: unknown) => {
     // The operator needs the error of the copy, not one of tidying up.
@@ -109,7 +109,7 @@ async function withWays<T>(context: StepContext, work: (ways: DirectWays) => Pro
 
 /** Passes until the next one would fit into the window. */
 async function untilShort(
-  { runbook }: StepContext,
+  { runbook }: MigrationContext,
   atLeast: number,
   pass: (number: number) => Promise<LastPass>,
 ): Promise<LastPass> {
@@ -120,7 +120,7 @@ async function untilShort(
   }
 }
 
-async function copyPasses(context: StepContext, ways: DirectWays): Promise<Facts['seedData']> {
+async function copyPasses(context: MigrationContext, ways: DirectWays): Promise<MigrationFacts['seedData']> {
   // After a rollback all hosts have most of the store, and have read it.
   await onEach(context.nodes, (host) =>
     runOk(context, host, keepEarlierDigests(digestCacheOf(context, host, { source: 'hot' }))),
@@ -136,11 +136,11 @@ async function copyPasses(context: StepContext, ways: DirectWays): Promise<Facts
 }
 
 /** Copies what has changed since the last pass. */
-export const catchUp = (context: StepContext): Promise<LastPass> =>
+export const catchUp = (context: MigrationContext): Promise<LastPass> =>
   withWays(context, (ways) => untilShort(context, 1, () => hotPass(context, 'pass', ways)))
 
 /** One pass while the chain runs, reported in one line. */
-async function hotPass(context: StepContext, named: string, ways: DirectWays): Promise<LastPass> {
+async function hotPass(context: MigrationContext, named: string, ways: DirectWays): Promise<LastPass> {
   const invocation = await invocationOf(context)
   const { bytes, files, tables, ms, copyMs, manifestMs } = await copyPass(context, {
     source: 'hot',
@@ -159,5 +159,5 @@ async function hotPass(context: StepContext, named: string, ways: DirectWays): P
 }
 
 /** Changes with each start of the old sequencer. */
-export const invocationOf = async (context: StepContext): Promise<string> =>
+export const invocationOf = async (context: MigrationContext): Promise<string> =>
   (await unitStateOn(context, context.source)).invocation

@@ -1,19 +1,20 @@
 import { type Command, changes, reads, script } from '../../base/command.ts'
 import { fileNames, signerOfPublicKey } from '../../evnode/home.ts'
 import { readSigner } from '../../evnode/signer.ts'
+import { digests, readDigests } from '../../host/files/files.ts'
+import { fileExists } from '../../host/files/swap.ts'
+import { serviceUser } from '../../host/service-user.ts'
+import { signerPath } from '../../host/systemd/unit-files.ts'
+import { sendFile } from '../../host/transfer/send-file.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { digests, readDigests } from '../shared/host/files/files.ts'
-import { fileExists } from '../shared/host/files/swap.ts'
-import { serviceUser } from '../shared/host/service-user.ts'
-import { signerPath } from '../shared/host/systemd/unit-files.ts'
-import { sendFile } from '../shared/host/transfer/send-file.ts'
-import { contradiction, onEach, runOk, stuck } from '../shared/run-command.ts'
-import { done, fact, type Host, notYet, type Step, type StepContext } from '../shared/step.ts'
+import { contradiction, onEach, runOk, stuck } from '../../step/run-command.ts'
+import { done, fact, type Host, notYet } from '../../step/step.ts'
+import type { MigrationContext, MigrationStep } from './facts.ts'
 
 /**
  * signer.json goes from host to host through a pipe and never reaches the workstation's disk, argv, environment or log.
  */
-export const copySigner: Step<'copySigner'> = {
+export const copySigner: MigrationStep<'copySigner'> = {
   name: 'copySigner',
   plan: ({ source, peers }) => [
     source.spec.kms !== undefined
@@ -50,7 +51,7 @@ export const copySigner: Step<'copySigner'> = {
 }
 
 /** Removes only the keys that evha copied; safe to repeat. */
-export async function removeCopies(context: StepContext): Promise<void> {
+export async function removeCopies(context: MigrationContext): Promise<void> {
   await onEach(context.peers, (peer) => runOk(context, peer, removeCopy(peer.spec)))
 }
 
@@ -58,7 +59,7 @@ export async function removeCopies(context: StepContext): Promise<void> {
 const copiedMark = (spec: NodeSpec) => `${spec.paths.evha}/signer.copied`
 
 /** The names of the peers that hold a copy from evha, complete or not. */
-export async function copiedTo(context: StepContext): Promise<string[]> {
+export async function copiedTo(context: MigrationContext): Promise<string[]> {
   const marked = await onEach(context.peers, (peer) => fileExists(context, peer, copiedMark(peer.spec)))
   return context.peers.map((peer) => peer.spec.name).filter((name) => marked[name] === true)
 }
@@ -83,16 +84,16 @@ fi`,
 const readPublicKey = (spec: NodeSpec) =>
   reads('read the public key of signer.json', script('. public-key.sh\npublic_key "$1"', signerPath(spec)))
 
-async function digestOn(context: StepContext, host: Host): Promise<string | undefined> {
+async function digestOn(context: MigrationContext, host: Host): Promise<string | undefined> {
   return readDigests(await runOk(context, host, digests([signerPath(host.spec)]))).get(signerPath(host.spec))
 }
 
-async function peersWithout(context: StepContext, wanted: string): Promise<Host[]> {
+async function peersWithout(context: MigrationContext, wanted: string): Promise<Host[]> {
   const found = await onEach(context.peers, (peer) => digestOn(context, peer))
   return context.peers.filter((peer) => found[peer.spec.name] !== wanted)
 }
 
-const sendSigner = (context: StepContext, peers: readonly Host[], sha256: string): Promise<void> =>
+const sendSigner = (context: MigrationContext, peers: readonly Host[], sha256: string): Promise<void> =>
   sendFile(context, context.source, peers, {
     name: fileNames.signer,
     path: signerPath(context.source.spec),

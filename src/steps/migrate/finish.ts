@@ -1,29 +1,30 @@
 import { reads, script } from '../../base/command.ts'
 import { quoteAll } from '../../base/quote.ts'
-import { onlyEmptyNotes } from '../shared/chain/only-empty.ts'
-import { onReachable } from '../shared/cluster/reach.ts'
-import { containerDir } from '../shared/container/compose-file.ts'
-import { containerFiles } from '../shared/container/launcher.ts'
-import { removeDeadMan } from '../shared/dead-man/commands.ts'
-import { removeFullNode } from '../shared/evm/warm-up/end.ts'
-import { hasClients } from '../shared/evm/warm-up/warm-up.ts'
-import { claimLeft, endClaim } from '../shared/host/fence/claim.ts'
-import { readyPath } from '../shared/host/fence/decision.ts'
-import { installMemberFence } from '../shared/host/fence/member-fence.ts'
-import { mergeDropIn } from '../shared/host/fence/permits.ts'
-import { remove } from '../shared/host/files/files.ts'
-import { fileExists } from '../shared/host/files/swap.ts'
-import { guardFiles, guardIfPossible } from '../shared/host/guard/member-guard.ts'
-import { reloadUnits } from '../shared/host/systemd/systemd.ts'
-import { configPath, kept, permitDropInPath, unitPath } from '../shared/host/systemd/unit-files.ts'
-import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
-import { helpersOn } from '../shared/member/helpers.ts'
-import { onEach, runOk } from '../shared/run-command.ts'
-import { done, type Host, notYet, type Step, type StepContext } from '../shared/step.ts'
+import { helpersOn } from '../../cluster/member/helpers.ts'
+import { onReachable } from '../../cluster/reach.ts'
+import { removeFullNode } from '../../evm/warm-up/end.ts'
+import { hasClients } from '../../evm/warm-up/warm-up.ts'
+import { containerDir } from '../../host/container/compose-file.ts'
+import { containerFiles } from '../../host/container/launcher.ts'
+import { removeDeadMan } from '../../host/dead-man/commands.ts'
+import { claimLeft, endClaim } from '../../host/fence/claim.ts'
+import { readyPath } from '../../host/fence/decision.ts'
+import { installMemberFence } from '../../host/fence/member-fence.ts'
+import { mergeDropIn } from '../../host/fence/permits.ts'
+import { remove } from '../../host/files/files.ts'
+import { fileExists } from '../../host/files/swap.ts'
+import { guardFiles, guardIfPossible } from '../../host/guard/member-guard.ts'
+import { reloadUnits } from '../../host/systemd/systemd.ts'
+import { configPath, kept, permitDropInPath, unitPath } from '../../host/systemd/unit-files.ts'
+import { unitStateOn } from '../../host/systemd/unit-state.ts'
+import { onEach, runOk } from '../../step/run-command.ts'
+import { done, type Host, notYet } from '../../step/step.ts'
+import type { MigrationContext, MigrationStep } from './facts.ts'
+import { onlyEmptyNotes } from './gates/only-empty.ts'
 import { membersOf } from './members.ts'
 
 /** Makes the drop-in part of the unit and removes what only the migration needed. */
-export const finish: Step<'finish'> = {
+export const finish: MigrationStep<'finish'> = {
   name: 'finish',
   withoutLost: 'any',
   plan: ({ nodes, source }) => [
@@ -71,11 +72,11 @@ export const finish: Step<'finish'> = {
   keepsJournal: 'first',
 }
 
-const membersHere = (context: StepContext) =>
+const membersHere = (context: MigrationContext) =>
   membersOf(context).filter((host) => context.nodes.includes(host))
 
 /** The operator's playbooks still hold the files of the single sequencer. */
-const finalFiles = (context: StepContext): string[] => [
+const finalFiles = (context: MigrationContext): string[] => [
   'put the final unit and evnode.yaml into your configuration management; evnode.yaml may hold a token. To copy them here:',
   ...membersHere(context).map(({ spec }) => {
     const { host, port, user, identityFile, knownHostsFile } = spec.ssh
@@ -102,7 +103,7 @@ const finalFiles = (context: StepContext): string[] => [
  * The sequencer's old service in the operator's compose file. Docker cannot start it, because the data is gone from
  * there.
  */
-async function oldService(context: StepContext): Promise<string[]> {
+async function oldService(context: MigrationContext): Promise<string[]> {
   if (!context.nodes.includes(context.source)) return []
   const { spec } = context.source
   const { held } = containerFiles(containerDir(spec))
@@ -114,7 +115,7 @@ async function oldService(context: StepContext): Promise<string[]> {
   ]
 }
 
-async function leftOn(host: Host, context: StepContext): Promise<string> {
+async function leftOn(host: Host, context: MigrationContext): Promise<string> {
   const { spec } = host
   const helpers = await helpersOn(context, host)
   const beside = helpers.length === 0 ? '' : `; also ${helpers.join(', ')}`

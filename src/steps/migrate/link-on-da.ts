@@ -1,10 +1,11 @@
+import { timeMsOf } from '../../chain/blocks.ts'
+import { signedHeaders } from '../../chain/da/headers.ts'
+import { type BlockTimes, checkChain } from '../../cluster/converged.ts'
+import { firstThatAnswers } from '../../cluster/single/ask-da.ts'
 import type { HeaderBlob } from '../../evnode/da-blob.ts'
-import { firstThatAnswers } from '../shared/alone/ask-da.ts'
-import { timeMsOf } from '../shared/chain/blocks.ts'
-import { signedHeaders } from '../shared/chain/da.ts'
-import { type BlockTimes, checkChain } from '../shared/cluster/converged.ts'
-import { fact, type StepContext } from '../shared/step.ts'
+import { fact } from '../../step/step.ts'
 import { notedBefore } from './cutover/stop-source.ts'
+import type { MigrationContext } from './facts.ts'
 
 /** Three hours of Celestia; the first leader submits within a minute. */
 const daHeightsMax = 1_800
@@ -13,7 +14,7 @@ const daHeightsMax = 1_800
  * Proves by the headers on DA that the cluster's first block follows the sequencer's last one. A node prunes only what
  * DA has, and the run's watch compares DA with the members. Null when DA does not show both.
  */
-export async function proveLinkOnDa(context: StepContext): Promise<BlockTimes | null> {
+export async function proveLinkOnDa(context: MigrationContext): Promise<BlockTimes | null> {
   const { daHeight } = fact(context, 'arm')
   const { height } = fact(context, 'stopSource')
   const da = await firstThatAnswers(context, context.nodes)

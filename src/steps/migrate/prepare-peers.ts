@@ -1,4 +1,23 @@
 import { dirname } from 'node:path'
+import { ownDaSettings } from '../../chain/da/route.ts'
+import { keeperFile } from '../../chain/da/start-height.ts'
+import { refuseStaleInspection } from '../../check/preflight/other-run.ts'
+import {
+  copyEnvironment,
+  copyPassphrase,
+  environmentLacking,
+  removeEnvironment,
+} from '../../cluster/member/copy-environment.ts'
+import { withDryRunKeys, withoutDryRunIds } from '../../cluster/member/dry-run-keys.ts'
+import { dropInFor, installBase } from '../../cluster/member/install-base.ts'
+import {
+  endWaitingContainer,
+  installContainer,
+  makeContainer,
+  removeContainer,
+} from '../../cluster/member/install-container.ts'
+import { asInstalled } from '../../cluster/member/member-unit.ts'
+import { installClient, removeClient } from '../../evm/install/install.ts'
 import { defaultP2pPort, mergeConfig } from '../../evnode/config/config.ts'
 import { ownDaKeys } from '../../evnode/config/da-route.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
@@ -7,23 +26,21 @@ import { raftChanges } from '../../evnode/config/raft-changes.ts'
 import { unitMode } from '../../evnode/unit/mode.ts'
 import { raftUnit } from '../../evnode/unit/raft.ts'
 import type { Unit } from '../../evnode/unit/unit.ts'
-import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { isContained, withoutContainer } from '../shared/container/contained.ts'
-import { ownDaSettings } from '../shared/da/route.ts'
-import { keeperFile } from '../shared/da/start-height.ts'
-import { removeDeadMan } from '../shared/dead-man/commands.ts'
-import { deadManUnit, deadManUnitPath, deadManUnitText } from '../shared/dead-man/place.ts'
-import { installClient, removeClient } from '../shared/evm/install/install.ts'
-import { claimSource } from '../shared/host/fence/claim.ts'
-import { givePermit } from '../shared/host/fence/permits.ts'
-import { bringBefore } from '../shared/host/files/before.ts'
-import { remove } from '../shared/host/files/files.ts'
-import { type InstalledFile, installInOrder, notAsInstalled } from '../shared/host/files/install-file.ts'
-import { guardFiles, installGuard, removeGuard } from '../shared/host/guard/member-guard.ts'
-import { allMembers, peerIdsOf, timingIn } from '../shared/host/members.ts'
-import { serviceUser } from '../shared/host/service-user.ts'
-import { readNodeFiles } from '../shared/host/systemd/started-node.ts'
-import { enableUnit, reloadUnits } from '../shared/host/systemd/systemd.ts'
+import { isContained, withoutContainer } from '../../host/container/contained.ts'
+import { removeDeadMan } from '../../host/dead-man/commands.ts'
+import { deadManUnit, deadManUnitPath, deadManUnitText } from '../../host/dead-man/place.ts'
+import { claimSource } from '../../host/fence/claim.ts'
+import { givePermit } from '../../host/fence/permits.ts'
+import { bringBefore } from '../../host/files/before.ts'
+import { remove } from '../../host/files/files.ts'
+import { type InstalledFile, installInOrder, notAsInstalled } from '../../host/files/install-file.ts'
+import { guardFiles, installGuard, removeGuard } from '../../host/guard/member-guard.ts'
+import { installBinary, installNodeKey, readNodeKeyPublic } from '../../host/install-identity.ts'
+import { allMembers, peerIdsOf, timingIn } from '../../host/members.ts'
+import { serviceUser } from '../../host/service-user.ts'
+import { readSourceFiles, type SourceFiles, sha256 } from '../../host/source-files.ts'
+import { readNodeFiles } from '../../host/systemd/started-node.ts'
+import { enableUnit, reloadUnits } from '../../host/systemd/systemd.ts'
 import {
   configPath,
   genesisPath,
@@ -32,30 +49,14 @@ import {
   signerPath,
   staged,
   unitPath,
-} from '../shared/host/systemd/unit-files.ts'
-import { unitStateOn } from '../shared/host/systemd/unit-state.ts'
-import {
-  copyEnvironment,
-  copyPassphrase,
-  environmentLacking,
-  removeEnvironment,
-} from '../shared/member/copy-environment.ts'
-import { withDryRunKeys, withoutDryRunIds } from '../shared/member/dry-run-keys.ts'
-import { dropInFor, installBase } from '../shared/member/install-base.ts'
-import {
-  endWaitingContainer,
-  installContainer,
-  makeContainer,
-  removeContainer,
-} from '../shared/member/install-container.ts'
-import { installBinary, installNodeKey, readNodeKeyPublic } from '../shared/member/install-identity.ts'
-import { asInstalled } from '../shared/member/member-unit.ts'
-import { readSourceFiles, type SourceFiles, sha256 } from '../shared/member/source-files.ts'
-import { refuseStaleInspection } from '../shared/preflight/other-run.ts'
-import { onEach, runOk, stuck } from '../shared/run-command.ts'
-import { done, fact, type Host, notYet, type Step, type StepContext } from '../shared/step.ts'
+} from '../../host/systemd/unit-files.ts'
+import { unitStateOn } from '../../host/systemd/unit-state.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { onEach, runOk, stuck } from '../../step/run-command.ts'
+import { done, fact, type Host, notYet } from '../../step/step.ts'
+import type { MigrationContext, MigrationStep } from './facts.ts'
 
-export const preparePeers: Step<'preparePeers'> = {
+export const preparePeers: MigrationStep<'preparePeers'> = {
   name: 'preparePeers',
   plan: ({ peers, source }) => [
     `on ${peers.map((peer) => peer.spec.name).join(', ')}: directories, environment files of the unit that they lack, genesis, a node key of their own, merged evnode.yaml, unit with the permit's drop-in, disabled; the member's guard; the dead-man's unit, not armed`,
@@ -136,7 +137,7 @@ export const preparePeers: Step<'preparePeers'> = {
 }
 
 /** Makes every host as it was before its preparation; safe to repeat, also on a host that had none. */
-export async function bringBack(context: StepContext): Promise<void> {
+export async function bringBack(context: MigrationContext): Promise<void> {
   const { source } = context
   await onEach(context.peers, async ({ spec, remote }) => {
     const host = { spec, remote }
@@ -173,13 +174,17 @@ const unitIn = (files: readonly InstalledFile[] | undefined, spec: NodeSpec): st
   files?.find((file) => isUnit(file, spec))?.text ?? ''
 
 /** The public node keys, base64, by node name; '' for a missing one. */
-const nodeKeys = (context: StepContext) => onEach(context.nodes, (host) => readNodeKeyPublic(context, host))
+const nodeKeys = (context: MigrationContext) =>
+  onEach(context.nodes, (host) => readNodeKeyPublic(context, host))
 
-const withoutKey = (context: StepContext, keys: Readonly<Record<string, string>>) =>
+const withoutKey = (context: MigrationContext, keys: Readonly<Record<string, string>>) =>
   context.nodes.filter((host) => keys[host.spec.name] === '')
 
 /** Every file of every host, made from the source's live ones. `apply` installs this plan and `verify` compares with it. */
-async function planFiles(context: StepContext, keys: Readonly<Record<string, string>>): Promise<FilePlan> {
+async function planFiles(
+  context: MigrationContext,
+  keys: Readonly<Record<string, string>>,
+): Promise<FilePlan> {
   const { source, runbook } = context
   const live = await readSourceFiles(context, source)
   const peerIds = peerIdsOf(keys)
@@ -231,7 +236,7 @@ async function planFiles(context: StepContext, keys: Readonly<Record<string, str
 }
 
 function filesFor(
-  context: StepContext,
+  context: MigrationContext,
   spec: NodeSpec,
   isSource: boolean,
   config: string,
@@ -266,7 +271,7 @@ function filesFor(
  * drop-in comes before the unit, so that no start ever succeeds.
  */
 async function installFiles(
-  context: StepContext,
+  context: MigrationContext,
   host: Host,
   files: readonly InstalledFile[],
 ): Promise<void> {

@@ -1,12 +1,13 @@
-import { heightOf } from '../shared/chain/head.ts'
-import { lazyMs, lazyWords } from '../shared/chain/lazy.ts'
-import { onlyEmpty } from '../shared/chain/only-empty.ts'
-import { sinceThen } from '../shared/cluster/clients.ts'
-import { onReachable } from '../shared/cluster/reach.ts'
-import { installMemberFence } from '../shared/host/fence/member-fence.ts'
-import { guardIfPossible } from '../shared/host/guard/member-guard.ts'
-import { runOk, stuck, until } from '../shared/run-command.ts'
-import { done, fact, type Host, notYet, type Step, type StepContext } from '../shared/step.ts'
+import { heightOf } from '../../chain/head.ts'
+import { lazyMs, lazyWords } from '../../chain/lazy.ts'
+import { sinceThen } from '../../cluster/clients.ts'
+import { onReachable } from '../../cluster/reach.ts'
+import { installMemberFence } from '../../host/fence/member-fence.ts'
+import { guardIfPossible } from '../../host/guard/member-guard.ts'
+import { runOk, stuck, until } from '../../step/run-command.ts'
+import { done, fact, type Host, notYet } from '../../step/step.ts'
+import type { MigrationContext, MigrationStep } from './facts.ts'
+import { onlyEmpty } from './gates/only-empty.ts'
 import { membersOf } from './members.ts'
 import { verified } from './verify-election.ts'
 
@@ -14,7 +15,7 @@ import { verified } from './verify-election.ts'
  * Waits until the soak is over, and then for the watch, which ends this step when it finds a height that was signed
  * twice.
  */
-export const soak: Step<'soak'> = {
+export const soak: MigrationStep<'soak'> = {
   name: 'soak',
   plan: ({ runbook }) => [
     "let each unit start only with a member's configuration, and with the volumes of its store",
@@ -54,13 +55,13 @@ export const soak: Step<'soak'> = {
   },
 }
 
-const members = (context: StepContext): Host[] =>
+const members = (context: MigrationContext): Host[] =>
   membersOf(context).filter(({ spec }) => fact(context, 'verifyElection').notVoting[spec.name] === undefined)
 
 /**
  * Leaves out silent members, which must answer at the end: with a 0 here, a chain that is down would seem to grow.
  */
-async function lowestThatAnswers(context: StepContext): Promise<number> {
+async function lowestThatAnswers(context: MigrationContext): Promise<number> {
   const answered = (await heights(context)).filter((height) => height !== null)
   return answered.length === 0 ? fact(context, 'verifyElection').firstClusterHeight : Math.min(...answered)
 }
@@ -69,7 +70,7 @@ async function lowestThatAnswers(context: StepContext): Promise<number> {
 const comesToAllMs = 10_000
 
 /** The lowest head now. On a lazy chain whose heads have not risen above `before`, it waits until they have. */
-async function lowestAbove(context: StepContext, before: number): Promise<number> {
+async function lowestAbove(context: MigrationContext, before: number): Promise<number> {
   const lowest = async () => Math.min(...(await heights(context)).map((height) => height ?? 0))
   const now = await lowest()
   if (now > before || lazyMs(context) === 0) return now
@@ -82,5 +83,5 @@ async function lowestAbove(context: StepContext, before: number): Promise<number
   return risen ?? lowest()
 }
 
-const heights = (context: StepContext): Promise<(number | null)[]> =>
+const heights = (context: MigrationContext): Promise<(number | null)[]> =>
   Promise.all(members(context).map((host) => heightOf(context, host)))

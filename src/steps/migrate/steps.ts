@@ -1,5 +1,4 @@
-import { smoke } from '../shared/member/trial/smoke.ts'
-import type { StepRegistry } from '../shared/step.ts'
+import { smoke } from '../../cluster/member/trial/smoke.ts'
 import { checkConfigs, seeBlock, startSource, unfence } from './abort/restart-source.ts'
 import { disarm, returnDecision } from './abort/return-decision.ts'
 import { killCopies, revokePermits, stopRaft } from './abort/stop-cluster.ts'
@@ -16,6 +15,7 @@ import { startQuorum } from './cutover/start-quorum.ts'
 import { startRest } from './cutover/start-rest.ts'
 import { stopSource } from './cutover/stop-source.ts'
 import { warmPeers } from './cutover/warm-peers.ts'
+import type { MigrationSteps } from './facts.ts'
 import { finish } from './finish.ts'
 import { collectCommitEvidence, collectCutoverEvidence } from './gates/evidence.ts'
 import { collectFinishEvidence } from './gates/finish-evidence.ts'
@@ -32,7 +32,7 @@ import { verifyElection } from './verify-election.ts'
 import { stopWriters } from './watch/stop-writers.ts'
 
 /** One step for each name that the machine invokes; a missing one does not compile. */
-export const steps: StepRegistry = {
+export const steps: MigrationSteps = {
   check,
   preparePeers,
   copySigner,

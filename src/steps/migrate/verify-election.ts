@@ -1,18 +1,19 @@
-import { convergedIn, waitUntilConverged } from '../shared/cluster/converged.ts'
-import { probeMembers } from '../shared/cluster/members.ts'
-import { letLeaderReadDa } from '../shared/da/first-leader.ts'
-import { progressOf } from '../shared/da/progress.ts'
-import { eventsSinceStart, replayedIn } from '../shared/evm/client-log.ts'
-import { wrongIn } from '../shared/evm/client-state.ts'
-import { clientOf } from '../shared/evm/execution.ts'
-import type { Facts, Verified } from '../shared/facts.ts'
-import { bootstrapAgain } from '../shared/member/trial/smoke.ts'
-import { until } from '../shared/run-command.ts'
-import { done, fact, notYet, type Step, type StepContext } from '../shared/step.ts'
-import { seenUsers } from '../shared/traffic/users.ts'
+import { progressOf } from '../../chain/da/progress.ts'
+import { convergedIn, waitUntilConverged } from '../../cluster/converged.ts'
+import { letLeaderReadDa } from '../../cluster/first-leader.ts'
+import { bootstrapAgain } from '../../cluster/member/trial/smoke.ts'
+import { probeMembers } from '../../cluster/members.ts'
+import { eventsSinceStart, replayedIn } from '../../evm/client-log.ts'
+import { wrongIn } from '../../evm/client-state.ts'
+import { clientOf } from '../../evm/execution.ts'
+import type { Verified } from '../../step/facts.ts'
+import { until } from '../../step/run-command.ts'
+import { done, fact, notYet } from '../../step/step.ts'
+import { seenUsers } from '../../traffic/users.ts'
+import type { MigrationContext, MigrationFacts, MigrationStep } from './facts.ts'
 import { expectedOf, membersOf } from './members.ts'
 
-export const verifyElection: Step<'verifyElection'> = {
+export const verifyElection: MigrationStep<'verifyElection'> = {
   name: 'verifyElection',
   plan: ({ nodes, source, facts }) => [
     `on each of ${nodes.length} nodes: process up, RPC open, one leader, heights advance`,
@@ -47,7 +48,7 @@ export const verifyElection: Step<'verifyElection'> = {
   },
 }
 
-const converge = (context: StepContext) =>
+const converge = (context: MigrationContext) =>
   waitUntilConverged(context, membersOf(context), {
     ...expectedOf(context),
     daAnswerMs: context.facts.weighCutover?.daAnswerMs,
@@ -58,7 +59,10 @@ const converge = (context: StepContext) =>
  * A sequencer that has crashed may have included no block since. Every member gets that gap
  * with the store. A healthy one has long included the head of the check, and costs no wait.
  */
-async function firstLeaderReadsDa(context: StepContext, notVoting: Verified['notVoting']): Promise<boolean> {
+async function firstLeaderReadsDa(
+  context: MigrationContext,
+  notVoting: Verified['notVoting'],
+): Promise<boolean> {
   const check = fact(context, 'check')
   const members = membersOf(context).filter(({ spec }) => notVoting[spec.name] === undefined)
   const progress = await progressOf(context, members)
@@ -74,12 +78,15 @@ async function firstLeaderReadsDa(context: StepContext, notVoting: Verified['not
  * A wrong client does not stop the run, because the cluster signs no height twice for it. But that client answers its
  * users wrongly.
  */
-function telling(context: StepContext, seen: Verified): Verified {
+function telling(context: MigrationContext, seen: Verified): Verified {
   for (const [name, why] of wrongIn(seen.clients ?? {})) context.tell(`${name}: ${why}`)
   return seen
 }
 
-const withFigures = async (context: StepContext, seen: Verified): Promise<Facts['verifyElection']> => ({
+const withFigures = async (
+  context: MigrationContext,
+  seen: Verified,
+): Promise<MigrationFacts['verifyElection']> => ({
   ...(await withReplay(context, seen)),
   ...(await seenUsers(context)),
 })
@@ -87,7 +94,10 @@ const withFigures = async (context: StepContext, seen: Verified): Promise<Facts[
 /**
  * Adds what the leader replayed to its client: the chain waited for that, and it improves the next window's prediction.
  */
-async function withReplay(context: StepContext, seen: Verified): Promise<Facts['verifyElection']> {
+async function withReplay(
+  context: MigrationContext,
+  seen: Verified,
+): Promise<MigrationFacts['verifyElection']> {
   const leader = context.nodes.find(({ spec }) => spec.name === seen.leader)
   if (context.dryRun || leader === undefined || clientOf(context, leader) === null) return seen
   const replayed = replayedIn(await eventsSinceStart(context, leader))
@@ -96,7 +106,7 @@ async function withReplay(context: StepContext, seen: Verified): Promise<Facts['
 
 /** The cluster, or a sentence on what is still missing. `given`: members that do not count, and why. */
 export async function verified(
-  context: StepContext,
+  context: MigrationContext,
   given: Readonly<Record<string, string>> = {},
 ): Promise<Verified | string> {
   const seen = await probeMembers(context, membersOf(context))

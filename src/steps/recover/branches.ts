@@ -1,5 +1,5 @@
 // Which stores have the same blocks, and which of them the world outside the cluster has.
-import { firstOther } from '../shared/chain/first-other.ts'
+import { firstOther } from '../../chain/first-other.ts'
 
 /** A store, a full node or DA. */
 export interface Holder {

@@ -1,6 +1,12 @@
-import { type NodeAnswers, type Ranked, rankedBy, type Signed, signedBy } from '../shared/alone/ranking.ts'
-import type { Unseen } from '../shared/alone/unseen.ts'
-import type { NodesContext } from '../shared/step.ts'
+import {
+  type NodeAnswers,
+  type Ranked,
+  rankedBy,
+  type Signed,
+  signedBy,
+} from '../../cluster/single/ranking.ts'
+import type { Unseen } from '../../cluster/single/unseen.ts'
+import type { NodesContext } from '../../step/step.ts'
 import type { RecoverFacts } from './facts.ts'
 
 export interface Known {

@@ -1,9 +1,10 @@
 // Compares the blocks of running nodes with one another, with DA and with the full nodes.
+
+import { hashAt } from '../../chain/head.ts'
+import { isIn, probeMembers } from '../../cluster/members.ts'
 import { hasUsedItsState, refusedBlock } from '../../evnode/log/state-seen.ts'
-import { hashAt } from '../shared/chain/head.ts'
-import { isIn, probeMembers } from '../shared/cluster/members.ts'
-import { eventsOfUnit } from '../shared/host/systemd/log.ts'
-import { fact, type Host } from '../shared/step.ts'
+import { eventsOfUnit } from '../../host/systemd/log.ts'
+import { fact, type Host } from '../../step/step.ts'
 import { branchesInWords, type Compared, compareStores, type Holder } from './branches.ts'
 import { readPublished } from './published.ts'
 import type { RecoverContext } from './survey.ts'

@@ -1,8 +1,8 @@
-import type { Unseen } from '../shared/alone/unseen.ts'
-import type { CopyFacts } from '../shared/copy/store-list.ts'
-import type { GateEvidence, SeenChain } from '../shared/facts.ts'
-import type { Notes } from '../shared/traffic/facts.ts'
-import type { Downtime } from '../shared/window-figures.ts'
+import type { Unseen } from '../../cluster/single/unseen.ts'
+import type { CopyFacts } from '../../host/copy/store-list.ts'
+import type { GateEvidence, SeenChain } from '../../step/facts.ts'
+import type { Downtime } from '../../step/window-figures.ts'
+import type { Notes } from '../../traffic/facts.ts'
 
 /** The options of `evha recover`, as plain JSON in the journal's header. */
 export interface AskedRecover {

@@ -1,14 +1,15 @@
 // Before its cutover an EVM chain has a full node on each peer. They have later blocks than the copies.
+
+import { removeFullNode } from '../../evm/warm-up/end.ts'
+import { fullNodeOf, warmUpUnitPath } from '../../evm/warm-up/place.ts'
 import { defaultP2pPort } from '../../evnode/config/config.ts'
 import { multiaddress } from '../../evnode/config/raft-changes.ts'
 import { peerIdOfPublicKey } from '../../evnode/peer-id.ts'
-import { removeFullNode } from '../shared/evm/warm-up/end.ts'
-import { fullNodeOf, warmUpUnitPath } from '../shared/evm/warm-up/place.ts'
-import { fileExists } from '../shared/host/files/swap.ts'
-import { configOn } from '../shared/host/systemd/started-node.ts'
-import { readNodeKeyPublic } from '../shared/member/install-identity.ts'
-import { onEach } from '../shared/run-command.ts'
-import type { Host } from '../shared/step.ts'
+import { fileExists } from '../../host/files/swap.ts'
+import { readNodeKeyPublic } from '../../host/install-identity.ts'
+import { configOn } from '../../host/systemd/started-node.ts'
+import { onEach } from '../../step/run-command.ts'
+import type { Host } from '../../step/step.ts'
 import type { RecoverContext } from './survey.ts'
 
 /** Those of the hosts on which a run has left such a full node. */

@@ -1,8 +1,8 @@
 import { type Command, changes, sh } from '../../base/command.ts'
+import type { CopiedClient } from '../../evm/client-copy/place.ts'
+import { warmUpUnit } from '../../evm/warm-up/place.ts'
 import { ownOfClient } from '../../evnode/execution-data.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import type { CopiedClient } from '../shared/evm/client-copy/place.ts'
-import { warmUpUnit } from '../shared/evm/warm-up/place.ts'
 import type { RepairFacts } from './facts.ts'
 
 /** The client's unit and directory, by the runbook or as evha has installed it. */

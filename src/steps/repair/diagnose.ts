@@ -1,7 +1,7 @@
 import { duration } from '../../base/time-words.ts'
+import { type ConfigDamage, damageInWords } from '../../cluster/member/own-config.ts'
 import { memberNeverIn, storeIsBroken, storeIsOther, tooFarBack } from '../../evnode/log/errors.ts'
-import type { UnitState } from '../shared/host/systemd/systemd.ts'
-import { type ConfigDamage, damageInWords } from '../shared/member/own-config.ts'
+import type { UnitState } from '../../host/systemd/systemd.ts'
 import { type ClientDiagnosis, type ClientInspection, ofClient } from './client-diagnosis.ts'
 import type { Diagnosis } from './facts.ts'
 

@@ -1,6 +1,6 @@
 import { blocksInLog } from '../../check/rules/settings.ts'
-import { replayPace } from '../shared/evm/client-behind.ts'
-import { configOn } from '../shared/host/systemd/started-node.ts'
+import { replayPace } from '../../evm/client-behind.ts'
+import { configOn } from '../../host/systemd/started-node.ts'
 import { refuseBadHost, refuseUnhealable } from './by-hand.ts'
 import { diagnose } from './diagnose.ts'
 import type { Diagnosis, RepairFacts } from './facts.ts'

@@ -1,9 +1,9 @@
-import type { FoundCluster } from '../shared/cluster/found.ts'
-import type { CopyFacts } from '../shared/copy/store-list.ts'
-import type { CopiedClient } from '../shared/evm/client-copy/place.ts'
-import type { MeshFact } from '../shared/evm/mesh/facts.ts'
-import type { GateEvidence } from '../shared/facts.ts'
-import type { Notes } from '../shared/traffic/facts.ts'
+import type { FoundCluster } from '../../cluster/found.ts'
+import type { CopiedClient } from '../../evm/client-copy/place.ts'
+import type { MeshFact } from '../../evm/mesh/facts.ts'
+import type { CopyFacts } from '../../host/copy/store-list.ts'
+import type { GateEvidence } from '../../step/facts.ts'
+import type { Notes } from '../../traffic/facts.ts'
 import type { ClientNeed } from './client-diagnosis.ts'
 
 /** The options of `evha repair`, as plain JSON in the journal's header. */

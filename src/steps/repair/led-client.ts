@@ -1,13 +1,13 @@
-import { clusterOf } from '../shared/cluster/found.ts'
-import { clientCopy } from '../shared/evm/client-copy/copy.ts'
-import { copiedClientOf } from '../shared/evm/client-copy/place.ts'
-import { inspectRest, whyNotCopied } from '../shared/evm/client-copy/rest.ts'
-import { endFullNode } from '../shared/evm/warm-up/commands.ts'
-import { warmUp } from '../shared/evm/warm-up/warm-up.ts'
-import type { Facts } from '../shared/facts.ts'
-import { startAgain } from '../shared/host/systemd/systemd.ts'
-import { runOk, stuck, until } from '../shared/run-command.ts'
-import { fact, type Host, type StepContext } from '../shared/step.ts'
+import { clusterOf } from '../../cluster/found.ts'
+import { clientCopy } from '../../evm/client-copy/copy.ts'
+import { copiedClientOf } from '../../evm/client-copy/place.ts'
+import { inspectRest, whyNotCopied } from '../../evm/client-copy/rest.ts'
+import { endFullNode } from '../../evm/warm-up/commands.ts'
+import { warmUp } from '../../evm/warm-up/warm-up.ts'
+import { startAgain } from '../../host/systemd/systemd.ts'
+import type { SeenSingle } from '../../step/facts.ts'
+import { runOk, stuck, until } from '../../step/run-command.ts'
+import { fact, type Host, type StepContext } from '../../step/step.ts'
 import { clientPlace, knownOfClient, setClientAside } from './client-aside.ts'
 import type { ClientNeed } from './client-diagnosis.ts'
 import type { RepairFacts } from './facts.ts'
@@ -22,7 +22,7 @@ function scene(context: RepairContext, found: RepairFacts['check'], good: Host):
   const { members } = clusterOf({ nodes: [good, memberOf(context)], quorum: context.quorum }, found)
   const [source = good, ...peers] = members
   // The warm-up reads only facts that every procedure has.
-  return { ...context, source, peers, nodes: members, facts: { check: found as unknown as Facts['check'] } }
+  return { ...context, source, peers, nodes: members, facts: { check: found as unknown as SeenSingle } }
 }
 
 /**

@@ -1,7 +1,7 @@
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import { homeFiles } from '../../evnode/home.ts'
+import { everyLabelled } from '../../host/labelled-lines.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { everyLabelled } from '../shared/host/labelled-lines.ts'
 
 /** Exists while the member's store is incomplete or older than its execution client; names the run at work. */
 export const markPath = (spec: Pick<NodeSpec, 'paths'>) => `${spec.paths.evha}/repair.half`

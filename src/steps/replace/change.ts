@@ -1,9 +1,9 @@
 import { blocked } from '../../base/errors.ts'
 import { quorumOf } from '../../base/quorum.ts'
-import { raftMembers } from '../shared/host/members.ts'
-import { isOpen } from '../shared/preflight/links.ts'
-import { tellProxies } from '../shared/traffic/proxies.ts'
-import { askProxy } from '../shared/traffic/proxy-socket.ts'
+import { isOpen } from '../../host/links.ts'
+import { raftMembers } from '../../host/members.ts'
+import { tellProxies } from '../../traffic/proxies.ts'
+import { askProxy } from '../../traffic/proxy-socket.ts'
 import type { Change } from './facts.ts'
 import type { ReplaceContext } from './switch/sides.ts'
 

@@ -1,8 +1,8 @@
-import type { FoundCluster } from '../shared/cluster/found.ts'
-import type { CopyFacts } from '../shared/copy/store-list.ts'
-import type { MeshFact } from '../shared/evm/mesh/facts.ts'
-import type { GateEvidence } from '../shared/facts.ts'
-import type { SeenUsers } from '../shared/traffic/facts.ts'
+import type { FoundCluster } from '../../cluster/found.ts'
+import type { MeshFact } from '../../evm/mesh/facts.ts'
+import type { CopyFacts } from '../../host/copy/store-list.ts'
+import type { GateEvidence } from '../../step/facts.ts'
+import type { SeenUsers } from '../../traffic/facts.ts'
 
 /** The members before and after, by their names in the runbook. */
 export interface Change {

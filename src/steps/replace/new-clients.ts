@@ -1,14 +1,14 @@
-import type { FoundCluster } from '../shared/cluster/found.ts'
-import { clientOn } from '../shared/evm/execution.ts'
-import { meshObstacles } from '../shared/evm/mesh/findings.ts'
-import type { Facts } from '../shared/facts.ts'
-import { type Finding, toldOf } from '../shared/finding.ts'
-import { clientCopyFindings } from '../shared/preflight/clients/client-copy-findings.ts'
-import { clientFindings } from '../shared/preflight/clients/client-findings.ts'
-import { copiedOver } from '../shared/preflight/clients/execution-findings.ts'
-import { inspectExecution } from '../shared/preflight/clients/inspect-execution.ts'
-import { missingClients } from '../shared/preflight/clients/missing-clients.ts'
-import { fact, type Host, type StepContext } from '../shared/step.ts'
+import { clientCopyFindings } from '../../check/preflight/clients/client-copy-findings.ts'
+import { clientFindings } from '../../check/preflight/clients/client-findings.ts'
+import { copiedOver } from '../../check/preflight/clients/execution-findings.ts'
+import { inspectExecution } from '../../check/preflight/clients/inspect-execution.ts'
+import { missingClients } from '../../check/preflight/clients/missing-clients.ts'
+import type { FoundCluster } from '../../cluster/found.ts'
+import { clientOn } from '../../evm/execution.ts'
+import { meshObstacles } from '../../evm/mesh/findings.ts'
+import type { SeenSingle } from '../../step/facts.ts'
+import { type Finding, toldOf } from '../../step/finding.ts'
+import { fact, type Host, type StepContext } from '../../step/step.ts'
 import { hostsThat, type ReplaceContext } from './switch/sides.ts'
 
 /** Problems of the new nodes' execution clients: each node needs its own client of this chain. */
@@ -48,6 +48,6 @@ export function warmUpScene(context: ReplaceContext): StepContext | null {
   const check = fact(context, 'check')
   if (check.execution === undefined || peers.length === 0) return null
   // The warm-up only reads facts that a cluster has too: the client, the service user, block time and size.
-  const facts = { check: check as unknown as Facts['check'] }
+  const facts = { check: check as unknown as SeenSingle }
   return { ...context, peers, nodes: [source, ...peers], facts }
 }

@@ -1,6 +1,6 @@
 import { reads, script } from '../../base/command.ts'
+import { configPath } from '../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { configPath } from '../shared/host/systemd/unit-files.ts'
 
 /** The files that a member needs for the switch, prepared beside its live ones. */
 export const nextDir = ({ paths }: Pick<NodeSpec, 'paths'>) => `${paths.evha}/next`

@@ -1,8 +1,8 @@
-import { waitUntilHealthy } from '../shared/cluster/healthy.ts'
-import { turnOf } from '../shared/cluster/turn.ts'
-import { beforeLeaderLeaves, mustSubmit } from '../shared/da/turns.ts'
-import { clusterIn } from '../shared/in-turn.ts'
-import { done, readsOnly, type Step } from '../shared/step.ts'
+import { beforeLeaderLeaves, mustSubmit } from '../../cluster/da-turns.ts'
+import { waitUntilHealthy } from '../../cluster/healthy.ts'
+import { clusterIn } from '../../cluster/in-turn.ts'
+import { turnOf } from '../../cluster/turn.ts'
+import { done, readsOnly, type Step } from '../../step/step.ts'
 import type { RestartFacts } from './facts.ts'
 
 /** For a member that catches up, with the leader's P2P wait (node.md: P2P wait). */

@@ -1,7 +1,7 @@
 import { EvhaError } from '../../base/errors.ts'
-import { isIn, probeMember } from '../shared/cluster/members.ts'
-import { runOk, until } from '../shared/run-command.ts'
-import { done, type Host, type Step, type StepContext } from '../shared/step.ts'
+import { isIn, probeMember } from '../../cluster/members.ts'
+import { runOk, until } from '../../step/run-command.ts'
+import { done, type Host, type Step, type StepContext } from '../../step/step.ts'
 import type { RestartFacts } from './facts.ts'
 import { newFiles, removeUnused, restartWithOld } from './new-files.ts'
 

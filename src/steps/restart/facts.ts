@@ -1,7 +1,7 @@
-import type { FoundCluster } from '../shared/cluster/found.ts'
-import type { Turn } from '../shared/cluster/turn.ts'
-import type { GateEvidence } from '../shared/facts.ts'
-import type { SeenUsers } from '../shared/traffic/facts.ts'
+import type { FoundCluster } from '../../cluster/found.ts'
+import type { Turn } from '../../cluster/turn.ts'
+import type { GateEvidence } from '../../step/facts.ts'
+import type { SeenUsers } from '../../traffic/facts.ts'
 
 /** The options of `evha restart`, as plain JSON in the journal's header. */
 export interface AskedRestart {

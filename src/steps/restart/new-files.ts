@@ -1,8 +1,8 @@
 import { type Command, changes, script, sh } from '../../base/command.ts'
+import { containerDir } from '../../host/container/compose-file.ts'
+import { containerFiles } from '../../host/container/launcher.ts'
+import { configPath } from '../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { containerDir } from '../shared/container/compose-file.ts'
-import { containerFiles } from '../shared/container/launcher.ts'
-import { configPath } from '../shared/host/systemd/unit-files.ts'
 
 /** A file of a node that a restart may change, and its new and old versions beside it. */
 export interface NewFile {

@@ -1,5 +1,5 @@
 import { findVotingCluster } from '../../check/inspect/membership.ts'
-import { done, readsOnly, type Step, type StepsOf } from '../shared/step.ts'
+import { done, readsOnly, type Step, type StepsOf } from '../../step/step.ts'
 import { chooseNode } from './choose-node.ts'
 import { clearUp } from './clear-up.ts'
 import { collectRestartEvidence } from './evidence.ts'

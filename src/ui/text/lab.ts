@@ -1,5 +1,5 @@
+import type { LabHost } from '../../../lab/layout.ts'
 import { quote } from '../../base/quote.ts'
-import type { LabHost } from '../../lab/layout.ts'
 import { type Row, twoColumns } from '../columns.ts'
 import { printable } from '../printable.ts'
 

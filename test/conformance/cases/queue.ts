@@ -1,11 +1,11 @@
 import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { queuedTransactions } from '../../../src/steps/shared/chain/queue.ts'
+import { queuedTransactions } from '../../../src/chain/queue.ts'
+import { localStore } from '../../chain/local-store.ts'
 import { freePorts } from '../../lab/own-address.ts'
 import { type Place, singleFlags } from '../../lab/standin/place.ts'
 import type { RunningNode } from '../../lab/standin/running-node.ts'
 import { until } from '../../lab/standin/until.ts'
-import { localStore } from '../../steps/shared/chain/local-store.ts'
 import { aCase, type Case } from '../case.ts'
 import { at, type Ground } from '../ground.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { keccak256 } from '../../../src/lab/execution/keccak.ts'
+import { keccak256 } from '../../../lab/execution/keccak.ts'
 
 const hex = (data: Uint8Array) => keccak256(data).toString('hex')
 

@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { difference } from '../../../src/steps/shared/host/listing/manifest.ts'
+import { difference } from '../../../src/host/listing/manifest.ts'
 import { bootstrapAll, chainFor, startAll } from './chain.ts'
 import { contentsOf, differing } from './contents.ts'
 import { leaderOf } from './leader.ts'

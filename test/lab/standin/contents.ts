@@ -1,8 +1,8 @@
-import { storeTree } from '../../../src/steps/shared/host/files/tree.ts'
-import { difference } from '../../../src/steps/shared/host/listing/manifest.ts'
-import { packStore } from '../../../src/steps/shared/host/transfer/store.ts'
-import { contentHere } from '../../steps/shared/host/listed-here.ts'
-import { locally, nodeIn } from '../../steps/shared/host/locally.ts'
+import { storeTree } from '../../../src/host/files/tree.ts'
+import { difference } from '../../../src/host/listing/manifest.ts'
+import { packStore } from '../../../src/host/transfer/store.ts'
+import { contentHere } from '../../host/listed-here.ts'
+import { locally, nodeIn } from '../../host/locally.ts'
 
 const treeOf = (home: string) => storeTree({ ...nodeIn(home), home })
 

@@ -5,7 +5,7 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { entriesIn } from '../../../src/lab/standin/raft/disk/raft-log.ts'
+import { entriesIn } from '../../../lab/standin/raft/disk/raft-log.ts'
 import { bootstrapAll, chainFor, startAll } from './chain.ts'
 import { copyData } from './copy-chain.ts'
 import { leaderOf } from './leader.ts'

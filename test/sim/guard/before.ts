@@ -1,4 +1,4 @@
-import { guardFiles } from '../../../src/steps/shared/host/guard/member-guard.ts'
+import { guardFiles } from '../../../src/host/guard/member-guard.ts'
 import { heightOf } from '../chain.ts'
 import type { SimHost } from '../host.ts'
 import type { RaftDir } from '../node.ts'

@@ -1,10 +1,10 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { ownDir } from '../../../src/host/files/made.ts'
+import { genesisPath, nodeKeyPath, signerPath } from '../../../src/host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../../src/runbook/node-spec.ts'
 import { makeChain } from '../../../src/steps/bootstrap/init-chain.ts'
-import { ownDir } from '../../../src/steps/shared/host/files/made.ts'
-import { genesisPath, nodeKeyPath, signerPath } from '../../../src/steps/shared/host/systemd/unit-files.ts'
-import { locally, nodeIn, scratch } from '../shared/host/locally.ts'
+import { locally, nodeIn, scratch } from '../../host/locally.ts'
 
 /** A node whose `init` makes another key each time, like the real one. */
 function bareHost(): NodeSpec {

@@ -8,7 +8,7 @@ import {
   readHost,
   readNode,
 } from '../../../src/steps/init/inspect.ts'
-import { locally, scratch } from '../shared/host/locally.ts'
+import { locally, scratch } from '../../host/locally.ts'
 
 // As systemd 252 prints them.
 const shown = `MainPID=0

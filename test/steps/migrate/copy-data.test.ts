@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import type { Outcome, Remote } from '../../../src/remote/remote.ts'
+import type { Host, StepContext } from '../../../src/step/step.ts'
 import { seedData } from '../../../src/steps/migrate/copy-data.ts'
-import type { Host, StepContext } from '../../../src/steps/shared/step.ts'
+import { nodeIn } from '../../host/locally.ts'
 import { recording } from '../../remote/recording.ts'
-import { nodeIn } from '../shared/host/locally.ts'
 
 function peer(name: string, active: string): Host {
   const shown: Outcome = {

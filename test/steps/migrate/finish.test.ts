@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Command } from '../../../src/base/command.ts'
+import type { Host, StepContext } from '../../../src/step/step.ts'
 import { finish } from '../../../src/steps/migrate/finish.ts'
-import type { Host, StepContext } from '../../../src/steps/shared/step.ts'
 
 /** Members whose units are final already, with these states in systemd. */
 function members(states: readonly string[]): StepContext {

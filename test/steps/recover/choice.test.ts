@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
+import type { NodeAnswers } from '../../../src/cluster/single/ranking.ts'
+import type { Host } from '../../../src/step/step.ts'
 import { chosenAmong, type Known } from '../../../src/steps/recover/choice.ts'
-import type { NodeAnswers } from '../../../src/steps/shared/alone/ranking.ts'
-import type { Host } from '../../../src/steps/shared/step.ts'
 
 function chosen(stores: readonly number[], raftLog: number, more: Partial<Known> = {}) {
   const all = stores.map(

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
+import { readUnit } from '../../../src/host/systemd/systemd.ts'
 import { diagnose, type RepairInspection } from '../../../src/steps/repair/diagnose.ts'
 import type { Diagnosis } from '../../../src/steps/repair/facts.ts'
 import { lacksIn } from '../../../src/steps/repair/inspect.ts'
 import { markIn } from '../../../src/steps/repair/own-store.ts'
-import { readUnit } from '../../../src/steps/shared/host/systemd/systemd.ts'
 
 const unit = (active: string, file = 'enabled') => readUnit(`ActiveState=${active}\nUnitFileState=${file}`)
 

@@ -1,11 +1,11 @@
 import { mkdirSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import type { Command } from '../../../src/base/command.ts'
+import { ownDir } from '../../../src/host/files/made.ts'
 import { runDirOn } from '../../../src/run/hold/run-lease.ts'
 import type { ReplaceContext } from '../../../src/steps/replace/switch/sides.ts'
 import { takeAway } from '../../../src/steps/replace/take-away.ts'
-import { ownDir } from '../../../src/steps/shared/host/files/made.ts'
-import { locally, nodeIn, scratch } from '../shared/host/locally.ts'
+import { locally, nodeIn, scratch } from '../../host/locally.ts'
 
 test('an abort is done when the new host has only a fresh copy of the journal, and not while it has the notes', async () => {
   const spec = nodeIn(scratch())

@@ -1,11 +1,11 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
+import { labDown } from '../../../../lab/down.ts'
+import { labUp } from '../../../../lab/up.ts'
 import { EvhaError } from '../../../base/errors.ts'
 import { drivesClient } from '../../../evnode/execution.ts'
 import { nodeRpc } from '../../../evnode/rpc/rpc.ts'
-import { labDown } from '../../../lab/down.ts'
-import { labUp } from '../../../lab/up.ts'
 import type { Stage } from '../../../run/rehearse/rehearse.ts'
 import { type LoadedRunbook, loadRunbook } from '../../../runbook/load.ts'
 

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { type Command, InvalidArgumentError, Option } from 'commander'
+import type { LabOptions } from '../../../../lab/up.ts'
 import { stateDirectory } from '../../../journal/runs.ts'
-import type { LabOptions } from '../../../lab/up.ts'
 import { labDownText, labText, noLabText } from '../../../ui/text/lab.ts'
 import { explain } from '../../help.ts'
 import { jsonOf } from '../../json/schema.ts'
@@ -49,7 +49,7 @@ function addUp(lab: Command, act: Act): void {
         ...wanted
       }: Pick<LabOptions, 'fast' | 'evm' | 'bare' | 'proxy'> & { nodes: string; rtt: number }) =>
         act(async ({ stateDir }) => {
-          const { labUp } = await import('../../../lab/up.ts')
+          const { labUp } = await import('../../../../lab/up.ts')
           const info = await labUp({ ...wanted, stateDir, nodes: Number(nodes) as 3 | 5 | 7, rttMs: rtt })
           return {
             exitCode: 0,
@@ -70,7 +70,7 @@ function addStatus(lab: Command, act: Act): void {
     ['evha lab status', ''],
   ]).action(() =>
     act(async ({ stateDir }) => {
-      const { labInfo } = await import('../../../lab/up.ts')
+      const { labInfo } = await import('../../../../lab/up.ts')
       const info = await labInfo(stateDir)
       if (info !== undefined)
         return {
@@ -88,8 +88,8 @@ function addDown(lab: Command, act: Act): void {
     ['evha lab down', ''],
   ]).action(() =>
     act(async ({ stateDir }) => {
-      const { labDown } = await import('../../../lab/down.ts')
-      const { labFiles } = await import('../../../lab/layout.ts')
+      const { labDown } = await import('../../../../lab/down.ts')
+      const { labFiles } = await import('../../../../lab/layout.ts')
       // Typed with another state directory than `lab up`, it stops nothing, and must not sound as if it did.
       const wasThere = existsSync(labFiles(stateDir).dir)
       await labDown({ stateDir })

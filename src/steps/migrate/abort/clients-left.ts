@@ -1,8 +1,9 @@
-import { askClient, silence } from '../../shared/evm/client-state.ts'
-import { clientOf, executionOf } from '../../shared/evm/execution.ts'
-import { fileExists } from '../../shared/host/files/swap.ts'
-import { orNull } from '../../shared/run-command.ts'
-import type { Host, StepContext } from '../../shared/step.ts'
+import { askClient, silence } from '../../../evm/client-state.ts'
+import { clientOf, executionOf } from '../../../evm/execution.ts'
+import { fileExists } from '../../../host/files/swap.ts'
+import { orNull } from '../../../step/run-command.ts'
+import type { Host } from '../../../step/step.ts'
+import type { MigrationContext } from '../facts.ts'
 
 const timeoutMs = 3_000
 
@@ -10,7 +11,7 @@ const timeoutMs = 3_000
  * What the peers' execution clients still have after an abort, one sentence each, because no node runs there that would
  * take them back. Reads only and never fails. Empty on a chain without such clients.
  */
-export async function clientsLeft(context: StepContext): Promise<readonly string[]> {
+export async function clientsLeft(context: MigrationContext): Promise<readonly string[]> {
   if (context.dryRun || clientOf(context, context.source) === null) return []
   const told = await Promise.all(
     context.peers.map(async (peer) => {
@@ -23,7 +24,7 @@ export async function clientsLeft(context: StepContext): Promise<readonly string
   return told.flat()
 }
 
-async function left(context: StepContext, peer: Host): Promise<string> {
+async function left(context: MigrationContext, peer: Host): Promise<string> {
   const { source } = context
   const { latest } = await askClient(context, executionOf(context, peer, timeoutMs), 0)
   if (latest.kind !== 'ok') return `${silence(latest)}; evha could not see its blocks`

@@ -1,23 +1,24 @@
-import { firstBlockAlone } from '../../shared/alone/first-block.ts'
-import { downtimeOfReturn } from '../../shared/chain/downtime.ts'
-import { heightOf } from '../../shared/chain/head.ts'
-import { lazyMs, lazyWords } from '../../shared/chain/lazy.ts'
-import { onReachable } from '../../shared/cluster/reach.ts'
-import { endDeadMan } from '../../shared/dead-man/commands.ts'
-import { deadManFiles } from '../../shared/dead-man/place.ts'
-import { clientsBack } from '../../shared/evm/clients-back.ts'
-import { fencedFile, putKeyBack } from '../../shared/host/fence/key-aside.ts'
-import { givePermit, listPermits } from '../../shared/host/fence/permits.ts'
-import { digests, readDigests } from '../../shared/host/files/files.ts'
-import { fileExists } from '../../shared/host/files/swap.ts'
-import { isUp, killUnit, resetFailed, startUnit, type UnitState } from '../../shared/host/systemd/systemd.ts'
-import { sourceFilesSeen } from '../../shared/host/systemd/unit-files.ts'
-import { unitStateOn } from '../../shared/host/systemd/unit-state.ts'
-import { runOk, stuck, until } from '../../shared/run-command.ts'
-import { done, fact, notYet, type Step, type StepContext } from '../../shared/step.ts'
-import { release } from '../../shared/traffic/intake.ts'
-import { single } from '../../shared/traffic/proxy-config.ts'
-import { seenUsers } from '../../shared/traffic/users.ts'
+import { heightOf } from '../../../chain/head.ts'
+import { lazyMs, lazyWords } from '../../../chain/lazy.ts'
+import { onReachable } from '../../../cluster/reach.ts'
+import { firstBlockAlone } from '../../../cluster/single/first-block.ts'
+import { clientsBack } from '../../../evm/clients-back.ts'
+import { endDeadMan } from '../../../host/dead-man/commands.ts'
+import { deadManFiles } from '../../../host/dead-man/place.ts'
+import { fencedFile, putKeyBack } from '../../../host/fence/key-aside.ts'
+import { givePermit, listPermits } from '../../../host/fence/permits.ts'
+import { digests, readDigests } from '../../../host/files/files.ts'
+import { fileExists } from '../../../host/files/swap.ts'
+import { isUp, killUnit, resetFailed, startUnit, type UnitState } from '../../../host/systemd/systemd.ts'
+import { sourceFilesSeen } from '../../../host/systemd/unit-files.ts'
+import { unitStateOn } from '../../../host/systemd/unit-state.ts'
+import { runOk, stuck, until } from '../../../step/run-command.ts'
+import { done, fact, notYet } from '../../../step/step.ts'
+import { release } from '../../../traffic/intake.ts'
+import { single } from '../../../traffic/proxy-config.ts'
+import { seenUsers } from '../../../traffic/users.ts'
+import type { MigrationContext, MigrationStep } from '../facts.ts'
+import { downtimeOfReturn } from './downtime.ts'
 
 const newBlockTimeoutMs = 60_000
 /**
@@ -26,7 +27,7 @@ const newBlockTimeoutMs = 60_000
  */
 const stopMaxMs = 3_000
 
-export const checkConfigs: Step<'checkConfigs'> = {
+export const checkConfigs: MigrationStep<'checkConfigs'> = {
   name: 'checkConfigs',
   plan: ({ source }) => [`compare config and unit of ${source.spec.name} with what check saw`],
   apply: () => Promise.resolve({}),
@@ -43,7 +44,7 @@ export const checkConfigs: Step<'checkConfigs'> = {
   },
 }
 
-export const unfence: Step<'unfence'> = {
+export const unfence: MigrationStep<'unfence'> = {
   name: 'unfence',
   plan: ({ source }) => [`put the key of ${source.spec.name} back, and give it the permit for single mode`],
   apply: async (context) => {
@@ -64,7 +65,7 @@ export const unfence: Step<'unfence'> = {
 }
 
 /** The source's unit after a stop in progress; a stop that takes too long is ended by SIGKILL. */
-async function stopped(context: StepContext): Promise<UnitState> {
+async function stopped(context: MigrationContext): Promise<UnitState> {
   const { source } = context
   const look = () => unitStateOn(context, source)
   const settled = async () => {
@@ -78,7 +79,7 @@ async function stopped(context: StepContext): Promise<UnitState> {
   return (await until(context, waits, settled)) ?? look()
 }
 
-export const startSource: Step<'startSource'> = {
+export const startSource: MigrationStep<'startSource'> = {
   name: 'startSource',
   plan: ({ source }) => [`start ${source.spec.unit} on ${source.spec.name} as the single sequencer`],
   /** The last check before one writer starts: no Raft process may be left that could be part of a quorum. */
@@ -108,7 +109,7 @@ export const startSource: Step<'startSource'> = {
   },
 }
 
-export const seeBlock: Step<'seeBlock'> = {
+export const seeBlock: MigrationStep<'seeBlock'> = {
   name: 'seeBlock',
   plan: ({ source }) => [
     `stop the dead-man switch of ${source.spec.name}`,

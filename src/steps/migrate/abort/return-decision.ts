@@ -1,17 +1,19 @@
-import { onReachable } from '../../shared/cluster/reach.ts'
-import { stopForGood } from '../../shared/cluster/stop.ts'
-import { endDeadMan, keyOf } from '../../shared/dead-man/commands.ts'
-import { changeDecision, parseDecision, readDecisionFile } from '../../shared/host/fence/decision.ts'
-import { contradiction, runOk } from '../../shared/run-command.ts'
-import { done, notYet, type Step } from '../../shared/step.ts'
+import { onReachable } from '../../../cluster/reach.ts'
+import { stopForGood } from '../../../cluster/stop.ts'
+import { endDeadMan, keyOf } from '../../../host/dead-man/commands.ts'
+import { changeDecision, parseDecision, readDecisionFile } from '../../../host/fence/decision.ts'
+import { contradiction, runOk } from '../../../step/run-command.ts'
+import { done, notYet } from '../../../step/step.ts'
+import { freshOf } from '../cutover/fresh.ts'
 import { guardDir } from '../cutover/guard.ts'
+import type { MigrationStep } from '../facts.ts'
 import { revokeOn } from './stop-cluster.ts'
 
 /** The operator's information about unreachable peers, which are fewer than a quorum. */
 export const membersLeft = (names: readonly string[]): string =>
   `${names.join(', ')}: not reached. A node that was started there may keep waiting, but makes no block; \`evha abort\` stops it once the host answers`
 
-export const disarm: Step<'disarm'> = {
+export const disarm: MigrationStep<'disarm'> = {
   name: 'disarm',
   plan: ({ source, peers }) => [
     `end the dead-man switches of ${peers.length} peers, each after its member`,
@@ -31,7 +33,7 @@ export const disarm: Step<'disarm'> = {
     })
     if (unreached.length > 0) context.tell(membersLeft(unreached))
     // A start of the fenced unit may still be in progress; it must be refused before the store is free.
-    await context.fresh.fence?.refusal.catch(() => undefined)
+    await freshOf(context).fence?.refusal.catch(() => undefined)
     await context.ops.killDetached(context.source.remote, guardDir(context))
     return { unreached }
   },
@@ -41,7 +43,7 @@ export const disarm: Step<'disarm'> = {
     ),
 }
 
-export const returnDecision: Step<'returnDecision'> = {
+export const returnDecision: MigrationStep<'returnDecision'> = {
   name: 'returnDecision',
   plan: ({ source }) => [`change the decision file on ${source.spec.name} from open to returned`],
   apply: async (context) => {

@@ -1,16 +1,17 @@
 import { EvhaError } from '../../../base/errors.ts'
-import { onReachable } from '../../shared/cluster/reach.ts'
-import { stopForGood } from '../../shared/cluster/stop.ts'
-import { claim } from '../../shared/host/fence/claim.ts'
-import { parseDecision, readDecisionFile } from '../../shared/host/fence/decision.ts'
-import { listPermits, takePermit } from '../../shared/host/fence/permits.ts'
-import { lockDir } from '../../shared/host/files/tree.ts'
-import { disableUnit } from '../../shared/host/systemd/systemd.ts'
-import { isUnitUp, unitStateOn } from '../../shared/host/systemd/unit-state.ts'
-import { storeIsFree } from '../../shared/host/transfer/store.ts'
-import { whoDrives } from '../../shared/host/who.ts'
-import { runCommand, runOk, until } from '../../shared/run-command.ts'
-import { done, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
+import { onReachable } from '../../../cluster/reach.ts'
+import { stopForGood } from '../../../cluster/stop.ts'
+import { claim } from '../../../host/fence/claim.ts'
+import { parseDecision, readDecisionFile } from '../../../host/fence/decision.ts'
+import { listPermits, takePermit } from '../../../host/fence/permits.ts'
+import { lockDir } from '../../../host/files/tree.ts'
+import { disableUnit } from '../../../host/systemd/systemd.ts'
+import { isUnitUp, unitStateOn } from '../../../host/systemd/unit-state.ts'
+import { storeIsFree } from '../../../host/transfer/store.ts'
+import { whoDrives } from '../../../host/who.ts'
+import { runCommand, runOk, until } from '../../../step/run-command.ts'
+import { done, type Host, notYet } from '../../../step/step.ts'
+import type { MigrationContext, MigrationStep } from '../facts.ts'
 
 /** A copy ends with its link; this waits until its process has released the store. */
 const copyEndsTimeoutMs = 30_000
@@ -19,7 +20,7 @@ const copyEndsTimeoutMs = 30_000
  * A run that was interrupted before its preparations may never have claimed the source. It must not undo another run's
  * work there, so it claims the source now or stops.
  */
-async function claimedForUs(context: StepContext): Promise<void> {
+async function claimedForUs(context: MigrationContext): Promise<void> {
   const { source, run, facts } = context
   if (facts.preparePeers !== undefined) return
   const { name } = source.spec
@@ -40,7 +41,7 @@ function takenBy(name: string, run: string, what: string): EvhaError {
   })
 }
 
-export const killCopies: Step<'killCopies'> = {
+export const killCopies: MigrationStep<'killCopies'> = {
   name: 'killCopies',
   plan: () => ['wait until no copy writes to a peer any more'],
   precheck: claimedForUs,
@@ -62,13 +63,13 @@ export const killCopies: Step<'killCopies'> = {
 }
 
 /** Prevents every later start of this peer's member; a running one continues. */
-export async function revokeOn(context: StepContext, peer: Host): Promise<void> {
+export async function revokeOn(context: MigrationContext, peer: Host): Promise<void> {
   await runOk(context, peer, takePermit(peer.spec, 'raft'))
   const unit = await unitStateOn(context, peer)
   if (unit.unitFileState === 'enabled') await runOk(context, peer, disableUnit(peer.spec.unit))
 }
 
-export const revokePermits: Step<'revokePermits'> = {
+export const revokePermits: MigrationStep<'revokePermits'> = {
   name: 'revokePermits',
   plan: ({ peers }) => [`take the Raft permits from ${peers.length} peers and disable their units`],
   apply: (context) => onReachable(context, context.peers, (peer) => revokeOn(context, peer)),
@@ -81,7 +82,7 @@ export const revokePermits: Step<'revokePermits'> = {
   },
 }
 
-export const stopRaft: Step<'stopRaft'> = {
+export const stopRaft: MigrationStep<'stopRaft'> = {
   name: 'stopRaft',
   plan: ({ peers }) => [`stop the Raft process on ${peers.length} peers and check that it is gone`],
   apply: (context) => onReachable(context, context.peers, (peer) => stopForGood(context, peer)),

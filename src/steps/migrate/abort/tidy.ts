@@ -1,20 +1,21 @@
+import { helpersLeft } from '../../../cluster/member/helpers.ts'
+import { removeTrials } from '../../../cluster/member/trial/smoke.ts'
+import { onReachable } from '../../../cluster/reach.ts'
+import { undoMesh } from '../../../evm/mesh/mesh.ts'
 import { homeFiles } from '../../../evnode/home.ts'
-import { onReachable } from '../../shared/cluster/reach.ts'
-import { undoMesh } from '../../shared/evm/mesh/mesh.ts'
-import { mayClean, readClaim } from '../../shared/host/fence/claim.ts'
-import { remove } from '../../shared/host/files/files.ts'
-import { fileExists } from '../../shared/host/files/swap.ts'
-import { helpersLeft } from '../../shared/member/helpers.ts'
-import { removeTrials } from '../../shared/member/trial/smoke.ts'
-import { runOk } from '../../shared/run-command.ts'
-import { done, type Host, notYet, type Step } from '../../shared/step.ts'
+import { mayClean, readClaim } from '../../../host/fence/claim.ts'
+import { remove } from '../../../host/files/files.ts'
+import { fileExists } from '../../../host/files/swap.ts'
+import { runOk } from '../../../step/run-command.ts'
+import { done, type Host, notYet } from '../../../step/step.ts'
 import { endSeeding } from '../copy-data.ts'
 import { removeCopies } from '../copy-signer.ts'
+import type { MigrationStep } from '../facts.ts'
 import { bringBack } from '../prepare-peers.ts'
 import { clientsLeft } from './clients-left.ts'
 
 /** After the operator's abort: removes the key copies, then drop-ins and units, then evha's own directory. */
-export const tidy: Step<'tidy'> = {
+export const tidy: MigrationStep<'tidy'> = {
   name: 'tidy',
   withoutLost: 'peers',
   plan: () => [

@@ -1,17 +1,18 @@
-import { includedAt, setStartHeight } from '../../shared/da/start-height.ts'
-import { armDeadMan, extendDeadline, keyOf, readArmed } from '../../shared/dead-man/commands.ts'
+import { includedAt, setStartHeight } from '../../../chain/da/start-height.ts'
+import { armDeadMan, extendDeadline, keyOf, readArmed } from '../../../host/dead-man/commands.ts'
 import {
   changeDecision,
   parseDecision,
   readDecisionFile,
   readyDecision,
-} from '../../shared/host/fence/decision.ts'
-import { bootId } from '../../shared/host/systemd/systemd.ts'
-import { contradiction, onEach, runCommand, runOk, stuck, until } from '../../shared/run-command.ts'
-import { done, notYet, type Step, type StepContext } from '../../shared/step.ts'
+} from '../../../host/fence/decision.ts'
+import { bootId } from '../../../host/systemd/systemd.ts'
+import { contradiction, onEach, runCommand, runOk, stuck, until } from '../../../step/run-command.ts'
+import { done, notYet } from '../../../step/step.ts'
+import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { watchScript } from './dead-man.ts'
 
-export const arm: Step<'arm'> = {
+export const arm: MigrationStep<'arm'> = {
   name: 'arm',
   keepsJournal: 'first',
   plan: ({ source, nodes, runbook }) => [
@@ -69,7 +70,7 @@ const answerMs = 10_000
  * Lets every member read DA from the sequencer's last included block on. A sequencer that is stopped saves the places of
  * its later submissions in its store, so the copies skip nothing (node.md: DA-included height).
  */
-async function setStartHeights(context: StepContext): Promise<void> {
+async function setStartHeights(context: MigrationContext): Promise<void> {
   const { source } = context
   const waits = { timeoutMs: answerMs, everyMs: 200, dryRun: 0 }
   const height = await until(context, waits, () => includedAt(context, source))
@@ -82,7 +83,7 @@ async function setStartHeights(context: StepContext): Promise<void> {
 }
 
 /** Hosts whose dead-man is not armed for this attempt, or does not run. */
-async function notArmed(context: StepContext): Promise<string[]> {
+async function notArmed(context: MigrationContext): Promise<string[]> {
   const armed = await onEach(
     context.nodes,
     async (host) => (await runCommand(context, host, readArmed(host.spec, keyOf(context)))).exitCode === 0,

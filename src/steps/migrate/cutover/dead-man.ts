@@ -1,19 +1,20 @@
 import { reads, script } from '../../../base/command.ts'
+import { deadManFiles } from '../../../host/dead-man/place.ts'
+import { watching } from '../../../host/dead-man/script.ts'
+import { changeDecision, type DecisionKey } from '../../../host/fence/decision.ts'
+import { putKeyBack } from '../../../host/fence/key-aside.ts'
+import { givePermit, permitDirs, takePermit } from '../../../host/fence/permits.ts'
+import { startMember } from '../../../host/systemd/start-member.ts'
+import { killForGood, startAgain, startUnit } from '../../../host/systemd/systemd.ts'
+import { sourceFilesSeen } from '../../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { deadManFiles } from '../../shared/dead-man/place.ts'
-import { watching } from '../../shared/dead-man/script.ts'
-import { changeDecision, type DecisionKey } from '../../shared/host/fence/decision.ts'
-import { putKeyBack } from '../../shared/host/fence/key-aside.ts'
-import { givePermit, permitDirs, takePermit } from '../../shared/host/fence/permits.ts'
-import { startMember } from '../../shared/host/systemd/start-member.ts'
-import { killForGood, startAgain, startUnit } from '../../shared/host/systemd/systemd.ts'
-import { sourceFilesSeen } from '../../shared/host/systemd/unit-files.ts'
-import { fact, type Host, type StepContext } from '../../shared/step.ts'
+import { fact, type Host } from '../../../step/step.ts'
+import type { MigrationContext } from '../facts.ts'
 import { guardDir } from './guard.ts'
 import { joining } from './join-source.ts'
 
 /** The script of a dead-man's unit in the window and after the commit. */
-export function watchScript(context: StepContext, host: Host, key: DecisionKey): string {
+export function watchScript(context: MigrationContext, host: Host, key: DecisionKey): string {
   const { spec } = host
   if (host !== context.source)
     return watching(context, host, key, 'dead-man-peer.sh', {
@@ -41,7 +42,7 @@ const mayStart = (spec: NodeSpec) =>
   )
 
 /** As on a way back by evha: the unit to be started must be the one that produced before. */
-function areUnchanged(context: StepContext) {
+function areUnchanged(context: MigrationContext) {
   const files = sourceFilesSeen(context)
   return reads(
     'compare config and unit with what check saw',

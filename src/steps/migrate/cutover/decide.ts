@@ -1,12 +1,13 @@
-import { disarmDeadMan, keyOf } from '../../shared/dead-man/commands.ts'
-import { commitDecision, sourceChanged } from '../../shared/host/fence/commit-decision.ts'
-import { parseDecision, readDecisionFile } from '../../shared/host/fence/decision.ts'
-import { onEach, runCommand, runOk, stuck } from '../../shared/run-command.ts'
-import { done, fact, notYet, type Step, type StepContext } from '../../shared/step.ts'
+import { disarmDeadMan, keyOf } from '../../../host/dead-man/commands.ts'
+import { commitDecision, sourceChanged } from '../../../host/fence/commit-decision.ts'
+import { parseDecision, readDecisionFile } from '../../../host/fence/decision.ts'
+import { onEach, runCommand, runOk, stuck } from '../../../step/run-command.ts'
+import { done, fact, notYet } from '../../../step/step.ts'
+import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { isRecent, measureAll, refuseSpentBudget, roundMaxMs } from './round.ts'
 import { hostsNamed } from './start-quorum.ts'
 
-export const decide: Step<'decide'> = {
+export const decide: MigrationStep<'decide'> = {
   name: 'decide',
   plan: ({ source }) => [
     `measure fence, guard, boot ids, warm nodes, room and ports once more, in one round of at most ${roundMaxMs} ms`,
@@ -41,14 +42,14 @@ export const decide: Step<'decide'> = {
 }
 
 /** Reads the decision after a crash or an attempt whose end was not seen. */
-export const readDecision: Step<'readDecision'> = {
+export const readDecision: MigrationStep<'readDecision'> = {
   name: 'readDecision',
   plan: ({ source }) => [`read the decision file on ${source.spec.name}`],
   apply: () => Promise.resolve(undefined),
   verify: (context) => readIt(context),
 }
 
-async function readIt(context: StepContext): ReturnType<Step<'decide'>['verify']> {
+async function readIt(context: MigrationContext): ReturnType<MigrationStep<'decide'>['verify']> {
   const stands = parseDecision(await runOk(context, context.source, readDecisionFile(context.source.spec)))
   const key = keyOf(context)
   if (stands === null || stands.run !== key.run || stands.attempt !== key.attempt)
@@ -62,7 +63,7 @@ async function readIt(context: StepContext): ReturnType<Step<'decide'>['verify']
  * that the members return after a reboot without evha. If evha dies before the decision, the source's dead-man brings
  * the chain back, and the warm nodes keep waiting, fewer than a quorum.
  */
-async function disarmWarm(context: StepContext): Promise<void> {
+async function disarmWarm(context: MigrationContext): Promise<void> {
   const warm = hostsNamed(context, fact(context, 'warmPeers').warm)
   const said = await onEach(warm, (peer) =>
     runOk(context, peer, disarmDeadMan(peer.spec, keyOf(context), 'member')),
@@ -73,7 +74,7 @@ async function disarmWarm(context: StepContext): Promise<void> {
 }
 
 /** When the decisive round began: the one beside the warm start or for the gate if it is recent, or else a new one. */
-async function measuredLately(context: StepContext): Promise<number> {
+async function measuredLately(context: MigrationContext): Promise<number> {
   refuseSpentBudget(context, context.now())
   const { roundAtMs } = fact(context, 'weighCommit')
   return roundAtMs !== null && isRecent(roundAtMs, context.now()) ? roundAtMs : measureAll(context)

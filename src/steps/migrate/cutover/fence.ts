@@ -1,16 +1,17 @@
-import { headOf } from '../../shared/chain/head.ts'
-import { keyOf, whileArmed } from '../../shared/dead-man/commands.ts'
-import { fencedFile, setKeyAside } from '../../shared/host/fence/key-aside.ts'
-import { takePermit } from '../../shared/host/fence/permits.ts'
-import { fileExists } from '../../shared/host/files/swap.ts'
-import { inspectHostState } from '../../shared/host/inspect.ts'
-import { permitDropInPath } from '../../shared/host/systemd/unit-files.ts'
-import { unitStateOn } from '../../shared/host/systemd/unit-state.ts'
-import { runOk, stuck, until } from '../../shared/run-command.ts'
-import { done, notYet, type Step } from '../../shared/step.ts'
+import { headOf } from '../../../chain/head.ts'
+import { keyOf, whileArmed } from '../../../host/dead-man/commands.ts'
+import { fencedFile, setKeyAside } from '../../../host/fence/key-aside.ts'
+import { takePermit } from '../../../host/fence/permits.ts'
+import { fileExists } from '../../../host/files/swap.ts'
+import { inspectHostState } from '../../../host/inspect.ts'
+import { permitDropInPath } from '../../../host/systemd/unit-files.ts'
+import { unitStateOn } from '../../../host/systemd/unit-state.ts'
+import { runOk, stuck, until } from '../../../step/run-command.ts'
+import { done, notYet } from '../../../step/step.ts'
+import type { MigrationStep } from '../facts.ts'
 import { notFencedIn } from './try-the-fence.ts'
 
-export const fence: Step<'fence'> = {
+export const fence: MigrationStep<'fence'> = {
   name: 'fence',
   plan: ({ source }) => [
     `take the single permit of ${source.spec.unit} on ${source.spec.name}: the running process stays, but no new start succeeds`,

@@ -1,11 +1,13 @@
-import { endFullNodes } from '../../shared/evm/warm-up/end.ts'
-import { hasClients } from '../../shared/evm/warm-up/warm-up.ts'
-import { done, notYet, type Step } from '../../shared/step.ts'
+import { endFullNodes } from '../../../evm/warm-up/end.ts'
+import { hasClients } from '../../../evm/warm-up/warm-up.ts'
+import { done, notYet } from '../../../step/step.ts'
+import type { MigrationStep } from '../facts.ts'
+import { freshOf } from './fresh.ts'
 import { lastPass } from './last-pass.ts'
 import { withPeersListed } from './listed-ahead.ts'
 
 /** The last pass. The source is locked by its guard, so the peers start from what is copied now. */
-export const finalSync: Step<'finalSync'> = {
+export const finalSync: MigrationStep<'finalSync'> = {
   name: 'finalSync',
   plan: (context) => [
     `copy what changed since the last pass to ${context.peers.length} peers, under their store locks`,
@@ -16,7 +18,8 @@ export const finalSync: Step<'finalSync'> = {
       : []),
   ],
   apply: async (context) => {
-    const { attempt, fresh } = context
+    const { attempt } = context
+    const fresh = freshOf(context)
     const { listed } = fresh
     delete fresh.listed
     const ahead =

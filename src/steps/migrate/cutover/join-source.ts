@@ -1,10 +1,11 @@
 import { type Command, changes, script } from '../../../base/command.ts'
-import { putKeyBack } from '../../shared/host/fence/key-aside.ts'
-import { allowRaft } from '../../shared/host/fence/permits.ts'
-import { copyOver, putAway } from '../../shared/host/files/swap.ts'
-import { reloadUnits } from '../../shared/host/systemd/systemd.ts'
-import { configPath, kept, permitDropInPath, staged, unitPath } from '../../shared/host/systemd/unit-files.ts'
-import { fact, type StepContext } from '../../shared/step.ts'
+import { putKeyBack } from '../../../host/fence/key-aside.ts'
+import { allowRaft } from '../../../host/fence/permits.ts'
+import { copyOver, putAway } from '../../../host/files/swap.ts'
+import { reloadUnits } from '../../../host/systemd/systemd.ts'
+import { configPath, kept, permitDropInPath, staged, unitPath } from '../../../host/systemd/unit-files.ts'
+import { fact } from '../../../step/step.ts'
+import type { MigrationContext } from '../facts.ts'
 import { guardDir } from './guard.ts'
 
 /**
@@ -12,7 +13,7 @@ import { guardDir } from './guard.ts'
  * another workstation or the source's dead-man can continue where another one stopped, even at the same moment.
  * Wherever they stop, nothing can start the old sequencer there.
  */
-export function joining(context: StepContext): readonly Command[] {
+export function joining(context: MigrationContext): readonly Command[] {
   const { spec } = context.source
   const from = staged(spec)
   const old = kept(spec)

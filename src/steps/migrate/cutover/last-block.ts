@@ -1,6 +1,6 @@
+import { lastProduced } from '../../../chain/blocks.ts'
 import type { LogEvent } from '../../../evnode/log/logs.ts'
 import { readOfflineHeight } from '../../../evnode/store/store.ts'
-import { lastProduced } from '../../shared/chain/blocks.ts'
 
 /** What can name N once the single sequencer is stopped. */
 export interface Witnesses {

@@ -1,11 +1,11 @@
-import { PassProgress } from '../../shared/copy/pass-progress.ts'
-import { digestCacheOf } from '../../shared/copy/store-list.ts'
-import { wanted } from '../../shared/copy/store-pass.ts'
-import { type Changed, copyFiles, dropTooMany, streamsOf } from '../../shared/copy/store-stream.ts'
-import type { ListedAhead, Stores } from '../../shared/host/listing/listed-stores.ts'
-import { readChanges } from '../../shared/host/listing/manifest.ts'
-import { standInCommand } from '../../shared/host/transfer/store.ts'
-import type { StepContext } from '../../shared/step.ts'
+import { PassProgress } from '../../../host/copy/pass-progress.ts'
+import { digestCacheOf } from '../../../host/copy/store-list.ts'
+import { wanted } from '../../../host/copy/store-pass.ts'
+import { type Changed, copyFiles, dropTooMany, streamsOf } from '../../../host/copy/store-stream.ts'
+import type { ListedAhead, Stores } from '../../../host/listing/listed-stores.ts'
+import { readChanges } from '../../../host/listing/manifest.ts'
+import { standInCommand } from '../../../host/transfer/store.ts'
+import type { MigrationContext } from '../facts.ts'
 import { listAll, stillOf } from './listed-ahead.ts'
 import { openIn, withChanges } from './stores.ts'
 
@@ -21,7 +21,7 @@ export interface LastCopy {
 const removesInCopy = ({ change }: Changed) => change.toCopy.length > 0 && standInCommand(change.toRemove)
 
 /** The pass while the chain is down. */
-export async function lastPass(context: StepContext, ahead: ListedAhead | null): Promise<LastCopy> {
+export async function lastPass(context: MigrationContext, ahead: ListedAhead | null): Promise<LastCopy> {
   const copying = copyChanges(context, ahead?.stores ?? null)
   // A failed copy throws below, after the digests that began beside it have ended.
   const [read = null] = await Promise.all([ahead?.read, copying.catch(() => null)])
@@ -31,7 +31,7 @@ export async function lastPass(context: StepContext, ahead: ListedAhead | null):
 }
 
 /** All peers get the changes at once; each reads them and lists what has changed in its store. */
-async function copyChanges(context: StepContext, ahead: Stores | null): Promise<LastCopy> {
+async function copyChanges(context: MigrationContext, ahead: Stores | null): Promise<LastCopy> {
   const { source, nodes } = context
   const options = stillOf(context)
   const stores = ahead ?? (await listAll(context, 'still'))

@@ -1,8 +1,8 @@
-import { digestsOf } from '../../shared/copy/store-digests.ts'
-import { digestCacheOf, listStores, type StoreOptions } from '../../shared/copy/store-list.ts'
-import { storeTree } from '../../shared/host/files/tree.ts'
-import { listChanges } from '../../shared/host/listing/list-changes.ts'
-import type { ListedAhead, Stores } from '../../shared/host/listing/listed-stores.ts'
+import { digestsOf } from '../../../host/copy/store-digests.ts'
+import { digestCacheOf, listStores, type StoreOptions } from '../../../host/copy/store-list.ts'
+import { storeTree } from '../../../host/files/tree.ts'
+import { listChanges } from '../../../host/listing/list-changes.ts'
+import type { ListedAhead, Stores } from '../../../host/listing/listed-stores.ts'
 import {
   type Changes,
   type Manifest,
@@ -10,9 +10,10 @@ import {
   readChanges,
   unread,
   unreadIn,
-} from '../../shared/host/listing/manifest.ts'
-import { onEach, runOk } from '../../shared/run-command.ts'
-import { fact, type Host, type StepContext } from '../../shared/step.ts'
+} from '../../../host/listing/manifest.ts'
+import { onEach, runOk } from '../../../step/run-command.ts'
+import { fact, type Host } from '../../../step/step.ts'
+import type { MigrationContext } from '../facts.ts'
 import { openIn, storesOf, withChanges } from './stores.ts'
 
 /** Up to this much evha copies at once; for more it first asks by digest whether the peer has it. */
@@ -22,19 +23,19 @@ const perhapsEqualBytesMax = 1024 * 1024
 const shortWalkFilesMax = 2_000
 
 /** All stores, by their names and known digests alone. */
-export async function listAll(context: StepContext, source: StoreOptions['source']): Promise<Stores> {
+export async function listAll(context: MigrationContext, source: StoreOptions['source']): Promise<Stores> {
   const { invocation } = fact(context, 'fence')
   return storesOf(context.source, await listStores(context, context.nodes, { source, invocation }))
 }
 
 /** How the window treats the stopped sequencer's store. */
-export const stillOf = (context: StepContext): StoreOptions => ({
+export const stillOf = (context: MigrationContext): StoreOptions => ({
   source: 'still',
   invocation: fact(context, 'fence').invocation,
 })
 
 /** What has changed on the source since, now that its guard holds the lock. Never rejects; null if it is not known. */
-export async function listAhead(context: StepContext, before: Stores): Promise<ListedAhead | null> {
+export async function listAhead(context: MigrationContext, before: Stores): Promise<ListedAhead | null> {
   // If this list fails, the pass makes a whole one, which throws.
   const changes = await allChanges(context, context.source, before).catch(() => null)
   return changes === null ? null : withDigests(context, before, changes)
@@ -45,7 +46,7 @@ export async function listAhead(context: StepContext, before: Stores): Promise<L
  * A short walk is part of the command that writes, which saves a round trip.
  */
 export async function withPeersListed(
-  context: StepContext,
+  context: MigrationContext,
   before: Stores,
   ahead: Promise<ListedAhead | null>,
 ): Promise<ListedAhead | null> {
@@ -59,14 +60,18 @@ export async function withPeersListed(
   return { ...listed, stores }
 }
 
-async function allChanges(context: StepContext, host: Host, { before }: Stores): Promise<Changes> {
+async function allChanges(context: MigrationContext, host: Host, { before }: Stores): Promise<Changes> {
   const since = before[host.spec.name]?.id ?? ''
   const list = listChanges(storeTree(host.spec), digestCacheOf(context, host, stillOf(context)), since)
   return readChanges(await runOk(context, host, list))
 }
 
 /** If only little has no digest, evha copies it without waiting, and compares all digests with those of the copies afterwards. */
-async function withDigests(context: StepContext, before: Stores, changes: Changes): Promise<ListedAhead> {
+async function withDigests(
+  context: MigrationContext,
+  before: Stores,
+  changes: Changes,
+): Promise<ListedAhead> {
   const { source, peers } = context
   const { name } = source.spec
   const stores = withChanges(before, name, changes)

@@ -1,9 +1,10 @@
-import { tooFarBehind } from '../../shared/evm/client-behind.ts'
-import { askClient, type ClientSaid, standOf } from '../../shared/evm/client-state.ts'
-import { clientOf, executionOf } from '../../shared/evm/execution.ts'
-import type { ClientStands } from '../../shared/facts.ts'
-import { onEach } from '../../shared/run-command.ts'
-import { fact, type StepContext } from '../../shared/step.ts'
+import { tooFarBehind } from '../../../evm/client-behind.ts'
+import { askClient, type ClientSaid, standOf } from '../../../evm/client-state.ts'
+import { clientOf, executionOf } from '../../../evm/execution.ts'
+import type { ClientStands } from '../../../step/facts.ts'
+import { onEach } from '../../../step/run-command.ts'
+import { fact } from '../../../step/step.ts'
+import type { MigrationContext } from '../facts.ts'
 
 /** The chain is down meanwhile: a client that takes longer counts as silent. */
 const timeoutMs = 1_500
@@ -15,7 +16,7 @@ const nearBlocks = 8
  * chain: its node replays the rest. One round trip for all clients, and a second one for those that are far behind. Reads only;
  * null on a chain without clients.
  */
-export async function proveClients(context: StepContext): Promise<ClientStands | null> {
+export async function proveClients(context: MigrationContext): Promise<ClientStands | null> {
   const { source } = context
   if (context.dryRun || clientOf(context, source) === null) return null
   const { height } = fact(context, 'stopSource')
@@ -37,11 +38,11 @@ export async function proveClients(context: StepContext): Promise<ClientStands |
 }
 
 /** The quorum is started from peers alone, so that many must be equal: q, or all of them in a three-node cluster. */
-export const peersNeeded = (context: Pick<StepContext, 'quorum' | 'peers'>) =>
+export const peersNeeded = (context: Pick<MigrationContext, 'quorum' | 'peers'>) =>
   Math.min(context.quorum, context.peers.length)
 
 async function hashesOfSource(
-  context: StepContext,
+  context: MigrationContext,
   numbers: readonly number[],
 ): Promise<Map<number, string>> {
   const rpc = executionOf(context, context.source, timeoutMs)

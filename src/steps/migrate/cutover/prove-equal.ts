@@ -1,21 +1,23 @@
-import { wholly } from '../../shared/copy/store-digests.ts'
-import { listStores, passTimeoutMs } from '../../shared/copy/store-list.ts'
-import { replayAt } from '../../shared/evm/client-behind.ts'
-import { clientOf } from '../../shared/evm/execution.ts'
-import type { ClientStands, Facts } from '../../shared/facts.ts'
-import { storeTree } from '../../shared/host/files/tree.ts'
-import type { Stores } from '../../shared/host/listing/listed-stores.ts'
-import { difference, type Listed } from '../../shared/host/listing/manifest.ts'
-import { digHoles } from '../../shared/host/transfer/store.ts'
-import { onEach, runOk, stuck } from '../../shared/run-command.ts'
-import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
+import { replayAt } from '../../../evm/client-behind.ts'
+import { clientOf } from '../../../evm/execution.ts'
+import { wholly } from '../../../host/copy/store-digests.ts'
+import { listStores, passTimeoutMs } from '../../../host/copy/store-list.ts'
+import { storeTree } from '../../../host/files/tree.ts'
+import type { Stores } from '../../../host/listing/listed-stores.ts'
+import { difference, type Listed } from '../../../host/listing/manifest.ts'
+import { digHoles } from '../../../host/transfer/store.ts'
+import type { ClientStands } from '../../../step/facts.ts'
+import { onEach, runOk, stuck } from '../../../step/run-command.ts'
+import { done, fact, type Host, notYet } from '../../../step/step.ts'
+import type { MigrationContext, MigrationFacts, MigrationStep } from '../facts.ts'
+import { freshOf } from './fresh.ts'
 import { stillOf } from './listed-ahead.ts'
 import { peersNeeded, proveClients } from './prove-clients.ts'
 import { openIn, sha256Of, storesOf } from './stores.ts'
 import { tryTheFence } from './try-the-fence.ts'
 
 /** Proves that every node to be started has the same store and execution client, and that the fence holds. */
-export const proveEqual: Step<'proveEqual'> = {
+export const proveEqual: MigrationStep<'proveEqual'> = {
   name: 'proveEqual',
   plan: (context) => [
     `compare the content of every store with ${context.source.spec.name}; at least ${context.quorum} peers, or all if there are fewer, must be equal`,
@@ -69,7 +71,7 @@ export const proveEqual: Step<'proveEqual'> = {
 }
 
 /** A node is not started if its client holds another chain, or if its store differs. */
-export function withClients<T extends Pick<Facts['proveEqual'], 'equal' | 'different'>>(
+export function withClients<T extends Pick<MigrationFacts['proveEqual'], 'equal' | 'different'>>(
   stores: T,
   clients: ClientStands,
 ): T {
@@ -82,14 +84,16 @@ export function withClients<T extends Pick<Facts['proveEqual'], 'equal' | 'diffe
 }
 
 /** The result of the try that ran beside the last pass. If this process made none, it makes one now. */
-function refusalOf(context: StepContext): Promise<string> {
-  const { fence } = context.fresh
-  delete context.fresh.fence
+function refusalOf(context: MigrationContext): Promise<string> {
+  const { fence } = freshOf(context)
+  delete freshOf(context).fence
   return fence?.attempt === context.attempt ? fence.refusal : tryTheFence(context)
 }
 
 /** Which peers have the same content as the source, and what differs on the others. */
-async function compareStores(context: StepContext): Promise<Omit<Facts['proveEqual'], 'refusal'>> {
+async function compareStores(
+  context: MigrationContext,
+): Promise<Omit<MigrationFacts['proveEqual'], 'refusal'>> {
   const { source, peers } = context
   const stores = asThePassLeftThem(context) ?? storesOf(source, await equalise(context))
   const here = openIn(stores, source.spec.name)
@@ -110,9 +114,9 @@ async function compareStores(context: StepContext): Promise<Omit<Facts['proveEqu
  * The lists that the last pass made: of the source under its guard, and of each peer after it was written to. They are used
  * once, and only if all are equal; otherwise evha lists the stores again.
  */
-function asThePassLeftThem(context: StepContext): Stores | null {
-  const { stores } = context.fresh
-  delete context.fresh.stores
+function asThePassLeftThem(context: MigrationContext): Stores | null {
+  const { stores } = freshOf(context)
+  delete freshOf(context).stores
   if (stores === undefined || stores.attempt !== context.attempt) return null
   const here = openIn(stores.stores, context.source.spec.name)
   const isEqual = ({ spec }: Host) => {
@@ -124,7 +128,7 @@ function asThePassLeftThem(context: StepContext): Stores | null {
 }
 
 /** Manifests of all nodes. If they differ only in the holes of files, evha makes the holes equal first. */
-async function equalise(context: StepContext): Promise<Record<string, Listed>> {
+async function equalise(context: MigrationContext): Promise<Record<string, Listed>> {
   const options = stillOf(context)
   const all = async () => wholly(context, options, await listStores(context, context.nodes, options))
   const asis = await all()

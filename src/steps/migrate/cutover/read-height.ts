@@ -1,12 +1,13 @@
-import { offlineHeight } from '../../shared/chain/offline-height.ts'
-import { stuck } from '../../shared/run-command.ts'
-import { fact, type Host, type StepContext } from '../../shared/step.ts'
+import { offlineHeight } from '../../../chain/offline-height.ts'
+import { stuck } from '../../../step/run-command.ts'
+import { fact, type Host } from '../../../step/step.ts'
+import type { MigrationContext } from '../facts.ts'
 
 /**
  * Asks a store for N, and throws if the stop named another one. Opening a database rewrites its files, so evha asks a proved
  * copy on a host that runs nothing before the decision. The source's own store stays as the stop left it.
  */
-export async function seeHeight(context: StepContext, resting: readonly Host[]): Promise<void> {
+export async function seeHeight(context: MigrationContext, resting: readonly Host[]): Promise<void> {
   const { height } = fact(context, 'stopSource')
   const { equal } = fact(context, 'proveEqual')
   const copy = resting.findLast(({ spec }) => equal.includes(spec.name))

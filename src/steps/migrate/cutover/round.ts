@@ -1,8 +1,9 @@
 import { EvhaError } from '../../../base/errors.ts'
-import type { NodeStart } from '../../shared/facts.ts'
-import { type HostInspection, inspectResources } from '../../shared/host/inspect.ts'
-import { onEach, stuck } from '../../shared/run-command.ts'
-import { fact, type Host, type StepContext } from '../../shared/step.ts'
+import { type HostInspection, inspectResources } from '../../../host/inspect.ts'
+import type { NodeStart } from '../../../step/facts.ts'
+import { onEach, stuck } from '../../../step/run-command.ts'
+import { fact, type Host } from '../../../step/step.ts'
+import type { MigrationContext } from '../facts.ts'
 import { refuseWithoutQuorum } from '../gates/startable.ts'
 import { guardDir } from './guard.ts'
 import { notFencedIn } from './try-the-fence.ts'
@@ -29,7 +30,7 @@ export const roundsMax = 3
  * One round over all hosts. Throws the first condition that no longer holds, or when no round was fast enough. Returns
  * when the round began, epoch ms, so all of it was seen after that.
  */
-export async function measureAll(context: StepContext): Promise<number> {
+export async function measureAll(context: MigrationContext): Promise<number> {
   let tookMs = 0
   for (let round = 0; round < roundsMax; round++) {
     const startedMs = context.now()
@@ -47,7 +48,7 @@ export async function measureAll(context: StepContext): Promise<number> {
   })
 }
 
-export function refuseSpentBudget({ windowDeadlineMs }: StepContext, nowMs: number): void {
+export function refuseSpentBudget({ windowDeadlineMs }: MigrationContext, nowMs: number): void {
   if (windowDeadlineMs === null || nowMs < windowDeadlineMs) return
   throw new EvhaError({
     kind: 'budget',
@@ -68,7 +69,7 @@ export interface Warm {
 }
 
 /** Inspects every host at once and throws the first condition that no longer holds. */
-export async function measureOnce(context: StepContext, warm: Warm): Promise<void> {
+export async function measureOnce(context: MigrationContext, warm: Warm): Promise<void> {
   const { source } = context
   const [inspections, guard] = await Promise.all([
     onEach(context.nodes, async (host) => {
@@ -89,7 +90,7 @@ export async function measureOnce(context: StepContext, warm: Warm): Promise<voi
  * Throws unless the host is as the decision needs it: the source fenced and down, the warm peers up, all others down.
  */
 function refuseOther(
-  context: StepContext,
+  context: MigrationContext,
   host: Host,
   look: HostInspection,
   { warm, started, isComing }: Warm,

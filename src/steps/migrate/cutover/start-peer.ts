@@ -1,9 +1,10 @@
-import { type Starting, start } from '../../shared/cluster/start.ts'
-import { clientOf } from '../../shared/evm/execution.ts'
-import { warmUpUnit } from '../../shared/evm/warm-up/place.ts'
-import type { NodeStart } from '../../shared/facts.ts'
-import type { MemberStart } from '../../shared/host/systemd/start-member.ts'
-import type { Host, StepContext } from '../../shared/step.ts'
+import { type Starting, start } from '../../../cluster/start.ts'
+import { clientOf } from '../../../evm/execution.ts'
+import { warmUpUnit } from '../../../evm/warm-up/place.ts'
+import type { MemberStart } from '../../../host/systemd/start-member.ts'
+import type { NodeStart } from '../../../step/facts.ts'
+import type { Host } from '../../../step/step.ts'
+import type { MigrationContext } from '../facts.ts'
 
 /**
  * The first inspection comes after a part of the time that the trial start took. Only a part, because there all hosts start at once
@@ -16,7 +17,7 @@ const firstPollMaxMs = 200
 export type PeerStart = Pick<MemberStart, 'permit' | 'stamp'>
 
 /** How the migration starts a member: never beside the full node that warmed up its execution client. */
-export const startingOf = (context: StepContext, peer: Host, options: PeerStart = {}): Starting => ({
+export const startingOf = (context: MigrationContext, peer: Host, options: PeerStart = {}): Starting => ({
   ...options,
   ...(clientOf(context, peer) === null ? {} : { beside: warmUpUnit(peer.spec) }),
   openingMs: context.facts.weighCutover?.opening?.ms ?? 0,
@@ -25,5 +26,8 @@ export const startingOf = (context: StepContext, peer: Host, options: PeerStart 
 })
 
 /** Starts a member and waits until its Raft part has started from the directory that was kept. */
-export const startPeer = (context: StepContext, peer: Host, options: PeerStart = {}): Promise<NodeStart> =>
-  start(context, peer, startingOf(context, peer, options))
+export const startPeer = (
+  context: MigrationContext,
+  peer: Host,
+  options: PeerStart = {},
+): Promise<NodeStart> => start(context, peer, startingOf(context, peer, options))

@@ -1,13 +1,13 @@
-import { heightOf } from '../../shared/chain/head.ts'
-import { lazyMs, lazyWords } from '../../shared/chain/lazy.ts'
-import { daWaitMs } from '../../shared/cluster/start.ts'
-import { deadManFiles } from '../../shared/dead-man/place.ts'
-import type { Facts } from '../../shared/facts.ts'
-import { givePermit } from '../../shared/host/fence/permits.ts'
-import { fileExists } from '../../shared/host/files/swap.ts'
-import { isUnitUp } from '../../shared/host/systemd/unit-state.ts'
-import { onEach, runOk, stuck, until } from '../../shared/run-command.ts'
-import { done, fact, type Host, notYet, type Step, type StepContext, waitFor } from '../../shared/step.ts'
+import { heightOf } from '../../../chain/head.ts'
+import { lazyMs, lazyWords } from '../../../chain/lazy.ts'
+import { daWaitMs } from '../../../cluster/start.ts'
+import { deadManFiles } from '../../../host/dead-man/place.ts'
+import { givePermit } from '../../../host/fence/permits.ts'
+import { fileExists } from '../../../host/files/swap.ts'
+import { isUnitUp } from '../../../host/systemd/unit-state.ts'
+import { onEach, runOk, stuck, until } from '../../../step/run-command.ts'
+import { done, fact, type Host, notYet, waitFor } from '../../../step/step.ts'
+import type { MigrationContext, MigrationFacts, MigrationStep } from '../facts.ts'
 import { startPeer } from './start-peer.ts'
 
 /**
@@ -16,7 +16,7 @@ import { startPeer } from './start-peer.ts'
  */
 const firstBlockTimeoutMs = 90_000
 
-export const startQuorum: Step<'startQuorum'> = {
+export const startQuorum: MigrationStep<'startQuorum'> = {
   name: 'startQuorum',
   plan: ({ quorum }) => [
     `make the permits of the waiting nodes durable, and start one more peer: with ${quorum} of them the cluster elects a leader and produces`,
@@ -74,8 +74,8 @@ export const startQuorum: Step<'startQuorum'> = {
  * fails. When none is left, the source joins through its dead-man, because nothing puts that off any more.
  */
 async function startOneMore(
-  context: StepContext,
-): Promise<Pick<Facts['startQuorum'], 'last' | 'startedAtMs' | 'startedHereMs'>> {
+  context: MigrationContext,
+): Promise<Pick<MigrationFacts['startQuorum'], 'last' | 'startedAtMs' | 'startedHereMs'>> {
   const { equal } = fact(context, 'proveEqual')
   const { warm } = fact(context, 'warmPeers')
   const candidates = hostsNamed(context, equal).filter((peer) => !warm.includes(peer.spec.name))
@@ -98,7 +98,7 @@ async function startOneMore(
 }
 
 /** Its dead-man is still armed or has already made it a member; after the commit nothing else starts its unit. */
-async function joinsByItself(context: StepContext): Promise<boolean> {
+async function joinsByItself(context: MigrationContext): Promise<boolean> {
   const { source } = context
   return (
     (await fileExists(context, source, deadManFiles(source.spec).armed)) || (await isUnitUp(context, source))
@@ -106,16 +106,16 @@ async function joinsByItself(context: StepContext): Promise<boolean> {
 }
 
 /** Restarts a warm node that went down while evha was gone. */
-async function startAgain(context: StepContext, peer: Host): Promise<void> {
+async function startAgain(context: MigrationContext, peer: Host): Promise<void> {
   if (context.dryRun) return
   if (!(await isUnitUp(context, peer))) await startPeer(context, peer)
 }
 
-export function hostsNamed(context: StepContext, names: readonly string[]): Host[] {
+export function hostsNamed(context: MigrationContext, names: readonly string[]): Host[] {
   return context.nodes.filter((host) => names.includes(host.spec.name))
 }
 
-function lastStarted(context: StepContext): string {
+function lastStarted(context: MigrationContext): string {
   const { warm } = fact(context, 'warmPeers')
   return fact(context, 'proveEqual').equal.find((name) => !warm.includes(name)) ?? ''
 }

@@ -1,11 +1,12 @@
 import { EvhaError } from '../../../base/errors.ts'
-import { endDeadMan } from '../../shared/dead-man/commands.ts'
-import { allowRaft } from '../../shared/host/fence/permits.ts'
-import { fileExists } from '../../shared/host/files/swap.ts'
-import { staged } from '../../shared/host/systemd/unit-files.ts'
-import { unitStateOn } from '../../shared/host/systemd/unit-state.ts'
-import { onEach, runOk } from '../../shared/run-command.ts'
-import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
+import { endDeadMan } from '../../../host/dead-man/commands.ts'
+import { allowRaft } from '../../../host/fence/permits.ts'
+import { fileExists } from '../../../host/files/swap.ts'
+import { staged } from '../../../host/systemd/unit-files.ts'
+import { unitStateOn } from '../../../host/systemd/unit-state.ts'
+import { onEach, runOk } from '../../../step/run-command.ts'
+import { done, fact, type Host, notYet } from '../../../step/step.ts'
+import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { joining } from './join-source.ts'
 import { type PeerStart, startPeer } from './start-peer.ts'
 import { hostsNamed } from './start-quorum.ts'
@@ -13,7 +14,7 @@ import { hostsNamed } from './start-quorum.ts'
 /** A lost or slow host keeps the others from being enabled for this long. */
 const enableAfterMs = 5_000
 
-export const startRest: Step<'startRest'> = {
+export const startRest: MigrationStep<'startRest'> = {
   name: 'startRest',
   plan: ({ source }) => [
     'start the remaining peers, and enable the units of all',
@@ -70,7 +71,7 @@ export const startRest: Step<'startRest'> = {
  * Makes the source a member: keeps its old files, puts the staged ones in place, brings its key back, gives the Raft
  * permit, ends the guard and starts the unit.
  */
-async function joinSource(context: StepContext): Promise<void> {
+async function joinSource(context: MigrationContext): Promise<void> {
   const { source } = context
   // The dead-man may be doing the same; the run continues its work.
   await runOk(context, source, endDeadMan(source.spec))
@@ -79,7 +80,7 @@ async function joinSource(context: StepContext): Promise<void> {
 }
 
 /** A member that does not start now may start by itself in a moment, or the next step heals it; the others continue. */
-async function orLater(context: StepContext, host: Host, options?: PeerStart): Promise<void> {
+async function orLater(context: MigrationContext, host: Host, options?: PeerStart): Promise<void> {
   try {
     await startPeer(context, host, options)
   } catch (thrown) {

@@ -1,25 +1,27 @@
+import { lastProduced } from '../../../chain/blocks.ts'
+import { headOf, heightOf } from '../../../chain/head.ts'
+import { heightQuestion } from '../../../chain/offline-height.ts'
+import { queuedTransactions, surveyStore } from '../../../chain/queue.ts'
 import { readLog } from '../../../evnode/log/logs.ts'
-import { lastProduced } from '../../shared/chain/blocks.ts'
-import { headOf, heightOf } from '../../shared/chain/head.ts'
-import { heightQuestion } from '../../shared/chain/offline-height.ts'
-import { queuedTransactions, surveyStore } from '../../shared/chain/queue.ts'
-import { keyOf, whileArmed } from '../../shared/dead-man/commands.ts'
-import type { Head } from '../../shared/facts.ts'
-import { parts } from '../../shared/host/inspect.ts'
-import { eventsIn } from '../../shared/host/systemd/log.ts'
+import { keyOf, whileArmed } from '../../../host/dead-man/commands.ts'
+import { parts } from '../../../host/inspect.ts'
+import { eventsIn } from '../../../host/systemd/log.ts'
 import {
   inspectStopped,
   msOf,
   parseStopRecord,
   stopAndRecordArgv,
   stopLinesMax,
-} from '../../shared/host/systemd/stop-record.ts'
-import { askToStop, readUnit, type UnitState } from '../../shared/host/systemd/systemd.ts'
-import { guardArgv } from '../../shared/host/transfer/store.ts'
-import { runOk, until } from '../../shared/run-command.ts'
-import { done, fact, notYet, type Step, type StepContext } from '../../shared/step.ts'
-import { holdAndSeal, holdInWords } from '../../shared/traffic/intake.ts'
-import { single } from '../../shared/traffic/proxy-config.ts'
+} from '../../../host/systemd/stop-record.ts'
+import { askToStop, readUnit, type UnitState } from '../../../host/systemd/systemd.ts'
+import { guardArgv } from '../../../host/transfer/store.ts'
+import type { Head } from '../../../step/facts.ts'
+import { runOk, until } from '../../../step/run-command.ts'
+import { done, fact, notYet } from '../../../step/step.ts'
+import { holdAndSeal, holdInWords } from '../../../traffic/intake.ts'
+import { single } from '../../../traffic/proxy-config.ts'
+import type { MigrationContext, MigrationStep } from '../facts.ts'
+import { freshOf } from './fresh.ts'
 import { guardDir } from './guard.ts'
 import { lastBlock, type Witnesses } from './last-block.ts'
 import { listAhead, listAll } from './listed-ahead.ts'
@@ -38,7 +40,7 @@ const freshWaitMaxMs = 3_000
  * The head right after a block, or null when no block comes. The stop follows at once, so little of the next block time is lost,
  * and the hash noted here is most often that of N itself.
  */
-async function freshHead(context: StepContext): Promise<Head | null> {
+async function freshHead(context: MigrationContext): Promise<Head | null> {
   const { source } = context
   if (context.dryRun) return null
   const first = await heightOf(context, source)
@@ -55,7 +57,7 @@ async function freshHead(context: StepContext): Promise<Head | null> {
  * The same with a route: that block has the last transaction which the source accepted. The first attempt saves users a
  * block time, and sees in the store whether that was enough.
  */
-async function headBeforeStop(context: StepContext): Promise<Head | null> {
+async function headBeforeStop(context: MigrationContext): Promise<Head | null> {
   const { runbook, attempt, source, dryRun } = context
   if (runbook.traffic.route === null) return freshHead(context)
   await holdAndSeal(context, {
@@ -71,7 +73,7 @@ async function headBeforeStop(context: StepContext): Promise<Head | null> {
  * costs the window a tenth of a second: the log names no block, or an earlier attempt was given up. A copy of the store is asked
  * in any case before the decision.
  */
-async function questionForStore(context: StepContext): Promise<readonly string[]> {
+async function questionForStore(context: MigrationContext): Promise<readonly string[]> {
   const { source, attempt, dryRun } = context
   if (dryRun) return []
   if (attempt === 1) {
@@ -85,7 +87,7 @@ async function questionForStore(context: StepContext): Promise<readonly string[]
 /** The last lines may reach the systemd journal a moment after the process has ended. */
 const logComesMs = 1_000
 
-export const stopSource: Step<'stopSource'> = {
+export const stopSource: MigrationStep<'stopSource'> = {
   name: 'stopSource',
   keepsJournal: 'first',
   plan: ({ source, runbook }) => [
@@ -116,11 +118,12 @@ export const stopSource: Step<'stopSource'> = {
       says: `hold the store of ${source.spec.name}`,
     })
     // The guard has locked the store, so evha lists it and tries the fence while it inspects how the node ended.
-    if (before !== null) context.fresh.listed = { attempt, before, ahead: listAhead(context, before) }
+    const fresh = freshOf(context)
+    if (before !== null) fresh.listed = { attempt, before, ahead: listAhead(context, before) }
     if (!context.dryRun) {
-      context.fresh.queued = { attempt, count: queuedTransactions(context, source, survey) }
-      context.fresh.fence = { attempt, refusal: tryTheFence(context) }
-      context.fresh.fence.refusal.catch(() => undefined)
+      fresh.queued = { attempt, count: queuedTransactions(context, source, survey) }
+      fresh.fence = { attempt, refusal: tryTheFence(context) }
+      fresh.fence.refusal.catch(() => undefined)
     }
     return noted === null ? {} : { noted }
   },
@@ -169,7 +172,7 @@ function notClean({ active, result, mainPid, execMainStatus }: UnitState): strin
 }
 
 /** N, or why it is not known. If only the log can name it and its end is missing, the whole log is read again for a moment. */
-async function lastOf(context: StepContext, witnesses: Witnesses): Promise<number | string> {
+async function lastOf(context: MigrationContext, witnesses: Witnesses): Promise<number | string> {
   let last = lastBlock(witnesses)
   if (typeof last === 'number' || witnesses.storeSaid !== '') return last
   const waits = { timeoutMs: logComesMs, everyMs: 100 }
@@ -182,5 +185,5 @@ async function lastOf(context: StepContext, witnesses: Witnesses): Promise<numbe
 }
 
 /** The last block whose hash was read before the stop. */
-export const notedBefore = (context: Pick<StepContext, 'facts'>): Head =>
+export const notedBefore = (context: Pick<MigrationContext, 'facts'>): Head =>
   context.facts.stopSource?.noted ?? fact(context, 'fence').noted

@@ -1,15 +1,16 @@
 import { EvhaError } from '../../../base/errors.ts'
-import { readFenceTried, tryFence } from '../../shared/host/fence/try-fence.ts'
-import type { HostInspection } from '../../shared/host/inspect.ts'
-import { permitDropInPath } from '../../shared/host/systemd/unit-files.ts'
-import { runOk, stuck } from '../../shared/run-command.ts'
-import { fact, type Host, type StepContext } from '../../shared/step.ts'
+import { readFenceTried, tryFence } from '../../../host/fence/try-fence.ts'
+import type { HostInspection } from '../../../host/inspect.ts'
+import { permitDropInPath } from '../../../host/systemd/unit-files.ts'
+import { runOk, stuck } from '../../../step/run-command.ts'
+import { fact, type Host } from '../../../step/step.ts'
+import type { MigrationContext } from '../facts.ts'
 
 /**
  * Tries to start the fenced unit, which systemd must refuse. The invocation id decides, not the words of systemctl. If the
  * fence is not there, evha starts nothing.
  */
-export async function tryTheFence(context: StepContext): Promise<string> {
+export async function tryTheFence(context: MigrationContext): Promise<string> {
   const { source } = context
   const { invocation } = fact(context, 'fence')
   const said = await runOk(context, source, tryFence(source.spec))

@@ -1,29 +1,31 @@
-import { type Queued, queuedTransactions } from '../../shared/chain/queue.ts'
-import { begin, seenUp } from '../../shared/cluster/start.ts'
-import { disarmDeadMan, keyOf } from '../../shared/dead-man/commands.ts'
-import { hasClients } from '../../shared/evm/warm-up/warm-up.ts'
-import type { NodeStart } from '../../shared/facts.ts'
-import { storeTree } from '../../shared/host/files/tree.ts'
-import { syncStore } from '../../shared/host/transfer/store.ts'
-import { onEach, runOk, stuck } from '../../shared/run-command.ts'
-import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
+import { type Queued, queuedTransactions } from '../../../chain/queue.ts'
+import { begin, seenUp } from '../../../cluster/start.ts'
+import { hasClients } from '../../../evm/warm-up/warm-up.ts'
+import { disarmDeadMan, keyOf } from '../../../host/dead-man/commands.ts'
+import { storeTree } from '../../../host/files/tree.ts'
+import { syncStore } from '../../../host/transfer/store.ts'
+import type { NodeStart } from '../../../step/facts.ts'
+import { onEach, runOk, stuck } from '../../../step/run-command.ts'
+import { done, fact, type Host, notYet } from '../../../step/step.ts'
+import type { MigrationContext, MigrationStep } from '../facts.ts'
+import { freshOf } from './fresh.ts'
 import { seeHeight } from './read-height.ts'
 import { measureOnce } from './round.ts'
 import { startingOf } from './start-peer.ts'
 
 /** The peers that are started before the point of no return: one less than a quorum, all with proved content. */
-export function warmSet(context: StepContext): Host[] {
+export function warmSet(context: MigrationContext): Host[] {
   const { equal } = fact(context, 'proveEqual')
   return context.peers.filter((peer) => equal.includes(peer.spec.name)).slice(0, context.quorum - 1)
 }
 
 /** The peers that run nothing before the decision: their dead-man switches have nothing to end. */
-function resting(context: StepContext): Host[] {
+function resting(context: MigrationContext): Host[] {
   const warm = warmSet(context)
   return context.peers.filter((peer) => !warm.includes(peer))
 }
 
-export const warmPeers: Step<'warmPeers'> = {
+export const warmPeers: MigrationStep<'warmPeers'> = {
   name: 'warmPeers',
   plan: ({ quorum }) => [
     `start ${quorum - 1} peers in Raft mode, with permits that do not survive a reboot; they are not a quorum and produce nothing`,
@@ -31,7 +33,8 @@ export const warmPeers: Step<'warmPeers'> = {
     'disarm the dead-man switches of the other peers for good: no node runs there before the decision, and none may be stopped after it',
   ],
   apply: async (context) => {
-    const { attempt, dryRun, fresh } = context
+    const { attempt, dryRun } = context
+    const fresh = freshOf(context)
     const { stamp } = fact(context, 'smoke')
     delete fresh.warm
     const queued =
@@ -76,7 +79,7 @@ export const warmPeers: Step<'warmPeers'> = {
  * With a route a second attempt can seal the queue, because it waits for an empty block. What is left after that came past
  * the proxies, so the gate only counts it.
  */
-function refusingQueue(context: StepContext, queued: Queued): Queued {
+function refusingQueue(context: MigrationContext, queued: Queued): Queued {
   const { runbook, attempt, source } = context
   if (runbook.traffic.route === null || attempt > 1 || hasClients(context)) return queued
   if (typeof queued !== 'number' || queued === 0) return queued
@@ -100,7 +103,7 @@ interface Rounds {
  * Repeats the round over all hosts while the warm nodes start: the decision rests on it. A node that is not `up` yet is left
  * out, because its start waits for it anyway. If something is wrong, the gate measures again and says what.
  */
-function roundsMeanwhile(context: StepContext, up: Readonly<Record<string, NodeStart>>): Rounds {
+function roundsMeanwhile(context: MigrationContext, up: Readonly<Record<string, NodeStart>>): Rounds {
   const set = warmSet(context)
   const warm = {
     warm: set.map(({ spec }) => spec.name),

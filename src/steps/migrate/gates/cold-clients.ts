@@ -1,7 +1,8 @@
-import { clientStartedMs, findClients } from '../../shared/evm/client-start.ts'
-import { clientOf, executionOf } from '../../shared/evm/execution.ts'
-import { onEach, runOk } from '../../shared/run-command.ts'
-import type { Host, StepContext } from '../../shared/step.ts'
+import { clientStartedMs, findClients } from '../../../evm/client-start.ts'
+import { clientOf, executionOf } from '../../../evm/execution.ts'
+import { onEach, runOk } from '../../../step/run-command.ts'
+import type { Host } from '../../../step/step.ts'
+import type { MigrationContext } from '../facts.ts'
 
 /** For one question to a client on its own host. */
 const timeoutMs = 3_000
@@ -10,13 +11,13 @@ const timeoutMs = 3_000
  * The peers whose execution client has no block from after its start, so its slow first block may fall into the window
  * (node.md: ev-reth). The warm-up leaves such a client only if it was just restarted, or if the chain is lazy.
  */
-export async function coldClients(context: StepContext): Promise<readonly string[]> {
+export async function coldClients(context: MigrationContext): Promise<readonly string[]> {
   if (context.dryRun) return []
   const cold = await onEach(context.peers, (peer) => isCold(context, peer))
   return context.peers.map(({ spec }) => spec.name).filter((name) => cold[name])
 }
 
-async function isCold(context: StepContext, peer: Host): Promise<boolean> {
+async function isCold(context: MigrationContext, peer: Host): Promise<boolean> {
   const client = clientOf(context, peer)
   if (client === null) return false
   const startedMs = clientStartedMs(await runOk(context, peer, findClients()), client)

@@ -1,12 +1,13 @@
 import { blocked } from '../../../base/errors.ts'
 import { duration } from '../../../base/time-words.ts'
+import { type Change, type DaAccess, inspectAccess, slowestMs } from '../../../chain/da/access.ts'
+import { ownRoute } from '../../../chain/da/route.ts'
 import { daTripsToLead, daTripsToStart } from '../../../evnode/da.ts'
-import { type Change, type DaAccess, inspectAccess, slowestMs } from '../../shared/da/access.ts'
-import { ownRoute } from '../../shared/da/route.ts'
-import { configOn } from '../../shared/host/systemd/started-node.ts'
-import { configPath, staged } from '../../shared/host/systemd/unit-files.ts'
-import { onEach } from '../../shared/run-command.ts'
-import type { Host, StepContext } from '../../shared/step.ts'
+import { configOn } from '../../../host/systemd/started-node.ts'
+import { configPath, staged } from '../../../host/systemd/unit-files.ts'
+import { onEach } from '../../../step/run-command.ts'
+import type { Host } from '../../../step/step.ts'
+import type { MigrationContext } from '../facts.ts'
 
 /** DA before the cutover. */
 export interface DaAtGate {
@@ -23,7 +24,7 @@ const noticedMs = 250
  * Asks each member's DA node with the files that the member will start with. Throws when one could not submit.
  * `roundMs` is a round over SSH, which a member does not have in its way.
  */
-export async function inspectDa(context: StepContext, roundMs: number): Promise<DaAtGate> {
+export async function inspectDa(context: MigrationContext, roundMs: number): Promise<DaAtGate> {
   const { source, nodes, dryRun } = context
   if (dryRun) return { height: null, answerMs: 0 }
   const change: Change = (spec) =>

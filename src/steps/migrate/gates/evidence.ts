@@ -1,28 +1,30 @@
 import { blocked, type EvhaError } from '../../../base/errors.ts'
-import { boundDigest, planFields } from '../../shared/approval-digest.ts'
-import { headOf } from '../../shared/chain/head.ts'
-import { lazyMs, lazyWords } from '../../shared/chain/lazy.ts'
-import { neighbourRows } from '../../shared/container/neighbours.ts'
-import { standsInWords } from '../../shared/evm/client-state.ts'
-import { meshIn, meshPlan } from '../../shared/evm/mesh/mesh.ts'
-import { distances, distancesInWords, replayLeft } from '../../shared/evm/warm-up/distances.ts'
-import { hasClients, keepWarm } from '../../shared/evm/warm-up/warm-up.ts'
-import type { GateEvidence } from '../../shared/facts.ts'
-import { inspectResources } from '../../shared/host/inspect.ts'
-import { kmsInWords } from '../../shared/member/trial/signing.ts'
-import { keepTried } from '../../shared/member/trial/try-again.ts'
-import { onEach, stuck, until } from '../../shared/run-command.ts'
-import { done, fact, notYet, readsOnly, type Step, type StepContext } from '../../shared/step.ts'
-import { routeNotes } from '../../shared/talkers/route.ts'
-import { sealingMs } from '../../shared/traffic/intake.ts'
-import { keepRoute, routeNote, routeRows, tryHold } from '../../shared/traffic/keep-route.ts'
-import type { PredictedPart } from '../../shared/window-figures.ts'
+import { headOf } from '../../../chain/head.ts'
+import { lazyMs, lazyWords } from '../../../chain/lazy.ts'
+import { kmsInWords } from '../../../cluster/member/trial/signing.ts'
+import { standsInWords } from '../../../evm/client-state.ts'
+import { meshIn, meshPlan } from '../../../evm/mesh/mesh.ts'
+import { distances, distancesInWords, replayLeft } from '../../../evm/warm-up/distances.ts'
+import { hasClients, keepWarm } from '../../../evm/warm-up/warm-up.ts'
+import { neighbourRows } from '../../../host/container/neighbours.ts'
+import { inspectResources } from '../../../host/inspect.ts'
+import { boundDigest } from '../../../step/approval-digest.ts'
+import type { GateEvidence } from '../../../step/facts.ts'
+import { onEach, stuck, until } from '../../../step/run-command.ts'
+import { done, fact, notYet, readsOnly } from '../../../step/step.ts'
+import type { PredictedPart } from '../../../step/window-figures.ts'
+import { sealingMs } from '../../../traffic/intake.ts'
+import { keepRoute, routeNote, routeRows, tryHold } from '../../../traffic/keep-route.ts'
+import { routeNotes } from '../../../traffic/talkers/route.ts'
+import { freshOf } from '../cutover/fresh.ts'
 import { isRecent, measureAll, roundAtGateMaxMs, roundMaxMs, roundsMax } from '../cutover/round.ts'
 import { notedBefore } from '../cutover/stop-source.ts'
+import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { coldClients, coldInWords } from './cold-clients.ts'
 import { inspectDa, slowDaInWords } from './da.ts'
 import { keepCopiesFresh, lastPassOf } from './fresh-copies.ts'
 import { joinPools, poolRows } from './join-pools.ts'
+import { planFields } from './plan-fields.ts'
 import {
   openingInWords,
   predictWindow,
@@ -35,11 +37,12 @@ import {
 } from './prediction.ts'
 import { queueInWords } from './queue.ts'
 import { refuseUnstartable } from './startable.ts'
+import { keepTried } from './try-again.ts'
 
 /** A sequencer that was just restarted answers within some seconds. */
 const headMs = 10_000
 
-export const collectCutoverEvidence: Step<'weighCutover'> = {
+export const collectCutoverEvidence: MigrationStep<'weighCutover'> = {
   name: 'weighCutover',
   plan: (context) => [
     ...(hasClients(context) ? [meshPlan] : []),
@@ -145,7 +148,7 @@ export const collectCutoverEvidence: Step<'weighCutover'> = {
   },
 }
 
-function kmsRows(context: StepContext): GateEvidence['evidence'] {
+function kmsRows(context: MigrationContext): GateEvidence['evidence'] {
   const words = kmsInWords(context)
   if (words === null) return []
   const weaker = `evha sets genesis.json aside in place of a key. A process with another home and the credentials of ${context.source.spec.name} can still sign`
@@ -159,7 +162,7 @@ function kmsRows(context: StepContext): GateEvidence['evidence'] {
  * The duration of one inspection of all hosts, ms, of which the decision consists. Throws when a peer could not start, or
  * when the window's own round would be too slow.
  */
-async function roundOf(context: StepContext): Promise<number> {
+async function roundOf(context: MigrationContext): Promise<number> {
   let best = { ms: Number.POSITIVE_INFINITY, slowest: '' }
   for (let round = 0; round < roundsMax && best.ms > roundAtGateMaxMs; round++) {
     const startedMs = context.now()
@@ -197,7 +200,7 @@ function overBudget(
   )
 }
 
-export const collectCommitEvidence: Step<'weighCommit'> = {
+export const collectCommitEvidence: MigrationStep<'weighCommit'> = {
   name: 'weighCommit',
   plan: () => ['measure fence, guard, boot ids, warm nodes, room and ports'],
   ...readsOnly,
@@ -239,7 +242,9 @@ export const collectCommitEvidence: Step<'weighCommit'> = {
 }
 
 /** When the round beside the warm start began; null when it is too old for the gate, or there was none. */
-function roundWhenWarm({ fresh, attempt, now }: StepContext): number | null {
+function roundWhenWarm(context: MigrationContext): number | null {
+  const { attempt, now } = context
+  const fresh = freshOf(context)
   if (fresh.warm?.attempt !== attempt) return null
   return isRecent(fresh.warm.roundAtMs, now()) ? fresh.warm.roundAtMs : null
 }

@@ -1,24 +1,26 @@
+import { lazyMs } from '../../../chain/lazy.ts'
 import { inspectChain } from '../../../check/inspect/cluster.ts'
 import { paceOf } from '../../../check/inspect/standing.ts'
 import { judgeChain } from '../../../check/verdict.ts'
-import { boundDigest, planFields } from '../../shared/approval-digest.ts'
-import { lazyMs } from '../../shared/chain/lazy.ts'
-import { onlyEmptyNotes } from '../../shared/chain/only-empty.ts'
-import { clientsOfCluster } from '../../shared/cluster/clients.ts'
-import { isIn, probeMembers } from '../../shared/cluster/members.ts'
-import { leadsInWords } from '../../shared/cluster/who-leads.ts'
-import { type NotSubmitted, whyNotSubmitted } from '../../shared/da/turns.ts'
-import { wrongIn } from '../../shared/evm/client-state.ts'
-import type { ClientStands, GateEvidence } from '../../shared/facts.ts'
-import type { Finding } from '../../shared/finding.ts'
-import { until } from '../../shared/run-command.ts'
-import { done, fact, readsOnly, type Step, type StepContext } from '../../shared/step.ts'
+import { clientsOfCluster } from '../../../cluster/clients.ts'
+import { type NotSubmitted, whyNotSubmitted } from '../../../cluster/da-turns.ts'
+import { isIn, probeMembers } from '../../../cluster/members.ts'
+import { leadsInWords } from '../../../cluster/who-leads.ts'
+import { wrongIn } from '../../../evm/client-state.ts'
+import { boundDigest } from '../../../step/approval-digest.ts'
+import type { ClientStands, GateEvidence } from '../../../step/facts.ts'
+import type { Finding } from '../../../step/finding.ts'
+import { until } from '../../../step/run-command.ts'
+import { done, fact, readsOnly } from '../../../step/step.ts'
+import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { membersOf } from '../members.ts'
+import { onlyEmptyNotes } from './only-empty.ts'
+import { planFields } from './plan-fields.ts'
 
 /** A leader that loses its lease ends by design, and is back within this time. */
 const backMs = 5_000
 
-export const collectFinishEvidence: Step<'weighFinish'> = {
+export const collectFinishEvidence: MigrationStep<'weighFinish'> = {
   name: 'weighFinish',
   plan: () => [
     'see which members vote now, compare their chains and clients, and wait until a block of the cluster is on DA',
@@ -89,7 +91,7 @@ export const collectFinishEvidence: Step<'weighFinish'> = {
 }
 
 /** The gate may have waited for days since the soak. It judges by the rules of `check`. */
-async function membersNow(context: StepContext) {
+async function membersNow(context: MigrationContext) {
   const { voting, firstClusterHeight, head } = fact(context, 'soak')
   const { execution, blockTimeMs } = fact(context, 'check')
   const { nodes } = context

@@ -1,7 +1,7 @@
 import { manyTables } from '../../../evnode/store/store.ts'
-import type { Facts, LastPass } from '../../shared/facts.ts'
-import { fact, type StepContext } from '../../shared/step.ts'
+import { fact } from '../../../step/step.ts'
 import { catchUp, invocationOf } from '../copy-data.ts'
+import type { LastPass, MigrationContext, MigrationFacts } from '../facts.ts'
 import { openCopies } from './open-copies.ts'
 
 /** An older copy is updated before the gate is shown, because a gate may wait for days while the chain runs on. */
@@ -11,8 +11,8 @@ const openingFreshMs = 10 * 60_000
 
 /** Does for the copies what can be done while the chain runs, unless it was done lately. */
 export async function keepCopiesFresh(
-  context: StepContext,
-): Promise<Pick<Facts['weighCutover'], 'pass' | 'opening'>> {
+  context: MigrationContext,
+): Promise<Pick<MigrationFacts['weighCutover'], 'pass' | 'opening'>> {
   const ageMs = ({ at }: { readonly at: string }) => context.now() - Date.parse(at)
   const { opening } = context.facts.weighCutover ?? {}
   const wasOpened = opening !== undefined && ageMs(opening) <= openingFreshMs
@@ -30,7 +30,7 @@ export async function keepCopiesFresh(
 }
 
 /** The newest pass over the peers: the one of an earlier weighing, or the last one of the seeding. */
-export function lastPassOf({ facts }: StepContext): LastPass {
+export function lastPassOf({ facts }: MigrationContext): LastPass {
   const seeded = fact({ facts }, 'seedData')
   const gateEvidence = facts.weighCutover?.pass
   return gateEvidence !== undefined && Date.parse(gateEvidence.at) > Date.parse(seeded.at)

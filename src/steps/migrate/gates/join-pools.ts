@@ -1,10 +1,10 @@
 import { EvhaError } from '../../../base/errors.ts'
-import type { Gossip, PoolsFact } from '../../shared/evm/mesh/facts.ts'
-import { watchGossip } from '../../shared/evm/mesh/gossip.ts'
-import { flawsOf, makeMesh, notesOf } from '../../shared/evm/mesh/mesh.ts'
-import { namesOf } from '../../shared/evm/mesh/pairs.ts'
-import type { GateEvidence } from '../../shared/facts.ts'
-import type { StepContext } from '../../shared/step.ts'
+import type { Gossip, PoolsFact } from '../../../evm/mesh/facts.ts'
+import { watchGossip } from '../../../evm/mesh/gossip.ts'
+import { flawsOf, makeMesh, notesOf } from '../../../evm/mesh/mesh.ts'
+import { namesOf } from '../../../evm/mesh/pairs.ts'
+import type { GateEvidence } from '../../../step/facts.ts'
+import type { MigrationContext } from '../facts.ts'
 
 /**
  * Makes the pools of the execution clients one, and proves it. It must follow the warm-up, because a client ignores its
@@ -12,7 +12,7 @@ import type { StepContext } from '../../shared/step.ts'
  * `before` is the result of the last time.
  */
 export async function joinPools(
-  context: StepContext,
+  context: MigrationContext,
   before?: PoolsFact,
 ): Promise<{ readonly mesh?: PoolsFact }> {
   const { source, runbook, facts, dryRun } = context

@@ -1,8 +1,9 @@
+import { askStore, whyNot } from '../../../chain/offline-height.ts'
 import { openingMsPerTable } from '../../../evnode/store/store.ts'
-import { askStore, whyNot } from '../../shared/chain/offline-height.ts'
-import { onEach } from '../../shared/run-command.ts'
-import type { Host, StepContext } from '../../shared/step.ts'
-import type { Opening } from '../../shared/window-figures.ts'
+import { onEach } from '../../../step/run-command.ts'
+import type { Host } from '../../../step/step.ts'
+import type { Opening } from '../../../step/window-figures.ts'
+import type { MigrationContext } from '../facts.ts'
 
 /** The first opening reads the index of each table from the disk. */
 const openingMaxMs = 600_000
@@ -12,7 +13,7 @@ const openingMaxMs = 600_000
  * tables into the peer's memory, and shows what the same will cost the window. A pass must have ended right before,
  * because a database deletes the tables that a half-copied MANIFEST lacks. Another must follow, because opening rewrites files.
  */
-export async function openCopies(context: StepContext, tables: number): Promise<Opening> {
+export async function openCopies(context: MigrationContext, tables: number): Promise<Opening> {
   context.tell(`opening the ${tables} tables of each copy, to see how long the node takes; the chain runs`)
   const took = await onEach(context.peers, (peer) => openingMs(context, peer))
   const measured = Object.values(took).flatMap((ms) => ms ?? [])
@@ -22,7 +23,7 @@ export async function openCopies(context: StepContext, tables: number): Promise<
 }
 
 /** The quicker of two openings is like that of the window: it did not wait for the disk. Null if the copy does not open. */
-async function openingMs(context: StepContext, peer: Host): Promise<number | null> {
+async function openingMs(context: MigrationContext, peer: Host): Promise<number | null> {
   const startedMs = context.now()
   const first = await askStore(context, peer, openingMaxMs)
   const againMs = context.now()

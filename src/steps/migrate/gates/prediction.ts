@@ -1,11 +1,11 @@
 import { median } from '../../../base/median.ts'
 import { type WindowPart, windowPartNames } from '../../../base/names.ts'
+import { lazyMs } from '../../../chain/lazy.ts'
 import { daTripsToLead, daTripsToStart } from '../../../evnode/da.ts'
 import { firstClientBlock, replayBeginsMs } from '../../../evnode/execution.ts'
-import { lazyMs } from '../../shared/chain/lazy.ts'
-import type { LastPass } from '../../shared/facts.ts'
-import { fact, type StepContext } from '../../shared/step.ts'
-import type { Opening, PredictedPart, Replay } from '../../shared/window-figures.ts'
+import { fact } from '../../../step/step.ts'
+import type { Opening, PredictedPart, Replay } from '../../../step/window-figures.ts'
+import type { LastPass, MigrationContext } from '../facts.ts'
 
 /** The parts of the gap in their order, and their names for the operator. */
 export const windowParts = {
@@ -54,7 +54,7 @@ function usual(
 
 /** The window, part by part. The sum is the predicted gap, from the last old block to the first cluster block. */
 export function predictWindow(
-  context: Pick<StepContext, 'facts' | 'seen'>,
+  context: Pick<MigrationContext, 'facts' | 'seen'>,
   { roundMs, pass, replay, opening, daAnswerMs = 0 }: JustMeasured,
 ): readonly PredictedPart[] {
   const smoke = fact(context, 'smoke')

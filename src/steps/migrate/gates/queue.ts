@@ -1,4 +1,4 @@
-import type { Queued } from '../../shared/chain/queue.ts'
+import type { Queued } from '../../../chain/queue.ts'
 
 /** What the queue in the stopped sequencer's store means for the chain's users (node.md: Queue). */
 export function queueInWords(queued: Queued, isEvm: boolean): string {

@@ -1,8 +1,8 @@
-import type { Finding } from '../../shared/finding.ts'
-import type { ResourceInspection } from '../../shared/host/inspect.ts'
-import { portFindings, roomFindings } from '../../shared/preflight/resource-findings.ts'
-import { stuck } from '../../shared/run-command.ts'
-import type { StepContext } from '../../shared/step.ts'
+import { portFindings, roomFindings } from '../../../check/preflight/resource-findings.ts'
+import type { ResourceInspection } from '../../../host/inspect.ts'
+import type { Finding } from '../../../step/finding.ts'
+import { stuck } from '../../../step/run-command.ts'
+import type { MigrationContext } from '../facts.ts'
 
 /** The inspections of the hosts, by name. */
 type ResourcesByHost = Readonly<Record<string, Pick<ResourceInspection, 'resources'>>>
@@ -11,7 +11,7 @@ type ResourcesByHost = Readonly<Record<string, Pick<ResourceInspection, 'resourc
  * Before the chain stops, every host must have room and every peer its free ports; check may have seen that days ago.
  * Throws the first obstacle.
  */
-export function refuseUnstartable(context: StepContext, seen: ResourcesByHost): void {
+export function refuseUnstartable(context: MigrationContext, seen: ResourcesByHost): void {
   const [first] = [...noRoomOnSource(context, seen), ...Object.values(inTheWay(context, seen, [])).flat()]
   if (first !== undefined) throw unstartable(first)
 }
@@ -22,7 +22,7 @@ export function refuseUnstartable(context: StepContext, seen: ResourcesByHost): 
  * point of no return.
  */
 export function refuseWithoutQuorum(
-  context: StepContext,
+  context: MigrationContext,
   seen: ResourcesByHost,
   warm: readonly string[],
 ): void {
@@ -37,12 +37,12 @@ export function refuseWithoutQuorum(
 }
 
 /** After the decision the source gets a member's unit, config and permit beside the old ones. */
-const noRoomOnSource = ({ source: { spec } }: StepContext, seen: ResourcesByHost) =>
+const noRoomOnSource = ({ source: { spec } }: MigrationContext, seen: ResourcesByHost) =>
   roomFindings(spec, resourcesOf(spec.name, seen))
 
 /** Obstacles to the start of each peer; the warm ones hold their ports themselves. */
 function inTheWay(
-  { peers }: StepContext,
+  { peers }: MigrationContext,
   seen: ResourcesByHost,
   warm: readonly string[],
 ): Record<string, readonly Finding[]> {

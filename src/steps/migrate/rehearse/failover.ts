@@ -1,7 +1,7 @@
-import { type Failover, failOver } from '../../shared/cluster/failover.ts'
-import type { StepContext } from '../../shared/step.ts'
+import { type Failover, failOver } from '../../../cluster/failover.ts'
+import type { MigrationContext } from '../facts.ts'
 import { expectedOf, membersOf } from '../members.ts'
 
 /** Kills the leader of the cluster that a rehearsal has made. */
-export const killLeader = (context: StepContext): Promise<Failover> =>
+export const killLeader = (context: MigrationContext): Promise<Failover> =>
   failOver(context, membersOf(context), expectedOf(context))

@@ -1,7 +1,7 @@
 import { reads, script } from '../../../base/command.ts'
+import { labelledLines } from '../../../host/labelled-lines.ts'
+import { genesisPath, signerPath } from '../../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { labelledLines } from '../../shared/host/labelled-lines.ts'
-import { genesisPath, signerPath } from '../../shared/host/systemd/unit-files.ts'
 
 /** What distinguishes one chain from another; '' when unknown. */
 export interface Identity {

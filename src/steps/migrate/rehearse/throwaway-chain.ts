@@ -1,12 +1,12 @@
 import { type Command, changes, reads, script, sh } from '../../../base/command.ts'
 import { Secret } from '../../../base/secret.ts'
+import { warmUpUnit, warmUpUnitPath } from '../../../evm/warm-up/place.ts'
 import { ballastDir } from '../../../evnode/config/throwaway.ts'
 import { homeFiles, initArgv } from '../../../evnode/home.ts'
+import { guardFiles } from '../../../host/guard/member-guard.ts'
+import { asServiceUser } from '../../../host/service-user.ts'
+import { permitDropInPath, unitPath } from '../../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { warmUpUnit, warmUpUnitPath } from '../../shared/evm/warm-up/place.ts'
-import { guardFiles } from '../../shared/host/guard/member-guard.ts'
-import { asServiceUser } from '../../shared/host/service-user.ts'
-import { permitDropInPath, unitPath } from '../../shared/host/systemd/unit-files.ts'
 
 /** Marks a home that a rehearsal installed, and names its chain; only a marked home is ever removed. */
 const markName = '.evha-rehearsal'

@@ -1,10 +1,11 @@
 import { blocked, usage } from '../../../base/errors.ts'
+import { silence } from '../../../evm/client-state.ts'
+import { clientOn, executionOn } from '../../../evm/execution.ts'
 import { type ExecutionClient, noFeeRecipient, usualClient } from '../../../evnode/execution.ts'
 import { withoutLogin } from '../../../evnode/rpc/json-rpc.ts'
-import { silence } from '../../shared/evm/client-state.ts'
-import { clientOn, executionOn } from '../../shared/evm/execution.ts'
-import { onEach } from '../../shared/run-command.ts'
-import type { Host, StepContext } from '../../shared/step.ts'
+import { onEach } from '../../../step/run-command.ts'
+import type { Host } from '../../../step/step.ts'
+import type { MigrationContext } from '../facts.ts'
 
 /** For one question to a client on its own host. */
 const timeoutMs = 3_000
@@ -15,7 +16,7 @@ const timeoutMs = 3_000
  * chain, least of all of production. Throws EvhaError 'usage' or 'blocked'.
  */
 export async function throwawayClient(
-  context: StepContext,
+  context: MigrationContext,
   production: ExecutionClient | null,
 ): Promise<ExecutionClient> {
   const feeRecipient = production?.feeRecipient ?? noFeeRecipient
@@ -25,7 +26,7 @@ export async function throwawayClient(
   return { ...own, feeRecipient }
 }
 
-async function untouchedOn(context: StepContext, host: Host): Promise<ExecutionClient> {
+async function untouchedOn(context: MigrationContext, host: Host): Promise<ExecutionClient> {
   const { name } = host.spec
   const client = clientOn(host, usualClient)
   const url = withoutLogin(client.ethUrl)

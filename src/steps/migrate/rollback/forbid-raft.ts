@@ -1,21 +1,21 @@
-import { onReachable } from '../../shared/cluster/reach.ts'
-import { deadManFiles } from '../../shared/dead-man/place.ts'
-import type { Facts } from '../../shared/facts.ts'
-import { fencedFile } from '../../shared/host/fence/key-aside.ts'
-import { listPermits } from '../../shared/host/fence/permits.ts'
-import { fileExists } from '../../shared/host/files/swap.ts'
-import { isUp } from '../../shared/host/systemd/systemd.ts'
-import { isUnitUp, unitStateOn } from '../../shared/host/systemd/unit-state.ts'
-import { runOk, stuck } from '../../shared/run-command.ts'
-import { done, type Host, notYet, type Step, type StepContext, type Verdict } from '../../shared/step.ts'
-import { holdInWords } from '../../shared/traffic/intake.ts'
+import { onReachable } from '../../../cluster/reach.ts'
+import { deadManFiles } from '../../../host/dead-man/place.ts'
+import { fencedFile } from '../../../host/fence/key-aside.ts'
+import { listPermits } from '../../../host/fence/permits.ts'
+import { fileExists } from '../../../host/files/swap.ts'
+import { isUp } from '../../../host/systemd/systemd.ts'
+import { isUnitUp, unitStateOn } from '../../../host/systemd/unit-state.ts'
+import { runOk, stuck } from '../../../step/run-command.ts'
+import { done, type Host, notYet, type Verdict } from '../../../step/step.ts'
+import { holdInWords } from '../../../traffic/intake.ts'
+import type { MigrationContext, MigrationFacts, MigrationStep } from '../facts.ts'
 import { holdDown, keepDown } from './hold-down.ts'
 import { mustAnswer } from './unseen.ts'
 
 const noWayBack =
   'the cluster is being stopped; if evha is lost, the hosts start it again until the commit is taken back'
 
-export const stopAll: Step<'stopAll'> = {
+export const stopAll: MigrationStep<'stopAll'> = {
   name: 'stopAll',
   plan: ({ nodes, runbook }) => [
     `arm a dead-man switch on each host: after ${runbook.window.deadManSeconds} s without a heartbeat of this workstation it starts its member again`,
@@ -38,7 +38,7 @@ export const stopAll: Step<'stopAll'> = {
  * Stops, fences and disables so many members that no quorum can form, not even after a reboot, unless their keepers
  * act.
  */
-export const forbidRaft: Step<'forbidRaft'> = {
+export const forbidRaft: MigrationStep<'forbidRaft'> = {
   name: 'forbidRaft',
   plan: (context) => [
     `set the key of ${context.source.spec.name} aside, so that a node started by hand signs nothing while evha reads the stores`,
@@ -67,9 +67,9 @@ export const forbidRaft: Step<'forbidRaft'> = {
 
 /** Counts the forbidden members; the source must be among them. */
 async function inspectForbidden(
-  context: StepContext,
+  context: MigrationContext,
   keepers: Keepers,
-): Promise<Verdict<Facts['forbidRaft']>> {
+): Promise<Verdict<MigrationFacts['forbidRaft']>> {
   const forbidden: string[] = []
   await onReachable(context, context.nodes, async (host) => {
     if (await isForbidden(context, host, keepers)) forbidden.push(host.spec.name)
@@ -89,10 +89,10 @@ async function inspectForbidden(
 type Keepers = 'keepers may stand' | 'no keeper'
 
 /** n - q + 1, which leaves fewer than a quorum. */
-const membersToForbid = ({ nodes, quorum }: Pick<StepContext, 'nodes' | 'quorum'>) =>
+const membersToForbid = ({ nodes, quorum }: Pick<MigrationContext, 'nodes' | 'quorum'>) =>
   nodes.length - quorum + 1
 
-async function isForbidden(context: StepContext, host: Host, keepers: Keepers): Promise<boolean> {
+async function isForbidden(context: MigrationContext, host: Host, keepers: Keepers): Promise<boolean> {
   const permits = await runOk(context, host, listPermits(host.spec))
   const unit = await unitStateOn(context, host)
   if (permits.includes('raft')) return false
@@ -104,12 +104,12 @@ async function isForbidden(context: StepContext, host: Host, keepers: Keepers): 
 }
 
 /** Before stores are read: no member runs, and only its keeper could start one. */
-export const mustBeHeld = (context: StepContext) => mustBe(context, 'keepers may stand')
+export const mustBeHeld = (context: MigrationContext) => mustBe(context, 'keepers may stand')
 
 /** Before a single sequencer starts: neither a reboot nor a keeper can bring the cluster back. */
-export const mustBeForbidden = (context: StepContext) => mustBe(context, 'no keeper')
+export const mustBeForbidden = (context: MigrationContext) => mustBe(context, 'no keeper')
 
-async function mustBe(context: StepContext, keepers: Keepers): Promise<void> {
+async function mustBe(context: MigrationContext, keepers: Keepers): Promise<void> {
   if (context.dryRun) return
   const verdict = await inspectForbidden(context, keepers)
   if (!verdict.done) throw stuck(verdict.why)

@@ -1,18 +1,19 @@
 import type { Command } from '../../../base/command.ts'
 import { EvhaError } from '../../../base/errors.ts'
-import { type InTurn, leaderFirst } from '../../shared/alone/leader-first.ts'
-import { orSilent } from '../../shared/alone/unseen.ts'
-import { heightOf } from '../../shared/chain/head.ts'
-import { onReachable } from '../../shared/cluster/reach.ts'
-import { keyOf, whileArmed } from '../../shared/dead-man/commands.ts'
-import { parseDecision, readDecisionFile } from '../../shared/host/fence/decision.ts'
-import { setKeyAside } from '../../shared/host/fence/key-aside.ts'
-import { takePermit } from '../../shared/host/fence/permits.ts'
-import { askToStop, disableUnit, killUnit } from '../../shared/host/systemd/systemd.ts'
-import { isUnitUp, unitStateOn } from '../../shared/host/systemd/unit-state.ts'
-import { runOk, stuck, until } from '../../shared/run-command.ts'
-import { fact, type Host, type StepContext } from '../../shared/step.ts'
-import { holdAndSeal } from '../../shared/traffic/intake.ts'
+import { heightOf } from '../../../chain/head.ts'
+import { onReachable } from '../../../cluster/reach.ts'
+import { type InTurn, leaderFirst } from '../../../cluster/single/leader-first.ts'
+import { orSilent } from '../../../cluster/single/unseen.ts'
+import { keyOf, whileArmed } from '../../../host/dead-man/commands.ts'
+import { parseDecision, readDecisionFile } from '../../../host/fence/decision.ts'
+import { setKeyAside } from '../../../host/fence/key-aside.ts'
+import { takePermit } from '../../../host/fence/permits.ts'
+import { askToStop, disableUnit, killUnit } from '../../../host/systemd/systemd.ts'
+import { isUnitUp, unitStateOn } from '../../../host/systemd/unit-state.ts'
+import { runOk, stuck, until } from '../../../step/run-command.ts'
+import { fact, type Host } from '../../../step/step.ts'
+import { holdAndSeal } from '../../../traffic/intake.ts'
+import type { MigrationContext } from '../facts.ts'
 import { membersOf } from '../members.ts'
 import { armKeeper, inspectKeeper } from './keeper.ts'
 import { sourceLevelAtStop } from './source-reads-da.ts'
@@ -28,7 +29,7 @@ const killTimeoutMs = 10_000
  * that, as blocks may have been made since.
  */
 export async function holdDown(
-  context: StepContext,
+  context: MigrationContext,
   when: 'first' | 'again' | 'ranked',
 ): Promise<{ readonly unreached: readonly string[] }> {
   const kept = await armKeepers(context, when === 'ranked' ? 1 : context.quorum)
@@ -53,12 +54,12 @@ export async function holdDown(
 }
 
 /** The same in a later step, for whatever came up since. A dry run has stopped nothing, and would list every stop again. */
-export async function keepDown(context: StepContext, stores?: 'ranked'): Promise<void> {
+export async function keepDown(context: MigrationContext, stores?: 'ranked'): Promise<void> {
   if (!context.dryRun) await holdDown(context, stores ?? 'again')
 }
 
 /** Only while a member runs: `holdDown` is repeated while the chain is down, and must cost nothing then. */
-async function sealFirst(context: StepContext, isFirst: boolean): Promise<void> {
+async function sealFirst(context: MigrationContext, isFirst: boolean): Promise<void> {
   if (context.runbook.traffic.route === null && !isFirst) return
   const heads = await Promise.all(context.nodes.map((host) => orSilent(() => heightOf(context, host))))
   const running = context.nodes.filter((_, k) => heads[k] !== null)
@@ -73,7 +74,7 @@ async function sealFirst(context: StepContext, isFirst: boolean): Promise<void> 
 }
 
 /** Hosts whose keeper is armed now. Throws when so many may have gone on by themselves. */
-async function armKeepers(context: StepContext, enough: number): Promise<readonly Host[]> {
+async function armKeepers(context: MigrationContext, enough: number): Promise<readonly Host[]> {
   if (!mayKeep(context)) return []
   const taken = await isTakenBack(context)
   const wanted = taken ? [context.source] : membersOf(context)
@@ -94,20 +95,21 @@ async function armKeepers(context: StepContext, enough: number): Promise<readonl
  * Nothing starts the cluster again by itself once the operator was asked, because a block may be signed twice then, or once one
  * was.
  */
-const mayKeep = ({ facts }: StepContext) => facts.stopWriters === undefined && facts.weighUnseen === undefined
+const mayKeep = ({ facts }: MigrationContext) =>
+  facts.stopWriters === undefined && facts.weighUnseen === undefined
 
 /** Whether this rollback has taken the commit back: from then on the chain is that of node-1 alone. Throws when it is silent. */
-export async function isSeenTakenBack(context: StepContext): Promise<boolean> {
+export async function isSeenTakenBack(context: MigrationContext): Promise<boolean> {
   const said = await runOk(context, context.source, readDecisionFile(context.source.spec))
   return parseDecision(said)?.decision === 'returned'
 }
 
 /** The same, or it may have: nothing is taken back before the best store is there. */
-export const isTakenBack = async (context: StepContext): Promise<boolean> =>
+export const isTakenBack = async (context: MigrationContext): Promise<boolean> =>
   (await orSilent(() => isSeenTakenBack(context))) ?? context.facts.restoreBest !== undefined
 
 async function stop(
-  context: StepContext,
+  context: MigrationContext,
   host: Host,
   careful: (command: Command) => Command,
   inTurn: InTurn,
@@ -123,7 +125,7 @@ async function stop(
 }
 
 /** The run goes on with the cluster: it is not stopped a second time unasked. */
-const overtaken = ({ run, runbook }: StepContext, wentOn: readonly string[]) =>
+const overtaken = ({ run, runbook }: MigrationContext, wentOn: readonly string[]) =>
   new EvhaError({
     kind: 'interrupted',
     message: `the hosts have ended the rollback: ${wentOn.join(', ')} heard nothing from this workstation for ${runbook.window.deadManSeconds} s, or rebooted, and started the cluster again`,

@@ -1,25 +1,26 @@
 import { changes, reads, script } from '../../../base/command.ts'
+import { armDeadMan, extendDeadline, keyOf } from '../../../host/dead-man/commands.ts'
+import { deadManFiles, deadManUnit } from '../../../host/dead-man/place.ts'
+import { watching } from '../../../host/dead-man/script.ts'
+import { type DecisionKey, readDecisionFile, textOf } from '../../../host/fence/decision.ts'
+import { allowRaft } from '../../../host/fence/permits.ts'
+import { startMember } from '../../../host/systemd/start-member.ts'
+import { startAgain } from '../../../host/systemd/systemd.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { armDeadMan, extendDeadline, keyOf } from '../../shared/dead-man/commands.ts'
-import { deadManFiles, deadManUnit } from '../../shared/dead-man/place.ts'
-import { watching } from '../../shared/dead-man/script.ts'
-import { type DecisionKey, readDecisionFile, textOf } from '../../shared/host/fence/decision.ts'
-import { allowRaft } from '../../shared/host/fence/permits.ts'
-import { startMember } from '../../shared/host/systemd/start-member.ts'
-import { startAgain } from '../../shared/host/systemd/systemd.ts'
-import { runOk } from '../../shared/run-command.ts'
-import { fact, type Host, type StepContext } from '../../shared/step.ts'
+import { runOk } from '../../../step/run-command.ts'
+import { fact, type Host } from '../../../step/step.ts'
 import { joining } from '../cutover/join-source.ts'
+import type { MigrationContext } from '../facts.ts'
 import { goingAlone } from './return-to-single.ts'
 
 // A keeper is a host's dead-man during a rollback. Until the commit is taken back, it makes the host a member again, so
 // that the cluster returns without evha. After that, the source's keeper makes it the single sequencer.
 
 /** Distinguishes this rollback from an earlier one of the same run. */
-const rollbackOf = ({ facts }: StepContext) => `rollback ${facts.weighRollback?.atMs ?? 0}`
+const rollbackOf = ({ facts }: MigrationContext) => `rollback ${facts.weighRollback?.atMs ?? 0}`
 
 /** Arms the keeper of a host, in place of any earlier dead-man, even one that has acted. */
-export async function armKeeper(context: StepContext, host: Host): Promise<void> {
+export async function armKeeper(context: MigrationContext, host: Host): Promise<void> {
   const { deadManSeconds } = context.runbook.window
   const key = keyOf(context)
   await runOk(context, host, armDeadMan(host.spec, key, deadManSeconds, keeperScript(context, host, key)))
@@ -27,11 +28,11 @@ export async function armKeeper(context: StepContext, host: Host): Promise<void>
 }
 
 /** Arms the keeper again if it has ended since the stop. */
-export async function keepArmed(context: StepContext, host: Host): Promise<void> {
+export async function keepArmed(context: MigrationContext, host: Host): Promise<void> {
   if (!context.dryRun && (await inspectKeeper(context, host)) !== 'armed') await armKeeper(context, host)
 }
 
-export function keeperScript(context: StepContext, host: Host, key: DecisionKey): string {
+export function keeperScript(context: MigrationContext, host: Host, key: DecisionKey): string {
   const { spec } = host
   const asMember = {
     start_member: startMember(spec, { stamp: fact(context, 'smoke').stamp }),
@@ -48,7 +49,7 @@ export function keeperScript(context: StepContext, host: Host, key: DecisionKey)
   })
 }
 
-const noteWentOn = (context: StepContext, spec: NodeSpec) =>
+const noteWentOn = (context: MigrationContext, spec: NodeSpec) =>
   changes(
     'note that this host has gone on by itself',
     script('printf \'%s\\n\' "$2" > "$1"\nsync "$1"', deadManFiles(spec).wentOn, rollbackOf(context)),
@@ -57,7 +58,7 @@ const noteWentOn = (context: StepContext, spec: NodeSpec) =>
 /** The state of a keeper: `wentOn` when it has made the host a member again. */
 export type KeeperState = 'armed' | 'wentOn' | 'none'
 
-export async function inspectKeeper(context: StepContext, host: Host): Promise<KeeperState> {
+export async function inspectKeeper(context: MigrationContext, host: Host): Promise<KeeperState> {
   const { armed, wentOn, watch } = deadManFiles(host.spec)
   const look = reads(
     'look at the keeper',

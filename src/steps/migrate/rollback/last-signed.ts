@@ -1,4 +1,3 @@
-import { raftLogName } from '../../../evnode/store/raft-heights.ts'
 import {
   type NodeAnswers,
   type Ranked,
@@ -7,9 +6,10 @@ import {
   type Signed,
   signedBy,
   storeUnread,
-} from '../../shared/alone/ranking.ts'
-import { hostSilent, orSilent, type Unseen } from '../../shared/alone/unseen.ts'
-import type { StepContext } from '../../shared/step.ts'
+} from '../../../cluster/single/ranking.ts'
+import { hostSilent, orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
+import { raftLogName } from '../../../evnode/store/raft-heights.ts'
+import type { MigrationContext } from '../facts.ts'
 import { membersOf } from '../members.ts'
 import { readDa } from './read-da.ts'
 
@@ -17,7 +17,7 @@ import { readDa } from './read-da.ts'
  * The highest height that may have been signed, by the stopped stores, the nodes' own logs, their Raft logs, DA and the
  * run's notes, and the store from which to continue. Silent sources are named.
  */
-export async function rankSigned(context: StepContext, daPatienceMs?: number): Promise<Ranked> {
+export async function rankSigned(context: MigrationContext, daPatienceMs?: number): Promise<Ranked> {
   const members = membersOf(context)
   const [told, da] = await Promise.all([
     Promise.all(
@@ -47,7 +47,7 @@ export async function rankSigned(context: StepContext, daPatienceMs?: number): P
 /**
  * A leader's block is in the Raft logs of a majority before it is in any store, so a quorum of these logs must be read.
  */
-function raftLogsUnread({ quorum }: StepContext, answers: readonly NodeAnswers[]): Unseen[] {
+function raftLogsUnread({ quorum }: MigrationContext, answers: readonly NodeAnswers[]): Unseen[] {
   if (answers.filter(({ raftLog }) => raftLog !== null).length >= quorum) return []
   const unread = answers.filter(({ raftLog }) => raftLog === null).map(({ host }) => host.spec.name)
   // Silent hosts have their own entry.

@@ -1,9 +1,9 @@
-import { askStore } from '../../shared/chain/offline-height.ts'
-import { onReachable } from '../../shared/cluster/reach.ts'
-import type { Facts } from '../../shared/facts.ts'
-import { onEach } from '../../shared/run-command.ts'
-import { done, notYet, type Step, type StepContext } from '../../shared/step.ts'
+import { askStore } from '../../../chain/offline-height.ts'
+import { onReachable } from '../../../cluster/reach.ts'
+import { onEach } from '../../../step/run-command.ts'
+import { done, notYet } from '../../../step/step.ts'
 import { guardDir } from '../cutover/guard.ts'
+import type { MigrationContext, MigrationFacts, MigrationStep } from '../facts.ts'
 import { membersOf } from '../members.ts'
 import { mustBeHeld } from './forbid-raft.ts'
 import { keepDown } from './hold-down.ts'
@@ -15,7 +15,7 @@ import { askOperator, silentAmong } from './unseen.ts'
  * a height twice. Stores, the nodes' own logs, their Raft logs, DA and the run's notes all count; when one is silent,
  * the operator decides.
  */
-export const rankStores: Step<'rankStores'> = {
+export const rankStores: MigrationStep<'rankStores'> = {
   name: 'rankStores',
   plan: () => [
     "read the height of every member's stopped store, of all logs and Raft logs and of DA; take a store that has the highest",
@@ -42,7 +42,7 @@ export const rankStores: Step<'rankStores'> = {
 }
 
 /** A dry run reads no store. The source has the best one unless it is behind. */
-async function assumeRanking(context: StepContext): Promise<Facts['rankStores']> {
+async function assumeRanking(context: MigrationContext): Promise<MigrationFacts['rankStores']> {
   await onReachable(context, membersOf(context), async (host) => {
     await askStore(context, host)
   })
@@ -50,7 +50,7 @@ async function assumeRanking(context: StepContext): Promise<Facts['rankStores']>
 }
 
 /** A store is read under its lock, so restarted nodes are stopped and the window's guard releases it. */
-export async function freeStores(context: StepContext, stores?: 'ranked'): Promise<void> {
+export async function freeStores(context: MigrationContext, stores?: 'ranked'): Promise<void> {
   await keepDown(context, stores)
   await mustBeHeld(context)
   await onEach([context.source], ({ remote }) => context.ops.killDetached(remote, guardDir(context)))

@@ -1,11 +1,11 @@
-import { type AnsweringDa, daUnseen, firstThatAnswers, readBack } from '../../shared/alone/ask-da.ts'
-import { orSilent, type Unseen } from '../../shared/alone/unseen.ts'
-import { readBlock } from '../../shared/chain/blocks.ts'
-import type { Facts } from '../../shared/facts.ts'
-import { fact, type StepContext } from '../../shared/step.ts'
+import { readBlock } from '../../../chain/blocks.ts'
+import { type AnsweringDa, daUnseen, firstThatAnswers, readBack } from '../../../cluster/single/ask-da.ts'
+import { orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
+import { fact } from '../../../step/step.ts'
+import type { MigrationContext, MigrationFacts } from '../facts.ts'
 
 /** How far DA was read, and the highest block of the chain there. */
-export type DaRead = NonNullable<Facts['weighRollback']['da']>
+export type DaRead = NonNullable<MigrationFacts['weighRollback']['da']>
 
 /** How long to wait for a restarting DA node. */
 const restartsMs = 15_000
@@ -18,7 +18,7 @@ const headsApart = 1
  * each host in turn. An `Unseen` names the missing part.
  */
 export async function readDa(
-  context: StepContext,
+  context: MigrationContext,
   before: DaRead | null,
   patienceMs = restartsMs,
 ): Promise<DaRead | Unseen> {
@@ -37,7 +37,7 @@ export async function readDa(
 }
 
 /** DA's height before the cluster could submit; null when nobody saw it. */
-async function firstHeight(context: StepContext): Promise<number | null> {
+async function firstHeight(context: MigrationContext): Promise<number | null> {
   const { daHeight } = fact(context, 'arm')
   if (daHeight !== null) return daHeight
   const last = context.facts.stopSource?.height
@@ -49,7 +49,11 @@ async function firstHeight(context: StepContext): Promise<number | null> {
   return null
 }
 
-async function readToHead(context: StepContext, da: AnsweringDa, before: DaRead): Promise<DaRead | string> {
+async function readToHead(
+  context: MigrationContext,
+  da: AnsweringDa,
+  before: DaRead,
+): Promise<DaRead | string> {
   if (da.head < before.upTo - headsApart) return `its height is ${da.head}, lower than ${before.upTo} before`
   const read = await readBack(context, da, before.upTo + 1)
   if (typeof read === 'string') return read

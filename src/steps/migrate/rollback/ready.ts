@@ -1,16 +1,17 @@
-import { hostSilent, orSilent, type Unseen } from '../../shared/alone/unseen.ts'
-import { whyStoreIsMute } from '../../shared/chain/offline-height.ts'
-import { proveWayBack } from '../../shared/container/way-back.ts'
-import { heldBy } from '../../shared/host/fence/hold.ts'
-import { fencedFile, keyAsidePath } from '../../shared/host/fence/key-aside.ts'
-import { digests, readDigests } from '../../shared/host/files/files.ts'
-import { inspectResources } from '../../shared/host/inspect.ts'
-import { highestInRaftLogOf } from '../../shared/host/raft-heights.ts'
-import { isUp } from '../../shared/host/systemd/systemd.ts'
-import { configPath, kept, unitPath } from '../../shared/host/systemd/unit-files.ts'
-import { roomFindings } from '../../shared/preflight/resource-findings.ts'
-import { runOk } from '../../shared/run-command.ts'
-import { fact, type Host, type StepContext } from '../../shared/step.ts'
+import { whyStoreIsMute } from '../../../chain/offline-height.ts'
+import { roomFindings } from '../../../check/preflight/resource-findings.ts'
+import { proveWayBack } from '../../../cluster/single/container.ts'
+import { hostSilent, orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
+import { heldBy } from '../../../host/fence/hold.ts'
+import { fencedFile, keyAsidePath } from '../../../host/fence/key-aside.ts'
+import { digests, readDigests } from '../../../host/files/files.ts'
+import { inspectResources } from '../../../host/inspect.ts'
+import { highestInRaftLogOf } from '../../../host/raft-heights.ts'
+import { isUp } from '../../../host/systemd/systemd.ts'
+import { configPath, kept, unitPath } from '../../../host/systemd/unit-files.ts'
+import { runOk } from '../../../step/run-command.ts'
+import { fact, type Host } from '../../../step/step.ts'
+import type { MigrationContext } from '../facts.ts'
 import { membersOf } from '../members.ts'
 import { type DaRead, readDa } from './read-da.ts'
 
@@ -38,7 +39,7 @@ interface HostReady {
 const raftLogReads = 3
 
 /** Asks every host and DA everything that the rollback will need; the cluster does not notice it. */
-export async function inspectAhead(context: StepContext): Promise<Ready> {
+export async function inspectAhead(context: MigrationContext): Promise<Ready> {
   const { source, nodes, quorum } = context
   const members = membersOf(context)
   const container = await orSilent(() => proveWayBack(context, source))
@@ -87,7 +88,7 @@ const raftLogsUnread = (hosts: readonly Host[]): Unseen => ({
   cure: `make these directories readable: ${hosts.map(({ spec }) => `${spec.raftDir} on ${spec.name}`).join(', ')}`,
 })
 
-async function inspectHost(context: StepContext, host: Host, isMember: boolean): Promise<HostReady> {
+async function inspectHost(context: MigrationContext, host: Host, isMember: boolean): Promise<HostReady> {
   const { spec } = host
   const [{ resources, unit }, mute, raftLogRead] = await Promise.all([
     inspectResources(context, host),
@@ -117,14 +118,14 @@ async function inspectHost(context: StepContext, host: Host, isMember: boolean):
   }
 }
 
-async function canReadRaftLog(context: StepContext, host: Host): Promise<boolean> {
+async function canReadRaftLog(context: MigrationContext, host: Host): Promise<boolean> {
   for (let look = 0; look < raftLogReads; look++)
     if ((await highestInRaftLogOf(context, host)) !== null) return true
   return false
 }
 
 /** The old config, unit and key of the source: where the cutover kept them, or still in their places. */
-async function oldFiles(context: StepContext): Promise<Pick<Ready, 'inTheWay' | 'unseen'>> {
+async function oldFiles(context: MigrationContext): Promise<Pick<Ready, 'inTheWay' | 'unseen'>> {
   const { source } = context
   const { spec } = source
   const { sourceConfigSha256, sourceUnitSha256 } = fact(context, 'check')

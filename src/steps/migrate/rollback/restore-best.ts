@@ -1,16 +1,17 @@
-import { dropBest, readWhole, stageBestStore } from '../../shared/alone/best-store.ts'
-import { offlineHeight } from '../../shared/chain/offline-height.ts'
-import { onReachable } from '../../shared/cluster/reach.ts'
-import { moveRaftDirAside } from '../../shared/host/files/stamp.ts'
-import { fileExists } from '../../shared/host/files/swap.ts'
-import { runOk, stuck } from '../../shared/run-command.ts'
-import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
+import { offlineHeight } from '../../../chain/offline-height.ts'
+import { onReachable } from '../../../cluster/reach.ts'
+import { dropBest, readWhole, stageBestStore } from '../../../cluster/single/best-store.ts'
+import { moveRaftDirAside } from '../../../host/files/stamp.ts'
+import { fileExists } from '../../../host/files/swap.ts'
+import { runOk, stuck } from '../../../step/run-command.ts'
+import { done, fact, type Host, notYet } from '../../../step/step.ts'
+import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { isSeenTakenBack, isTakenBack } from './hold-down.ts'
 import { freeStores } from './rank-stores.ts'
 import { endPeers, takeBack } from './take-back.ts'
 import { askOperator, mustAnswer } from './unseen.ts'
 
-export const restoreBest: Step<'restoreBest'> = {
+export const restoreBest: MigrationStep<'restoreBest'> = {
   name: 'restoreBest',
   plan: ({ source }) => [
     `copy the best store to a place beside that of ${source.spec.name}, unless it is its own; it replaces the old store once there is no way back to the cluster`,
@@ -44,13 +45,13 @@ export const restoreBest: Step<'restoreBest'> = {
 }
 
 /** The note beside a complete copy. */
-function saysOf(context: StepContext): string {
+function saysOf(context: MigrationContext): string {
   const { target, best } = fact(context, 'rankStores')
   return `${best} ${target}`
 }
 
 /** A node that was started outside its unit since the ranking may have signed blocks that the copy would remove. */
-async function refuseGrown(context: StepContext): Promise<void> {
+async function refuseGrown(context: MigrationContext): Promise<void> {
   if (context.dryRun) return
   const { name } = context.source.spec
   const { target } = fact(context, 'rankStores')
@@ -64,14 +65,14 @@ async function refuseGrown(context: StepContext): Promise<void> {
     ])
 }
 
-function bestHost(context: StepContext): Host {
+function bestHost(context: MigrationContext): Host {
   const { best } = fact(context, 'rankStores')
   const host = context.nodes.find(({ spec }) => spec.name === best)
   if (host === undefined) throw stuck(`${best} is not among the nodes`)
   return host
 }
 
-export const moveRaftDirs: Step<'moveRaftDirs'> = {
+export const moveRaftDirs: MigrationStep<'moveRaftDirs'> = {
   name: 'moveRaftDirs',
   plan: ({ nodes, quorum, source }) => [
     `stop the dead-man switches of ${nodes.length - quorum} peers: from then on no quorum forms without ${source.spec.name}`,

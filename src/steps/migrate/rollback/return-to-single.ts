@@ -1,19 +1,20 @@
 import { type Command, changes, script } from '../../../base/command.ts'
+import { putBestInPlace } from '../../../cluster/single/best-store.ts'
 import { permitDropIn } from '../../../evnode/unit/permit.ts'
-import { putBestInPlace } from '../../shared/alone/best-store.ts'
-import { putKeyBack } from '../../shared/host/fence/key-aside.ts'
-import { removeMemberFence } from '../../shared/host/fence/member-fence.ts'
-import { givePermit, permitDirs } from '../../shared/host/fence/permits.ts'
-import { removeGuard } from '../../shared/host/guard/member-guard.ts'
-import { enableUnit, reloadUnits } from '../../shared/host/systemd/systemd.ts'
-import { configPath, kept, permitDropInPath, unitPath } from '../../shared/host/systemd/unit-files.ts'
-import { fact, type StepContext } from '../../shared/step.ts'
+import { putKeyBack } from '../../../host/fence/key-aside.ts'
+import { removeMemberFence } from '../../../host/fence/member-fence.ts'
+import { givePermit, permitDirs } from '../../../host/fence/permits.ts'
+import { removeGuard } from '../../../host/guard/member-guard.ts'
+import { enableUnit, reloadUnits } from '../../../host/systemd/systemd.ts'
+import { configPath, kept, permitDropInPath, unitPath } from '../../../host/systemd/unit-files.ts'
+import { fact } from '../../../step/step.ts'
+import type { MigrationContext } from '../facts.ts'
 
 /**
  * The commands that make the source the single sequencer again after a rollback has taken the commit back, up to its
  * start. Each is safe to repeat, so the run and the source's dead-man may both run them, even at the same moment.
  */
-export function goingAlone(context: StepContext): readonly Command[] {
+export function goingAlone(context: MigrationContext): readonly Command[] {
   const { spec } = context.source
   return [
     putBestInPlace(spec),
@@ -29,7 +30,7 @@ export function goingAlone(context: StepContext): readonly Command[] {
 }
 
 /** Restores config, unit and drop-ins as check found them; without a cutover they are in their places already. */
-function oldFilesBack(context: StepContext): Command {
+function oldFilesBack(context: MigrationContext): Command {
   const { spec } = context.source
   const old = kept(spec)
   const dropIns = fact(context, 'check').sourceDropIns
@@ -50,7 +51,7 @@ done`,
   )
 }
 
-function dropInBack({ source: { spec } }: StepContext): Command {
+function dropInBack({ source: { spec } }: MigrationContext): Command {
   const dirs = permitDirs(spec)
   const text = permitDropIn({ mode: 'single', durableDir: dirs.durable, volatileDir: dirs.volatile })
   return changes(

@@ -1,14 +1,16 @@
 import { EvhaError } from '../../../base/errors.ts'
-import { orSilent, type Unseen } from '../../shared/alone/unseen.ts'
-import { boundDigest, planFields } from '../../shared/approval-digest.ts'
-import { heightOf } from '../../shared/chain/head.ts'
-import type { GateEvidence } from '../../shared/facts.ts'
-import { done, readsOnly, type Step, type StepContext } from '../../shared/step.ts'
-import { routeRows } from '../../shared/traffic/keep-route.ts'
+import { heightOf } from '../../../chain/head.ts'
+import { orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
+import { boundDigest } from '../../../step/approval-digest.ts'
+import type { GateEvidence } from '../../../step/facts.ts'
+import { done, readsOnly } from '../../../step/step.ts'
+import { routeRows } from '../../../traffic/keep-route.ts'
+import type { MigrationContext, MigrationStep } from '../facts.ts'
+import { planFields } from '../gates/plan-fields.ts'
 import { inspectAhead, type Ready } from './ready.ts'
 import { sourceReadsDa } from './source-reads-da.ts'
 
-export const collectRollbackEvidence: Step<'weighRollback'> = {
+export const collectRollbackEvidence: MigrationStep<'weighRollback'> = {
   name: 'weighRollback',
   plan: () => [
     'check everything that the rollback will need on every host and on DA, while the cluster still runs',
@@ -64,7 +66,7 @@ const daRow = ({ da }: Ready): GateEvidence['evidence'] =>
  * While the cluster produces, missing sources must be fixed first. When it is down already, continuing loses
  * nothing, and the operator decides about sources that cannot be read.
  */
-function refuseUnready({ chosen }: StepContext, { runs, inTheWay, unseen }: Ready): void {
+function refuseUnready({ chosen }: MigrationContext, { runs, inTheWay, unseen }: Ready): void {
   if (!runs) return
   const missing = chosen === 'unseen' ? inTheWay : [...inTheWay, ...unseen]
   if (missing.length === 0) return

@@ -1,17 +1,18 @@
 import { EvhaError } from '../../../base/errors.ts'
-import { dropBest } from '../../shared/alone/best-store.ts'
-import { heightOf } from '../../shared/chain/head.ts'
-import { lazyMs } from '../../shared/chain/lazy.ts'
-import { onReachable } from '../../shared/cluster/reach.ts'
-import { endDeadMan } from '../../shared/dead-man/commands.ts'
-import { fencedFile, putKeyBack } from '../../shared/host/fence/key-aside.ts'
-import { allowRaft, listPermits } from '../../shared/host/fence/permits.ts'
-import { fileExists } from '../../shared/host/files/swap.ts'
-import { staged } from '../../shared/host/systemd/unit-files.ts'
-import { runOk, stuck, until } from '../../shared/run-command.ts'
-import { done, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
-import { release } from '../../shared/traffic/intake.ts'
+import { heightOf } from '../../../chain/head.ts'
+import { lazyMs } from '../../../chain/lazy.ts'
+import { onReachable } from '../../../cluster/reach.ts'
+import { dropBest } from '../../../cluster/single/best-store.ts'
+import { endDeadMan } from '../../../host/dead-man/commands.ts'
+import { fencedFile, putKeyBack } from '../../../host/fence/key-aside.ts'
+import { allowRaft, listPermits } from '../../../host/fence/permits.ts'
+import { fileExists } from '../../../host/files/swap.ts'
+import { staged } from '../../../host/systemd/unit-files.ts'
+import { runOk, stuck, until } from '../../../step/run-command.ts'
+import { done, type Host, notYet } from '../../../step/step.ts'
+import { release } from '../../../traffic/intake.ts'
 import { startPeer } from '../cutover/start-peer.ts'
+import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { membersOf } from '../members.ts'
 import { isTakenBack } from './hold-down.ts'
 
@@ -19,7 +20,7 @@ import { isTakenBack } from './hold-down.ts'
 const leadsTimeoutMs = 90_000
 
 /** Gives the rollback up for the cluster: starts every former member from its own store and Raft log. */
-export const startAgain: Step<'startAgain'> = {
+export const startAgain: MigrationStep<'startAgain'> = {
   name: 'startAgain',
   plan: ({ nodes }) => [`restore the Raft permits of ${nodes.length} members, and start them as they were`],
   precheck: async (context) => {
@@ -62,7 +63,7 @@ export const startAgain: Step<'startAgain'> = {
 }
 
 /** The heads of the members that answer, by name. */
-async function heightsOf(context: StepContext): Promise<Map<string, number>> {
+async function heightsOf(context: MigrationContext): Promise<Map<string, number>> {
   const asked = membersOf(context).map(async (host) => {
     const height = await heightOf(context, host).catch(() => null)
     return height === null ? [] : [[host.spec.name, height] as const]
@@ -71,7 +72,7 @@ async function heightsOf(context: StepContext): Promise<Map<string, number>> {
 }
 
 /** A new leader waits for a silent DA before its first block (node.md: DA at a start). A lazy chain owes no block. */
-async function makesBlock(context: StepContext, head: number, timeoutMs: number): Promise<boolean> {
+async function makesBlock(context: MigrationContext, head: number, timeoutMs: number): Promise<boolean> {
   if (lazyMs(context) > 0) return true
   const risen = await until(context, { timeoutMs, everyMs: 250, dryRun: true }, async () => {
     context.passing('waiting for a new block; a leader first asks DA, for up to a minute')
@@ -81,7 +82,7 @@ async function makesBlock(context: StepContext, head: number, timeoutMs: number)
 }
 
 /** False for a host that never was a member; the next step lets it join. */
-async function startMemberAgain(context: StepContext, host: Host): Promise<boolean> {
+async function startMemberAgain(context: MigrationContext, host: Host): Promise<boolean> {
   const { spec } = host
   if (!(await wasMember(context, host))) return false
   if (host === context.source) await runOk(context, host, putKeyBack(spec))
@@ -97,7 +98,7 @@ async function startMemberAgain(context: StepContext, host: Host): Promise<boole
 }
 
 /** Members without their permit or key, which would not restart after an end. */
-async function notGivenBack(context: StepContext): Promise<string[]> {
+async function notGivenBack(context: MigrationContext): Promise<string[]> {
   const left: string[] = []
   await onReachable(context, membersOf(context), async (host) => {
     if (!(await wasMember(context, host))) return
@@ -112,7 +113,7 @@ async function notGivenBack(context: StepContext): Promise<string[]> {
  * A source whose staged unit is still there never became a member. A node without its Raft directory would bootstrap a
  * cluster of its own.
  */
-async function wasMember(context: StepContext, host: Host): Promise<boolean> {
+async function wasMember(context: MigrationContext, host: Host): Promise<boolean> {
   if (host === context.source && (await fileExists(context, host, staged(host.spec).unit))) return false
   return fileExists(context, host, host.spec.raftDir)
 }

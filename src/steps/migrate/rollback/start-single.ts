@@ -1,38 +1,39 @@
 import { EvhaError } from '../../../base/errors.ts'
-import { firstBlockAlone } from '../../shared/alone/first-block.ts'
-import { downtimeAfter } from '../../shared/chain/downtime.ts'
-import { lazyMs, lazyWords } from '../../shared/chain/lazy.ts'
-import { onReachable } from '../../shared/cluster/reach.ts'
-import { daWaitMs } from '../../shared/cluster/start.ts'
-import { keyOf, removeDeadMan } from '../../shared/dead-man/commands.ts'
-import { clientsBack } from '../../shared/evm/clients-back.ts'
-import { removeFullNode } from '../../shared/evm/warm-up/end.ts'
-import { hasClients } from '../../shared/evm/warm-up/warm-up.ts'
-import { claimLeft, endClaim } from '../../shared/host/fence/claim.ts'
-import { changeDecision } from '../../shared/host/fence/decision.ts'
-import { removeMemberFence } from '../../shared/host/fence/member-fence.ts'
-import { beforeDir, bringOwnFiles } from '../../shared/host/files/before.ts'
-import { installInOrder } from '../../shared/host/files/install-file.ts'
-import { fileExists } from '../../shared/host/files/swap.ts'
-import { removeGuard } from '../../shared/host/guard/member-guard.ts'
-import { isUp, reloadUnits, startAgain } from '../../shared/host/systemd/systemd.ts'
-import { permitDropInPath } from '../../shared/host/systemd/unit-files.ts'
-import { isUnitUp, unitStateOn } from '../../shared/host/systemd/unit-state.ts'
-import { helpersLeft } from '../../shared/member/helpers.ts'
-import { dropInFor } from '../../shared/member/install-base.ts'
-import { endWaitingContainer } from '../../shared/member/install-container.ts'
-import { runOk } from '../../shared/run-command.ts'
-import { done, fact, type Host, notYet, type Step, type StepContext } from '../../shared/step.ts'
-import { release } from '../../shared/traffic/intake.ts'
-import { single } from '../../shared/traffic/proxy-config.ts'
-import { seenUsers } from '../../shared/traffic/users.ts'
+import { downtimeAfter } from '../../../chain/downtime.ts'
+import { lazyMs, lazyWords } from '../../../chain/lazy.ts'
+import { helpersLeft } from '../../../cluster/member/helpers.ts'
+import { dropInFor } from '../../../cluster/member/install-base.ts'
+import { endWaitingContainer } from '../../../cluster/member/install-container.ts'
+import { onReachable } from '../../../cluster/reach.ts'
+import { firstBlockAlone } from '../../../cluster/single/first-block.ts'
+import { daWaitMs } from '../../../cluster/start.ts'
+import { clientsBack } from '../../../evm/clients-back.ts'
+import { removeFullNode } from '../../../evm/warm-up/end.ts'
+import { hasClients } from '../../../evm/warm-up/warm-up.ts'
+import { keyOf, removeDeadMan } from '../../../host/dead-man/commands.ts'
+import { claimLeft, endClaim } from '../../../host/fence/claim.ts'
+import { changeDecision } from '../../../host/fence/decision.ts'
+import { removeMemberFence } from '../../../host/fence/member-fence.ts'
+import { beforeDir, bringOwnFiles } from '../../../host/files/before.ts'
+import { installInOrder } from '../../../host/files/install-file.ts'
+import { fileExists } from '../../../host/files/swap.ts'
+import { removeGuard } from '../../../host/guard/member-guard.ts'
+import { isUp, reloadUnits, startAgain } from '../../../host/systemd/systemd.ts'
+import { permitDropInPath } from '../../../host/systemd/unit-files.ts'
+import { isUnitUp, unitStateOn } from '../../../host/systemd/unit-state.ts'
+import { runOk } from '../../../step/run-command.ts'
+import { done, fact, type Host, notYet } from '../../../step/step.ts'
+import { release } from '../../../traffic/intake.ts'
+import { single } from '../../../traffic/proxy-config.ts'
+import { seenUsers } from '../../../traffic/users.ts'
+import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { mustBeForbidden } from './forbid-raft.ts'
 import { keepArmed } from './keeper.ts'
 import { goingAlone } from './return-to-single.ts'
 
 const newBlockTimeoutMs = 60_000
 
-export const startSingle: Step<'startSingle'> = {
+export const startSingle: MigrationStep<'startSingle'> = {
   name: 'startSingle',
   plan: ({ source }) => [
     `restore the old config, the old unit and the key of ${source.spec.name}, and start it as the single sequencer`,
@@ -63,7 +64,7 @@ export const startSingle: Step<'startSingle'> = {
 }
 
 /** A peer that does not answer keeps evha's files, behind the fence; the chain continues without it. */
-async function ownFilesAgain(context: StepContext, peer: Host): Promise<void> {
+async function ownFilesAgain(context: MigrationContext, peer: Host): Promise<void> {
   try {
     // A finish that failed may have moved the fence into the unit that is replaced now.
     if (!(await fileExists(context, peer, permitDropInPath(peer.spec))))
@@ -78,7 +79,7 @@ async function ownFilesAgain(context: StepContext, peer: Host): Promise<void> {
   }
 }
 
-export const seeSingleBlock: Step<'seeSingleBlock'> = {
+export const seeSingleBlock: MigrationStep<'seeSingleBlock'> = {
   name: 'seeSingleBlock',
   plan: ({ source }) => [`wait for a new block of ${source.spec.name}`],
   apply: async (context) => {

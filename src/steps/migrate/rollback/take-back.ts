@@ -1,21 +1,22 @@
 import { type Command, script } from '../../../base/command.ts'
 import { EvhaError } from '../../../base/errors.ts'
-import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { onReachable } from '../../shared/cluster/reach.ts'
-import { stopForGood } from '../../shared/cluster/stop.ts'
+import { onReachable } from '../../../cluster/reach.ts'
+import { stopForGood } from '../../../cluster/stop.ts'
 import {
   deadManWasFirst,
   disarmDeadMan,
   keyOf,
   removeDeadMan,
   whileArmed,
-} from '../../shared/dead-man/commands.ts'
-import { changeDecision } from '../../shared/host/fence/decision.ts'
-import { permitDirs, takePermit } from '../../shared/host/fence/permits.ts'
-import { disableUnit } from '../../shared/host/systemd/systemd.ts'
-import { unitStateOn } from '../../shared/host/systemd/unit-state.ts'
-import { runOk, stuck } from '../../shared/run-command.ts'
-import type { Host, StepContext } from '../../shared/step.ts'
+} from '../../../host/dead-man/commands.ts'
+import { changeDecision } from '../../../host/fence/decision.ts'
+import { permitDirs, takePermit } from '../../../host/fence/permits.ts'
+import { disableUnit } from '../../../host/systemd/systemd.ts'
+import { unitStateOn } from '../../../host/systemd/unit-state.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
+import { runOk, stuck } from '../../../step/run-command.ts'
+import type { Host } from '../../../step/step.ts'
+import type { MigrationContext } from '../facts.ts'
 import { membersOf } from '../members.ts'
 import { mustBeForbidden } from './forbid-raft.ts'
 import { keepDown } from './hold-down.ts'
@@ -27,7 +28,7 @@ import { keepArmed } from './keeper.ts'
  * sides, under the lock of its own keeper. If evha is lost before that, the cluster returns; if it is lost after that,
  * the source continues alone.
  */
-export async function takeBack(context: StepContext): Promise<void> {
+export async function takeBack(context: MigrationContext): Promise<void> {
   const { source } = context
   const { spec } = source
   await keepDown(context, 'ranked')
@@ -62,7 +63,7 @@ shift 2
 }
 
 /** Ends the keepers of exactly n - q peers, so that the others with the source are still a quorum. */
-async function endKeepers(context: StepContext): Promise<void> {
+async function endKeepers(context: MigrationContext): Promise<void> {
   const { peers, nodes, quorum } = context
   const members = membersOf(context)
   let left = nodes.length - quorum
@@ -80,7 +81,7 @@ async function endKeepers(context: StepContext): Promise<void> {
 }
 
 /** After the commit is taken back no peer may run again. One that does not answer finds no quorum. */
-export async function endPeers(context: StepContext): Promise<void> {
+export async function endPeers(context: MigrationContext): Promise<void> {
   await onReachable(context, context.peers, async (peer: Host) => {
     const { spec } = peer
     await runOk(context, peer, removeDeadMan(spec))

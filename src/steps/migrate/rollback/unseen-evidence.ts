@@ -1,13 +1,15 @@
-import type { Ranked } from '../../shared/alone/ranking.ts'
-import { orSilent } from '../../shared/alone/unseen.ts'
-import { boundDigest, planFields } from '../../shared/approval-digest.ts'
-import type { GateEvidence } from '../../shared/facts.ts'
-import { done, readsOnly, type Step, type StepContext } from '../../shared/step.ts'
+import type { Ranked } from '../../../cluster/single/ranking.ts'
+import { orSilent } from '../../../cluster/single/unseen.ts'
+import { boundDigest } from '../../../step/approval-digest.ts'
+import type { GateEvidence } from '../../../step/facts.ts'
+import { done, readsOnly } from '../../../step/step.ts'
+import type { MigrationContext, MigrationStep } from '../facts.ts'
+import { planFields } from '../gates/plan-fields.ts'
 import { forbidRaft } from './forbid-raft.ts'
 import { rankSigned } from './last-signed.ts'
 
 /** Shows why the rollback cannot see everything, and the risk of each way to continue. */
-export const collectUnseenEvidence: Step<'weighUnseen'> = {
+export const collectUnseenEvidence: MigrationStep<'weighUnseen'> = {
   name: 'weighUnseen',
   plan: () => ['read all available evidence once more, and show the risk of each choice'],
   ...readsOnly,
@@ -28,7 +30,7 @@ export const collectUnseenEvidence: Step<'weighUnseen'> = {
 }
 
 /** Stores are ranked only when no member can run, because a running member's store would grow. */
-async function inspectAgain(context: StepContext): Promise<Ranked> {
+async function inspectAgain(context: MigrationContext): Promise<Ranked> {
   const forbidden = await orSilent(() => forbidRaft.verify(context))
   // The earlier ranking has already waited for DA.
   if (forbidden?.done === true) return rankSigned(context, 0)
@@ -46,7 +48,10 @@ function rowsOf({ unseen, ranked }: Ranked): GateEvidence['evidence'] {
   return [...rows, ['best store', `on ${ranked.best}, ends at block ${ranked.target}`]]
 }
 
-function waysOn({ source, facts }: StepContext, { unseen, ranked, above }: Ranked): GateEvidence['evidence'] {
+function waysOn(
+  { source, facts }: MigrationContext,
+  { unseen, ranked, above }: Ranked,
+): GateEvidence['evidence'] {
   const { name } = source.spec
   const cures = [...new Set(unseen.map(({ cure }) => cure))].join('; ')
   const wait = cures === '' ? '`evha resume` continues by itself' : `${cures}; then \`evha resume\``

@@ -1,9 +1,10 @@
 import { EvhaError } from '../../../base/errors.ts'
-import { orSilent, type Unseen } from '../../shared/alone/unseen.ts'
-import { disarmDeadMan, keyOf } from '../../shared/dead-man/commands.ts'
-import { bootId } from '../../shared/host/systemd/systemd.ts'
-import { runOk, until } from '../../shared/run-command.ts'
-import type { Host, StepContext } from '../../shared/step.ts'
+import { orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
+import { disarmDeadMan, keyOf } from '../../../host/dead-man/commands.ts'
+import { bootId } from '../../../host/systemd/systemd.ts'
+import { runOk, until } from '../../../step/run-command.ts'
+import type { Host } from '../../../step/step.ts'
+import type { MigrationContext } from '../facts.ts'
 
 /** How long to wait for a rebooting host. */
 const comesBackTimeoutMs = 60_000
@@ -12,7 +13,7 @@ const comesBackTimeoutMs = 60_000
  * The step cannot continue, and waiting may never help, so the operator chooses how to continue. Each way may sign a
  * block twice, so the keepers are ended first and nothing continues by itself.
  */
-export async function askOperator(context: StepContext, unseen: readonly Unseen[]): Promise<never> {
+export async function askOperator(context: MigrationContext, unseen: readonly Unseen[]): Promise<never> {
   await Promise.all(
     context.nodes.map((host) =>
       orSilent(() => runOk(context, host, disarmDeadMan(host.spec, keyOf(context), 'nothing'))),
@@ -29,7 +30,7 @@ export async function askOperator(context: StepContext, unseen: readonly Unseen[
 
 /** Waits for hosts that may be rebooting; returns the names of those that stay silent. */
 export async function silentAmong(
-  context: StepContext,
+  context: MigrationContext,
   hosts: readonly Host[],
   timeoutMs = comesBackTimeoutMs,
 ): Promise<readonly string[]> {
@@ -43,7 +44,7 @@ export async function silentAmong(
 }
 
 /** Throws when one of these hosts stays silent, because the step needs it. */
-export async function mustAnswer(context: StepContext, hosts: readonly Host[]): Promise<void> {
+export async function mustAnswer(context: MigrationContext, hosts: readonly Host[]): Promise<void> {
   const silent = await silentAmong(context, hosts, context.chosen === null ? undefined : 0)
   if (silent.length > 0)
     await askOperator(
@@ -55,6 +56,6 @@ export async function mustAnswer(context: StepContext, hosts: readonly Host[]): 
     )
 }
 
-async function answering(context: StepContext, host: Host): Promise<boolean> {
+async function answering(context: MigrationContext, host: Host): Promise<boolean> {
   return (await orSilent(() => runOk(context, host, bootId()))) !== null
 }

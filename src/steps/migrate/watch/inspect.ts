@@ -1,10 +1,11 @@
 import { EvhaError } from '../../../base/errors.ts'
+import { daOf, signedHeaders } from '../../../chain/da/headers.ts'
+import { heightOf } from '../../../chain/head.ts'
+import { answersInOrder } from '../../../chain/in-order.ts'
 import { type Block, verifySignature } from '../../../evnode/block.ts'
 import { type DaClient, isPruned } from '../../../evnode/da.ts'
-import { daOf, signedHeaders } from '../../shared/chain/da.ts'
-import { heightOf } from '../../shared/chain/head.ts'
-import { answersInOrder } from '../../shared/chain/in-order.ts'
-import { fact, type Host, type StepContext } from '../../shared/step.ts'
+import { fact, type Host } from '../../../step/step.ts'
+import type { MigrationContext } from '../facts.ts'
 import { SignatureWatch } from './signatures.ts'
 
 /**
@@ -46,7 +47,7 @@ export class ChainInspection {
     return this.#daRead
   }
 
-  async round(context: StepContext): Promise<void> {
+  async round(context: MigrationContext): Promise<void> {
     this.#daReading ??= this.#readDa(context)
       .catch((thrown: unknown) => {
         if (thrown instanceof EvhaError) return false
@@ -64,7 +65,7 @@ export class ChainInspection {
     ])
   }
 
-  async #readNode(context: StepContext, host: Host): Promise<void> {
+  async #readNode(context: MigrationContext, host: Host): Promise<void> {
     const { name } = host.spec
     const skip = this.#skip.get(name) ?? 0
     this.#skip.set(name, skip - 1)
@@ -87,7 +88,7 @@ export class ChainInspection {
   }
 
   /** Any node can serve a block, but only the proposer can have signed it. A known signature is not verified again. */
-  #isSigned(context: StepContext, { header, hash, signature, signerPubKey }: Block): boolean {
+  #isSigned(context: MigrationContext, { header, hash, signature, signerPubKey }: Block): boolean {
     return (
       this.signatures.has(header.height, hash) ||
       (header.proposerAddress === fact(context, 'check').proposerAddress &&
@@ -103,7 +104,7 @@ export class ChainInspection {
   }
 
   /** True when it got to DA's head. */
-  async #readDa(context: StepContext): Promise<boolean> {
+  async #readDa(context: MigrationContext): Promise<boolean> {
     const through = context.nodes[this.#daThrough % context.nodes.length]
     if (through === undefined) return false
     const turn = () => {
@@ -139,7 +140,7 @@ async function orSilent(look: () => Promise<void>): Promise<void> {
 }
 
 /** The first height to read from a new node. */
-function firstOf(context: StepContext, host: Host, head: number): number {
+function firstOf(context: MigrationContext, host: Host, head: number): number {
   const noted = context.facts.fence?.noted.height ?? head
   const wanted = Math.min(head, noted) - (host === context.source ? historyBlocks : overlapBlocks)
   return Math.max(wanted, head - behindMax)

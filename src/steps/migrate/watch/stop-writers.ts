@@ -1,21 +1,22 @@
 import { type Command, changes, script } from '../../../base/command.ts'
+import { onReachable } from '../../../cluster/reach.ts'
+import { endDeadMan } from '../../../host/dead-man/commands.ts'
+import { fencedFile, setKeyAside } from '../../../host/fence/key-aside.ts'
+import { permitDirs } from '../../../host/fence/permits.ts'
+import { fileExists } from '../../../host/files/swap.ts'
+import { inspectHostState } from '../../../host/inspect.ts'
+import { isUp } from '../../../host/systemd/systemd.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { onReachable } from '../../shared/cluster/reach.ts'
-import { endDeadMan } from '../../shared/dead-man/commands.ts'
-import { fencedFile, setKeyAside } from '../../shared/host/fence/key-aside.ts'
-import { permitDirs } from '../../shared/host/fence/permits.ts'
-import { fileExists } from '../../shared/host/files/swap.ts'
-import { inspectHostState } from '../../shared/host/inspect.ts'
-import { isUp } from '../../shared/host/systemd/systemd.ts'
-import { runOk, stuck } from '../../shared/run-command.ts'
-import { done, notYet, type Step, type StepContext } from '../../shared/step.ts'
+import { runOk, stuck } from '../../../step/run-command.ts'
+import { done, notYet } from '../../../step/step.ts'
+import type { MigrationContext, MigrationStep } from '../facts.ts'
 
 /**
  * A height was signed twice: every node that may have signed it ends now, and none starts again before a human has
  * looked, after a reboot either. First all nodes at once, then the dead-man switches. The source's dead-man could have
  * restarted its node in between, so the nodes are ended once more.
  */
-export const stopWriters: Step<'stopWriters'> = {
+export const stopWriters: MigrationStep<'stopWriters'> = {
   name: 'stopWriters',
   plan: ({ nodes, source }) => [
     `take all permits of ${nodes.length} nodes and kill the nodes, all at once`,
@@ -51,7 +52,7 @@ export const stopWriters: Step<'stopWriters'> = {
   },
 }
 
-const isCommitted = ({ facts }: StepContext) =>
+const isCommitted = ({ facts }: MigrationContext) =>
   facts.decide?.decision === 'committed' || facts.readDecision?.decision === 'committed'
 
 /**

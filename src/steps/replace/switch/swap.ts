@@ -1,7 +1,7 @@
 import { type Command, changes, script, sh } from '../../../base/command.ts'
+import { deadManFiles } from '../../../host/dead-man/place.ts'
+import { stampFile } from '../../../host/files/stamp.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
-import { deadManFiles } from '../../shared/dead-man/place.ts'
-import { stampFile } from '../../shared/host/files/stamp.ts'
 import { nextPlace, switchFiles } from '../next.ts'
 
 /** Exit code of `setAside` when the old member runs again; nothing was done then. */

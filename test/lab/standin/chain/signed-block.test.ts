@@ -1,13 +1,13 @@
 import { generateKeyPairSync, sign } from 'node:crypto'
 import { expect, test } from 'vitest'
-import { blockHash, headerOf, verifySignature } from '../../../../src/evnode/block.ts'
 import {
   dataHashOfBlock,
   encodeData,
   type SignedBlock,
   signBlock,
-} from '../../../../src/lab/standin/chain/signed-block.ts'
-import { judge } from '../../../../src/lab/standin/chain/validate.ts'
+} from '../../../../lab/standin/chain/signed-block.ts'
+import { judge } from '../../../../lab/standin/chain/validate.ts'
+import { blockHash, headerOf, verifySignature } from '../../../../src/evnode/block.ts'
 import { fixture } from '../../../evnode/fixture.ts'
 
 /** A recorded block in the stand-in's form. */

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { judgeCandidate, type VoterState } from '../../../../src/lab/standin/raft/ballot.ts'
-import type { VoteRequest } from '../../../../src/lab/standin/raft/messages.ts'
+import { judgeCandidate, type VoterState } from '../../../../lab/standin/raft/ballot.ts'
+import type { VoteRequest } from '../../../../lab/standin/raft/messages.ts'
 
 const voter = (id: string) => ({ id, address: `${id}:1` })
 const voters = ['a', 'b', 'c'].map(voter)

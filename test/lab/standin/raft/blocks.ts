@@ -1,6 +1,6 @@
+import type { EntryContent } from '../../../../lab/standin/raft/entry.ts'
 import { libp2pPublicKey } from '../../../../src/evnode/block.ts'
 import { proposerAddressOf } from '../../../../src/evnode/signer.ts'
-import type { EntryContent } from '../../../../src/lab/standin/raft/entry.ts'
 
 const publicKey = Buffer.alloc(32, 1)
 const filled = (bytes: number) => Buffer.alloc(bytes, 2).toString('base64')

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { ElectionTimer } from '../../../../src/lab/standin/raft/election-timer.ts'
-import { SteadyClock } from '../../../../src/lab/standin/raft/steady-clock.ts'
+import { ElectionTimer } from '../../../../lab/standin/raft/election-timer.ts'
+import { SteadyClock } from '../../../../lab/standin/raft/steady-clock.ts'
 
 function standStill(ms: number): void {
   const until = performance.now() + ms

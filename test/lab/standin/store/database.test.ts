@@ -1,7 +1,7 @@
 import { closeSync, openSync, readdirSync, readFileSync, statSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { Database } from '../../../../src/lab/standin/store/database.ts'
+import { Database } from '../../../../lab/standin/store/database.ts'
 import { withDir } from '../scratch-dir.ts'
 
 const put = (key: string, text: string) => ({ key, value: Buffer.from(text) })

@@ -1,16 +1,16 @@
 // On a return, the dead-man switches of the peers end, and none before the member that it must stop.
 import { expect, test } from 'vitest'
 import type { Command } from '../../../../src/base/command.ts'
+import type { Host, StepContext } from '../../../../src/step/step.ts'
 import { disarm } from '../../../../src/steps/migrate/abort/return-decision.ts'
-import type { Facts } from '../../../../src/steps/shared/facts.ts'
-import type { Host, StepContext } from '../../../../src/steps/shared/step.ts'
+import type { MigrationFacts } from '../../../../src/steps/migrate/facts.ts'
+import { nodeIn } from '../../../host/locally.ts'
 import { type Answer, recording } from '../../../remote/recording.ts'
 import { unreachable } from '../../../unreachable.ts'
-import { nodeIn } from '../../shared/host/locally.ts'
 
 /** Five hosts on their return: members run on `running`, and `silent` do not answer. */
 function onTheWayBack(
-  facts: Partial<Facts>,
+  facts: Partial<MigrationFacts>,
   { running, silent }: { running: readonly string[]; silent: readonly string[] },
 ) {
   const did: string[] = []

@@ -1,9 +1,9 @@
 import type { Command } from '../../../../src/base/command.ts'
-import type { Facts } from '../../../../src/steps/shared/facts.ts'
-import { permitDropInPath } from '../../../../src/steps/shared/host/systemd/unit-files.ts'
-import type { Host, StepContext } from '../../../../src/steps/shared/step.ts'
+import { permitDropInPath } from '../../../../src/host/systemd/unit-files.ts'
+import type { Host, StepContext } from '../../../../src/step/step.ts'
+import type { MigrationFacts } from '../../../../src/steps/migrate/facts.ts'
+import { nodeIn } from '../../../host/locally.ts'
 import { type Answer, recording } from '../../../remote/recording.ts'
-import { nodeIn } from '../../shared/host/locally.ts'
 
 const names = ['node-1', 'node-2', 'node-3', 'node-4', 'node-5']
 export const warm = ['node-2', 'node-3']
@@ -62,7 +62,7 @@ export function atTheDecision(
     fence: { noted: { height: 1, hash: '' }, invocation: 'fenced' },
     warmPeers: { warm, started },
     weighCommit: { digest: '', evidence: [], roundAtMs: 0 },
-  } satisfies Partial<Facts>
+  } satisfies Partial<MigrationFacts>
   const context = {
     run: 'r',
     attempt: 1,

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { proveClients } from '../../../../src/steps/migrate/cutover/prove-clients.ts'
 import { proveEqual, withClients } from '../../../../src/steps/migrate/cutover/prove-equal.ts'
-import type { Facts } from '../../../../src/steps/shared/facts.ts'
+import type { MigrationFacts } from '../../../../src/steps/migrate/facts.ts'
 import { executionHosts, type TestClient } from '../../execution-hosts.ts'
 
-const stopSource: Facts['stopSource'] = { height: 105, stopAtMs: 0, exitAtMs: 0 }
+const stopSource: MigrationFacts['stopSource'] = { height: 105, stopAtMs: 0, exitAtMs: 0 }
 const hosts = (...clients: TestClient[]) => executionHosts(clients, { stopSource })
 
 async function proved(...clients: TestClient[]) {
@@ -86,7 +86,7 @@ test('a node with another chain in its client is not started, however equal its 
 })
 
 /** The step with equal stores everywhere and a working fence, so that only the clients can stop it. */
-async function stepOver(facts: Partial<Facts>, ...clients: TestClient[]) {
+async function stepOver(facts: Partial<MigrationFacts>, ...clients: TestClient[]) {
   const { context, opened } = await executionHosts(clients, facts)
   const manifest = new Map([['000001.sst', { size: 1, digest: 'd', dataBytes: 1, touched: '1.5' }]])
   const changes = Object.fromEntries(context.nodes.map(({ spec }) => [spec.name, manifest]))
@@ -115,7 +115,7 @@ test('the step continues without a node whose client differs, but stops without 
 
 test('harm: without the clients in the proof all stores are equal, and the quorum would have a node that cannot lead', async () => {
   const without = await stepOver(
-    { check: {} as Facts['check'], stopSource },
+    { check: {} as MigrationFacts['check'], stopSource },
     {},
     { genesis: 'other' },
     'down',

@@ -1,9 +1,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import type { Command } from '../../../../src/base/command.ts'
+import type { StepContext } from '../../../../src/step/step.ts'
 import { proveEqual } from '../../../../src/steps/migrate/cutover/prove-equal.ts'
-import type { StepContext } from '../../../../src/steps/shared/step.ts'
-import { locally, nodeIn, scratch } from '../../shared/host/locally.ts'
+import { locally, nodeIn, scratch } from '../../../host/locally.ts'
 
 /** The proof over three real stores, each with this file or with none. `lose`: a fault that changes what hosts print. */
 function proof(content: string | null, lose: object = {}) {

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import type { Command } from '../../../../src/base/command.ts'
+import type { Host, StepContext } from '../../../../src/step/step.ts'
 import { seeHeight } from '../../../../src/steps/migrate/cutover/read-height.ts'
-import type { Host, StepContext } from '../../../../src/steps/shared/step.ts'
+import { nodeIn } from '../../../host/locally.ts'
 import { recording } from '../../../remote/recording.ts'
-import { nodeIn } from '../../shared/host/locally.ts'
 
 /** The sequencer ended with block 41; every store answers with `said`. */
 function afterTheProof(said: string, equal: readonly string[]) {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
+import type { NodeStart } from '../../../../src/step/facts.ts'
 import { decide } from '../../../../src/steps/migrate/cutover/decide.ts'
 import { measureAll, measureOnce, roundMaxMs } from '../../../../src/steps/migrate/cutover/round.ts'
-import type { NodeStart } from '../../../../src/steps/shared/facts.ts'
 import { atTheDecision, type Shown, started, warm } from './at-the-decision.ts'
 
 test('each host is asked once', async () => {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
+import type { Host, StepContext } from '../../../../src/step/step.ts'
 import { startingOf } from '../../../../src/steps/migrate/cutover/start-peer.ts'
-import type { Host, StepContext } from '../../../../src/steps/shared/step.ts'
+import { nodeIn } from '../../../host/locally.ts'
 import { recording } from '../../../remote/recording.ts'
-import { nodeIn } from '../../shared/host/locally.ts'
 
 const peer: Host = { spec: nodeIn('/d'), remote: recording('node-2') }
 

@@ -3,8 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import type { Command } from '../../../../src/base/command.ts'
 import { killCommand } from '../../../../src/remote/detached.ts'
+import type { Host, StepContext } from '../../../../src/step/step.ts'
 import { startRest } from '../../../../src/steps/migrate/cutover/start-rest.ts'
-import type { Host, StepContext } from '../../../../src/steps/shared/step.ts'
 import { unreachable } from '../../../unreachable.ts'
 
 const isStart = (says: string) => says.endsWith('start n.service')

@@ -1,8 +1,8 @@
 // The finish gate may have waited for days, so it does not repeat what the soak saw.
 import { expect, test } from 'vitest'
+import type { Host, StepContext } from '../../../../src/step/step.ts'
+import type { MigrationFacts } from '../../../../src/steps/migrate/facts.ts'
 import { collectFinishEvidence } from '../../../../src/steps/migrate/gates/finish-evidence.ts'
-import type { Facts } from '../../../../src/steps/shared/facts.ts'
-import type { Host, StepContext } from '../../../../src/steps/shared/step.ts'
 import { recording } from '../../../remote/recording.ts'
 import { executionHosts } from '../../execution-hosts.ts'
 
@@ -19,7 +19,7 @@ const soak = {
 }
 
 test('a client that has ended and a member that has forked since the soak are named, and the gate stays shut', async () => {
-  const facts = { soak, proveEqual: { equal: names.slice(1) } } as unknown as Partial<Facts>
+  const facts = { soak, proveEqual: { equal: names.slice(1) } } as unknown as Partial<MigrationFacts>
   const { context } = await executionHosts([{}, 'down', {}], facts)
   const nodes = context.nodes.map(({ spec, remote }) => ({
     spec,

@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest'
+import type { SeenWindows } from '../../../../src/step/window-figures.ts'
+import type { MigrationFacts } from '../../../../src/steps/migrate/facts.ts'
 import {
   predictWindow,
   replayInWords,
@@ -6,13 +8,11 @@ import {
   sumP95,
   withReplayLeft,
 } from '../../../../src/steps/migrate/gates/prediction.ts'
-import type { Facts } from '../../../../src/steps/shared/facts.ts'
-import type { SeenWindows } from '../../../../src/steps/shared/window-figures.ts'
 
 const facts = {
   check: { blockTimeMs: 1_000 },
   smoke: { startMs: { 'node-1': 700, 'node-2': 900 } },
-} as unknown as Partial<Facts>
+} as unknown as Partial<MigrationFacts>
 
 const predict = (seen: readonly SeenWindows[]) =>
   predictWindow({ facts, seen }, { roundMs: 40, pass: { lastPassMs: 180, manifestMs: 60 } })
@@ -33,7 +33,10 @@ test('every part names the origin of its figure', () => {
 })
 
 test('a start that was not seen, because the run was interrupted, does not count as a start without time', () => {
-  const unseen = { ...facts, smoke: { startMs: { 'node-1': 0, 'node-2': 0 } } } as unknown as Partial<Facts>
+  const unseen = {
+    ...facts,
+    smoke: { startMs: { 'node-1': 0, 'node-2': 0 } },
+  } as unknown as Partial<MigrationFacts>
   const parts = predictWindow(
     { facts: unseen, seen: [] },
     { roundMs: 40, pass: { lastPassMs: 180, manifestMs: 60 } },
@@ -56,7 +59,7 @@ test("a lazy chain's earlier wait for transactions is not predicted as an outage
   const lazily = {
     ...facts,
     check: { blockTimeMs: 1_000, lazyIntervalMs: 90_000 },
-  } as unknown as Partial<Facts>
+  } as unknown as Partial<MigrationFacts>
   const parts = predictWindow(
     { facts: lazily, seen: [seen] },
     { roundMs: 40, pass: { lastPassMs: 180, manifestMs: 60 } },

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
+import { readResources } from '../../../../src/host/resources.ts'
+import type { StepContext } from '../../../../src/step/step.ts'
 import { refuseUnstartable, refuseWithoutQuorum } from '../../../../src/steps/migrate/gates/startable.ts'
-import { readResources } from '../../../../src/steps/shared/host/resources.ts'
-import type { StepContext } from '../../../../src/steps/shared/step.ts'
-import { nodeIn } from '../../shared/host/locally.ts'
+import { nodeIn } from '../../../host/locally.ts'
 
 const room = 'free 1000000000 /d/home'
 const noRoom = 'free 4096 /d/home'

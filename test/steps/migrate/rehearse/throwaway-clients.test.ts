@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { ExecutionClient } from '../../../../src/evnode/execution.ts'
+import type { Host, StepContext } from '../../../../src/step/step.ts'
 import { throwawayClient } from '../../../../src/steps/migrate/rehearse/throwaway-clients.ts'
-import type { Host, StepContext } from '../../../../src/steps/shared/step.ts'
 import { executionHosts, type TestClient } from '../../execution-hosts.ts'
 
 const untouched = { head: () => 0 }

@@ -2,12 +2,12 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { deadManWasFirst, disarmDeadMan, whileArmed } from '../../../../src/host/dead-man/commands.ts'
+import { changeDecision } from '../../../../src/host/fence/decision.ts'
+import { setKeyAside } from '../../../../src/host/fence/key-aside.ts'
+import { takePermit } from '../../../../src/host/fence/permits.ts'
 import { onlyOutside } from '../../../../src/steps/migrate/rollback/take-back.ts'
-import { deadManWasFirst, disarmDeadMan, whileArmed } from '../../../../src/steps/shared/dead-man/commands.ts'
-import { changeDecision } from '../../../../src/steps/shared/host/fence/decision.ts'
-import { setKeyAside } from '../../../../src/steps/shared/host/fence/key-aside.ts'
-import { takePermit } from '../../../../src/steps/shared/host/fence/permits.ts'
-import { Ground, key, shells } from '../../shared/dead-man/ground.ts'
+import { Ground, key, shells } from '../../../host/dead-man/ground.ts'
 
 /** node-1 as a member that was stopped by a rollback. */
 async function heldDown(): Promise<Ground> {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { blockOf } from '../../../../src/evnode/block.ts'
+import type { StepContext } from '../../../../src/step/step.ts'
 import { ChainInspection } from '../../../../src/steps/migrate/watch/inspect.ts'
-import type { StepContext } from '../../../../src/steps/shared/step.ts'
 import { fixture } from '../../../evnode/fixture.ts'
 
 test('the watch reads the newest block of a node that has pruned all others', async () => {

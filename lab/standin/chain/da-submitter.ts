@@ -1,0 +1,112 @@
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
+import { encodeHeaderBlob } from '../../../src/evnode/da-blob.ts'
+import { namespaceHexOf } from '../../../src/evnode/da-namespace.ts'
+import { textOf } from '../failure.ts'
+import { type DaBlob, submitBlobs } from './da-client.ts'
+import type { DaInclusion } from './da-inclusion.ts'
+import type { Node } from './node.ts'
+import { encodeDataBlob, type SignedBlock } from './signed-block.ts'
+
+const headersKey = 'last-submitted-header-height'
+const dataKey = 'last-submitted-data-height'
+const perSubmission = 200
+const pollEveryMs = 250
+
+/**
+ * Writes headers and non-empty data to DA in batches, from the last submission in the store. A node whose store lacks a
+ * submission repeats it (node.md: Copying a store, DA).
+ */
+export class DaSubmitter {
+  readonly #node: Node
+  readonly #inclusion: DaInclusion
+  #waitingSinceMs = performance.now()
+
+  constructor(node: Node, inclusion: DaInclusion) {
+    this.#node = node
+    this.#inclusion = inclusion
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const { settings, environment, log } = this.#node
+    if (environment.privateNetwork) return
+    const delayMs = settings.daDelayMs / environment.speed
+    while (!signal.aborted) {
+      await sleep(Math.min(pollEveryMs, delayMs), undefined, { signal }).catch(() => {})
+      if (signal.aborted || performance.now() - this.#waitingSinceMs < delayMs) continue
+      this.#waitingSinceMs = performance.now()
+      try {
+        await this.#submit(signal)
+      } catch (thrown) {
+        const error = textOf(thrown)
+        if (!signal.aborted)
+          log.of('da_submitter').error('DA layer submission failed', { error, itemType: 'header' })
+      }
+    }
+    log.of('submitter').info('DA submission loop stopped')
+  }
+
+  async #submit(signal: AbortSignal): Promise<void> {
+    const { store, genesis } = this.#node
+    const { head } = store
+    const headersFrom = Math.max(genesis.initialHeight, (store.counter(headersKey) ?? 0) + 1)
+    const dataFrom = Math.max(genesis.initialHeight, (store.counter(dataKey) ?? 0) + 1)
+    await this.#send('data', this.#blocks(dataFrom, head.height), signal)
+    await this.#send('header', this.#blocks(headersFrom, head.height), signal)
+  }
+
+  async #send(item: 'header' | 'data', blocks: readonly SignedBlock[], signal: AbortSignal): Promise<void> {
+    const last = blocks.at(-1)
+    if (last === undefined) return
+    const { log, settings, store } = this.#node
+    const blobs: DaBlob[] = []
+    for (const block of blocks) {
+      if (item === 'header') blobs.push(this.#headerBlob(block))
+      else if (block.transactions.length > 0) blobs.push(this.#dataBlob(block))
+      // The real node sends Raft's heartbeats while it signs a backlog.
+      await nextTurn(undefined, { signal })
+    }
+    const submitter = log.of('da_submitter')
+    if (blobs.length > 0) {
+      submitter.info(`submitting ${item === 'header' ? 'headers' : 'data'} to DA`, { count: blobs.length })
+      const daHeight = await submitBlobs(settings.config, blobs, signal)
+      submitter.info('successfully submitted items to DA layer', { itemType: item, count: blobs.length })
+      if (item === 'header')
+        this.#inclusion.note(
+          blocks.map(({ header }) => header.height),
+          daHeight,
+        )
+    }
+    // Followers may have learned of more meanwhile, and a counter never goes back.
+    const key = item === 'header' ? headersKey : dataKey
+    store.setCounters([[key, Math.max(last.header.height, store.counter(key) ?? 0)]])
+  }
+
+  #blocks(from: number, to: number): readonly SignedBlock[] {
+    const { store } = this.#node
+    const blocks: SignedBlock[] = []
+    for (let height = from; height <= to && blocks.length < perSubmission; height += 1) {
+      const block = store.block(height)
+      if (block !== undefined) blocks.push(block)
+    }
+    return blocks
+  }
+
+  #headerBlob(block: SignedBlock): DaBlob {
+    const { key, settings } = this.#node
+    const data = encodeHeaderBlob(block.header, key.publicKey, (bytes) => key.sign(bytes))
+    return { namespace: namespaceOf(settings.config.daNamespace), data: data.toString('base64') }
+  }
+
+  #dataBlob(block: SignedBlock): DaBlob {
+    const { key, settings } = this.#node
+    const { daNamespace, daDataNamespace } = settings.config
+    return {
+      namespace: namespaceOf(daDataNamespace || daNamespace),
+      data: encodeDataBlob(block, key).toString('base64'),
+    }
+  }
+}
+
+function namespaceOf(name: string): string {
+  return Buffer.from(namespaceHexOf(name), 'hex').toString('base64')
+}

@@ -1,0 +1,239 @@
+import { duration } from '../../base/time-words.ts'
+import { isLoopback } from '../../evnode/config/listeners.ts'
+import { daTarget, daTripsToLead, isDenied, isReadOnly, isSyncing, wordsOf } from '../../evnode/da.ts'
+import type { Answer } from '../../evnode/rpc/rpc.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { blocks, everyNode, type Finding, notes, tried, warns } from '../../step/finding.ts'
+import type { Host } from '../../step/step.ts'
+import { askDa, type DaAnswers, type Submitter } from './answers.ts'
+import {
+  cannotSubmit,
+  frozenFindings,
+  fundFindings,
+  keyFindings,
+  networkFindings,
+  placeOf,
+  tokenFindings,
+} from './outlook.ts'
+import { type DaContext, ownRoute } from './route.ts'
+
+/** The answers of one host's DA node, and what is wrong with them. */
+export interface DaAccess extends DaAnswers {
+  readonly findings: readonly Finding[]
+}
+
+/** Where the operator changes a node's route now, as the end of a cure. */
+export type Change = (spec: NodeSpec) => string
+
+const inRunbook: Change = ({ name }) =>
+  `name it in the runbook under \`da\` of ${name} (address, tokenFile, signingAddresses)`
+
+export const byRestart: Change = (spec) => `${inRunbook(spec)}, then: evha restart RUNBOOK`
+
+/** From this time on DA is named as slow. */
+const slowMs = 2_000
+
+export async function inspectAccess(
+  context: DaContext,
+  host: Host,
+  route: Submitter,
+  change: Change,
+): Promise<DaAccess> {
+  const answers = await askDa(context, host, route)
+  return { ...answers, findings: ownFindings(answers, change) }
+}
+
+/** What keeps one host from submitting, now or soon. */
+export function ownFindings(answers: DaAnswers, change: Change): Finding[] {
+  const { spec, route, head, submit } = answers
+  const token = tokenFindings(answers, change(spec))
+  if (head.kind !== 'ok')
+    return isDenied(head) && token[0]?.id === 'da-token-expired' ? token : [unread(answers, head, change)]
+  return [
+    ...(submit.kind === 'ok' ? [] : [unwritten(spec, route, submit, change)]),
+    ...token,
+    ...frozenFindings(answers),
+    ...fundFindings(answers),
+    ...keyFindings(answers),
+  ]
+}
+
+type Refusal = Exclude<Answer<unknown>, { readonly kind: 'ok' }>
+
+function unread({ spec, route, token }: DaAnswers, head: Refusal, change: Change): Finding {
+  const place = placeOf(route)
+  const { host, port } = daTarget(route.daAddress)
+  const found = (what: string, cure: string) =>
+    blocks(
+      'da-unreachable',
+      spec.name,
+      what,
+      cannotSubmit,
+      cure,
+      `header.LocalHead, asked from there: ${wordsOf(head)}`,
+    )
+  if (isDenied(head))
+    return found(
+      token === null ? `DA on ${place} demands a token` : `DA on ${place} refuses its token`,
+      `each DA node makes its own tokens: write one of this DA node into a file on ${spec.name}, and ${change(spec)}`,
+    )
+  if (isSyncing(head))
+    return found(`DA on ${place} still syncs`, 'wait until that DA node has reached the head of its network')
+  if (head.kind === 'timeout' && head.afterMs === route.daTimeoutMs)
+    return found(
+      `DA on ${place} does not answer within ${duration(head.afterMs)}, the node's own limit`,
+      `read the log of that DA node, and restart it; or take another one, and ${change(spec)}`,
+    )
+  if (head.kind === 'refused' || head.kind === 'garbled')
+    return found(
+      `DA on ${place} does not tell its height`,
+      `read the log of that DA node; if the address is wrong, ${change(spec)}`,
+    )
+  return found(
+    `it gets no answer from DA on ${place}`,
+    isLoopback(host)
+      ? `every host needs its own DA node there; or take another one, and ${change(spec)}`
+      : `open TCP ${port} to ${host} for this host, and check that DA runs`,
+  )
+}
+
+function unwritten(spec: NodeSpec, route: DaAnswers['route'], submit: Refusal, change: Change): Finding {
+  const place = placeOf(route)
+  const seen = `blob.Submit without blobs, asked from there: ${wordsOf(submit)}`
+  if (isDenied(submit))
+    return blocks(
+      'da-token-reads-only',
+      spec.name,
+      `its token may not write to DA on ${place}`,
+      cannotSubmit,
+      `write a token with the permission \`write\` into a file on ${spec.name}, and ${change(spec)}`,
+      seen,
+    )
+  if (isReadOnly(submit))
+    return blocks(
+      'da-read-only',
+      spec.name,
+      `DA on ${place} can only read`,
+      cannotSubmit,
+      'start that DA node with --core.ip of a consensus node',
+      seen,
+    )
+  return warns(
+    'da-submit-unclear',
+    spec.name,
+    `DA on ${place} does not show that it would take blobs`,
+    'only a submission will tell',
+    'read the log of that DA node',
+    seen,
+  )
+}
+
+/** The answer time of the slowest DA node. */
+export const slowestMs = (all: readonly Pick<DaAccess, 'answerMs'>[]): number =>
+  Math.max(0, ...all.map(({ answerMs }) => answerMs))
+
+/** What the routes of all members mean together. `producer` submits now. */
+export function jointFindings(all: readonly DaAnswers[], producer?: string): Finding[] {
+  return [...networkFindings(all, producer), ...singlePoints(all), ...copiedAccounts(all), ...slowness(all)]
+}
+
+/** A DA node on loopback belongs to its own host. */
+const nodeOf = ({ spec, route }: DaAnswers) =>
+  isLoopback(daTarget(route.daAddress).host) ? `${spec.name} ${placeOf(route)}` : placeOf(route)
+
+function singlePoints(all: readonly DaAnswers[]): Finding[] {
+  const cure = "give each member a DA node of its own, and name it in the runbook under the member's `da`"
+  const why = 'while it is down no block reaches DA, and no other leader can change that'
+  const hosted = all.flatMap(({ spec }) => {
+    const users = all.filter(({ spec: user, route }) => {
+      const at = daTarget(route.daAddress).host
+      return user.name !== spec.name && !isLoopback(at) && [spec.address, spec.ssh.host].includes(at)
+    })
+    const [user] = users
+    if (user === undefined) return []
+    return warns(
+      'da-on-member',
+      spec.name,
+      `its host also has the DA node of ${users.map((one) => one.spec.name).join(', ')}: a single point of failure`,
+      'when this host fails, the cluster survives but those members cannot submit',
+      cure,
+      `their da.address is ${placeOf(user.route)}`,
+    )
+  })
+  const [first] = all
+  if (hosted.length > 0 || first === undefined || all.length < 2 || new Set(all.map(nodeOf)).size > 1)
+    return hosted
+  return [
+    notes(
+      'da-shared',
+      everyNode,
+      `all members share the DA node on ${placeOf(first.route)}: a single point of failure`,
+      why,
+      cure,
+      'da.address of each member',
+    ),
+  ]
+}
+
+/** An account signs only in the DA node whose keyring has it, and no question shows that without a fee. */
+function copiedAccounts(all: readonly DaAnswers[]): Finding[] {
+  return all.flatMap((one, at) => {
+    const { spec } = one
+    const own = one.route.daSigningAddresses
+    const other = all
+      .slice(0, at)
+      .find(
+        (before) =>
+          nodeOf(before) !== nodeOf(one) &&
+          before.route.daSigningAddresses.some((account) => own.includes(account)),
+      )
+    if (other === undefined || spec.da?.signingAddresses !== undefined) return []
+    return warns(
+      'da-signer-copied',
+      spec.name,
+      `it has the signing addresses of ${other.spec.name}, but another DA node`,
+      'a DA node submits only with the accounts in its own keyring',
+      `write the accounts of its own DA node into the runbook: da.signingAddresses of ${spec.name}`,
+      `da.signing_addresses is ${own.join(', ')}`,
+    )
+  })
+}
+
+function slowness(all: readonly DaAnswers[]): Finding[] {
+  const slow = all.filter(({ answerMs }) => answerMs >= slowMs)
+  if (slow.length === 0) return []
+  const ms = slowestMs(slow)
+  return [
+    warns(
+      'da-slow',
+      slow.length === all.length ? everyNode : slow.map(({ spec }) => spec.name).join(', '),
+      `DA is slow: it answers after ${duration(ms)}`,
+      `a node needs ${duration(daTripsToLead * ms)} longer from its start to its first block`,
+      'a DA node near each host shortens every downtime',
+      'the faster of two header.LocalHead, asked from there',
+    ),
+  ]
+}
+
+/** Inspects the route of each host: its own by the runbook, on top of `given`. A host that fails adds a finding. */
+export async function inspectRoutes(
+  context: DaContext,
+  hosts: readonly Host[],
+  given: (host: Host) => Submitter | Promise<Submitter>,
+  producer?: string,
+): Promise<{ readonly all: readonly DaAccess[]; readonly findings: readonly Finding[] }> {
+  const failed: Finding[] = []
+  const seen = await Promise.all(
+    hosts.map((host) =>
+      tried(failed, host, async () => {
+        const route = { ...(await given(host)), ...(await ownRoute(context, host)) }
+        return route.daAddress === '' ? null : inspectAccess(context, host, route, inRunbook)
+      }),
+    ),
+  )
+  const all = seen.filter((one) => one !== null)
+  return {
+    all,
+    findings: [...failed, ...all.flatMap(({ findings }) => findings), ...jointFindings(all, producer)],
+  }
+}

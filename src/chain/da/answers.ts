@@ -1,0 +1,87 @@
+import { type SubmitPace, tokenEndsMs } from '../../evnode/celestia.ts'
+import type { NodeConfig } from '../../evnode/config/config.ts'
+import type { DaRoute } from '../../evnode/config/da-route.ts'
+import type { DaTip } from '../../evnode/da.ts'
+import type { Answer } from '../../evnode/rpc/rpc.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import type { Host } from '../../step/step.ts'
+import { type DaContext, daBy } from './route.ts'
+
+/** A route, with the node's other settings where it has them already. */
+export type Submitter = DaRoute &
+  Partial<
+    Pick<
+      NodeConfig,
+      'blockTimeMs' | 'lazyMode' | 'lazyIntervalMs' | 'daBatchMs' | 'daBlockTimeMs' | 'daHasFeeGranter'
+    >
+  >
+
+/** What the DA node of one host answered to the host's own token. It holds no secret but the address. */
+export interface DaAnswers {
+  readonly spec: NodeSpec
+  readonly route: Omit<DaRoute, 'daAuthToken'>
+  /** Epoch ms. */
+  readonly atMs: number
+  /** null without a token. */
+  readonly token: { readonly endsMs: number | null } | null
+  readonly head: Answer<number>
+  /** The time of one answer, with the way through SSH; 0 without an answer. */
+  readonly answerMs: number
+  readonly tip: Answer<DaTip>
+  readonly submit: Answer<true>
+  readonly ownAccount: Answer<string>
+  /** By account; '' is the DA node's own. */
+  readonly funds: readonly { readonly account: string; readonly balance: Answer<number> }[]
+  /** null when the chain's pace is unknown, or another account pays. */
+  readonly pays: SubmitPace | null
+  readonly isGranted: boolean
+}
+
+/** A faster answer is not measured twice. */
+const quickMs = 300
+
+/** Asks a host's DA node from that host whether it is synced, lets this token submit, and has funds. */
+export async function askDa(context: DaContext, host: Host, route: Submitter): Promise<DaAnswers> {
+  const { daAddress, daAuthToken, daSigningAddresses, daTimeoutMs, daHasFeeGranter = false } = route
+  const da = daBy(context, host, route)
+  const timed = async () => {
+    const beganMs = context.now()
+    return { head: await da.head(), ms: context.now() - beganMs }
+  }
+  const accounts = daSigningAddresses.length === 0 ? [''] : daSigningAddresses
+  const [{ head, ms }, tip, submit, ownAccount, ...funds] = await Promise.all([
+    timed(),
+    da.tip(),
+    da.maySubmit(),
+    da.account(),
+    ...accounts.map(async (account) => ({ account, balance: await da.balance(account) })),
+  ])
+  return {
+    spec: host.spec,
+    route: { daAddress, daSigningAddresses, daTimeoutMs },
+    atMs: context.now(),
+    token: daAuthToken === undefined ? null : { endsMs: tokenEndsMs(daAuthToken) },
+    head,
+    // One slow answer may be a busy host.
+    answerMs: head.kind !== 'ok' ? 0 : ms <= quickMs ? ms : Math.min(ms, (await timed()).ms),
+    tip,
+    submit,
+    ownAccount,
+    funds,
+    pays: daHasFeeGranter ? null : paceOf(route),
+    isGranted: daHasFeeGranter,
+  }
+}
+
+function paceOf({
+  blockTimeMs,
+  lazyMode,
+  lazyIntervalMs,
+  daBatchMs,
+  daBlockTimeMs,
+}: Submitter): SubmitPace | null {
+  const blockEveryMs = lazyMode === true ? lazyIntervalMs : blockTimeMs
+  if (blockEveryMs === undefined || daBatchMs === undefined) return null
+  // A leader that waits for a full blob submits about once an hour.
+  return { blockEveryMs, submitEveryMs: Math.min(3_600_000, Math.max(daBatchMs, daBlockTimeMs ?? 0)) }
+}

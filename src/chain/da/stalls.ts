@@ -1,0 +1,102 @@
+import type { NodeConfig } from '../../evnode/config/config.ts'
+import { isPruned } from '../../evnode/da.ts'
+import { namespaceHexOf } from '../../evnode/da-namespace.ts'
+import { orNull, until } from '../../step/run-command.ts'
+import type { CommonContext, Host } from '../../step/step.ts'
+import { readBlock } from '../blocks.ts'
+import { heightOf } from '../head.ts'
+import { type DaProgress, highest, includeWithinMs, progressOf, submitWithinMs } from './progress.ts'
+import { type DaContext, daBy } from './route.ts'
+import { includedAt } from './start-height.ts'
+
+/** A height that is later than a healthy chain's. */
+export interface Late {
+  readonly height: number
+  /** How long the next block has waited. */
+  readonly waitedMs: number
+  /** It rose while evha watched, so it catches up. */
+  readonly rises: boolean
+}
+
+export interface DaStalls {
+  readonly progress: readonly DaProgress[]
+  /** False when a member did not answer, so that a late height may be missing here. */
+  readonly isComplete: boolean
+  readonly submitted: Late | null
+  /** The members that have not seen submitted blocks on DA. */
+  readonly included: readonly (Late & { readonly host: Host })[]
+}
+
+/** A node counts its included blocks once in each DA block. */
+const watchedDaBlocks = 2
+
+/**
+ * Finds the heights that are late, by the times of the blocks. Only a late height is watched, so a healthy chain costs
+ * no wait.
+ */
+export async function inspectStalls(
+  context: CommonContext,
+  members: readonly Host[],
+  config: NodeConfig,
+): Promise<DaStalls> {
+  const progress = await progressOf(context, members)
+  const submitted = highest(progress, 'submitted')
+  const best = progress.find((one) => one.submitted === submitted)?.host
+  const waited = best === undefined ? null : await waitsOn(context, best, config)
+  if (waited === null) return { progress, isComplete: false, submitted: null, included: [] }
+  const [unsubmittedMs, ...unseenMs] = await Promise.all([
+    waited(submitted),
+    ...progress.map(({ included }) => (included < submitted ? waited(included) : 0)),
+  ])
+  const isUnsubmitted = unsubmittedMs > submitWithinMs(config)
+  const withinMs = includeWithinMs({
+    ...config,
+    daBatchMs: Number.isFinite(config.daBatchMs) ? config.daBatchMs : 0,
+  })
+  const late = progress.map((one, i) => ({ ...one, ms: unseenMs[i] ?? 0 })).filter(({ ms }) => ms > withinMs)
+  let after = progress
+  const hasRisen = ({ host, included }: DaProgress) =>
+    after.some((one) => one.host === host && one.included > included)
+  const hasSubmitted = () => highest(after, 'submitted') > submitted
+  if (isUnsubmitted || late.length > 0)
+    await until(context, { timeoutMs: watchedDaBlocks * config.daBlockTimeMs, everyMs: 250 }, async () => {
+      after = await progressOf(context, members)
+      return late.every(hasRisen) && (!isUnsubmitted || hasSubmitted()) ? true : null
+    })
+  return {
+    progress,
+    isComplete: progress.length === members.length,
+    submitted: isUnsubmitted ? { height: submitted, waitedMs: unsubmittedMs, rises: hasSubmitted() } : null,
+    included: late.map((one) => ({
+      host: one.host,
+      height: one.included,
+      waitedMs: one.ms,
+      rises: hasRisen(one),
+    })),
+  }
+}
+
+/** How long the block after a height has waited, by one node's blocks; null when the node does not answer. */
+async function waitsOn(context: CommonContext, host: Host, { lazyMode, blockTimeMs }: NodeConfig) {
+  const timeOf = async (height: number) =>
+    (await orNull(context, () => readBlock(context, host, height)))?.timeMs
+  const head = await orNull(context, () => heightOf(context, host))
+  // The chain's own clock counts, unless its newest block may be old.
+  const nowMs = head === null ? undefined : lazyMode ? context.now() : await timeOf(head)
+  if (head === null || nowMs === undefined) return null
+  return async (height: number) => {
+    // The first block has the time of the genesis, and a node that prunes has no old ones.
+    const madeMs = height === 0 ? undefined : await timeOf(height + 1)
+    return madeMs === undefined ? Math.max(0, head - height - 1) * blockTimeMs : nowMs - madeMs
+  }
+}
+
+/** Whether the member's DA node has pruned the place after its last included block; then no start height helps. */
+export async function hasLostItsPlace(context: DaContext, host: Host, config: NodeConfig): Promise<boolean> {
+  const at = await includedAt(context, host)
+  if (at === null) return false
+  const blobs = await orNull(context, () =>
+    daBy(context, host, config).headerBlobs(Math.max(1, at), namespaceHexOf(config.daNamespace)),
+  )
+  return blobs !== null && isPruned(blobs)
+}

@@ -1,0 +1,74 @@
+import { type Command, changes, reads, script } from '../../base/command.ts'
+import { shellFile } from '../../base/shell-files.ts'
+import type { NodeConfig } from '../../evnode/config/config.ts'
+import { counterKeys } from '../../evnode/rpc/rpc.ts'
+import {
+  type DaStartPlace,
+  daStartDir,
+  daStartFile,
+  daStartVariable,
+  keeperName,
+} from '../../evnode/unit/da-start.ts'
+import type { InstalledFile } from '../../host/files/install-file.ts'
+import { lockDir } from '../../host/files/tree.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { runOk } from '../../step/run-command.ts'
+import type { CommonContext, Host } from '../../step/step.ts'
+import { counterOf } from './progress.ts'
+
+// A member reads DA from the height in a file of its host. The height belongs to the store: keep-da-start.sh renews it
+// while the node runs, and whoever copies a store sets it (docs/dev/decisions/0012).
+
+export const daStartPlace = (
+  spec: NodeSpec,
+  { daBlockTimeMs }: Pick<NodeConfig, 'daBlockTimeMs'>,
+): DaStartPlace => ({
+  dir: daStartDir(spec),
+  store: lockDir(spec),
+  rpc: spec.rpc,
+  everySeconds: Math.ceil(daBlockTimeMs / 1_000),
+})
+
+export const keeperFile = (spec: NodeSpec): InstalledFile => ({
+  path: `${daStartDir(spec)}/${keeperName}`,
+  text: shellFile(keeperName),
+  mode: 0o644,
+  owner: '',
+})
+
+/** Writes one of the two files, so that also a container's user can read it. */
+export const writeDaStart = (says: string, path: string, text: string): Command =>
+  changes(
+    says,
+    script('. atomic-write.sh\numask 022\nmkdir -p "${1%/*}"\nwrite_atomic "$1" "$2"', path, text.trimEnd()),
+  )
+
+/** 0 leaves the choice to the node. */
+export const setStartHeight = (spec: NodeSpec, height: number): Command =>
+  writeDaStart('set the DA start height', daStartFile(daStartDir(spec)), `${daStartVariable}=${height}`)
+
+/** The height of the host's next start; 0 without one. */
+export async function keptStartHeight(context: CommonContext, host: Host): Promise<number> {
+  const read = script('if [ -e "$1" ]; then cat -- "$1"; fi', daStartFile(daStartDir(host.spec)))
+  return Number(/=(\d+)$/.exec(await runOk(context, host, reads('read the DA start height', read)))?.[1] ?? 0)
+}
+
+/** The DA height of the last block that a running node has included; 0 without one, null when the node does not answer. */
+export async function includedAt(context: CommonContext, host: Host): Promise<number | null> {
+  const included = await counterOf(context, host, counterKeys.included)
+  return included === null || included === 0
+    ? included
+    : counterOf(context, host, counterKeys.daHeightOf(included))
+}
+
+/** Headers and data are submitted side by side, so a later block's data may lie some DA heights lower. */
+const dataAheadMax = 10
+
+/** A start height for the store of a running member, and for every later copy of it. */
+export async function startHeightFor(context: CommonContext, host: Host): Promise<number> {
+  const [kept, at] = await Promise.all([keptStartHeight(context, host), includedAt(context, host)])
+  return startHeightAt(kept, at)
+}
+
+export const startHeightAt = (kept: number, includedAt: number | null): number =>
+  Math.max(kept, includedAt === null || includedAt === 0 ? 0 : Math.max(1, includedAt - dataAheadMax))

@@ -1,0 +1,50 @@
+import { type Command, changes } from '../base/command.ts'
+import { type OfflineHeight, offlineHeightArgv, readOfflineHeight } from '../evnode/store/store.ts'
+import { asServiceUser, type MemberFacts, serviceUser } from '../host/service-user.ts'
+import type { NodeSpec } from '../runbook/node-spec.ts'
+import { runCommand, stuck } from '../step/run-command.ts'
+import type { Host, StepContext } from '../step/step.ts'
+
+/** Asks a stopped store for its height, as its service user. */
+export const heightQuestion = (context: StepContext<MemberFacts>, spec: NodeSpec): Command['argv'] =>
+  asServiceUser(serviceUser(context, spec), offlineHeightArgv({ binary: spec.binary, home: spec.home }))
+
+/**
+ * The height of a stopped store, from the node's own program (node.md: Offline height). It needs the store's lock and
+ * changes nothing. NaN in a dry run.
+ */
+export async function offlineHeight(context: StepContext<MemberFacts>, host: Host): Promise<number> {
+  const read = await askStore(context, host)
+  if (context.dryRun) return Number.NaN
+  if (read.kind === 'height') return read.height
+  throw stuck(`${host.spec.name}: the stopped store does not tell its height: ${whyNot(read)}`)
+}
+
+/**
+ * Why the store of a node would not report its height once the node is stopped; null when it would. If only the lock is
+ * in the way, program, user and home are right.
+ */
+export async function whyStoreIsMute(context: StepContext<MemberFacts>, host: Host): Promise<string | null> {
+  const read = await askStore(context, host)
+  return read.kind === 'unreadable' ? whyNot(read) : null
+}
+
+/** The program opens every table, and a long chain has tens of thousands (node.md: Opening a store). */
+const answerMaxMs = 120_000
+
+export async function askStore(
+  context: StepContext<MemberFacts>,
+  host: Host,
+  timeoutMs = answerMaxMs,
+): Promise<OfflineHeight> {
+  const { spec } = host
+  // The database may rewrite its own files when it opens, so this counts as a change although no block is touched.
+  const asked = changes(`ask the store of ${spec.name} for its height`, heightQuestion(context, spec), {
+    timeoutMs,
+  })
+  const answer = await runCommand(context, host, asked)
+  return readOfflineHeight(`${answer.stdout}\n${answer.stderr}`)
+}
+
+export const whyNot = (read: Exclude<OfflineHeight, { kind: 'height' }>) =>
+  read.kind === 'locked' ? 'somebody holds its lock' : read.said

@@ -1,0 +1,40 @@
+import { type Finding, notes } from '../../step/finding.ts'
+import { unlessUnread } from '../../step/run-command.ts'
+import type { NodesContext } from '../../step/step.ts'
+import { openPortsOn } from '../../traffic/talkers/ports.ts'
+import { type SortedPeers, someOf, sortPeers } from '../../traffic/talkers/talkers.ts'
+
+/** The P2P peers of the sequencer; none when the runbook names full nodes already, because the operator has chosen then. */
+export async function unnamedPeers(context: NodesContext): Promise<SortedPeers> {
+  const { runbook, source } = context
+  const answer = runbook.p2p.fullNodes.length > 0 ? null : await context.rpc(source).peerAddresses()
+  if (answer?.kind !== 'ok' || answer.value.length === 0) return { own: [], others: [] }
+  const ports = await unlessUnread(() => openPortsOn(context, source))
+  return sortPeers(
+    answer.value,
+    ports ?? [],
+    runbook.nodes.map(({ address }) => address),
+  )
+}
+
+/**
+ * A full node beside the sequencer could answer the first leader, which otherwise asks again after a second. Its
+ * operator learns this here, because nobody looks for it in a runbook.
+ */
+export async function answeringPeer(context: NodesContext): Promise<Finding[]> {
+  const { own, others } = await unnamedPeers(context)
+  const all = [...own, ...others]
+  if (all.length === 0) return []
+  return [
+    notes(
+      'no-full-node',
+      context.source.spec.name,
+      `${all.length} P2P ${all.length === 1 ? 'peer runs' : 'peers run'} beside it, and the runbook names no full node`,
+      'with a full node among its peers the first leader makes its block a second earlier',
+      own.length === 0
+        ? `if this is a full node of yours that keeps running, write into the runbook: p2p: { fullNodes: ["${all[0]}"] }`
+        : `\`evha check RUNBOOK --fix\` writes those on private addresses into the runbook: p2p: { fullNodes: ${JSON.stringify(own)} }`,
+      `GetPeerInfo of its RPC: ${someOf(all)}`,
+    ),
+  ]
+}

@@ -1,0 +1,103 @@
+import { defaultP2pPort } from '../../evnode/config/config.ts'
+import { homeFiles } from '../../evnode/home.ts'
+import { permitDirs } from '../../host/fence/permits.ts'
+import { fileExists } from '../../host/files/swap.ts'
+import { isUp } from '../../host/systemd/systemd.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { blocks, type Finding, type RawFinding, toldOf, whereIdle } from '../../step/finding.ts'
+import type { CommonContext, Host } from '../../step/step.ts'
+import { groundFindings } from './ground-findings.ts'
+import { inspectHost, type SeenHost } from './inspect-host.ts'
+import { resourceFindings } from './resource-findings.ts'
+
+/** A host that is to get a node, as evha saw it. */
+export interface BareHost extends SeenHost {
+  /** evha already keeps a node there. */
+  readonly isKept: boolean
+}
+
+export const p2pPortOf = ({ p2pPort = defaultP2pPort }: NodeSpec) => p2pPort
+
+/** Every obstacle to a new node on this host. Reads only. */
+export async function bareHostFindings(
+  context: CommonContext,
+  host: Host,
+  user: string,
+): Promise<readonly Finding[]> {
+  const seen = await inspectBare(context, host, user)
+  const idle = new Set(isUp(seen.unit) ? [] : [host.spec.name])
+  return [
+    ...groundFindings(host.spec, seen.survey),
+    ...takenFindings(seen),
+    ...resourceFindingsOf(seen, host.spec.user ?? user),
+  ].map((one) => toldOf(one, idle))
+}
+
+export async function inspectBare(context: CommonContext, host: Host, user = ''): Promise<BareHost> {
+  const [seen, isKept] = await Promise.all([
+    inspectHost(context, host, host.spec.user ?? user),
+    fileExists(context, host, permitDirs(host.spec).durable),
+  ])
+  return { ...seen, isKept }
+}
+
+/** What the host already has: a running node, a chain in the home, or a node that evha keeps. */
+export function takenFindings({ host: { spec }, survey, unit, isKept }: BareHost): RawFinding[] {
+  const { name, home } = spec
+  if (isUp(unit))
+    return [
+      blocks(
+        'unit-running',
+        name,
+        `${spec.unit} runs already`,
+        'evha installs a node only where none runs',
+        'name another unit and another home for this node in the runbook: node.unit, node.home',
+        `systemctl show: ActiveState=${unit.active}, MainPID=${unit.mainPid}`,
+      ),
+    ]
+  const files = homeFiles(home)
+  const there = [
+    ...(survey.genesisSha256 === '' ? [] : [files.genesis]),
+    ...(survey.signerSha256 === '' ? [] : [files.signer]),
+    ...(survey.configThere ? [files.config] : []),
+    ...(survey.nodeKeyPublic === '' ? [] : [files.nodeKey]),
+    ...(survey.anyDataThere ? [files.data] : []),
+  ]
+  const found: RawFinding[] = []
+  if (there.length > 0)
+    found.push(
+      whereIdle(
+        `check that nobody needs it, then: mv ${home} ${home}.before`,
+        blocks(
+          'home-has-chain',
+          name,
+          `${home} already holds a chain`,
+          'evha makes no second chain in one home, and leaves the first one untouched',
+          'name another home for this node in the runbook: node.home',
+          `there is ${there.join(', ')}`,
+        ),
+      ),
+    )
+  if (isKept)
+    found.push(
+      whereIdle(
+        `if that node is gone for good: mv ${spec.paths.evha} ${spec.paths.evha}.before; otherwise name other directories for this node in the runbook: paths.evha, paths.run`,
+        blocks(
+          'permits-of-other-node',
+          name,
+          `${spec.paths.evha} has the permits of another node`,
+          'each node on a host needs its own directory for evha',
+          'name other directories for this node in the runbook: paths.evha, paths.run',
+          `test -e ${permitDirs(spec).durable} holds`,
+        ),
+      ),
+    )
+  return found
+}
+
+/** Room, rights, ports and clock. A node that runs there takes its ports itself; that node is a finding of its own. */
+export const resourceFindingsOf = (
+  { host: { spec }, resources, unit }: BareHost,
+  user: string,
+): RawFinding[] =>
+  isUp(unit) ? [] : resourceFindings({ ...spec, p2pPort: p2pPortOf(spec) }, resources, user, false)

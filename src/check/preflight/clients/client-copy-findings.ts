@@ -1,0 +1,122 @@
+import { reads, script } from '../../../base/command.ts'
+import { type CopyPeer, copiedClientOf } from '../../../evm/client-copy/place.ts'
+import { type DirectoryState, inspectRest, whyNotCopied } from '../../../evm/client-copy/rest.ts'
+import { labelledLines } from '../../../host/labelled-lines.ts'
+import { blocks, type RawFinding, whereIdle } from '../../../step/finding.ts'
+import { runOk } from '../../../step/run-command.ts'
+import type { CommonContext, Host, StepContext } from '../../../step/step.ts'
+
+/** The place where a client's data is to be replaced, from one inspection of its host. */
+export interface CopyPlace {
+  /** systemd's load state of the unit: `loaded` when it exists. */
+  readonly load: string
+  readonly freeBytes: number
+  /** A name in the directory that is a mount of its own or a link, so that a rename cannot exchange it. */
+  readonly apart: string
+}
+
+/** Prints `key value` lines. */
+export const inspectPlaceCommand = ({ peer, client }: CopyPeer) =>
+  reads(
+    `look at where ${client.unit} of ${peer.spec.name} keeps its data`,
+    script(
+      `state=$(systemctl show "$1" --property=LoadState)
+echo "load \${state#*=}"
+[ -d "$2" ] || exit 0
+echo "free $(df -P -B 1 "$2" | awk 'NR == 2 { print $4 }')"
+own=$(stat -c %d "$2")
+find "$2" -mindepth 1 -maxdepth 2 ! -path "$2/.evha*" '(' -type l -o -type d ')' -printf '%D %y %P\\n' | while read -r device kind name; do
+  if [ "$kind" = l ] || [ "$device" != "$own" ]; then echo "apart $name"; break; fi
+done`,
+      client.unit,
+      client.dataDir,
+    ),
+  )
+
+/** Obstacles to copying the data of clients; empty when the runbook does not ask for it. */
+export async function clientCopyFindings(
+  context: CommonContext & Pick<StepContext, 'source' | 'peers'>,
+  tryOn: <T>(host: Host, look: () => Promise<T>) => Promise<T | null>,
+): Promise<RawFinding[]> {
+  const { source } = context
+  const dir = source.spec.execution?.copyFrom
+  const peers = context.peers.flatMap((peer) => {
+    const client = copiedClientOf(peer.spec)
+    return client === null ? [] : [{ peer, client }]
+  })
+  if (dir === undefined || peers.length === 0) return []
+  const rest = await tryOn(source, () => inspectRest(context, source, dir))
+  const places = await Promise.all(
+    peers.map(async (one) => {
+      const place = await tryOn(one.peer, () => inspectPlace(context, one))
+      return place === null ? [] : placeFindings(one, place, rest?.bytes ?? 0)
+    }),
+  )
+  return [...(rest === null ? [] : restFindings(source, dir, rest)), ...places.flat()]
+}
+
+async function inspectPlace(context: CommonContext, one: CopyPeer): Promise<CopyPlace> {
+  const value = labelledLines(await runOk(context, one.peer, inspectPlaceCommand(one)))
+  return { load: value('load'), freeBytes: Number(value('free')) || 0, apart: value('apart') }
+}
+
+export function restFindings({ spec }: Host, dir: string, rest: DirectoryState): RawFinding[] {
+  const why = whyNotCopied(dir, rest)
+  if (why === '') return []
+  return [
+    blocks(
+      'client-copy-unusable',
+      spec.name,
+      why,
+      'a client with half a database computes another state, or does not start',
+      `mount a snapshot of the client's data at ${dir}, or put a copy there that you made while the client was stopped; name it in the runbook: execution.copyFrom`,
+      `the files in ${dir}, and what the processes of ${spec.name} have open`,
+    ),
+  ]
+}
+
+/** The copy needs room beside the client's data, and the client needs room to continue. */
+const roomShare = 1.1
+
+export function placeFindings({ peer, client }: CopyPeer, place: CopyPlace, bytes: number): RawFinding[] {
+  const { name } = peer.spec
+  const { unit, dataDir } = client
+  const found: RawFinding[] = []
+  if (place.load !== 'loaded')
+    found.push(
+      blocks(
+        'client-unit-missing',
+        name,
+        `the runbook says that ${unit} runs its execution client, but there is no such unit`,
+        'evha stops this unit while it puts the copied data in place, and then starts it again',
+        'correct it in the runbook: nodes[].execution.unit',
+        `systemctl show ${unit}: LoadState is ${place.load || 'not told'}`,
+      ),
+    )
+  if (place.freeBytes > 0 && place.freeBytes < bytes * roomShare)
+    found.push(
+      whereIdle(
+        `make room: df -h ${dataDir}; or stop ${unit} and remove the client's data there`,
+        blocks(
+          'client-copy-no-room',
+          name,
+          `${place.freeBytes} bytes are free at ${dataDir}; the copy of the execution client's data needs ${Math.ceil(bytes * roomShare)}`,
+          "evha puts the copy beside the client's present data, and replaces that only when the copy is complete",
+          `make room: df -h ${dataDir}`,
+          `df -P ${dataDir}`,
+        ),
+      ),
+    )
+  if (place.apart !== '')
+    found.push(
+      blocks(
+        'client-data-split',
+        name,
+        `${dataDir}/${place.apart} is a link or a separate mount`,
+        'evha puts the copy in place by renames, which do not work across disks',
+        `let the client keep all data below ${dataDir}, or write warmUp: follow for ${name}`,
+        `find ${dataDir} -maxdepth 2`,
+      ),
+    )
+  return found
+}

@@ -1,0 +1,78 @@
+import { reads, sh } from '../../base/command.ts'
+import type { Unit } from '../../evnode/unit/unit.ts'
+import { holdsContainer, isContained } from '../../host/container/contained.ts'
+import { declaredIn } from '../../host/container/inspect.ts'
+import { labelledLines } from '../../host/labelled-lines.ts'
+import { blocks, type Finding } from '../../step/finding.ts'
+import { runOk } from '../../step/run-command.ts'
+import type { Host, StepContext } from '../../step/step.ts'
+
+const findDocker = () => reads('look for Docker and Compose', sh('find-docker.sh', {}), { timeoutMs: 60_000 })
+
+const problems: Readonly<Record<string, readonly [what: string, cure: string]>> = {
+  none: [
+    'Docker is not installed',
+    'install Docker with its Compose plugin: https://docs.docker.com/engine/install/',
+  ],
+  podman: ['its docker is podman', 'install Docker itself; evha does not support podman'],
+  swarm: [
+    'it is part of a Docker Swarm',
+    'name a host outside of the Swarm; a Swarm may start the container on another host',
+  ],
+  rootless: [
+    'Docker runs without root there',
+    "install Docker as a service of the host: a systemd unit cannot hold a user's container",
+  ],
+}
+
+/** When the sequencer runs in a container, each host must be able to run one the same way. */
+export async function inspectDocker(context: StepContext, host: Host, live: Unit): Promise<Finding[]> {
+  const { name, runs, raftPort } = host.spec
+  if (runs === 'compose' && !holdsContainer(live))
+    return [
+      blocks(
+        'container-without-image',
+        name,
+        'the runbook wants a container there, but the sequencer does not run in one',
+        'so there is no image for it',
+        'take `runs: compose` out of the runbook',
+        `runs of ${name} in ${context.runbook.path}`,
+      ),
+    ]
+  if (!isContained(host.spec, live)) return []
+  const printed = await runOk(context, host, findDocker())
+  const value = labelledLines(printed)
+  const declared = blocks(
+    'raft-port-published',
+    name,
+    `a container or a service of Compose publishes Raft's port ${raftPort}`,
+    'it and the member cannot run at the same time',
+    'give the node another raftPort in the runbook',
+    'docker ps --all; docker compose config',
+  )
+  const found = (what: string, cure: string) =>
+    blocks(
+      'docker-unusable',
+      name,
+      what,
+      'the sequencer runs in a container, so the members do too',
+      cure,
+      'docker info',
+    )
+  const problem = problems[value('docker')]
+  return [
+    ...(problem === undefined ? [] : [found(...problem)]),
+    ...(value('silent') === ''
+      ? []
+      : [found(`Docker does not answer: ${value('silent')}`, 'systemctl start docker')]),
+    ...(value('compose') === ''
+      ? []
+      : [
+          found(
+            'Docker Compose is not installed',
+            'install its plugin, so that `docker compose version` works: https://docs.docker.com/compose/install/linux/',
+          ),
+        ]),
+    ...(declaredIn(printed).includes(raftPort) ? [declared] : []),
+  ]
+}

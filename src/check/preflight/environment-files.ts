@@ -1,0 +1,95 @@
+import { reads, script } from '../../base/command.ts'
+import { type EnvironmentFile, environmentFiles } from '../../evnode/unit/environment.ts'
+import type { Unit } from '../../evnode/unit/unit.ts'
+import { digests, readDigests } from '../../host/files/files.ts'
+import { blocks, type Finding, warns } from '../../step/finding.ts'
+import { onEach, runOk } from '../../step/run-command.ts'
+import type { Host, StepContext } from '../../step/step.ts'
+
+/** What the live unit's environment files mean for the cluster. */
+export interface EnvironmentInspection {
+  /** The variable names that the source's files set. */
+  readonly names: readonly string[]
+  readonly findings: readonly Finding[]
+}
+
+/**
+ * Members get the unit of the source with its EnvironmentFile= lines, so evha brings each file to the hosts that lack
+ * it. The files may hold secrets, so only names and digests are read here.
+ */
+export async function inspectEnvironment(context: StepContext, unit: Unit): Promise<EnvironmentInspection> {
+  const files = environmentFiles(unit)
+  const { source, nodes, peers } = context
+  const isUnclear = ({ path }: EnvironmentFile) => /[*?[%]/.test(path)
+  const unclear = files
+    .filter(isUnclear)
+    .map(({ path }) =>
+      blocks(
+        'environment-pattern',
+        source.spec.name,
+        `the unit has EnvironmentFile=${path}, a pattern`,
+        'evha must know which files the members need',
+        'name each file on a separate line',
+        `systemctl cat ${source.spec.unit}`,
+      ),
+    )
+  const plain = files.filter((file) => !isUnclear(file))
+  if (plain.length === 0) return { names: [], findings: unclear }
+  const paths = plain.map(({ path }) => path)
+  const names = await runOk(context, source, environmentNames(paths))
+  const found = await onEach(nodes, async (host) => readDigests(await runOk(context, host, digests(paths))))
+  const here = found[source.spec.name] ?? new Map<string, string>()
+  const gone = plain.filter(({ path, optional }) => !optional && !here.has(path))
+  const findings = [
+    ...gone.map(({ path }) => missing(source, path)),
+    ...peers.flatMap((peer) =>
+      paths.flatMap((path) =>
+        different(peer, source, path, here.get(path), found[peer.spec.name]?.get(path)),
+      ),
+    ),
+  ]
+  return { names: names.split('\n').filter(Boolean), findings: [...unclear, ...findings] }
+}
+
+const missing = ({ spec }: Host, path: string) =>
+  blocks(
+    'environment-missing',
+    spec.name,
+    `${path} is not there`,
+    `the unit reads its environment from it; without it ${spec.unit} and the members cannot start`,
+    `restore the file, or take its line out of ${spec.unit} if the node does not need it`,
+    `sha256sum ${path} finds no file`,
+  )
+
+/** A peer without the file gets it; a peer may need its own version. */
+function different(
+  peer: Host,
+  source: Host,
+  path: string,
+  here: string | undefined,
+  there: string | undefined,
+): Finding[] {
+  if (there === undefined || here === there) return []
+  return [
+    warns(
+      'environment-differs',
+      peer.spec.name,
+      `${path} differs from the one on ${source.spec.name}`,
+      'the members would run with different settings',
+      `compare the two; if they must be the same, copy ${path} from ${source.spec.name}, with its owner and mode`,
+      `sha256 ${there.slice(0, 12)}… there, ${here === undefined ? 'none' : `${here.slice(0, 12)}…`} on ${source.spec.name}`,
+    ),
+  ]
+}
+
+/** Prints the names that files of `KEY=value` lines set, never a value. */
+const environmentNames = (paths: readonly string[]) =>
+  reads(
+    'read the names in the environment files',
+    script(
+      `for file in "$@"; do
+  if [ -f "$file" ]; then sed -nE 's/^[[:space:]]*(export[[:space:]]+)?([^#;=[:space:]]+)[[:space:]]*=.*/\\2/p' "$file"; fi
+done`,
+      ...paths,
+    ),
+  )

@@ -1,0 +1,160 @@
+import { isUnmeasured, linkTimeoutMs, whyNoLink, worksBy } from '../../host/links.ts'
+import { unmeasuredFindings } from '../../host/measured.ts'
+import { hostPort } from '../../runbook/address.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { blocks, type Finding, warns } from '../../step/finding.ts'
+import { stretched } from '../../step/run-command.ts'
+import type { CommonContext, Host, NodesContext, StepContext } from '../../step/step.ts'
+
+/**
+ * Tries every directed link between hosts, for Raft and P2P, with a connection that the host's own sshd opens. A
+ * refusing port proves the link, because nothing listens there yet. A firewall that drops packets gives no answer.
+ */
+export async function linkFindings(
+  context: NodesContext,
+  p2pPortOf: (host: Host) => number,
+): Promise<Finding[]> {
+  const { nodes } = context
+  const late = context.sleep(stretched(context, linkTimeoutMs))
+  const tried = nodes.flatMap((from) =>
+    nodes
+      .filter((to) => to !== from)
+      .flatMap((to) =>
+        [['Raft', to.spec.raftPort] as const, ['P2P', p2pPortOf(to)] as const].map(async ([what, port]) => {
+          const why = await whyNoLink(from, { host: to.spec.address, port }, late)
+          if (why === null) return []
+          return isUnmeasured(why)
+            ? unmeasuredFindings(from.spec.name, [why])
+            : finding(from, to, what, port, why)
+        }),
+      ),
+  )
+  return (await Promise.all(tried)).flat()
+}
+
+/** A member that cannot connect to the Raft port of another. */
+export interface ClosedLink {
+  readonly from: string
+  readonly to: string
+  readonly why: string
+}
+
+/**
+ * Tries the Raft port of each member from each other one. A refusal counts only while the member's own host can connect,
+ * because a node that is down refuses too. Throws EvhaError when a link cannot be measured.
+ */
+export async function closedRaftLinks(
+  context: CommonContext,
+  members: readonly Host[],
+): Promise<ClosedLink[]> {
+  const attempt = async (from: Host, { spec }: Host) => {
+    const late = context.sleep(stretched(context, linkTimeoutMs))
+    const why = await whyNoLink(from, { host: spec.address, port: spec.raftPort }, late, 'refused')
+    return worksBy(why) ? null : String(why)
+  }
+  const pairs = members.flatMap((to) => members.filter((from) => from !== to).map((from) => ({ from, to })))
+  const found = pairs.map(async ({ from, to }) => {
+    if ((await attempt(from, to)) === null) return []
+    const [listened, why] = [await attempt(to, to), await attempt(from, to)]
+    if (why === null || (why === 'refused' && (listened ?? (await attempt(to, to))) !== null)) return []
+    return [{ from: from.spec.name, to: to.spec.name, why }]
+  })
+  return (await Promise.all(found)).flat()
+}
+
+/** One finding for a member that reaches no other, and one for each member that others do not reach. */
+export function closedLinkFindings(links: readonly ClosedLink[], members: readonly NodeSpec[]): Finding[] {
+  const known = links.filter(({ from, to }) =>
+    [from, to].every((one) => members.some(({ name }) => name === one)),
+  )
+  const specsOf = (names: readonly string[]) => members.filter(({ name }) => names.includes(name))
+  const list = (specs: readonly NodeSpec[], key: 'name' | 'address' | 'raftPort') =>
+    [...new Set(specs.map((spec) => spec[key]))].join(', ')
+  const finding = (
+    host: string,
+    what: (from: NodeSpec[], to: NodeSpec[]) => string,
+    closed: readonly ClosedLink[],
+  ) => {
+    const [from, to] = [specsOf(closed.map((one) => one.from)), specsOf(closed.map((one) => one.to))]
+    return blocks(
+      'raft-port-closed',
+      host,
+      what(from, to),
+      'it follows the chain by P2P, but after the next election its vote does not count',
+      `open TCP ${list(to, 'raftPort')} from ${list(from, 'address')} to ${list(to, 'address')} in the firewalls between them`,
+      `connections from ${list(from, 'name')} to ${to.map(({ address, raftPort }) => hostPort(address, raftPort)).join(', ')}: ${[...new Set(closed.map(({ why }) => why))].join(', ')}`,
+    )
+  }
+  const outOf = (name: string) => known.filter(({ from }) => from === name)
+  const walledIn = members.filter(
+    ({ name }) => outOf(name).length > 1 && outOf(name).length === members.length - 1,
+  )
+  const rest = known.filter(({ from }) => !walledIn.some(({ name }) => name === from))
+  return [
+    ...walledIn.map(({ name }) =>
+      finding(name, (_, to) => `it cannot reach the Raft port of ${list(to, 'name')}`, outOf(name)),
+    ),
+    ...specsOf(rest.map(({ to }) => to)).map(({ name }) =>
+      finding(
+        name,
+        (from) => `${list(from, 'name')} cannot reach its Raft port`,
+        rest.filter(({ to }) => to === name),
+      ),
+    ),
+  ]
+}
+
+/** For a command that takes a member down or brings it back. */
+export const raftLinkFindings = async (
+  context: CommonContext,
+  members: readonly Host[],
+): Promise<Finding[]> =>
+  closedLinkFindings(
+    await closedRaftLinks(context, members),
+    members.map(({ spec }) => spec),
+  )
+
+/**
+ * Peers whose sshd the source cannot reach; their data will go through the workstation. The port is the one that evha
+ * dials. Only the host knows a port that is forwarded on the way; that one is tried when it is needed.
+ */
+export async function seedingFindings(context: StepContext): Promise<Finding[]> {
+  const { source, nodes, runbook } = context
+  if (runbook.copy.via === 'relay' || !nodes.includes(source)) return []
+  const late = context.sleep(stretched(context, linkTimeoutMs))
+  const found = await Promise.all(
+    nodes
+      .filter((to) => to !== source)
+      .map(async (to) => {
+        const { port } = await to.remote.sshd()
+        const { address } = to.spec
+        const why = await whyNoLink(source, { host: address, port }, late, 'refused')
+        if (why === null) return []
+        if (isUnmeasured(why))
+          return unmeasuredFindings(source.spec.name, [why]).map(
+            (one): Finding => ({ ...one, level: 'warns' }),
+          )
+        return warns(
+          'sshd-unreachable',
+          source.spec.name,
+          `it cannot reach the sshd of ${to.spec.name} on ${hostPort(address, port)} (${why})`,
+          'the data for it passes through this workstation, at its bandwidth, instead of from host to host',
+          `open TCP ${port} from ${source.spec.address} to ${address}; or write \`copy.via: relay\` into the runbook`,
+          `a connection from there to ${hostPort(address, port)}: ${why}`,
+        )
+      }),
+  )
+  return found.flat()
+}
+
+function finding(from: Host, to: Host, what: string, port: number, why: string): Finding {
+  const { address } = to.spec
+  return blocks(
+    'link-closed',
+    from.spec.name,
+    `it cannot reach ${to.spec.name} on ${hostPort(address, port)} (${why})`,
+    `members talk ${what} to each other in both directions`,
+    `open TCP ${port} from ${from.spec.address} to ${address} in the firewalls between them`,
+    `a connection from there to ${hostPort(address, port)}: ${why}`,
+  )
+}

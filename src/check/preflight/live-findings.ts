@@ -1,0 +1,62 @@
+import { defaultP2pPort, type NodeConfig } from '../../evnode/config/config.ts'
+import { takenFrom } from '../../evnode/unit/of-process.ts'
+import { unitProblems } from '../../evnode/unit/problems.ts'
+import { nodeCommand } from '../../evnode/unit/unit.ts'
+import type { SourceFiles } from '../../host/source-files.ts'
+import { blocks, tried } from '../../step/finding.ts'
+import type { StepContext } from '../../step/step.ts'
+import { executionFindings } from './clients/execution-findings.ts'
+import { inspectEnvironment } from './environment-files.ts'
+import type { InspectedHost } from './inspect-hosts.ts'
+import { chainFindings, readChain } from './live-chain.ts'
+import { commandFindings } from './need-findings.ts'
+import { sourceFindings } from './source-findings.ts'
+import { startedOtherwise } from './starters/starter-findings.ts'
+
+/** What is wrong with the live sequencer, and what its chain reports. */
+export async function liveFindings(
+  context: StepContext,
+  files: SourceFiles,
+  config: NodeConfig | null,
+  here: InspectedHost | null,
+) {
+  const { source, runbook } = context
+  const { spec } = source
+  const environment = await inspectEnvironment(context, files.unit)
+  const findings = [
+    ...environment.findings,
+    ...unitProblems(files.unit, environment.names).map((one) =>
+      blocks(
+        'unit-unsupported',
+        spec.name,
+        config === null ? `${spec.unit}: ${one.problem}` : one.problem,
+        one.why,
+        one.cure,
+        `systemctl cat ${spec.unit}`,
+      ),
+    ),
+  ]
+  if (config === null) return { findings, facts: null }
+  if (here !== null)
+    findings.push(
+      ...sourceFindings(spec, here.survey, files.unitState, config),
+      ...commandFindings(spec, files.unit),
+      // A command that evha took from this process differs from it only by absolute paths.
+      ...(files.unit.dropIns.some(({ text }) => text.startsWith(takenFrom(files.unitState.mainPid)))
+        ? []
+        : startedOtherwise(spec, here.starters, files.unitState, nodeCommand(files.unit))),
+    )
+  const chain = await tried(findings, source, () => readChain(context, files))
+  if (chain === null) return { findings, facts: null }
+  const key = config.signerType === 'file' && here !== null ? here.survey : null
+  findings.push(
+    ...chainFindings(source, runbook.chain, chain, key),
+    ...(await executionFindings(
+      context,
+      files.unit,
+      { head: chain.facts.head, p2pPort: config.p2pPort ?? defaultP2pPort },
+      (host, look) => tried(findings, host, look),
+    )),
+  )
+  return { findings, facts: chain.facts }
+}

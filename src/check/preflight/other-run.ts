@@ -1,0 +1,41 @@
+import { alreadyTaken } from '../../base/already-taken.ts'
+import { EvhaError } from '../../base/errors.ts'
+import { readClaim, refuseClaimed } from '../../host/fence/claim.ts'
+import { parseDecision, readDecisionFile } from '../../host/fence/decision.ts'
+import { runOk } from '../../step/run-command.ts'
+import { fact, type NodesContext, type SingleContext } from '../../step/step.ts'
+
+/**
+ * Throws when another run works on the source or has already committed there. Returns the text of the decision file.
+ */
+export async function refuseOtherRun(context: NodesContext): Promise<string> {
+  const { source, run } = context
+  const [claimed, decided] = await Promise.all([
+    runOk(context, source, readClaim(source.spec)),
+    runOk(context, source, readDecisionFile(source.spec)),
+  ])
+  const decision = parseDecision(decided)
+  refuseClaimed(source, run, claimed, decision?.decision === 'committed' ? 'evha rollback' : 'evha abort')
+  if (decision?.decision === 'committed' && decision.run !== run)
+    throw alreadyTaken(source.spec.name, decision.run)
+  return decided.trim()
+}
+
+/**
+ * Throws when the decision file has changed since check: another run has used these hosts meanwhile, so the facts are
+ * old and the stores may be left over from its members.
+ */
+export async function refuseStaleInspection(context: SingleContext): Promise<void> {
+  const { source, run } = context
+  const stands = await refuseOtherRun(context)
+  const { decision: seen } = fact(context, 'check')
+  if (seen === undefined || seen === stands) return
+  const now = stands === 'absent' ? 'the decision file is gone' : `the decision file says: ${stands}`
+  throw new EvhaError({
+    kind: 'blocked',
+    message: `${source.spec.name}: another run changed this host after the run ${run} had checked it (${now}), so that check is out of date`,
+    changedAnything: 'no',
+    retryable: false,
+    hint: `\`evha put-away ${run}\`, then look with \`evha check RUNBOOK\`, and begin again with \`evha migrate RUNBOOK\``,
+  })
+}

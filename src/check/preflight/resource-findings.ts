@@ -1,0 +1,244 @@
+import { unmeasuredFindings } from '../../host/measured.ts'
+import { type HostResources, roomBytes } from '../../host/resources.ts'
+import { hostPort } from '../../runbook/address.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { blocks, type Finding, type RawFinding, warns, whereIdle } from '../../step/finding.ts'
+
+/** What is wrong with room, ports, clock and key files of one host. `user` is the service user, '' for root. */
+export function resourceFindings(
+  spec: NodeSpec,
+  resources: HostResources,
+  user: string,
+  isSource: boolean,
+): RawFinding[] {
+  return [
+    ...roomFindings(spec, resources),
+    ...keyFindings(spec, resources, user, isSource),
+    ...portFindings(spec, resources, isSource),
+    ...unkeptClock(spec, resources),
+  ]
+}
+
+/** Directories that cannot be written, have no room, or lie behind a link that root must not follow. */
+export function roomFindings(spec: NodeSpec, resources: HostResources): RawFinding[] {
+  return [
+    ...resources.badLinks.map((link) =>
+      blocks(
+        'bad-link',
+        spec.name,
+        link,
+        "evha works there as root, and the node's user could lead it to any file of the host",
+        'find out who made the link, and put the file itself in its place. If the link is right, give it to root: chown -h root LINK. In a container, use a mount in its place',
+        `find ${spec.home} -maxdepth 2 -type l -ls`,
+      ),
+    ),
+    ...unmeasuredFindings(
+      spec.name,
+      Object.keys(resources.free)
+        .filter((dir) => Number.isNaN(resources.free[dir]))
+        .map((dir) => ({ what: `the free space at ${dir}`, why: `df -P -B 1 ${dir} fails` })),
+    ),
+    ...resources.readOnly.map((dir) =>
+      blocks(
+        'read-only',
+        spec.name,
+        `${dir} cannot be written`,
+        'the file system is read-only, or the login may not write there',
+        `mount -o remount,rw ${dir}; or name another directory in the runbook`,
+        `test -w ${dir} fails`,
+      ),
+    ),
+    ...Object.entries(resources.free)
+      .filter(([dir, bytes]) => bytes < roomBytes && !resources.readOnly.includes(dir))
+      .map(([dir, bytes]) =>
+        blocks(
+          'disk-full',
+          spec.name,
+          `only ${bytes} bytes are free at ${dir}`,
+          'a node that cannot write stops, and so does a step of evha',
+          `make room: at least ${roomBytes} bytes; df -h ${dir}`,
+          `df -P ${dir}`,
+        ),
+      ),
+  ]
+}
+
+/** A clock that nothing keeps in sync. */
+export function unkeptClock({ name }: NodeSpec, { ntp }: HostResources): RawFinding[] {
+  if (ntp === 'yes') return []
+  return [
+    warns(
+      'no-ntp',
+      name,
+      ntp === 'no' ? 'NTP does not keep its clock' : 'it is unknown whether NTP keeps its clock',
+      'if the clocks drift apart, the leader or its followers stop',
+      ntp === 'no'
+        ? 'timedatectl set-ntp true; then check that it reaches a time server'
+        : 'check that a time service runs: timedatectl; if that does not say: systemctl status systemd-timesyncd chrony ntp',
+      `timedatectl show: ${ntp === '' ? 'no answer' : `NTPSynchronized=${ntp}`}`,
+    ),
+  ]
+}
+
+/** Key and passphrase files that the service user cannot read, or others can. */
+export function keyFindings(
+  spec: NodeSpec,
+  resources: HostResources,
+  user: string,
+  isSource: boolean,
+): RawFinding[] {
+  return [
+    ...unmeasuredFindings(spec.name, resources.unmeasured),
+    ...openKeys(spec, resources, user),
+    ...passphraseWithoutUser(spec, resources, user),
+    ...resources.unreadable.map((file) => closedKey(spec, resources, user, file, isSource)),
+  ]
+}
+
+function openKeys(spec: NodeSpec, resources: HostResources, user: string): RawFinding[] {
+  return Object.entries(resources.modes)
+    .filter(([, mode]) => /[1-7]$|[1-7].$/.test(mode.slice(-2)))
+    .map(([file, mode]) => ({
+      ...warns(
+        'key-mode',
+        spec.name,
+        `${file} has mode ${mode}`,
+        'other users of the host can read or change the file, and sign for the chain',
+        `chmod 600 ${file}`,
+        `stat -c %a ${file}: ${mode}, its owner is ${resources.owners[file]}`,
+      ),
+      // Only the owner keeps access after this; a node that is not the owner may read the file through its group.
+      ...(resources.owners[file] === (user === '' ? 'root' : user)
+        ? { fix: { commands: [['chmod', '600', file] as const], undo: `chmod ${mode} ${file}` } }
+        : {}),
+    }))
+}
+
+function passphraseWithoutUser(spec: NodeSpec, resources: HostResources, user: string): RawFinding[] {
+  const file = spec.passphraseFile ?? ''
+  if (file === '' || resources.userThere || resources.modes[file] === undefined) return []
+  const useradd = [
+    'useradd',
+    '--system',
+    '--home-dir',
+    spec.home,
+    '--no-create-home',
+    '--shell',
+    '/usr/sbin/nologin',
+    user,
+  ] as const
+  return [
+    {
+      ...blocks(
+        'user-missing',
+        spec.name,
+        `the user ${user} does not exist, so it cannot own ${file}`,
+        'the node could not read its passphrase',
+        `${useradd.join(' ')} && chown ${user} ${file}`,
+        `id -u ${user} fails`,
+      ),
+      fix: {
+        commands: [useradd, ['chown', user, file]],
+        undo: `chown ${resources.owners[file]} ${file} && userdel ${user}`,
+      },
+    },
+  ]
+}
+
+function closedKey(
+  spec: NodeSpec,
+  resources: HostResources,
+  user: string,
+  file: string,
+  isSource: boolean,
+): Finding {
+  const [mode, owner] = [resources.modes[file], resources.owners[file]]
+  return {
+    ...blocks(
+      'key-unreadable',
+      spec.name,
+      `${user} cannot read ${file}`,
+      'the node runs as that user',
+      `chown ${user} ${file} && chmod 600 ${file}; its directories must be searchable for that user: namei -l ${file}`,
+      `runuser -u ${user} -- test -r ${file} fails; its owner is ${owner}, its mode ${mode}`,
+    ),
+    // No automatic cure on the source, where another user may read the file today.
+    ...(isSource
+      ? {}
+      : {
+          fix: {
+            commands: [
+              ['chown', user, file],
+              ['chmod', '600', file],
+            ],
+            undo: `chown ${owner} ${file} && chmod ${mode} ${file}`,
+          },
+        }),
+  }
+}
+
+/** The source's P2P and RPC ports belong to the live node; a running peer is another finding. */
+export function portFindings(spec: NodeSpec, resources: HostResources, isSource: boolean): RawFinding[] {
+  return takenPorts(spec.name, resources, [
+    ['Raft', spec.address, spec.raftPort],
+    ...(isSource || spec.p2pPort === undefined ? [] : [['P2P', spec.address, spec.p2pPort] as const]),
+    ...(isSource ? [] : [['RPC', spec.rpc.host, spec.rpc.port] as const]),
+  ])
+}
+
+/** The wanted ports of a host on which something already listens. */
+export function takenPorts(
+  name: string,
+  resources: Pick<HostResources, 'listening'>,
+  wanted: readonly (readonly [what: string, host: string, port: number])[],
+): RawFinding[] {
+  return wanted
+    .filter(([, host, port]) =>
+      resources.listening.some((socket) => socket === `*:${port}` || socket === hostPort(host, port)),
+    )
+    .map(([what, host, port]) =>
+      whereIdle(
+        `ss -ltnp 'sport = :${port}' shows the process; end it, or name another port in the runbook`,
+        blocks(
+          'port-taken',
+          name,
+          `another process already listens on ${hostPort(host, port)}`,
+          `the node needs it for ${what}`,
+          `ss -ltnp 'sport = :${port}' shows the process; name another port in the runbook`,
+          '/proc/net/tcp lists a listening socket there',
+        ),
+      ),
+    )
+}
+
+/** Two names for one host are not two hosts: it would hold two votes and get its files twice. */
+export function sameHost(
+  hosts: readonly { readonly host: { readonly spec: NodeSpec }; readonly resources: HostResources }[],
+): RawFinding[] {
+  const seen = new Map<string, NodeSpec>()
+  return hosts.flatMap(({ host: { spec }, resources: { bootId } }) => {
+    if (bootId === '') return []
+    const found: RawFinding[] = []
+    for (const [what, path] of [
+      ['home', spec.home],
+      ['unit', `${spec.paths.units}/${spec.unit}`],
+      ['directory of evha', spec.paths.evha],
+    ] as const) {
+      const key = `${bootId} ${path}`
+      const other = seen.get(key)
+      if (other === undefined) seen.set(key, spec)
+      else if (found.length === 0)
+        found.push(
+          blocks(
+            'same-host',
+            spec.name,
+            `it is the same host as ${other.name}, with the same ${what} (${path})`,
+            "one host must not count twice for a quorum, and the two nodes would overwrite each other's files",
+            'name another host; or, if the nodes must share a host, give each its own home, unit, rpc, ports and paths',
+            `the boot id is ${bootId} on both`,
+          ),
+        )
+    }
+    return found
+  })
+}

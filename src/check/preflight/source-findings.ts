@@ -1,0 +1,153 @@
+import type { NodeConfig } from '../../evnode/config/config.ts'
+import { type ConfigProblem, configProblems } from '../../evnode/config/problems.ts'
+import { dataDirName, homeFiles } from '../../evnode/home.ts'
+import { immutableSuffix, valueLogSuffix } from '../../evnode/store/store.ts'
+import { binaryProblem } from '../../evnode/version.ts'
+import { lockDir } from '../../host/files/tree.ts'
+import { listedFilesMax } from '../../host/listing/manifest.ts'
+import { enableUnit, type UnitState } from '../../host/systemd/systemd.ts'
+import { signerPath, unitPath } from '../../host/systemd/unit-files.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { blocks, type Finding, warns } from '../../step/finding.ts'
+import type { Survey } from './survey.ts'
+
+/** What is wrong with the live sequencer. */
+export function sourceFindings(
+  spec: NodeSpec,
+  survey: Survey,
+  unit: UnitState,
+  config: NodeConfig,
+): Finding[] {
+  const found: Finding[] = []
+  if (unit.active !== 'active')
+    found.push(
+      blocks(
+        'sequencer-down',
+        spec.name,
+        `${spec.unit} is ${unit.active || 'unknown to systemd'}`,
+        'a migration needs a running sequencer under systemd',
+        `systemctl status ${spec.unit} says why; if no other node makes the blocks: systemctl start ${spec.unit}; or correct its unit in the runbook: node.unit`,
+        `systemctl show: ActiveState=${unit.active}, SubState=${unit.sub}, Result=${unit.result}`,
+      ),
+    )
+  const { data } = homeFiles(spec.home)
+  if (survey.dataFiles > listedFilesMax)
+    found.push(
+      blocks(
+        'too-many-files',
+        spec.name,
+        `there are ${survey.dataFiles} files below ${data}`,
+        `evha compares the files of all hosts, and can list ${listedFilesMax} of them`,
+        `if some belong to no database, such as backups, keep them in another directory. This lists all but the tables, also files that the node needs: find ${data} -type f ! -name '*.${immutableSuffix}' ! -name '*.${valueLogSuffix}'`,
+        `du -s --inodes ${data}`,
+      ),
+    )
+  for (const path of strayFiles(spec, unit))
+    found.push(
+      blocks(
+        'unit-file-shared',
+        spec.name,
+        `${path} is part of ${spec.unit}`,
+        `evha changes and restores only files in ${spec.paths.units} that belong to this unit alone`,
+        `cp ${path} ${path === unit.fragmentPath ? spec.paths.units : ownDropIns(spec)}/ && systemctl daemon-reload: systemd then uses the copy`,
+        'systemctl show: FragmentPath and DropInPaths',
+      ),
+    )
+  if (unit.needsReload)
+    found.push(
+      blocks(
+        'unit-needs-reload',
+        spec.name,
+        `a file of ${spec.unit} changed after systemd read it`,
+        'evha reloads systemd during the preparation, so the next start would differ from the last one',
+        `look at the change: systemctl cat ${spec.unit}; then: systemctl daemon-reload`,
+        'systemctl show: NeedDaemonReload=yes',
+      ),
+    )
+  if (unit.unitFileState !== 'enabled')
+    found.push({
+      ...warns(
+        'unit-disabled',
+        spec.name,
+        `${spec.unit} is not enabled`,
+        'after a reboot of the host the chain would be down',
+        `systemctl enable ${spec.unit}`,
+        `systemctl show: UnitFileState=${unit.unitFileState}`,
+      ),
+      ...(unit.unitFileState === 'disabled'
+        ? {
+            fix: {
+              commands: [enableUnit(spec.unit).argv],
+              undo: `systemctl disable ${spec.unit}`,
+            },
+          }
+        : {}),
+    })
+  if (survey.signerIsMount)
+    found.push(
+      blocks(
+        'key-is-mount',
+        spec.name,
+        `${signerPath(spec)} is a separate mount`,
+        'evha renames the key while the chain is down, so that no other process can sign; a mount cannot be renamed',
+        `mount the whole directory of the key instead of this one file; this shows the mount: findmnt ${signerPath(spec)}`,
+        `/proc/self/mountinfo has ${signerPath(spec)}`,
+      ),
+    )
+  if (!survey.storeThere)
+    found.push(
+      blocks(
+        'database-missing',
+        spec.name,
+        `there is no database ${spec.db} below ${homeFiles(spec.home).data}`,
+        'evha must lock the same database that the node opens',
+        'name it in the runbook: node.db',
+        `there is no directory ${lockDir(spec)}`,
+      ),
+    )
+  if (config.dbPath !== dataDirName)
+    found.push(
+      blocks(
+        'database-outside-home',
+        spec.name,
+        `db_path is ${config.dbPath}`,
+        'evha copies only data below the home',
+        'when the node is down for another reason, put its databases below HOME/data and set db_path to data',
+        `db_path in ${homeFiles(spec.home).config} and the flags of ${spec.unit}`,
+      ),
+    )
+  found.push(...versionFindings(spec, survey))
+  const evidence = `${homeFiles(spec.home).config}, and the flags of ${spec.unit} above it`
+  for (const problem of configProblems(config)) found.push(fromProblem(spec, problem, evidence))
+  return found
+}
+
+/** A binary that cannot be a member, or may not be able to. */
+export function versionFindings(
+  spec: NodeSpec,
+  { binaryVersion, knownFlags }: Pick<Survey, 'binaryVersion' | 'knownFlags'>,
+): Finding[] {
+  const problem = binaryProblem(binaryVersion, knownFlags)
+  return problem === null
+    ? []
+    : [fromProblem(spec, problem, `${spec.binary} version: ${binaryVersion.slice(0, 80)}`)]
+}
+
+const ownDropIns = (spec: NodeSpec) => `${unitPath(spec)}.d`
+
+/**
+ * Such as a packaged unit below /usr/lib or drop-ins for all services. A copy of the same name in the unit's own place
+ * overrides them.
+ */
+function strayFiles(spec: NodeSpec, unit: UnitState): readonly string[] {
+  const isUnitStray = unit.fragmentPath !== '' && unit.fragmentPath !== unitPath(spec)
+  return [
+    ...(isUnitStray ? [unit.fragmentPath] : []),
+    ...unit.dropIns.filter((path) => !path.startsWith(`${ownDropIns(spec)}/`)),
+  ]
+}
+
+function fromProblem(spec: NodeSpec, problem: ConfigProblem, evidence: string): Finding {
+  const level = problem.blocks ? blocks : warns
+  return level('node-setting', spec.name, problem.problem, problem.why, problem.cure, evidence)
+}

@@ -1,0 +1,168 @@
+import { duration } from '../base/time-words.ts'
+import { byRestart, type DaAccess, inspectAccess, slowestMs } from '../chain/da/access.ts'
+import { downtimesInWords, forcedDowntimes } from '../chain/da/forced.ts'
+import { placeOf } from '../chain/da/outlook.ts'
+import { highest, progressOf, untilFollowersRead, untilSubmitted } from '../chain/da/progress.ts'
+import type { DaContext } from '../chain/da/route.ts'
+import { daTripsToStart } from '../evnode/da.ts'
+import { configOn } from '../host/systemd/started-node.ts'
+import type { GateEvidence } from '../step/facts.ts'
+import type { Finding } from '../step/finding.ts'
+import { orNull, stuck, until } from '../step/run-command.ts'
+import type { Host } from '../step/step.ts'
+import type { MemberStatus } from './members.ts'
+
+// DA in the procedures that take members of a running cluster down or bring them back.
+
+/** The members of a cluster, and its leader's name; '' when that is unknown. */
+export interface Led {
+  readonly members: readonly Host[]
+  readonly leader: string
+}
+
+function leaderIn({ members, leader }: Led): Host {
+  const host = members.find(({ spec }) => spec.name === leader) ?? members[0]
+  if (host === undefined) throw new Error('a cluster has members')
+  return host
+}
+
+/** The route with which a member runs. */
+const accessOf = async (context: DaContext, host: Host): Promise<DaAccess> =>
+  inspectAccess(context, host, await configOn(context, host), byRestart)
+
+const blockerOf = (access: DaAccess | null): Finding | undefined =>
+  access?.findings.find(({ level }) => level === 'blocks')
+
+/** The lines of a gate before a leader is touched, and the answer time of the slowest DA node. */
+export async function daEvidence(
+  context: DaContext,
+  cluster: Led,
+): Promise<{ rows: GateEvidence['evidence']; answerMs: number }> {
+  const { members } = cluster
+  const [all, progress, config] = await Promise.all([
+    Promise.all(members.map((host) => accessOf(context, host))),
+    progressOf(context, members),
+    configOn(context, leaderIn(cluster)),
+  ])
+  const forced = downtimesInWords(await forcedDowntimes(context, members, config))
+  const lowest = Math.min(...progress.map(({ included }) => included))
+  return {
+    answerMs: slowestMs(all),
+    rows: [
+      ['DA', `submitted up to block ${highest(progress, 'submitted')}; every member has included ${lowest}`],
+      ...all
+        .flatMap((one) => blockerOf(one) ?? [])
+        .map(({ host, what }) => ['', `${host} could not submit: ${what}`] as const),
+      ...(forced === '' ? [] : [['forced inclusion', forced] as const]),
+    ],
+  }
+}
+
+/** Before the leader is taken down: any follower may be the next one. `again`: once more, right before its stop. */
+export async function beforeLeaderLeaves(context: DaContext, cluster: Led, again = false): Promise<void> {
+  const { members, leader } = cluster
+  const followers = members.filter(({ spec }) => spec.name !== leader)
+  const behind = await untilFollowersRead(
+    context,
+    members,
+    followers,
+    await configOn(context, leaderIn(cluster)),
+    again,
+  )
+  if (behind.length > 0)
+    context.tell(
+      `the DA-included height of ${behind.join(', ')} does not catch up; \`evha check RUNBOOK\` says why`,
+    )
+}
+
+/** A node counts its included blocks once in each DA block. */
+const countsWithinDaBlocks = 3
+
+/**
+ * Whether the leader was elected before it had read DA. Its DA-included height then stays until it follows again.
+ * Returns when any follower can lead.
+ */
+export async function leaderMissesDa(context: DaContext, cluster: Led): Promise<boolean> {
+  if (cluster.leader === '') return false
+  await beforeLeaderLeaves(context, cluster)
+  const leader = leaderIn(cluster)
+  const followers = await progressOf(
+    context,
+    cluster.members.filter((host) => host !== leader),
+  )
+  const read = highest(followers, 'included')
+  const timeoutMs = countsWithinDaBlocks * (await configOn(context, leader)).daBlockTimeMs
+  const follows = await until(context, { timeoutMs, everyMs: 250 }, async () =>
+    highest(await progressOf(context, [leader]), 'included') >= read ? true : null,
+  )
+  return follows === null
+}
+
+/** Why blocks do not reach DA, and what to do. */
+export interface NotSubmitted {
+  readonly why: string
+  readonly cure: string
+}
+
+/** Waits until block `height` is on DA; null when it is. */
+export async function whyNotSubmitted(
+  context: DaContext,
+  cluster: Led,
+  height: number,
+): Promise<NotSubmitted | null> {
+  const leader = leaderIn(cluster)
+  const missing = await untilSubmitted(context, cluster.members, height, await configOn(context, leader))
+  if (missing === '') return null
+  const blocker = blockerOf(await orNull(context, () => accessOf(context, leader)))
+  return blocker === undefined
+    ? { why: missing, cure: readLog(leader) }
+    : { why: `${missing}; ${blocker.host}: ${blocker.what}`, cure: blocker.cure }
+}
+
+export const readLog = ({ spec }: Pick<Host, 'spec'>) =>
+  `read what DA answers the leader, on ${spec.name}: journalctl -u ${spec.unit} | grep 'DA.*submission failed'`
+
+/** The same, and throws when the block is not on DA. `then` is what to type after the cure. */
+export async function mustSubmit(
+  context: DaContext,
+  cluster: Led,
+  height: number,
+  then = '`evha resume`',
+): Promise<void> {
+  const not = await whyNotSubmitted(context, cluster, height)
+  if (not !== null) throw stuck(`the cluster makes blocks, but ${not.why}`, `${not.cure}; then ${then}`)
+}
+
+/** A node with a fast DA has opened its RPC by then. */
+const upWithinMs = 8_000
+
+/**
+ * For each inspection of a wait: tells once when DA is why a running member does not answer. A node connects to DA
+ * before it starts Raft (node.md: DA at a start). The question runs beside the wait, because it may take a minute.
+ */
+export function tellingOfDa(context: DaContext): (seen: readonly MemberStatus[]) => void {
+  const closedSince = new Map<Host['spec']['name'], number>()
+  const asked = new Set<string>()
+  const tell = async (host: Host) => {
+    const access = await accessOf(context, host)
+    const blocker = access.head.kind !== 'ok' ? blockerOf(access) : undefined
+    const ms = daTripsToStart * access.answerMs
+    if (blocker !== undefined) context.tell(`${host.spec.name} waits for DA at its start: ${blocker.what}`)
+    else if (ms >= upWithinMs / 2)
+      context.tell(
+        `${host.spec.name} waits for DA at its start, about ${duration(ms)}: ${placeOf(access.route)} is slow`,
+      )
+  }
+  return (seen) => {
+    for (const { host, reason } of seen) {
+      const { name } = host.spec
+      const sinceMs = closedSince.get(name) ?? context.now()
+      if (reason === 'closed') closedSince.set(name, sinceMs)
+      else closedSince.delete(name)
+      if (reason !== 'closed' || asked.has(name) || context.now() - sinceMs < upWithinMs) continue
+      asked.add(name)
+      // The wait itself reports a host that fails.
+      tell(host).catch(() => undefined)
+    }
+  }
+}

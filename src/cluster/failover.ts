@@ -1,0 +1,64 @@
+import { blocksOfAny, longestGapMs } from '../chain/blocks.ts'
+import { killUnit } from '../host/systemd/systemd.ts'
+import { runOk, stuck, until } from '../step/run-command.ts'
+import type { CommonContext, Host } from '../step/step.ts'
+import { type Expected, inspectCluster } from './converged.ts'
+import { highestHead, probeMembers } from './members.ts'
+import { whoLeads } from './who-leads.ts'
+
+/** What the death of a leader cost. */
+export interface Failover {
+  readonly killed: string
+  readonly leader: string
+  /** From the time of the last block before the kill to the time of the first one after it. */
+  readonly gapMs: number
+  /** From the kill until every node votes again. */
+  readonly allVotingMs: number
+}
+
+/** The election, systemd's restart of the node and its catching up can take a minute with the leader's P2P wait. */
+const healTimeoutMs = 120_000
+
+/** Kills the leader as a host failure would, and waits until another one leads and every node is back. */
+export async function failOver(
+  context: CommonContext,
+  members: readonly Host[],
+  expected: Expected,
+): Promise<Failover> {
+  const before = await until(context, { timeoutMs: healTimeoutMs, everyMs: 250 }, async () => {
+    const look = await inspectCluster(context, members, expected)
+    return typeof look === 'string' || look.leader === '' ? null : look
+  })
+  const leader = members.find(({ spec }) => spec.name === before?.leader)
+  if (before === null || leader === undefined) throw stuck('the cluster did not settle before the failover')
+  const killedAtMs = context.now()
+  await runOk(context, leader, killUnit(leader.spec.unit))
+  const inspectOthers = async () => {
+    const others = (await probeMembers(context, members)).filter(({ host }) => host !== leader)
+    return { others, height: highestHead(others) }
+  }
+  // The head that the killed leader left; the others may still receive a block or two of it.
+  const { height: left } = await inspectOthers()
+  const after = await until(context, { timeoutMs: healTimeoutMs, everyMs: 100 }, async () => {
+    const { others, height } = await inspectOthers()
+    if (height <= Math.max(left, before.head) + 2) return null
+    const name = await whoLeads(context, others)
+    const next = others.find(({ host }) => host.spec.name === name)?.host
+    return next === undefined ? null : { next, height }
+  })
+  if (after === null)
+    throw stuck(`no other node led within ${healTimeoutMs / 1_000} s after ${leader.spec.name} was killed`)
+  const blocks = await blocksOfAny(context, [after.next, ...members], before.head, after.height)
+  if (blocks === null) throw stuck('no member gives the blocks around the failover')
+  const healed = await until(context, { timeoutMs: healTimeoutMs, everyMs: 250 }, async () => {
+    const look = await inspectCluster(context, members, expected)
+    return typeof look === 'string' ? null : look
+  })
+  if (healed === null) throw stuck(`not every node voted again within ${healTimeoutMs / 1_000} s`)
+  return {
+    killed: leader.spec.name,
+    leader: after.next.spec.name,
+    gapMs: longestGapMs(blocks),
+    allVotingMs: context.now() - killedAtMs,
+  }
+}

@@ -1,0 +1,92 @@
+import { headOf } from '../chain/head.ts'
+import { wrongIn } from '../evm/client-state.ts'
+import type { Head, SeenChain } from '../step/facts.ts'
+import { stuck, until } from '../step/run-command.ts'
+import type { CommonContext, Host } from '../step/step.ts'
+import { type ConvergedCluster, convergedIn, type Expected } from './converged.ts'
+import { explainStatus, isIn, type MemberStatus, probeMembers } from './members.ts'
+import { markCutOff } from './raft-state.ts'
+import { explainingWait } from './why-waiting.ts'
+
+/** A cluster that runs already, and what its chain is like. */
+export interface RunningCluster {
+  readonly members: readonly Host[]
+  readonly quorum: number
+  readonly chain: Pick<SeenChain, 'blockTimeMs' | 'lazyIntervalMs' | 'execution'>
+}
+
+export interface HealthWaits {
+  readonly timeoutMs: number
+  /** Hears of each inspection after which the cluster was not whole. */
+  readonly beside?: (seen: readonly MemberStatus[]) => Promise<void> | void
+}
+
+/**
+ * Waits until every member is up, has every block there was at the first inspection, goes on with the others, and has an execution
+ * client that stands there, too: then each of them could lead. Throws what is missing when the time is out.
+ */
+export async function waitUntilHealthy(
+  context: CommonContext,
+  cluster: RunningCluster,
+  waits: HealthWaits,
+): Promise<ConvergedCluster> {
+  const whole = await healthyWithin(context, cluster, waits)
+  if (typeof whole === 'string') throw stuck(whole)
+  return whole
+}
+
+/** The same, and gives what is missing when the time is out. */
+export async function healthyWithin(
+  context: CommonContext,
+  cluster: RunningCluster,
+  { timeoutMs, beside }: HealthWaits,
+): Promise<ConvergedCluster | string> {
+  let noted: Head | null = null
+  let why = 'no node reports its head'
+  const { lazyIntervalMs = 0 } = cluster.chain
+  const waits = { timeoutMs: timeoutMs + lazyIntervalMs, everyMs: 250 }
+  const explained = explainingWait(context)
+  const whole = await until(context, waits, async () => {
+    const seen = await probeMembers(context, cluster.members)
+    noted ??= await highest(context, seen)
+    if (noted !== null) {
+      const look = await convergedIn(context, seen, expectedAfter(noted, cluster))
+      const wrong = typeof look === 'string' ? look : clientsWrong(look) || (await whoIsCutOff(context, seen))
+      if (typeof look === 'object' && wrong === '') return look
+      why = await explained(seen, wrong)
+    } else await explained(seen, why)
+    await beside?.(seen)
+    return null
+  })
+  return whole ?? why
+}
+
+async function whoIsCutOff(context: CommonContext, seen: readonly MemberStatus[]): Promise<string> {
+  const out = (await markCutOff(context, seen)).find((one) => !isIn(one))
+  return out === undefined ? '' : `${out.host.spec.name}: ${explainStatus(out, 'wait')}`
+}
+
+/** The newest block that any member has: who has it as well has caught up. */
+async function highest(context: CommonContext, seen: readonly MemberStatus[]): Promise<Head | null> {
+  const [first] = seen.toSorted((one, other) => (other.height ?? 0) - (one.height ?? 0))
+  return first === undefined || first.height === null ? null : headOf(context, first.host)
+}
+
+/** From that block on; a lazy chain is not waited for: that everybody has the block is enough. */
+function expectedAfter(noted: Head, { quorum, chain }: RunningCluster): Expected {
+  const { blockTimeMs, lazyIntervalMs = 0, execution } = chain
+  return {
+    quorum,
+    last: lazyIntervalMs === 0 ? noted.height : Math.max(1, noted.height - 1),
+    noted,
+    blockTimeMs,
+    lazyMs: lazyIntervalMs,
+    client: execution ?? null,
+  }
+}
+
+/** A node leads whatever its client lacks, and makes no block until that has caught up (node.md: Replay). */
+const clientsWrong = ({ clients = {} }: ConvergedCluster): string =>
+  wrongIn(clients)
+    .map(([name, said]) => `${name}: ${said}`)
+    .join('; ')

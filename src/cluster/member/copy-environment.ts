@@ -1,0 +1,96 @@
+import { changes, reads, script } from '../../base/command.ts'
+import { environmentFiles } from '../../evnode/unit/environment.ts'
+import type { Unit } from '../../evnode/unit/unit.ts'
+import { digests, readDigests } from '../../host/files/files.ts'
+import { fileExists } from '../../host/files/swap.ts'
+import { type MemberFacts, passphraseFileOf, serviceUser } from '../../host/service-user.ts'
+import { digestInStream, sendFile } from '../../host/transfer/send-file.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { onEach, runOk } from '../../step/run-command.ts'
+import { fact, type Host, type StepContext } from '../../step/step.ts'
+import { kmsFilesOf } from './install-container.ts'
+
+/** A file of the unit's environment that the source has and a peer lacks. */
+interface MissingFile {
+  readonly peer: Host
+  readonly path: string
+  readonly sha256: string
+}
+
+/** The environment files that the members' unit needs and a peer lacks; a peer's own file stays. */
+export async function environmentLacking(
+  context: StepContext<MemberFacts>,
+  unit: Unit,
+): Promise<readonly MissingFile[]> {
+  const paths = [...environmentFiles(unit).map(({ path }) => path), ...(await kmsFilesOf(context, unit))]
+  if (paths.length === 0) return []
+  const found = await onEach(context.nodes, async (host) =>
+    readDigests(await runOk(context, host, digests(paths))),
+  )
+  const here = found[context.source.spec.name] ?? new Map<string, string>()
+  return context.peers.flatMap((peer) =>
+    [...here]
+      .filter(([path]) => found[peer.spec.name]?.has(path) === false)
+      .map(([path, sha256]) => ({ peer, path, sha256 })),
+  )
+}
+
+/** Environment files go from host to host with owner and mode, because they may hold secrets. */
+export async function copyEnvironment(context: StepContext<MemberFacts>, unit: Unit): Promise<void> {
+  const { source } = context
+  const lacking = await environmentLacking(context, unit)
+  for (const path of new Set(lacking.map((one) => one.path))) {
+    const [mode = '', owner = ''] = (await runOk(context, source, modeAndOwner(path))).split(' ')
+    const peers = lacking.filter((one) => one.path === path)
+    await sendFile(
+      context,
+      source,
+      peers.map(({ peer }) => peer),
+      {
+        name: path,
+        path,
+        sha256: peers[0]?.sha256 ?? '',
+        to: (spec) => ({ path, owner, mode, mark: `${copied(spec)}${path}` }),
+      },
+    )
+  }
+}
+
+/** Copies the source's passphrase to each peer that lacks it, when the runbook allows that. */
+export async function copyPassphrase(context: StepContext<MemberFacts>): Promise<void> {
+  if (context.runbook.copy.passphrase !== true) return
+  const { source, peers } = context
+  const pathOn = (spec: NodeSpec) => passphraseFileOf(spec, fact(context, 'check').passphraseFile)
+  if (pathOn(source.spec) === '') return
+  const isThere = await onEach(peers, (host) => fileExists(context, host, pathOn(host.spec)))
+  const lacking = peers.filter(({ spec }) => isThere[spec.name] !== true)
+  if (lacking.length === 0) return
+  await sendFile(context, source, lacking, {
+    name: 'the passphrase',
+    path: pathOn(source.spec),
+    sha256: digestInStream,
+    to: (spec) => ({
+      path: pathOn(spec),
+      owner: serviceUser(context, spec),
+      mode: '600',
+      mark: `${copied(spec)}${pathOn(spec)}`,
+    }),
+  })
+}
+
+/** Has an empty file for each that evha brought, under its full path. */
+const copied = (spec: NodeSpec) => `${spec.paths.evha}/copied`
+
+const modeAndOwner = (path: string) =>
+  reads(`see mode and owner of ${path}`, ['stat', '-c', '%a %U:%G', '--', path])
+
+export const removeEnvironment = (spec: NodeSpec) =>
+  changes(
+    'remove the environment files that evha brought',
+    script(
+      `if [ ! -d "$1" ]; then exit 0; fi
+find "$1" -type f | while IFS= read -r mark; do rm -f -- "\${mark#"$1"}" "$mark"; done
+rm -rf -- "$1"`,
+      copied(spec),
+    ),
+  )

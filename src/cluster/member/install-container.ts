@@ -1,0 +1,138 @@
+import { changes, reads, script } from '../../base/command.ts'
+import { Secret } from '../../base/secret.ts'
+import { kmsFileKey, kmsFileVariables } from '../../evnode/config/kms.ts'
+import { type KeptSettings, keptIn } from '../../evnode/container.ts'
+import { executionClientOf } from '../../evnode/execution.ts'
+import { nodeCommand, parseUnit, type Unit } from '../../evnode/unit/unit.ts'
+import {
+  composeFile,
+  composeMode,
+  containerDir,
+  type ImageProgram,
+} from '../../host/container/compose-file.ts'
+import { holdsContainer } from '../../host/container/contained.ts'
+import { bringImage, type PinnedImage, pinnedImage } from '../../host/container/image.ts'
+import {
+  containerFiles,
+  launcherText,
+  launcherVerbs,
+  memberContainer,
+} from '../../host/container/launcher.ts'
+import { readSecretFile } from '../../host/files/files.ts'
+import { installInOrder } from '../../host/files/install-file.ts'
+import { type MemberFacts, passphraseFileOf } from '../../host/service-user.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { runOk } from '../../step/run-command.ts'
+import { fact, type Host, type StepContext } from '../../step/step.ts'
+
+/** Installs what the member's container needs on a peer: the source's image, the launcher and a compose file. */
+export async function installContainer(
+  context: StepContext<MemberFacts>,
+  peer: Host,
+  unit: Unit,
+): Promise<void> {
+  const { spec } = peer
+  const image = await imageOf(context, context.source)
+  await bringImage(context, context.source, peer, image)
+  const files = [
+    passphraseFileOf(spec, fact(context, 'check').passphraseFile),
+    spec.execution?.jwtSecretFile ?? executionClientOf(nodeCommand(unit))?.jwtSecretFile ?? '',
+    ...(await kmsFilesOf(context, unit)),
+  ]
+  const kept = await keptOnSource(context)
+  const text = composeFile(image, spec, files.filter(Boolean), kept)
+  await installInOrder(context, peer, [
+    { path: spec.binary, text: launcherText(), mode: 0o755, owner: '' },
+    {
+      path: containerFiles(containerDir(spec)).compose,
+      text: composeMode(kept) === 0o600 ? new Secret(text) : text,
+      mode: composeMode(kept),
+      owner: '',
+    },
+  ])
+}
+
+async function keptOnSource(context: StepContext<MemberFacts>): Promise<KeptSettings> {
+  const { compose } = containerFiles(containerDir(context.source.spec))
+  return keptIn(await runOk(context, context.source, readSecretFile(compose)))
+}
+
+/** The files with the credentials of a KMS that the source's container reads; none without a container. */
+export async function kmsFilesOf(context: StepContext<MemberFacts>, unit: Unit): Promise<string[]> {
+  if (context.source.spec.kms === undefined || !holdsContainer(unit)) return []
+  const variables = Object.entries((await keptOnSource(context))['environment'] ?? {})
+  return [
+    ...variables.flatMap(([name, path]) => (name in kmsFileVariables ? [String(path)] : [])),
+    ...nodeCommand(unit).flags.flatMap(({ name, value }) => (name.endsWith(kmsFileKey) ? [value] : [])),
+  ]
+}
+
+/** The image that the source's container has. */
+async function imageOf(context: StepContext<MemberFacts>, source: Host): Promise<PinnedImage & ImageProgram> {
+  const about = reads('see which image the node runs', [source.spec.binary, launcherVerbs.about])
+  const [id = '', name = '', program = ''] = (await runOk(context, source, about)).trim().split(' ')
+  return { ...(await pinnedImage(context, source, id, name)), program }
+}
+
+/** Makes the container of a member from its unit, so that the window only has to start it. */
+export async function makeContainer(
+  context: StepContext<MemberFacts>,
+  host: Host,
+  unitText: string,
+): Promise<void> {
+  const { binary } = host.spec
+  const words = nodeCommand(parseUnit(unitText)).given
+  await runOk(
+    context,
+    host,
+    changes(
+      `make the container ${memberContainer(containerDir(host.spec))}`,
+      ['xargs', '-0', binary, launcherVerbs.make],
+      {
+        stdin: words,
+        timeoutMs: 120_000,
+      },
+    ),
+  )
+}
+
+/** Ends the container that was started ahead for a member; its entrypoint is its first process only while it waits. */
+export const endWaitingContainer = ({ binary }: Pick<NodeSpec, 'binary'>) =>
+  changes(
+    'end the container that waits for its start as a member',
+    script(
+      `. program-bytes.sh
+if [ -e "$1" ] && launches "$1" && pid=$(docker inspect --format '{{.State.Pid}}' "$2"); then
+  if grep -a -q -s EVHA_WAITS "/proc/$pid/cmdline"; then docker kill "$2" >/dev/null; fi
+fi`,
+      binary,
+      memberContainer(containerDir({ binary })),
+    ),
+    { timeoutMs: 60_000 },
+  )
+
+/**
+ * Removes the files of a member's container from a peer; the image stays. Does nothing when the node is a program of
+ * the host: then a compose file beside it belongs to the operator.
+ */
+export const removeContainer = ({ binary }: Pick<NodeSpec, 'binary'>) => {
+  const dir = containerDir({ binary })
+  return changes(
+    'remove the container of the member',
+    script(
+      `. program-bytes.sh
+name=$1 dir=$2 attached=$3 binary=$4
+if [ -e "$binary" ] && [ ! -e "$attached" ] && launches "$binary"; then
+  docker rm --force "$name" >/dev/null 2>&1 || :
+  # The launcher marks the directory as evha's, so it goes last.
+  for file in "$dir"/* "$dir"/.[!.]*; do [ "$file" = "$binary" ] || rm -rf -- "$file"; done
+  rm -rf -- "$dir"
+fi`,
+      memberContainer(dir),
+      dir,
+      containerFiles(dir).attached,
+      binary,
+    ),
+    { timeoutMs: 60_000 },
+  )
+}

@@ -1,0 +1,120 @@
+import { dirname } from 'node:path'
+import { Secret } from '../../base/secret.ts'
+import { ownDaSettings } from '../../chain/da/route.ts'
+import { defaultP2pPort, mergeConfig } from '../../evnode/config/config.ts'
+import { type DaRoute, routeSettings } from '../../evnode/config/da-route.ts'
+import { effectiveConfig } from '../../evnode/config/effective.ts'
+import { movedListeners, rpcAddressOf } from '../../evnode/config/listeners.ts'
+import { multiaddress, ownSettings, raftAddress } from '../../evnode/config/raft-changes.ts'
+import { fileNames, homeFiles } from '../../evnode/home.ts'
+import { peerIdOfPublicKey } from '../../evnode/peer-id.ts'
+import { digests, makeDirs, readDigests } from '../../host/files/files.ts'
+import { installInOrder } from '../../host/files/install-file.ts'
+import { installNodeKey, readNodeKeyPublic } from '../../host/install-identity.ts'
+import { raftMembers } from '../../host/members.ts'
+import { type MemberFacts, serviceUser } from '../../host/service-user.ts'
+import { readNodeFiles } from '../../host/systemd/started-node.ts'
+import {
+  configPath,
+  genesisPath,
+  nodeKeyPath,
+  signerFiles,
+  signerPath,
+} from '../../host/systemd/unit-files.ts'
+import { sendFile } from '../../host/transfer/send-file.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { runOk, stuck } from '../../step/run-command.ts'
+import type { Host, StepContext } from '../../step/step.ts'
+import { memberUnit } from './member-unit.ts'
+
+type Context = StepContext<MemberFacts>
+
+/** sha256 of nothing: a file that a full disk left empty counts as missing. */
+const ofNothing = 'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855'
+
+/**
+ * Installs the files that the member lacks beside its store: the chain's key and genesis from a good node, the others made
+ * for it.
+ */
+export async function installFiles(context: Context, good: Host, member: Host): Promise<void> {
+  const { spec } = member
+  const owner = serviceUser(context, spec)
+  const there = readDigests(
+    await runOk(
+      context,
+      member,
+      digests([genesisPath(spec), signerPath(spec), nodeKeyPath(spec), configPath(spec)]),
+    ),
+  )
+  const isGone = (path: string) => (there.get(path) ?? ofNothing) === ofNothing
+  await runOk(context, member, makeDirs('0750', owner, [spec.home, homeFiles(spec.home).configDir]))
+  if (isGone(genesisPath(spec))) await sendFrom(context, good, member, fileNames.genesis, genesisPath)
+  if (signerFiles(spec).some(isGone)) await sendFrom(context, good, member, fileNames.signer, signerPath)
+  if (isGone(nodeKeyPath(spec))) {
+    await installNodeKey(context, member)
+    context.tell(`${spec.name} has a new node key: the others find it by the connections that it makes`)
+  }
+  if (isGone(configPath(spec))) {
+    const text = new Secret(await configFrom(context, good, member))
+    await installInOrder(context, member, [{ path: configPath(spec), text, mode: 0o600, owner }])
+  }
+}
+
+/** Sends a file that is the same on every member. */
+async function sendFrom(
+  context: Context,
+  good: Host,
+  member: Host,
+  name: string,
+  pathOn: (spec: NodeSpec) => string,
+): Promise<void> {
+  const path = pathOn(good.spec)
+  const sha256 = readDigests(await runOk(context, good, digests([path]))).get(path)
+  if (sha256 === undefined) throw stuck(`${good.spec.name}: ${path} is not there`)
+  await sendFile(context, good, [member], {
+    name,
+    path,
+    sha256,
+    to: (spec) => ({
+      path: pathOn(spec),
+      owner: serviceUser(context, spec),
+      mode: '600',
+      mark: `${spec.paths.evha}/sent.${name}`,
+    }),
+  })
+}
+
+/** The configuration of a good node with the member's own values. `had`: its earlier way to DA, if that is known. */
+export async function configFrom(context: Context, good: Host, member: Host, had?: DaRoute): Promise<string> {
+  const { spec } = member
+  const [files, key] = await Promise.all([readNodeFiles(context, good), readNodeKeyPublic(context, good)])
+  const { moved } = memberUnit(good, files.unit, spec)
+  const config = effectiveConfig(files)
+  const { p2pPeers, p2pPort = defaultP2pPort } = config
+  const ownPort = spec.p2pPort ?? p2pPort
+  const itself = { ...spec, nodeId: spec.name, peerId: '', p2pPort: ownPort }
+  const [listen = ''] = multiaddress(itself).split('/p2p/')
+  const peers = [
+    multiaddress({
+      address: good.spec.address,
+      p2pPort,
+      peerId: peerIdOfPublicKey(Buffer.from(key, 'base64')),
+    }),
+    ...p2pPeers.filter((peer) => !peer.startsWith(`${listen}/`)),
+  ]
+  const own = ownSettings({
+    nodeId: spec.name,
+    raftAddress: raftAddress(spec),
+    raftDir: spec.raftDir,
+    members: raftMembers(context.runbook),
+    p2pListen: listen,
+    p2pPeers: peers,
+    rpcAddress: rpcAddressOf(config, spec.rpc),
+    signerPath: dirname(signerPath(spec)),
+  })
+  const listeners = movedListeners(files.configText, { source: good.spec.address, own: spec.address })
+  // A DA node that the runbook gives to the good node is not this member's.
+  const kept = had === undefined || good.spec.da === undefined ? {} : routeSettings(had)
+  const da = { ...kept, ...(await ownDaSettings(context, member)) }
+  return mergeConfig(files.configText, { ...moved, ...listeners, ...own, ...da }).text
+}

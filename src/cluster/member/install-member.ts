@@ -1,0 +1,46 @@
+import { keeperFile } from '../../chain/da/start-height.ts'
+import { installClient } from '../../evm/install/install.ts'
+import { effectiveConfig } from '../../evnode/config/effective.ts'
+import { unitMode } from '../../evnode/unit/mode.ts'
+import { isContained } from '../../host/container/contained.ts'
+import { installInOrder } from '../../host/files/install-file.ts'
+import { guardIfPossible } from '../../host/guard/member-guard.ts'
+import { installBinary } from '../../host/install-identity.ts'
+import type { MemberFacts } from '../../host/service-user.ts'
+import { readNodeFiles } from '../../host/systemd/started-node.ts'
+import { reloadUnits } from '../../host/systemd/systemd.ts'
+import { unitPath } from '../../host/systemd/unit-files.ts'
+import { runOk } from '../../step/run-command.ts'
+import type { Host, StepContext } from '../../step/step.ts'
+import { copyEnvironment, copyPassphrase } from './copy-environment.ts'
+import { installBase } from './install-base.ts'
+import { installContainer, makeContainer } from './install-container.ts'
+import { installFiles } from './install-files.ts'
+import { asInstalled, memberUnit } from './member-unit.ts'
+
+type Context = StepContext<MemberFacts>
+
+/**
+ * Installs everything of a member on a bare host except its store and its Raft directory, as a good member has it. The
+ * permit's drop-in comes first, so that nothing can start the node before it gets a permit.
+ */
+export async function installMember(context: Context, good: Host, host: Host): Promise<void> {
+  const scene = { ...context, source: good, peers: [host], nodes: [good, host] }
+  const files = await readNodeFiles(context, good)
+  const { unit } = files
+  const { spec } = host
+  await installBase(scene, host)
+  await (isContained(spec, unit) ? installContainer(scene, host, unit) : installBinary(scene, host))
+  await installClient(scene, good, host, unit)
+  await copyEnvironment(scene, unit)
+  await copyPassphrase(scene)
+  await installFiles(scene, good, host)
+  const text = asInstalled(memberUnit(good, unit, spec).text, spec, effectiveConfig(files))
+  await installInOrder(context, host, [
+    keeperFile(spec),
+    { path: unitPath(spec), text, mode: unitMode(text), owner: '' },
+  ])
+  await guardIfPossible(context, host)
+  await runOk(context, host, reloadUnits())
+  if (isContained(spec, unit)) await makeContainer(context, host, text)
+}

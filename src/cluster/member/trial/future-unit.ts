@@ -1,0 +1,115 @@
+import { type Command, changes, script } from '../../../base/command.ts'
+import { homeFiles } from '../../../evnode/home.ts'
+import { withoutKeeper } from '../../../evnode/unit/da-start.ts'
+import { isOwnDropIn } from '../../../evnode/unit/permit.ts'
+import { aloneUnit, frameUnit } from '../../../evnode/unit/trial.ts'
+import { parseUnit, type Unit, unitList } from '../../../evnode/unit/unit.ts'
+import { holdsContainer } from '../../../host/container/contained.ts'
+import { readFile } from '../../../host/files/files.ts'
+import { serviceUser } from '../../../host/service-user.ts'
+import { sha256 } from '../../../host/source-files.ts'
+import { reloadUnits } from '../../../host/systemd/systemd.ts'
+import {
+  configPath,
+  genesisPath,
+  nodeKeyPath,
+  signerPath,
+  staged,
+  unitPath,
+} from '../../../host/systemd/unit-files.ts'
+import { unitStateOn } from '../../../host/systemd/unit-state.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
+import { runOk } from '../../../step/run-command.ts'
+import type { Host } from '../../../step/step.ts'
+import { throwawayKey } from './signing.ts'
+import { scratchOf, type TrialContext } from './trial.ts'
+
+/** The unit of a member in the two parts in which it is tried. */
+export interface OnTrial {
+  /** The unit without the node; null beside the live sequencer, which runs with the same lines. */
+  readonly frame: string | null
+  readonly alone: string
+  /** The member's unit itself. */
+  readonly unit: Unit
+  /** Commands that run before each start of the node; they also take time in the window. */
+  readonly hasCommandsBefore: boolean
+  /** sha256 over both parts; another digest means another unit. */
+  readonly digest: string
+}
+
+/** On a live sequencer, the member's unit and config are only staged until it starts as a member. */
+const isStaged = ({ source, facts, runbook, besideLive }: TrialContext, host: Pick<Host, 'spec'>) =>
+  besideLive ??
+  (runbook.newChain === null && host.spec.name === source.spec.name && facts.startRest === undefined)
+
+export async function unitOnTrial(context: TrialContext, host: Host): Promise<OnTrial> {
+  const { spec } = host
+  const unit = await futureUnit(context, host)
+  const besideLive = isStaged(context, host)
+  const tellsWhenUp = holdsContainer(unit)
+  const key = spec.kms === undefined ? {} : { key: throwawayKey(spec) }
+  const input = {
+    name: spec.unit,
+    home: scratchOf(spec),
+    address: spec.address,
+    besideLive,
+    tellsWhenUp,
+    ...key,
+  }
+  const frame = besideLive ? null : frameUnit(unit, input)
+  const alone = aloneUnit(unit, tellsWhenUp ? { ...input, raftDir: spec.raftDir } : input)
+  return {
+    frame,
+    alone,
+    unit,
+    digest: sha256(`${frame ?? ''}\n${alone}`),
+    hasCommandsBefore: !besideLive && unitList(unit, 'Service', 'ExecStartPre').length > 0,
+  }
+}
+
+/**
+ * The future or present unit of the member with the drop-ins of others. Its permit and the keeper of its DA
+ * start height are left out, because only the member needs them.
+ */
+async function futureUnit(context: TrialContext, host: Host): Promise<Unit> {
+  const { spec } = host
+  if (isStaged(context, host))
+    return parseUnit(withoutKeeper(await runOk(context, host, readFile(staged(spec).unit))))
+  const state = await unitStateOn(context, host)
+  // The trial must use what systemd will start in the window.
+  if (state.needsReload) await runOk(context, host, reloadUnits())
+  const paths = state.dropIns.filter((path) => path.includes(`/${spec.unit}.d/`) && !isOwnDropIn(path))
+  const [text = '', ...dropIns] = await Promise.all(
+    [unitPath(spec), ...paths].map((path) => runOk(context, host, readFile(path))),
+  )
+  return parseUnit(
+    withoutKeeper(text),
+    paths.map((path, i) => ({ name: path.slice(path.lastIndexOf('/') + 1), text: dropIns[i] ?? '' })),
+  )
+}
+
+export const futureConfigPath = (context: TrialContext, spec: NodeSpec) =>
+  isStaged(context, { spec }) ? staged(spec).config : configPath(spec)
+
+/** The config as the cluster will read it; key, genesis and node key are links, not copies. */
+export function installScratch(context: TrialContext, spec: NodeSpec): Command {
+  const there = homeFiles(scratchOf(spec))
+  return changes(
+    'write a scratch home',
+    script(
+      `scratch=$1 raft=$2 user=$3 config=$4 to=$5
+shift 5
+rm -rf "$scratch"
+mkdir -p "\${to%/*}" "$raft"
+cp "$config" "$to"
+while [ "$#" -gt 1 ]; do ln -s "$1" "$2"; shift 2; done
+if [ -n "$user" ]; then chown -R "$user" "$scratch" "$raft"; fi`,
+      scratchOf(spec),
+      spec.raftDir,
+      serviceUser(context, spec),
+      futureConfigPath(context, spec),
+      there.config,
+      ...[genesisPath(spec), there.genesis, nodeKeyPath(spec), there.nodeKey, signerPath(spec), there.signer],
+    ),
+  )
+}

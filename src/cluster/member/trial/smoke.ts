@@ -1,0 +1,178 @@
+import { createHash } from 'node:crypto'
+import { effectiveConfig } from '../../../evnode/config/effective.ts'
+import { parseUnit, specifiersOf } from '../../../evnode/unit/unit.ts'
+import { readSecretFile } from '../../../host/files/files.ts'
+import { moveRaftDirAside, readStamp, writeStamp } from '../../../host/files/stamp.ts'
+import { raftMembers } from '../../../host/members.ts'
+import { serviceUser } from '../../../host/service-user.ts'
+import { withVariables } from '../../../host/systemd/started-node.ts'
+import { endUnit } from '../../../host/systemd/systemd.ts'
+import { onEach, runOk, stuck } from '../../../step/run-command.ts'
+import { done, type Host, notYet, type Step } from '../../../step/step.ts'
+import { futureConfigPath, installScratch, type OnTrial, unitOnTrial } from './future-unit.ts'
+import { makeThrowawayKey, trySigning } from './signing.ts'
+import {
+  endTrials,
+  seenBootstrapped,
+  seenRunning,
+  startTrial,
+  type TrialContext,
+  type TrialFacts,
+  trialUnit,
+} from './trial.ts'
+
+/**
+ * Tries each member's own unit while the chain runs: first without its node, then with the node in Raft mode, on a
+ * scratch home and in a private network, where it can reach nothing even with a wrong config. This proves everything
+ * that systemd must find on the host, the binary, flags, config, key and passphrase. It also bootstraps the Raft
+ * directory, which is kept: a directory bootstrapped beforehand prevents the late joiner's crash loop
+ * (node.md: Late joiner).
+ */
+export const smoke: Step<'smoke', TrialFacts> = {
+  name: 'smoke',
+  plan: ({ nodes }) => [
+    `on ${nodes.length} nodes at once: start the member's unit without its node, then with the node on an empty scratch home in a private network; wait until its Raft directory names exactly the members of the runbook, stop it`,
+    'start it a second time, from its new Raft directory',
+  ],
+  apply: async (context) => {
+    const at = new Date(context.now()).toISOString()
+    const tried = await onEach(context.nodes, async (host): Promise<Start> => {
+      // Nobody knows what an interrupted trial has proved of a KMS.
+      if (
+        host.spec.kms !== undefined ||
+        (await runOk(context, host, readStamp(host.spec))) !== stampOf(context)
+      )
+        return bootstrap(context, host)
+      // The gate tries it once more, because nobody knows which unit bootstrapped it.
+      return { ms: context.facts.smoke?.startMs[host.spec.name] ?? 0, unit: '' }
+    })
+    const of = <T>(pick: (start: Start) => T) =>
+      Object.fromEntries(Object.entries(tried).map(([name, start]) => [name, pick(start)]))
+    const signed = Object.keys(tried).filter((name) => tried[name]?.signs === true)
+    return {
+      ...(signed.length === 0 ? {} : { signed }),
+      startMs: of(({ ms }) => ms),
+      tried: { at, units: of(({ unit }) => unit) },
+    }
+  },
+  verify: async (context, measured) => {
+    const stamp = stampOf(context)
+    const stamps = await onEach(context.nodes, (host) => runOk(context, host, readStamp(host.spec)))
+    const without = context.nodes.filter((host) => stamps[host.spec.name] !== stamp)
+    if (without.length > 0)
+      return notYet(
+        `${without.map((host) => host.spec.name).join(', ')}: the Raft directory is not bootstrapped yet`,
+      )
+    if (measured?.startMs === undefined) return notYet('evha did not see the end of the trial start')
+    return done({ stamp, ...measured, startMs: measured.startMs })
+  },
+}
+
+/** Ends the trials and moves their Raft directories aside; safe to repeat. */
+export async function removeTrials(context: TrialContext): Promise<void> {
+  await onEach(context.nodes, async (host) => {
+    await runOk(context, host, endTrials(host.spec))
+    await runOk(context, host, moveRaftDirAside(host.spec, `${host.spec.paths.evha}/old/raft`))
+  })
+}
+
+/** The chain, members, addresses and attempt for which a Raft directory is valid. After any change it is made again. */
+export function stampOf(context: TrialContext): string {
+  const members = raftMembers(context.runbook)
+  return createHash('sha256')
+    .update(JSON.stringify([context.runbook.chain, members, context.run, context.attempt]))
+    .digest('hex')
+}
+
+/** Moves the Raft directory of a member aside and bootstraps a new one, while the cluster runs. */
+export async function bootstrapAgain(context: TrialContext, host: Host): Promise<void> {
+  await bootstrap(context, host)
+}
+
+/** Tries the unit once more, on the bootstrapped Raft directory. */
+export async function tryKept(context: TrialContext, host: Host): Promise<void> {
+  await ended(context, host, async () => {
+    const unit = await unitOnTrial(context, host)
+    await runOk(context, host, installScratch(context, host.spec))
+    if (unit.frame !== null) await startTrial(context, host, 'frame', unit.frame)
+    await tryKms(context, host, unit)
+    await startTrial(context, host, 'smoke', unit.alone)
+    await seenRunning(context, host)
+  })
+}
+
+/** A successful start of the node. */
+interface Start {
+  /** The duration of the commands before the node, and of the node until it had bootstrapped. */
+  readonly ms: number
+  /** sha256 of the unit; '' when it was not tried now. */
+  readonly unit: string
+  /** It has signed with the KMS. */
+  readonly signs?: boolean
+}
+
+async function bootstrap(context: TrialContext, host: Host): Promise<Start> {
+  const { spec } = host
+  const start = await ended(context, host, async () => {
+    await runOk(context, host, moveRaftDirAside(spec, `${spec.paths.evha}/old/raft`))
+    return tryFresh(context, host)
+  })
+  await runOk(context, host, writeStamp(spec, stampOf(context)))
+  return start
+}
+
+/**
+ * Removes everything of a trial, however it went. It also removes an older trial whose evha died, because that node
+ * uses the same Raft directory.
+ */
+async function ended<T>(context: TrialContext, host: Host, trial: () => Promise<T>): Promise<T> {
+  const end = endTrials(host.spec)
+  await runOk(context, host, end)
+  const came = await trial().catch(async (thrown: unknown) => {
+    await host.remote.run(end, context.signal)
+    throw thrown
+  })
+  await runOk(context, host, end)
+  return came
+}
+
+async function tryFresh(context: TrialContext, host: Host): Promise<Start> {
+  const unit = await unitOnTrial(context, host)
+  await runOk(context, host, installScratch(context, host.spec))
+  const beganMs = context.now()
+  if (unit.frame !== null) await startTrial(context, host, 'frame', unit.frame)
+  const beforeMs = unit.hasCommandsBefore ? context.now() - beganMs : 0
+  const signs = await tryKms(context, host, unit)
+  const framedMs = context.now()
+  await startTrial(context, host, 'smoke', unit.alone)
+  refuseOthers(context, host, await seenBootstrapped(context, host))
+  const upMs = context.now()
+  await runOk(context, host, endUnit(trialUnit(host.spec, 'smoke')))
+  await startTrial(context, host, 'smoke', unit.alone)
+  await seenRunning(context, host)
+  return { ms: beforeMs + upMs - framedMs, unit: unit.digest, signs }
+}
+
+/** With a KMS: proves it, and makes the key for the private network. True when the host has signed. */
+async function tryKms(context: TrialContext, host: Host, { unit }: OnTrial): Promise<boolean> {
+  const { spec } = host
+  if (spec.kms === undefined) return false
+  const user = serviceUser(context, spec)
+  await runOk(context, host, makeThrowawayKey(spec, user))
+  if (context.dryRun) return false
+  const configText = await runOk(context, host, readSecretFile(futureConfigPath(context, spec)))
+  const named = parseUnit(unit.text, unit.dropIns, { specifiers: specifiersOf(spec.unit) })
+  const filled = await withVariables((command) => runOk(context, host, command), named, user)
+  const { kms } = effectiveConfig({ unit: filled, configText })
+  if (kms === null)
+    throw stuck(`${spec.name}: its signer.signer_type is not kms, as that of the other nodes is`)
+  return trySigning(context, host, filled, kms)
+}
+
+function refuseOthers(context: TrialContext, host: Host, found: readonly string[]): void {
+  const wanted = [...raftMembers(context.runbook)].sort()
+  if (wanted.join() === found.join()) return
+  throw stuck(
+    `${host.spec.name}: its Raft directory lists ${found.join(', ')}, but the runbook has other members`,
+  )
+}

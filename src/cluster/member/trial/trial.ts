@@ -1,0 +1,156 @@
+import { changes, reads, script, sh } from '../../../base/command.ts'
+import { fatalErrors } from '../../../evnode/log/logs.ts'
+import { raftLogName } from '../../../evnode/store/raft-heights.ts'
+import { membersInRaftLog } from '../../../evnode/store/raft-members.ts'
+import { unitMode } from '../../../evnode/unit/mode.ts'
+import { installInOrder } from '../../../host/files/install-file.ts'
+import { parts } from '../../../host/inspect.ts'
+import { raftMembers } from '../../../host/members.ts'
+import type { MemberFacts } from '../../../host/service-user.ts'
+import { eventsIn } from '../../../host/systemd/log.ts'
+import { type StartFailure, whyNotStarted } from '../../../host/systemd/start-failure.ts'
+import { isUp, readUnit, stateOption, type UnitState } from '../../../host/systemd/systemd.ts'
+import { unitPath } from '../../../host/systemd/unit-files.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
+import type { Smoke } from '../../../step/facts.ts'
+import { runCommand, runOk, stuck, until } from '../../../step/run-command.ts'
+import type { Host, StepContext } from '../../../step/step.ts'
+
+/** The facts that a trial needs, in every procedure. */
+export interface TrialFacts {
+  smoke: Smoke
+  check: MemberFacts['check'] & { readonly proposerAddress?: string }
+  startRest: unknown
+}
+export type TrialContext = StepContext<TrialFacts> & {
+  /** Only for a host of a running cluster: whether its member runs beside the trial. */
+  readonly besideLive?: boolean
+}
+
+/** A unit that is installed, started and removed while the chain runs. */
+export type TrialUnit = 'frame' | 'smoke'
+
+export const trialUnit = ({ name }: NodeSpec, which: TrialUnit) => `evha-${which}-${name}.service`
+const pathOf = (spec: NodeSpec, which: TrialUnit) => `${spec.paths.units}/${trialUnit(spec, which)}`
+
+/** Longer than systemd lets a trial take. */
+const startTimeoutMs = 20_000
+/** A bootstrap takes about a second (node.md: Late joiner). */
+const upTimeoutMs = 20_000
+/** A node that cannot start from its directory exits within a second (node.md: Late joiner). */
+const upForMs = 3_000
+/** The log of a node that has bootstrapped and heard from nobody has 32 KiB. */
+const raftLogBytesMax = 256 * 1024
+
+/** Installs the unit and starts it; throws the reason that systemd gives. */
+export async function startTrial(
+  context: TrialContext,
+  host: Host,
+  which: TrialUnit,
+  text: string,
+): Promise<void> {
+  const { spec } = host
+  const unit = trialUnit(spec, which)
+  await installInOrder(context, host, [{ path: pathOf(spec, which), text, mode: unitMode(text), owner: '' }])
+  const start = changes(
+    `try ${spec.unit} as ${unit}`,
+    script(
+      `if systemctl show "$1" --property=NeedDaemonReload | grep -q yes; then systemctl daemon-reload; fi
+systemctl start "$1"
+if systemctl show "$1" --property=ConditionResult | grep -q no; then echo 'a condition of the unit is not met' >&2; exit 1; fi`,
+      unit,
+    ),
+    { timeoutMs: startTimeoutMs },
+  )
+  const { exitCode, stderr } = await runCommand(context, host, start)
+  if (exitCode !== 0) throw notStartable(context, host, await whyNotStarted(context, host, unit, stderr))
+}
+
+/**
+ * The node's home during the trial. It lies in the future home, so that whatever prevents writing there shows in the
+ * trial.
+ */
+export const scratchOf = ({ home }: NodeSpec) => `${home}/evha-trial`
+
+/** Ends the trials and removes their units and home; safe to repeat, also when there are none. */
+export const endTrials = (spec: NodeSpec) =>
+  changes(
+    'end the trial',
+    sh('end-trials.sh', { home: scratchOf(spec) }, pathOf(spec, 'smoke'), pathOf(spec, 'frame')),
+    { timeoutMs: 60_000 },
+  )
+
+/** Waits until a node has bootstrapped, and returns the members in its Raft log. */
+export async function seenBootstrapped(context: TrialContext, host: Host): Promise<readonly string[]> {
+  return seenUp(context, host, [...raftMembers(context.runbook)].sort(), async ({ log }) => {
+    const members = await membersInRaftLog(log)
+    return members.length === 0 ? null : members
+  })
+}
+
+/** Waits until a node runs from its existing membership: its log says so, or, without a log, it stays up. */
+export async function seenRunning(context: TrialContext, host: Host): Promise<true> {
+  const sinceMs = context.now()
+  return seenUp(context, host, true, async ({ state }) => {
+    const events = await eventsIn(context, host, state.invocation)
+    const isStarted = events.some((event) => event.kind === 'raftStarted' || event.kind === 'configuration')
+    return isStarted || context.now() - sinceMs >= upForMs ? true : null
+  })
+}
+
+interface TrialInspection {
+  readonly state: UnitState
+  /** The Raft log, as much as a new one has. */
+  readonly log: Buffer
+}
+
+async function seenUp<T>(
+  context: TrialContext,
+  host: Host,
+  dryRun: T,
+  seen: (look: TrialInspection) => Promise<T | null>,
+): Promise<T> {
+  const { spec } = host
+  const unit = trialUnit(spec, 'smoke')
+  const found = await until(context, { timeoutMs: upTimeoutMs, everyMs: 250, dryRun }, async () => {
+    const [shown = '', log = ''] = parts(await runOk(context, host, inspectNode(spec, unit)), 2)
+    const state = readUnit(shown)
+    if (!isUp(state)) throw await exited(context, host, unit, state)
+    return seen({ state, log: Buffer.from(log, 'base64') })
+  })
+  if (found !== null) return found
+  throw stuck(`${spec.name}: the node did not come up in its private network within ${upTimeoutMs / 1000} s`)
+}
+
+const inspectNode = (spec: NodeSpec, unit: string) =>
+  reads(
+    'look at the node on trial',
+    script(
+      `systemctl show "$1" '${stateOption}'
+echo --
+if [ -f "$2" ]; then head -c "$3" "$2" | base64 -w 0; fi`,
+      unit,
+      `${spec.raftDir}/${raftLogName}`,
+      String(raftLogBytesMax),
+    ),
+    { often: true },
+  )
+
+/** The reason in the node's own words, if it left any. */
+async function exited(context: TrialContext, host: Host, unit: string, { invocation }: UnitState) {
+  const [fatal] = fatalErrors(await eventsIn(context, host, invocation))
+  if (fatal !== undefined) return stuck(`${host.spec.name}: the node does not start: ${fatal}`)
+  return notStartable(context, host, await whyNotStarted(context, host, unit, 'the node exited'))
+}
+
+/** Nothing starts the member's unit yet, and an existing chain runs on, so the operator can change the unit at once. */
+function notStartable(
+  { runbook, besideLive }: TrialContext,
+  { spec }: Host,
+  { why, cure = 'find out why' }: StartFailure,
+) {
+  return stuck(
+    `${spec.name}: ${spec.unit} cannot be started there: ${why}`,
+    `${runbook.newChain === null || besideLive !== undefined ? 'the chain runs on' : 'no chain runs yet'}. On ${spec.name} ${cure}, or change ${unitPath(spec)}, which is its own file; then \`evha resume\``,
+  )
+}

@@ -1,0 +1,31 @@
+import { EvhaError } from '../base/errors.ts'
+import { stuck } from '../step/run-command.ts'
+import type { Host } from '../step/step.ts'
+
+/**
+ * Does the work on every host that answers and names the others. A silent host counts as running Raft, so fewer than a
+ * quorum may be silent; with more, the cluster might make blocks unseen.
+ */
+export async function onReachable(
+  { quorum }: { readonly quorum: number },
+  hosts: readonly Host[],
+  work: (host: Host) => Promise<void>,
+): Promise<{ readonly unreached: readonly string[] }> {
+  const unreached: string[] = []
+  await Promise.all(
+    hosts.map(async (host) => {
+      try {
+        await work(host)
+      } catch (thrown) {
+        if (!(thrown instanceof EvhaError) || thrown.kind !== 'unreachable') throw thrown
+        unreached.push(host.spec.name)
+      }
+    }),
+  )
+  if (unreached.length >= quorum)
+    throw stuck(
+      `${unreached.join(', ')} do not answer, and could be a running quorum`,
+      'bring the hosts back, then `evha resume`',
+    )
+  return { unreached: unreached.sort() }
+}

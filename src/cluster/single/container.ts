@@ -1,0 +1,38 @@
+import { reads } from '../../base/command.ts'
+import { containerDir } from '../../host/container/compose-file.ts'
+import { containerFiles, launcherText, launcherVerbs } from '../../host/container/launcher.ts'
+import { installInOrder, notAsInstalled } from '../../host/files/install-file.ts'
+import { fileExists } from '../../host/files/swap.ts'
+import { runCommand } from '../../step/run-command.ts'
+import type { CommonContext, Host } from '../../step/step.ts'
+import type { Unseen } from './unseen.ts'
+
+/** Whether a sequencer that `evha attach` holds could start again. */
+export interface ContainerWayBack {
+  readonly inTheWay: readonly Unseen[]
+  /** The operator's own container would not start as it is. */
+  readonly needsSpare: boolean
+}
+
+/** The launcher of an earlier evha runs a single sequencer only in the operator's own container. */
+export async function updateLauncher(context: CommonContext, host: Host): Promise<void> {
+  const launcher = [{ path: host.spec.binary, text: launcherText(), mode: 0o755, owner: '' }]
+  if ((await notAsInstalled(context, host, launcher)) !== null) await installInOrder(context, host, launcher)
+}
+
+/** Starts the image as the way back would. */
+export async function proveWayBack(context: CommonContext, source: Host): Promise<ContainerWayBack> {
+  const { name, binary } = source.spec
+  if (!(await fileExists(context, source, containerFiles(containerDir(source.spec)).held)))
+    return { inTheWay: [], needsSpare: false }
+  await updateLauncher(context, source)
+  const tried = reads('try the container of the way back', [binary, launcherVerbs.wayBack], {
+    timeoutMs: 120_000,
+  })
+  const { exitCode, stdout, stderr } = await runCommand(context, source, tried)
+  const failed = {
+    what: `${name}: Docker cannot start the node's image (${stderr.trim().split('\n').at(-1)})`,
+    cure: `fix Docker, Compose or ${containerFiles(containerDir(source.spec)).compose} on ${name} until this works: ${binary} ${launcherVerbs.wayBack}`,
+  }
+  return { inTheWay: exitCode === 0 ? [] : [failed], needsSpare: stdout.trim() === 'spare' }
+}

@@ -1,0 +1,49 @@
+import { blocksOfAny, longestGapMs } from '../chain/blocks.ts'
+import { headOf } from '../chain/head.ts'
+import { unitStateOn } from '../host/systemd/unit-state.ts'
+import type { Head } from '../step/facts.ts'
+import { stuck } from '../step/run-command.ts'
+import type { CommonContext, Host, NodesContext } from '../step/step.ts'
+
+/** The node whose turn it is, in a procedure that takes one node after the other. */
+export interface Turn {
+  /** null when no node is left. */
+  readonly next: string | null
+  /** It led when it was chosen. */
+  readonly led: boolean
+  /** The unit's invocation before the restart; a different one proves the restart. */
+  readonly invocation: string
+  readonly noted: Head
+}
+
+/** The state of a node right before its turn; when none is left, the head comes from `through`. */
+export async function turnOf(
+  context: CommonContext,
+  next: Host | null,
+  leader: string,
+  through: Host,
+): Promise<Turn> {
+  const host = next ?? through
+  const noted = await headOf(context, host)
+  if (noted === null) throw stuck(`${host.spec.name}: its RPC does not report its head`)
+  if (next === null) return { next: null, led: false, invocation: '', noted }
+  const { invocation } = await unitStateOn(context, next)
+  return { next: next.spec.name, led: next.spec.name === leader, invocation, noted }
+}
+
+/** The longest time between two blocks since a node's turn began. */
+export async function gapSince(
+  context: NodesContext,
+  host: Host,
+  { noted }: Turn,
+  head: number,
+): Promise<number> {
+  const blocks = await blocksOfAny(
+    context,
+    [host, ...context.nodes.filter((one) => one !== host)],
+    noted.height,
+    head,
+  )
+  if (blocks === null) throw stuck(`no member gives the blocks ${noted.height} to ${head}`)
+  return longestGapMs(blocks)
+}

@@ -1,0 +1,247 @@
+import { heightOf } from '../../chain/head.ts'
+import { closeWays, directWays } from '../../host/copy/direct-ways.ts'
+import { passTimeoutMs, type StoreOptions } from '../../host/copy/store-list.ts'
+import { copyPass } from '../../host/copy/store-pass.ts'
+import { clientIsDriven } from '../../host/files/beside.ts'
+import { unpackStore } from '../../host/transfer/store.ts'
+import type { CopiedClients } from '../../step/facts.ts'
+import { onEach, runCommand, runOk, stuck, until, whyIn } from '../../step/run-command.ts'
+import type { Host, StepContext } from '../../step/step.ts'
+import { tooFarBehind } from '../client-behind.ts'
+import { clientHeadOf } from '../client-head.ts'
+import { clientOf, executionOn } from '../execution.ts'
+import {
+  type CopyState,
+  clientIsUp,
+  endCopy,
+  makeRoom,
+  putInPlace,
+  readCopyState,
+  settle,
+} from './commands.ts'
+import { type CopyPeer, copyPeers, growingTree, madePath, restingTree, workIn } from './place.ts'
+import { type DirectoryState, inspectRest, whyNotCopied } from './rest.ts'
+
+/** The first pass moves everything and the second finds nothing left; the others make up for a broken connection. */
+const passesMax = 4
+/** A client opens a large database in well below that. */
+const upTimeoutMs = 10 * 60_000
+const pollEveryMs = 500
+/** For one question to a client on its own host. */
+const timeoutMs = 3_000
+
+/**
+ * The other way to warm a client: a copy of a directory on the source's host, which nothing writes to, replaces its
+ * data before a full node leads it on. The source's client is not touched, and a peer's own runs until the copy is
+ * complete. This is part of seeding, and does nothing unless the runbook asks for it.
+ */
+export const clientCopy = {
+  plan: (context: StepContext): readonly string[] => {
+    const peers = copyPeers(context)
+    if (peers.length === 0) return []
+    const { spec } = context.source
+    return [
+      `on ${namesOf(peers)}: copy the execution client's data from ${fromOf(context)} on ${spec.name}, which must be at rest, beside what the client has; then stop the client, put the copy in place with its own identity kept, start it, and see that it holds the chain; the client of ${spec.name} is not touched`,
+    ]
+  },
+
+  /** Makes the missing copies and puts them in place; undefined when there was nothing to do. */
+  begin: async (context: StepContext): Promise<CopiedClients | undefined> => {
+    const peers = copyPeers(context)
+    if (peers.length === 0) return undefined
+    const states = await onEach(hostsOf(peers), (peer) => stateOf(context, peer))
+    const at = (...wanted: CopyState[]) =>
+      peers.filter(({ peer }) => wanted.includes(states[peer.spec.name] ?? 'none'))
+    const fresh = await farOnes(context, at('none'))
+    const bytes = fresh.length === 0 ? 0 : await copyTo(context, fresh)
+    const inPlace = [...fresh, ...at('swapping')]
+    await onEachOf(inPlace, (one) => swap(context, one))
+    const heads = await onEachOf([...inPlace, ...at('swapped')], (one) => standsOnIt(context, one))
+    await onEachOf(at('made'), (one) => settled(context, one))
+    return { bytes, heads }
+  },
+
+  /** Removes copies that are not in place. A client that works on its copy keeps it. */
+  undo: async (context: StepContext): Promise<void> => {
+    await onEachOf(copyPeers(context), async ({ peer, client }) => {
+      const said = await runOk(context, peer, endCopy(peer.spec, client))
+      const before = /^before (.+)$/m.exec(said)?.[1]
+      if (before === undefined) return
+      const { name } = peer.spec
+      context.tell(
+        `${name}: its execution client was not seen on its copied data; its old data is in ${before}: remove that when the client works`,
+      )
+    })
+  },
+}
+
+const namesOf = (peers: readonly CopyPeer[]) => peers.map(({ peer }) => peer.spec.name).join(', ')
+const hostsOf = (peers: readonly CopyPeer[]) => peers.map(({ peer }) => peer)
+/** The runbook is refused without this key. */
+const fromOf = ({ source }: Pick<StepContext, 'source'>) => source.spec.execution?.copyFrom ?? ''
+
+function onEachOf<T>(
+  peers: readonly CopyPeer[],
+  work: (one: CopyPeer) => Promise<T>,
+): Promise<Record<string, T>> {
+  const of = new Map(peers.map((one) => [one.peer, one]))
+  return onEach(hostsOf(peers), (peer) => {
+    const one = of.get(peer)
+    if (one === undefined) throw new Error('it is not a peer of this copy')
+    return work(one)
+  })
+}
+
+async function stateOf(context: StepContext, peer: Host): Promise<CopyState> {
+  const one = copyPeers(context).find((it) => it.peer === peer)
+  if (one === undefined) return 'made'
+  const said = await runOk(context, peer, readCopyState(one.client, madePath(context, peer.spec, one.client)))
+  return said === 'swapping' || said === 'swapped' || said === 'made' ? said : 'none'
+}
+
+/** A client near the head gains nothing from a copy, which is older. */
+async function farOnes(context: StepContext, peers: readonly CopyPeer[]): Promise<readonly CopyPeer[]> {
+  const head = await heightOf(context, context.source)
+  const ends = await onEach(hostsOf(peers), (peer) => clientHeadOf(context, peer))
+  return peers.filter(({ peer: { spec } }) => {
+    const end = ends[spec.name] ?? null
+    const isFar = head === null || end === null || tooFarBehind(context, head - end) !== ''
+    if (!isFar)
+      context.tell(`${spec.name}: its execution client stands at ${end} of ${head}: nothing to copy`)
+    return isFar
+  })
+}
+
+/**
+ * Copies to the directories beside the clients' own data. Returns when every copy equals the original, and the original
+ * did not change meanwhile.
+ */
+async function copyTo(context: StepContext, peers: readonly CopyPeer[]): Promise<number> {
+  const before = await restNow(context)
+  const clients = new Map(peers.map(({ peer, client }) => [peer, client]))
+  const owners = await onEach(hostsOf(peers), async (peer) => {
+    const client = clients.get(peer)
+    return client === undefined ? '' : runOk(context, peer, makeRoom(client))
+  })
+  const options: StoreOptions = {
+    source: 'resting',
+    invocation: `at rest: ${fromOf(context)}`,
+    tree: {
+      on: (host) => {
+        const client = clients.get(host)
+        return client === undefined ? restingTree(fromOf(context)) : growingTree(client)
+      },
+      owner: ({ spec }) => owners[spec.name] ?? '',
+      bytes: before.bytes,
+    },
+  }
+  // A plan does not read terabytes to count the files.
+  if (context.dryRun) return printed(context, peers, options)
+  const bytes = await passes(
+    { ...context, nodes: [context.source, ...hostsOf(peers)], peers: hostsOf(peers) },
+    options,
+  )
+  const after = await restNow(context)
+  if (after.seen === before.seen) return bytes
+  throw torn(context, `${fromOf(context)} changed while it was copied: such a copy of a database is torn`)
+}
+
+async function printed(
+  context: StepContext,
+  peers: readonly CopyPeer[],
+  options: StoreOptions,
+): Promise<number> {
+  const timeoutMs = passTimeoutMs(context, options)
+  await onEachOf(peers, ({ peer, client }) =>
+    runOk(context, peer, unpackStore(growingTree(client), { owner: '', timeoutMs })),
+  )
+  return 0
+}
+
+async function passes(context: StepContext, options: StoreOptions): Promise<number> {
+  const startedMs = context.now()
+  const ways = directWays(context, Math.ceil((passTimeoutMs(context, options) * passesMax) / 1_000))
+  try {
+    let bytes = 0
+    for (let passed = 0; passed < passesMax; passed++) {
+      const pass = await copyPass(context, { ...options, ways })
+      bytes += pass.bytes
+      if (pass.files > 0) continue
+      const seconds = ((context.now() - startedMs) / 1_000).toFixed(1)
+      context.tell(`the data of ${context.peers.length} execution clients: ${bytes} bytes in ${seconds} s`)
+      return bytes
+    }
+  } finally {
+    // An error of the copy matters more than one of this.
+    await closeWays(context).catch(() => undefined)
+  }
+  throw torn(context, `after ${passesMax} passes the copies of ${fromOf(context)} still differ from it`)
+}
+
+async function restNow(context: StepContext): Promise<DirectoryState> {
+  const rest = await inspectRest(context, context.source, fromOf(context))
+  const why = whyNotCopied(fromOf(context), rest)
+  if (why !== '') throw torn(context, why)
+  return rest
+}
+
+const torn = ({ source }: StepContext, why: string) =>
+  stuck(
+    `${source.spec.name}: ${why}`,
+    `put a whole, still copy of a client's data there (a mounted snapshot of its volume, or a copy made while the client was stopped), then \`evha resume\`; or \`evha abort\` and a runbook with execution.warmUp: follow`,
+  )
+
+async function swap(context: StepContext, { peer, client }: CopyPeer): Promise<void> {
+  const { name } = peer.spec
+  const asked = await runCommand(context, peer, putInPlace(peer.spec, client))
+  if (asked.exitCode === 0) return
+  const said = whyIn(asked.stderr)
+  if (asked.exitCode === clientIsDriven)
+    throw stuck(`${name}: a node drives the execution client (${said}), so evha does not replace its data`)
+  if (asked.exitCode === clientIsUp)
+    throw stuck(
+      `${name}: ${said} although ${client.unit} was stopped, so evha does not replace its data`,
+      `name the unit that runs the client in the runbook (nodes[].execution.unit), or end that process on ${name}; then \`evha resume\``,
+    )
+  throw stuck(
+    `${name}: putting the copy in place ended with exit ${asked.exitCode}: ${said}`,
+    `see on ${name}: systemctl status ${client.unit}; then \`evha resume\`, which continues there`,
+  )
+}
+
+/** Waits for the client and compares its newest block with the source's client; returns its number. */
+async function standsOnIt(context: StepContext, one: CopyPeer): Promise<number> {
+  const { peer, client } = one
+  const { name } = peer.spec
+  const waits = { timeoutMs: upTimeoutMs, everyMs: pollEveryMs, dryRun: 0 }
+  const head = await until(context, waits, () => clientHeadOf(context, peer))
+  const where = `its old data is in ${workIn(client).before} on ${name}`
+  if (head === null)
+    throw stuck(
+      `${name}: its execution client does not answer on its copied data`,
+      `read its log on ${name}: journalctl -u ${client.unit}; ${where}; then \`evha resume\``,
+    )
+  if (!context.dryRun) {
+    const [own, other] = await Promise.all([
+      hashOf(context, peer, head),
+      hashOf(context, context.source, head),
+    ])
+    if (own === null || own !== other)
+      throw stuck(
+        `${name}: on its copied data its execution client has another block ${head} (${own ?? 'none'}) than that of ${context.source.spec.name} (${other ?? 'none'})`,
+        `${fromOf(context)} is no copy of this chain's client; ${where}; \`evha abort\`, and fix execution.copyFrom`,
+      )
+    context.tell(`${name}: its execution client stands on the copied data, at block ${head}`)
+  }
+  await settled(context, one)
+  return head
+}
+
+const settled = (context: StepContext, { peer, client }: CopyPeer) =>
+  runOk(context, peer, settle(client, madePath(context, peer.spec, client)))
+
+async function hashOf(context: StepContext, host: Host, number: number): Promise<string | null> {
+  const client = clientOf(context, host)
+  const block = client === null ? null : await executionOn(context, host, client, timeoutMs)?.block(number)
+  return block?.kind === 'ok' ? block.value.hash : null
+}

@@ -1,0 +1,42 @@
+import { EvhaError } from '../base/errors.ts'
+import type { LogEvent } from '../evnode/log/logs.ts'
+import { eventsIn } from '../host/systemd/log.ts'
+import { unitStateOn } from '../host/systemd/unit-state.ts'
+import type { Replayed } from '../step/facts.ts'
+import type { CommonContext, Host } from '../step/step.ts'
+
+/** What a node's process has logged since its start; empty when the log cannot be read. */
+export async function eventsSinceStart(
+  context: CommonContext,
+  host: Host,
+  linesMax?: number,
+): Promise<readonly LogEvent[]> {
+  try {
+    const { invocation } = await unitStateOn(context, host)
+    return await eventsIn(context, host, invocation, linesMax)
+  } catch (thrown) {
+    if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
+    return []
+  }
+}
+
+/** Only when the log has both: the client was ahead, and the node took it back. */
+export function takenBackIn(events: readonly LogEvent[]): { from: number; to: number } | null {
+  const ahead = events.find((event) => event.kind === 'clientAhead')
+  const back = events.find((event) => event.kind === 'clientTakenBack')
+  return ahead?.kind === 'clientAhead' && back?.kind === 'clientTakenBack'
+    ? { from: ahead.height, to: back.target }
+    : null
+}
+
+/**
+ * The blocks that the node replayed to its client before it led, and the time by its own clock; null when it replayed
+ * none.
+ */
+export function replayedIn(events: readonly LogEvent[]): Replayed | null {
+  const behind = events.find((event) => event.kind === 'clientBehind')
+  const caughtUp = events.find((event) => event.kind === 'clientCaughtUp')
+  if (caughtUp?.kind !== 'clientCaughtUp' || behind?.atMs === undefined || caughtUp.atMs === undefined)
+    return null
+  return { blocks: caughtUp.blocks, tookMs: Math.max(0, caughtUp.atMs - behind.atMs) }
+}

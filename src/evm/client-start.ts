@@ -1,0 +1,170 @@
+import { reads, sh } from '../base/command.ts'
+import type { ExecutionClient } from '../evnode/execution.ts'
+import { networkFlags, networkSwitches } from '../evnode/reth-network.ts'
+import { urlTarget } from '../evnode/rpc/json-rpc.ts'
+import { type Finding, notes } from '../step/finding.ts'
+import { runOk } from '../step/run-command.ts'
+import type { CommonContext, Host } from '../step/step.ts'
+import { clientOn } from './execution.ts'
+
+/** ev-reth's default port for its node. */
+const usualEnginePort = 8551
+
+const memoryFlags = ['--engine.persistence-threshold', '--engine.memory-block-buffer-target'] as const
+export const backFlag = '--engine.always-process-payload-attributes-on-canonical-head'
+
+const bare = (flags: readonly string[]) => flags.map((flag) => flag.slice(2)).join(' ')
+
+export const findClients = () =>
+  reads(
+    'see how the execution clients were started',
+    sh('find-clients.sh', {
+      flags: bare(['--authrpc.addr', '--authrpc.port', ...memoryFlags, ...Object.values(networkFlags)]),
+      switches: bare([backFlag, ...Object.values(networkSwitches)]),
+    }),
+  )
+
+/** The flags of a client that matter after a crash of it or its node (node.md: ev-reth). */
+export interface ClientStart {
+  /** It writes each block to the disk at once. */
+  readonly keepsHead: boolean
+  /** It lets its node take it back and makes the next block from there. */
+  readonly goesBack: boolean
+  /** After its start it takes the transactions that wait at its peers. */
+  readonly hearsAtOnce: boolean
+}
+
+type Engine = Pick<ExecutionClient, 'engineUrl'>
+
+type Printed = ReadonlyMap<string, string>
+
+/** The values of a repeated flag are joined by commas. */
+function valuesIn(lines: string): Printed {
+  const values = new Map<string, string>()
+  for (const line of lines.split('\n')) {
+    const [name, value] = [line.replace(/=.*/, ''), line.replace(/^[^=]*=/, '')]
+    values.set(name, values.has(name) ? `${values.get(name)},${value}` : value)
+  }
+  return values
+}
+
+/** The processes that may have this Engine API. */
+function candidates(printed: string, { engineUrl }: Engine): Printed[] {
+  const engine = urlTarget(engineUrl)
+  const all = printed
+    .split(/^client$/m)
+    .slice(1)
+    .map(valuesIn)
+  const portOf = (value: Printed) => Number(value.get('--authrpc.port') ?? usualEnginePort)
+  // The clients of several containers have the same flags.
+  const led = all.filter((value) =>
+    value
+      .get('leads')
+      ?.split(',')
+      .includes(`${engine?.port}:${portOf(value)}`),
+  )
+  if (led.length > 0) return led
+  const onPort = all.filter((value) => portOf(value) === engine?.port)
+  // Clients that share a machine may differ by their address alone.
+  const exact = onPort.filter((value) => value.get('--authrpc.addr') === engine?.host)
+  if (exact.length > 0) return exact
+  const isLocal = (address = '') => address.startsWith('127.')
+  return onPort.filter((value) => !(isLocal(engine?.host) && isLocal(value.get('--authrpc.addr'))))
+}
+
+const printedOf = (printed: string, client: Engine): Printed | undefined => candidates(printed, client)[0]
+
+export interface ClientProcess {
+  readonly pid: number
+  readonly flags: Printed
+}
+
+/** They wait for the client, and have its command line in their own. */
+const starters = /^(docker|docker-init|podman|tini|dumb-init|sudo|runuser|su|sh|bash|dash)$/
+
+/** The client's own process; null when there is none, or several could be it. */
+export function clientProcess(printed: string, client: Engine): ClientProcess | null {
+  const [flags, other] = candidates(printed, client).filter((one) => !starters.test(one.get('program') ?? ''))
+  const pid = Number(flags?.get('pid'))
+  return flags === undefined || other !== undefined || !Number.isInteger(pid) ? null : { pid, flags }
+}
+
+/** When the client with this Engine API started at the latest; null when no such process was found. */
+export function clientStartedMs(printed: string, client: Engine): number | null {
+  const seconds = printedOf(printed, client)?.get('started')
+  // The kernel rounds the time of its boot down.
+  return seconds === undefined ? null : (Number(seconds) + 1) * 1_000
+}
+
+/** The flags of the client with this Engine API; null when no such process was found. */
+export function clientStart(printed: string, client: Engine): ClientStart | null {
+  const value = printedOf(printed, client)
+  if (value === undefined) return null
+  return {
+    keepsHead: memoryFlags.every((flag) => value.get(flag) === '0'),
+    goesBack: value.has(backFlag),
+    hearsAtOnce: value.has(networkSwitches.hearsAtOnce),
+  }
+}
+
+/** The same asked of a host. */
+export const clientStartOn = async (context: CommonContext, host: Host, client: ExecutionClient) =>
+  clientStart(await runOk(context, host, findClients()), clientOn(host, client))
+
+/** What a crash of a client costs (node.md: ev-reth), then one note for all that lack a setting. `starts` has them by node name. */
+export function startFindings(starts: Readonly<Record<string, ClientStart | null>>): Finding[] {
+  const without = (key: keyof ClientStart) =>
+    Object.entries(starts).flatMap(([name, start]) => (start?.[key] === false ? [name] : []))
+  const [short, stuck, deaf] = [without('keepsHead'), without('goesBack'), without('hearsAtOnce')]
+  const kept = Object.keys(starts).filter((name) => starts[name]?.keepsHead)
+  return [
+    ...Object.keys(starts)
+      .slice(0, 1)
+      .map((first) =>
+        notes(
+          'client-crash-cost',
+          first,
+          'if the execution client beside the leader is killed, the chain makes no block for about 15 s',
+          'the transactions that waited in it are still in the pools of its peers; those that it had not passed on are lost',
+          "let users send to the clients of full nodes, not to a member's",
+          `with ev-reth, whose node asks it again after 10 s${kept.length === 0 ? '' : `. Back at its newest block: the client of ${kept.join(', ')}, which writes each block to the disk at once`}`,
+        ),
+      ),
+    ...short
+      .slice(0, 1)
+      .map((first) =>
+        notes(
+          'client-loses-blocks',
+          first,
+          `an execution client that is killed comes back some blocks short (${short.join(', ')})`,
+          'its node ends, starts again and replays them to it',
+          `to have it back at its head, start ev-reth with ${memoryFlags.map((flag) => `${flag} 0`).join(' ')}`,
+          'the command line of the client: it keeps its newest blocks in memory',
+        ),
+      ),
+    ...stuck
+      .slice(0, 1)
+      .map((first) =>
+        notes(
+          'client-cannot-go-back',
+          first,
+          `an execution client that is ahead of its node makes no next block (${stuck.join(', ')})`,
+          'that may be so after a crash or a way back; the node halts then, and at each start',
+          `start ev-reth with ${backFlag}`,
+          'the command line of the client lacks that flag',
+        ),
+      ),
+    ...deaf
+      .slice(0, 1)
+      .map((first) =>
+        notes(
+          'client-misses-pool',
+          first,
+          `an execution client that is restarted misses the transactions that wait at its peers (${deaf.join(', ')})`,
+          'beside the leader, they and later ones of the same senders wait until another node leads',
+          `start ev-reth with ${networkSwitches.hearsAtOnce}`,
+          'the command line of the client lacks that flag: it ignores its peers until its next block',
+        ),
+      ),
+  ]
+}

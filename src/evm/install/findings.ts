@@ -1,0 +1,54 @@
+import { blocks, type Finding, notes, warns } from '../../step/finding.ts'
+import type { ClientPlan } from './plan.ts'
+
+/** What evha will install, and what is in its way. */
+export function installFindings(plan: ClientPlan): Finding[] {
+  const { host, from, running, unit, dataDir, freeBytes } = plan
+  const { name } = host.spec
+  const { runs, p2pPort, dataBytes } = running
+  const why = `evha installs an execution client there, like that of ${from.spec.name}`
+  const found = [
+    notes(
+      'client-to-install',
+      name,
+      `it has no execution client; evha installs ${runs.kind === 'host' ? running.program : runs.image} as ${unit}, with its data in ${dataDir}`,
+      `the client gets the flags and the genesis of that of ${from.spec.name}, and its own JWT secret and identity`,
+      'nothing to do; execution.dataDir in the runbook names another directory',
+      `nothing listens at ${plan.client.engineUrl}, and there is no ${plan.client.jwtSecretFile}`,
+    ),
+  ]
+  if (runs.kind === 'container' && !plan.hasDocker)
+    found.push(
+      blocks(
+        'docker-unusable',
+        name,
+        'Docker does not run there, and the execution client comes in an image',
+        why,
+        'install Docker: apt-get install docker.io',
+        'docker info fails',
+      ),
+    )
+  if (plan.isP2pTaken)
+    found.push(
+      blocks(
+        'port-taken',
+        name,
+        `the port ${p2pPort} is taken, at which the execution client waits for its peers`,
+        why,
+        `free the port, or install a client there yourself; ss -ltnp 'sport = :${p2pPort}' shows who has it`,
+        '/proc/net/tcp',
+      ),
+    )
+  if (freeBytes < dataBytes)
+    found.push(
+      warns(
+        'client-disk-low',
+        name,
+        `${freeBytes} bytes are free for ${dataDir}, and the client of ${from.spec.name} has ${dataBytes}`,
+        'if its disk is full, the client stops, and its node too',
+        'make room, or name another directory in the runbook: nodes[].execution.dataDir',
+        `df -P ${dataDir}`,
+      ),
+    )
+  return found
+}

@@ -1,0 +1,11 @@
+import type { SeenSingle, WarmedUp } from '../../step/facts.ts'
+import type { StepContext } from '../../step/step.ts'
+
+/** The facts that a warm-up reads. A procedure without these steps has no earlier warm-up. */
+interface WarmUpFacts {
+  check: SeenSingle
+  seedData: { readonly warmedUp?: WarmedUp }
+  weighCutover: { readonly warmedUp?: WarmedUp }
+}
+
+export type WarmUpContext = StepContext<WarmUpFacts>

@@ -1,0 +1,28 @@
+import { reads, script } from '../base/command.ts'
+
+/** A node's binary as its host sees it. */
+export interface Binary {
+  /** '' if absent. */
+  readonly sha256: string
+  /** The output of its `version`. */
+  readonly version: string
+  /** The flags of `neededFlags` that its `start --help` lists; null when it lists no flag of a node. */
+  readonly knownFlags: readonly string[] | null
+}
+
+export const inspectBinary = (path: string) =>
+  reads(`look at ${path}`, script('. about-binary.sh\nabout_binary "$1"', path), { timeoutMs: 60_000 })
+
+export function readBinary(text: string): Binary {
+  const lines = text.split('\n').map((line) => {
+    const at = line.indexOf(' ')
+    return at === -1 ? ([line, ''] as const) : ([line.slice(0, at), line.slice(at + 1).trim()] as const)
+  })
+  const value = (key: string) => lines.find(([name]) => name === key)?.[1] ?? ''
+  return {
+    sha256: value('binary'),
+    version: value('version'),
+    knownFlags:
+      value('help') === '' ? null : lines.filter(([name]) => name === 'flag').map(([, flag]) => flag),
+  }
+}

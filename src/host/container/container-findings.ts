@@ -1,0 +1,96 @@
+import { hash } from 'node:crypto'
+import { reads, script, sh } from '../../base/command.ts'
+import { quoteAll } from '../../base/quote.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { blocks, type Finding, warns } from '../../step/finding.ts'
+import { runOk } from '../../step/run-command.ts'
+import type { CommonContext, Host } from '../../step/step.ts'
+import { everyLabelled, labelledLines } from '../labelled-lines.ts'
+import { confine, containerDir, unconfinedLine } from './compose-file.ts'
+import { containerFiles, launcherText, memberContainer } from './launcher.ts'
+
+const fix = 'evha check RUNBOOK --fix'
+
+/** What an earlier evha left on the host of a member in a container. `secrets`: the files that its node reads. */
+export async function containerFindings(
+  context: CommonContext,
+  host: Host,
+  secrets: readonly string[],
+): Promise<Finding[]> {
+  const { spec } = host
+  const dir = containerDir(spec)
+  const [member, { compose }] = [memberContainer(dir), containerFiles(dir)]
+  const inspect = sh('inspect-member-container.sh', {
+    member,
+    launcher: spec.binary,
+    compose,
+    unconfined: unconfinedLine(spec),
+  })
+  const said = await runOk(context, host, reads(`inspect ${member}`, inspect))
+  const all = everyLabelled(said)
+  const value = labelledLines(said)
+  const writes = all('writes').filter((path) => [spec.paths.evha, spec.paths.run].includes(path))
+  const isCurrent = value('launcher') === hash('sha256', launcherText())
+  const exposed = (cure: string, evidence: string) =>
+    warns(
+      'container-exposed',
+      spec.name,
+      `its container can write ${spec.paths.evha}`,
+      "the host's root runs scripts from there, so a fault of the node would reach the whole host",
+      cure,
+      evidence,
+    )
+  const lost = all('lost').map((name) => lostContainer(spec, name))
+  if (value('unconfined') !== '')
+    return [
+      ...lost,
+      {
+        ...exposed(`${fix}; evha restart RUNBOOK`, `${compose} mounts it without :ro`),
+        fix: {
+          commands: [newLauncher(spec), confine(compose, spec, secrets)],
+          undo: quoteAll(['mv', `${compose}.before-fix`, compose]),
+        },
+      },
+    ]
+  return [
+    ...lost,
+    ...(writes.length === 0 ? [] : [exposed('evha restart RUNBOOK', `docker inspect ${member}: .Mounts`)]),
+    ...(isCurrent ? [] : [oldLauncher(spec)]),
+  ]
+}
+
+const lostContainer = ({ name }: NodeSpec, container: string): Finding => ({
+  ...blocks(
+    'container-left',
+    name,
+    `the container ${container} still runs beside the member`,
+    "it is a node that evha left; while it drives the member's execution client, a stopped member cannot come back",
+    fix,
+    `docker ps lists ${container}, and no unit holds it`,
+  ),
+  fix: { commands: [['docker', 'kill', container]], undo: 'true' },
+})
+
+const oldLauncher = (spec: NodeSpec): Finding => ({
+  ...warns(
+    'launcher-old',
+    spec.name,
+    `${spec.binary} is the launcher of another evha`,
+    "it may lack this evha's fixes",
+    fix,
+    'its sha256 differs',
+  ),
+  fix: { commands: [newLauncher(spec)], undo: quoteAll(['mv', `${spec.binary}.before-fix`, spec.binary]) },
+})
+
+/** A launcher that runs keeps its old file open. */
+const newLauncher = ({ binary }: NodeSpec) =>
+  script(
+    `. atomic-write.sh
+[ -e "$1.before-fix" ] || cp -p -- "$1" "$1.before-fix"
+printf %s "$2" > "$1.new"
+chmod 755 "$1.new"
+rename_synced "$1.new" "$1"`,
+    binary,
+    launcherText(),
+  )

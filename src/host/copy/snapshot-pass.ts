@@ -1,0 +1,40 @@
+import { runOk, stuck } from '../../step/run-command.ts'
+import type { Host } from '../../step/step.ts'
+import { emptiedIn, takeSnapshot } from '../listing/snapshot.ts'
+import type { CopyContext } from './store-list.ts'
+import { copyPass, type Pass, type PassOptions } from './store-pass.ts'
+
+/** A database merges its tables every few hours at most. */
+const takesMax = 5
+
+/**
+ * Copies the store of a running node as of one moment. If the database removed a table meanwhile, the copy may lack it, so evha
+ * takes the next snapshot and copies the changes.
+ */
+export async function snapshotPass(
+  context: CopyContext,
+  from: Host,
+  options: Pick<PassOptions, 'tree' | 'ways'>,
+): Promise<Pass> {
+  let before: Pass | null = null
+  for (let taken = 1; taken <= takesMax; taken++) {
+    await runOk(context, from, takeSnapshot(from.spec))
+    const pass = await copyPass(context, { ...options, source: 'resting', invocation: 'snapshot' })
+    const all: Pass = before === null ? pass : converged(before, pass)
+    if (context.dryRun || (await runOk(context, from, emptiedIn(from.spec))) === '') return all
+    before = all
+  }
+  throw stuck(
+    `${from.spec.name}: its database removed tables during each of ${takesMax} copies`,
+    'wait until it has merged its tables, then `evha resume`',
+  )
+}
+
+const converged = (one: Pass, other: Pass): Pass => ({
+  bytes: one.bytes + other.bytes,
+  files: one.files + other.files,
+  tables: other.tables,
+  manifestMs: one.manifestMs + other.manifestMs,
+  copyMs: one.copyMs + other.copyMs,
+  ms: one.ms + other.ms,
+})

@@ -1,0 +1,93 @@
+import type { Manifest } from '../listing/manifest.ts'
+import { largeFileBytes } from '../transfer/read-parts.ts'
+import { begunOf, copyLargeFile, waysTo } from './large-file.ts'
+import { readBehind } from './read-behind.ts'
+import { bytesOf, digestsOf, slicesOf } from './store-digests.ts'
+import type { CopyContext } from './store-list.ts'
+import { type CopyOptions, copyFiles, type Lost, type Stream } from './store-stream.ts'
+
+/** This much is copied before it is read. Both hosts still have it in memory then, so no disk reads it twice. */
+const pieceBytes = 1024 ** 3
+
+export interface StoreListings {
+  /** What source and peers have, by node name. */
+  readonly manifests: Readonly<Record<string, Manifest>>
+  /** True for a file that is finished. */
+  readonly isSettled: (path: string) => boolean
+}
+
+export interface PiecesMoved {
+  readonly bytes: number
+  readonly lost: readonly Lost[]
+  /** When the last piece had arrived, before it was read. */
+  readonly copiedAtMs: number
+}
+
+/**
+ * Copies the files of a stream piece by piece. While one piece is on its way, source and peers read the one before, and the peers
+ * bring it to the disk. The digests are noted, so the next pass and the window need not read these files.
+ */
+export async function copyPieces(
+  context: CopyContext,
+  options: CopyOptions,
+  stream: Stream,
+  known: StoreListings,
+): Promise<PiecesMoved> {
+  const here = known.manifests[context.source.spec.name] ?? new Map()
+  const lost: Lost[] = []
+  let [to, bytes, passed] = [stream.to, 0, 0]
+  let reading: Promise<unknown> = Promise.resolve()
+  for (const paths of piecesOf(stream.paths, here, known.isSettled)) {
+    if (to.length === 0) break
+    const piece = { ...stream, paths, to, ways: waysTo(stream, to), bytes: bytesOf(paths, here) }
+    const before = passed
+    const own = { ...options, onBytes: (now: number) => options.onBytes(before + now) }
+    const [path = ''] = paths
+    const entry = here.get(path)
+    const isLarge = entry !== undefined && !context.dryRun && isLargeFile(path, here, known.isSettled)
+    const [moved] = await Promise.all([
+      isLarge
+        ? copyLargeFile(context, own, piece, { path, entry, there: known.manifests })
+        : copyFiles(context, own, piece),
+      reading,
+    ])
+    passed += piece.bytes - begunIn(piece, here, known)
+    bytes += moved.bytes
+    lost.push(...moved.lost)
+    to = to.filter(({ peer }) => !moved.lost.some((one) => one.peer === peer))
+    // The window reads the source's files that are not finished yet, so a plan names them, too.
+    const settled = context.dryRun ? paths : paths.filter(known.isSettled)
+    reading = readBehind(context, options, { ...piece, to }, (host) =>
+      digestsOf(context, host, options, { manifest: here, paths: host === context.source ? settled : paths }),
+    )
+  }
+  const copiedAtMs = context.now()
+  await reading
+  return { bytes, lost, copiedAtMs }
+}
+
+/** How much of a stream's large files all its peers already have, bytes: that is not sent again. */
+export const begunIn = (
+  { paths, to }: Stream,
+  here: Manifest,
+  { manifests, isSettled }: StoreListings,
+): number =>
+  paths.reduce((sum, path) => {
+    const entry = here.get(path)
+    if (entry === undefined || !isLargeFile(path, here, isSettled)) return sum
+    return sum + Math.min(begunOf(path, entry, to, manifests), entry.dataBytes)
+  }, 0)
+
+const isLargeFile = (path: string, here: Manifest, isSettled: StoreListings['isSettled']) =>
+  (here.get(path)?.dataBytes ?? 0) >= largeFileBytes && isSettled(path)
+
+/** Each large file is a piece of its own; the others share pieces. */
+function piecesOf(
+  paths: readonly string[],
+  here: Manifest,
+  isSettled: StoreListings['isSettled'],
+): string[][] {
+  const isLarge = (path: string) => isLargeFile(path, here, isSettled)
+  const small = paths.filter((path) => !isLarge(path))
+  return [...slicesOf(small, here, pieceBytes), ...paths.filter(isLarge).map((path) => [path])]
+}

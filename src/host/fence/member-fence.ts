@@ -1,0 +1,41 @@
+import { type Command, changes, script } from '../../base/command.ts'
+import { shellFile } from '../../base/shell-files.ts'
+import { homeFiles } from '../../evnode/home.ts'
+import { memberDropIn, memberDropInName } from '../../evnode/unit/permit.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { remove } from '../files/files.ts'
+import { configPath } from '../systemd/unit-files.ts'
+
+/** The script lies beside its drop-in, where only root writes. systemd reads only the `.conf` files there. */
+export const memberFenceFiles = ({ paths, unit }: NodeSpec) => ({
+  dropIn: `${paths.units}/${unit}.d/${memberDropInName}`,
+  program: `${paths.units}/${unit}.d/evha-member-fence.sh`,
+})
+
+/** systemd must read its units again afterwards. */
+export const removeMemberFence = (spec: NodeSpec): Command =>
+  remove('remove the fence of a member', Object.values(memberFenceFiles(spec)))
+
+/**
+ * From now on the unit starts only with a member's configuration, also after configuration management has written the
+ * old unit and evnode.yaml back. It also waits for the volumes of its store, to which links may lead.
+ */
+export function installMemberFence(spec: NodeSpec): Command {
+  const { dropIn, program } = memberFenceFiles(spec)
+  return changes(
+    'let the unit start only as a member',
+    script(
+      `. atomic-write.sh
+mkdir -p "\${1%/*}"
+write_atomic "$1" "$2"
+write_atomic "$3" "$4$(find -L "$5" -maxdepth 2 -name evha-old -prune -o -type d -exec readlink -f -- {} + | sed '1s/^/\\n[Unit]\\n/; s/%/%%/g; s|/.*|RequiresMountsFor="&"|')"
+sync "\${1%/*}"
+systemctl daemon-reload`,
+      program,
+      shellFile('member-fence.sh').trimEnd(),
+      dropIn,
+      memberDropIn(program, spec.unit, configPath(spec)),
+      homeFiles(spec.home).data,
+    ),
+  )
+}

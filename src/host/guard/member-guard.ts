@@ -1,0 +1,126 @@
+import { type Command, changes, script, sh } from '../../base/command.ts'
+import { EvhaError } from '../../base/errors.ts'
+import { shellFile, withLibraries } from '../../base/shell-files.ts'
+import { evmDatabase } from '../../evnode/execution.ts'
+import { execQuote } from '../../evnode/unit/exec-start.ts'
+import { guardDropInName } from '../../evnode/unit/permit.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { runOk } from '../../step/run-command.ts'
+import type { CommonContext, Host } from '../../step/step.ts'
+import { permitDirs } from '../fence/permits.ts'
+import { notAsInstalled } from '../files/install-file.ts'
+
+// The guard keeps a stale member from signing, and restarts one that hangs or is behind (docs/dev/decisions/0013).
+
+export const guardProgramName = 'evha-guard.sh'
+
+/** The program lies beside the drop-in, where only root writes. */
+export const guardFiles = ({ paths, unit }: NodeSpec) => ({
+  guard: `evha-guard-${unit}`,
+  unitFile: `${paths.units}/evha-guard-${unit}`,
+  program: `${paths.units}/${unit}.d/${guardProgramName}`,
+  values: `${paths.units}/${unit}.d/evha-guard.values`,
+  dropIn: `${paths.units}/${unit}.d/${guardDropInName}`,
+  kept: `${paths.evha}/guard`,
+  volatile: `${paths.run}/guard`,
+})
+
+/** Raft sends an IPv6 address in its shortest form, and the filter matches that text. */
+const asRaftSendsIt = (address: string) =>
+  address.includes(':') ? new URL(`http://[${address}]`).hostname.slice(1, -1) : address
+
+function guardTexts(spec: NodeSpec) {
+  const { guard, program, dropIn, kept, volatile } = guardFiles(spec)
+  const words = [
+    ...[spec.unit, spec.binary, spec.home, spec.db === evmDatabase ? 'client' : 'own', spec.raftDir],
+    ...[asRaftSendsIt(spec.address), spec.raftPort, spec.rpc.host, spec.rpc.port],
+    ...[kept, volatile, `${permitDirs(spec).durable}/single`, dropIn],
+  ]
+  const call = (verb: string) => `/bin/bash ${execQuote(program)} ${verb}`
+  return {
+    valuesText: words.join('\n'),
+    programText: withLibraries(shellFile('member-guard.sh')).trimEnd(),
+    unitText: [
+      `# Written by evha. Runs beside each process of ${spec.unit}. Without it that member cannot sign.`,
+      '[Unit]',
+      `Description=evha's guard of ${spec.unit}`,
+      'StartLimitIntervalSec=0',
+      '[Service]',
+      `ExecStartPre=${call('try')}`,
+      `ExecStart=${call('watch')}`,
+      `ExecStopPost=${call('after')}`,
+      'Restart=on-failure',
+      'RestartSec=1s',
+      'TimeoutStopSec=10s',
+      'OOMScoreAdjust=-900',
+    ].join('\n'),
+    dropInText: [
+      '# Written by evha. This member signs only after its guard has compared its store with its Raft log.',
+      '[Service]',
+      `ExecStartPre=+${call('before')}`,
+      `ExecStartPost=-+/bin/systemctl --no-block start ${execQuote(guard)}`,
+      // A rollback opens the store twice.
+      'TimeoutStartSec=10min',
+    ].join('\n'),
+  }
+}
+
+/** Safe beside a running node. The guard does nothing while the host has the permit of the single sequencer. */
+export function installGuard(spec: NodeSpec): Command {
+  const { guard, program, unitFile, dropIn, values } = guardFiles(spec)
+  const { programText, unitText, dropInText, valuesText } = guardTexts(spec)
+  return changes(
+    'install the guard that keeps a stale member from signing',
+    sh('install-guard.sh', {
+      guard,
+      program,
+      unitFile,
+      unitText,
+      dropIn,
+      dropInText,
+      values,
+      valuesText,
+    }),
+    // It may have to install iptables.
+    { stdin: programText, timeoutMs: 180_000 },
+  )
+}
+
+/** The first file of the guard that is missing, or of another release; null when there is none. */
+export function guardDrift(context: CommonContext, host: Host): Promise<string | null> {
+  const [files, texts] = [guardFiles(host.spec), guardTexts(host.spec)]
+  const file = (path: string, text: string) => ({ path, text: `${text}\n`, mode: 0o644, owner: '' })
+  return notAsInstalled(context, host, [
+    file(files.dropIn, texts.dropInText),
+    file(files.program, texts.programText),
+    file(files.values, texts.valuesText),
+    file(files.unitFile, texts.unitText),
+  ])
+}
+
+/** For a member of a running cluster: a host that cannot have the guard must not stop a repair, and `check` names it. */
+export async function guardIfPossible(context: CommonContext, host: Host): Promise<void> {
+  try {
+    await runOk(context, host, installGuard(host.spec))
+  } catch (thrown) {
+    if (!(thrown instanceof EvhaError) || thrown.kind === 'interrupted') throw thrown
+    context.tell(`${thrown.message}. Without its guard this member may sign a height twice after a power cut`)
+  }
+}
+
+/** systemd must read its units again afterwards. */
+export function removeGuard(spec: NodeSpec): Command {
+  const { program, unitFile, dropIn, kept, volatile, values } = guardFiles(spec)
+  return changes(
+    'remove the guard of a member',
+    script(
+      '. end-guard.sh\nend_guard "$1" "$2"\nrm -rf "$@"',
+      unitFile,
+      dropIn,
+      program,
+      values,
+      kept,
+      volatile,
+    ),
+  )
+}

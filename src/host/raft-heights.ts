@@ -1,0 +1,30 @@
+import type { Range } from '../evnode/store/bolt.ts'
+import { highestInRaftLog, raftLogName } from '../evnode/store/raft-heights.ts'
+import type { CommonContext, Host } from '../step/step.ts'
+import { readRanges } from './files/read-ranges.ts'
+
+/** The most to read of a file at once, because only entries are needed, not blocks. */
+const outputBytesMax = 4 * 1024 * 1024
+
+/** The highest block in the Raft log of a node, among its last `entries`; null when none can be read. */
+export async function highestInRaftLogOf(
+  context: CommonContext,
+  host: Host,
+  entries?: number,
+): Promise<number | null> {
+  const of = { says: 'read the last entries of the Raft log', dir: host.spec.raftDir, outputBytesMax }
+  const asked = (ranges: readonly Range[]) =>
+    readRanges(
+      context,
+      host,
+      of,
+      ranges.map((range) => ({ ...range, file: raftLogName })),
+    )
+  const [file] = await asked([{ at: 0, length: 1 }])
+  if (!file) return null
+  return highestInRaftLog(
+    async (ranges) => (await asked(ranges)).map((piece) => piece?.bytes ?? Buffer.alloc(0)),
+    file.size,
+    entries,
+  )
+}

@@ -1,8 +1,0 @@
-import { dirname } from 'node:path'
-import { syncDirectory, writeAtomically } from '../../../base/atomic-write.ts'
-
-/** Replaces a file so that a power cut leaves the new one: its name is on the disk too. */
-export function writeDurably(path: string, content: string | Buffer): void {
-  writeAtomically(path, content)
-  syncDirectory(dirname(path))
-}

@@ -1,0 +1,99 @@
+import { hash } from 'node:crypto'
+import { type Command, changes, reads, script, sh } from '../base/command.ts'
+import { isLoopback } from '../evnode/config/listeners.ts'
+import { digests, readDigests } from '../host/files/files.ts'
+import { configOn } from '../host/systemd/started-node.ts'
+import { isUp, readUnit, showUnit } from '../host/systemd/systemd.ts'
+import type { Route } from '../runbook/traffic.ts'
+import { orNull, runOk } from '../step/run-command.ts'
+import type { Host, NodesContext } from '../step/step.ts'
+import { tellProxy } from './proxies.ts'
+import { askProxy } from './proxy-socket.ts'
+import { forwarderUnits, proxyUnit, type RouteScene, type RouteUnit } from './route-units.ts'
+import { openPortsOn } from './talkers/ports.ts'
+
+/** A unit of the route that is not as the runbook wants it. */
+export interface Drift {
+  readonly host: Host
+  readonly unit: string
+  /** A sentence without the host. */
+  readonly what: string
+  readonly install: Command
+}
+
+/** How the application listens, by the first node that runs it; `isSeen` is false when none has that port. */
+export async function sceneOf(
+  context: NodesContext,
+  route: Route,
+): Promise<RouteScene & { readonly isSeen: boolean }> {
+  const { runbook, source, nodes } = context
+  for (const host of nodes.toSorted((a, b) => Number(b === source) - Number(a === source))) {
+    const all = (await orNull(context, () => openPortsOn(context, host))) ?? []
+    const own = all.filter(({ port }) => port === route.port).map((one) => one.host)
+    if (own.length === 0) continue
+    const isReached = own.some((at) => at === '*' || at === host.spec.address)
+    const loopback = isReached ? null : (own.find(isLoopback) ?? null)
+    return { runbook, route, loopback, isLazy: (await configOn(context, host)).lazyMode, isSeen: true }
+  }
+  return { runbook, route, loopback: null, isLazy: false, isSeen: false }
+}
+
+/** The path of HAProxy on a host; '' without it. */
+export const haproxyOn = (context: NodesContext, host: Host): Promise<string> =>
+  runOk(
+    context,
+    host,
+    reads('look for HAProxy', script('PATH=$PATH:/usr/sbin:/usr/local/sbin; command -v haproxy || :')),
+  )
+
+export const getHaproxy =
+  'install the package haproxy, version 2.4 or later: apt-get install haproxy, or dnf install haproxy'
+
+export async function forwarderDrift(context: NodesContext, scene: RouteScene, node: Host): Promise<Drift[]> {
+  const found = await Promise.all(
+    forwarderUnits(scene, node.spec).map((one) => driftOf(context, node, one, '')),
+  )
+  return found.flat()
+}
+
+export async function proxyDrift(
+  context: NodesContext,
+  scene: RouteScene,
+  proxy: Host,
+  haproxy: string,
+): Promise<Drift[]> {
+  const wanted = proxyUnit(scene, proxy.spec, haproxy)
+  const found = await driftOf(context, proxy, wanted, haproxy)
+  if (found.length > 0 || context.dryRun) return found
+  const { digest } = await tellProxy(context, proxy, askProxy)
+  return digest === wanted.digest ? [] : [drift(proxy, wanted, haproxy, 'runs with an older configuration')]
+}
+
+async function driftOf(
+  context: NodesContext,
+  host: Host,
+  wanted: RouteUnit,
+  haproxy: string,
+): Promise<Drift[]> {
+  const [shown, printed] = await Promise.all([
+    runOk(context, host, showUnit(wanted.unit)),
+    runOk(context, host, digests(wanted.files.map(({ path }) => path))),
+  ])
+  const [unit, there] = [readUnit(shown), readDigests(printed)]
+  const other = wanted.files.find(({ path, text }) => there.get(path) !== hash('sha256', text))
+  const is = (why: string) => [drift(host, wanted, haproxy, why)]
+  if (there.size === 0) return is('is not installed')
+  if (other !== undefined) return is(`differs from the runbook in ${other.path}`)
+  if (!isUp(unit)) return is(`is ${unit.active}`)
+  return unit.unitFileState === 'enabled' ? [] : is('would not start after a reboot')
+}
+
+const drift = (host: Host, { unit, what, files }: RouteUnit, haproxy: string, why: string): Drift => ({
+  host,
+  unit,
+  what: `${what} ${why}`,
+  install: changes(
+    `install ${what}`,
+    sh('install-route-unit.sh', { unit, haproxy }, ...files.flatMap(({ path, text }) => [path, text])),
+  ),
+})

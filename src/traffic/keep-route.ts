@@ -1,0 +1,143 @@
+import { EvhaError } from '../base/errors.ts'
+import { hostPort } from '../base/host-port.ts'
+import { duration } from '../base/time-words.ts'
+import { exchange } from '../evnode/rpc/exchange.ts'
+import type { Route } from '../runbook/traffic.ts'
+import type { GateEvidence } from '../step/facts.ts'
+import { refuseBlocked } from '../step/finding.ts'
+import { onEach, orNull, runOk, stuck, until } from '../step/run-command.ts'
+import type { Host, NodesContext } from '../step/step.ts'
+import type { Notes } from './facts.ts'
+import { forwarderDrift, getHaproxy, haproxyOn, proxyDrift, sceneOf } from './inspect-route.ts'
+import { release } from './intake.ts'
+import { proxiesOf, tellProxy } from './proxies.ts'
+import { pollMs, single, waitMaxMs } from './proxy-config.ts'
+import { askProxy, holdAt } from './proxy-socket.ts'
+import { flowFindings } from './route-findings.ts'
+import { proxyUnit, type RouteScene } from './route-units.ts'
+
+/** A new proxy is up within a second. */
+const startMaxMs = 10_000
+
+/** Installs what the runbook's route lacks, while the chain runs. Safe to repeat; does nothing without a route. */
+async function installRoute(context: NodesContext): Promise<RouteScene | null> {
+  const { route } = context.runbook.traffic
+  if (route === null) return null
+  const scene = await sceneOf(context, route)
+  // The forwarders come first, because a proxy that finds no producer lets users wait.
+  await onEach(context.nodes, async (node) => {
+    for (const { install } of await forwarderDrift(context, scene, node)) await runOk(context, node, install)
+  })
+  await onEach(proxiesOf(context), (proxy) => installProxy(context, scene, proxy))
+  return scene
+}
+
+async function installProxy(context: NodesContext, scene: RouteScene, proxy: Host): Promise<void> {
+  const { name } = proxy.spec
+  const haproxy = await haproxyOn(context, proxy)
+  if (haproxy === '')
+    throw stuck(`${name}: HAProxy is not installed`, `on ${name} ${getHaproxy}; then \`evha resume\``)
+  const [drift] = await proxyDrift(context, scene, proxy, haproxy)
+  if (drift === undefined) return
+  context.tell(`${name}: ${drift.what}; installing it`)
+  await runOk(context, proxy, drift.install)
+  const { digest } = proxyUnit(scene, proxy.spec, haproxy)
+  const runs = await until(context, { timeoutMs: startMaxMs, everyMs: 200, dryRun: true }, async () => {
+    const status = await orNull(context, () => tellProxy(context, proxy, askProxy))
+    return status?.digest === digest ? true : null
+  })
+  if (runs === null)
+    throw stuck(
+      `${name}: the proxy does not start with its new configuration`,
+      `read why on ${name}: \`journalctl -u ${drift.unit}\`; then \`evha resume\``,
+    )
+}
+
+/** The same, and throws unless every proxy reaches every node and has found the producer. */
+export async function keepRoute(context: NodesContext): Promise<void> {
+  const scene = await installRoute(context)
+  if (scene === null || context.dryRun) return
+  const found = await Promise.all(proxiesOf(context).map((proxy) => flowFindings(context, scene, proxy)))
+  refuseBlocked(
+    found.flat().map((one) => ({ ...one, cure: `${one.cure}; then \`evha resume\`` })),
+    true,
+  )
+}
+
+/** For the end of a run whose cluster runs already: a route that cannot be installed is a note, not a failure. */
+export async function routeAtEnd(context: NodesContext): Promise<Notes> {
+  try {
+    return (await installRoute(context)) === null ? {} : { routeStays: routeNote(context) }
+  } catch (thrown) {
+    if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
+    return {
+      notes: [
+        `users' transactions may not reach the leader: ${thrown.message}. Type \`evha check RUNBOOK --fix\``,
+      ],
+    }
+  }
+}
+
+/** Shows at every proxy that a request waits in a hold, and is answered after it. Users wait with it, for under a second. */
+export async function tryHold(context: NodesContext): Promise<void> {
+  const { route } = context.runbook.traffic
+  if (route === null || context.dryRun) return
+  await onEach(proxiesOf(context), async (proxy) => {
+    const refuse = (why: string) =>
+      stuck(
+        `${proxy.spec.name}: ${why}`,
+        '`evha check RUNBOOK` says what the proxy lacks; then `evha resume`',
+      )
+    const to = { host: route.listen.host || '127.0.0.1', port: route.listen.port }
+    const ask = () =>
+      exchange(() => proxy.remote.tunnel(to), {
+        method: 'GET',
+        path: '/',
+        timeoutMs: startMaxMs,
+        signal: context.signal,
+      })
+    const first = await ask()
+    if (first.kind !== 'answer')
+      throw refuse(
+        `the application does not answer through the proxy on ${hostPort(to.host, to.port)} (${first.kind})`,
+      )
+    await tellProxy(context, proxy, (spec, chain) => holdAt(spec, chain, [single]))
+    const held = ask()
+    let early: unknown
+    try {
+      early = await Promise.race([held, context.sleep(2 * pollMs)])
+    } finally {
+      await release(context, single)
+    }
+    if (early !== undefined) throw refuse('the proxy does not hold a request')
+    if ((await held).kind !== 'answer') throw refuse('the proxy does not release a held request')
+  })
+}
+
+/** Where users send their transactions. */
+function routeInWords(context: NodesContext, { listen }: Route): string {
+  const at = proxiesOf(context).map(({ spec }) =>
+    listen.host === ''
+      ? hostPort(spec.address, listen.port)
+      : `${hostPort(listen.host, listen.port)} on ${spec.name}`,
+  )
+  return at.join(', ')
+}
+
+/** For the last lines of a run that may have installed the route. */
+export function routeNote(context: NodesContext): string[] {
+  const { route } = context.runbook.traffic
+  if (route === null) return []
+  const units = `evha-proxy-${context.runbook.chain} and evha-forward-${context.runbook.chain}-*`
+  return [
+    `users send to ${routeInWords(context, route)}; the units ${units} stay, also after an abort or a rollback`,
+  ]
+}
+
+/** The row of a gate behind which the producer stops; none without a route. */
+export function routeRows(context: NodesContext): GateEvidence['evidence'] {
+  const { route } = context.runbook.traffic
+  if (route === null) return []
+  const says = `requests to ${routeInWords(context, route)} wait, for ${duration(waitMaxMs)} at most; the producer seals what it has before it stops`
+  return [['users', says]]
+}

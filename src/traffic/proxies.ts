@@ -1,0 +1,55 @@
+import type { Command } from '../base/command.ts'
+import { EvhaError } from '../base/errors.ts'
+import type { NodeSpec } from '../runbook/node-spec.ts'
+import { runCommand, stuck, whyIn } from '../step/run-command.ts'
+import type { Host, NodesContext } from '../step/step.ts'
+import { type ProxyStatus, readProxyStatus } from './proxy-socket.ts'
+
+export type ProxyCommand = (spec: NodeSpec, chain: string) => Command
+
+/** The hosts of the proxies; none without a route. */
+export const proxiesOf = ({ runbook, nodes, others }: NodesContext): Host[] =>
+  [...nodes, ...others].filter(({ spec }) => runbook.traffic.route?.proxies.includes(spec.name))
+
+/** Sends a command to the proxy on a host. Throws EvhaError when the proxy does not take it. */
+export async function tellProxy(
+  context: NodesContext,
+  proxy: Host,
+  command: ProxyCommand,
+): Promise<ProxyStatus> {
+  const { exitCode, stdout, stderr } = await runCommand(
+    context,
+    proxy,
+    command(proxy.spec, context.runbook.chain),
+  )
+  const status = context.dryRun ? inDryRun : exitCode === 0 ? readProxyStatus(stdout) : whyIn(stderr)
+  if (typeof status === 'object') return status
+  throw stuck(
+    `${proxy.spec.name}: its proxy does not take a command: ${status}`,
+    '`evha check RUNBOOK --fix` installs the proxy again; then `evha resume`',
+  )
+}
+
+const inDryRun: ProxyStatus = {
+  digest: '',
+  open: [],
+  underWay: {},
+  waiting: 0,
+  counters: { since: 0, held: 0, longest: 0, refused: 0 },
+}
+
+/** The same for all proxies at once. With `without`, a proxy that fails is reported there and left out. */
+export async function tellProxies(
+  context: NodesContext,
+  command: ProxyCommand,
+  without?: (why: string) => void,
+): Promise<ProxyStatus[]> {
+  const told = proxiesOf(context).map((proxy) =>
+    tellProxy(context, proxy, command).catch((thrown: unknown) => {
+      if (without === undefined || !(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
+      without(thrown.message)
+      return []
+    }),
+  )
+  return (await Promise.all(told)).flat()
+}

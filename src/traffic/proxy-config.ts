@@ -1,0 +1,140 @@
+import { hostPort } from '../base/host-port.ts'
+import { leaderCheck, singleCheck } from '../evnode/rpc/role-check.ts'
+import type { HostPort } from '../runbook/words.ts'
+
+/** A hold ends by itself after this time, so that a lost workstation leaves no user waiting. */
+export const holdMs = 15_000
+/** The proxy asks each node for its role this often, and a waiting request looks for a producer as often. */
+export const pollMs = 200
+/** A request waits this long for a producer; then it gets status 503. */
+export const waitMaxMs = 120_000
+/**
+ * A node that does not answer for 900 ms may have been restarted, so it is asked again whether it is single. The time
+ * counts from its second last answer.
+ */
+const singleMs = 900 + pollMs
+/** A member that closes its RPC during a check looks like a single sequencer, so a second check must agree. */
+const singleRise = 'rise 2 fastinter 50'
+
+/** The name under which the proxy knows the source while that is the single sequencer. No node can have it. */
+export const single = '_single'
+
+/** A place to which the proxy may send requests. */
+export interface Target {
+  /** The name of a node, or `single`. */
+  readonly name: string
+  readonly application: HostPort
+  readonly rpc: HostPort
+}
+
+export interface ProxyPlan {
+  readonly chain: string
+  readonly listen: HostPort
+  readonly socket: string
+  /** The path of the file with `startStates`. */
+  readonly states: string
+  /** The single sequencer first. */
+  readonly targets: readonly Target[]
+  /** The chain makes blocks only for transactions, and rarely without. */
+  readonly isLazy: boolean
+  /** Tells this configuration from another one in a running proxy. */
+  readonly digest: string
+}
+
+/** The variable with the time at which the hold of a target began. Only letters, digits and `_` may be in it. */
+export const holdVariable = (name: string) =>
+  `proc.hold_${name.replaceAll(/[^A-Za-z0-9]/g, (sign) => `_${sign.charCodeAt(0)}_`)}`
+
+export const counters = ['since', 'held', 'longest', 'refused'] as const
+
+/** True while a time is less than `ms` away. A step of the host's clock ends that too, in either direction. */
+const within = (variable: string, ms: number) => `date(0,ms),sub(${variable}),div(${ms}),not`
+
+const address = ({ host, port }: HostPort) => hostPort(host, port)
+
+/**
+ * The whole configuration of a proxy. It finds the producer by itself, whether that is the single sequencer or a leader
+ * that makes blocks, and lets requests wait while there is none. evha only begins a hold, through the socket.
+ */
+export function proxyConfig({ chain, listen, socket, states, targets, digest, isLazy }: ProxyPlan): string {
+  const lines = (each: (target: Target) => string) => targets.map(each).join('\n')
+  return `# Written by evha for ${chain}, from the runbook. \`evha check --fix\` writes it again.
+global
+  user haproxy
+  group haproxy
+  # The counters are variables, which threads would overwrite.
+  nbthread 1
+  max-spread-checks 1
+  hard-stop-after ${waitMaxMs}
+  stats socket ${socket} mode 600 level admin expose-fd listeners
+  server-state-file ${states}
+  set-var proc.digest str(${digest})
+  set-var proc.single_before int(0)
+  set-var proc.single_last int(0)
+${counters.map((name) => `  set-var proc.${name} int(0)`).join('\n')}
+${lines(({ name }) => `  set-var ${holdVariable(name)} int(0)`)}
+
+defaults
+  timeout connect ${pollMs}
+  timeout check 1s
+  timeout http-request 10s
+  timeout client ${waitMaxMs + 30_000}
+  timeout server 60s
+  timeout tunnel 1h
+
+frontend users
+  mode http
+  bind ${listen.host === '' ? `:${listen.port}` : address(listen)}
+  option forwardfor
+  option idle-close-on-response
+${lines(({ name }) => `  acl open srv_is_up(role-${name}/rpc)`)}
+  http-request set-var(txn.came) date(0,ms) unless open
+  http-response set-var(txn.answered) bool(true)
+  acl held var(txn.came) -m found
+  http-after-response set-var(proc.refused) var(proc.refused),add(1) unless { var(txn.answered) -m found } || { status lt 500 }
+  http-after-response set-var(proc.held) var(proc.held),add(1) if held
+  http-after-response set-var(proc.longest) date(0,ms),sub(txn.came) if held { date(0,ms),sub(txn.came),sub(proc.longest) gt 0 }
+  default_backend chain
+
+backend chain
+  mode http
+  # Only a request that no node has received is sent again, so each has a connection of its own.
+  retry-on conn-failure
+  http-reuse never
+  option http-server-close
+  option abortonclose
+  option redispatch 1
+  retries ${waitMaxMs / pollMs}
+${lines(({ name, application }) => `  server ${name} ${address(application)} track role-${name}/rpc`)}
+  # Nothing listens here: a request waits, and is tried again.
+  server _waiting 127.0.0.1:1 backup
+
+${lines((target) => roleBackend(target, targets[0], isLazy))}`
+}
+
+/**
+ * Every target begins as down, in the format of `show servers state`. HAProxy would take it for up until its first check
+ * has ended, and a request to a follower is lost.
+ */
+export const startStates = (targets: readonly Target[]): string =>
+  `1\n${targets.map(({ name, rpc }) => `0 role-${name} 1 rpc ${rpc.host} 0 0 1 1 0 8 2 0 6 0 0 0 - ${rpc.port} -\n`).join('')}`
+
+function roleBackend({ name, rpc }: Target, first: Target | undefined, isLazy: boolean): string {
+  const isSingle = within('proc.single_before', singleMs)
+  const isSource = first !== undefined && address(first.rpc) === address(rpc)
+  const rules =
+    name === single
+      ? [
+          ...singleCheck(isSingle),
+          'tcp-check set-var(proc.single_before) var(proc.single_last)',
+          'tcp-check set-var(proc.single_last) date(0,ms)',
+        ]
+      : leaderCheck(isSource ? isSingle : 'bool(false)', isLazy)
+  return `backend role-${name}
+  load-server-state-from-file global
+  option tcp-check
+${rules.map((rule) => `  ${rule}`).join('\n')}
+  tcp-check expect string-lf %[${within(holdVariable(name), holdMs)},iif(evha-holds-it,HTTP)]
+  server rpc ${address(rpc)} check inter ${pollMs} ${name === single ? singleRise : 'rise 1'} fall 1
+`
+}

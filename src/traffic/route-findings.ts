@@ -1,0 +1,149 @@
+import { hostPort } from '../base/host-port.ts'
+import { answers, isLinked, linkTimeoutMs } from '../host/links.ts'
+import { blocks, type Finding, notes, tried } from '../step/finding.ts'
+import { until } from '../step/run-command.ts'
+import type { Host, NodesContext } from '../step/step.ts'
+import { type Drift, forwarderDrift, getHaproxy, haproxyOn, proxyDrift, sceneOf } from './inspect-route.ts'
+import { proxiesOf, tellProxy } from './proxies.ts'
+import { askProxy } from './proxy-socket.ts'
+import { type RouteScene, targetOf } from './route-units.ts'
+
+/**
+ * What keeps the runbook's route from working; reads only. `isDue`: the route should run by now, as on a cluster. Before
+ * a migration a missing part is a note, because the run installs it.
+ */
+export async function trafficFindings(context: NodesContext, isDue: boolean): Promise<Finding[]> {
+  const { route } = context.runbook.traffic
+  if (route === null) return []
+  const findings: Finding[] = []
+  const scene = await sceneOf(context, route)
+  const isNew = context.runbook.newChain !== null && !isDue
+  if (!scene.isSeen && !isNew) return [noListener(context, route.port, isDue)]
+  const found = await Promise.all([
+    ...context.nodes.map(async (node) => {
+      // A node that does not answer has a finding already.
+      const drifts = await tried([], node, () => forwarderDrift(context, scene, node))
+      return (drifts ?? []).map((one) => driftFinding(one, isDue))
+    }),
+    ...proxiesOf(context).map((proxy) =>
+      tried(findings, proxy, () => proxyFindings(context, scene, proxy, isDue)),
+    ),
+  ])
+  return [...findings, ...found.flatMap((one) => one ?? [])]
+}
+
+async function proxyFindings(
+  context: NodesContext,
+  scene: RouteScene,
+  proxy: Host,
+  isDue: boolean,
+): Promise<Finding[]> {
+  const haproxy = await haproxyOn(context, proxy)
+  if (haproxy === '')
+    return [
+      blocks(
+        'haproxy-missing',
+        proxy.spec.name,
+        'HAProxy is not installed',
+        'the runbook names this host as a proxy',
+        getHaproxy,
+        'command -v haproxy',
+      ),
+    ]
+  const drifts = await proxyDrift(context, scene, proxy, haproxy)
+  if (drifts.length === 0) return flowFindings(context, scene, proxy, isDue)
+  return [
+    ...drifts.map((one) => driftFinding(one, isDue)),
+    ...(await linkFindings(context, scene, proxy, isDue)),
+  ]
+}
+
+function driftFinding({ host, unit, what, install }: Drift, isDue: boolean): Finding {
+  const why = isDue
+    ? "users' transactions do not reach the leader without it"
+    : 'the run installs it before its gate; users must send to the proxy by the cutover'
+  return {
+    ...(isDue ? blocks : notes)(
+      'route-not-installed',
+      host.spec.name,
+      what,
+      why,
+      'evha check RUNBOOK --fix',
+      `systemctl cat ${unit}`,
+    ),
+    fix: { commands: [install.argv], undo: `systemctl disable --now ${unit}` },
+  }
+}
+
+const noListener = ({ source }: NodesContext, port: number, isDue: boolean): Finding =>
+  blocks(
+    'traffic-port-closed',
+    source.spec.name,
+    `${isDue ? 'no member that runs listens' : 'the node does not listen'} on port ${port}`,
+    'the proxies would send transactions there',
+    'write the port at which the application takes transactions into the runbook: traffic.port',
+    'the listening sockets of its process',
+  )
+
+/** After an election a proxy needs one poll to find the leader. */
+const findsMaxMs = 5_000
+
+/**
+ * Whether a running proxy has found the producer, and can reach every node. `mayBeDown`: a node that is off is no
+ * finding of the proxy.
+ */
+export async function flowFindings(
+  context: NodesContext,
+  scene: RouteScene,
+  proxy: Host,
+  mayBeDown = false,
+): Promise<Finding[]> {
+  const [links, open] = await Promise.all([
+    linkFindings(context, scene, proxy, mayBeDown),
+    until(context, { timeoutMs: findsMaxMs, everyMs: 200 }, async () => {
+      const status = await tellProxy(context, proxy, askProxy)
+      return status.open.length > 0 ? status.open : null
+    }),
+  ])
+  if (open !== null || links.length > 0) return links
+  const rpc = context.nodes
+    .map(({ spec }) => targetOf(scene, spec).rpc)
+    .map(({ host, port }) => hostPort(host, port))
+  return [
+    blocks(
+      'proxy-without-leader',
+      proxy.spec.name,
+      'its proxy finds no node that makes blocks',
+      "users' requests wait there, and are refused after two minutes",
+      `if the chain makes blocks, open TCP from ${proxy.spec.name} to ${rpc.join(', ')} in the firewalls between them`,
+      `its health checks, for ${findsMaxMs / 1_000} s`,
+    ),
+  ]
+}
+
+async function linkFindings(
+  context: NodesContext,
+  scene: RouteScene,
+  proxy: Host,
+  mayBeDown: boolean,
+): Promise<Finding[]> {
+  const late = context.sleep(linkTimeoutMs)
+  late.catch(() => undefined)
+  const found = context.nodes.map(async ({ spec, remote }) => {
+    const { application, rpc } = targetOf(scene, spec)
+    const reached = await Promise.all([application, rpc].map((to) => isLinked(proxy, to, late)))
+    const closed = [application, rpc].filter((_, k) => !reached[k])
+    if (closed.length === 0) return []
+    if (mayBeDown && !(await answers(remote, spec.rpc, context.sleep(linkTimeoutMs)).catch(() => false)))
+      return []
+    return blocks(
+      'proxy-link-closed',
+      proxy.spec.name,
+      `it cannot reach ${spec.name} on ${closed.map(({ host, port }) => hostPort(host, port)).join(' and ')}`,
+      `while ${spec.name} leads, no transaction would reach it`,
+      `open TCP ${closed.map(({ port }) => port).join(' and ')} from ${proxy.spec.name} to ${spec.address} in the firewalls between them`,
+      'a connection from there got no answer',
+    )
+  })
+  return (await Promise.all(found)).flat()
+}

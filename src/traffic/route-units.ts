@@ -1,0 +1,133 @@
+import { hash } from 'node:crypto'
+import { hostPort } from '../base/host-port.ts'
+import type { LoadedRunbook } from '../runbook/load.ts'
+import type { NodeSpec } from '../runbook/node-spec.ts'
+import type { Route } from '../runbook/traffic.ts'
+import type { HostPort } from '../runbook/words.ts'
+import { proxyConfig, single, startStates, type Target } from './proxy-config.ts'
+
+/** A unit that the route needs on a host, with its files. */
+export interface RouteUnit {
+  readonly unit: string
+  /** What it is, for the operator. */
+  readonly what: string
+  readonly files: readonly { readonly path: string; readonly text: string }[]
+}
+
+/** What the files of a route depend on. */
+export interface RouteScene {
+  readonly runbook: Pick<LoadedRunbook, 'chain' | 'nodes' | 'source'>
+  readonly route: Route
+  /** The loopback address on which alone the application listens; null when other hosts reach it. */
+  readonly loopback: string | null
+  readonly isLazy: boolean
+}
+
+/** Beside evha's own directories, because an abort removes those and users may depend on the proxy by then. */
+export const proxyPlace = ({ paths }: NodeSpec, chain: string) => ({
+  unit: `evha-proxy-${chain}.service`,
+  config: `${paths.evha}-proxy/${chain}.cfg`,
+  states: `${paths.evha}-proxy/${chain}.states`,
+  socket: `${paths.run}-proxy-${chain}.sock`,
+})
+
+/** A forwarder has a port of its own, so that it never stands in the way of a node that later listens everywhere. */
+const forwarded = (port: number) => (port <= 64_535 ? port + 1_000 : port - 1_000)
+
+/** The listeners of a node that a proxy cannot reach without a forwarder. */
+function hidden({ route, loopback }: RouteScene, { rpc, address }: NodeSpec) {
+  return {
+    rpc: rpc.host === address ? null : rpc,
+    application: loopback === null ? null : { host: loopback, port: route.port },
+  }
+}
+
+/** Where a proxy reaches a node. */
+export function targetOf(scene: RouteScene, spec: NodeSpec): Target {
+  const { rpc, application } = hidden(scene, spec)
+  const at = (port: number, isHidden: boolean) => ({
+    host: spec.address,
+    port: isHidden ? forwarded(port) : port,
+  })
+  return {
+    name: spec.name,
+    application: at(scene.route.port, application !== null),
+    rpc: at(spec.rpc.port, rpc !== null),
+  }
+}
+
+/** The proxy of one host. `digest` is what that proxy reports once it runs with this configuration. */
+export function proxyUnit(
+  scene: RouteScene,
+  spec: NodeSpec,
+  haproxy: string,
+): RouteUnit & { readonly digest: string } {
+  const { chain, nodes, source } = scene.runbook
+  const { unit, config, states, socket } = proxyPlace(spec, chain)
+  const targets = [
+    { ...targetOf(scene, source), name: single },
+    ...nodes.map((node) => targetOf(scene, node)),
+  ]
+  const configWith = (digest: string) =>
+    proxyConfig({ chain, listen: scene.route.listen, socket, states, targets, digest, isLazy: scene.isLazy })
+  const digest = hash('sha256', configWith('')).slice(0, 16)
+  const text = `# Written by evha. This HAProxy runs beside any other, and reads only its own files.
+[Unit]
+Description=HAProxy that sends the transactions of ${chain} to its producer
+After=network-online.target
+StartLimitIntervalSec=0
+
+[Service]
+Type=notify
+ExecStart=${haproxy} -Ws -q -f ${config}
+ExecReload=/bin/sh -c 'kill -s USR2 $MAINPID'
+KillMode=mixed
+Restart=always
+RestartSec=1
+LimitNOFILE=65536
+
+[Install]
+WantedBy=multi-user.target
+`
+  const files = [
+    { path: states, text: startStates(targets) },
+    { path: config, text: configWith(digest) },
+    { path: `${spec.paths.units}/${unit}`, text },
+  ]
+  return { unit, what: 'the proxy', files, digest }
+}
+
+/** The forwarders of one node: systemd's own program offers a loopback port on the node's private address. */
+export const forwarderUnits = (scene: RouteScene, spec: NodeSpec): RouteUnit[] =>
+  Object.values(hidden(scene, spec)).flatMap((to) => (to === null ? [] : forwarder(scene, spec, to)))
+
+function forwarder({ runbook }: RouteScene, { address, paths }: NodeSpec, to: HostPort): RouteUnit {
+  const name = `evha-forward-${runbook.chain}-${to.port}`
+  const head = `# Written by evha.\n[Unit]\nDescription=Lets the proxies of ${runbook.chain} reach port ${to.port}\n`
+  const socket = `${head}
+[Socket]
+ListenStream=${hostPort(address, forwarded(to.port))}
+FreeBind=yes
+
+[Install]
+WantedBy=sockets.target
+`
+  // It logs each refused connection, five a second while the node is down.
+  const service = `${head}StartLimitIntervalSec=0
+
+[Service]
+ExecStart=/lib/systemd/systemd-socket-proxyd --connections-max=4096 ${hostPort(to.host, to.port)}
+Environment=SYSTEMD_LOG_LEVEL=crit
+User=nobody
+NoNewPrivileges=yes
+LimitNOFILE=65536
+`
+  return {
+    unit: `${name}.socket`,
+    what: `the forwarder to port ${to.port}`,
+    files: [
+      { path: `${paths.units}/${name}.service`, text: service },
+      { path: `${paths.units}/${name}.socket`, text: socket },
+    ],
+  }
+}

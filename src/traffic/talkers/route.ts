@@ -1,0 +1,140 @@
+import { reads } from '../../base/command.ts'
+import type { NodeConfig } from '../../evnode/config/config.ts'
+import { effectiveConfig } from '../../evnode/config/effective.ts'
+import { isLocalhost } from '../../evnode/config/listeners.ts'
+import { executionClientOf } from '../../evnode/execution.ts'
+import { nodeCommand } from '../../evnode/unit/unit.ts'
+import { readNodeFiles } from '../../host/systemd/started-node.ts'
+import type { Route } from '../../runbook/traffic.ts'
+import { type Finding, notes, warns } from '../../step/finding.ts'
+import { onEach, runOk, unlessUnread } from '../../step/run-command.ts'
+import type { Host, NodesContext } from '../../step/step.ts'
+import { hasPort, openPortsOn } from './ports.ts'
+import {
+  intakesAmong,
+  likeliestPort,
+  type NamedPort,
+  placeOf,
+  someOf,
+  talkersInWords,
+  withPurposes,
+} from './talkers.ts'
+
+/** A node that makes blocks, or may be elected to. */
+export interface Intake {
+  readonly host: Host
+  readonly config: NodeConfig
+  /** Its transactions wait in an execution client, not in the node. */
+  readonly hasClient: boolean
+}
+
+/** null when they could not be read. */
+type Ports = readonly NamedPort[] | null
+
+const portsOf = (context: NodesContext, { host, config }: Intake): Promise<Ports> =>
+  unlessUnread(async () => withPurposes(await openPortsOn(context, host), config))
+
+/** Who talks to the single sequencer, and what becomes of its users' transactions in a cluster. Never blocks. */
+export async function talkerFindings(context: NodesContext, node: Intake): Promise<Finding[]> {
+  const ports = await portsOf(context, node)
+  const members = context.runbook.nodes.map(({ address }) => address)
+  const talkers = talkersInWords(ports ?? [], members)
+  const { name } = node.host.spec
+  const listed = notes(
+    'others-connected',
+    name,
+    'others are connected to it',
+    `they lose their connection at the cutover, and know no member but ${name}`,
+    'give them the addresses of the other members too, after the migration',
+    talkers.join('; '),
+  )
+  return [...(await warningsOf(context, node, ports)), ...(talkers.length === 0 ? [] : [listed])]
+}
+
+/** The same warnings on a cluster: for the former sequencer, and for each other member that somebody sends to. */
+export async function routeFindings(context: NodesContext, members: readonly Intake[]): Promise<Finding[]> {
+  const first = members.find(({ host }) => host.spec.name === context.source.spec.name) ?? members[0]
+  const found = await Promise.all(
+    members
+      .filter(({ hasClient }) => !hasClient)
+      .map(async (node) => {
+        const ports = await portsOf(context, node)
+        const isUsed = intakesAmong(ports ?? []).some(({ talkers }) => talkers.length > 0)
+        return node === first || isUsed ? warningsOf(context, node, ports) : []
+      }),
+  )
+  return found.flat()
+}
+
+/** The warnings about the source as sentences, for a gate or the last lines. A host that cannot be read is no error. */
+export async function routeNotes(context: NodesContext): Promise<readonly string[]> {
+  const host = context.source
+  const node = await unlessUnread(async () => {
+    const files = await readNodeFiles(context, host)
+    const hasClient = executionClientOf(nodeCommand(files.unit)) !== null
+    return { host, config: effectiveConfig(files), hasClient }
+  })
+  return node === null ? [] : (await routeFindings(context, [node])).map(({ what }) => what)
+}
+
+async function warningsOf(
+  context: NodesContext,
+  { host, hasClient }: Intake,
+  ports: Ports,
+): Promise<Finding[]> {
+  const { route } = context.runbook.traffic
+  if (hasClient) return []
+  return route === null ? [withoutRoute(host, ports)] : bypassing(context, host, route, ports ?? [])
+}
+
+const staysThere = 'a follower accepts transactions, and keeps them in its memory until it leads'
+
+function withoutRoute({ spec }: Host, ports: Ports): Finding {
+  const intakes = intakesAmong(ports ?? [])
+  const places = intakes.map((one) => placeOf(one, spec.address))
+  const talkers = talkersInWords(intakes, [])
+  const port = likeliestPort(intakes) ?? 'PORT'
+  const quiet =
+    intakes.length === 0 ? 'evha found no port of the application' : 'nobody is connected there now'
+  return warns(
+    'no-proxy',
+    spec.name,
+    `transactions sent to ${places.join(' or ') || spec.name} are included only while ${spec.name} leads`,
+    `any member of a cluster may lead; ${staysThere}`,
+    `let a proxy follow the leader, and point the clients at it; write into the runbook: traffic: { port: ${port}, proxies: [{ name: proxy-1, ssh: root@HOST }] }`,
+    `the runbook has no traffic.proxies; ${ports === null ? 'its ports could not be read' : talkers.join('; ') || quiet}`,
+  )
+}
+
+async function bypassing(
+  context: NodesContext,
+  host: Host,
+  route: Route,
+  ports: readonly NamedPort[],
+): Promise<Finding[]> {
+  const { name, address } = host.spec
+  const intakes = ports.filter((one) => hasPort(one, route.port))
+  const isProxy = ({ name }: { readonly name: string }) => route.proxies.includes(name)
+  const written = [host.spec, ...[...context.runbook.nodes, ...context.runbook.traffic.hosts].filter(isProxy)]
+  const strangers = [...new Set(intakes.flatMap(({ talkers }) => talkers))].filter(
+    (one) => !isLocalhost(one) && !written.some((spec) => spec.address === one),
+  )
+  if (strangers.length === 0) return []
+  // A proxy may connect from another address than that of its login, and Docker forwards from one of its own.
+  const hosts = [host, ...[...context.nodes, ...context.others].filter(({ spec }) => isProxy(spec))]
+  const list = reads('list the addresses of the host', ['hostname', '-I'])
+  const theirs = await unlessUnread(() => onEach(hosts, (one) => runOk(context, one, list)))
+  const known = Object.values(theirs ?? {}).flatMap((text) => text.split(/\s+/))
+  const direct = strangers.filter((one) => !known.includes(one))
+  if (direct.length === 0) return []
+  return [
+    warns(
+      'proxy-bypassed',
+      name,
+      `transactions sent to ${intakes.map((one) => placeOf(one, address)).join(' or ')} bypass the proxies, and are included only while ${name} leads`,
+      `only a proxy holds requests and follows the leader; ${staysThere}`,
+      `point these clients at port ${route.listen.port} of ${route.proxies.join(' or ')}`,
+      `connected to port ${route.port}: ${someOf(direct)}${theirs === null ? "; the proxies' other addresses could not be read" : ''}`,
+    ),
+  ]
+}

@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest'
+import { firstBlockAlone } from '../../../src/cluster/single/first-block.ts'
+import type { CommonContext } from '../../../src/step/step.ts'
+import { nodeIn } from '../../host/locally.ts'
+import { type Answer, recording } from '../../remote/recording.ts'
+
+/** Waits a minute for a node that never answers. Its unit is in the state `active`, and a start gets this answer. */
+async function waitInVain(active: string, log: string, start: Answer = {}) {
+  let nowMs = 0
+  const told: string[] = []
+  const remote = recording('node-1', ({ says }) => {
+    if (says.startsWith('start')) return start
+    return { stdout: says.startsWith('read the log') ? log : `ActiveState=${active}\nInvocationID=a\n` }
+  })
+  const context = {
+    dryRun: false,
+    signal: new AbortController().signal,
+    now: () => nowMs,
+    sleep: (ms: number) => {
+      nowMs += ms
+      return Promise.resolve()
+    },
+    tell: (text: string) => told.push(text),
+    rpc: () => ({ state: () => Promise.resolve({ kind: 'refused' }) }),
+  } as unknown as CommonContext
+  const host = { spec: { ...nodeIn('/d'), name: 'node-1', unit: 'seq.service' }, remote }
+  const why = await firstBlockAlone(context, host, { above: 7, timeoutMs: 60_000 })
+  return { why, told, starts: remote.commands.filter(({ says }) => says.startsWith('start')).length }
+}
+
+const readLog = 'read its log on node-1: journalctl -u seq.service'
+
+test.each([
+  ['succeed', {}],
+  ['are refused', { code: 1, stderr: 'Assertion failed' }],
+])('a node that exits every time is started at a limited pace when the starts %s', async (_how, start) => {
+  expect(await waitInVain('failed', 'Error: disk full\n', start)).toEqual({
+    why: `node-1: no new block within 60 s; the node exited: disk full; ${readLog}`,
+    told: ['node-1: the node exited: disk full; evha starts seq.service again'],
+    starts: 24,
+  })
+})
+
+test('evha leaves a node to systemd that systemd restarts, and names its error', async () => {
+  expect(await waitInVain('activating', 'Error: disk full\n')).toEqual({
+    why: `node-1: no new block within 60 s; the node exited: disk full; ${readLog}`,
+    told: [],
+    starts: 0,
+  })
+})
+
+test('a node that still opens its store is left alone', async () => {
+  expect(await waitInVain('active', '')).toEqual({
+    why: `node-1: no new block within 60 s; ${readLog}`,
+    told: [],
+    starts: 0,
+  })
+})

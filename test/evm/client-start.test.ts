@@ -1,0 +1,101 @@
+import { spawn } from 'node:child_process'
+import { expect, onTestFinished, test } from 'vitest'
+import {
+  clientProcess,
+  clientStart,
+  clientStartedMs,
+  findClients,
+  startFindings,
+} from '../../src/evm/client-start.ts'
+import { locally } from '../host/locally.ts'
+
+/** Starts a sleeping process with a client's command line. */
+function client(...args: string[]): void {
+  const child = spawn('/bin/sh', ['-c', 'sleep 60; :', 'ev-reth', 'node', ...args], { stdio: 'ignore' })
+  onTestFinished(() => {
+    child.kill('SIGKILL')
+  })
+}
+
+const memory = (threshold: string) => [
+  `--engine.persistence-threshold=${threshold}`,
+  ...['--engine.memory-block-buffer-target', '0'],
+]
+const at = (port: number) => ({ engineUrl: `http://127.0.0.1:${port}` })
+
+test('reports for each client whether a crash loses its newest blocks, and reads no secret', () => {
+  const back = '--engine.always-process-payload-attributes-on-canonical-head'
+  client(
+    '--authrpc.port',
+    '61001',
+    back,
+    '--debug.startup-sync-state-idle',
+    ...memory('0'),
+    '--p2p-secret-key-hex',
+    'c0ffee',
+  )
+  client('--authrpc.port=61002', ...memory('2'))
+  client('--authrpc.port', '61003', '--p2p-secret-key-hex=c0ffee')
+  const { stdout, stderr } = locally(findClients())
+  expect(stderr).toBe('')
+  expect(stdout).not.toContain('c0ffee')
+  expect([61001, 61002, 61003, 61004].map((port) => clientStart(stdout, at(port)))).toEqual([
+    { keepsHead: true, goesBack: true, hearsAtOnce: true },
+    { keepsHead: false, goesBack: false, hearsAtOnce: false },
+    { keepsHead: false, goesBack: false, hearsAtOnce: false },
+    null,
+  ])
+})
+
+test("a client's start is that of its process", () => {
+  const beforeMs = Date.now()
+  client('--authrpc.port', '61005')
+  const { stdout } = locally(findClients())
+  // A start is counted in hundredths of a second.
+  expect(clientStartedMs(stdout, at(61005))).toBeGreaterThan(beforeMs - 100)
+  expect(clientStartedMs(stdout, at(61005))).toBeLessThan(Date.now() + 10_000)
+  expect(clientStartedMs(stdout, at(61006))).toBeNull()
+})
+
+test('check says what a crash of a client costs', () => {
+  expect(startFindings({})).toEqual([])
+  expect(
+    startFindings({ 'node-1': { keepsHead: true, goesBack: true, hearsAtOnce: true }, 'node-2': null }),
+  ).toMatchObject([
+    {
+      level: 'notes',
+      what: expect.stringContaining('makes no block for about 15 s'),
+      why: expect.stringMatching(/still in the pools of its peers/),
+      cure: expect.stringContaining('full nodes'),
+      evidence: expect.stringMatching(/newest block: the client of node-1, which writes each block/),
+    },
+  ])
+})
+
+test('each client that lacks a setting gets one note, and an unseen client gets none', () => {
+  const good = { keepsHead: true, goesBack: true, hearsAtOnce: true }
+  const found = startFindings({
+    'node-1': { ...good, keepsHead: false },
+    'node-2': { keepsHead: false, goesBack: false, hearsAtOnce: false },
+  })
+  expect(found.slice(1).map(({ level, host, what }) => [level, host, what])).toEqual([
+    ['notes', 'node-1', 'an execution client that is killed comes back some blocks short (node-1, node-2)'],
+    ['notes', 'node-2', 'an execution client that is ahead of its node makes no next block (node-2)'],
+    ['notes', 'node-2', expect.stringMatching(/misses the transactions that wait at its peers \(node-2\)/)],
+  ])
+})
+
+test('of two containers with the same flags, the client is the one to which the port of the host leads', () => {
+  const printed = [1, 2]
+    .map(
+      (k) =>
+        `client\npid=${k}\nprogram=ev-reth\n--authrpc.addr=0.0.0.0\nleads=900${k}:9001\nleads=${k}8551:8551\n`,
+    )
+    .join('')
+  expect([18551, 28551, 8551, 9001].map((port) => clientProcess(printed, at(port))?.pid)).toEqual([
+    1,
+    2,
+    undefined,
+    undefined,
+  ])
+})

@@ -1,0 +1,2 @@
+/** The rooms of src that describe work on hosts, from the bottom up. Each imports only from those before it. */
+export const describing = ['step', 'host', 'chain', 'traffic', 'evm', 'cluster', 'check', 'steps'] as const

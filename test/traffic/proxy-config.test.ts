@@ -1,0 +1,123 @@
+// evha's configuration in the real HAProxy, on loopback.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer as createHttp } from 'node:http'
+import { type AddressInfo, connect, createServer, type Server } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { type Exchanged, exchange } from '../../src/evnode/rpc/exchange.ts'
+import type { HostPort } from '../../src/runbook/words.ts'
+import { proxyConfig, single, startStates, type Target } from '../../src/traffic/proxy-config.ts'
+import { freePorts, ownAddress } from '../lab/own-address.ts'
+
+const haproxy = '/usr/sbin/haproxy'
+const host = ownAddress()
+
+async function served(server: Server): Promise<HostPort> {
+  server.on('connection', (socket) => socket.on('error', () => undefined))
+  await once(server.listen(0, host), 'listening')
+  onTestFinished(() => void server.close())
+  return { host, port: (server.address() as AddressInfo).port }
+}
+
+/** Starts a proxy, and returns what sends a request through it. */
+async function proxyFor(targets: readonly Target[], isLazy = false): Promise<() => Promise<Exchanged>> {
+  const dir = mkdtempSync(join(tmpdir(), 'evha-proxy-'))
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }))
+  const [port = 0] = await freePorts(host, 1)
+  const [file, socket, states] = [join(dir, 'cfg'), join(dir, 'sock'), join(dir, 'states')]
+  const config = proxyConfig({
+    chain: 'c',
+    listen: { host, port },
+    socket,
+    states,
+    targets,
+    isLazy,
+    digest: 'd',
+  })
+  writeFileSync(file, config.replaceAll(/^ {2}(user|group) haproxy\n/gm, ''))
+  writeFileSync(states, startStates(targets))
+  const child = spawn(haproxy, ['-db', '-q', '-f', file], { stdio: 'ignore' })
+  onTestFinished(() => void child.kill('SIGKILL'))
+  const request = { method: 'POST', path: '/', body: 'a=b', timeoutMs: 20_000 } as const
+  const send = () => exchange(async () => connect({ host, port }), request)
+  return async () => {
+    let answer = await send()
+    // The proxy does not listen yet.
+    for (let tries = 0; tries < 500 && answer.kind === 'closed'; tries++) answer = await sleep(20).then(send)
+    return answer
+  }
+}
+
+describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 }, () => {
+  test('a new proxy sends no request to a node that it has not checked', async () => {
+    const leader = await served(createHttp((_, response) => response.end('{"is_leader":true}')))
+    // A node that is off, behind forwarders: its check takes a second, and a request to it ends without an answer.
+    const off = {
+      rpc: await served(createServer((socket) => socket.resume())),
+      application: await served(createServer((socket) => socket.destroy())),
+    }
+    const targets = [
+      { name: single, ...off },
+      { name: 'node-1', ...off },
+      { name: 'node-2', rpc: leader, application: leader },
+    ]
+    expect(await Promise.all(targets.map(await proxyFor(targets)))).toMatchObject(
+      targets.map(() => ({ status: 200 })),
+    )
+  })
+
+  test.each([false, true])(
+    'requests wait for a leader that makes blocks, unless the chain is lazy (%s)',
+    async (isLazy) => {
+      const node = { checks: 0, isReady: false }
+      const rpc = createHttp(({ url }, response) => {
+        if (url === '/raft/node') node.checks += 1
+        if (url === '/health/ready' && !node.isReady) response.statusCode = 503
+        response.end(url === '/health/ready' ? `${node.isReady ? '' : 'UN'}READY` : '{"is_leader":true}')
+      })
+      const application = createHttp((_, response) => response.end(node.isReady ? 'ready' : 'not ready'))
+      const off = { rpc: { host, port: 1 }, application: { host, port: 1 } }
+      const leader = { name: 'node-2', rpc: await served(rpc), application: await served(application) }
+      const waiting = (await proxyFor([{ name: single, ...off }, leader], isLazy))()
+      await expect.poll(() => node.checks, { timeout: 20_000 }).toBeGreaterThan(6)
+      if (isLazy) await waiting
+      node.isReady = true
+      expect(await waiting).toMatchObject({ body: isLazy ? 'not ready' : 'ready' })
+    },
+  )
+
+  test('a member that closes its RPC during one check gets no request, and a single sequencer does', async () => {
+    const node = { checks: 0, closesAt: 0, isSingle: false, askedForRole: 0 }
+    const rpc = createServer((socket) =>
+      socket.once('data', (bytes) => {
+        const paths = [...String(bytes).matchAll(/^GET (\S+)/gm)].map(([, path]) => path)
+        if (paths[0] === '/health/live') node.checks += 1
+        if (paths.includes('/raft/node')) node.askedForRole += 1
+        const role =
+          node.isSingle || node.checks === node.closesAt ? '' : 'HTTP/1.1 200 OK\r\n\r\n{"is_leader":false}'
+        socket.end(paths.map((path) => (path === '/raft/node' ? role : 'HTTP/1.1 200 OK\r\n\r\n')).join(''))
+      }),
+    )
+    const application = createHttp((_, response) => response.end(node.isSingle ? 'sealed' : 'lost'))
+    const source = { rpc: await served(rpc), application: await served(application) }
+    const send = await proxyFor([single, 'node-1'].map((name) => ({ name, ...source })))
+    const checked = (more: number) =>
+      expect.poll(() => node.checks, { timeout: 20_000 }).toBeGreaterThan(node.checks + more)
+
+    const waiting = Promise.all([0, 50, 100, 150].map((ms) => sleep(ms).then(send)))
+    await checked(1)
+    node.closesAt = node.checks + 2
+    await checked(5)
+    node.isSingle = true
+    expect(await waiting).toMatchObject(Array(4).fill({ body: 'sealed' }))
+
+    // Each question for its role makes a single sequencer panic.
+    const [asked, checks] = [node.askedForRole, node.checks]
+    await checked(9)
+    expect(node.askedForRole - asked).toBeLessThan((node.checks - checks) / 2)
+  })
+})
