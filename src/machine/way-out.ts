@@ -4,6 +4,7 @@ import { ignores, type Snapshot, type StateView, viewOf } from './decider.ts'
 /** The parts of a `Procedure` that say which hosts it needs. */
 export interface HostNeeds {
   readonly worksOn: 'nothing' | 'single' | 'cluster'
+  readonly hasRollback?: true
   readonly rank?: 'upkeep' | 'lastResort'
   readonly steps: Readonly<
     Record<string, { readonly withoutLost?: 'peers' | 'any'; readonly irreversible?: string }>
@@ -29,26 +30,26 @@ export function sparesLost({ steps }: HostNeeds, step: string | null, { hasSourc
  * members of a replacement do. A migration still has its rollback, so an abort completes it only when it leaves lost hosts out.
  */
 export function abortCompletes(
-  { worksOn, rank, steps }: HostNeeds,
+  { worksOn, hasRollback, rank, steps }: HostNeeds,
   step: string | null,
   lacksHosts: boolean,
 ): boolean {
   if (worksOn === 'cluster' && rank === undefined) return true
-  return steps[step ?? '']?.irreversible === undefined && (lacksHosts || worksOn !== 'single')
+  return steps[step ?? '']?.irreversible === undefined && (lacksHosts || !hasRollback)
 }
 
 /** An abort that only removes preparations decides nothing about the members, so it needs no majority. */
-export const abortNeedsOneHost = ({ worksOn, rank }: HostNeeds, { tags, phase }: StateView): boolean =>
-  rank !== undefined || (worksOn !== 'single' && !tags.has('irreversible') && phase !== 'window')
+export const abortNeedsOneHost = ({ hasRollback, rank }: HostNeeds, { tags, phase }: StateView): boolean =>
+  rank !== undefined || (!hasRollback && !tags.has('irreversible') && phase !== 'window')
 
 /** Null when no command helps. */
 export function wayOut(needs: HostNeeds, snapshot: Snapshot, left: Left): WayOut | null {
-  const { worksOn, rank } = needs
+  const { worksOn, hasRollback, rank } = needs
   const { hasSource, hasMajority } = left
   const { tags, work, phase } = viewOf(snapshot)
   const isReversible = !tags.has('irreversible')
   if (rank === 'upkeep') return 'abort'
-  if (worksOn === 'single' && isReversible && ignores(snapshot, { type: 'ROLLBACK' })) {
+  if (hasRollback === true && isReversible && ignores(snapshot, { type: 'ROLLBACK' })) {
     if (!hasSource) return 'recover --lost'
     return hasMajority ? 'abort --lost' : null
   }

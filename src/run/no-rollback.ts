@@ -3,12 +3,12 @@ import type { StateView } from '../machine/decider.ts'
 import type { Procedure } from './procedure.ts'
 
 /** The refusal of `evha rollback` in this state, with the command that leads back from it. */
-export function noRollbackFrom(view: StateView, { noun, worksOn }: Procedure): EvhaError {
-  return usage(`there is nothing to roll back: ${view.says}`, wayBackFrom(view, noun, worksOn))
+export function noRollbackFrom(view: StateView, { noun, hasRollback }: Procedure): EvhaError {
+  return usage(`there is nothing to roll back: ${view.says}`, wayBackFrom(view, noun, hasRollback))
 }
 
-function wayBackFrom(view: StateView, noun: string, worksOn: Procedure['worksOn']): string {
-  if (worksOn !== 'single')
+function wayBackFrom(view: StateView, noun: string, hasRollback = false): string {
+  if (!hasRollback)
     return `a ${noun} has no rollback; \`evha recover RUNBOOK\` leads from a cluster to one sequencer`
   if (view.final && view.outcome?.went === 'back')
     return 'the single sequencer has the chain already; `evha migrate RUNBOOK` begins again'

@@ -30,6 +30,11 @@ export interface Procedure {
   readonly releasedGraphs: readonly string[]
   /** The state of the chain before it begins. */
   readonly worksOn: 'nothing' | 'single' | 'cluster'
+  /**
+   * `rollback` leads back from its point of no return. Such a run has a window with a budget, is never suspended, and its
+   * abort leaves no silent host out unasked, because that host may have the chain's key.
+   */
+  readonly hasRollback?: true
   /** On production it needs a rehearsal. */
   readonly isRehearsed: boolean
   /** The effect of `evha abort` on a run of it, with a placeholder for the source. */
@@ -87,6 +92,6 @@ export interface DryRunAssumptions<F = Record<string, unknown>> {
   found(step: string, context: StepContext<F>): object | undefined
   /** Steps that inspect the hosts as they are now. A dry run takes their real results. */
   readonly inspected: ReadonlySet<string>
-  /** Steps that change nothing and would only wait for something that a dry run does not start. */
+  /** Steps that would only wait for something that a dry run does not start. */
   readonly readOnly: ReadonlySet<string>
 }

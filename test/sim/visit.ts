@@ -152,6 +152,7 @@ export const visit = procedure<Facts, Name>({
   machine,
   releasedGraphs: [],
   worksOn: 'single',
+  hasRollback: true,
   isRehearsed: false,
   abortDoes: 'leaves no further card',
   whenSignedTwice: 'see who did, in {run}',

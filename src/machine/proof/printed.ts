@@ -78,7 +78,7 @@ class Operator {
     const { needs, needNoPeer } = this.#printing
     if (this.#left.hasSource && needNoPeer.includes(work)) return true
     // A migration has put the key on its peers, so its abort leaves out only hosts that were named.
-    return sparesLost(needs, work, this.#left) && (way !== 'abort' || needs.worksOn !== 'single')
+    return sparesLost(needs, work, this.#left) && (way !== 'abort' || !needs.hasRollback)
   }
 }
 

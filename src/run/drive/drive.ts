@@ -259,7 +259,7 @@ function withBudget(run: OpenRun, { budgetSeconds }: DriveOptions): OpenRun {
   const { journal, runbook, procedure } = run
   if (budgetSeconds === undefined) return { ...run, runbook: withRaisedBudget(runbook, journal.records) }
   const { tags, final, says } = viewOf(snapshotOf({ records: journal.records, runbook }))
-  if (procedure.worksOn !== 'single' || final || !tags.has('reversible'))
+  if (!procedure.hasRollback || final || !tags.has('reversible'))
     throw usage(
       `--budget is for the next window of a migration, and this run has none: ${says}`,
       'leave it out',

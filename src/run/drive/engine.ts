@@ -79,7 +79,7 @@ export class Engine {
     setMaxListeners(0, options.stopNow)
     this.state = new RunState(run.journal, start.snapshot)
     this.#wantsRollback = start.wants === 'rollback'
-    this.#abortsCluster = start.wants === 'abort' && run.procedure.worksOn !== 'single'
+    this.#abortsCluster = start.wants === 'abort' && !run.procedure.hasRollback
     this.#requests = new OperatorRequests(run.files.dir, options, start.wants === 'abort', this.#clock)
     this.#hooks = new Hooks(run, options)
     this.#gates = new Gates(run, options, this.#hooks, this.#requests, this.#clock)
@@ -206,14 +206,14 @@ export class Engine {
     return this.#steps[work as string] as AnyStep
   }
 
-  /** An abort does without every silent host, except in a migration, which has put the key there; other commands without those that were named. */
+  /** An abort leaves out every silent host, unless that host may have the key. Other commands leave out only the hosts of `--lost`. */
   async #findLost(view: StateView): Promise<void> {
     const { withoutLost } = this.#stepIn(view)
     const { procedure, runbook } = this.#run
     const isAbort = this.#requests.wantsAbort || view.context.returnCause === 'operator'
     const mayLack = ({ spec: { name } }: Host) =>
       (withoutLost === 'any' || (withoutLost === 'peers' && name !== runbook.source.name)) &&
-      ((isAbort && procedure.worksOn !== 'single') || this.#named.includes(name))
+      ((isAbort && !procedure.hasRollback) || this.#named.includes(name))
     const spared = this.#hosts.filter(mayLack)
     const silent = await silentAmong(spared)
     // A host may answer and yet fail every step, as with a broken disk.

@@ -71,8 +71,7 @@ export async function withWayOut(
   const snapshot = snapshotOf({ records: journal.records, runbook })
   const { tags, work, context } = viewOf(snapshot)
   const silent = await silentAmong(hosts)
-  const maySpare =
-    isAbort && procedure.worksOn !== 'single' && procedure.steps[work ?? '']?.withoutLost !== undefined
+  const maySpare = isAbort && !procedure.hasRollback && procedure.steps[work ?? '']?.withoutLost !== undefined
   if (silent.length === 0 && maySpare) {
     const command = commandFor('abort --lost', run, '--lost NAME')
     return { ...failure, hint: `${failure.hint}. To leave out a host that cannot be fixed: \`${command}\`` }

@@ -32,8 +32,8 @@ function unfinished(files: RunFiles): Unfinished | null {
     const run = readRun(files)
     const { final, tags, says, outcome, gate } = viewOf(snapshotOf(run))
     if (final || tags.has('untouched')) return null
-    const { worksOn, rank } = procedureIn(run.records)
-    const isCommitted = tags.has('irreversible') && worksOn === 'single'
+    const { hasRollback, rank } = procedureIn(run.records)
+    const isCommitted = tags.has('irreversible') && hasRollback === true
     const awaitsFinish = isCommitted && outcome?.went === 'well' && gate !== null
     return { files, says, end: isCommitted ? 'rollback' : 'abort', awaitsFinish, rank }
   } catch (thrown) {

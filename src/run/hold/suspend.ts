@@ -20,8 +20,7 @@ import { realWorld } from '../world.ts'
 import { readRunCopies, runsOn } from './catch-up.ts'
 
 /** A migration has its rollback, and the abort of an upkeep can leave out every host but one. */
-export const isSuspendable = ({ worksOn, rank }: Procedure): boolean =>
-  worksOn !== 'single' && rank !== 'upkeep'
+export const isSuspendable = ({ hasRollback, rank }: Procedure): boolean => !hasRollback && rank !== 'upkeep'
 
 /** Puts the run away, and lists what stays on its hosts. `failure` is what stopped the abort. */
 export async function suspend(

@@ -40,6 +40,7 @@ export const migration = procedure<MigrationFacts, StepName>({
     'dc175cd0dbde1d947064d0629a9f5da9535a0460ee5832a21b7a14b4abc66f28',
   ],
   worksOn: 'single',
+  hasRollback: true,
   isRehearsed: true,
   abortDoes: 'brings {source} back as the single sequencer, and removes all prepared files',
   whenSignedTwice:
