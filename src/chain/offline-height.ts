@@ -1,17 +1,17 @@
-import { type Command, changes } from '../base/command.ts'
+import { type Command, changes, reads } from '../base/command.ts'
 import { type OfflineHeight, offlineHeightArgv, readOfflineHeight } from '../evnode/store/store.ts'
 import { asServiceUser, type MemberFacts, serviceUser } from '../host/service-user.ts'
 import type { NodeSpec } from '../runbook/node-spec.ts'
 import { runCommand, stuck } from '../step/run-command.ts'
-import type { Host, StepContext } from '../step/step.ts'
+import type { CommonContext, Host, StepContext } from '../step/step.ts'
 
 /** Asks a stopped store for its height, as its service user. */
 export const heightQuestion = (context: StepContext<MemberFacts>, spec: NodeSpec): Command['argv'] =>
   asServiceUser(serviceUser(context, spec), offlineHeightArgv({ binary: spec.binary, home: spec.home }))
 
 /**
- * The height of a stopped store, from the node's own program (node.md: Offline height). It needs the store's lock and
- * changes nothing. NaN in a dry run.
+ * The height of a stopped store, from the node's own program (node.md: Offline height). It needs the store's lock.
+ * NaN in a dry run.
  */
 export async function offlineHeight(context: StepContext<MemberFacts>, host: Host): Promise<number> {
   const read = await askStore(context, host)
@@ -29,21 +29,36 @@ export async function whyStoreIsMute(context: StepContext<MemberFacts>, host: Ho
   return read.kind === 'unreadable' ? whyNot(read) : null
 }
 
+/** The same for a node that runs. It holds the store's lock, so the program opens nothing. */
+export async function whyRunningStoreIsMute(
+  context: StepContext<MemberFacts>,
+  host: Host,
+): Promise<string | null> {
+  const read = await answerTo(
+    context,
+    host,
+    reads(asking(host), heightQuestion(context, host.spec), { timeoutMs: answerMaxMs }),
+  )
+  return read.kind === 'unreadable' ? whyNot(read) : null
+}
+
 /** The program opens every table, and a long chain has tens of thousands (node.md: Opening a store). */
 const answerMaxMs = 120_000
 
-export async function askStore(
+export function askStore(
   context: StepContext<MemberFacts>,
   host: Host,
   timeoutMs = answerMaxMs,
 ): Promise<OfflineHeight> {
-  const { spec } = host
   // The database may rewrite its own files when it opens, so this counts as a change although no block is touched.
-  const asked = changes(`ask the store of ${spec.name} for its height`, heightQuestion(context, spec), {
-    timeoutMs,
-  })
-  const answer = await runCommand(context, host, asked)
-  return readOfflineHeight(`${answer.stdout}\n${answer.stderr}`)
+  return answerTo(context, host, changes(asking(host), heightQuestion(context, host.spec), { timeoutMs }))
+}
+
+const asking = ({ spec }: Host) => `ask the store of ${spec.name} for its height`
+
+async function answerTo(context: CommonContext, host: Host, question: Command): Promise<OfflineHeight> {
+  const { stdout, stderr } = await runCommand(context, host, question)
+  return readOfflineHeight(`${stdout}\n${stderr}`)
 }
 
 export const whyNot = (read: Exclude<OfflineHeight, { kind: 'height' }>) =>

@@ -17,25 +17,25 @@ export interface RunningCluster {
 
 export interface HealthWaits {
   readonly timeoutMs: number
-  /** Hears of each inspection after which the cluster was not whole. */
+  /** Is called with each inspection after which the cluster was not healthy. */
   readonly beside?: (seen: readonly MemberStatus[]) => Promise<void> | void
 }
 
 /**
- * Waits until every member is up, has every block there was at the first inspection, goes on with the others, and has an execution
- * client that stands there, too: then each of them could lead. Throws what is missing when the time is out.
+ * Waits until every member is up, has every block there was at the first inspection, follows the chain, and has an execution
+ * client at the same height: then each of them could lead. Throws what is missing when the time is out.
  */
 export async function waitUntilHealthy(
   context: CommonContext,
   cluster: RunningCluster,
   waits: HealthWaits,
 ): Promise<ConvergedCluster> {
-  const whole = await healthyWithin(context, cluster, waits)
-  if (typeof whole === 'string') throw stuck(whole)
-  return whole
+  const healthy = await healthyWithin(context, cluster, waits)
+  if (typeof healthy === 'string') throw stuck(healthy)
+  return healthy
 }
 
-/** The same, and gives what is missing when the time is out. */
+/** The same, but it returns what is missing. */
 export async function healthyWithin(
   context: CommonContext,
   cluster: RunningCluster,
@@ -46,19 +46,22 @@ export async function healthyWithin(
   const { lazyIntervalMs = 0 } = cluster.chain
   const waits = { timeoutMs: timeoutMs + lazyIntervalMs, everyMs: 250 }
   const explained = explainingWait(context)
-  const whole = await until(context, waits, async () => {
+  const healthy = await until(context, waits, async () => {
     const seen = await probeMembers(context, cluster.members)
     noted ??= await highest(context, seen)
     if (noted !== null) {
-      const look = await convergedIn(context, seen, expectedAfter(noted, cluster))
-      const wrong = typeof look === 'string' ? look : clientsWrong(look) || (await whoIsCutOff(context, seen))
-      if (typeof look === 'object' && wrong === '') return look
+      const converged = await convergedIn(context, seen, expectedAfter(noted, cluster))
+      const wrong =
+        typeof converged === 'string'
+          ? converged
+          : clientsWrong(converged) || (await whoIsCutOff(context, seen))
+      if (typeof converged === 'object' && wrong === '') return converged
       why = await explained(seen, wrong)
     } else await explained(seen, why)
     await beside?.(seen)
     return null
   })
-  return whole ?? why
+  return healthy ?? why
 }
 
 async function whoIsCutOff(context: CommonContext, seen: readonly MemberStatus[]): Promise<string> {

@@ -14,18 +14,25 @@ export interface ContainerWayBack {
   readonly needsSpare: boolean
 }
 
+const launcherOf = ({ spec }: Host) => [{ path: spec.binary, text: launcherText(), mode: 0o755, owner: '' }]
+
+const hasOldLauncher = async (context: CommonContext, host: Host) =>
+  (await notAsInstalled(context, host, launcherOf(host))) !== null
+
+/** True when `evha attach` has put the sequencer's container under a unit. */
+export const isAttached = (context: CommonContext, source: Host): Promise<boolean> =>
+  fileExists(context, source, containerFiles(containerDir(source.spec)).held)
+
 /** The launcher of an earlier evha runs a single sequencer only in the operator's own container. */
 export async function updateLauncher(context: CommonContext, host: Host): Promise<void> {
-  const launcher = [{ path: host.spec.binary, text: launcherText(), mode: 0o755, owner: '' }]
-  if ((await notAsInstalled(context, host, launcher)) !== null) await installInOrder(context, host, launcher)
+  if (await hasOldLauncher(context, host)) await installInOrder(context, host, launcherOf(host))
 }
 
-/** Starts the image as the way back would. */
+/** Starts the image as the way back would. An old launcher cannot try that, and a dry run does not update it. */
 export async function proveWayBack(context: CommonContext, source: Host): Promise<ContainerWayBack> {
   const { name, binary } = source.spec
-  if (!(await fileExists(context, source, containerFiles(containerDir(source.spec)).held)))
+  if (!(await isAttached(context, source)) || (await hasOldLauncher(context, source)))
     return { inTheWay: [], needsSpare: false }
-  await updateLauncher(context, source)
   const tried = reads('try the container of the way back', [binary, launcherVerbs.wayBack], {
     timeoutMs: 120_000,
   })

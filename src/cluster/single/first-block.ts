@@ -1,7 +1,7 @@
 import { heightOf } from '../../chain/head.ts'
 import { isUp, startAgain } from '../../host/systemd/systemd.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
-import { orNull, runOk, until } from '../../step/run-command.ts'
+import { orNull, runOk, stuck, until } from '../../step/run-command.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
 import { readLastFatalError } from '../members.ts'
 
@@ -52,6 +52,18 @@ export async function firstBlockAlone(
   if (height !== null) return height
   const why = error === '' && told === null ? '' : `; ${exited(error)}`
   return `${name}: no new block within ${timeoutMs / 1000} s${why}; read its log on ${name}: journalctl -u ${unit}`
+}
+
+/** For `apply`: throws why no block came. A dry run has started no node. */
+export async function awaitFirstBlock(
+  context: CommonContext,
+  host: Host,
+  wanted: Wanted,
+): Promise<{ readonly height?: number }> {
+  if (context.dryRun) return {}
+  const height = await firstBlockAlone(context, host, wanted)
+  if (typeof height === 'string') throw stuck(height)
+  return { height }
 }
 
 const exited = (error: string) => `the node exited${error === '' ? '' : `: ${error}`}`

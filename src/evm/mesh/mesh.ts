@@ -24,7 +24,7 @@ import {
   partnersOf,
   strangersInWords,
 } from './pairs.ts'
-import { callAdmin, type MeshClient, surveyClients } from './survey.ts'
+import { askClientAdmin, changePeers, type MeshClient, surveyClients } from './survey.ts'
 
 export interface Mesh {
   readonly clients: readonly MeshClient[]
@@ -62,7 +62,7 @@ export async function makeMesh(
       const entries = entriesFor(one, found, leavers)
       const gone = [...(one.settings?.own ?? [])].filter(([name, enode]) => entries.get(name) !== enode)
       await orNull(context, () =>
-        callAdmin(
+        changePeers(
           context,
           one,
           gone.map(([, enode]) => admin.distrust(enode)),
@@ -123,10 +123,10 @@ export const trusting = (others: readonly MeshClient[]) =>
   others.flatMap(({ self }) => (self === null ? [] : [admin.trust(self.enode)]))
 
 const dial = (context: CommonContext, client: MeshClient, others: readonly MeshClient[]) =>
-  orNull(context, () => callAdmin(context, client, trusting(others)))
+  orNull(context, () => changePeers(context, client, trusting(others)))
 
 async function withPeersNow(context: CommonContext, client: MeshClient): Promise<MeshClient> {
-  const [said] = (await orNull(context, () => callAdmin(context, client, [admin.peers]))) ?? []
+  const [said] = (await orNull(context, () => askClientAdmin(context, client, [admin.peers]))) ?? []
   return { ...client, peers: peersIn(said) ?? new Map() }
 }
 
@@ -173,8 +173,8 @@ export async function undoMesh(context: NodesContext, client: ExecutionClient): 
   await Promise.all(
     all.map(async (one) => {
       const cut = added(one).filter((other) => (isIdle(one) || isIdle(other)) && !isGiven(other, one))
-      await orNull(context, () => callAdmin(context, one, enodes(added(one)).map(admin.distrust)))
-      await orNull(context, () => callAdmin(context, one, enodes(cut).map(admin.disconnect)))
+      await orNull(context, () => changePeers(context, one, enodes(added(one)).map(admin.distrust)))
+      await orNull(context, () => changePeers(context, one, enodes(cut).map(admin.disconnect)))
       await keep(context, one, new Map())
     }),
   )

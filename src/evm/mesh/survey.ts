@@ -1,4 +1,4 @@
-import { changes, reads } from '../../base/command.ts'
+import { type Command, changes, reads } from '../../base/command.ts'
 import type { ExecutionClient } from '../../evnode/execution.ts'
 import { isObject, objectOr } from '../../evnode/json.ts'
 import {
@@ -112,7 +112,10 @@ const portOf = ({ flags }: ClientProcess) => portIn(flags.get(networkFlags.port)
 
 async function askAdmin(context: CommonContext, client: MeshClient, process: ClientProcess | null) {
   const ask = async (way: Socket | 'http') => {
-    const [said, connected] = await callAdmin(context, { ...client, admin: way }, [admin.self, admin.peers])
+    const [said, connected] = await askClientAdmin(context, { ...client, admin: way }, [
+      admin.self,
+      admin.peers,
+    ])
     const [self, peers] = [selfIn(said), peersIn(connected)]
     return self === undefined || peers === undefined ? null : { admin: way, self, peers }
   }
@@ -125,11 +128,26 @@ async function askAdmin(context: CommonContext, client: MeshClient, process: Cli
   return asked !== null && asked.self.port === (portOf(process) ?? asked.self.port) ? asked : ask('http')
 }
 
+type AdminCalls = (
+  context: CommonContext,
+  client: MeshClient,
+  calls: readonly AdminCall[],
+) => Promise<readonly unknown[]>
+
+export const askClientAdmin: AdminCalls = (context, client, calls) =>
+  callAdmin(context, client, calls, (argv) =>
+    reads('ask the execution client for its peers', argv, { often: true }),
+  )
+
+export const changePeers: AdminCalls = (context, client, calls) =>
+  callAdmin(context, client, calls, (argv) => changes('change the peers of the execution client', argv))
+
 /** The results of the calls in their order; undefined for one that failed. */
-export async function callAdmin(
+async function callAdmin(
   context: CommonContext,
   { host, rpc, admin: way }: MeshClient,
   calls: readonly AdminCall[],
+  commandOf: (argv: Command['argv']) => Command,
 ): Promise<readonly unknown[]> {
   if (way === null || calls.length === 0) return []
   if (way === 'http') {
@@ -140,10 +158,7 @@ export async function callAdmin(
     }
     return results
   }
-  const command = calls.every((call) => call.length === 1)
-    ? reads('ask the execution client for its peers', overSocket(way, calls), { often: true })
-    : changes('change the peers of the execution client', overSocket(way, calls))
-  const { stdout } = await runCommand(context, host, command)
+  const { stdout } = await runCommand(context, host, commandOf(overSocket(way, calls)))
   const answers = objectOr(`{"answers":${stdout}}`)?.['answers']
   const all = Array.isArray(answers) ? answers.filter(isObject) : []
   return calls.map((_, index) => all.find(({ id }) => id === index)?.['result'])

@@ -40,7 +40,24 @@ export const restart: Subject<OneByOne> = {
       ],
       done: ({ turn }) => when(turn !== 'untouched'),
     },
-    seeBack: { ...inspects(turnIsOver), fails: ({ turn }) => turn === 'broken' },
+    seeBack: {
+      needs: 'restart',
+      // The healer takes only a member that is out already, and only with unchanged files.
+      acts: [
+        acts('the node whose turn it is hangs, and is restarted again', (world) =>
+          given(!world.laid && world.turn === 'down', () => ({
+            ...world,
+            turn: 'back',
+            over: world.over + 1,
+          })),
+        ),
+        acts('another member that stays out is restarted', (world) =>
+          given(!world.laid && world.away > 0, () => ({ ...world, away: 0 })),
+        ),
+      ],
+      done: turnIsOver,
+      fails: ({ turn }) => turn === 'broken',
+    },
     putOldBack: {
       needs: 'restart',
       acts: [

@@ -72,8 +72,9 @@ export async function walkDry(
 /** Stands for the run id in paths on the hosts. */
 const runDry = ({ chain }: LoadedRunbook) => `${chain}-RUN`
 
+/** A dry run assumes that `apply` has succeeded. */
 async function verified(step: AnyStep, context: StepContext): Promise<object> {
-  const verdict = await step.verify(context)
+  const verdict = await step.verify(context, {})
   if (!verdict.done) throw notPlanned(verdict.why)
   return verdict.output as object
 }

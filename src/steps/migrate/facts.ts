@@ -142,6 +142,8 @@ export interface MigrationFacts {
   seeBlock: { readonly height: number; readonly standstill?: Downtime } & ClientsBack & SeenUsers
   tidy: { readonly leftBehind: readonly string[] }
   weighRollback: GateEvidence & {
+    /** Only goes from `apply` to `verify`. */
+    readonly muteStores?: Readonly<Record<string, string | null>>
     /** When it was weighed, epoch ms; identifies this rollback of the run. Absent in older journals. */
     readonly atMs?: number
     /** DA as it was read while the cluster ran; absent when it did not answer, and in older journals. */

@@ -39,7 +39,8 @@ export interface RestartFacts {
   weighRestart: GateEvidence & { readonly daAnswerMs?: number }
   chooseNode: Turn
   restartNode: { readonly node: string; readonly askedAtMs: number | null }
-  seeBack: { readonly nodes: readonly RestartedNode[] } & SeenUsers
+  /** `healthyAtMs` only goes from `apply` to `verify`. */
+  seeBack: { readonly nodes: readonly RestartedNode[]; readonly healthyAtMs?: number } & SeenUsers
   putOldBack: { readonly node: string }
   clearUp: { readonly leftBehind: readonly string[] }
 }

@@ -1,12 +1,12 @@
 import { tellingOfDa, whyNotSubmitted } from '../../cluster/da-turns.ts'
 import { Healer } from '../../cluster/heal.ts'
-import { waitUntilHealthy } from '../../cluster/healthy.ts'
+import { healthyWithin, waitUntilHealthy } from '../../cluster/healthy.ts'
 import { clusterIn, nodeAtTurn } from '../../cluster/in-turn.ts'
 import { type MemberStatus, readLastFatalError } from '../../cluster/members.ts'
 import { backTimeoutMs, daWaitMs, failedStartsMax } from '../../cluster/start.ts'
 import { gapSince } from '../../cluster/turn.ts'
 import { stuck } from '../../step/run-command.ts'
-import { done, fact, readsOnly, type Step, type StepContext } from '../../step/step.ts'
+import { done, fact, notYet, type Step, type StepContext, waitFor } from '../../step/step.ts'
 import { seenUsers } from '../../traffic/users.ts'
 import type { RestartFacts } from './facts.ts'
 import { askedOf } from './install-files.ts'
@@ -17,24 +17,29 @@ export const seeBack: Step<'seeBack', RestartFacts> = {
   plan: (context) => [
     `wait until ${nodeAtTurn(context).spec.name} votes and has every block again; after a leader, until the next one submits to DA`,
   ],
-  ...readsOnly,
-  verify: async (context) => {
-    const host = nodeAtTurn(context)
-    const turn = fact(context, 'chooseNode')
-    const cluster = clusterIn(context)
-    const tending = fact(context, 'layNew').isNew ? refusing(context) : healing(context)
-    const telling = tellingOfDa(context)
-    const { head, leader } = await waitUntilHealthy(context, cluster, {
+  apply: async (context) => {
+    const tend = fact(context, 'layNew').isNew ? refusing(context) : healing(context)
+    const tellOfDa = tellingOfDa(context)
+    await waitUntilHealthy(context, clusterIn(context), {
       timeoutMs: backTimeoutMs + daWaitMs(context.facts.weighRestart?.daAnswerMs),
       beside: (seen) => {
-        telling(seen)
-        return tending(seen)
+        tellOfDa(seen)
+        return tend(seen)
       },
     })
+    return { healthyAtMs: context.now() }
+  },
+  verify: async (context, measured) => {
+    const host = nodeAtTurn(context)
+    const turn = fact(context, 'chooseNode')
+    const timeoutMs = waitFor(measured, backTimeoutMs)
+    const healthy = await healthyWithin(context, clusterIn(context), { timeoutMs })
+    if (typeof healthy === 'string') return notYet(healthy)
+    const { head, leader } = healthy
     const { image } = askedOf(context)
     if (image !== undefined && !context.dryRun) await seeImageRuns(context, host, image)
     const { askedAtMs } = fact(context, 'restartNode')
-    const allVotingMs = askedAtMs === null ? null : context.now() - askedAtMs
+    const allVotingMs = askedAtMs === null ? null : (measured?.healthyAtMs ?? context.now()) - askedAtMs
     // The old files of this node would not cure the next leader, so the next step stops the run.
     const unsubmitted = turn.led
       ? await whyNotSubmitted(context, { members: context.nodes, leader }, head)

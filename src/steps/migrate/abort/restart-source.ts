@@ -1,7 +1,7 @@
 import { heightOf } from '../../../chain/head.ts'
 import { lazyMs, lazyWords } from '../../../chain/lazy.ts'
 import { onReachable } from '../../../cluster/reach.ts'
-import { firstBlockAlone } from '../../../cluster/single/first-block.ts'
+import { awaitFirstBlock } from '../../../cluster/single/first-block.ts'
 import { clientsBack } from '../../../evm/clients-back.ts'
 import { endDeadMan } from '../../../host/dead-man/commands.ts'
 import { deadManFiles } from '../../../host/dead-man/place.ts'
@@ -67,16 +67,16 @@ export const unfence: MigrationStep<'unfence'> = {
 /** The source's unit after a stop in progress; a stop that takes too long is ended by SIGKILL. */
 async function stopped(context: MigrationContext): Promise<UnitState> {
   const { source } = context
-  const look = () => unitStateOn(context, source)
+  const inspect = () => unitStateOn(context, source)
   const settled = async () => {
-    const unit = await look()
+    const unit = await inspect()
     return unit.active === 'deactivating' ? null : unit
   }
   const waits = { timeoutMs: stopMaxMs, everyMs: 200 }
   const unit = await until(context, waits, settled)
   if (unit !== null) return unit
   await runOk(context, source, killUnit(source.spec.unit))
-  return (await until(context, waits, settled)) ?? look()
+  return (await until(context, waits, settled)) ?? inspect()
 }
 
 export const startSource: MigrationStep<'startSource'> = {
@@ -118,17 +118,16 @@ export const seeBlock: MigrationStep<'seeBlock'> = {
   /** Not earlier: if evha dies on the way back, the dead-man restores the old sequencer. */
   apply: async (context) => {
     await runOk(context, context.source, endDeadMan(context.source.spec))
-    return {}
+    const above = fact(context, 'startSource').heightBefore
+    if (lazyMs(context) > 0) context.tell(lazyWords(context))
+    return awaitFirstBlock(context, context.source, { above, timeoutMs: newBlockTimeoutMs + lazyMs(context) })
   },
-  verify: async (context) => {
+  verify: async (context, measured) => {
     const { source } = context
     if (await fileExists(context, source, deadManFiles(source.spec).armed))
       return notYet(`${source.spec.name}: its dead-man switch is still armed`)
-    const above = fact(context, 'startSource').heightBefore
-    const timeoutMs = newBlockTimeoutMs + lazyMs(context)
-    if (lazyMs(context) > 0) context.tell(lazyWords(context))
-    const height = await firstBlockAlone(context, source, { above, timeoutMs })
-    if (typeof height === 'string') return notYet(height)
+    const height = measured?.height
+    if (height === undefined) return notYet(`${source.spec.name}: no new block was seen yet`)
     const standstill = context.dryRun ? null : await downtimeOfReturn(context, height)
     return done({
       height,

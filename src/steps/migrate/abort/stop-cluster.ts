@@ -44,8 +44,8 @@ function takenBy(name: string, run: string, what: string): EvhaError {
 export const killCopies: MigrationStep<'killCopies'> = {
   name: 'killCopies',
   plan: () => ['wait until no copy writes to a peer any more'],
-  precheck: claimedForUs,
   apply: async (context) => {
+    await claimedForUs(context)
     await onReachable(context, context.peers, async (peer) => {
       if (await isUnitUp(context, peer)) return
       const free = await until(context, { timeoutMs: copyEndsTimeoutMs, everyMs: 500 }, async () =>

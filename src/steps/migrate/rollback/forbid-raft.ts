@@ -44,9 +44,9 @@ export const forbidRaft: MigrationStep<'forbidRaft'> = {
     `set the key of ${context.source.spec.name} aside, so that a node started by hand signs nothing while evha reads the stores`,
     `take the permits of at least ${membersToForbid(context)} members, disable their units, and stop nodes that came up again`,
   ],
-  // A rollback needs the source, which continues alone at the end.
-  precheck: (context) => mustAnswer(context, [context.source]),
   apply: async (context) => {
+    // A rollback needs the source, which continues alone at the end.
+    await mustAnswer(context, [context.source])
     await keepDown(context)
     return undefined
   },

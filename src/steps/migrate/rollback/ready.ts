@@ -1,4 +1,4 @@
-import { whyStoreIsMute } from '../../../chain/offline-height.ts'
+import { whyRunningStoreIsMute, whyStoreIsMute } from '../../../chain/offline-height.ts'
 import { roomFindings } from '../../../check/preflight/resource-findings.ts'
 import { proveWayBack } from '../../../cluster/single/container.ts'
 import { hostSilent, orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
@@ -9,7 +9,8 @@ import { inspectResources } from '../../../host/inspect.ts'
 import { highestInRaftLogOf } from '../../../host/raft-heights.ts'
 import { isUp } from '../../../host/systemd/systemd.ts'
 import { configPath, kept, unitPath } from '../../../host/systemd/unit-files.ts'
-import { runOk } from '../../../step/run-command.ts'
+import { isUnitUp } from '../../../host/systemd/unit-state.ts'
+import { onEach, runOk } from '../../../step/run-command.ts'
 import { fact, type Host } from '../../../step/step.ts'
 import type { MigrationContext } from '../facts.ts'
 import { membersOf } from '../members.ts'
@@ -38,13 +39,25 @@ interface HostReady {
 /** A log that is written during the reading may look incomplete once. */
 const raftLogReads = 3
 
+/** Why the store of each stopped member does not report its height, by name. */
+export type MuteStores = Readonly<Record<string, string | null>>
+
+/** The question opens the store. */
+export async function askStoppedStores(context: MigrationContext): Promise<MuteStores> {
+  return await onEach(membersOf(context), (host) =>
+    orSilent(async () => ((await isUnitUp(context, host)) ? null : whyStoreIsMute(context, host))),
+  )
+}
+
 /** Asks every host and DA everything that the rollback will need; the cluster does not notice it. */
-export async function inspectAhead(context: MigrationContext): Promise<Ready> {
+export async function inspectAhead(context: MigrationContext, stopped: MuteStores): Promise<Ready> {
   const { source, nodes, quorum } = context
   const members = membersOf(context)
   const container = await orSilent(() => proveWayBack(context, source))
   const [hosts, da, files] = await Promise.all([
-    Promise.all(nodes.map((host) => orSilent(() => inspectHost(context, host, members.includes(host))))),
+    Promise.all(
+      nodes.map((host) => orSilent(() => inspectHost(context, host, members.includes(host), stopped))),
+    ),
     readDa(context, context.facts.weighRollback?.da ?? null),
     orSilent(() => oldFiles(context)),
   ])
@@ -88,13 +101,19 @@ const raftLogsUnread = (hosts: readonly Host[]): Unseen => ({
   cure: `make these directories readable: ${hosts.map(({ spec }) => `${spec.raftDir} on ${spec.name}`).join(', ')}`,
 })
 
-async function inspectHost(context: MigrationContext, host: Host, isMember: boolean): Promise<HostReady> {
+async function inspectHost(
+  context: MigrationContext,
+  host: Host,
+  isMember: boolean,
+  stopped: MuteStores,
+): Promise<HostReady> {
   const { spec } = host
-  const [{ resources, unit }, mute, raftLogRead] = await Promise.all([
+  const [{ resources, unit }, raftLogRead] = await Promise.all([
     inspectResources(context, host),
-    isMember ? whyStoreIsMute(context, host) : null,
     canReadRaftLog(context, host),
   ])
+  const mute =
+    isMember && isUp(unit) ? await whyRunningStoreIsMute(context, host) : (stopped[spec.name] ?? null)
   // On the other hosts files are only moved, so a full disk does not matter.
   const room = roomFindings(spec, host === context.source ? resources : { ...resources, free: {} })
   return {

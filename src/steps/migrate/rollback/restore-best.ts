@@ -16,17 +16,17 @@ export const restoreBest: MigrationStep<'restoreBest'> = {
   plan: ({ source }) => [
     `copy the best store to a place beside that of ${source.spec.name}, unless it is its own; it replaces the old store once there is no way back to the cluster`,
   ],
-  precheck: (context) => mustAnswer(context, [...new Set([context.source, bestHost(context)])]),
   apply: async (context) => {
-    await freeStores(context, 'ranked')
     const best = bestHost(context)
+    await mustAnswer(context, [...new Set([context.source, best])])
+    await freeStores(context, 'ranked')
     await runOk(context, context.source, dropBest(context.source.spec))
-    if (best === context.source) return undefined
+    if (best === context.source) return context.dryRun ? {} : { height: await offlineHeight(context, best) }
     await refuseGrown(context)
     await stageBestStore(context, best, saysOf(context))
     return undefined
   },
-  verify: async (context) => {
+  verify: async (context, measured) => {
     const { source } = context
     const { target, best } = fact(context, 'rankStores')
     const { name } = source.spec
@@ -36,7 +36,8 @@ export const restoreBest: MigrationStep<'restoreBest'> = {
         ? done({ from: best, height: target })
         : notYet(`${name}: the store of ${best} is not there yet`)
     }
-    const height = await offlineHeight(context, source)
+    const height = measured?.height
+    if (height === undefined) return notYet(`${name}: its store was not asked for its height yet`)
     if (height !== target) return notYet(`${name}: its store ends at ${height}, not at ${target}`)
     return done({ from: best, height })
   },

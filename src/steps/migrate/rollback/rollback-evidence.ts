@@ -1,13 +1,14 @@
 import { EvhaError } from '../../../base/errors.ts'
 import { heightOf } from '../../../chain/head.ts'
+import { isAttached, updateLauncher } from '../../../cluster/single/container.ts'
 import { orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
 import { boundDigest } from '../../../step/approval-digest.ts'
 import type { GateEvidence } from '../../../step/facts.ts'
-import { done, readsOnly } from '../../../step/step.ts'
+import { done, notYet } from '../../../step/step.ts'
 import { routeRows } from '../../../traffic/keep-route.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { planFields } from '../gates/plan-fields.ts'
-import { inspectAhead, type Ready } from './ready.ts'
+import { askStoppedStores, inspectAhead, type Ready } from './ready.ts'
 import { sourceReadsDa } from './source-reads-da.ts'
 
 export const collectRollbackEvidence: MigrationStep<'weighRollback'> = {
@@ -16,9 +17,15 @@ export const collectRollbackEvidence: MigrationStep<'weighRollback'> = {
     'check everything that the rollback will need on every host and on DA, while the cluster still runs',
     'show the heads of all nodes that answer',
   ],
-  ...readsOnly,
-  verify: async (context) => {
-    const ready = await inspectAhead(context)
+  apply: async (context) => {
+    const { source } = context
+    if (await orSilent(() => isAttached(context, source)))
+      await orSilent(() => updateLauncher(context, source))
+    return { muteStores: await askStoppedStores(context) }
+  },
+  verify: async (context, measured) => {
+    if (measured === undefined) return notYet('the hosts were not inspected yet')
+    const ready = await inspectAhead(context, measured.muteStores ?? {})
     refuseUnready(context, ready)
     const { da, inTheWay, unseen } = ready
     const { name } = context.source.spec

@@ -5,7 +5,7 @@ import { helpersLeft } from '../../../cluster/member/helpers.ts'
 import { dropInFor } from '../../../cluster/member/install-base.ts'
 import { endWaitingContainer } from '../../../cluster/member/install-container.ts'
 import { onReachable } from '../../../cluster/reach.ts'
-import { firstBlockAlone } from '../../../cluster/single/first-block.ts'
+import { awaitFirstBlock } from '../../../cluster/single/first-block.ts'
 import { daWaitMs } from '../../../cluster/start.ts'
 import { clientsBack } from '../../../evm/clients-back.ts'
 import { removeFullNode } from '../../../evm/warm-up/end.ts'
@@ -93,16 +93,17 @@ export const seeSingleBlock: MigrationStep<'seeSingleBlock'> = {
       await onReachable(context, context.peers, (peer) => removeFullNode(context, peer))
     await Promise.all(context.peers.map((peer) => ownFilesAgain(context, peer)))
     await endClaim(context)
-    return {}
+    const above = fact(context, 'startSingle').heightBefore
+    const timeoutMs = newBlockTimeoutMs + lazyMs(context) + daWaitMs(context.facts.weighCutover?.daAnswerMs)
+    if (lazyMs(context) > 0) context.tell(lazyWords(context))
+    return awaitFirstBlock(context, context.source, { above, timeoutMs })
   },
-  verify: async (context) => {
+  verify: async (context, measured) => {
     const claimed = await claimLeft(context)
     if (claimed !== null) return notYet(claimed)
     const before = fact(context, 'startSingle').heightBefore
-    const timeoutMs = newBlockTimeoutMs + lazyMs(context) + daWaitMs(context.facts.weighCutover?.daAnswerMs)
-    if (lazyMs(context) > 0) context.tell(lazyWords(context))
-    const height = await firstBlockAlone(context, context.source, { above: before, timeoutMs })
-    if (typeof height === 'string') return notYet(height)
+    const height = measured?.height
+    if (height === undefined) return notYet(`${context.source.spec.name}: no new block was seen yet`)
     const standstill = context.dryRun ? null : await downtimeAfter(context, context.source, before)
     return done({
       height,

@@ -2,7 +2,7 @@ import type { Ranked } from '../../../cluster/single/ranking.ts'
 import { orSilent } from '../../../cluster/single/unseen.ts'
 import { boundDigest } from '../../../step/approval-digest.ts'
 import type { GateEvidence } from '../../../step/facts.ts'
-import { done, readsOnly } from '../../../step/step.ts'
+import { done, notYet } from '../../../step/step.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { planFields } from '../gates/plan-fields.ts'
 import { forbidRaft } from './forbid-raft.ts'
@@ -12,12 +12,12 @@ import { rankSigned } from './last-signed.ts'
 export const collectUnseenEvidence: MigrationStep<'weighUnseen'> = {
   name: 'weighUnseen',
   plan: () => ['read all available evidence once more, and show the risk of each choice'],
-  ...readsOnly,
-  verify: async (context) => {
+  // The node's program opens each store, which may rewrite the database's own files.
+  apply: async (context) => {
     const seen = await inspectAgain(context)
     const without = seen.unseen.map(({ what }) => what)
     const ranked = seen.ranked === null ? null : { ...seen.ranked, without }
-    return done({
+    return {
       ranked,
       // Without a readable store there is nothing to approve.
       digest:
@@ -25,8 +25,12 @@ export const collectUnseenEvidence: MigrationStep<'weighUnseen'> = {
           ? ''
           : boundDigest({ ...planFields(context), run: context.run, attempt: context.attempt, ...ranked }),
       evidence: [...rowsOf(seen), ...waysOn(context, seen)],
-    })
+    }
   },
+  verify: (_context, { ranked = null, digest = '', evidence } = {}) =>
+    Promise.resolve(
+      evidence === undefined ? notYet('the stores were not read yet') : done({ ranked, digest, evidence }),
+    ),
 }
 
 /** Stores are ranked only when no member can run, because a running member's store would grow. */

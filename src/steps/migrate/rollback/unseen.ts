@@ -45,6 +45,7 @@ export async function silentAmong(
 
 /** Throws when one of these hosts stays silent, because the step needs it. */
 export async function mustAnswer(context: MigrationContext, hosts: readonly Host[]): Promise<void> {
+  if (context.dryRun) return
   const silent = await silentAmong(context, hosts, context.chosen === null ? undefined : 0)
   if (silent.length > 0)
     await askOperator(

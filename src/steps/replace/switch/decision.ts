@@ -1,7 +1,14 @@
 import type { Command } from '../../../base/command.ts'
+import type { Decision } from '../../../base/names.ts'
 import { deadManWasFirst, keyOf, whileArmed } from '../../../host/dead-man/commands.ts'
 import { watching } from '../../../host/dead-man/script.ts'
-import { changeDecision, type DecisionKey, lostCompare } from '../../../host/fence/decision.ts'
+import {
+  changeDecision,
+  type DecisionKey,
+  lostCompare,
+  parseDecision,
+  readDecisionFile,
+} from '../../../host/fence/decision.ts'
 import { startAgain } from '../../../host/systemd/systemd.ts'
 import { runCommand, runOk, stuck } from '../../../step/run-command.ts'
 import type { Host } from '../../../step/step.ts'
@@ -36,13 +43,20 @@ export async function decideForNew(context: ReplaceContext): Promise<void> {
 }
 
 /** Decides for the old list, unless the new one was chosen already; then it returns true. */
-export async function isDecidedForNew(context: ReplaceContext): Promise<boolean> {
+export async function closeDecision(context: ReplaceContext): Promise<boolean> {
   const { source } = context
   const key = keyOf(context)
   const { exitCode, stdout, stderr } = await runCommand(context, source, decideFor(source, 'returned', key))
   if (exitCode !== 0 && exitCode !== lostCompare)
     throw stuck(`${source.spec.name}: the decision cannot be read: ${stderr.trim()}`)
   return stdout.startsWith(`committed ${key.run} ${key.attempt} `)
+}
+
+/** The decision of this attempt. One that was never opened cannot be made for the new list. */
+export async function decisionNow(context: ReplaceContext): Promise<Decision> {
+  const { source, run, attempt } = context
+  const found = parseDecision(await runOk(context, source, readDecisionFile(nextPlace(source.spec))))
+  return found?.run === run && found.attempt === attempt ? found.decision : 'returned'
 }
 
 /**

@@ -6,12 +6,12 @@ import { startAgain } from '../../../host/systemd/systemd.ts'
 import { onEach, runOk } from '../../../step/run-command.ts'
 import { done, fact, type Host, notYet, type Step, waitFor } from '../../../step/step.ts'
 import type { ReplaceFacts } from '../facts.ts'
-import { besideDeadMan, isDecidedForNew } from './decision.ts'
+import { besideDeadMan, closeDecision, decisionNow } from './decision.ts'
 import { hostsThat, named, type ReplaceContext, sidesOf } from './sides.ts'
 import { putBack } from './swap.ts'
 
-/** A whole cluster at once, with the leader's wait for its peers (node.md: P2P wait). */
-const wholeTimeoutMs = 120_000
+/** For all members at once, with the leader's wait for its peers (node.md: P2P wait). */
+const healthyTimeoutMs = 120_000
 
 /**
  * The decision says which way. Back: all that are down start as they were, and with those that wait they make blocks. Only then those that wait get
@@ -24,7 +24,7 @@ export const settle: Step<'settle', ReplaceFacts> = {
     `read the decision file on ${source.spec.name}; where it is not decided for the new list, start all members as they were`,
   ],
   apply: async (context) => {
-    if (await isDecidedForNew(context)) return undefined
+    if (await closeDecision(context)) return undefined
     const staying = hostsThat(context, 'stays')
     const waiting = await waitingNow(context)
     await onEach(
@@ -36,7 +36,7 @@ export const settle: Step<'settle', ReplaceFacts> = {
     )
     await onEach(staying, (host) => runOk(context, host, endDeadMan(host.spec)))
     for (const host of waiting) {
-      await waitUntilHealthy(context, oldOnes(context), { timeoutMs: wholeTimeoutMs })
+      await waitUntilHealthy(context, oldOnes(context), { timeoutMs: healthyTimeoutMs })
       await runOk(context, host, putBack(host.spec))
       await runOk(context, host, startAgain(host.spec.unit))
     }
@@ -45,12 +45,14 @@ export const settle: Step<'settle', ReplaceFacts> = {
   verify: async (context, measured) => {
     const times = context.facts.settle?.times ?? 0
     const waiting = (await waitingNow(context)).map(({ spec }) => spec.name)
-    if (await isDecidedForNew(context))
+    const decision = await decisionNow(context)
+    if (decision === 'open') return notYet(`${context.source.spec.name}: the decision is still open`)
+    if (decision === 'committed')
       return done({ isOver: true, over: [...new Set([context.source.spec.name, ...waiting])], times })
     if (waiting.length > 0) return notYet(`${waiting.join(', ')}: the old Raft directory is not back yet`)
-    const timeoutMs = waitFor(measured, wholeTimeoutMs)
-    const whole = await healthyWithin(context, oldOnes(context), { timeoutMs })
-    if (typeof whole === 'string') return notYet(whole)
+    const timeoutMs = waitFor(measured, healthyTimeoutMs)
+    const healthy = await healthyWithin(context, oldOnes(context), { timeoutMs })
+    if (typeof healthy === 'string') return notYet(healthy)
     return done({ isOver: false, over: [], times: times + 1 })
   },
   keepsJournal: 'first',
