@@ -46,7 +46,7 @@ export function writeShims(
     clientBinary === undefined
       ? `${node} ${quote(join(built, 'lab', 'execution', 'main.js'))}`
       : quote(clientBinary)
-  if (app === 'evm') write('ev-reth', `exec ${client} "$@"`)
+  if (app === 'evm') write('ev-reth', `export EVHA_CLIENT_SYNCS=no\nexec ${client} "$@"`)
   write('haproxy', `exec ${node} ${quote(join(built, 'lab', 'proxy', 'main.js'))} "$@"`)
   // For a machine without Perl, as `ask_socket` calls it.
   const socat =

@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process'
 import {
   appendFileSync,
   existsSync,
+  fdatasyncSync,
   mkdirSync,
   openSync,
   readFileSync,
@@ -12,6 +13,9 @@ import { join } from 'node:path'
 import { writeAtomically } from '../../src/base/atomic-write.ts'
 import { rethFiles } from '../../src/evnode/reth-network.ts'
 import { type Block, blockHash } from './block.ts'
+
+/** An embedded lab has no power cut, and its ten blocks a second cannot wait for the disk. */
+const syncs = process.env['EVHA_CLIENT_SYNCS'] !== 'no'
 
 /** The newest forkchoice. All values are hashes. */
 export interface Forkchoice {
@@ -94,6 +98,8 @@ export class Chain {
     const hash = blockHash(block)
     if (this.#blocks.has(hash)) return
     appendFileSync(this.#written, `${JSON.stringify(block)}\n`)
+    // Else a power cut could leave a head without its block, which a real client's database rules out.
+    if (syncs) fdatasyncSync(this.#written)
     this.#blocks.set(hash, block)
   }
 
