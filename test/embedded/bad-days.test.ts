@@ -20,6 +20,15 @@ async function checked(lab: Lab, code: number): Promise<CheckReport> {
 
 const blockers = ({ findings }: CheckReport) => findings.filter(({ level }) => level === 'blocks')
 
+/** A test that takes quorums away also takes leads away, and `check` blocks for a minute after the third. */
+async function allAreIn(lab: Lab): Promise<void> {
+  const left = async () =>
+    blockers(JSON.parse((await lab.evha('check', lab.runbook, '--json')).stdout) as CheckReport).filter(
+      ({ id }) => id !== 'leaders-lost',
+    )
+  await expect.poll(left).toEqual([])
+}
+
 /** Types the `evha repair` of a cure. */
 async function repairedBy(lab: Lab, cure: string | undefined): Promise<Report> {
   const words = /evha (repair .*)$/.exec(cure ?? '')?.[1]?.split(' ') ?? []
@@ -78,7 +87,7 @@ test(
       expect(first).toMatchObject({ host: 'node-1', cure: expect.stringMatching(/^do not start it/) })
       for (const { host, cure } of others) await does(lab, host, cure.replace(`on ${host}: `, ''))
       await repairedBy(lab, first?.cure.split(';')[0])
-      await expect.poll(async () => (await lab.evha('check', lab.runbook)).code).toBe(0)
+      await allAreIn(lab)
     }),
 )
 
@@ -160,7 +169,7 @@ test(
       expect(binaries()).not.toEqual(before)
       expect((await lab.evha('abort')).code).toBe(5)
       expect(binaries()).toEqual(before)
-      await expect.poll(async () => (await lab.evha('check', lab.runbook)).code).toBe(0)
+      await allAreIn(lab)
 
       await does(lab, 'node-2', 'systemctl stop ev-node.service')
       program('df', 'echo header; for dir in "$@"; do echo "full 100 100 0 100% $dir"; done')
