@@ -138,6 +138,8 @@ export interface MemberSettings {
   readonly fence: 'installed' | 'notYet' | 'missing'
   /** The file of its guard that is missing or outdated; null when all of them are current. */
   readonly guardDrift: string | null
+  /** Its process runs, and its guard does not. */
+  readonly isGuardStopped: boolean
   /** Its unit keeps a DA start height. */
   readonly hasKeeper: boolean
   readonly isContained: boolean

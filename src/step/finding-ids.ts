@@ -83,6 +83,7 @@ export const findingKinds = {
   'forced-inclusion-waived': 'the chain has forced inclusion, and the runbook waives that',
   'genesis-of-other-chain': 'genesis.json belongs to another chain',
   'guard-missing': 'a member has no guard, or an old one',
+  'guard-stopped': 'a member runs, and its guard does not',
   'haproxy-missing': "a proxy's host has no HAProxy",
   'home-has-chain': 'the home of a new chain holds a chain already',
   'hook-unusable': 'a hook cannot run',

@@ -81,14 +81,21 @@ hostsTest(
         expect(await signedTwice(hosts)).toEqual([])
         await oneChain(hosts, hosts.names)
 
-        // Now they are members as 0.2.0 left them.
+        // Two members become as 0.2.0 left them, and somebody stops the guard of the third.
         const check = async () =>
           (JSON.parse((await hosts.evha('check', hosts.runbook, '--json')).stdout) as CheckReport).findings
         const takeOut = `rm /etc/systemd/system/ev-node.service.d/94-evha-guard.conf; systemctl daemon-reload; systemctl stop ${guard}`
-        await onAll(hosts, takeOut)
-        expect((await onAll(hosts, 'iptables-save')).join('')).not.toContain('evha')
-        const unguarded = (await check()).filter(({ what }) => what === 'it has no guard')
-        expect(unguarded.map(({ host }) => host).sort()).toEqual(hosts.names)
+        for (const host of ['node-1', 'node-2']) {
+          await did(hosts, host, takeOut)
+          expect((await did(hosts, host, 'iptables-save')).stdout).not.toContain('evha')
+        }
+        await did(hosts, 'node-3', `systemctl stop ${guard}`)
+        const unguarded = (await check()).filter(({ id }) => id.startsWith('guard-'))
+        expect(unguarded.map(({ id, host }) => `${host} ${id}`).sort()).toEqual([
+          'node-1 guard-missing',
+          'node-2 guard-missing',
+          'node-3 guard-stopped',
+        ])
         await hosts.evha('check', hosts.runbook, '--fix', '--yes')
         expect(await onAll(hosts, `systemctl is-active ${guard}`)).toEqual(hosts.names.map(() => 'active\n'))
         await makesBlocks(hosts, 'node-1')

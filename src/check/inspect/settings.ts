@@ -8,7 +8,7 @@ import { inspectBinary, readBinary } from '../../host/binary.ts'
 import { holdsContainer } from '../../host/container/contained.ts'
 import { containerFindings } from '../../host/container/container-findings.ts'
 import { memberFenceFiles } from '../../host/fence/member-fence.ts'
-import { guardDrift } from '../../host/guard/member-guard.ts'
+import { guardDrift, isGuardStopped } from '../../host/guard/member-guard.ts'
 import { readResources, surveyResources } from '../../host/resources.ts'
 import { passphraseFileOf } from '../../host/service-user.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
@@ -41,13 +41,14 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
   const { execution } = executionFact(nodeCommand(files.unit))
   const secrets = [passphraseFile, execution?.jwtSecretFile ?? ''].filter(Boolean)
   const isContained = holdsContainer(files.unit)
-  const [binary, resources, upkeep, damage, publicKey, drift, ...exposed] = await Promise.all([
+  const [binary, resources, upkeep, damage, publicKey, drift, isStopped, ...exposed] = await Promise.all([
     runOk(context, host, inspectBinary(nodeCommand(files.unit).binary)),
     runOk(context, host, surveyResources(spec, user)),
     runOk(context, host, inspectUpkeep(spec)),
     configDamageOf(context, host, files),
     runOk(context, host, readPublicKey(signerFile(files))),
     guardDrift(context, host),
+    isGuardStopped(context, host),
     isContained ? containerFindings(context, host, secrets) : [],
     openUnitFindings(context, host),
   ])
@@ -60,6 +61,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     upkeep: readUpkeep(upkeep),
     damage,
     guardDrift: drift,
+    isGuardStopped: isStopped,
     hasKeeper: hasKeeper(files.unitText),
     isContained,
     exposed: exposed.flat(),

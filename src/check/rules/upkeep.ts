@@ -4,7 +4,7 @@ import { isSameKmsKey, kmsKeyOf } from '../../evnode/config/kms.ts'
 import { installMemberFence, memberFenceFiles } from '../../host/fence/member-fence.ts'
 import { guardFiles, installGuard } from '../../host/guard/member-guard.ts'
 import { unmeasuredFindings } from '../../host/measured.ts'
-import { enableUnit } from '../../host/systemd/systemd.ts'
+import { enableUnit, startUnit } from '../../host/systemd/systemd.ts'
 import { blocks, type Finding, notes, warns } from '../../step/finding.ts'
 import { ifKnown, known } from '../measured.ts'
 import { isProposer } from '../preflight/live-chain.ts'
@@ -35,11 +35,12 @@ export const upkeepRules: readonly Rule[] = [
       ...keyFindings(own.spec, own.resources, own.user, true),
     ]
   }),
-  ofEachNode('its unit, fence and guard', 'canBlock', ({ settings }) => {
+  ofEachNode('its unit, fence and guard', 'canBlock', ({ settings }, { is }) => {
     const own = known(settings)
     return [
       ...fenceFindings(own),
       ...guardFindings(own),
+      ...(is === 'in' ? stoppedGuard(own) : []),
       ...own.exposed,
       ...restartFindings(own),
       ...openRpc(own),
@@ -161,6 +162,25 @@ function guardFindings({ spec, guardDrift, damage }: MemberSettings): Finding[] 
         stdin: String(stdin),
         undo: `rm ${dropIn}; systemctl daemon-reload; systemctl stop ${guard}`,
       },
+    },
+  ]
+}
+
+/** The fix of a missing or outdated guard also starts it. */
+function stoppedGuard({ spec, guardDrift, isGuardStopped }: MemberSettings): Finding[] {
+  if (!isGuardStopped || guardDrift !== null) return []
+  const { guard } = guardFiles(spec)
+  return [
+    {
+      ...blocks(
+        'guard-stopped',
+        spec.name,
+        'its guard does not run',
+        'if this member is elected, it cannot sign and the chain stops. If it leads already, nothing restarts it when it hangs',
+        `on ${spec.name}: systemctl start ${guard}`,
+        `${spec.unit} is active, and ${guard} is not`,
+      ),
+      fix: { commands: [startUnit(guard).argv], undo: `systemctl stop ${guard}` },
     },
   ]
 }

@@ -5,10 +5,12 @@ import { evmDatabase } from '../../evnode/execution.ts'
 import { execQuote } from '../../evnode/unit/exec-start.ts'
 import { guardDropInName } from '../../evnode/unit/permit.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { runOk } from '../../step/run-command.ts'
+import { runOk, stretched } from '../../step/run-command.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
 import { permitDirs } from '../fence/permits.ts'
 import { notAsInstalled } from '../files/install-file.ts'
+import { fileExists } from '../files/swap.ts'
+import { isUnitUp, unitStateOn } from '../systemd/unit-state.ts'
 
 // The guard keeps a stale member from signing, and restarts one that hangs or is behind (docs/dev/decisions/0013).
 
@@ -96,6 +98,24 @@ export function guardDrift(context: CommonContext, host: Host): Promise<string |
     file(files.values, texts.valuesText),
     file(files.unitFile, texts.unitText),
   ])
+}
+
+/** systemd starts the guard a moment after the member's process. */
+const guardStartMs = 2_000
+
+/** True when a process of the member runs without the guard that this host had. A new leader then stays behind its filter. */
+export async function isGuardStopped(context: CommonContext, host: Host): Promise<boolean> {
+  const { guard, volatile } = guardFiles(host.spec)
+  if (!(await fileExists(context, host, `${volatile}/booted`))) return false
+  const unguarded = async () => {
+    if (await isUnitUp(context, host, guard)) return null
+    const { active, invocation } = await unitStateOn(context, host)
+    return active === 'active' ? invocation : null
+  }
+  const first = await unguarded()
+  if (first === null) return false
+  await context.sleep(stretched(context, guardStartMs))
+  return (await unguarded()) === first
 }
 
 /** For a member of a running cluster: a host that cannot have the guard must not stop a repair, and `check` names it. */
