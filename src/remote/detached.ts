@@ -1,7 +1,8 @@
 import { type Command, changes, reads } from '../base/command.ts'
 import { EvhaError } from '../base/errors.ts'
 import { limits } from '../base/limits.ts'
-import { killScript, startScript, statusScript } from './detached-scripts.ts'
+import { quote } from '../base/quote.ts'
+import { shellProgram, withLibraries } from '../base/shell-files.ts'
 import type { Outcome, Remote, Unknown } from './remote.ts'
 import { render } from './render.ts'
 
@@ -122,3 +123,9 @@ function statusIn(remote: Remote, dir: string, outcome: Outcome): DetachedStatus
       })
   }
 }
+
+// These scripts check each failure themselves, so they run without the `set -e` of `sh`.
+export const startScript = `job=${quote(shellProgram('run-job.sh').text)}\n${shellProgram('start-job.sh').text}`
+/** $1 run directory, $2 how many bytes of output to print. */
+export const statusScript = withLibraries('. detached-job.sh\ntell "$1" "$2"')
+export const killScript = shellProgram('kill-job.sh').text

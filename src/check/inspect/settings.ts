@@ -2,23 +2,26 @@ import { reads, script } from '../../base/command.ts'
 import { configDamageOf } from '../../cluster/member/own-config.ts'
 import { executionFact } from '../../evm/execution.ts'
 import { effectiveConfig, signerFile } from '../../evnode/config/effective.ts'
+import { homeFiles } from '../../evnode/home.ts'
 import { hasKeeper } from '../../evnode/unit/da-start.ts'
+import { unitMode } from '../../evnode/unit/mode.ts'
 import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
 import { inspectBinary, readBinary } from '../../host/binary.ts'
 import { holdsContainer } from '../../host/container/contained.ts'
 import { containerFindings } from '../../host/container/container-findings.ts'
 import { memberFenceFiles } from '../../host/fence/member-fence.ts'
 import { guardDrift, isGuardStopped } from '../../host/guard/member-guard.ts'
+import { measurements } from '../../host/measured.ts'
 import { readResources, surveyResources } from '../../host/resources.ts'
 import { passphraseFileOf } from '../../host/service-user.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
-import { permitDropInPath } from '../../host/systemd/unit-files.ts'
+import { kept, permitDropInPath, unitPath } from '../../host/systemd/unit-files.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { type Finding, warns } from '../../step/finding.ts'
 import { runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
 import { type Measured, measure } from '../measured.ts'
-import type { MemberSettings } from '../snapshot.ts'
-import { openUnitFindings } from './open-units.ts'
-import { inspectUpkeep, readUpkeep } from './upkeep.ts'
+import type { MemberSettings, Upkeep } from '../snapshot.ts'
 
 /** A member's settings, and the state of its host. Reads only. */
 export async function inspectSettings(context: CommonContext, host: Host): Promise<Measured<MemberSettings>> {
@@ -80,4 +83,70 @@ const readPublicKey = (path: string) =>
 function fenceAmong(dropIns: readonly string[], spec: Host['spec']): MemberSettings['fence'] {
   if (dropIns.includes(memberFenceFiles(spec).dropIn)) return 'installed'
   return dropIns.includes(permitDropInPath(spec)) ? 'notYet' : 'missing'
+}
+
+export const inspectUpkeep = (spec: NodeSpec) =>
+  reads(
+    `look at restarts, disk and clock of ${spec.unit}`,
+    script(
+      `. measure.sh
+. now.sh
+echo "clock=$(now_ms 2>&1 | head -n 1)"
+systemctl show "$1" --property=Restart,UnitFileState,NRestarts,StartLimitIntervalUSec,StartLimitBurst
+echo "data=$(used --block-size=1 "$2")"
+echo "free=$(free_bytes "$2")"`,
+      spec.unit,
+      homeFiles(spec.home).data,
+    ),
+    // A store of hundreds of GB has thousands of files.
+    { timeoutMs: 60_000 },
+  )
+
+export function readUpkeep(text: string): Upkeep {
+  const values = new Map(text.split('\n').map((line) => [line.split('=', 1)[0], line.replace(/^[^=]*=/, '')]))
+  const value = (key: string) => values.get(key) ?? ''
+  const { number, unmeasured } = measurements()
+  return {
+    restart: value('Restart'),
+    unitFileState: value('UnitFileState'),
+    restarts: Number(value('NRestarts')) || 0,
+    limitInterval: value('StartLimitIntervalUSec'),
+    limitBurst: value('StartLimitBurst'),
+    dataBytes: number('the size of its data', value('data')),
+    freeBytes: number('the free space for its data', value('free')),
+    clockMs: number('its clock', value('clock')),
+    unmeasured,
+  }
+}
+
+/** A member's unit, and the one that it had as the sequencer, where everybody on the host can read a secret in it. */
+async function openUnitFindings(context: CommonContext, host: Host): Promise<Finding[]> {
+  const { spec } = host
+  const paths = [unitPath(spec), kept(spec).unit]
+  const read = script(
+    `for path in "$@"; do
+  if [ -f "$path" ] && [ "$(stat -L -c %a -- "$path")" = 644 ]; then base64 -w 0 -- "$path"; fi
+  echo .
+done`,
+    ...paths,
+  )
+  const said = await runOk(
+    context,
+    host,
+    reads('read the units that everybody can read', read, { sensitive: true }),
+  )
+  const texts = said.split('\n').map((line) => Buffer.from(line.slice(0, -1), 'base64').toString('utf8'))
+  return paths
+    .filter((_, i) => unitMode(texts[i] ?? '') === 0o600)
+    .map((path) => ({
+      ...warns(
+        'unit-secret-readable',
+        spec.name,
+        `${path} holds a secret, and everybody on the host can read it`,
+        'a DA token lets its holder spend the funds of the account',
+        `chmod 600 ${path}`,
+        'its mode is 644',
+      ),
+      fix: { commands: [['chmod', '600', path]], undo: `chmod 644 ${path}` },
+    }))
 }

@@ -1,8 +1,7 @@
-import { type Command, reads, script } from '../../base/command.ts'
+import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { stuck } from '../../step/run-command.ts'
 import type { Host, StepContext } from '../../step/step.ts'
-import { type ReceivedFile, receiveFile } from './receive-file.ts'
 
 /** A file of one host that others get unchanged. */
 export interface SentFile extends Pick<ReceivedFile, 'name' | 'sha256'> {
@@ -43,3 +42,24 @@ export async function sendFile(
   const failed = relayed.to.findIndex((end) => end.kind !== 'finished' || end.exitCode !== 0)
   if (failed !== -1) throw stuck(`${hosts[failed]?.spec.name}: ${name} did not arrive whole`)
 }
+
+/**
+ * A file from another host that arrives through a pipe and never reaches the workstation's disk, argv, environment or
+ * log.
+ */
+interface ReceivedFile {
+  /** Its name in log and plan. */
+  readonly name: string
+  readonly path: string
+  readonly sha256: string
+  /** `user` or `user:group`; '' for the login's own. root owns the file when the host does not know the user. */
+  readonly owner: string
+  /** Octal. */
+  readonly mode: string
+  /** The path of a mark that evha wrote this file, installed first: a file without a mark is not evha's to remove. */
+  readonly mark: string
+}
+
+/** Written under a private name, compared by digest, then renamed, so that a torn copy never has the file's name. */
+const receiveFile = ({ name, path, sha256, owner, mode, mark }: ReceivedFile): Command =>
+  changes(`receive ${name}`, sh('receive-file.sh', { path, sha256, owner, mode, mark }), { sensitive: true })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { clientsLeft } from '../../../../src/steps/migrate/abort/clients-left.ts'
+import { clientsLeft } from '../../../../src/steps/migrate/abort/tidy.ts'
 import { executionHosts } from '../../execution-hosts.ts'
 
 test("reports what each peer's client has after an abort, compared with the client of the sequencer", async () => {

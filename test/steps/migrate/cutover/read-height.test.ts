@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Command } from '../../../../src/base/command.ts'
 import type { Host, StepContext } from '../../../../src/step/step.ts'
-import { seeHeight } from '../../../../src/steps/migrate/cutover/read-height.ts'
+import { seeHeight } from '../../../../src/steps/migrate/cutover/warm-peers.ts'
 import { nodeIn } from '../../../host/locally.ts'
 import { recording } from '../../../remote/recording.ts'
 
