@@ -73,6 +73,17 @@ export const usage = (message: string, hint: string, options?: ErrorOptions) =>
 export const blocked = (message: string, hint: string) =>
   new EvhaError({ kind: 'blocked', message, changedAnything: 'no', retryable: true, hint })
 
+/** For a `catch`: throws a defect of evha again, and with `kinds` also a failure of any other kind. */
+export function rethrowUnless(thrown: unknown, ...kinds: FailureKind[]): asserts thrown is EvhaError {
+  if (!(thrown instanceof EvhaError) || (kinds.length > 0 && !kinds.includes(thrown.kind))) throw thrown
+}
+
+/** For a `catch` that goes on after any failure, unless the operator has stopped the work. Without `signal` the kind shows that. */
+export function rethrowIfStopped(thrown: unknown, signal?: AbortSignal): asserts thrown is EvhaError {
+  rethrowUnless(thrown)
+  if (signal === undefined ? thrown.kind === 'interrupted' : signal.aborted) throw thrown
+}
+
 /** Any thrown value as a Failure; an unexpected one keeps its message, and its `changedAnything` is `unknown`. */
 export function failureOf(thrown: unknown): Failure {
   if (thrown instanceof EvhaError) {

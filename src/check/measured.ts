@@ -1,4 +1,4 @@
-import { EvhaError } from '../base/errors.ts'
+import { rethrowIfStopped } from '../base/errors.ts'
 
 /** Why a value was not measured. */
 export interface Unknown {
@@ -36,7 +36,7 @@ export async function measure<T>(what: string, work: () => Promise<T>): Promise<
     return { value: await work() }
   } catch (thrown) {
     if (thrown instanceof NotChecked) return thrown.missing
-    if (!(thrown instanceof EvhaError) || thrown.kind === 'interrupted') throw thrown
+    rethrowIfStopped(thrown)
     return { unknown: `${what}: ${thrown.message}` }
   }
 }

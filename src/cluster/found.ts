@@ -1,4 +1,4 @@
-import { blocked, EvhaError } from '../base/errors.ts'
+import { blocked, EvhaError, rethrowUnless } from '../base/errors.ts'
 import { executionFact } from '../evm/execution.ts'
 import { effectiveConfig } from '../evnode/config/effective.ts'
 import { kmsFact } from '../evnode/config/kms.ts'
@@ -52,7 +52,7 @@ export async function findCluster(context: NodesContext): Promise<FoundCluster> 
   const cluster = clusterOf(context, { ...chain, ...clients })
   const { leader, head } = await waitUntilHealthy(context, cluster, { timeoutMs: wholeTimeoutMs }).catch(
     (thrown: unknown) => {
-      if (!(thrown instanceof EvhaError) || thrown.kind !== 'failed') throw thrown
+      rethrowUnless(thrown, 'failed')
       throw blocked(
         `not every node votes: ${thrown.message}`,
         'bring that node back first with `evha repair RUNBOOK NODE`',

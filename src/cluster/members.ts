@@ -1,4 +1,4 @@
-import { EvhaError } from '../base/errors.ts'
+import { rethrowIfStopped } from '../base/errors.ts'
 import { heightOf } from '../chain/head.ts'
 import { lastFatalError } from '../evnode/log/logs.ts'
 import { eventsIn } from '../host/systemd/log.ts'
@@ -54,7 +54,7 @@ async function probeOnce(context: CommonContext, host: Host): Promise<MemberStat
     if (role.kind !== 'ok') return { ...silent, unit, height, reason: role.kind }
     return { host, unit, height, isLeader: role.value.isLeader, reason: height === null ? 'noHead' : null }
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
+    rethrowIfStopped(thrown, context.signal)
     return silentHost(host, ['unreachable', 'refused', 'hostKey'].includes(thrown.kind), thrown.message)
   }
 }

@@ -1,5 +1,5 @@
 import { reads, script } from '../base/command.ts'
-import { EvhaError } from '../base/errors.ts'
+import { rethrowIfStopped } from '../base/errors.ts'
 import type { LogEvent } from '../evnode/log/logs.ts'
 import { membersInSnapshots } from '../evnode/store/raft-members.ts'
 import { highestInRaftLogOf } from '../host/raft-heights.ts'
@@ -24,7 +24,7 @@ export async function markCutOff(
   const unread = new Map<Host, string>()
   const lastLogged = (host: Host) =>
     highestInRaftLogOf(context, host, entriesRead).catch((thrown: unknown) => {
-      if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
+      rethrowIfStopped(thrown, context.signal)
       unread.set(host, thrown.message)
       return null
     })

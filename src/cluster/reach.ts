@@ -1,4 +1,4 @@
-import { EvhaError } from '../base/errors.ts'
+import { rethrowUnless } from '../base/errors.ts'
 import { stuck } from '../step/run-command.ts'
 import type { Host } from '../step/step.ts'
 
@@ -17,7 +17,7 @@ export async function onReachable(
       try {
         await work(host)
       } catch (thrown) {
-        if (!(thrown instanceof EvhaError) || thrown.kind !== 'unreachable') throw thrown
+        rethrowUnless(thrown, 'unreachable')
         unreached.push(host.spec.name)
       }
     }),

@@ -1,4 +1,4 @@
-import { EvhaError } from '../base/errors.ts'
+import { rethrowIfStopped } from '../base/errors.ts'
 import type { LogEvent } from '../evnode/log/logs.ts'
 import { eventsIn } from '../host/systemd/log.ts'
 import { unitStateOn } from '../host/systemd/unit-state.ts'
@@ -15,7 +15,7 @@ export async function eventsSinceStart(
     const { invocation } = await unitStateOn(context, host)
     return await eventsIn(context, host, invocation, linesMax)
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
+    rethrowIfStopped(thrown, context.signal)
     return []
   }
 }

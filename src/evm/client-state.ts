@@ -1,4 +1,4 @@
-import { EvhaError } from '../base/errors.ts'
+import { rethrowIfStopped } from '../base/errors.ts'
 import type { ExecutionBlock, ExecutionRpc } from '../evnode/rpc/execution-rpc.ts'
 import type { Answer, Missing } from '../evnode/rpc/rpc.ts'
 import type { ClientStand, ClientStands } from '../step/facts.ts'
@@ -25,7 +25,7 @@ export async function askClient(
     const [latest, asked] = await Promise.all([rpc.latest(), rpc.block(number)])
     return { latest, asked }
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError) || signal.aborted) throw thrown
+    rethrowIfStopped(thrown, signal)
     const silent = { kind: 'closed', why: 'its host does not answer' } as const
     return { latest: silent, asked: silent }
   }

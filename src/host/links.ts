@@ -1,5 +1,5 @@
 // Whether one host reaches a port of another, tried by a connection that the host's own sshd opens.
-import { blocked, EvhaError } from '../base/errors.ts'
+import { blocked, rethrowUnless } from '../base/errors.ts'
 import { isLoopback } from '../evnode/config/listeners.ts'
 import type { Remote } from '../remote/remote.ts'
 import { hostPort } from '../runbook/address.ts'
@@ -28,8 +28,7 @@ export async function whyNoLink(
       return null
     },
     (thrown: unknown) => {
-      if (!(thrown instanceof EvhaError)) throw thrown
-      if (thrown.kind !== 'failed') throw thrown
+      rethrowUnless(thrown, 'failed')
       const { message } = thrown
       const barred = refusedIn(message, to.host)
       if (barred !== null) return barred

@@ -1,4 +1,4 @@
-import { EvhaError } from '../base/errors.ts'
+import { EvhaError, rethrowIfStopped } from '../base/errors.ts'
 import type { FindingId } from './finding-ids.ts'
 import type { Host } from './step.ts'
 
@@ -76,7 +76,7 @@ export async function tried<T>(
   try {
     return await look()
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError) || thrown.kind === 'interrupted') throw thrown
+    rethrowIfStopped(thrown)
     const what = thrown.message.replace(`${spec.name}: `, '')
     const why = 'evha does not touch a host that it cannot check'
     findings.push(

@@ -1,5 +1,5 @@
 import type { Command } from '../base/command.ts'
-import { EvhaError } from '../base/errors.ts'
+import { EvhaError, rethrowIfStopped } from '../base/errors.ts'
 import type { Finished } from '../remote/remote.ts'
 import type { CommonContext, Host } from './step.ts'
 
@@ -78,7 +78,7 @@ export async function orNull<T>({ signal }: CommonContext, work: () => Promise<T
   try {
     return await work()
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError) || signal.aborted) throw thrown
+    rethrowIfStopped(thrown, signal)
     return null
   }
 }
@@ -88,7 +88,7 @@ export async function unlessUnread<T>(look: () => Promise<T>): Promise<T | null>
   try {
     return await look()
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError) || thrown.kind === 'interrupted') throw thrown
+    rethrowIfStopped(thrown)
     return null
   }
 }

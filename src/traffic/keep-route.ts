@@ -1,4 +1,4 @@
-import { EvhaError } from '../base/errors.ts'
+import { rethrowIfStopped } from '../base/errors.ts'
 import { hostPort } from '../base/host-port.ts'
 import { duration } from '../base/time-words.ts'
 import { exchange } from '../evnode/rpc/exchange.ts'
@@ -69,7 +69,7 @@ export async function routeAtEnd(context: NodesContext): Promise<Notes> {
   try {
     return (await installRoute(context)) === null ? {} : { routeStays: routeNote(context) }
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
+    rethrowIfStopped(thrown, context.signal)
     return {
       notes: [
         `users' transactions may not reach the leader: ${thrown.message}. Type \`evha check RUNBOOK --fix\``,

@@ -1,4 +1,4 @@
-import { blocked, EvhaError } from '../../base/errors.ts'
+import { blocked, rethrowUnless } from '../../base/errors.ts'
 import { signerOfPublicKey } from '../../evnode/home.ts'
 import { readSigner } from '../../evnode/signer.ts'
 import { genesisOf, readSourceFiles, type SourceFiles } from '../../host/source-files.ts'
@@ -14,7 +14,7 @@ export async function readLive(context: StepContext, source: Host): Promise<Sour
   try {
     return await readSourceFiles(context, source)
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError) || thrown.kind !== 'failed') throw thrown
+    rethrowUnless(thrown, 'failed')
     throw blocked(
       `${source.spec.name}: the live sequencer's unit, evnode.yaml or genesis.json cannot be read: ${thrown.message}`,
       'correct node.unit and node.home of the source in the runbook',
@@ -115,7 +115,7 @@ export function isProposer(publicKey: string, proposerAddress: string): boolean 
   try {
     return readSigner(signerOfPublicKey(publicKey)).proposerAddress === proposerAddress
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError)) throw thrown
+    rethrowUnless(thrown)
     return false
   }
 }

@@ -1,4 +1,4 @@
-import { EvhaError } from '../../base/errors.ts'
+import { rethrowIfStopped } from '../../base/errors.ts'
 import { daOf, signedHeaders } from '../../chain/da/headers.ts'
 import type { DaContext } from '../../chain/da/route.ts'
 import { type DaClient, isPruned, wordsOf } from '../../evnode/da.ts'
@@ -34,8 +34,7 @@ export async function firstThatAnswers(
   try {
     return await Promise.any(asked)
   } catch (all) {
-    for (const thrown of (all as AggregateError).errors)
-      if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
+    for (const thrown of (all as AggregateError).errors) rethrowIfStopped(thrown, context.signal)
     return whys.find(Boolean) ?? 'no host answers to ask it'
   }
 }

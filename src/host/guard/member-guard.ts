@@ -1,5 +1,5 @@
 import { type Command, changes, script, sh } from '../../base/command.ts'
-import { EvhaError } from '../../base/errors.ts'
+import { rethrowIfStopped } from '../../base/errors.ts'
 import { shellFile, withLibraries } from '../../base/shell-files.ts'
 import { evmDatabase } from '../../evnode/execution.ts'
 import { execQuote } from '../../evnode/unit/exec-start.ts'
@@ -123,7 +123,7 @@ export async function guardIfPossible(context: CommonContext, host: Host): Promi
   try {
     await runOk(context, host, installGuard(host.spec))
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError) || thrown.kind === 'interrupted') throw thrown
+    rethrowIfStopped(thrown)
     context.tell(`${thrown.message}. Without its guard this member may sign a height twice after a power cut`)
   }
 }

@@ -1,4 +1,4 @@
-import { EvhaError, failureOf } from '../../base/errors.ts'
+import { EvhaError, failureOf, rethrowUnless } from '../../base/errors.ts'
 import { answersOf, type Enough, lateWhy } from '../answers.ts'
 import { type JournalContent, journalName, parseJournal } from '../read-journal.ts'
 import { readCopy } from './commands.ts'
@@ -42,7 +42,7 @@ async function readOne(run: string, { remote, dir }: CopyPlace): Promise<ReadCop
     if (content.header.run === run) return { host, kind: 'whole', content }
     return { host, kind: 'damaged', why: `${content.path} is the journal of the run ${content.header.run}` }
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError)) throw thrown
+    rethrowUnless(thrown)
     const { kind, message } = failureOf(thrown)
     // 'usage' means a journal without a record: the host went down while its first copy was written.
     const believed = kind !== 'contradiction' && kind !== 'usage'

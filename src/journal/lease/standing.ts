@@ -1,4 +1,4 @@
-import { EvhaError } from '../../base/errors.ts'
+import { rethrowUnless } from '../../base/errors.ts'
 import type { Remote } from '../../remote/remote.ts'
 import { answersOf, type Enough, lateWhy } from '../answers.ts'
 import { type Holder, type LeaseSeen, parseLease, readLease } from './commands.ts'
@@ -44,7 +44,7 @@ async function readLeaseOn({ remote, dir }: LeasePlace, signal?: AbortSignal): P
     const why = outcome.kind === 'unknown' ? outcome.message : `${host}: ${outcome.stderr.trim()}`
     return { host, seen: null, why }
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError)) throw thrown
+    rethrowUnless(thrown)
     return { host, seen: null, why: thrown.message }
   }
 }

@@ -1,7 +1,7 @@
 // A node's home that lies in no volume is deleted with its container. evha moves such a home into the project's folder.
 import { posix } from 'node:path'
 import { changes, reads, sh } from '../../base/command.ts'
-import { blocked, EvhaError } from '../../base/errors.ts'
+import { blocked, EvhaError, rethrowUnless } from '../../base/errors.ts'
 import { quote, quoteAll } from '../../base/quote.ts'
 import {
   type Container,
@@ -58,7 +58,7 @@ export async function saveHome(
   const copy = savedHome(container)
   const mounts = [...container.mounts, { source: copy, destination: home }]
   await foresee({ ...container, mounts }).catch((thrown: unknown) => {
-    if (!(thrown instanceof EvhaError) || thrown.kind !== 'blocked') throw thrown
+    rethrowUnless(thrown, 'blocked')
     const first = thrown instanceof WrongMounts ? [notYetUp, intoVolume(container, home)] : [notYetUp]
     throw blocked(`${message}. evha has not saved it: ${thrown.message}`, [...first, thrown.hint].join('; '))
   })

@@ -1,5 +1,5 @@
 import { reads } from '../../base/command.ts'
-import { EvhaError } from '../../base/errors.ts'
+import { rethrowUnless } from '../../base/errors.ts'
 import { inspectCluster } from '../../check/inspect/cluster.ts'
 import { isSettledCluster } from '../../check/inspect/settled.ts'
 import { ifKnown } from '../../check/measured.ts'
@@ -247,7 +247,7 @@ async function whyNoLogin({ spec, remote }: Host): Promise<Finding | null> {
     await remote.run(reads('log in', ['true']))
     return null
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError)) throw thrown
+    rethrowUnless(thrown)
     const { host: to, port, user } = spec.ssh
     const login = `a login as ${user ?? 'the user of your ssh configuration'} to ${to}${port === undefined ? '' : `, port ${port}`}`
     return blocks(

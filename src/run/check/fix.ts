@@ -1,5 +1,5 @@
 import { changes } from '../../base/command.ts'
-import { EvhaError } from '../../base/errors.ts'
+import { rethrowUnless } from '../../base/errors.ts'
 import { renderRedacted } from '../../remote/render.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { loadRunbook } from '../../runbook/load.ts'
@@ -71,7 +71,7 @@ async function whyNotDone({ remote }: Host, { commands, stdin }: Fix): Promise<s
       if (ended.kind === 'unknown') return `not known whether this worked: ${ended.message}`
       if (ended.exitCode !== 0) return ended.stderr.trim() || `exit ${ended.exitCode ?? ended.signal}`
     } catch (thrown) {
-      if (!(thrown instanceof EvhaError)) throw thrown
+      rethrowUnless(thrown)
       return thrown.message
     }
   }

@@ -1,4 +1,4 @@
-import { EvhaError, failureOf, usage } from '../../base/errors.ts'
+import { EvhaError, failureOf, rethrowUnless, usage } from '../../base/errors.ts'
 import { whoDrives } from '../../host/who.ts'
 import { clearControl } from '../../journal/control.ts'
 import { isDriven } from '../../journal/lock.ts'
@@ -241,7 +241,7 @@ async function withHosts(
     const seen = touchesHosts(run) ? await askHosts(run.runbook, hosts, options.stopNow, options.world) : null
     if (seen !== null)
       tell(`seen just now: ${seen.says}${seen.by === 'nobody' ? `; ${followsAlone(run)}` : ''}`)
-    if (!(error instanceof EvhaError) || error.kind !== 'unreachable') throw error
+    rethrowUnless(error, 'unreachable')
     const failure = await withWayOut(failureOf(error), run, hosts)
     if (isAbort && isSuspendable(run.procedure) && touchesHosts(run))
       return await suspend(run, hosts, failure, options)

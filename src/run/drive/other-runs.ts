@@ -1,4 +1,4 @@
-import { EvhaError, usage } from '../../base/errors.ts'
+import { rethrowUnless, usage } from '../../base/errors.ts'
 import { isSuspended, markPutAway, type PutAway, putAwayMark } from '../../journal/put-away.ts'
 import { findRun, listRuns, type RunFiles } from '../../journal/runs.ts'
 import { viewOf } from '../../machine/decider.ts'
@@ -37,7 +37,7 @@ function unfinished(files: RunFiles): Unfinished | null {
     const awaitsFinish = isCommitted && outcome?.went === 'well' && gate !== null
     return { files, says, end: isCommitted ? 'rollback' : 'abort', awaitsFinish, rank }
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError)) throw thrown
+    rethrowUnless(thrown)
     return { files, says: thrown.message, end: 'abort', awaitsFinish: false, rank: undefined }
   }
 }

@@ -1,4 +1,4 @@
-import { EvhaError } from '../../base/errors.ts'
+import { EvhaError, rethrowUnless } from '../../base/errors.ts'
 import type { Enough } from '../../journal/answers.ts'
 import { type Copy, chooseCopy, epochOf, sharedLines } from '../../journal/copies/choose.ts'
 import { listCopies } from '../../journal/copies/commands.ts'
@@ -70,8 +70,8 @@ export async function runsOn({ spec, remote }: Host): Promise<string[]> {
       ? outcome.stdout.split('\n').filter(Boolean)
       : []
   } catch (thrown) {
-    if (thrown instanceof EvhaError) return []
-    throw thrown
+    rethrowUnless(thrown)
+    return []
   }
 }
 
@@ -88,8 +88,8 @@ export const enoughFor = (
     try {
       return chosenOf(read, here, runbook, isAbort) !== null
     } catch (thrown) {
-      if (thrown instanceof EvhaError) return false
-      throw thrown
+      rethrowUnless(thrown)
+      return false
     }
   },
 })

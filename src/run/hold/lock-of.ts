@@ -1,4 +1,4 @@
-import { EvhaError, usage } from '../../base/errors.ts'
+import { EvhaError, rethrowUnless, usage } from '../../base/errors.ts'
 import { chooseCopy } from '../../journal/copies/choose.ts'
 import { type Holder, leaseDir, releaseLease } from '../../journal/lease/commands.ts'
 import { isOver, type LeaseOn, leaseSeconds, readLeases, standingOf } from '../../journal/lease/standing.ts'
@@ -155,7 +155,7 @@ async function whereItStands(
     const step = procedureIn(records).steps[name ?? '']
     return { says, unfinished: step !== undefined && 'irreversible' in step ? name : null }
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError)) throw thrown
+    rethrowUnless(thrown)
     return { says: thrown.message, unfinished: null }
   }
 }

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { reads, sh } from '../../base/command.ts'
-import { blocked, EvhaError, failureOf, usage } from '../../base/errors.ts'
+import { blocked, failureOf, rethrowUnless, usage } from '../../base/errors.ts'
 import { whoDrives } from '../../host/who.ts'
 import { releaseLock, takeLock } from '../../journal/lock.ts'
 import { isSuspended, markPutAway, putAwayMark } from '../../journal/put-away.ts'
@@ -80,7 +80,7 @@ async function askAll(
     doors = await openHosts(runbook, () => undefined, passphraseOf)
   } catch (thrown) {
     // The keys may be gone with the hosts, as in a lab.
-    if (!(thrown instanceof EvhaError)) throw thrown
+    rethrowUnless(thrown)
     return runbook.nodes.map(({ name }) => ({ host: name, holds: null, why: thrown.message }))
   }
   const hosts = await Promise.all(doors.map((host) => heldOn(host, run)))
@@ -126,7 +126,7 @@ function refuseFinished(files: RunFiles, stateDir: string): void {
   try {
     isFinal = viewOf(snapshotOf(readRun(files))).final
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError)) throw thrown
+    rethrowUnless(thrown)
   }
   if (isFinal)
     throw usage(

@@ -1,4 +1,4 @@
-import { blocked, EvhaError, failureOf } from '../../base/errors.ts'
+import { blocked, EvhaError, failureOf, rethrowUnless } from '../../base/errors.ts'
 import { isInContainer } from '../../check/preflight/starters/starter-findings.ts'
 import type { HostProcess } from '../../check/preflight/starters/starters.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
@@ -140,7 +140,7 @@ async function plainCommand(at: NamedHost, { name, mainPid }: LoadedUnit, unit: 
       'while the node runs, evha init --yes takes the paths from its process; or write them into ExecStart',
     )
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError) || thrown.kind !== 'blocked') throw thrown
+    rethrowUnless(thrown, 'blocked')
     const processes = nodeProcessesIn(await heard(at, findProcesses()))
     const process = processes.find(({ pid, cgroup }) => pid === mainPid || isOfUnit(cgroup, name))
     throw process === undefined ? thrown : new StartedOtherwise(thrown, process, at.typed)

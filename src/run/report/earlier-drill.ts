@@ -1,4 +1,4 @@
-import { EvhaError } from '../../base/errors.ts'
+import { rethrowUnless } from '../../base/errors.ts'
 import { listRuns } from '../../journal/runs.ts'
 import type { AskedDrill, DrillRound } from '../../steps/drill/facts.ts'
 import type { Report } from '../api.ts'
@@ -39,7 +39,7 @@ function readOrNull(files: Parameters<typeof readRun>[0]): StoredRun | null {
   try {
     return readRun(files)
   } catch (thrown) {
-    if (thrown instanceof EvhaError) return null
-    throw thrown
+    rethrowUnless(thrown)
+    return null
   }
 }

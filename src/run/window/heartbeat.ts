@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import type { Command } from '../../base/command.ts'
-import { EvhaError } from '../../base/errors.ts'
+import { rethrowUnless } from '../../base/errors.ts'
 import type { Remote } from '../../remote/remote.ts'
 import type { Clock } from '../clock.ts'
 
@@ -78,8 +78,8 @@ export class Heartbeat {
       if (outcome.kind === 'unknown' || outcome.exitCode !== 0) return null
       return outcome.stdout.split('\n')[0] ?? ''
     } catch (thrown) {
-      if (thrown instanceof EvhaError) return null
-      throw thrown
+      rethrowUnless(thrown)
+      return null
     }
   }
 

@@ -1,4 +1,4 @@
-import { EvhaError } from '../../base/errors.ts'
+import { rethrowUnless } from '../../base/errors.ts'
 import { answeringPeer } from '../../check/preflight/answering-peer.ts'
 import { daFindings } from '../../check/preflight/da-findings.ts'
 import { besideUnits, inspectHosts, seenFindings, unitFindings } from '../../check/preflight/inspect-hosts.ts'
@@ -171,7 +171,7 @@ function configOf(files: SourceFiles): NodeConfig | null {
   try {
     return effectiveConfig(files)
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError) || thrown.kind !== 'blocked') throw thrown
+    rethrowUnless(thrown, 'blocked')
     return null
   }
 }

@@ -1,5 +1,5 @@
 import { reads, sh } from '../../base/command.ts'
-import { EvhaError } from '../../base/errors.ts'
+import { rethrowIfStopped, rethrowUnless } from '../../base/errors.ts'
 import { highest, progressOf } from '../../chain/da/progress.ts'
 import { hasLostItsPlace } from '../../chain/da/stalls.ts'
 import { firstOther } from '../../chain/first-other.ts'
@@ -140,7 +140,7 @@ export async function damagedConfig(
     const damage = files.configText.trim() === '' ? null : await configDamageOf(context, host, files)
     return damage === null ? null : { files, damage }
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError) || !['failed', 'blocked', 'usage'].includes(thrown.kind)) throw thrown
+    rethrowUnless(thrown, 'failed', 'blocked', 'usage')
     return null
   }
 }
@@ -180,7 +180,7 @@ async function comesIn(context: RepairContext, host: Host, found: RepairFacts['c
     return true
   } catch (thrown) {
     // The other looks find the reason.
-    if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
+    rethrowIfStopped(thrown, context.signal)
     return false
   }
 }

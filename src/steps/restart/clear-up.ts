@@ -1,4 +1,4 @@
-import { EvhaError } from '../../base/errors.ts'
+import { rethrowIfStopped } from '../../base/errors.ts'
 import { isIn, probeMember } from '../../cluster/members.ts'
 import { runOk, until } from '../../step/run-command.ts'
 import { done, type Host, type Step, type StepContext } from '../../step/step.ts'
@@ -37,7 +37,7 @@ async function clear(context: StepContext<RestartFacts>, host: Host): Promise<re
     const kept = await runOk(context, host, removeUnused(host.spec))
     return kept.split('\n').flatMap((path) => (path === '' ? [] : [`${name}: ${path}, as it was before`]))
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError) || context.signal.aborted) throw thrown
+    rethrowIfStopped(thrown, context.signal)
     const installed = newFiles(host.spec).map(({ next }) => next)
     return [`${name} did not answer: ${installed.join(' and ')} may still be there; nothing reads them`]
   }

@@ -1,4 +1,4 @@
-import { EvhaError } from '../../../base/errors.ts'
+import { rethrowIfStopped, rethrowUnless } from '../../../base/errors.ts'
 import { heightOf } from '../../../chain/head.ts'
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
 import { permitDirs } from '../../../host/fence/permits.ts'
@@ -94,7 +94,7 @@ async function partOf(context: StepContext, host: Host): Promise<NodeRole> {
     if (raft.enable) return 'votes'
     return aggregator ? 'signs' : 'follows'
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError) || thrown.kind === 'interrupted') throw thrown
+    rethrowIfStopped(thrown)
     return 'unclear'
   }
 }
@@ -105,8 +105,7 @@ async function otherRun(context: StepContext): Promise<Finding | null> {
     await refuseOtherRun(context)
     return null
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError) || (thrown.kind !== 'locked' && thrown.kind !== 'blocked'))
-      throw thrown
+    rethrowUnless(thrown, 'locked', 'blocked')
     const { name } = context.source.spec
     return blocks(
       'other-run',

@@ -1,6 +1,6 @@
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { EvhaError, failureOf } from '../../../base/errors.ts'
+import { EvhaError, failureOf, rethrowUnless } from '../../../base/errors.ts'
 import { quoteAll } from '../../../base/quote.ts'
 import type { InitResult } from '../../../run/init/init.ts'
 import type { InitOptions } from '../../../run/init/init-draft.ts'
@@ -27,7 +27,7 @@ export async function inspectedHosts(
     try {
       return await look(asked)
     } catch (thrown) {
-      if (!(thrown instanceof EvhaError)) throw thrown
+      rethrowUnless(thrown)
       const host = thrown instanceof StartedOtherwise ? thrown.host : asked.source
       const mayAttach =
         !attached.has(host) && (thrown instanceof InContainer || thrown instanceof StartedOtherwise)

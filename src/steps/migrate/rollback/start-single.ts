@@ -1,4 +1,4 @@
-import { EvhaError } from '../../../base/errors.ts'
+import { rethrowUnless } from '../../../base/errors.ts'
 import { downtimeAfter } from '../../../chain/downtime.ts'
 import { lazyMs, lazyWords } from '../../../chain/lazy.ts'
 import { helpersLeft } from '../../../cluster/member/helpers.ts'
@@ -74,7 +74,7 @@ async function ownFilesAgain(context: MigrationContext, peer: Host): Promise<voi
     await runOk(context, peer, bringOwnFiles(peer.spec))
     await runOk(context, peer, reloadUnits())
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError)) throw thrown
+    rethrowUnless(thrown)
     context.tell(`${thrown.message}; its own old files are in ${beforeDir(peer.spec)}`)
   }
 }

@@ -1,5 +1,5 @@
 import { type Command, script } from '../../../base/command.ts'
-import { EvhaError } from '../../../base/errors.ts'
+import { rethrowUnless } from '../../../base/errors.ts'
 import { onReachable } from '../../../cluster/reach.ts'
 import { stopForGood } from '../../../cluster/stop.ts'
 import {
@@ -74,7 +74,7 @@ async function endKeepers(context: MigrationContext): Promise<void> {
       await runOk(context, peer, disarmDeadMan(peer.spec, keyOf(context), 'nothing'))
       left -= 1
     } catch (thrown) {
-      if (!(thrown instanceof EvhaError) || thrown.kind !== 'unreachable') throw thrown
+      rethrowUnless(thrown, 'unreachable')
     }
   }
   if (left > 0) throw stuck('too few peers answer; the others could be a running quorum')

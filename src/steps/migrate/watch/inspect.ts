@@ -1,4 +1,4 @@
-import { EvhaError } from '../../../base/errors.ts'
+import { rethrowUnless } from '../../../base/errors.ts'
 import { daOf, signedHeaders } from '../../../chain/da/headers.ts'
 import { heightOf } from '../../../chain/head.ts'
 import { answersInOrder } from '../../../chain/in-order.ts'
@@ -50,8 +50,8 @@ export class ChainInspection {
   async round(context: MigrationContext): Promise<void> {
     this.#daReading ??= this.#readDa(context)
       .catch((thrown: unknown) => {
-        if (thrown instanceof EvhaError) return false
-        throw thrown
+        rethrowUnless(thrown)
+        return false
       })
       .then((isRead) => {
         this.#daRead = isRead
@@ -135,7 +135,7 @@ async function orSilent(look: () => Promise<void>): Promise<void> {
   try {
     await look()
   } catch (thrown) {
-    if (!(thrown instanceof EvhaError)) throw thrown
+    rethrowUnless(thrown)
   }
 }
 
