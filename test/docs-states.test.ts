@@ -15,6 +15,12 @@ test('the page on states matches the machine', () => {
   expect(readFileSync(page, 'utf8')).toBe(text)
 })
 
+test('ARCHITECTURE.md begins with the overview of that page', () => {
+  const firstDiagram = (markdown: string) => /```mermaid\n[^`]*```/.exec(markdown)?.[0]
+  expect(firstDiagram(text)).toContain('gate_commit ==> commit')
+  expect(firstDiagram(readFileSync(join(page, '../../../ARCHITECTURE.md'), 'utf8'))).toBe(firstDiagram(text))
+})
+
 const id = (path: string) => `s_${path.replaceAll('.', '_')}`
 
 test('every state is drawn in exactly one phase, and every edge from it once', () => {
@@ -31,7 +37,7 @@ test('every state is drawn in exactly one phase, and every edge from it once', (
 })
 
 test('an edge that cannot be undone is drawn thick, and says what is given up', () => {
-  const thick = text.split('\n').filter((line) => line.includes('==>'))
+  const thick = text.split('\n').filter((line) => line.includes('==>|'))
   const irreversible = edges(migrateMachine).filter((edge) => edge.irreversible !== null)
   expect(thick).toHaveLength(irreversible.length)
   for (const { from, to } of irreversible)

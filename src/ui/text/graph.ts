@@ -1,5 +1,6 @@
 import type { Phase } from '../../machine/context.ts'
 import type { Edge, StateFacts } from '../../machine/graph.ts'
+import { overviewDiagram } from './overview.ts'
 
 /** The machine as data. */
 export interface Graph {
@@ -31,6 +32,13 @@ export function graphPage(graph: Graph): string {
 
 \`evha graph\` makes this page from the state machine. A thick edge leads through a gate; its label names what cannot be undone afterwards.
 States of another phase have only their name. The page leaves out \`RETRY\`, \`RESUME\` and \`failed\` if the run stays in its state: \`evha resume\` tries again.
+
+## Overview
+
+Hexagons are gates. Dotted edges are \`evha abort\` and \`evha rollback\`.
+
+\`\`\`mermaid
+${overviewDiagram(graph.states, graph.edges)}\`\`\`
 
 ${parts.join('\n')}`
 }

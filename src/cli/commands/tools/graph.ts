@@ -12,7 +12,7 @@ import type { Act } from '../../result.ts'
 /** `evha graph` */
 export function addGraph(program: Command, act: Act): void {
   explain(program.command('graph'), 'the states of a run and their transitions, as Mermaid diagrams', [
-    ['evha graph > states.md', 'Markdown, one diagram a phase'],
+    ['evha graph > states.md', 'Markdown: an overview, and one diagram a phase'],
     ['evha graph --phase window', 'the diagram of one phase alone'],
     ['evha graph restart', 'the states of a restart'],
     ['evha graph --json', 'states and edges for a program'],
