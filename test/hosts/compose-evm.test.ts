@@ -78,8 +78,23 @@ composeTest(
         expect(await leader()).toMatch(/^node-[23]$/)
         await fullNodeFollows(hosts)
         await allIncluded()
+        expect(signedTwice(hosts)).toEqual([])
+      },
+      { compose: true, evm: true, evhaMs: 400_000 },
+    ),
+)
 
-        // A client that evha has installed comes back with its host.
+composeTest(
+  'a client that evha has installed comes back after a power cut, and repair installs it on a new machine',
+  { tags: 'shard-6' },
+  () =>
+    withHosts(
+      3,
+      async (hosts) => {
+        await writeRunbook(hosts, '--yes')
+        const made = await migrate(hosts, 'cutover', 'commit', 'finish')
+        expect(made.code, made.stderr).toBe(0)
+
         await hosts.fault('kill', 'node-3')
         await hosts.fault('boot', 'node-3')
         await until('node-3', async () => (await hosts.evha('check', hosts.runbook)).code === 0 || undefined)

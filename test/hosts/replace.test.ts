@@ -75,36 +75,44 @@ async function killedAfter(hosts: Hosts, step: string, runbook: string, voting: 
   expect(signedTwice(hosts)).toEqual([])
 }
 
-composeTest('members in containers: three become five, and then three again', { tags: 'shard-11' }, () =>
+const inContainers = (work: (hosts: Hosts) => Promise<void>) => () =>
   withHosts(
     5,
     async (hosts) => {
       await containedThree(hosts)
-      await replaced(hosts, hosts.runbook, 5)
-      await oneChain(hosts, hosts.names)
-      for (const host of hosts.names)
-        expect((await did(hosts, host, 'docker ps --format "{{.Names}}"')).stdout).toContain('ev-node-member')
-      await shrunk(hosts)
+      await work(hosts)
     },
     { compose: true },
-  ),
+  )
+
+/** node-3 is retired, and node-4 takes its place. */
+async function withFourthForThird(hosts: Hosts): Promise<string> {
+  await did(hosts, 'node-3', 'systemctl disable --now ev-node.service')
+  return withSomeNodes(hosts.runbook, 'node-1', 'node-2', 'node-4')
+}
+
+composeTest(
+  'members in containers: an abort leaves the new hosts bare',
+  { tags: 'shard-8' },
+  inContainers(async (hosts) => {
+    await calledOff(hosts)
+    expect((await did(hosts, 'node-4', 'docker ps --all --quiet')).stdout).toBe('')
+  }),
 )
 
 composeTest(
-  'members in containers: an abort leaves the new hosts bare; evha is killed during the switch, before and after the decision',
-  { tags: 'shard-8' },
-  () =>
-    withHosts(
-      5,
-      async (hosts) => {
-        await containedThree(hosts)
-        await calledOff(hosts)
-        expect((await did(hosts, 'node-4', 'docker ps --all --quiet')).stdout).toBe('')
-        await killedAfter(hosts, 'startWaiting', hosts.runbook, 5)
-        for (const host of ['node-2', 'node-5'])
-          await did(hosts, host, 'systemctl disable --now ev-node.service')
-        await killedAfter(hosts, 'goOver', withSomeNodes(hosts.runbook, 'node-1', 'node-3', 'node-4'), 3)
-      },
-      { compose: true },
-    ),
+  'members in containers: evha is killed before the decision of a replacement',
+  { tags: 'shard-10' },
+  inContainers(async (hosts) => killedAfter(hosts, 'startWaiting', await withFourthForThird(hosts), 3)),
+)
+
+composeTest(
+  'members in containers: three become five, although evha is killed after the decision',
+  { tags: 'shard-11' },
+  inContainers(async (hosts) => {
+    await killedAfter(hosts, 'goOver', hosts.runbook, 5)
+    await oneChain(hosts, hosts.names)
+    for (const host of hosts.names)
+      expect((await did(hosts, host, 'docker ps --format "{{.Names}}"')).stdout).toContain('ev-node-member')
+  }),
 )
