@@ -12,7 +12,7 @@ interface Box {
 export function overviewDiagram(states: readonly StateFacts[], edges: readonly Edge[]): string {
   const stateAt = (path: string | null) => states.find((state) => state.path === path)
   const boxes: Box[] = []
-  const boxOf = new Map<string, Box>()
+  const boxOf = new Map<StateFacts, Box>()
   const onwards = new Set<string>()
   const back = new Set<string>()
 
@@ -24,7 +24,7 @@ export function overviewDiagram(states: readonly StateFacts[], edges: readonly E
     if (!continues) boxes.push(box)
     if (!continues && before !== undefined)
       onwards.add(`${idOf(before)} ${before.first.phase === 'gate' ? '==>' : '-->'} ${idOf(box)}`)
-    boxOf.set(state.path, box)
+    boxOf.set(state, box)
     return box
   }
 
@@ -33,11 +33,11 @@ export function overviewDiagram(states: readonly StateFacts[], edges: readonly E
   for (const { from, event, to } of edges) {
     const [left, target] = [way.find(({ path }) => path === from), stateAt(to)]
     if (left === undefined || target === undefined || target.final || !waysBack.includes(event)) continue
-    const known = boxOf.get(target.path)
+    const known = boxOf.get(target)
     const box = known ?? place(target)
     const approved = stateAt(edges.find((edge) => edge.from === to && edge.event === 'APPROVE')?.to ?? null)
     if (known === undefined && approved !== undefined) place(approved, box)
-    back.add(`${idOf(boxOf.get(from) ?? box)} -.-> ${idOf(box)}`)
+    back.add(`${idOf(boxOf.get(left) ?? box)} -.-> ${idOf(box)}`)
   }
   const drawn = boxes.map((box) =>
     box.first.phase === 'gate' ? `${idOf(box)}{{${box.name}}}` : `${idOf(box)}[${box.name}]`,
