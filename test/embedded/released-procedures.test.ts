@@ -1,18 +1,18 @@
-// Today's evha finishes a run of each procedure that the second release left at its gate. The runs of one test follow
+// Today's evha finishes a run of each procedure that a release left at its gate. The runs of one test follow
 // each other on one lab, so the released evha also works on hosts that today's has changed, and the other way round.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
 import { withSomeNodes } from '../some-nodes.ts'
 import { nextBlock } from './chain.ts'
-import { confirm, type Lab, withLab } from './lab.ts'
+import { confirm, does, type Lab, withLab } from './lab.ts'
 import { hasReleased, type Released, releasedEvha, releases } from './released-evha.ts'
 
-describe.skipIf(!hasReleased(releases.second))(
-  `a run that ${releases.second} left at a gate is finished`,
-  () => {
+describe.skipIf(!hasReleased(releases.third)).each([releases.second, releases.third])(
+  'a run that %s left at a gate is finished',
+  (commit) => {
     let released: Released
     beforeAll(async () => {
-      released = await releasedEvha(releases.second)
+      released = await releasedEvha(commit)
     })
     afterAll(() => released.remove())
 
@@ -31,7 +31,7 @@ describe.skipIf(!hasReleased(releases.second))(
       return report
     }
 
-    test('migrate, restart, drill and repair', { tags: 'shard-5' }, () =>
+    test('migrate, restart, drill, repair, and recover where the release has it', { tags: 'shard-5' }, () =>
       withLab(3, async (lab) => {
         const migrated = await finished(lab, ['cutover', 'commit', 'finish'], 'migrate', lab.runbook)
         expect(migrated).toMatchObject({ outcome: 'migrated', nodesVoting: 3 })
@@ -45,6 +45,11 @@ describe.skipIf(!hasReleased(releases.second))(
         expect(lost.code, lost.stderr).toBe(0)
         const repaired = await finished(lab, ['repair'], 'repair', lab.runbook, 'node-3')
         expect(repaired).toMatchObject({ outcome: 'repaired', nodesVoting: 3 })
+        if (commit === releases.second) return
+        for (const name of ['node-2', 'node-3']) await does(lab, name, 'systemctl stop ev-node.service')
+        expect(await finished(lab, ['recover'], 'recover', lab.runbook)).toMatchObject({
+          outcome: 'recovered',
+        })
       }),
     )
 
