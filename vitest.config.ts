@@ -15,7 +15,7 @@ const shards = 13
 const tags = Array.from({ length: shards }, (_, k) => ({ name: `shard-${k + 1}`, timeout: 600_000 }))
 
 /**
- * `script/test` answers within five minutes. It leaves to `script/test all` the simulation, what holds the stand-in node to itself, and the
+ * `script/test` answers in five to ten minutes. It leaves to `script/test all` the simulation, what holds the stand-in node to itself, and the
  * files that take ten seconds and more.
  */
 const notAtFirst =
