@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
 import { readGenesis } from '../evnode/genesis.ts'
-import { runOk } from '../step/run-command.ts'
+import { runExact } from '../step/run-command.ts'
 import type { Host, StepContext } from '../step/step.ts'
 import { readFile } from './files/files.ts'
 import { type NodeFiles, readNodeFiles } from './systemd/started-node.ts'
@@ -14,7 +14,7 @@ export interface SourceFiles extends NodeFiles {
 export async function readSourceFiles(context: StepContext, source: Host): Promise<SourceFiles> {
   const [node, genesisText] = await Promise.all([
     readNodeFiles(context, source),
-    runOk(context, source, readFile(genesisPath(source.spec))),
+    runExact(context, source, readFile(genesisPath(source.spec))),
   ])
   return { ...node, genesisText }
 }

@@ -27,8 +27,16 @@ const hasRun = ({ run }: Pick<CommonContext, 'run'>) => run !== ''
 
 /** Runs a command that must exit 0; returns its output without the last newline. */
 export async function runOk(context: CommonContext, host: Host, command: Command): Promise<string> {
-  const finished = await runCommand(context, host, command)
-  if (finished.exitCode === 0) return finished.stdout.replace(/\n$/, '')
+  return exactOutput(context, host, command, await runCommand(context, host, command)).replace(/\n$/, '')
+}
+
+/** The same with the last newline, for a file whose copy must have the same digest. */
+export async function runExact(context: CommonContext, host: Host, command: Command): Promise<string> {
+  return exactOutput(context, host, command, await runCommand(context, host, command))
+}
+
+function exactOutput(context: CommonContext, host: Host, command: Command, finished: Finished): string {
+  if (finished.exitCode === 0) return finished.stdout
   const said = whyIn(finished.stderr.trim() || finished.stdout)
   throw new EvhaError({
     kind: 'failed',
