@@ -19,12 +19,17 @@ const silentMs = 35_000
  */
 const stallMs = 40_000
 
+/** The running process and the one before it, which has the reason for its exit. */
+const invocationsMax = 2
+
 interface MemberProgress {
   height: number
   /** When its head last rose, or when it was first seen or restarted. */
   roseMs: number
   /** When its unit stopped being active; null while it is active. */
   downSinceMs: number | null
+  /** Its last processes since its head rose or it was restarted, oldest first. */
+  invocations: readonly string[]
   cures: number
   why: string
   /** The last error of its process before the latest restart. */
@@ -98,7 +103,15 @@ export class Healer {
     const { name } = host.spec
     const known = this.#members.get(name)
     if (known !== undefined) return known
-    const first = { height: 0, roseMs: this.#context.now(), downSinceMs: null, cures: 0, why: '', words: '' }
+    const first = {
+      height: 0,
+      roseMs: this.#context.now(),
+      downSinceMs: null,
+      invocations: [],
+      cures: 0,
+      why: '',
+      words: '',
+    }
     this.#members.set(name, first)
     return first
   }
@@ -109,7 +122,11 @@ export class Healer {
     if ((seen.height ?? 0) > one.height) {
       one.height = seen.height ?? 0
       one.roseMs = nowMs
+      one.invocations = []
     }
+    const invocation = seen.unit?.invocation ?? ''
+    if (invocation !== '' && invocation !== one.invocations.at(-1))
+      one.invocations = [...one.invocations, invocation].slice(-invocationsMax)
     one.downSinceMs = seen.unit?.active === 'active' ? null : (one.downSinceMs ?? nowMs)
     one.why = explainStatus(seen, 'heal')
   }
@@ -149,14 +166,14 @@ export class Healer {
 
   async #cure(seen: MemberStatus): Promise<void> {
     const context = this.#context
-    const { host, unit } = seen
+    const { host } = seen
     const one = this.#of(seen)
     one.cures += 1
-    const isDown = unit !== null && seen.reason === 'unitNotRunning'
-    const words = isDown ? await readLastFatalError(context, host, [unit.invocation]) : ''
-    // Without last words in the journal, a member that is down after its first restart is taken for one that can never
-    // join.
-    const isNeverIn = words === '' ? isDown && one.cures > 1 : memberNeverIn(words)
+    // A member that exits at every start may be running at this moment.
+    const exits = seen.reason === 'unitNotRunning' || one.invocations.length > 1
+    const words = exits ? await readLastFatalError(context, host, one.invocations) : ''
+    // Without last words in the journal, a member that exits after its first restart is taken for one that can never join.
+    const isNeverIn = words === '' ? exits && one.cures > 1 : memberNeverIn(words)
     one.words = words
     context.tell(
       `${host.spec.name}: ${one.why || 'it leads and makes no block'}; ${isNeverIn ? 'evha makes a new Raft directory and starts it' : 'it is restarted'} (${one.cures} of ${curesMax})`,
@@ -166,6 +183,7 @@ export class Healer {
     await runOk(context, host, startAgain(host.spec.unit))
     one.roseMs = context.now()
     one.downSinceMs = null
+    one.invocations = []
   }
 }
 
