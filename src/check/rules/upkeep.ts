@@ -166,10 +166,10 @@ function guardFindings({ spec, guardDrift, damage }: MemberSettings): Finding[] 
   ]
 }
 
-/** The fix of a missing or outdated guard also starts it. */
+/** A member without the guard's drop-in signs without a guard, and has its own finding. */
 function stoppedGuard({ spec, guardDrift, isGuardStopped }: MemberSettings): Finding[] {
-  if (!isGuardStopped || guardDrift !== null) return []
-  const { guard } = guardFiles(spec)
+  const { guard, dropIn } = guardFiles(spec)
+  if (!isGuardStopped || guardDrift === dropIn) return []
   return [
     {
       ...blocks(
