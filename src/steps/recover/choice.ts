@@ -22,12 +22,18 @@ export interface Known {
 const otherBranch =
   'evha would continue the first branch; for another one, power off the hosts of those before it and give them to --lost'
 
-const fromRaftLogs =
-  'only a Raft log has that block, and this way loses none: `evha abort`, then `evha check RUNBOOK --fix`. That installs the guard, and the members take the blocks from their Raft logs'
+/** Members take a block from their Raft logs only when they are a quorum. */
+const wayToRaftLog = (hasQuorum: boolean): Omit<Unseen, 'what'> =>
+  hasQuorum
+    ? {
+        cure: 'only a Raft log has that block, and this way loses none: `evha abort`, then `evha check RUNBOOK --fix`. That installs the guard, and the members take the blocks from their Raft logs',
+        isOtherWay: true,
+      }
+    : { cure: 'only a Raft log has that block here, and a lost member may have served it: bring one back' }
 
 /** The store from which the chain continues, and what the operator must be asked first. */
 export function chosenAmong(
-  context: Pick<NodesContext, 'source'>,
+  context: Pick<NodesContext, 'source' | 'quorum'>,
   known: Known,
 ): Pick<Ranked, 'ranked' | 'unseen'> {
   const { answers, all, published, caught } = known
@@ -53,7 +59,7 @@ export function chosenAmong(
       ...branches.map((what) => ({ what, cure: otherBranch })),
       ...(recomputed === undefined || recomputed.refused === '' ? [] : [unfollowable(recomputed)]),
       ...known.unseen,
-      ...unseen.map((one) => (isInRaftLog ? { ...one, cure: fromRaftLogs, isOtherWay: true } : one)),
+      ...unseen.map((one) => (isInRaftLog ? { ...one, ...wayToRaftLog(all.length >= context.quorum) } : one)),
     ],
   }
 }

@@ -14,7 +14,10 @@ function chosen(stores: readonly number[], raftLog: number, more: Partial<Known>
     }),
   )
   const source = all[0]?.host as Host
-  return chosenAmong({ source }, { answers: all, all, published: [], unseen: [], caught: undefined, ...more })
+  return chosenAmong(
+    { source, quorum: 2 },
+    { answers: all, all, published: [], unseen: [], caught: undefined, ...more },
+  )
 }
 
 test('after a fork the compared store continues, not the highest, and the operator is asked', () => {
@@ -47,6 +50,10 @@ test('a state that was computed again counts as far as it has come', () => {
 test('the guard is the way to a block that only Raft logs have', () => {
   expect(chosen([20, 19], 23).unseen).toMatchObject([
     { cure: expect.stringMatching(/evha abort.*evha check RUNBOOK --fix/) },
+  ])
+  // One member of three takes no block from its log.
+  expect(chosen([20], 23).unseen).toEqual([
+    { what: expect.any(String), cure: expect.stringMatching(/bring one back$/) },
   ])
   expect(chosen([20, 19], 23, { published: [{ by: 'DA', height: 23 }] }).unseen).toMatchObject([
     { cure: expect.stringContaining('bring back') },
