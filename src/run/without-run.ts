@@ -5,7 +5,7 @@ import type { LoadedRunbook } from '../runbook/load.ts'
 import type { Host, StepContext } from '../step/step.ts'
 import { inputOf } from './drive/rebuild.ts'
 import { ofNoRun, stepContext } from './drive/step-context.ts'
-import { closeHosts, openHosts, withOtherHosts } from './hosts.ts'
+import { closeHosts, withOtherHosts } from './hosts.ts'
 import { realWorld, type World } from './world.ts'
 
 /** Connects to the hosts of a runbook for work that belongs to no run, and closes the connections after it. */
@@ -14,7 +14,7 @@ export async function withoutRun<T>(
   { ask, signal }: { readonly ask: PassphraseOf | undefined; readonly signal?: AbortSignal },
   work: (context: StepContext) => Promise<T>,
 ): Promise<T> {
-  const hosts = await openHosts(withOtherHosts(runbook), () => undefined, ask)
+  const hosts = await realWorld.openHosts(withOtherHosts(runbook), () => undefined, ask)
   try {
     return await work(contextWithoutRun(runbook, hosts, signal === undefined ? {} : { signal }))
   } finally {

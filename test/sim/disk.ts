@@ -70,6 +70,8 @@ interface Handle {
   readonly file: File
   readonly path: string
   readonly watcher: Watcher
+  /** Where the next read begins. */
+  position: number
 }
 
 const root = '/evha-simulated/'
@@ -145,7 +147,7 @@ function opened({ disk, watcher, path }: Place, flags: number | string): number 
   } else if (exclusive) throw failing('EEXIST', path)
   else if (typeof flags === 'string' && flags.startsWith('w')) file.size = 0
   const handle = nextHandle++
-  handles.set(handle, { disk, file, path, watcher })
+  handles.set(handle, { disk, file, path, watcher, position: 0 })
   return handle
 }
 
@@ -257,6 +259,12 @@ const byHandle: { readonly [name: string]: (handle: Handle, ...args: unknown[]) 
         ? bytes.subarray(offset, offset + ((length as number | undefined) ?? bytes.length))
         : bytes,
     )
+  },
+  readSync: (handle, into, offset, length) => {
+    const end = Math.min(handle.file.size, handle.position + (length as number))
+    const count = handle.file.bytes.copy(into as Buffer, offset as number, handle.position, end)
+    handle.position = end
+    return count
   },
   fsyncSync: ({ file, path, watcher }) => {
     if (watcher.dead) throw new Gone()

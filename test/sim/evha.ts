@@ -297,9 +297,11 @@ export class Evha implements Watcher {
               nextProposerAddress: sim.chain.proposer,
             })),
           block: async (height) => {
-            const answer = await asked(({ store }) =>
-              heightOf(store) - height > sim.keepsBlocks ? null : blockAt(store, height),
-            )
+            const answer = await asked(({ store }) => {
+              // Height 0 asks for the newest block.
+              if (height === 0) return store?.top ?? null
+              return heightOf(store) - height > sim.keepsBlocks ? null : blockAt(store, height)
+            })
             if (answer.kind !== 'ok') return answer
             return answer.value === null
               ? { kind: 'missing' }

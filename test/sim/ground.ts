@@ -9,13 +9,9 @@ import type { Node } from './shell/tree.ts'
 import { listChanges, listFiles, readFiles } from './store-tools.ts'
 import { toolNamed } from './tools.ts'
 
-/** The Raft ports that are open on a host. */
+/** The Raft port of a host, if it is open. */
 const listeners = (host: SimHost): string =>
-  host.sim
-    .nodes()
-    .filter((node) => node.host === host && node.raft !== null)
-    .map(() => `0:${listenerText(host.spec.address, host.spec.raftPort)}\n`)
-    .join('')
+  host.hasMember ? `0:${listenerText(host.spec.address, host.spec.raftPort)}\n` : ''
 
 /** The functions of no-links.sh, and the variable that each sets. */
 const namedBy = new Map([
@@ -95,7 +91,7 @@ export class HostGround implements Ground {
       this.host.files.remove(path)
       return this.writeText(path, '', false) ? 0 : 1
     }
-    if (name === 'room') io.out.write(room(args))
+    if (name === 'room') io.out.write(room(this.host, args))
     else if (name === 'list_files') io.out.write(listFiles(this.host, args))
     else if (name === 'list_changes') {
       const changes = listChanges(this.host, args)

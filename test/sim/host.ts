@@ -5,6 +5,7 @@ import type { Running } from './programs.ts'
 import { type Soon, waits } from './shell/soon.ts'
 import type { Sim } from './sim.ts'
 import { Systemd } from './systemd.ts'
+import type { Tool } from './tools/call.ts'
 
 /** A detached job of src/remote/detached.ts. */
 export interface Job {
@@ -39,6 +40,10 @@ export class SimHost {
   readonly inlets = new Map<string, string | null>()
   /** The next copy writes nothing and reports success. */
   diskLies = false
+  /** Another program listens on the Raft port. */
+  isRaftPortTaken = false
+  /** Programs that replace the usual ones. */
+  readonly programs = new Map<string, Tool>()
   readonly #locks = new Map<string, object>()
   readonly #freedMs = new Map<string, number>()
   readonly #logs = new Map<string, string[]>()
@@ -74,6 +79,11 @@ export class SimHost {
   /** Epoch ms by its own clock. */
   get now(): number {
     return this.sim.timeline.now + this.clockOffsetMs
+  }
+
+  /** True while a node with Raft runs here. */
+  get hasMember(): boolean {
+    return this.sim.nodes().some((node) => node.host === this && node.raft !== null)
   }
 
   nextPid(): number {

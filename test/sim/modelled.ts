@@ -1,3 +1,4 @@
+import { inspectUpkeep } from '../../src/check/inspect/settings.ts'
 import { findUnmounted } from '../../src/check/preflight/mounts.ts'
 import { findStarters } from '../../src/check/preflight/starters/starters.ts'
 import { surveyHost } from '../../src/check/preflight/survey.ts'
@@ -6,6 +7,7 @@ import { inspectSize } from '../../src/host/data-bytes.ts'
 import { keepEarlierDigests } from '../../src/host/listing/earlier-digests.ts'
 import { emptiedIn, snapshotTree, takeSnapshot } from '../../src/host/listing/snapshot.ts'
 import { surveyResources } from '../../src/host/resources.ts'
+import { listenerText } from '../../src/host/sockets.ts'
 import { killScript, startScript, statusScript } from '../../src/remote/detached.ts'
 import type { NodeSpec } from '../../src/runbook/node-spec.ts'
 import { inspectReturn } from '../../src/steps/drill/strike.ts'
@@ -48,6 +50,7 @@ export function modelledScripts(spec: NodeSpec): ReadonlyMap<string, Model> {
     [textOf(surveyHost(spec)), survey],
     [textOf(inspectBinary(spec.binary)), binaryThere],
     [textOf(inspectReturn(spec)), comesBack],
+    [textOf(inspectUpkeep(spec)), upkeep],
     [textOf(surveyResources(spec, '')), ground],
     [textOf(findStarters(spec)), starters],
     [textOf(takeSnapshot(spec)), snapshot],
@@ -73,6 +76,17 @@ const binaryThere: Model = ({ files }, [binary = '']) => {
 }
 
 const comesBack: Model = () => ok('Restart=always\nUnitFileState=enabled\nrules=3\n')
+
+/** $1 unit. */
+const upkeep: Model = ({ now, systemd }, [unit = '']) =>
+  ok(`clock=${Math.floor(now)}
+Restart=${systemd.service(unit)?.setting('Restart') ?? 'no'}
+UnitFileState=${systemd.isEnabled(unit) ? 'enabled' : 'disabled'}
+NRestarts=${systemd.service(unit)?.restarts ?? 0}
+StartLimitIntervalUSec=0
+data=65536
+free=1000000000000
+`)
 
 const publicKeyIn = (text: string | null): string => /"pub_key"\s*:\s*"([^"]*)"/.exec(text ?? '')?.[1] ?? ''
 
@@ -119,9 +133,12 @@ const survey: Model = (
   return ok(`${lines.join('\n')}\n`)
 }
 
-/** The function `room` of the scripts that look at a host: free space for each directory, and no listening ports. */
-export const room = (dirs: readonly string[]): string =>
-  dirs.map((dir) => `free 1000000000000 ${dir}\n`).join('')
+/** The function `room` of the scripts that look at a host: free space for each directory, and what others listen on. */
+export function room({ spec, sim, isRaftPortTaken }: SimHost, dirs: readonly string[]): string {
+  const [, socket] = listenerText(spec.address, spec.raftPort).split(' ')
+  const taken = isRaftPortTaken && !sim.bugs.has('other listeners are not seen') ? `listen ${socket}\n` : ''
+  return `${dirs.map((dir) => `free 1000000000000 ${dir}\n`).join('')}${taken}`
+}
 
 /** $1 user, $2 passphrase, $3 signer, $4 config, then the directories. */
 const ground: Model = (host, [, pass = '', signer = '', , ...dirs]) => {

@@ -98,7 +98,7 @@ class Script implements Running {
       (border) => {
         const shell = new Shell(new HostGround(host, border), args.slice(isText ? 3 : 1))
         this.#free = () => host.unlock(shell)
-        return shell.script(script ?? 'exit 127', io)
+        return shell.script(host.sim.patch(script ?? 'exit 127'), io)
       },
       (code) => void host.in(1, () => this.#end(code)),
     )

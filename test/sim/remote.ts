@@ -1,4 +1,4 @@
-import { PassThrough } from 'node:stream'
+import { type Duplex, PassThrough } from 'node:stream'
 import type { Command } from '../../src/base/command.ts'
 import { EvhaError } from '../../src/base/errors.ts'
 import { Secret } from '../../src/base/secret.ts'
@@ -69,12 +69,13 @@ export class Door implements Remote {
     return this.run(sendCommand(file, path), signal)
   }
 
-  async tunnel(to: { readonly host: string; readonly port: number }): Promise<never> {
+  async tunnel(to: { readonly host: string; readonly port: number }): Promise<Duplex> {
     await this.#connect()
     const { sim } = this.#host
     const target = sim.hosts.find((host) => host.spec.address === to.host)
     if (target !== undefined && !this.#host.reaches(target)) return never()
     await this.#evha.wait(5)
+    if (target?.hasMember === true && to.port === target.spec.raftPort) return new PassThrough()
     throw failed(`${this.name}: ${to.host}:${to.port} refused the connection`)
   }
 

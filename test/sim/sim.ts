@@ -71,7 +71,9 @@ export class Sim {
   /** Processes of the node without a unit. */
   readonly strays = new Set<SimNode>()
   /** Bugs planted in a script, in the transport or in the node. */
-  readonly bugs = new Set<'no lock held' | 'unknown is repeated' | 'a key set aside is found'>()
+  readonly bugs = new Set<
+    'no lock held' | 'unknown is repeated' | 'a key set aside is found' | 'other listeners are not seen'
+  >()
   /** Called with every command right before it runs on its host. */
   meets: (host: SimHost, argv: readonly string[], stdin: string) => void = () => undefined
   /** What a release before April 2026 reports as the leader long after an election; null for the real leader. */

@@ -22,7 +22,7 @@ const tools: Tools = {
 /** The program with this name on a host. A program without a model ends the simulation with an error. */
 export function toolNamed(host: SimHost, name: string): Tool {
   if (name === host.spec.binary) return nodeProgram
-  const tool = tools[name] ?? tools[name.slice(name.lastIndexOf('/') + 1)]
+  const tool = host.programs.get(name) ?? tools[name] ?? tools[name.slice(name.lastIndexOf('/') + 1)]
   if (tool === undefined) throw new Error(`nobody has modelled the program ${name}`)
   return tool
 }

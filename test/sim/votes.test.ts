@@ -1,10 +1,8 @@
 // A command that takes a node down counts the votes that Raft has at that moment.
-import { PassThrough } from 'node:stream'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import type { SimHost } from './host.ts'
 import { asked } from './later.ts'
 import { followPrinted, type PrintedScene } from './printed.ts'
-import { Door } from './remote.ts'
 import { runbookOf, type Sim } from './sim.ts'
 import type { Service } from './systemd.ts'
 
@@ -25,9 +23,6 @@ test('a runbook that names three of five members blocks a restart and a drill, a
         expect(await type(verb)).toMatchObject(failed('members that the runbook does not name: node-4@'))
         await sim.timeline.wait(2_000)
       }
-      // The simulation has no ports, and every member runs.
-      const ports = vi.spyOn(Door.prototype, 'tunnel').mockResolvedValue(new PassThrough() as never)
-      onTestFinished(() => ports.mockRestore())
       laptop.cutFrom.add(sim.hosts[2] as SimHost)
       expect(await type('recover', { lost: ['node-3'] })).toMatchObject(failed('are a quorum'))
       await type('abort')

@@ -10,10 +10,11 @@ import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { type LoadedRunbook, loadRunbook, runbookFromText } from '../../runbook/load.ts'
 import type { Host } from '../../step/step.ts'
 import { readRun, snapshotOf, unsettled } from '../drive/rebuild.ts'
-import { closeHosts, openHosts } from '../hosts.ts'
+import { closeHosts } from '../hosts.ts'
 import type { Described } from '../json/fields.ts'
 import type { lockSchema } from '../json/hold.ts'
 import { procedureIn } from '../procedure-in.ts'
+import { realWorld } from '../world.ts'
 import { enoughFor, readRunCopies } from './catch-up.ts'
 
 /** The output of `lock --json`. */
@@ -68,7 +69,7 @@ async function withRunbook<T>(
   work: (runbook: LoadedRunbook, hosts: readonly Host[]) => Promise<T>,
 ): Promise<T> {
   const runbook = path === undefined ? newestHere(stateDir) : loadRunbook(path)
-  const hosts = await openHosts(runbook, () => undefined, ask)
+  const hosts = await realWorld.openHosts(runbook, () => undefined, ask)
   try {
     return await work(runbook, hosts)
   } finally {

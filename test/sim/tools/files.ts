@@ -4,11 +4,12 @@ import { find } from './find.ts'
 
 function move(call: Call, args: readonly string[]): number {
   const { files } = call.host
-  const { names } = split(args)
+  const { options, names } = split(args)
   const [from = '', target = ''] = names
+  const dir = target.replace(/\/$/, '')
   const to =
-    files.isDir(target) && !args.some((arg) => arg.includes('T'))
-      ? `${target.replace(/\/$/, '')}/${from.split('/').at(-1)}`
+    files.isDir(dir) && !options.some((one) => one.includes('T'))
+      ? `${dir}/${from.split('/').at(-1)}`
       : target
   return files.rename(from, to)
     ? 0

@@ -1,0 +1,273 @@
+// The life of a cluster: restart, drill, repair and replace, each on a bad day.
+import { expect } from 'vitest'
+import { confirm, type Day, unit } from './day.ts'
+import { day } from './days.ts'
+import { after, atStart } from './parts.ts'
+
+const home = '/var/lib/ev-node'
+const restart = `restart RUNBOOK ${confirm('restart')}`
+const replace = `replace RUNBOOK ${confirm('replace')}`
+const repair = (node: string) => `repair RUNBOOK ${node} ${confirm('repair')}`
+const namesOf = ({ sim }: Day) => sim.hosts.map(({ name }) => name)
+const invocations = (today: Day) => namesOf(today).map((name) => today.invocationOn(name))
+const withSetting = (today: Day, text: string) =>
+  namesOf(today).filter((name) => today.host(name).files.read(`${home}/config/evnode.yaml`)?.includes(text))
+
+day(
+  'killed while a node is down and resumed, a restart with a new setting reaches every node',
+  async (today) => {
+    await today.migrated()
+    await today.killed('after', 'restartNode', `${restart} --config raft.send_timeout=471ms`)
+    expect(withSetting(today, '471ms')).toHaveLength(1)
+    const report = await today.run(0, `resume ${confirm('restart')}`)
+    expect(report).toMatchObject({ procedure: 'restart', outcome: 'restarted', ok: true, forks: [] })
+    expect(report.nodes?.map(({ node }) => node).sort()).toEqual(namesOf(today))
+    expect(withSetting(today, '471ms')).toEqual(namesOf(today))
+  },
+)
+
+day('after Ctrl-C, a resume asks again before it restarts the other nodes', async (today) => {
+  await today.migrated()
+  await today.ends(130, `${restart} --config raft.send_timeout=472ms`, {
+    restartNode: after(() => today.pressCtrlC()),
+  })
+  await today.ends(4, 'resume')
+  expect(withSetting(today, '472ms')).toHaveLength(1)
+  await today.ends(0, `resume ${confirm('restart')}`)
+  expect(withSetting(today, '472ms')).toEqual(namesOf(today))
+})
+
+day('no restart begins while a member is away', async (today) => {
+  await today.migrated()
+  await today.does('node-3', `systemctl stop ${unit}`)
+  const before = invocations(today)
+  expect((await today.ends(3, restart)).said).toContain('node-3')
+  expect(invocations(today)).toEqual(before)
+})
+
+/** The leader stops in the last moment. Its followers are both needed then. */
+const leaderStops = (today: Day) => {
+  let hasStopped = false
+  return atStart(async () => {
+    if (!hasStopped) await today.does(today.writer, `systemctl stop ${unit}`)
+    hasStopped = true
+    await today.nextBlock()
+  })
+}
+
+day(
+  'no node is restarted when another one goes away after it was chosen',
+  { holds: ['the look for a member that is away before a restart'] },
+  async (today) => {
+    await today.migrated()
+    const before = invocations(today)
+    const { failure } = await today.run(1, restart, { restartNode: leaderStops(today) })
+    expect(invocations(today)).toEqual(before)
+    expect(failure?.message).toContain('is away, so evha does not restart')
+  },
+)
+
+day(
+  'a drill strikes no node when another one goes away after it was chosen',
+  { holds: ['the wait for a healthy cluster before a drill strikes'] },
+  async (today) => {
+    await today.migrated()
+    const follower = namesOf(today).find((name) => name !== today.writer)
+    const before = invocations(today)
+    const drill = `drill RUNBOOK --by kill --node ${follower} ${confirm('drill')}`
+    await today.ends(1, drill, { strikeNode: leaderStops(today) })
+    expect(invocations(today)).toEqual(before)
+  },
+)
+
+day(
+  'a drill and a repair work at the finish gate, an abort harms no node, and the rollback still works',
+  async (today) => {
+    await today.migrated('at the finish gate')
+    const before = invocations(today)
+    const drill = `drill RUNBOOK --rounds 1 --by kill --node node-2 ${confirm('drill')}`
+    await today.killed('before', 'strikeNode', drill)
+    expect((await today.run(4, 'resume')).state).toBe('gate.drill')
+    await today.killed('before', 'strikeNode', `resume ${confirm('drill')}`)
+    await today.ends(5, 'abort')
+    expect(invocations(today)).toEqual(before)
+    await today.ends(0, drill)
+
+    await today.does('node-1', `systemctl stop ${unit}; rm -rf ${home}/data`)
+    await today.ends(0, repair('node-1'))
+    expect(await today.run(0, 'status')).toMatchObject({ state: 'gate.finish' })
+
+    // The finish changes node-1 and node-2, and fails on node-3.
+    await today.does('node-3', `mkdir /etc/systemd/system/${unit}.d/evha-member-fence.sh.new`)
+    expect((await today.run(1, `resume ${confirm('finish')}`)).state).toBe('finish')
+    await today.ends(5, `rollback ${confirm('rollback')}`)
+    expect(await today.nextBlock()).toBe('node-1 alone')
+    expect((await today.on('node-2', `systemctl start ${unit}`)).code).toBe(1)
+  },
+)
+
+day(
+  'a repair names a second node that is away, and leaves it alone if the operator says so',
+  { hosts: 5 },
+  async (today) => {
+    await today.migrated()
+    await today.does('node-5', `systemctl stop ${unit}`)
+    await today.does('node-3', `systemctl stop ${unit}; rm -rf ${home}/raft`)
+    expect((await today.ends(3, repair('node-3'))).said).toContain(
+      'node-5 is out of the cluster as well as node-3',
+    )
+    const report = await today.run(0, `${repair('node-3')} --without node-5`)
+    expect(report).toMatchObject({ ok: true, nodesVoting: 4, nodesTotal: 5 })
+  },
+)
+
+day('a repair without a quorum says what can still be done, with the safest way first', async (today) => {
+  await today.migrated()
+  for (const node of ['node-2', 'node-3']) await today.does(node, `systemctl stop ${unit}`)
+  const { failure } = await today.run(3, repair('node-3'))
+  expect(failure?.message).toMatch(/^\d of 3 nodes run, and 2 have to vote/)
+  expect(failure?.hint).toMatch(
+    /^first start what is only stopped.*then bring back the hosts.*only where the disks/,
+  )
+})
+
+/** A cluster of the first three of the hosts. */
+async function three(today: Day): Promise<void> {
+  today.names(1, 2, 3)
+  await today.migrated()
+}
+
+async function retire(today: Day, ...names: string[]): Promise<void> {
+  for (const name of names) await today.does(name, `systemctl disable ${unit}; systemctl stop ${unit}`)
+}
+
+day(
+  'a replacement with the same members changes nothing; a wrong runbook gets its cure',
+  { hosts: 5 },
+  async (today) => {
+    await three(today)
+    expect(await today.run(0, 'replace RUNBOOK')).toMatchObject({
+      outcome: 'unchanged',
+      ok: true,
+      approvals: [],
+    })
+    for (const [numbers, message, hint] of [
+      [[4, 1, 2], /^node-4 does not run/, /source: NODE/],
+      [[1, 4, 5], /leave at once/, /fewer than 2/],
+      [[1, 2, 4], /^node-3 leaves and still runs/, /systemctl disable --now ev-node.service/],
+    ] as const) {
+      today.names(...numbers)
+      const { failure } = await today.run(3, replace)
+      expect(failure).toMatchObject({
+        message: expect.stringMatching(message),
+        hint: expect.stringMatching(hint),
+      })
+    }
+  },
+)
+
+day(
+  'three become five: an abort leaves the new hosts bare, and a kill in the switch costs one resume',
+  { hosts: 5 },
+  async (today) => {
+    await three(today)
+    today.names(1, 2, 3, 4, 5)
+    await today.ends(4, 'replace RUNBOOK')
+    await today.ends(5, 'abort')
+    expect(today.host('node-4').files.exists(`${home}/config/signer.json`)).toBe(false)
+    await today.killed('after', 'startWaiting', replace)
+    expect(await today.nextBlock()).toBe('the cluster')
+    expect(await today.run(0, `resume ${confirm('replace')}`)).toMatchObject({
+      outcome: 'replaced',
+      nodesVoting: 5,
+    })
+  },
+)
+
+day(
+  'a leaving member is started right before the switch: no member is stopped',
+  { hosts: 5, holds: ['the look for leaving members before the switch'] },
+  async (today) => {
+    await three(today)
+    await retire(today, 'node-3')
+    await today.nextBlock()
+    today.names(1, 2, 4)
+    const before = ['node-1', 'node-2'].map((name) => today.invocationOn(name))
+    const starts = atStart(() => today.does('node-3', `systemctl start ${unit}; sleep 2`))
+    const { said } = await today.type(replace, { arm: starts })
+    expect(['node-1', 'node-2'].map((name) => today.invocationOn(name))).toEqual(before)
+    expect(said).toContain('node-3 leaves and still runs')
+  },
+)
+
+/** Types the `evha repair` of a cure. */
+const repairedBy = (today: Day, cure = '') =>
+  today.run(0, `${/evha repair [^;]*/.exec(cure)?.[0] ?? expect.fail(cure)} ${confirm('repair')}`)
+
+day(
+  'the finish gate counts the members anew, and check leads from a degraded cluster to a healthy one',
+  async (today) => {
+    await today.migrated('at the finish gate')
+    expect(await today.check(0)).toMatchObject({ state: 'healthy', spare: 1 })
+    for (const name of ['node-2', 'node-3']) await today.does(name, `systemctl stop ${unit}`)
+    expect((await today.ends(4, `resume ${confirm('finish')}`)).said).toContain('you cannot approve this yet')
+
+    await today.does('node-2', `systemctl start ${unit}`)
+    await today.does('node-3', `rm -rf ${home}/data`)
+    await today.nextBlock()
+    expect(await today.run(0, `resume ${confirm('finish')}`)).toMatchObject({ state: 'done', nodesVoting: 2 })
+    const degraded = await today.check(3)
+    expect(degraded).toMatchObject({ state: 'degraded', spare: 0 })
+    expect(JSON.parse((await today.ends(0, 'explain --json')).stdout)).toMatchObject({
+      runningNow: expect.stringContaining('out: node-3; no more may fail'),
+      producing: { state: 'degraded', spare: 0 },
+    })
+    await repairedBy(today, degraded.blockers[0]?.cure)
+    expect(await today.check(0)).toMatchObject({ state: 'healthy', spare: 1 })
+  },
+)
+
+day(
+  'all members are stopped: check and explain end with 6, and the printed starts bring the cluster back',
+  async (today) => {
+    await today.migrated()
+    for (const name of namesOf(today)) await today.does(name, `systemctl stop ${unit}`)
+    const down = await today.check(6)
+    expect(down).toMatchObject({ isCluster: true, state: 'down' })
+    await today.ends(6, 'explain')
+    for (const { host, cure } of down.blockers.filter(({ cure }) => cure.startsWith('on node-')))
+      await today.does(host, cure.replace(`on ${host}: `, ''))
+    await today.nextBlock()
+    await today.wait(5_000)
+    expect(await today.check(0)).toMatchObject({ state: 'healthy' })
+  },
+)
+
+day(
+  'a runbook names more members than the cluster has, then fewer: check leads on from each',
+  { hosts: 5 },
+  async (today) => {
+    await three(today)
+    today.names(1, 2, 3, 4, 5)
+    const { blockers } = await today.check(3)
+    expect(blockers.map(({ host }) => host)).toEqual(['node-4', 'node-5'])
+    const typed = /evha replace [^`;]*/.exec(blockers[0]?.cure ?? '')?.[0] ?? expect.fail(blockers[0]?.cure)
+    await today.ends(0, `${typed} ${confirm('replace')}`)
+    await today.check(0)
+    today.names(1, 2, 3)
+    today.sim.quorum = 3
+    expect((await today.check(3)).blockers).toMatchObject([
+      { cure: expect.stringContaining('write these members into the runbook') },
+    ])
+  },
+)
+
+day('a wrong source gives one finding, with the node that signs and the line to write', async (today) => {
+  today.set('source', 'node-2')
+  expect(await today.check(3)).toMatchObject({
+    isCluster: false,
+    findings: [{ host: 'node-2', cure: `write \`source: node-1\` into ${today.runbook}` }],
+  })
+  today.set('source', 'node-1')
+  await today.check(0)
+})

@@ -1,0 +1,116 @@
+// The guards that the days hold, each with its mutant: evha without that guard. docs/dev/tests.md names the other lists.
+import { vi } from 'vitest'
+import { offlineHeight } from '../../../src/chain/offline-height.ts'
+import { endDeadMan } from '../../../src/host/dead-man/commands.ts'
+import { runOk } from '../../../src/step/run-command.ts'
+import { done, fact } from '../../../src/step/step.ts'
+import { freshOf } from '../../../src/steps/migrate/cutover/fresh.ts'
+import { guardDir } from '../../../src/steps/migrate/cutover/guard.ts'
+import type { MigrationContext } from '../../../src/steps/migrate/facts.ts'
+import { steps } from '../../../src/steps/migrate/steps.ts'
+import { SignatureWatch } from '../../../src/steps/migrate/watch/signatures.ts'
+import type { Sim } from '../sim.ts'
+import { type Context, install, type Parts, withoutPrecheck } from './parts.ts'
+
+/** Removes a guard. The returned function puts it back, and throws if the mutant found nothing to change. */
+type Mutant = (sim: Sim) => () => void
+
+const inSteps =
+  (parts: Parts): Mutant =>
+  () =>
+    install(parts)
+
+const inScript =
+  (from: string, to: string): Mutant =>
+  (sim) => {
+    const { patch } = sim
+    let wasFound = false
+    sim.patch = (script) => {
+      wasFound ||= script.includes(from)
+      return patch(script).replace(from, () => to)
+    }
+    return () => {
+      if (!wasFound) throw new Error(`no script that ran has ${JSON.stringify(from)}`)
+    }
+  }
+
+const ofMigration = (context: Context) => context as MigrationContext
+
+/** Ends the process that holds the lock of the store, as a reboot of the host would. */
+export const unlockStore = (context: Context): Promise<void> =>
+  context.ops.killDetached(context.source.remote, guardDir(ofMigration(context)))
+
+/** The fence is up only while evha looks at it. */
+async function fencedFor<T>(context: Context, work: () => Promise<T>): Promise<T> {
+  await steps.fence.apply(ofMigration(context))
+  return work().finally(() => steps.unfence.apply(ofMigration(context)))
+}
+
+const withoutFence: Parts = {
+  fence: (real) => ({
+    apply: () => Promise.resolve(undefined),
+    verify: (context) => fencedFor(context, () => real.verify(context)),
+  }),
+  stopSource: (real) => ({
+    apply: (context) =>
+      fencedFor(context, async () => {
+        const stopped = await real.apply(context)
+        await freshOf(ofMigration(context)).fence?.refusal
+        return stopped
+      }),
+  }),
+  weighCommit: (real) => ({ verify: (context) => fencedFor(context, () => real.verify(context)) }),
+  decide: (real) => ({
+    apply: (context) => fencedFor(context, () => real.apply(context).finally(() => unlockStore(context))),
+  }),
+}
+
+export const mutants = {
+  "the fence of the sequencer's unit": inSteps(withoutFence),
+  'the key that is set aside': (sim) => {
+    sim.bugs.add('a key set aside is found')
+    return () => undefined
+  },
+  'the proof of equal content': inSteps({
+    proveEqual: () => ({
+      verify: async ({ peers }) =>
+        done({ equal: peers.map(({ spec }) => spec.name), different: {}, manifestSha256: '', refusal: '' }),
+    }),
+  }),
+  "the comparison of a copy's height with the log of the stop": inSteps({
+    warmPeers: (real) => ({
+      apply: async (context) => {
+        const height = await offlineHeight(context, context.peers.at(-1) ?? context.source)
+        const stopSource = { ...fact(ofMigration(context), 'stopSource'), height }
+        return real.apply({ ...context, facts: { ...context.facts, stopSource } })
+      },
+    }),
+  }),
+  'the watch for a height signed twice': () => {
+    const blind = vi.spyOn(SignatureWatch.prototype, 'twice').mockReturnValue([])
+    return () => blind.mockRestore()
+  },
+  'the last look at the Raft ports': (sim) => {
+    sim.bugs.add('other listeners are not seen')
+    return () => undefined
+  },
+  "the source's dead-man": inScript('said=$(decide_returned)', 'while :; do sleep 5; done'),
+  "the compare-and-set of the source's dead-man": inScript('\ncase $? in\n  0)\n', '\ncase 0 in\n  0)\n'),
+  "the source's dead-man after the commit": inScript('become_member || exit 1', 'exit 0'),
+  "a peer's dead-man": inScript('take_permit || exit 1\nkill_member || exit 1', ':'),
+  'the stop of a member before its dead-man ends': inSteps({
+    disarm: () => ({
+      apply: async (context) => {
+        for (const peer of context.peers) await runOk(context, peer, endDeadMan(peer.spec))
+        await unlockStore(context)
+        return {}
+      },
+    }),
+  }),
+  'the look for a running member before the sequencer starts': inSteps({ startSource: withoutPrecheck }),
+  'the look for a member that is away before a restart': inSteps({ restartNode: withoutPrecheck }),
+  'the wait for a healthy cluster before a drill strikes': inSteps({ strikeNode: withoutPrecheck }),
+  'the look for leaving members before the switch': inSteps({ arm: withoutPrecheck }),
+} satisfies Record<string, Mutant>
+
+export type Guard = keyof typeof mutants

@@ -1,0 +1,58 @@
+// The source of a migration is lost before the commit. Each day types the commands that evha prints.
+import { expect } from 'vitest'
+import { confirm, type Day, toFinishGate, toTheEnd, unit } from './day.ts'
+import { day } from './days.ts'
+
+const migrate = `migrate RUNBOOK ${toFinishGate}`
+const recover = (...gates: string[]) => `recover RUNBOOK --lost node-1 ${confirm(...gates)}`
+
+/** evha is killed in the window, and node-1 is out of reach and starts nothing. */
+async function losesSource(today: Day): Promise<void> {
+  await today.killed('before', 'warmPeers', migrate)
+  await today.does('node-1', `systemctl stop evha-dead-man-${unit}`)
+  today.cutOff('node-1')
+}
+
+day('in the window: a peer continues from its copy, and only after the gate unseen', async (today) => {
+  await losesSource(today)
+  expect((await today.type('resume')).said).toContain(`evha recover ${today.runbook} --lost node-1`)
+  const asked = await today.run(4, recover('recover'))
+  expect(asked.state).toBe('gate.unseen')
+  expect(asked.said).toContain('node-1 may have signed alone')
+  await today.ends(5, 'abort')
+  expect((await today.on('node-2', `systemctl start ${unit}`)).code).toBe(1)
+  const { said, producing } = await today.run(0, recover('recover', 'unseen'))
+  expect(said).toContain('node-1. It may start as a second sequencer and fork the chain. Keep it off')
+  expect(said).toContain('was put away')
+  expect(await today.nextBlock()).toBe(`${producing?.node} alone`)
+})
+
+day('a source that comes back during the recovery continues its migration', async (today) => {
+  await losesSource(today)
+  await today.ends(4, recover('recover'))
+  today.reconnect()
+  today.sim.reboot(today.host('node-1'))
+  expect(await today.nextBlock()).toBe('node-1 alone')
+  const { said } = await today.type(`resume ${confirm('recover', 'unseen')}`)
+  expect(said).toMatch(/`evha abort[^`]*` ends this recovery; then `evha resume/)
+  await today.ends(5, 'abort')
+  await today.resumedToTheEnd()
+})
+
+day('before the first copy only a backup helps, and the printed commands lead on from it', async (today) => {
+  const { files } = today.host('node-1')
+  const backup = new Set(files.all().keys())
+  await today.killed('before', 'copySigner', migrate)
+  await today.does('node-1', `systemctl stop ${unit}`)
+  today.cutOff('node-1')
+  expect((await today.type(recover('recover', 'unseen'))).said).toMatch(
+    /restore one from a backup.*`evha abort/,
+  )
+
+  // The backup knows nothing of the run.
+  for (const path of [...files.all().keys()]) if (!backup.has(path)) files.remove(path)
+  await today.does('node-1', `systemctl daemon-reload; systemctl start ${unit}`)
+  today.reconnect()
+  await today.ends(5, 'abort')
+  await today.ends(0, `migrate RUNBOOK ${toTheEnd}`)
+})

@@ -1,0 +1,194 @@
+// An abort and a rollback on a bad day.
+import { expect } from 'vitest'
+import { confirm, type Day, toFinishGate, unit } from './day.ts'
+import { day } from './days.ts'
+import { after, atStart, fail, type Parts } from './parts.ts'
+
+const migrate = `migrate RUNBOOK ${toFinishGate}`
+const rollback = `rollback ${confirm('rollback')}`
+const higherBlock = 'DA may hold a higher block than the stores'
+
+async function goesOnAlone(today: Day, line: string, parts: Parts = {}): Promise<string> {
+  const { outcome, said } = await today.run(5, line, parts)
+  expect(outcome).toBe('rolledBack')
+  expect(await today.nextBlock()).toBe('node-1 alone')
+  return said
+}
+
+day('an abort at the cutover gate leaves two files on each peer; the chain never stopped', async (today) => {
+  const files = () =>
+    new Map(
+      today.sim.hosts.flatMap(({ name, files }) =>
+        [...files.all().keys()]
+          .filter((path) => !files.isDir(path) && !path.includes('/data/'))
+          .map((path) => [`${name} ${path}`, files.read(path)] as const),
+      ),
+    )
+  const [before, started] = [files(), today.invocationOn('node-1')]
+  await today.ends(4, 'migrate RUNBOOK')
+  expect((await today.run(5, 'abort')).outcome).toBe('aborted')
+  const now = files()
+  expect([...before].filter(([path, text]) => now.get(path) !== text)).toEqual([])
+  expect([...now.keys()].filter((path) => !before.has(path)).sort()).toEqual(
+    ['node-2', 'node-3'].flatMap((peer) =>
+      ['genesis', 'node_key'].map((name) => `${peer} /var/lib/ev-node/config/${name}.json`),
+    ),
+  )
+  expect(today.invocationOn('node-1')).toBe(started)
+  await today.migrated()
+})
+
+day('an abort of a refused run says that nobody produces, when the sequencer is down', async (today) => {
+  await today.does('node-1', `systemctl stop ${unit}`)
+  await today.ends(3, 'migrate RUNBOOK')
+  const { said } = await today.ends(5, 'abort')
+  expect(said).toMatch(/was aborted\. Seen .* UTC: nobody produces\./)
+  expect(said).not.toContain('produces as the single sequencer')
+})
+
+day('a migration is aborted without a peer that is lost for good', async (today) => {
+  await today.ends(4, 'migrate RUNBOOK')
+  today.cutOff('node-3')
+  const { leftBehind } = await today.run(5, 'abort --lost node-3')
+  expect(leftBehind.at(-1)).toMatch(/^node-3 was left out.*the chain's key/)
+  expect(today.host('node-2').files.exists('/var/lib/ev-node/config/signer.json')).toBe(false)
+  expect(await today.nextBlock()).toBe('node-1 alone')
+})
+
+day('a rollback from before the source has joined ends the lock of its store', async (today) => {
+  await today.ends(1, migrate, { startRest: atStart(fail) })
+  expect(today.host('node-1').isLocked('/var/lib/ev-node/data/testapp')).toBe(true)
+  await goesOnAlone(today, rollback)
+})
+
+/** The real node says this once when a process has left an empty memtable (node.md: Database files). */
+const error = 'while opening memtables error: while opening fid: 1 error: Create a new file'
+
+/** The next process of the sequencer exits, late enough for its unit to look started, and systemd does not restart it. */
+async function exitsOnce(today: Day): Promise<() => void> {
+  const dropIns = `/etc/systemd/system/${unit}.d`
+  await today.does(
+    'node-1',
+    `mkdir -p ${dropIns}; printf '[Service]\\nRestart=no\\n' > ${dropIns}/own.conf; systemctl daemon-reload`,
+  )
+  return () => {
+    const node = today.node('node-1')
+    node.stopping = true
+    today.sim.timeline.in(3_000, () => node.fail(error))
+  }
+}
+
+day('an abort in the window starts a sequencer again that exits once', async (today) => {
+  const exits = await exitsOnce(today)
+  // The dead-man switch must not start the sequencer before the abort does.
+  today.set('window.deadManSeconds', 60)
+  await today.killed('before', 'warmPeers', migrate)
+  const { said } = await today.ends(5, 'abort', { startSource: after(exits) })
+  expect(said).toContain(`node-1: the node exited: ${error}; evha starts ${unit} again`)
+  expect(await today.nextBlock()).toBe('node-1 alone')
+})
+
+day('a rollback starts a sequencer again that exits once', async (today) => {
+  const exits = await exitsOnce(today)
+  await today.migrated('at the finish gate')
+  const said = await goesOnAlone(today, rollback, { startSingle: after(exits) })
+  expect(said).toContain(`node-1: the node exited: ${error}; evha starts ${unit} again`)
+})
+
+/** DA stops answering when every node is stopped. evha asks the operator how to continue. */
+async function waitsHalfSeen(today: Day): Promise<void> {
+  await today.migrated('at the finish gate')
+  const silences = atStart(() => {
+    today.sim.daIsSilent = true
+  })
+  expect((await today.run(4, rollback, { rankStores: silences })).state).toBe('gate.unseen')
+  await today.makesNoBlock(2_000)
+}
+
+day(
+  'DA dies between the gate and the ranking: evha asks it again, then starts the cluster again',
+  async (today) => {
+    await waitsHalfSeen(today)
+    const asked = await today.run(4, 'resume')
+    expect(asked.state).toBe('gate.unseen')
+    expect(asked.said).toContain(higherBlock)
+    expect(asked.said).not.toContain(confirm('unseen'))
+    expect(await today.run(4, `resume ${confirm('forward')}`)).toMatchObject({
+      state: 'gate.finish',
+      nodesVoting: 3,
+    })
+    expect(await today.nextBlock()).toBe('the cluster')
+  },
+)
+
+day('DA comes back while the rollback waits for it: a resume continues without a question', async (today) => {
+  await waitsHalfSeen(today)
+  today.sim.daIsSilent = false
+  await goesOnAlone(today, 'resume')
+})
+
+day(
+  'DA is silent for good: a rollback is refused while the cluster produces, and has a flag for that',
+  async (today) => {
+    await today.migrated('at the finish gate')
+    today.sim.daIsSilent = true
+    expect((await today.ends(3, rollback)).said).toContain(higherBlock)
+    expect(await today.nextBlock()).toBe('the cluster')
+    await goesOnAlone(today, `${rollback} ${confirm('unseen')}`)
+    expect((await today.ends(0, 'report --commands')).said).toContain(higherBlock)
+  },
+)
+
+for (const hosts of [3, 5] as const)
+  day(
+    `evha is killed at each step of a rollback of ${hosts}: a chain produces without a command`,
+    { hosts },
+    async (today) => {
+      await today.migrated('at the finish gate')
+      for (const [when, step] of [
+        ['before', 'forbidRaft'],
+        ['after', 'forbidRaft'],
+        ['after', 'rankStores'],
+        ['after', 'restoreBest'],
+      ] as const) {
+        await today.killed(when, step, rollback)
+        expect(await today.nextBlock(), step).toBe('the cluster')
+        const resumed = await today.run(4, 'resume')
+        expect(resumed).toMatchObject({ state: 'gate.finish', nodesVoting: hosts })
+        expect(resumed.said).toContain('the hosts have ended the rollback')
+      }
+      // From here on the commit is taken back.
+      for (const step of ['moveRaftDirs', 'startSingle']) {
+        await today.killed('after', step, rollback)
+        expect(await today.nextBlock(), step).toBe('node-1 alone')
+      }
+      await goesOnAlone(today, rollback)
+    },
+  )
+
+day('a run is put away when no host has anything left of it: a new one may begin', async (today) => {
+  const kept = today.sim.hosts.map(({ files }) => new Set(files.all().keys()))
+  const { run } = await today.run(4, 'migrate RUNBOOK')
+  const putAway = `put-away ${run} --chain sim-chain`
+  const { said } = await today.ends(3, putAway)
+  expect(said).toContain('node-1 holds its claim, its lease, its journal')
+  expect(said).toContain(`evha abort ${run}`)
+
+  // The hosts are restored from a backup.
+  for (const [k, { files, systemd }] of today.sim.hosts.entries()) {
+    for (const path of [...files.all().keys()]) if (!kept[k]?.has(path)) files.remove(path)
+    systemd.reload()
+  }
+  expect((await today.ends(4, `put-away ${run}`)).said).toContain('--chain sim-chain')
+  await today.ends(2, `put-away ${run} --chain another`)
+  expect((await today.ends(2, 'migrate RUNBOOK')).said).toContain(`evha put-away ${run}`)
+  const put = await today.ends(0, `${putAway} --json`)
+  expect(JSON.parse(put.stdout)).toMatchObject({ run, chain: 'sim-chain', hosts: [{}, {}, {}] })
+  for (const command of ['status', 'explain', 'report'])
+    expect((await today.ends(0, `${command} ${run}`)).said, command).toContain('was put away at')
+  // A resume without the run's name does not continue it.
+  expect((await today.type('resume')).said).toContain('was put away at')
+  await today.ends(4, 'migrate RUNBOOK')
+  expect((await today.type(`resume ${run}`)).said).toContain('of this chain is not finished')
+  await today.ends(5, 'abort')
+})
