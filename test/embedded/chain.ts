@@ -71,7 +71,7 @@ export function killedAt(place: string, lab: Lab, ...args: string[]): Promise<En
 export const shownOf = async (lab: Lab, host: string, properties: string, unit = 'ev-node.service') =>
   (await lab.on(host, `systemctl show ${unit} --property=${properties}`)).stdout
 
-/** For tests in which a client replays the chain: at ten blocks a second a busy machine hardly catches up. */
+/** Two blocks a second, for tests in which a busy machine would not keep up with ten. */
 export async function slowDown(lab: Lab): Promise<void> {
   await does(
     lab,

@@ -8,7 +8,7 @@ import { freshOf } from '../../src/steps/migrate/cutover/fresh.ts'
 import { stopSource } from '../../src/steps/migrate/cutover/stop-source.ts'
 import { withSomeNodes } from '../some-nodes.ts'
 import { andThen, confirm, driveWith, type Lab, migrate, withLab, withProxy } from './lab.ts'
-import { unnoticed, usersThrough } from './users.ts'
+import { unnoticed, usersThrough, withUsersLab } from './users.ts'
 
 async function typed(lab: Lab, code: number, ...words: string[]): Promise<Report> {
   const ended = await lab.evha(...words, '--json')
@@ -17,94 +17,78 @@ async function typed(lab: Lab, code: number, ...words: string[]): Promise<Report
 }
 
 test('no transaction is refused, lost or executed twice in a migration and a rollback', () =>
-  withLab(
-    3,
-    (lab) =>
-      unnoticed(lab, async () => {
-        const { code, report, stderr } = await migrate(lab, 'cutover', 'commit')
-        expect(code, stderr).toBe(4)
-        expect(report.users).toMatchObject({ refused: 0 })
-        expect(report.users?.held).toBeGreaterThan(0)
-        expect(report.users?.longestWaitMs).toBeGreaterThan((report.gapMs ?? 0) / 10)
-        const back = await typed(lab, 5, 'rollback', ...confirm(lab, 'rollback'))
-        expect(back.users?.held).toBeGreaterThan(report.users?.held ?? 0)
-        expect(back.notes).toEqual([
-          expect.stringContaining(`users send to ${new URL(lab.txUrl ?? '').host}`),
-        ])
-      }),
-    withProxy,
+  withUsersLab(3, (lab) =>
+    unnoticed(lab, async () => {
+      const { code, report, stderr } = await migrate(lab, 'cutover', 'commit')
+      expect(code, stderr).toBe(4)
+      expect(report.users).toMatchObject({ refused: 0 })
+      expect(report.users?.held).toBeGreaterThan(0)
+      expect(report.users?.longestWaitMs).toBeGreaterThan((report.gapMs ?? 0) / 10)
+      const back = await typed(lab, 5, 'rollback', ...confirm(lab, 'rollback'))
+      expect(back.users?.held).toBeGreaterThan(report.users?.held ?? 0)
+      expect(back.notes).toEqual([expect.stringContaining(`users send to ${new URL(lab.txUrl ?? '').host}`)])
+    }),
   ))
 
 test('nor in a return, a restart of every member and a replacement', { tags: 'shard-3' }, () =>
-  withLab(
-    5,
-    async (lab) => {
-      const three = withSomeNodes(lab.runbook, 'node-1', 'node-2', 'node-3')
-      await unnoticed(lab, async () => {
-        const verify = () => Promise.reject(stuck('the commit gate cannot be shown'))
-        expect((await driveWith({ ...lab, runbook: three }, { weighCommit: { verify } })).outcome).toBe(
-          'returned',
-        )
-        expect((await typed(lab, 0, 'report')).users?.held).toBeGreaterThan(0)
-        await typed(lab, 0, 'resume', ...confirm(lab, 'cutover', 'commit', 'finish'))
-        const restarted = await typed(lab, 0, 'restart', three, ...confirm(lab, 'restart'))
-        expect(restarted.users?.held).toBeGreaterThan(0)
-        const replaced = await typed(lab, 0, 'replace', lab.runbook, ...confirm(lab, 'replace'))
-        expect(replaced.users?.held).toBeGreaterThan(0)
-      })
-      const checked = await lab.evha('check', lab.runbook, '--json')
-      expect(
-        (JSON.parse(checked.stdout) as CheckReport).findings.filter(({ host }) => host === 'proxy'),
-      ).toEqual([])
-      const drilled = await typed(
-        lab,
-        0,
-        'drill',
-        lab.runbook,
-        '--rounds',
-        '1',
-        '--by',
-        'kill',
-        ...confirm(lab, 'drill'),
+  withUsersLab(5, async (lab) => {
+    const three = withSomeNodes(lab.runbook, 'node-1', 'node-2', 'node-3')
+    await unnoticed(lab, async () => {
+      const verify = () => Promise.reject(stuck('the commit gate cannot be shown'))
+      expect((await driveWith({ ...lab, runbook: three }, { weighCommit: { verify } })).outcome).toBe(
+        'returned',
       )
-      expect(drilled.users).toEqual({ held: 0, longestWaitMs: 0, refused: 0 })
-      expect(drilled.notes?.join()).toContain('loses the transactions that it accepted in its last')
-    },
-    withProxy,
-  ),
+      expect((await typed(lab, 0, 'report')).users?.held).toBeGreaterThan(0)
+      await typed(lab, 0, 'resume', ...confirm(lab, 'cutover', 'commit', 'finish'))
+      const restarted = await typed(lab, 0, 'restart', three, ...confirm(lab, 'restart'))
+      expect(restarted.users?.held).toBeGreaterThan(0)
+      const replaced = await typed(lab, 0, 'replace', lab.runbook, ...confirm(lab, 'replace'))
+      expect(replaced.users?.held).toBeGreaterThan(0)
+    })
+    const checked = await lab.evha('check', lab.runbook, '--json')
+    expect(
+      (JSON.parse(checked.stdout) as CheckReport).findings.filter(({ host }) => host === 'proxy'),
+    ).toEqual([])
+    const drilled = await typed(
+      lab,
+      0,
+      'drill',
+      lab.runbook,
+      '--rounds',
+      '1',
+      '--by',
+      'kill',
+      ...confirm(lab, 'drill'),
+    )
+    expect(drilled.users).toEqual({ held: 0, longestWaitMs: 0, refused: 0 })
+    expect(drilled.notes?.join()).toContain('loses the transactions that it accepted in its last')
+  }),
 )
 
 test('without the hold, the same migration loses transactions', { tags: 'shard-3' }, () =>
-  withLab(
-    3,
-    async (lab) => {
-      const apply: typeof stopSource.apply = ({ runbook, ...context }) =>
-        stopSource.apply({
-          ...context,
-          runbook: { ...runbook, traffic: { ...runbook.traffic, route: null } },
-        })
-      const { refused, lost } = await usersThrough(lab, () => driveWith(lab, { stopSource: { apply } }))
-      expect(refused + lost).toBeGreaterThan(0)
-    },
-    withProxy,
-  ),
+  withUsersLab(3, async (lab) => {
+    const apply: typeof stopSource.apply = ({ runbook, ...context }) =>
+      stopSource.apply({
+        ...context,
+        runbook: { ...runbook, traffic: { ...runbook.traffic, route: null } },
+      })
+    const { refused, lost } = await usersThrough(lab, () => driveWith(lab, { stopSource: { apply } }))
+    expect(refused + lost).toBeGreaterThan(0)
+  }),
 )
 
 test('a queue that the seal has left sends the first attempt back', { tags: 'shard-2' }, () =>
-  withLab(
-    3,
-    (lab) =>
-      unnoticed(lab, async () => {
-        const apply = andThen(stopSource.apply, (context) => {
-          freshOf(context).queued = { attempt: context.attempt, count: Promise.resolve(7) }
-          return Promise.resolve()
-        })
-        const first = await driveWith(lab, { stopSource: { apply } })
-        expect(first.outcome).toBe('returned')
-        expect(first.failure?.message).toContain('7 transactions were still in its queue')
-        await typed(lab, 0, 'resume', ...confirm(lab, 'cutover', 'commit', 'finish'))
-      }),
-    withProxy,
+  withUsersLab(3, (lab) =>
+    unnoticed(lab, async () => {
+      const apply = andThen(stopSource.apply, (context) => {
+        freshOf(context).queued = { attempt: context.attempt, count: Promise.resolve(7) }
+        return Promise.resolve()
+      })
+      const first = await driveWith(lab, { stopSource: { apply } })
+      expect(first.outcome).toBe('returned')
+      expect(first.failure?.message).toContain('7 transactions were still in its queue')
+      await typed(lab, 0, 'resume', ...confirm(lab, 'cutover', 'commit', 'finish'))
+    }),
   ),
 )
 
