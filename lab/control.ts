@@ -56,7 +56,7 @@ async function answerOne(
 }
 
 /**
- * Sends a request to the lab of a state directory: `down`, `status`, `silence-da`, `answer-da`, `da JSON` (a
+ * Sends a request to the lab of a state directory: `down`, `status`, `da JSON` (a
  * part of `DaManner`; answers DA's head); with a host `reboot`,
  * `drop-links`, `refuse-links`, `accept-links`, `rtt MS`. Throws EvhaError `failed` when the lab does not answer or
  * refuses.

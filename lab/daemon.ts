@@ -151,10 +151,6 @@ function answerLink({ host, name, argv }: LabRequest): Answer {
 
 async function answerLab({ name, argv }: LabRequest): Promise<Answer> {
   if (name === 'status') return ok(JSON.stringify(infoOf()))
-  if (name === 'silence-da' || name === 'answer-da') {
-    da.silent = name === 'silence-da'
-    return ok()
-  }
   if (name === 'da') {
     Object.assign(da, JSON.parse(argv[0] ?? '{}') as Partial<DaManner>)
     return ok(String(da.head()))

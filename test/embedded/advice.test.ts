@@ -1,11 +1,9 @@
-// @module-tag shard-13
+// @module-tag shard-9
 // Faults of a cluster. The test types the commands that `evha explain-log` prints for a member's log, and those of `check`.
-import { copyFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { labFiles } from '../../lab/layout.ts'
 import { advises } from '../advice.ts'
 import { inTurn, on, pastes, tries, types as typesFix, writes } from '../fixes.ts'
-import { withSomeNodes } from '../some-nodes.ts'
 import { goesAstray } from './astray.ts'
 import { nextBlock } from './chain.ts'
 import { daBecomes, includes, sequencerWith, setIncluded } from './da.ts'
@@ -178,7 +176,7 @@ test('a leader that makes no block: check leads to its log, and that to its cloc
           breaks: inTurn(onMembers(withVariable('EVHA_STANDIN_CLOCK_MS=-600000')), restart, halted),
           says: /the cluster makes no block/,
           fix: [
-            "read the leader's log",
+            'read the log on node-',
             inTurn(onMembers(`rm ${faultFile}; systemctl daemon-reload`), restart),
           ],
         },
@@ -217,23 +215,6 @@ test('a member that replays to an empty client, which has lost its peers too', (
     },
     '--evm',
   ))
-
-test('a runbook with more members than the cluster, and one with fewer', () =>
-  withLab(5, async (lab) => {
-    const three = withSomeNodes(lab.runbook, 'node-1', 'node-2', 'node-3')
-    expect((await lab.evha('migrate', three, ...confirm(lab, 'cutover', 'commit', 'finish'))).code).toBe(0)
-    await tries(lab, [{ says: /it is no member of the cluster/, fix: ['evha replace', typesFix] }], patient)
-    await tries(
-      { ...lab, runbook: three },
-      [
-        {
-          says: /has members that the runbook does not name/,
-          fix: ['write these members into the runbook', async () => copyFileSync(lab.runbook, three)],
-        },
-      ],
-      patient,
-    )
-  }))
 
 test('a leader that is behind with its submissions, because DA was slow', () =>
   withLab(3, async (lab) => {

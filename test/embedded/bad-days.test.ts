@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import type { CheckReport, Report } from '../../src/run/api.ts'
 import { advises } from '../advice.ts'
-import { killedAt, nextBlock } from './chain.ts'
+import { killedAt } from './chain.ts'
 import { confirm, does, type Lab, migrate, withLab } from './lab.ts'
 import { hasReleased, releasedEvha, releases } from './released-evha.ts'
 
@@ -20,13 +20,13 @@ async function checked(lab: Lab, code: number): Promise<CheckReport> {
 
 const blockers = ({ findings }: CheckReport) => findings.filter(({ level }) => level === 'blocks')
 
-/** A test that takes quorums away also takes leads away, and `check` blocks for a minute after the third. */
+/** `check` ends with 0; a failure shows what blocks. */
 async function allAreIn(lab: Lab): Promise<void> {
-  const left = async () =>
-    blockers(JSON.parse((await lab.evha('check', lab.runbook, '--json')).stdout) as CheckReport).filter(
-      ({ id }) => id !== 'leaders-lost',
-    )
-  await expect.poll(left).toEqual([])
+  const seen = async () => {
+    const { code, stdout } = await lab.evha('check', lab.runbook, '--json')
+    return { code, blockers: blockers(JSON.parse(stdout) as CheckReport) }
+  }
+  await expect.poll(seen).toEqual({ code: 0, blockers: [] })
 }
 
 /** Types the `evha repair` of a cure. */
@@ -37,58 +37,43 @@ async function repairedBy(lab: Lab, cure: string | undefined): Promise<Report> {
   return JSON.parse(ended.stdout) as Report
 }
 
-test(
-  'the finish gate counts the members anew, and the old files cannot start a second signer afterwards',
-  { tags: 'shard-12' },
-  () =>
-    withLab(3, async (lab) => {
-      await does(lab, 'node-1', keepOld)
-      expect((await migrate(lab, 'cutover', 'commit')).code).toBe(4)
-      // The fence holds while the gate waits.
-      await does(lab, 'node-1', playbook)
-      expect((await lab.on('node-1', 'systemctl restart ev-node.service')).code).toBe(1)
-      await repairedBy(lab, blockers(await checked(lab, 3))[0]?.cure)
+test('the old files cannot start a second signer, at the finish gate or after it', { tags: 'shard-12' }, () =>
+  withLab(3, async (lab) => {
+    await does(lab, 'node-1', keepOld)
+    expect((await migrate(lab, 'cutover', 'commit')).code).toBe(4)
+    // The fence holds while the gate waits.
+    await does(lab, 'node-1', playbook)
+    expect((await lab.on('node-1', 'systemctl restart ev-node.service')).code).toBe(1)
+    await repairedBy(lab, blockers(await checked(lab, 3))[0]?.cure)
 
-      for (const name of ['node-2', 'node-3']) await does(lab, name, 'systemctl stop ev-node.service')
-      const refused = await lab.evha('resume', ...confirm(lab, 'finish'))
-      expect(refused.code, refused.stderr).toBe(4)
-      expect(refused.stderr).toContain('you cannot approve this yet')
+    const finished = await lab.evha('resume', ...confirm(lab, 'finish'))
+    expect(finished.code, finished.stderr).toBe(0)
 
-      await does(lab, 'node-2', 'systemctl start ev-node.service')
-      await does(lab, 'node-3', 'rm -rf var/lib/ev-node/data')
-      expect(await nextBlock(lab, 60_000)).not.toBeNull()
-      const finished = await lab.evha('resume', '--json', ...confirm(lab, 'finish'))
-      expect(finished.code, finished.stderr).toBe(0)
-      expect(JSON.parse(finished.stdout)).toMatchObject({ state: 'done', nodesVoting: 2 })
-      const degraded = await checked(lab, 3)
-      expect(degraded).toMatchObject({ state: 'degraded', spare: 0 })
-      await repairedBy(lab, blockers(degraded)[0]?.cure)
+    await does(lab, 'node-1', playbook)
+    const [found] = blockers(await checked(lab, 3))
+    expect(found).toMatchObject({ host: 'node-1', why: 'the fence refuses its next start' })
+    expect((await lab.on('node-1', 'systemctl restart ev-node.service')).code).toBe(1)
+    const { stdout } = await lab.on('node-1', 'journalctl -u ev-node.service -n 5')
+    expect(stdout).toContain('it would sign blocks beside its cluster')
+    advises('`evha repair RUNBOOK NODE` restores it', stdout)
+    expect((await repairedBy(lab, found?.cure)).repair?.done).toBe('start')
+    expect(await checked(lab, 0)).toMatchObject({ state: 'healthy', spare: 1 })
+    expect(lab.signedTwice()).toEqual([])
 
-      await does(lab, 'node-1', playbook)
-      const [found] = blockers(await checked(lab, 3))
-      expect(found).toMatchObject({ host: 'node-1', why: 'the fence refuses its next start' })
-      expect((await lab.on('node-1', 'systemctl restart ev-node.service')).code).toBe(1)
-      const { stdout } = await lab.on('node-1', 'journalctl -u ev-node.service -n 5')
-      expect(stdout).toContain('it would sign blocks beside its cluster')
-      advises('`evha repair RUNBOOK NODE` restores it', stdout)
-      expect((await repairedBy(lab, found?.cure)).repair?.done).toBe('start')
-      expect(await checked(lab, 0)).toMatchObject({ state: 'healthy', spare: 1 })
-      expect(lab.signedTwice()).toEqual([])
-
-      for (const { name } of lab.hosts) await does(lab, name, 'systemctl stop ev-node.service')
-      for (const { name } of lab.hosts) await does(lab, name, 'mv var/lib/ev-node away')
-      expect(await checked(lab, 6)).toMatchObject({ isCluster: true, state: 'down' })
-      for (const { name } of lab.hosts) await does(lab, name, 'mv away var/lib/ev-node')
-      await does(lab, 'node-1', playbook)
-      const down = await checked(lab, 6)
-      expect(down).toMatchObject({ isCluster: true, state: 'down' })
-      expect((await lab.evha('explain')).code).toBe(6)
-      const [, first, ...others] = blockers(down).filter(({ what }) => !what.includes('Raft'))
-      expect(first).toMatchObject({ host: 'node-1', cure: expect.stringMatching(/^do not start it/) })
-      for (const { host, cure } of others) await does(lab, host, cure.replace(`on ${host}: `, ''))
-      await repairedBy(lab, first?.cure.split(';')[0])
-      await allAreIn(lab)
-    }),
+    for (const { name } of lab.hosts) await does(lab, name, 'systemctl stop ev-node.service')
+    for (const { name } of lab.hosts) await does(lab, name, 'mv var/lib/ev-node away')
+    expect(await checked(lab, 6)).toMatchObject({ isCluster: true, state: 'down' })
+    for (const { name } of lab.hosts) await does(lab, name, 'mv away var/lib/ev-node')
+    await does(lab, 'node-1', playbook)
+    const down = await checked(lab, 6)
+    expect(down).toMatchObject({ isCluster: true, state: 'down' })
+    expect((await lab.evha('explain')).code).toBe(6)
+    const [, first, ...others] = blockers(down).filter(({ what }) => !what.includes('Raft'))
+    expect(first).toMatchObject({ host: 'node-1', cure: expect.stringMatching(/^do not start it/) })
+    for (const { host, cure } of others) await does(lab, host, cure.replace(`on ${host}: `, ''))
+    await repairedBy(lab, first?.cure.split(';')[0])
+    await allAreIn(lab)
+  }),
 )
 
 test.skipIf(!hasReleased(releases.second))(

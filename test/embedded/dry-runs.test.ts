@@ -7,7 +7,7 @@ import { withSomeNodes } from '../some-nodes.ts'
 import { asPlanned } from './as-planned.ts'
 import { confirm, does, withLab } from './lab.ts'
 
-test('from a bootstrap to a recovery, each dry run names what its run changes', { tags: 'shard-10' }, () =>
+test('from a bootstrap to a recovery, each dry run names what its run changes', { tags: 'shard-1' }, () =>
   withLab(
     5,
     async (lab) => {

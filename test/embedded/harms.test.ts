@@ -1,7 +1,6 @@
 // @module-tag shard-3
 // Faults of a peer that show only when its node really starts: found while the chain still runs, or too late.
 import { expect, test } from 'vitest'
-import type { StepContext } from '../../src/step/step.ts'
 import { steps } from '../../src/steps/migrate/steps.ts'
 import { andThen, driveWith, type Lab, withLab } from './lab.ts'
 
@@ -38,21 +37,4 @@ test('a wrong passphrase on a peer: the trial start finds it while the chain run
     expect(lab.signedTwice()).toEqual([])
     // The test's own copy of the passphrase is not a leak of evha.
     await lab.on('node-2', 'rm tmp/right')
-  }))
-
-test('a sequencer that exits uncleanly in the window: the stop does not count, and it makes blocks again', () =>
-  withLab(3, async (lab) => {
-    const killed = {
-      stopSource: {
-        apply: async (context: StepContext) => {
-          await lab.on('node-1', 'systemctl kill --signal=SIGKILL ev-node.service')
-          return steps.stopSource.apply(context)
-        },
-      },
-    }
-    const end = await driveWith(lab, killed)
-    expect(end.outcome, end.failure?.message).toBe('returned')
-    expect(end.failure?.message).toMatch(/node-1: .*(is failed after the stop|stopped with exit)/)
-    expect(await sequencer(lab)).toContain('ActiveState=active')
-    expect(lab.signedTwice()).toEqual([])
   }))

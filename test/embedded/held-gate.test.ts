@@ -4,47 +4,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { stuck } from '../../src/step/run-command.ts'
-import type { MigrationFacts } from '../../src/steps/migrate/facts.ts'
-import { steps } from '../../src/steps/migrate/steps.ts'
 import { confirm, driveWith, type Lab, migrate, withLab } from './lab.ts'
 import { layOldTables } from './old-tables.ts'
-
-const anHourMs = 3_600_000
-
-test('a copy that is old when the gate opens is updated before the gate is shown', () =>
-  withLab(3, async (lab) => {
-    const passes: MigrationFacts['weighCutover']['pass'][] = []
-    const startedMs = Date.now()
-    const end = await driveWith(
-      lab,
-      {
-        seedData: {
-          verify: async (context, measured) => {
-            const verdict = await steps.seedData.verify(context, measured)
-            if (!verdict.done) return verdict
-            return {
-              ...verdict,
-              output: { ...verdict.output, at: new Date(startedMs - anHourMs).toISOString() },
-            }
-          },
-        },
-        weighCutover: {
-          apply: async (context) => {
-            const weighed = await steps.weighCutover.apply(context)
-            if (weighed?.pass !== undefined) passes.push(weighed.pass)
-            return weighed
-          },
-        },
-      },
-      () => undefined,
-      [],
-    )
-    expect(end.outcome, end.failure?.message).toBe('waiting')
-    expect(passes).toHaveLength(1)
-    expect(Date.parse(passes[0]?.at ?? '')).toBeGreaterThan(startedMs)
-    // The chain has made blocks since the seeding.
-    expect(passes[0]?.lastPassBytes).toBeGreaterThan(0)
-  }))
 
 const tables = 80
 

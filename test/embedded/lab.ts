@@ -17,9 +17,8 @@ import { labDown } from '../../lab/down.ts'
 import type { LabInfo } from '../../lab/layout.ts'
 import type { Gate, StepName } from '../../src/base/names.ts'
 import type { DriveOptions, Report, RunEnd } from '../../src/run/api.ts'
-import { abortRun, resumeRun, rollbackRun, startRun } from '../../src/run/drive/drive.ts'
+import { resumeRun, startRun } from '../../src/run/drive/drive.ts'
 import { migration } from '../../src/run/procedures/migrate.ts'
-import { realWorld } from '../../src/run/world.ts'
 import type { MigrationContext, MigrationSteps } from '../../src/steps/migrate/facts.ts'
 import { steps as realSteps } from '../../src/steps/migrate/steps.ts'
 import { labEnvironment } from '../go-ethereum/as-ev-reth.ts'
@@ -244,48 +243,21 @@ export function driveWith(
   replaced: Replaced,
   onProgress: (text: string) => void = () => undefined,
   gates: readonly Gate[] = ['cutover', 'commit'],
-  stopNow?: AbortSignal,
 ): Promise<RunEnd> {
-  return untilHarm(lab, onProgress, gates, (given) => {
-    const options =
-      stopNow === undefined ? given : { ...given, stopNow: AbortSignal.any([given.stopNow, stopNow]) }
-    return startRun(migration, lab.runbook, options, withParts(replaced))
-  })
+  return untilHarm(lab, onProgress, gates, (options) =>
+    startRun(migration, lab.runbook, options, withParts(replaced)),
+  )
 }
 
-/** The same, but it continues until `stopNow`, whatever harm it does. */
-export function driveAlong(lab: Lab, replaced: Replaced, stopNow: AbortSignal): Promise<RunEnd> {
+/** The same, but it continues whatever harm it does. */
+export function driveAlong(lab: Lab, replaced: Replaced): Promise<RunEnd> {
   return startRun(
     migration,
     lab.runbook,
-    optionsFor(lab, () => undefined, ['cutover', 'commit'], stopNow),
+    optionsFor(lab, () => undefined, ['cutover', 'commit'], new AbortController().signal),
     withParts(replaced),
   )
 }
-
-/** The same as `driveWith`, but the five minutes that evha waits for a silent host pass at once for its clock. */
-export function driveWithoutWaiting(lab: Lab, replaced: Replaced): Promise<RunEnd> {
-  let skippedMs = 0
-  const world = { ...realWorld, clock: { ...realWorld.clock, now: () => Date.now() + skippedMs } }
-  const progress = (text: string) => {
-    if (text.includes(waitsForHost)) skippedMs = 5 * 60_000
-  }
-  return untilHarm(
-    lab,
-    () => undefined,
-    ['cutover', 'commit'],
-    (options) =>
-      startRun(
-        migration,
-        lab.runbook,
-        { ...options, world, observer: { ...options.observer, progress } },
-        withParts(replaced),
-      ),
-  )
-}
-
-/** evha says this when it begins to wait for a host. */
-export const waitsForHost = 'maybe because it reboots'
 
 /** `evha resume` in this process, with the same replacements. */
 export function resumeWith(lab: Lab, replaced: Replaced, gates: readonly Gate[]): Promise<RunEnd> {
@@ -295,25 +267,6 @@ export function resumeWith(lab: Lab, replaced: Replaced, gates: readonly Gate[])
     gates,
     (options) => resumeRun(undefined, options, withParts(replaced)),
   )
-}
-
-/** `evha rollback` in this process, with the same replacements. */
-export function rollbackWith(lab: Lab, replaced: Replaced, gates: readonly Gate[]): Promise<RunEnd> {
-  return untilHarm(
-    lab,
-    () => undefined,
-    gates,
-    (options) => rollbackRun(undefined, options, withParts(replaced)),
-  )
-}
-
-/** `evha abort` in this process, with the same replacements. */
-export function abortWith(
-  lab: Lab,
-  replaced: Replaced,
-  onProgress: (text: string) => void = () => undefined,
-): Promise<RunEnd> {
-  return untilHarm(lab, onProgress, [], (options) => abortRun(undefined, options, withParts(replaced)))
 }
 
 const withParts = (replaced: Replaced) =>

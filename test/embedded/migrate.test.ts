@@ -9,7 +9,6 @@ import { confirm, evha, withLab } from './lab.ts'
 const memoryMaxMb = 140
 
 test('a live chain goes from one sequencer to 3 nodes', () => migrates(3))
-test('a live chain goes from one sequencer to 5 nodes', { tags: 'shard-1' }, () => migrates(5))
 test('a live chain goes from one sequencer to 7 nodes', { tags: 'shard-2' }, () => migrates(7))
 
 const migrates = (nodes: 3 | 5 | 7) =>

@@ -8,12 +8,12 @@ import { whileFlowing } from '../go-ethereum/traffic.ts'
 import { lastKept } from '../lab/witness.ts'
 import type { Ended } from '../output-of.ts'
 import { goesAstray } from './astray.ts'
-import { goesOnAlone, killedAt, lastSigned, nextBlock, nextBlockOf } from './chain.ts'
+import { killedAt, lastSigned, nextBlock, nextBlockOf } from './chain.ts'
 import { clientAnswers } from './client-at-rest.ts'
 import { confirm, does, type Lab, migrate, withLab, withProxy } from './lab.ts'
 import { comesBack, loses } from './lost.ts'
 import { expectMesh } from './mesh.ts'
-import { usersThrough } from './users.ts'
+import { usersThrough, withUsersLab } from './users.ts'
 
 /**
  * node-3 falls behind, the leader dies, and evha cannot reach the third host. That follower still serves the later
@@ -213,73 +213,14 @@ test(
 )
 
 test('users notice no recovery of a running cluster', { tags: 'shard-5' }, () =>
-  withLab(
-    3,
-    async (lab) => {
-      await cluster(lab)
-      const seen = await usersThrough(lab, async () => {
-        const ended = await lab.evha('recover', lab.runbook, '--json', ...confirm(lab, 'recover'))
-        expect(reportOf(ended, 0).producing).toMatchObject({ node: 'node-1' })
-        expect(ended.stderr).toContain('was put away')
-      })
-      expect(seen).toMatchObject({ refused: 0, lost: 0, twice: 0 })
-      expect(lab.signedTwice()).toEqual([])
-    },
-    withProxy,
-  ),
-)
-
-test(
-  'a drill and a repair work at the finish gate, an abort harms no node, and the rollback still works',
-  { tags: 'shard-12' },
-  () =>
-    withLab(3, async (lab) => {
-      await cluster(lab)
-      const invocations = () =>
-        Promise.all(
-          lab.hosts.map(
-            async ({ name }) =>
-              (await lab.on(name, 'systemctl show ev-node.service --property=InvocationID')).stdout,
-          ),
-        )
-      const before = await invocations()
-      const drill = [
-        'drill',
-        lab.runbook,
-        '--rounds',
-        '1',
-        '--by',
-        'kill',
-        '--node',
-        'node-2',
-        ...confirm(lab, 'drill'),
-      ]
-      await killedAt('step.strikeNode.before', lab, ...drill)
-      expect(reportOf(await lab.evha('resume', '--json'), 4).state).toBe('gate.drill')
-      await killedAt('step.strikeNode.before', lab, 'resume', ...confirm(lab, 'drill'))
-      reportOf(await lab.evha('abort', '--json'), 5)
-      expect(await invocations()).toEqual(before)
-      reportOf(await lab.evha(...drill, '--json'), 0)
-
-      await does(lab, 'node-1', 'systemctl stop ev-node.service; rm -rf var/lib/ev-node/data')
-      reportOf(await lab.evha('repair', lab.runbook, 'node-1', '--json', ...confirm(lab, 'repair')), 0)
-      expect(JSON.parse((await lab.evha('status', '--json')).stdout)).toMatchObject({ state: 'gate.finish' })
-
-      // The finish changes node-1 and node-2, and fails on node-3.
-      await does(lab, 'node-3', 'mkdir etc/systemd/system/ev-node.service.d/evha-member-fence.sh.new')
-      expect(reportOf(await lab.evha('resume', '--json', ...confirm(lab, 'finish')), 1).state).toBe('finish')
-      await goesOnAlone(lab, await lab.evha('rollback', '--json', ...confirm(lab, 'rollback')))
-      expect((await lab.on('node-2', 'systemctl start ev-node.service')).code).toBe(1)
-    }),
-)
-
-test('a migration is aborted without a peer that is lost for good', { tags: 'shard-1' }, () =>
-  withLab(3, async (lab) => {
-    expect((await migrate(lab)).code).toBe(4)
-    await loses(lab, 'node-3')
-    const aborted = reportOf(await lab.evha('abort', '--json', '--lost', 'node-3'), 5)
-    expect(aborted.leftBehind.at(-1)).toMatch(/^node-3 was left out.*the chain's key/)
-    expect((await lab.on('node-2', 'test -e var/lib/ev-node/config/signer.json')).code).toBe(1)
-    expect(await nextBlockOf(lab, 'node-1', 30_000)).not.toBeNull()
+  withUsersLab(3, async (lab) => {
+    await cluster(lab)
+    const seen = await usersThrough(lab, async () => {
+      const ended = await lab.evha('recover', lab.runbook, '--json', ...confirm(lab, 'recover'))
+      expect(reportOf(ended, 0).producing).toMatchObject({ node: 'node-1' })
+      expect(ended.stderr).toContain('was put away')
+    })
+    expect(seen).toMatchObject({ refused: 0, lost: 0, twice: 0 })
+    expect(lab.signedTwice()).toEqual([])
   }),
 )

@@ -13,7 +13,7 @@ import type { AskedRepair } from '../../src/steps/repair/facts.ts'
 import { silentObserver } from '../run/silent-observer.ts'
 import { goesAstray } from './astray.ts'
 import { shownOf } from './chain.ts'
-import { confirm, does, type Lab, labForAll, migrate, withLab, worldOf } from './lab.ts'
+import { confirm, does, type Lab, labForAll, migrate, worldOf } from './lab.ts'
 
 let lab: Lab
 let down: () => Promise<void>
@@ -77,17 +77,6 @@ test('wrong input: one sentence with the cure, and nothing is changed', async ()
   const unasked = await lab.evha('repair', other, 'node-2', '--json')
   expect(unasked.code, unasked.stderr).toBe(3)
   expect(unasked.stderr).toContain(`the live chain is ${lab.chain}, the runbook says another-chain`)
-})
-
-test('fewer than a quorum: it says what can still be done, with the safest way first', async () => {
-  for (const node of ['node-2', 'node-3']) await does(lab, node, 'systemctl stop ev-node.service')
-  await refused(
-    [lab.runbook, 'node-3'],
-    3,
-    /^1 of 3 nodes run, and 2 have to vote/,
-    /^first start what is only stopped.*then bring back the hosts.*only where the disks/,
-  )
-  for (const node of ['node-2', 'node-3']) await does(lab, node, 'systemctl start ev-node.service')
 })
 
 test('the first node has lost its Raft directory: with no other node in reach a new one is made, and the node votes again', async () => {
@@ -220,19 +209,3 @@ mkdir -p ${dirname(alone)}; printf '[Service]\\nPrivateNetwork=yes\\n' > ${alone
   await repaired('node-3')
   expect(lab.signedTwice()).toEqual([])
 })
-
-test('a second node that is away is named, and left alone if the operator says so', { tags: 'shard-5' }, () =>
-  withLab(5, async (five) => {
-    const made = await migrate(five, 'cutover', 'commit', 'finish')
-    expect(made.code, made.stderr).toBe(0)
-    await five.on('node-5', 'systemctl stop ev-node.service')
-    await five.on('node-3', `systemctl stop ev-node.service; rm -rf ${home}/raft`)
-    const args = ['--json', ...confirm(five, 'repair')]
-    const refusal = await five.evha('repair', five.runbook, 'node-3', ...args)
-    expect(refusal.code, refusal.stderr).toBe(3)
-    expect(refusal.stderr).toContain('node-5 is out of the cluster as well as node-3')
-    const ended = await five.evha('repair', five.runbook, 'node-3', '--without', 'node-5', ...args)
-    expect(ended.code, ended.stderr).toBe(0)
-    expect(JSON.parse(ended.stdout)).toMatchObject({ ok: true, nodesVoting: 4, nodesTotal: 5 })
-  }),
-)

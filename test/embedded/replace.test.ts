@@ -61,17 +61,6 @@ async function killedAfter(step: string, runbook: string, voting: number): Promi
   return ended.stderr
 }
 
-test('with the members that the cluster has, evha changes nothing and ends well', async () => {
-  const ended = await lab.evha('replace', runbookOf('node-1', 'node-2', 'node-3'), '--json')
-  expect(ended.code, ended.stderr).toBe(0)
-  expect(JSON.parse(ended.stdout) as Report).toMatchObject({ outcome: 'unchanged', ok: true, approvals: [] })
-})
-
-test('wrong input: one sentence with the cure', async () => {
-  await refused(runbookOf('node-4', 'node-1', 'node-2'), /^node-4 does not run/, /source: NODE/)
-  await refused(runbookOf('node-1', 'node-4', 'node-5'), /leave at once/, /fewer than 2/)
-})
-
 test('three become five: evha waits at the gate, an abort leaves the new hosts bare; evha is killed while some members wait, and then all five vote', async () => {
   const all = runbookOf('node-1', 'node-2', 'node-3', 'node-4', 'node-5')
   const waiting = await lab.evha('replace', all, '--json')

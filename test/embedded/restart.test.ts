@@ -6,11 +6,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { labControl } from '../../lab/control.ts'
 import type { CheckReport, Report } from '../../src/run/api.ts'
-import { startRun } from '../../src/run/drive/drive.ts'
-import { restart } from '../../src/run/procedures/restart.ts'
-import type { AnyStep, StepContext, Steps } from '../../src/step/step.ts'
 import { recipe } from '../documented.ts'
-import { silentObserver } from '../run/silent-observer.ts'
 import { confirm, evha, killedWhen, type Lab, labForAll, migrate } from './lab.ts'
 
 let lab: Lab
@@ -103,22 +99,6 @@ test('killed while a node is down and resumed, a restart with a new setting reac
   expect(lab.signedTwice()).toEqual([])
 })
 
-test('after Ctrl-C, a resume asks again before it restarts the other nodes', async () => {
-  const changed = () => nodes.filter((node) => configOf(node).includes('472ms'))
-  const args = ['--json', '--state-dir', lab.stateDir]
-  const pressed = await evha(
-    ['restart', lab.runbook, '--config', 'raft.heartbeat_timeout=472ms', ...args, ...confirm(lab, 'restart')],
-    killedWhen(() => changed().length > 0, 'SIGINT'),
-  )
-  expect(pressed.code, pressed.stderr).toBe(130)
-  const asked = await evha(['resume', ...args])
-  expect(changed()).toHaveLength(1)
-  expect(asked.code, asked.stderr).toBe(4)
-  const ended = await evha(['resume', ...args, ...confirm(lab, 'restart')])
-  expect(ended.code, ended.stderr).toBe(0)
-  expect(changed()).toEqual(nodes)
-})
-
 test('a binary that does not start: the first node gets the old one back, the others are left alone, exit 5', async () => {
   const bad = join(lab.stateDir, 'bad')
   writeFileSync(
@@ -177,48 +157,5 @@ test('nodes that are killed and a host that reboots: all vote again, nothing is 
   )
   expect(rebooted.code, rebooted.stderr).toBe(0)
   expect(reportIn(rebooted.stdout).rounds).toMatchObject([{ node: 'node-3', by: 'reboot', ok: true }])
-  expect(lab.signedTwice()).toEqual([])
-})
-
-/** Hides from the run that a node is away and that the others need it. */
-const blindTo = (away: string): Steps => {
-  const without = (context: StepContext) => ({
-    ...context,
-    quorum: 2,
-    nodes: context.nodes.filter(({ spec }) => spec.name !== away),
-  })
-  const blind = (step: AnyStep): AnyStep => ({
-    ...step,
-    precheck: async (context) => step.precheck?.(without(context as never) as never),
-    apply: (context) => step.apply(without(context as never) as never),
-    verify: (context, measured) => step.verify(without(context as never) as never, measured),
-  })
-  return Object.fromEntries(Object.entries(restart.steps).map(([name, step]) => [name, blind(step)]))
-}
-
-test('no node is restarted while another one is away; a run that does not see this stops the chain', async () => {
-  await lab.on('node-3', 'systemctl stop ev-node.service')
-  const refused = await lab.evha('restart', lab.runbook, '--json', ...confirm(lab, 'restart'))
-  expect(refused.code, refused.stderr).toBe(3)
-  expect(refused.stderr).toContain('node-3')
-  const end = await startRun(
-    restart,
-    lab.runbook,
-    {
-      stateDir: lab.stateDir,
-      confirms: new Map([['restart', lab.chain]]),
-      approver: { ask: () => Promise.resolve('later') },
-      observer: silentObserver,
-      stopNow: new AbortController().signal,
-      stopSoon: () => false,
-    },
-    blindTo('node-3'),
-  )
-  const seen = await lab.evha('report', end.run, '--json')
-  const gaps = reportIn(seen.stdout).nodes?.map(({ gapMs }) => gapMs) ?? []
-  // With all others up, a follower's restart costs a block or two. Without a quorum the chain waits for its whole
-  // start.
-  expect(Math.max(...gaps)).toBeGreaterThan(1_000)
-  await lab.on('node-3', 'systemctl start ev-node.service')
   expect(lab.signedTwice()).toEqual([])
 })

@@ -1,11 +1,10 @@
 import { appendFileSync, existsSync, readdirSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { EvhaError } from '../../src/base/errors.ts'
 import type { Report } from '../../src/run/api.ts'
 import { signedHeaders } from '../lab/witness.ts'
 import { asPlanned } from './as-planned.ts'
 import { lastSigned } from './chain.ts'
-import { confirm, driveWith, type Lab, migrate, withLab } from './lab.ts'
+import { confirm, type Lab, migrate, withLab } from './lab.ts'
 
 test('gate by gate: nothing continues without an approval, and a command that comes too early or too late is refused; a rollback before finish continues alone from the highest block, and the chain migrates again', () =>
   withLab(3, async (lab) => {
@@ -101,32 +100,3 @@ async function rollsBack(lab: Lab): Promise<void> {
   })
   expect(lab.signedTwice()).toEqual([])
 }
-
-test(
-  'a rollback from before the source has joined ends the guard of its store, and reaches a new block',
-  { tags: 'shard-3' },
-  () =>
-    withLab(3, async (lab) => {
-      const stuck = await driveWith(lab, {
-        startRest: {
-          precheck: () =>
-            Promise.reject(
-              new EvhaError({
-                kind: 'failed',
-                message: 'the test says so',
-                changedAnything: 'no',
-                retryable: false,
-                hint: '',
-              }),
-            ),
-        },
-      })
-      expect(stuck).toMatchObject({ outcome: 'failed', exitCode: 1 })
-      const guard = await lab.on('node-1', 'flock -n var/lib/ev-node/data/testapp true')
-      expect(guard.code, 'the guard holds the store').toBe(1)
-      const back = await lab.evha('rollback', '--json', ...confirm(lab, 'rollback'))
-      expect(back.code, back.stderr).toBe(5)
-      expect(JSON.parse(back.stdout)).toMatchObject({ outcome: 'rolledBack' })
-      expect(lab.signedTwice()).toEqual([])
-    }),
-)

@@ -6,7 +6,7 @@ import { hostFiles } from '../../lab/layout.ts'
 import { readJournalLines } from '../../lab/systemd/journal-files.ts'
 import type { Report } from '../../src/run/api.ts'
 import { nextBlockOf, setWindow } from './chain.ts'
-import { confirm, type Lab, withLab } from './lab.ts'
+import { confirm, does, type Lab, withLab } from './lab.ts'
 import { restartedLazily, restartedWith } from './restarted.ts'
 
 /** Migrates up to and including `finish`, with one window. */
@@ -34,6 +34,19 @@ test('a sequencer that logs to a file is migrated, and its members log there too
     expect(readFileSync(log, 'utf8')).toContain('raft node started with existing local state')
     const journal = readJournalLines(hostFiles(`${lab.root}/node-2`).journal, 'ev-node.service')
     expect(journal.filter(({ tag }) => !tag.startsWith('systemd'))).toEqual([])
+  }))
+
+test('a sequencer that logs warnings alone is migrated', () =>
+  withLab(3, async (lab) => {
+    await does(
+      lab,
+      'node-1',
+      `sed -i 's/--evnode.log.format/--evnode.log.level warn &/' etc/systemd/system/ev-node.service
+systemctl daemon-reload; systemctl restart ev-node.service`,
+    )
+    expect(await nextBlockOf(lab, 'node-1', 15_000)).not.toBeNull()
+    await migrated(lab)
+    expect((await lab.on('node-2', 'journalctl -u ev-node.service')).stdout).not.toContain('"level":"info"')
   }))
 
 test('a lazy chain is migrated right after a restart, with a soak shorter than the time between two blocks', () =>

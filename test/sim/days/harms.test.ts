@@ -1,9 +1,10 @@
 // The guards against a height that is signed twice, one behind the other.
 import { expect } from 'vitest'
+import { unlockStore } from '../../without-fence.ts'
 import { startPastUnit } from '../faults.ts'
 import { type Day, toFinishGate, unit } from './day.ts'
 import { day } from './days.ts'
-import { unlockStore } from './mutants.ts'
+import { ofMigration } from './mutants.ts'
 import { after, type Parts } from './parts.ts'
 
 const migrate = `migrate RUNBOOK ${toFinishGate}`
@@ -28,7 +29,7 @@ day(
   { holds: ['the key that is set aside'] },
   async (today) => {
     const starts = after(async (context) => {
-      await unlockStore(context)
+      await unlockStore(ofMigration(context))
       startPastUnit(today.sim)
       await today.wait(3_000)
     })

@@ -4,11 +4,9 @@ import { offlineHeight } from '../../../src/chain/offline-height.ts'
 import { endDeadMan } from '../../../src/host/dead-man/commands.ts'
 import { runOk } from '../../../src/step/run-command.ts'
 import { done, fact } from '../../../src/step/step.ts'
-import { freshOf } from '../../../src/steps/migrate/cutover/fresh.ts'
-import { guardDir } from '../../../src/steps/migrate/cutover/guard.ts'
 import type { MigrationContext } from '../../../src/steps/migrate/facts.ts'
-import { steps } from '../../../src/steps/migrate/steps.ts'
 import { SignatureWatch } from '../../../src/steps/migrate/watch/signatures.ts'
+import { unlockStore, withoutFence } from '../../without-fence.ts'
 import type { Sim } from '../sim.ts'
 import { type Context, install, type Parts, withoutPrecheck } from './parts.ts'
 
@@ -34,39 +32,12 @@ const inScript =
     }
   }
 
-const ofMigration = (context: Context) => context as MigrationContext
-
-/** Ends the process that holds the lock of the store, as a reboot of the host would. */
-export const unlockStore = (context: Context): Promise<void> =>
-  context.ops.killDetached(context.source.remote, guardDir(ofMigration(context)))
-
-/** The fence is up only while evha looks at it. */
-async function fencedFor<T>(context: Context, work: () => Promise<T>): Promise<T> {
-  await steps.fence.apply(ofMigration(context))
-  return work().finally(() => steps.unfence.apply(ofMigration(context)))
-}
-
-const withoutFence: Parts = {
-  fence: (real) => ({
-    apply: () => Promise.resolve(undefined),
-    verify: (context) => fencedFor(context, () => real.verify(context)),
-  }),
-  stopSource: (real) => ({
-    apply: (context) =>
-      fencedFor(context, async () => {
-        const stopped = await real.apply(context)
-        await freshOf(ofMigration(context)).fence?.refusal
-        return stopped
-      }),
-  }),
-  weighCommit: (real) => ({ verify: (context) => fencedFor(context, () => real.verify(context)) }),
-  decide: (real) => ({
-    apply: (context) => fencedFor(context, () => real.apply(context).finally(() => unlockStore(context))),
-  }),
-}
+export const ofMigration = (context: Context) => context as MigrationContext
 
 export const mutants = {
-  "the fence of the sequencer's unit": inSteps(withoutFence),
+  "the fence of the sequencer's unit": inSteps(
+    Object.fromEntries(Object.entries(withoutFence).map(([name, part]) => [name, () => part as never])),
+  ),
   'the key that is set aside': (sim) => {
     sim.bugs.add('a key set aside is found')
     return () => undefined
@@ -102,7 +73,7 @@ export const mutants = {
     disarm: () => ({
       apply: async (context) => {
         for (const peer of context.peers) await runOk(context, peer, endDeadMan(peer.spec))
-        await unlockStore(context)
+        await unlockStore(ofMigration(context))
         return {}
       },
     }),
