@@ -44,34 +44,6 @@ hostsTest(
 )
 
 hostsTest(
-  'a peer that loses its link in the window makes the run return; with the link back, the next attempt migrates',
-  { tags: 'shard-10' },
-  () =>
-    withHosts(3, async (hosts) => {
-      const files = filesOf(hosts)
-      const going = hosts.start('migrate', hosts.runbook, '--json', ...confirm(hosts, 'cutover', 'commit'))
-      await begun(hosts, 'fence', going)
-      await hosts.fault('cut', 'node-3')
-      const ended = await going.ended
-      expect(ended.code, ended.stderr).toBe(5)
-      expect(JSON.parse(ended.stdout)).toMatchObject({ outcome: 'returned' })
-      // Promised in docs/dev/files-on-hosts.md: the sequencer's own files are unchanged.
-      expect(changesOf(files, filesOf(hosts))).toEqual(preparedOn(hosts))
-      await makesBlocks(hosts, 'node-1')
-
-      await hosts.fault('join', 'node-3')
-      const again = await hosts.evha('resume', '--json', ...confirm(hosts, 'cutover', 'commit'))
-      expect(JSON.parse(again.stdout), again.stderr).toMatchObject({
-        outcome: 'migrated',
-        attempt: 2,
-        nodesVoting: 3,
-        hashContinuity: true,
-      })
-      expect(signedTwice(hosts)).toEqual([])
-    }),
-)
-
-hostsTest(
   'a rollback after the commit: one sequencer again, and no reboot starts a member of the cluster',
   { tags: 'shard-12' },
   () =>

@@ -138,7 +138,11 @@ async function hostsAreOff(hosts: Hosts): Promise<void> {
 
 async function recovered(hosts: Hosts, without: readonly string[]): Promise<Report> {
   const named = without.length === 0 ? [] : ['--lost', without.join()]
-  const ended = await hosts.evha('recover', hosts.runbook, '--json', ...named, ...confirm(hosts, 'recover'))
+  const gates = ['--json', ...named, ...confirm(hosts, 'recover')]
+  let ended = await hosts.evha('recover', hosts.runbook, ...gates)
+  // A survivor that led may have put one more block into its Raft log, which no quorum took.
+  if (ended.code === 4 && /only a Raft log has that block here/.test(ended.stderr.replace(/\s+/g, ' ')))
+    ended = await hosts.evha('resume', ...gates, ...confirm(hosts, 'unseen'))
   expect(ended.code, ended.stderr).toBe(0)
   return JSON.parse(ended.stdout) as Report
 }

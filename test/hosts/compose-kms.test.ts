@@ -47,7 +47,7 @@ async function intoKms(hosts: Hosts): Promise<void> {
 
 composeTest(
   'members sign with the KMS, and so does the way back without the project',
-  { tags: 'shard-11', skip: realNode },
+  { tags: 'shard-12', skip: realNode },
   () =>
     withHosts(
       3,

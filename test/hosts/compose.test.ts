@@ -11,7 +11,7 @@ const inFolder = (command: string) => `cd ${stack.folder} && ${command}`
 
 composeTest(
   'Docker alone cannot start a sequencer that a unit holds; the unit can, and gives it back without a stop',
-  { tags: 'shard-10' },
+  { tags: 'shard-1' },
   () =>
     withHosts(
       3,

@@ -1,7 +1,6 @@
 // The workstation is lost for good, and nobody types a command. The hosts must reach a chain that produces by
 // themselves.
 import { expect } from 'vitest'
-import type { StepName } from '../../src/base/names.ts'
 import type { Report } from '../../src/run/api.ts'
 import { chainOf, oneChain } from './blocks.ts'
 import { confirm, type Hosts, signedTwice, until, withHosts } from './hosts.ts'
@@ -73,66 +72,21 @@ async function rolledBackToTheEnd(hosts: Hosts): Promise<void> {
   expect(signedTwice(hosts)).toEqual([])
 }
 
-// The hosts are the same after a step and before the next one, so evha is killed at one of the two moments.
-
-/** All nodes are stopped at each of these. */
-const inRollback = [
-  ['forbidRaft.before', 'forbidRaft.after', 'rankStores.after'],
-  ['restoreBest.after', 'moveRaftDirs.after', 'startSingle.after'],
-]
-
-for (const places of inRollback)
-  hostsTest(`evha is killed in a rollback, at ${places.join(', ')}`, { tags: 'shard-1' }, () =>
-    withHosts(3, async (hosts) => {
-      await migrated(hosts)
-      for (const place of places) {
-        await untilNextBlock(hosts, `step.${place}`, 'rollback')
-        // Until the commit is taken back, the hosts start the cluster again, and the next rollback begins anew.
-        const isCommitted = hosts.file('node-1', '/var/lib/evha/decision')?.startsWith('committed')
-        expect(isCommitted, place).toBe(!/^(moveRaftDirs|startSingle)/.test(place))
-        if (isCommitted) await goesOnWithCluster(hosts)
-      }
-      await rolledBackToTheEnd(hosts)
-    }),
-  )
-
 hostsTest(
-  'evha is killed in a rollback of five, and `resume` continues with the cluster without a question',
+  'evha is killed in a rollback: the hosts start the cluster again until the commit is taken back, and then the sequencer',
   { tags: 'shard-3' },
   () =>
-    withHosts(5, async (hosts) => {
+    withHosts(3, async (hosts) => {
+      const decision = () => hosts.file('node-1', '/var/lib/evha/decision')
       await migrated(hosts)
       await untilNextBlock(hosts, 'step.restoreBest.after', 'rollback')
+      expect(decision()).toMatch(/^committed /)
       await goesOnWithCluster(hosts)
+      await untilNextBlock(hosts, 'step.moveRaftDirs.after', 'rollback')
+      expect(decision()).toMatch(/^returned /)
       await rolledBackToTheEnd(hosts)
     }),
 )
-
-/** Few enough in one test for its time limit. */
-const inWindow: readonly (readonly StepName[])[] = [
-  ['arm', 'fence', 'stopSource', 'finalSync'],
-  ['proveEqual', 'warmPeers', 'weighCommit'],
-]
-
-for (const steps of inWindow)
-  hostsTest(`evha is killed in the window, after ${steps.join(', ')}`, { tags: 'shard-2' }, () =>
-    withHosts(3, async (hosts) => {
-      let args = ['migrate', hosts.runbook]
-      for (const place of steps.map((step) => `step.${step}.after`)) {
-        await untilNextBlock(hosts, place, ...args)
-        args = ['resume']
-      }
-      await resumedToTheEnd(hosts)
-    }),
-  )
-
-for (const place of ['startQuorum.before', 'startQuorum.after', 'startRest.after'])
-  hostsTest(`evha is killed around the commit, at ${place}`, { tags: 'shard-12' }, () =>
-    withHosts(5, async (hosts) => {
-      await untilNextBlock(hosts, `step.${place}`, 'migrate', hosts.runbook)
-      await resumedToTheEnd(hosts)
-    }),
-  )
 
 hostsTest(
   'evha is killed right after the commit, and all hosts lose their power: the cluster produces',

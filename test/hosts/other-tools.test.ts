@@ -44,7 +44,7 @@ for (const [name, program, refused] of [
     'chmod chown cmp cp df du fallocate find ls sha256sum tar tee xargs'.split(' '),
   ],
 ] as const)
-  composeTest(`with ${name} a chain is migrated, repaired and rolled back`, { tags: 'shard-13' }, () =>
+  composeTest(`with ${name} a chain is migrated, repaired and rolled back`, { tags: 'shard-6' }, () =>
     withHosts(3, async (hosts) => {
       await onAll(hosts, inFrontOfGnu(program))
       expect.soft(await installNamed(hosts)).toEqual(refused)

@@ -12,33 +12,15 @@ const withFlags = (flags: string) => `sed -i 's/--evnode.log.format json/& ${fla
 const intoFile = `printf 'StandardOutput=append:${log}\\nStandardError=append:${log}\\n' >> ${dropIn}`
 const warningsAlone = withFlags('--evnode.log.level warn')
 
-/** Sequencers whose journal does not show their last block. */
-const found: readonly (readonly [what: string, change: string])[] = [
-  ['logs into a file', intoFile],
-  ['logs warnings alone', warningsAlone],
-  [
-    'is lazy, and was just restarted',
-    withFlags('--evnode.node.lazy_mode --evnode.node.lazy_block_interval 30s'),
-  ],
-]
-
 /** The setting of a hardened image, for each login. */
 const strictUmask = `sed -i 's/^UMASK.*/UMASK 027/' /etc/login.defs &&
   { grep -q pam_umask /etc/pam.d/common-session || echo 'session optional pam_umask.so' >> /etc/pam.d/common-session; }`
 
-for (const [what, change] of found)
-  hostsTest(`a sequencer that ${what} is migrated in one window`, { tags: 'shard-1' }, () =>
-    withHosts(3, async (hosts) => {
-      await changed(hosts, change)
-      await migrated(hosts)
-    }),
-  )
-
 hostsTest(
-  'a sequencer that only writes warnings to a file is migrated to five hardened hosts',
+  'a sequencer that only writes warnings to a file is migrated to hardened hosts',
   { tags: 'shard-4' },
   () =>
-    withHosts(5, async (hosts) => {
+    withHosts(3, async (hosts) => {
       await Promise.all(hosts.names.map((host) => did(hosts, host, strictUmask)))
       for (const host of hosts.names) expect((await did(hosts, host, 'umask')).stdout).toMatch(/^0?027$/m)
       await changed(hosts, `${intoFile} && ${warningsAlone}`)

@@ -30,7 +30,7 @@ async function typed(hosts: Hosts, code: number, ...words: string[]) {
 
 hostsTest(
   'slow hosts are checked and migrated, and a stall after the commit is in the report',
-  { tags: 'shard-6', timeout: realNode ? 3_600_000 : 900_000 },
+  { tags: 'shard-8', timeout: realNode ? 3_600_000 : 900_000 },
   () =>
     withHosts(
       3,

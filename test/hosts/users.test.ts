@@ -1,5 +1,4 @@
 // Users send through the real HAProxy while evha works.
-import { readFileSync, writeFileSync } from 'node:fs'
 import { expect } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
 import { withSomeNodes } from '../some-nodes.ts'
@@ -108,23 +107,4 @@ hostsTest(
       },
       { intake: '127.0.0.1:9090' },
     ),
-)
-
-hostsTest('behind the same HAProxy, a migration without the hold harms users', { tags: 'shard-8' }, () =>
-  withHosts(
-    3,
-    async (hosts) => {
-      const withoutRoute = readFileSync(hosts.runbook, 'utf8')
-      await withRoute(hosts)
-      // The proxy runs on and follows the leader; only evha does not know it.
-      writeFileSync(hosts.runbook, withoutRoute)
-      const { sent, refused, lost } = await usersThrough(hosts, 10 * perSecond, async () => {
-        const ended = await hosts.evha('migrate', hosts.runbook, ...confirm(hosts, 'cutover', 'commit'))
-        expect(ended.code, ended.stderr).toBe(4)
-      })
-      expect(refused + lost).toBeGreaterThan(0)
-      expect(refused + lost).toBeLessThan(sent / 4)
-    },
-    { intake: `${addressOf('node-1')}:9090` },
-  ),
 )

@@ -61,7 +61,7 @@ const rounds: readonly (readonly Fault[])[] = [
   ],
 ]
 
-composeTest("each fix for a host's Docker removes its finding", { tags: 'shard-13' }, () =>
+composeTest("each fix for a host's Docker removes its finding", { tags: 'shard-12' }, () =>
   withHosts(
     3,
     async (hosts) => {
@@ -86,7 +86,7 @@ const heightsIn = (log: string) =>
 
 composeTest(
   'the steps of "Leave the container", and their way back, continue the chain',
-  { tags: 'shard-13' },
+  { tags: 'shard-12' },
   () =>
     withHosts(
       3,
