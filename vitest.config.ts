@@ -1,5 +1,5 @@
 import { defineConfig } from 'vitest/config'
-import { LongestFirst } from './test/longest-first.ts'
+import { durations, LongestFirst } from './test/longest-first.ts'
 
 /** What the stand-in does wrong as the real node does: it changes with the stand-in alone, as the cases of the conformance suite. */
 const harms = 'test/lab/standin/{harms-*,cluster,killed-leaders}.test.ts'
@@ -12,22 +12,18 @@ const lab = ['test/embedded/**/*.test.ts', 'test/crash/**/*.test.ts', 'test/open
  * runs. Vitest refuses any other tag. These tests take minutes, so they have a longer limit.
  */
 const shards = 13
-const tags = Array.from({ length: shards }, (_, k) => ({ name: `shard-${k + 1}`, timeout: 600_000 }))
+const tags = [
+  ...Array.from({ length: shards }, (_, k) => ({ name: `shard-${k + 1}`, timeout: 600_000 })),
+  { name: 'safety', description: 'holds a safety law, and so is never run a second time' },
+]
 
-/**
- * `script/test` answers in five to ten minutes. It leaves to `script/test all` the simulation, what holds the stand-in node to itself, and the
- * files that take ten seconds and more.
- */
+/** `script/test` answers in three minutes. It leaves the simulation, the stand-in and each slow file to `script/test all`. */
+const quickSecondsMax = 2
 const notAtFirst =
   process.env['EVHA_TEST_TIER'] === 'default'
     ? [
-        'test/{sim,lab/standin,steps/dead-man}/**',
-        'test/run-tests.test.ts',
-        'test/cli/{explain-log,rehearse}.test.ts',
-        'test/journal/{crash,lease,lock}.test.ts',
-        'test/machine/proof/mutants.test.ts',
-        'test/remote/{detached,relay,ssh-shells}.test.ts',
-        'test/host/modes.test.ts',
+        'test/{sim,lab}/**',
+        ...[...durations].flatMap(([file, seconds]) => (seconds > quickSecondsMax ? [file] : [])),
       ]
     : []
 

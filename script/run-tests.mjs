@@ -1,21 +1,20 @@
 // Runs vitest and ends with the one line CI reads: `N passed, N failed, N skipped`.
 // `run-tests.mjs ARGS --then ARGS` runs vitest twice, one after the other, and counts both; and so on.
 // EVHA_TAGS chooses the tests by their tags, as vitest's --tagsFilter.
-// A few tests that failed run once more, alone, and are named as flaky if they pass then. A test of a safety law never does.
+// A few tests that failed run once more, alone, and are named as flaky if they pass then. A test with the tag `safety` never does.
+// EVHA_WRITE_DURATIONS=1 records how long the tests took.
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
+import { record } from './durations.mjs'
 
 const shownEnd = 800
 const slowestShown = 10
 /** More failures than this have a cause of their own; a second run would only cost time. */
 const retriesMax = 5
 const retryMsMax = 5 * 60_000
-/** A law that breaks once in two runs is broken. Any test in these places, or in a file that speaks of these, holds one. */
-const safetyPlaces = /(^|\/)(sim|crash|proof|conformance|dead-man)\/|guard|proof|prove|harms/
-const safetyWords = /fork|signed ?twice|goesOnAlone|signature|witness|fence|permit|decision|guard|unnoticed/i
 
 const dir = mkdtempSync(join(tmpdir(), 'evha-test-'))
 const vitest = join(import.meta.dirname, '..', 'node_modules', 'vitest', 'vitest.mjs')
@@ -53,12 +52,16 @@ function filesIn(results) {
   }
 }
 
-/** Both ends of what a test said: what it names first, and what was expected. */
+/** Both ends of what a test said, and of the account of its hosts, which begins with `---`. */
 function whyOf(messages) {
   const lines = stripVTControlCharacters(messages.join('\n')).split('\n')
   const own = lines.filter((line) => !/^ +at .*(node_modules|node:internal)/.test(line)).join('\n')
-  return own.length <= 2 * shownEnd ? own : `${own.slice(0, shownEnd)}\n[…]\n${own.slice(-shownEnd)}`
+  const at = own.indexOf('\n--- ')
+  return at === -1 ? endsOf(own) : `${endsOf(own.slice(0, at))}${endsOf(own.slice(at))}`
 }
+
+const endsOf = (text) =>
+  text.length <= 2 * shownEnd ? text : `${text.slice(0, shownEnd)}\n[…]\n${text.slice(-shownEnd)}`
 
 /** The failed tests of a run; a file that does not load has none in it, and must not pass for that. */
 function failedOf({ files, tests, status }) {
@@ -73,7 +76,8 @@ function failedOf({ files, tests, status }) {
 
 const nameOf = ({ file, fullName }) => [file, fullName].filter(Boolean).join(': ')
 
-const holdsSafetyLaw = ({ file }) => safetyPlaces.test(file) || safetyWords.test(readFileSync(file, 'utf8'))
+/** A law that breaks once in two runs is broken. */
+const holdsSafetyLaw = (test) => test.tags?.includes('safety') === true
 
 /** Runs the tests that may run again once more, with nothing beside them. Returns those that pass then. */
 function flakyOf(failed, group, k) {
@@ -102,6 +106,8 @@ rmSync(dir, { recursive: true, force: true })
 const [files, tests, failed, flaky] = ['files', 'tests', 'failed', 'flaky'].map((key) =>
   runs.flatMap((one) => one[key]),
 )
+
+if (process.env.EVHA_WRITE_DURATIONS === '1') record(files)
 
 say('\nThe slowest files:')
 const seconds = ({ startTime, endTime }) => Math.round((endTime - startTime) / 1_000)

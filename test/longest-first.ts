@@ -1,44 +1,28 @@
+import { readFileSync } from 'node:fs'
+import { join, relative } from 'node:path'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 
-/**
- * The files with long tests, longest first. A new machine has no other record, and a long test that starts last delays
- * the end.
- */
-const long = [
-  'test/crash/',
-  'test/embedded/cut-off',
-  'test/embedded/adopt',
-  'test/embedded/half-done',
-  'test/embedded/kms',
-  'test/embedded/repair',
-  'test/embedded/rehearse',
-  'test/conformance/',
-  'test/embedded/',
-  'test/sim/sim.test',
-  'test/openssh/',
-  'test/journal/lease',
-  'test/hosts/fixes/cluster',
-  'test/hosts/lost',
-  'test/hosts/compose',
-  'test/hosts/replace',
-  'test/hosts/rehearse',
-  'test/hosts/cluster',
-  'test/lab/standin/',
-  'test/remote/ssh',
-  'test/machine/proof/',
-]
+const recorded = JSON.parse(readFileSync(join(import.meta.dirname, 'durations.json'), 'utf8')) as Record<
+  string,
+  Record<string, number>
+>
 
-/** Starts with the long files, so that the short ones fill the remaining time. */
+/** The seconds of each file that takes one or more, by its path in the repository. script/durations.mjs records them. */
+export const durations: ReadonlyMap<string, number> = new Map(
+  Object.entries(recorded).map(([file, tests]) => [
+    file,
+    Object.values(tests).reduce((sum, one) => sum + one, 0),
+  ]),
+)
+
+/** A file with processes of its own that has no record yet takes about this long. */
+const usualSeconds: Readonly<Record<string, number>> = { lab: 120, hosts: 300, conformance: 120 }
+
+/** Starts with the long files, because one that starts last delays the end. */
 export class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const sorted = await super.sort(files)
-    const rank = ({ moduleId }: TestSpecification) => {
-      const at = long.findIndex((place) => moduleId.includes(place))
-      return at === -1 ? long.length : at
-    }
-    return sorted
-      .map((file, k) => ({ file, k }))
-      .sort((a, b) => rank(a.file) - rank(b.file) || a.k - b.k)
-      .map(({ file }) => file)
+    const secondsOf = ({ moduleId, project }: TestSpecification) =>
+      durations.get(relative(this.ctx.config.root, moduleId)) ?? usualSeconds[project.name] ?? 0
+    return (await super.sort(files)).sort((one, other) => secondsOf(other) - secondsOf(one))
   }
 }

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { beforeAll, expect, test } from 'vitest'
 import { proofResult } from '../../src/cli/commands/tools/prove.ts'
 import { guard } from '../../src/machine/proof/cluster/guard.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-11
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { built } from '../cli/built.ts'

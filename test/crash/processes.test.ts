@@ -1,3 +1,4 @@
+// @module-tag safety
 // The crash matrix on real processes. Its points come from runs without a fault on a lab, and each lab gets many
 // strikes, one after the other. CI strikes a few cells of one way, which the commit chooses.
 // With EVHA_TEST_TIER=exhaustive all are struck; then EVHA_MATRIX_SHARE=K/N strikes a part of the labs, EVHA_MATRIX_CELL=WORDS only cells

@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-4
 // Kills evha with SIGKILL at random moments of a migration, up to three of them in the same one, and resumes it
 // with the same --confirm flags each time. Each migration must end migrated, with no height signed twice. A resume that

@@ -1,3 +1,4 @@
+// @module-tag safety
 // The crash matrix: evha writes a journal line, sends a command or gets an answer at each point of a migration, an
 // abort in the window and a rollback. Every kind of fault that fits strikes there, and the run continues on the same
 // and on another workstation. The points come from a run without a fault, so a new command is a new row. CI strikes a

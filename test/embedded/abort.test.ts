@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { type Lab, migrate, pause, resumeWith, withLab } from './lab.ts'
 

@@ -1,3 +1,4 @@
+// @module-tag safety
 // The first workstation is gone. Another one, with its own state directory, takes the journal from the hosts.
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-9
 // Faults of a cluster. The test types the commands that `evha explain-log` prints for a member's log, and those of `check`.
 import { expect, test } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // A cluster on bad days. Each test types the cure that evha prints. test/hosts/bad-days.test.ts has what needs real hosts.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

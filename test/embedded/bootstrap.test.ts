@@ -1,3 +1,4 @@
+// @module-tag safety
 // A new chain on bare hosts: refused, aborted, killed halfway and resumed, then running.
 
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

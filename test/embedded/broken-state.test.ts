@@ -1,3 +1,4 @@
+// @module-tag safety
 // The application's state does not fit the store, as after a power cut. With EVHA_NODE_BIN the real node runs.
 import { expect, test } from 'vitest'
 import type { CheckReport, Report } from '../../src/run/api.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-10
 // Blocks reach DA whoever leads: behind tokens, a window, a DA that hangs or is slow, and with forced inclusion.
 import { appendFileSync, copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // A real process of evha sleeps inside the window. test/sim/days/workstation.test.ts has the other ways to lose it.
 
 import { spawn } from 'node:child_process'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // The dry run of each procedure, held against the run after it. plan.test.ts does the same for the migration.
 
 import { readFileSync, writeFileSync } from 'node:fs'

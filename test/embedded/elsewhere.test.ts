@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-7
 // Commands from another terminal: the drive is in this process, and the other terminal is the built evha.
 

@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-4
 // ev-reth does not go back below its final block, so a full node with an empty store exits next to a client that a node
 // has already driven.

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { existsSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { labControl } from '../../lab/control.ts'

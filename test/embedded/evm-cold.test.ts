@@ -1,3 +1,4 @@
+// @module-tag safety
 // A client loses its data right before the window's proof. With the guard its node waits outside the cluster; without
 // the guard it may lead.
 import { existsSync, readFileSync } from 'node:fs'

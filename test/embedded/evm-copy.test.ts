@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-7
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

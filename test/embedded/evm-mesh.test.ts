@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-7
 // Users talk to a full node, as in ev-node's guides. With EVHA_NODE_BIN and EVHA_EL_BIN the real programs run.
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, onTestFinished, test } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
 import { steps as realSteps } from '../../src/steps/migrate/steps.ts'

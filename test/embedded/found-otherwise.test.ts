@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-2
 // An ordinary sequencer with unusual settings: only its unit tells the token for DA and the place of the key.
 import { createHash } from 'node:crypto'

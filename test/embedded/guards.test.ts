@@ -1,3 +1,4 @@
+// @module-tag safety
 // The watch on real processes and real signatures. test/sim/days/harms.test.ts has the guards in front of it.
 import { expect, test } from 'vitest'
 import { fullReportOf } from '../../src/run/report/full-report.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { beforeAll, expect, test } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-3
 // Faults of a peer that show only when its node really starts: found while the chain still runs, or too late.
 import { expect, test } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-1
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

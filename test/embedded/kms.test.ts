@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-6
 // A chain whose key a KMS holds: no host has a key file, and each must prove that it can sign.
 

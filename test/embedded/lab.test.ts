@@ -1,3 +1,4 @@
+// @module-tag safety
 import { existsSync, readdirSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { labControl } from '../../lab/control.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-1
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // The recipes of the manual, typed as they are written, on runbooks for production.
 import { appendFileSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

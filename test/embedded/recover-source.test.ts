@@ -1,3 +1,4 @@
+// @module-tag safety
 // The source of a migration is lost for good before the commit. Each test types the commands that evha prints.
 import { expect, test } from 'vitest'
 import { labControl } from '../../lab/control.ts'

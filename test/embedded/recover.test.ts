@@ -1,3 +1,4 @@
+// @module-tag safety
 // Hosts are lost for good. Each test types the commands that evha prints.
 
 import { readFileSync } from 'node:fs'

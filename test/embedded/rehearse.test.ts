@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-11
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

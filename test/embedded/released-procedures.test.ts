@@ -1,3 +1,4 @@
+// @module-tag safety
 // Today's evha finishes a run of each procedure that a release left at its gate. The runs of one test follow
 // each other on one lab, so the released evha also works on hosts that today's has changed, and the other way round.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'

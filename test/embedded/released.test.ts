@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-7
 // Today's evha continues a run that the released evha left at a gate: to its end, and back.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'

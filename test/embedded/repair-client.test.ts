@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-12
 // The execution client of one member is broken, and comes back with its node. All tests share one lab, one fault after
 // the other.

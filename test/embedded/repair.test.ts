@@ -1,3 +1,4 @@
+// @module-tag safety
 // One member of a cluster is out, and comes back. All tests share one lab, one fault after the other.
 import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-7
 // An EVM chain gets other members, and each new one needs its own execution client.
 import { readFileSync, writeFileSync } from 'node:fs'

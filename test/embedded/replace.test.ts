@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-12
 // A cluster gets other members: it grows, evha is killed during the switch, and it shrinks again.
 

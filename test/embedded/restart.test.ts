@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-9
 // The life of a cluster: restarted node by node, with new settings and a new binary, and drilled. All tests share one
 // lab, one after the other.

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { appendFileSync, existsSync, readdirSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import type { Report } from '../../src/run/api.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-3
 // Sequencers whose journal has nothing about their blocks: N and the warm nodes are proved without it.
 import { readFileSync } from 'node:fs'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-2
 // A member's unit that its host cannot start: at most one window may find it.
 import { expect, test } from 'vitest'

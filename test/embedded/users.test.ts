@@ -1,3 +1,4 @@
+// @module-tag safety
 // Users send through the lab's proxy while evha works. test/hosts/users.test.ts does the same with the real HAProxy.
 
 import { readFileSync, writeFileSync } from 'node:fs'

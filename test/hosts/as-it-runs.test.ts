@@ -1,3 +1,4 @@
+// @module-tag safety
 // Sequencers that no plain unit starts: each is migrated as it runs, with one pause.
 import { rmSync } from 'node:fs'
 import { expect } from 'vitest'

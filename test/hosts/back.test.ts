@@ -1,3 +1,4 @@
+// @module-tag safety
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'

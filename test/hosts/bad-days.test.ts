@@ -1,3 +1,4 @@
+// @module-tag safety
 // Bad days of a cluster that need systemd, a network and hosts that are switched off.
 import { expect } from 'vitest'
 import type { CheckReport, Report } from '../../src/run/api.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // A new chain on three bare machines: aborted without a trace, started, and running again after a power cut everywhere.
 import { expect } from 'vitest'
 import type { Report } from '../../src/run/api.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // The life of a cluster on five machines: restarted node by node, then drilled in each way. With EVHA_NODE_BIN and
 // EVHA_TEST_TIER=exhaustive its output has the figures of docs/operate.md.
 import { expect } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // Hosts as a company has them: behind a ProxyCommand, with certificates, a sudo password and a hardened sshd.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'

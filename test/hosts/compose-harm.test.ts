@@ -1,3 +1,4 @@
+// @module-tag safety
 // What a chain in containers must survive: evha's own cures and leftovers, and the operator's housekeeping.
 import { expect, test } from 'vitest'
 import { quoteAll } from '../../src/base/quote.ts'

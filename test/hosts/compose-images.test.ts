@@ -1,3 +1,4 @@
+// @module-tag safety
 // Images from a registry, on hosts with Docker's classic store and with containerd's.
 import { expect } from 'vitest'
 import { recipe } from '../documented.ts'

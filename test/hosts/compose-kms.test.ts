@@ -1,3 +1,4 @@
+// @module-tag safety
 // A sequencer in Compose whose key a KMS holds. The stand-in's KMS is the file of its credentials.
 import { writeFileSync } from 'node:fs'
 import { expect } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // A stack of the shape of ev-toolbox's: DA, sequencer and full node know each other only by their names in Compose.
 
 import { expect } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // Three machines behind a DA like Celestia's: a token for each host, a window, and slow answers. With EVHA_NODE_BIN it
 // has Celestia's pace, and its output has the figures of docs/da.md.
 import { readFileSync, writeFileSync } from 'node:fs'

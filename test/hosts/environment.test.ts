@@ -1,3 +1,4 @@
+// @module-tag safety
 // Variables of a unit under a host's systemd: how evha reads them, and what a migration makes of them.
 import { expect } from 'vitest'
 import { variablesOf } from '../../src/evnode/unit/environment.ts'

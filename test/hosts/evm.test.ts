@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect } from 'vitest'
 import type { CheckReport, Report } from '../../src/run/api.ts'
 import { withSomeNodes } from '../some-nodes.ts'

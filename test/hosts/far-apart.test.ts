@@ -1,3 +1,4 @@
+// @module-tag safety
 // Hosts on three continents: 40 ms on each cable make 160 ms from one to another and back, too much for Raft's usual timeouts.
 import { expect } from 'vitest'
 import { readConfig } from '../../src/evnode/config/config.ts'

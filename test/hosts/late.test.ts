@@ -1,3 +1,4 @@
+// @module-tag safety
 // Faults that appear after check, while the cutover gate waits.
 import { expect } from 'vitest'
 import type { Report } from '../../src/run/api.ts'

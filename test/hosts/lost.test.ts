@@ -1,3 +1,4 @@
+// @module-tag safety
 // The workstation is lost for good, and nobody types a command. The hosts must reach a chain that produces by
 // themselves.
 import { expect } from 'vitest'

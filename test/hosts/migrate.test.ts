@@ -1,3 +1,4 @@
+// @module-tag safety
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import type { Report } from '../../src/run/api.ts'

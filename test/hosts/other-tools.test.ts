@@ -1,3 +1,4 @@
+// @module-tag safety
 // Hosts whose tools are not GNU's. They keep each tool that `check` accepts, so a tool that it overlooks fails the run.
 import { expect } from 'vitest'
 import type { CheckReport } from '../../src/run/api.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // The guard's safety law: no height is signed twice, so this file never gets a second run.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'

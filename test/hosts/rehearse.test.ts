@@ -1,3 +1,4 @@
+// @module-tag safety
 // A whole rehearsal on staging hosts, beside a production chain that must not notice it.
 
 import { expect } from 'vitest'

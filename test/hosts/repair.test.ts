@@ -1,3 +1,4 @@
+// @module-tag safety
 // A machine of a cluster loses its disk. After the repair it is a member again, and its node runs as the same user.
 import { expect } from 'vitest'
 import type { Report } from '../../src/run/api.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // Three members become five, and then three again. Joining machines are bare, and leaving ones are down.
 import { expect } from 'vitest'
 import type { Report } from '../../src/run/api.ts'

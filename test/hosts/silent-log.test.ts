@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect } from 'vitest'
 import { heightOf, oneChain } from './blocks.ts'
 import { dropIn, unit } from './found-chain.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // Hosts that are slow and not lost. With the real node it also rehearses. For a busy machine, start the load beside it
 // and set EVHA_LOGIN_SECONDS=0.
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // Things of the host that the sequencer's unit needs. check or the trial start must find them missing while the chain
 // runs, and never the window.
 import { expect } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // Users send through the real HAProxy while evha works.
 import { expect } from 'vitest'
 import type { Report } from '../../src/run/api.ts'

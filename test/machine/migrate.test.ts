@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import type { StepName } from '../../src/base/names.ts'
 import { ignores, type RunEvent, viewOf } from '../../src/machine/decider.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-5
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

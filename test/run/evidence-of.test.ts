@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { evidenceOf } from '../../src/run/evidence-of.ts'
 import type { MigrationFacts } from '../../src/steps/migrate/facts.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import type { Proof } from '../../src/machine/proof/prove.ts'
 import { proveMachine } from '../../src/machine/proof/prove.ts'

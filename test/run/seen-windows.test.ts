@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import type { JournalRecord } from '../../src/journal/record.ts'
 import { windowsIn } from '../../src/run/window/seen-windows.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { advance, ignores, type Snapshot, viewOf } from '../../src/machine/decider.ts'
 import type { DeadMen } from '../../src/run/window/dead-men.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // A simulation that runs in a loop must end and say so. Otherwise a seed that finds such a loop hangs the whole batch.
 import { expect, test } from 'vitest'
 import { execute } from './remote.ts'

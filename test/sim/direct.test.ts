@@ -1,3 +1,4 @@
+// @module-tag safety
 // The simulation really reaches the seeding from host to host, and its failures end well.
 import { expect, test } from 'vitest'
 import { authorizedKeys } from './direct.ts'

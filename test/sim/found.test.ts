@@ -1,3 +1,4 @@
+// @module-tag safety
 // Bugs that the simulation found, each with the run that showed it.
 import { expect, test } from 'vitest'
 import { EvhaError } from '../../src/base/errors.ts'

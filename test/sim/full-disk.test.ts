@@ -1,3 +1,4 @@
+// @module-tag safety
 // A state directory on a full disk: evha names it, changes nothing, and exits with 2.
 
 import { expect, test } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // `evha abort` ends a bootstrap, a replacement or a recovery from any state, whichever hosts are gone.
 import { expect, test } from 'vitest'
 import { claimPath } from '../../src/host/fence/claim.ts'

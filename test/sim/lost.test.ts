@@ -1,3 +1,4 @@
+// @module-tag safety
 // The workstation is lost for good at every point of a migration, and nobody types a command. The hosts must reach a
 // chain that produces, even if one of them reboots at that moment.
 

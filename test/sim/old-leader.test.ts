@@ -1,3 +1,4 @@
+// @module-tag safety
 // Nodes that still name an old leader after an election, or no leader. The blocks prove that there is a leader, and the
 // logs show which node it is.
 import { expect, test } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // No dead end: with a minority of the hosts lost for good, the commands that evha prints lead from every state to a
 // chain that produces, with no open run.
 import { expect, test } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // The real engine, machine, steps and journal over simulated hosts, network, time and disk: docs/dev/simulation.md.
 import { expect, test } from 'vitest'
 import { isExhaustive, rotation } from '../rotation.ts'

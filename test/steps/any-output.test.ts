@@ -1,3 +1,4 @@
+// @module-tag safety
 // A host's output may be cut off, or mixed with words of its shell. Its reader must return a value or throw an
 // EvhaError in every case.
 import fc from 'fast-check'

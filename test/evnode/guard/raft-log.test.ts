@@ -1,3 +1,4 @@
+// @module-tag safety
 // The guard's own reader of the Raft log, on logs that the real node wrote.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // After the commit the hosts continue by themselves: node-1 joins the cluster, and a rebooted member joins again.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { claim, readClaim } from '../../../src/host/fence/claim.ts'
 import { givePermit, listPermits, takePermit } from '../../../src/host/fence/permits.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { createHash } from 'node:crypto'
 import {
   appendFileSync,

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { spawn, spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import {

@@ -1,3 +1,4 @@
+// @module-tag safety
 // The fixes of `check` for a running cluster and its proxy.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

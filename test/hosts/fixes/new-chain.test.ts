@@ -1,3 +1,4 @@
+// @module-tag safety
 // The fixes of `check` for the hosts of a new chain.
 import { type Fault, inTurn, on, pastes, tries, writes } from '../../fixes.ts'
 import { passphrase, unit } from '../found-chain.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { generateKeyPairSync, sign } from 'node:crypto'
 import { connect } from 'node:net'
 import { join } from 'node:path'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-3
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { advises } from '../../advice.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-1
 // A member whose store is behind its own Raft log, and that is elected at its start before it finds a leader. It then
 // continues from its old store. These tests show how this happens, and how evha prevents it.

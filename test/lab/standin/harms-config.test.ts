@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-1
 // Each wrong setting harms a node that starts with it, and evha's own function refuses the same setting.
 import { readFileSync, writeFileSync } from 'node:fs'

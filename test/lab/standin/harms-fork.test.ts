@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-2
 // Forks: a leader with an old store, and a signer beside the cluster.
 import { rmSync } from 'node:fs'

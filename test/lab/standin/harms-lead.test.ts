@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-4
 // Leaders that do harm or do not work: a wrong key, a slow clock, a lease that is too short, a silent stall.
 

@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-4
 // A member's first minutes: the late joiner's loop, an early election, an isolated network.
 import { rmSync } from 'node:fs'

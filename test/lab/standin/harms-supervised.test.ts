@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-2
 // The fate of a node that exits depends on its unit: the sequencer's own, or evha's for a member.
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // @module-tag shard-5
 // Leaders are killed while they make blocks. Some die between a signature and its quorum, which must not cause a fork.
 

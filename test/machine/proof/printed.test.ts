@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { migrate } from '../../../src/machine/proof/migrate.ts'
 import { Pilots } from '../../../src/machine/proof/pilot.ts'

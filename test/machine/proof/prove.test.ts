@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { edges, states } from '../../../src/machine/graph.ts'
 import { migrateMachine } from '../../../src/machine/migrate/table.ts'

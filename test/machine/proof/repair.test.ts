@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { act, type Effect, when } from '../../../src/machine/proof/effect.ts'
 import { proveMachine } from '../../../src/machine/proof/prove.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import type { Effect } from '../../../src/machine/proof/effect.ts'
 import { act, when } from '../../../src/machine/proof/effect.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { migrate } from '../../../src/machine/proof/migrate.ts'
 import { proveMachine, searchUsers } from '../../../src/machine/proof/prove.ts'

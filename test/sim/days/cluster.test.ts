@@ -1,3 +1,4 @@
+// @module-tag safety
 // The life of a cluster: restart, drill, repair and replace, each on a bad day.
 import { expect } from 'vitest'
 import { confirm, type Day, unit } from './day.ts'

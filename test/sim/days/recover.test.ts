@@ -1,3 +1,4 @@
+// @module-tag safety
 // The source of a migration is lost before the commit. Each day types the commands that evha prints.
 import { expect } from 'vitest'
 import { confirm, type Day, toFinishGate, toTheEnd, unit } from './day.ts'

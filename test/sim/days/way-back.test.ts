@@ -1,3 +1,4 @@
+// @module-tag safety
 // An abort and a rollback on a bad day.
 import { expect } from 'vitest'
 import { confirm, type Day, toFinishGate, unit } from './day.ts'

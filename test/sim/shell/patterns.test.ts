@@ -1,3 +1,4 @@
+// @module-tag safety
 // The simulated shell must cut the same from a value as the real one.
 import { spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'

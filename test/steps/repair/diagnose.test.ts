@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { readUnit } from '../../../src/host/systemd/systemd.ts'
 import { diagnose, type RepairInspection } from '../../../src/steps/repair/diagnose.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { generateKeyPairSync, sign } from 'node:crypto'
 import { expect, test } from 'vitest'
 import {

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { clientsLeft } from '../../../../src/steps/migrate/abort/tidy.ts'
 import { executionHosts } from '../../execution-hosts.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { readLog } from '../../../../src/evnode/log/logs.ts'
 import { lastBlock } from '../../../../src/steps/migrate/cutover/last-block.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import type { Command } from '../../../../src/base/command.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import type { Command } from '../../../../src/base/command.ts'
 import type { Host, StepContext } from '../../../../src/step/step.ts'

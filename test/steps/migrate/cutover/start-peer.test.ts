@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import type { Host, StepContext } from '../../../../src/step/step.ts'
 import { startingOf } from '../../../../src/steps/migrate/cutover/start-peer.ts'

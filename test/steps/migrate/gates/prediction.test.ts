@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import type { SeenWindows } from '../../../../src/step/window-figures.ts'
 import type { MigrationFacts } from '../../../../src/steps/migrate/facts.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { readResources } from '../../../../src/host/resources.ts'
 import type { StepContext } from '../../../../src/step/step.ts'

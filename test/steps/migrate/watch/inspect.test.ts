@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { blockOf } from '../../../../src/evnode/block.ts'
 import type { StepContext } from '../../../../src/step/step.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { SignatureWatch } from '../../../../src/steps/migrate/watch/signatures.ts'
 
