@@ -1,8 +1,9 @@
 import { heightOf } from '../../chain/head.ts'
+import { lazyMs, lazyWords } from '../../chain/lazy.ts'
 import { isUp, startAgain } from '../../host/systemd/systemd.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { orNull, runOk, stuck, until } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import type { CommonContext, Host, SingleContext } from '../../step/step.ts'
 import { readLastFatalError } from '../members.ts'
 
 /** A healthy node answers sooner, so a usual start costs no command. */
@@ -54,14 +55,15 @@ export async function firstBlockAlone(
   return `${name}: no new block within ${timeoutMs / 1000} s${why}; read its log on ${name}: journalctl -u ${unit}`
 }
 
-/** For `apply`: throws why no block came. A dry run has started no node. */
+/** For `apply`: waits a lazy chain's interval longer, and throws why no block came. A dry run has started no node. */
 export async function awaitFirstBlock(
-  context: CommonContext,
+  context: SingleContext,
   host: Host,
-  wanted: Wanted,
+  { above, timeoutMs }: Wanted,
 ): Promise<{ readonly height?: number }> {
+  if (lazyMs(context) > 0) context.tell(lazyWords(context))
   if (context.dryRun) return {}
-  const height = await firstBlockAlone(context, host, wanted)
+  const height = await firstBlockAlone(context, host, { above, timeoutMs: timeoutMs + lazyMs(context) })
   if (typeof height === 'string') throw stuck(height)
   return { height }
 }

@@ -1,7 +1,6 @@
 import { blocksBetween } from '../../../chain/blocks.ts'
 import { downtimeAfter, downtimeBetween } from '../../../chain/downtime.ts'
 import { heightOf } from '../../../chain/head.ts'
-import { lazyMs, lazyWords } from '../../../chain/lazy.ts'
 import { onReachable } from '../../../cluster/reach.ts'
 import { awaitFirstBlock } from '../../../cluster/single/first-block.ts'
 import { clientsBack } from '../../../evm/clients-back.ts'
@@ -121,8 +120,7 @@ export const seeBlock: MigrationStep<'seeBlock'> = {
   apply: async (context) => {
     await runOk(context, context.source, endDeadMan(context.source.spec))
     const above = fact(context, 'startSource').heightBefore
-    if (lazyMs(context) > 0) context.tell(lazyWords(context))
-    return awaitFirstBlock(context, context.source, { above, timeoutMs: newBlockTimeoutMs + lazyMs(context) })
+    return awaitFirstBlock(context, context.source, { above, timeoutMs: newBlockTimeoutMs })
   },
   verify: async (context, measured) => {
     const { source } = context

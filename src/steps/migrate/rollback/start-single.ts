@@ -1,6 +1,5 @@
 import { rethrowUnless } from '../../../base/errors.ts'
 import { downtimeAfter } from '../../../chain/downtime.ts'
-import { lazyMs, lazyWords } from '../../../chain/lazy.ts'
 import { helpersLeft } from '../../../cluster/member/helpers.ts'
 import { dropInFor } from '../../../cluster/member/install-base.ts'
 import { endWaitingContainer } from '../../../cluster/member/install-container.ts'
@@ -94,8 +93,7 @@ export const seeSingleBlock: MigrationStep<'seeSingleBlock'> = {
     await Promise.all(context.peers.map((peer) => ownFilesAgain(context, peer)))
     await endClaim(context)
     const above = fact(context, 'startSingle').heightBefore
-    const timeoutMs = newBlockTimeoutMs + lazyMs(context) + daWaitMs(context.facts.weighCutover?.daAnswerMs)
-    if (lazyMs(context) > 0) context.tell(lazyWords(context))
+    const timeoutMs = newBlockTimeoutMs + daWaitMs(context.facts.weighCutover?.daAnswerMs)
     return awaitFirstBlock(context, context.source, { above, timeoutMs })
   },
   verify: async (context, measured) => {
