@@ -19,13 +19,13 @@ const tags = [
 
 /** `script/test` answers in three minutes. It leaves the simulation, the stand-in and each slow file to `script/test all`. */
 const quickSecondsMax = 2
-const notAtFirst =
-  process.env['EVHA_TEST_TIER'] === 'default'
-    ? [
-        'test/{sim,lab}/**',
-        ...[...durations].flatMap(([file, seconds]) => (seconds > quickSecondsMax ? [file] : [])),
-      ]
-    : []
+const isQuick = process.env['EVHA_TEST_TIER'] === 'default'
+const notAtFirst = isQuick
+  ? [
+      'test/{sim,lab}/**',
+      ...[...durations].flatMap(([file, seconds]) => (seconds > quickSecondsMax ? [file] : [])),
+    ]
+  : []
 
 const everyProject = {
   // A limit ends a test that hangs; it is no measure. What takes a second on an idle machine has taken forty beside twenty other processes.
@@ -56,7 +56,14 @@ export default defineConfig({
         },
       },
       { test: { ...everyProject, name: 'mocking', include: mocking, exclude: notAtFirst } },
-      { test: { ...withProcesses, name: 'lab', include: lab, isolate: false } },
+      {
+        test: {
+          ...withProcesses,
+          name: 'lab',
+          include: isQuick ? ['test/embedded/migrate.test.ts'] : lab,
+          isolate: false,
+        },
+      },
       {
         test: {
           ...withProcesses,
