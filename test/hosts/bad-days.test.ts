@@ -128,6 +128,8 @@ async function hostsAreOff(hosts: Hosts): Promise<void> {
   const degraded = await timed('check with one host off', () => checked(hosts, 3))
   expect(degraded).toMatchObject({ state: 'degraded', spare: spareOfRest, blockers: [{ host: 'node-1' }] })
   expect(degraded.nodes?.filter(({ isIn }) => !isIn)).toMatchObject([{ node: 'node-1' }])
+  // A leader that loses its power may have put its last block on DA alone, and the stand-in fetches no block from there.
+  if (!realNode) for (const name of lost.slice(1)) await did(hosts, name, 'systemctl stop ev-node.service')
   await Promise.all(lost.slice(1).map((name) => hosts.fault('kill', name)))
   const down = await timed('check without a quorum', () => checked(hosts, 6))
   expect(down.state).toBe('down')
