@@ -125,7 +125,7 @@ test('every documented command that needs no host runs as it is written', async 
 
 /** The functions with which tests type a command; its words are in the call itself. The last two start a lab. */
 const typing =
-  /\b(?:evha|recipe|reported|rehearsedOn|types|start|guided|toCommit|elsewhere|(?<dry>asPlanned)|(?<labUp>labForAll|withLab))\(/g
+  /\b(?:evha|recipe|reported|rehearsedOn|types|start|guided|toCommit|elsewhere|(?<day>today\.(?:ends|run|type))|(?<dry>asPlanned)|(?<labUp>labForAll|withLab))\(/g
 
 /** Each call of a test that types a command, with its arguments. */
 function callsIn(source: string): string[] {
@@ -137,6 +137,8 @@ function callsIn(source: string): string[] {
       if (source[end] === ')') depth--
       end++
     } while (depth > 0 && end < source.length)
+    // A day writes its command as one line.
+    if (groups?.['day'] !== undefined) return source.slice(index, end).replace(/['`{(]/g, ' ')
     if (groups?.['dry'] !== undefined) return `${source.slice(index, end)} --dry-run --json`
     // The work on a lab contains calls of its own.
     if (groups?.['labUp'] === undefined) return source.slice(index, end)
@@ -144,7 +146,7 @@ function callsIn(source: string): string[] {
   })
 }
 
-const testSources = ['embedded', 'hosts', 'cli', 'openssh', 'crash']
+const testSources = ['embedded', 'hosts', 'cli', 'openssh', 'crash', 'sim/days']
   .flatMap((room) => filesBelow(join('test', room), '.ts'))
   .map((name) => readFileSync(join(root, name), 'utf8'))
 
@@ -158,7 +160,7 @@ test('a test takes each recipe of the manual word for word', () => {
   expect(recipes().filter((line) => !takers.includes(`'${line}'`) && !checks.includes(line))).toEqual([])
 })
 
-test('every other documented command is typed by a test on a lab or on hosts, with all its options in one call', () => {
+test('every other documented command is typed by a test on a lab, on hosts or in a day, with all its options in one call', () => {
   const calls = testSources.flatMap(callsIn)
   expect(calls.length).toBeGreaterThan(100)
   const wrong = [...onPages, ...inHelp]

@@ -5,9 +5,9 @@ import { expect, test } from 'vitest'
 
 const page = readFileSync(join(import.meta.dirname, '..', 'docs', 'dev', 'faults.md'), 'utf8')
 
-/** A name in the last column: a file of test/embedded, or of another directory of test that the name contains. */
+/** A name in the last column: a file of test/sim/days, or of another directory of test that the name contains. */
 const fileOf = (name: string) =>
-  join(import.meta.dirname, name.includes('/') ? '' : 'embedded', `${name}.test.ts`)
+  join(import.meta.dirname, name.includes('/') ? '' : 'sim/days', `${name}.test.ts`)
 
 test('each fault names tests that exist', () => {
   const rows = page

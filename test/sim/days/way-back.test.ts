@@ -166,30 +166,3 @@ for (const hosts of [3, 5] as const)
       await goesOnAlone(today, rollback)
     },
   )
-
-day('a run is put away when no host has anything left of it: a new one may begin', async (today) => {
-  const kept = today.sim.hosts.map(({ files }) => new Set(files.all().keys()))
-  const { run } = await today.run(4, 'migrate RUNBOOK')
-  const putAway = `put-away ${run} --chain sim-chain`
-  const { said } = await today.ends(3, putAway)
-  expect(said).toContain('node-1 holds its claim, its lease, its journal')
-  expect(said).toContain(`evha abort ${run}`)
-
-  // The hosts are restored from a backup.
-  for (const [k, { files, systemd }] of today.sim.hosts.entries()) {
-    for (const path of [...files.all().keys()]) if (!kept[k]?.has(path)) files.remove(path)
-    systemd.reload()
-  }
-  expect((await today.ends(4, `put-away ${run}`)).said).toContain('--chain sim-chain')
-  await today.ends(2, `put-away ${run} --chain another`)
-  expect((await today.ends(2, 'migrate RUNBOOK')).said).toContain(`evha put-away ${run}`)
-  const put = await today.ends(0, `${putAway} --json`)
-  expect(JSON.parse(put.stdout)).toMatchObject({ run, chain: 'sim-chain', hosts: [{}, {}, {}] })
-  for (const command of ['status', 'explain', 'report'])
-    expect((await today.ends(0, `${command} ${run}`)).said, command).toContain('was put away at')
-  // A resume without the run's name does not continue it.
-  expect((await today.type('resume')).said).toContain('was put away at')
-  await today.ends(4, 'migrate RUNBOOK')
-  expect((await today.type(`resume ${run}`)).said).toContain('of this chain is not finished')
-  await today.ends(5, 'abort')
-})

@@ -116,6 +116,7 @@ day(
     expect(back.says).toContain('the hosts have gone back')
     expect(back.choices.map(({ command }) => command.split(' ')[1])).toEqual(['resume', 'abort'])
     for (const { command } of back.choices) await today.ends(command.includes('resume') ? 4 : 5, command)
+    await today.ends(0, 'explain --state gate.commit')
     await today.migrated()
     expect((await today.ends(0, 'explain')).said).toMatch(/running now the cluster produces, block \d+/)
   },
