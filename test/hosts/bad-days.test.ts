@@ -123,13 +123,26 @@ echo '/root/volume /var/lib/ev-node none bind,noauto 0 0' >> /etc/fstab`,
   )
 }
 
+/** A survivor that led gives up its last block (docs/recover.md), and the stand-in fetches none from DA. */
+async function lastLostOneLeads(hosts: Hosts): Promise<void> {
+  const leader = async () => {
+    await expect.poll(async () => (await hosts.evha('check', hosts.runbook)).code).toBe(0)
+    return (await checked(hosts, 0)).nodes?.find(({ leads }) => leads)?.node ?? ''
+  }
+  let leads = await leader()
+  for (let turns = 0; turns < 8 && !lost.slice(1).includes(leads); turns++) {
+    await did(hosts, leads, 'systemctl restart ev-node.service')
+    leads = await leader()
+  }
+  expect(lost.slice(1)).toContain(leads)
+}
+
 async function hostsAreOff(hosts: Hosts): Promise<void> {
+  await lastLostOneLeads(hosts)
   await hosts.fault('kill', 'node-1')
   const degraded = await timed('check with one host off', () => checked(hosts, 3))
   expect(degraded).toMatchObject({ state: 'degraded', spare: spareOfRest, blockers: [{ host: 'node-1' }] })
   expect(degraded.nodes?.filter(({ isIn }) => !isIn)).toMatchObject([{ node: 'node-1' }])
-  // A leader that loses its power may have put its last block on DA alone, and the stand-in fetches no block from there.
-  if (!realNode) for (const name of lost.slice(1)) await did(hosts, name, 'systemctl stop ev-node.service')
   await Promise.all(lost.slice(1).map((name) => hosts.fault('kill', name)))
   const down = await timed('check without a quorum', () => checked(hosts, 6))
   expect(down.state).toBe('down')
@@ -141,11 +154,7 @@ async function hostsAreOff(hosts: Hosts): Promise<void> {
 
 async function recovered(hosts: Hosts, without: readonly string[]): Promise<Report> {
   const named = without.length === 0 ? [] : ['--lost', without.join()]
-  const gates = ['--json', ...named, ...confirm(hosts, 'recover')]
-  let ended = await hosts.evha('recover', hosts.runbook, ...gates)
-  // A survivor that led may have put one more block into its Raft log, which no quorum took.
-  if (ended.code === 4 && /only a Raft log has that block here/.test(ended.stderr.replace(/\s+/g, ' ')))
-    ended = await hosts.evha('resume', ...gates, ...confirm(hosts, 'unseen'))
+  const ended = await hosts.evha('recover', hosts.runbook, '--json', ...named, ...confirm(hosts, 'recover'))
   expect(ended.code, ended.stderr).toBe(0)
   return JSON.parse(ended.stdout) as Report
 }
