@@ -145,7 +145,10 @@ export class Session {
     // time.
     if (this.#unknown && (this.#later !== null || this.#decision === null)) return
     await this.#sim.timeline.wait(5_000)
-    if (finalState(this.#sim, this.#laptop).path === 'nothing') return
+    const { path } = finalState(this.#sim, this.#laptop)
+    if (path === 'nothing') return
+    // After a rollback, a run that has not finished its check inspects the hosts as a new migration would.
+    if (this.#unknown && path === 'check' && !this.#committed) return
     const before = startsBy(this.#sim)
     const confirms = ['cutover', 'commit', 'finish', ...(this.#later === null ? [] : [this.#later])]
     await this.#operator.type('resume', this.#laptop, { confirms, answers: 'later', answersAfterMs: 100 })
