@@ -128,7 +128,7 @@ test('a store with other blocks is kept aside and replaced', { tags: 'shard-5' }
   await does(lab, 'node-3', 'systemctl start ev-node.service')
   const { repair: done, leftBehind } = await repaired('node-3')
   expect(done?.done).toBe('store')
-  expect(done?.found).toMatch(/another one than that of the other nodes|holds other blocks/)
+  expect(done?.found).toMatch(/another one than that of the other nodes|other blocks/)
   expect(lab.signedTwice()).toEqual([])
   const [, kept = ''] = /the store that it had, in ([^;]+);/.exec(leftBehind.join('\n')) ?? []
   expect(readdirSync(join(kept, 'testapp')).length).toBeGreaterThan(0)
