@@ -73,6 +73,19 @@ test.each(['bootstrap', 'replace'] as const)('a minority is enough to abort a %s
   }),
 )
 
+test('a replacement that was suspended before it had the lease is not taken for older than the migration', () =>
+  holds({
+    verb: 'replace',
+    at: { state: 'prepare.new', nth: 14 },
+    lost: nodes(1, 2, 3, 4, 5),
+    meanwhile: async (sim, type) => {
+      const ended = await type('abort')
+      expect(outcomeOf(ended)).toBe('suspended')
+      await bringBack(sim)
+      expect(outcomeOf(await type('abort', { run: runOf(ended) }))).toBe('aborted')
+    },
+  }))
+
 const permit = ({ spec }: SimHost) => `${permitDirs(spec).durable}/raft`
 const oldRaft = ({ spec }: SimHost) => switchFiles(spec).before
 

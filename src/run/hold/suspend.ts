@@ -64,6 +64,8 @@ export async function refuseSuperseded(
   }
   for (const here of listRuns(stateDir))
     if (isOther(here.run) && here.run > files.run) refuseAfter(here.run, readRun(here).records)
+  // A run that ended before it had the lease has no epoch, and every earlier run has one.
+  const epoch = epochOf(journal.records)
   const there = await Promise.all(hosts.map(runsOn))
   for (const run of new Set(there.flat().filter(isOther))) {
     const keepers = hosts.filter((_, k) => there[k]?.includes(run))
@@ -72,7 +74,7 @@ export async function refuseSuperseded(
       const { records } = copy.content
       // A run's id has the time of its workstation, which may be behind. The hosts count the epochs, but a recovery may
       // have had only hosts that missed some.
-      if (run > files.run || epochOf(records) > epochOf(journal.records)) refuseAfter(run, records)
+      if (run > files.run || (epoch > 0 && epochOf(records) > epoch)) refuseAfter(run, records)
     }
   }
 }
