@@ -6,6 +6,7 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
+import { encodeRequest } from '../../../lab/standin/raft/format/wire.ts'
 import { bootstrapAll, chainFor } from './chain.ts'
 import { memberFlags, singleFlags } from './place.ts'
 import { said } from './said.ts'
@@ -19,26 +20,18 @@ test('a node that a leader contacts before its bootstrap fails, then and at ever
     if (place === undefined) throw new Error('no place')
     const words = said('late joiner, raft_dir not bootstrapped before')
     // A leader's heartbeat with its own term, sent as soon as the listener is open; it brings no members.
-    const beat = Buffer.from(
-      JSON.stringify({
-        id: 1,
-        ask: {
-          type: 'append',
-          heartbeat: true,
-          term: 7,
-          leader: 'node-2',
-          address: '127.0.0.1:1',
-          prevIndex: 0,
-          prevTerm: 0,
-          entries: [],
-          commit: 0,
-        },
-      }),
-    )
-    const head = Buffer.alloc(4)
-    head.writeUInt32BE(beat.length)
+    const from = { id: 'node-2', address: '127.0.0.1:1' }
+    const beat = encodeRequest({
+      type: 'append',
+      from,
+      term: 7,
+      prevIndex: 0,
+      prevTerm: 0,
+      entries: [],
+      commit: 0,
+    })
     const calling = setInterval(() => {
-      const socket = connect(place.raftPort, place.address, () => socket.write(Buffer.concat([head, beat])))
+      const socket = connect(place.raftPort, place.address, () => socket.write(beat))
       socket.on('error', () => {})
       setTimeout(() => socket.destroy(), 500)
     }, 5)
