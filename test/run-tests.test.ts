@@ -1,3 +1,4 @@
+// @module-tag safety
 // The runner of CI, on a small project whose tests fail at their first run only.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // The compiler does not read shell files, so these tests hold them against the code that calls them.
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'

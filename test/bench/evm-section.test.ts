@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import type { EvmRound } from './evm-rounds.ts'
 import { errorOf, evmSection } from './evm-section.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { goalsOf } from './goals.ts'
 import type { Verdict } from './judge.ts'

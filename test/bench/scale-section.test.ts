@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { pageOf } from './page.ts'
 import { type ScaleRound, scaleSection } from './scale-section.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { firstOther } from '../../src/chain/first-other.ts'
 

@@ -1,3 +1,4 @@
+// @module-tag safety
 // How the snapshot's values come from the nodes' answers.
 import { expect, test } from 'vitest'
 import { compareChains, contradictedBy } from '../../src/check/inspect/chains.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // Each fault of a cluster, on a recorded snapshot.
 import { expect, test } from 'vitest'
 import { producingIn } from '../../src/check/producing.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // A cluster without a migration: only its hosts, a block and a few figures are known.
 import { expect, test } from 'vitest'
 import { type Expected, inspectCluster, waitUntilConverged } from '../../src/cluster/converged.ts'

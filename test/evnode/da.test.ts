@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { Secret } from '../../src/base/secret.ts'
 import { daClient, daTarget } from '../../src/evnode/da.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { explainError } from '../../src/evnode/log/errors.ts'
 import { fixture } from './fixture.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { LogReader, type LogStory } from '../../src/evnode/log/story.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { permitDropIn, permitDropInName } from '../../src/evnode/unit/permit.ts'
 import { parseUnit, unitList } from '../../src/evnode/unit/unit.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { dangerousNames, environmentFiles, unitEnvironment } from '../../src/evnode/unit/environment.ts'
 import { unitProblems } from '../../src/evnode/unit/problems.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import type { Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
 import { fitted } from '../../src/ui/report/fitted.ts'

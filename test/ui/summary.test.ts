@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import { plain } from '../../src/ui/style.ts'
 import { summaryText } from '../../src/ui/summary.ts'

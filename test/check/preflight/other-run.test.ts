@@ -1,3 +1,4 @@
+// @module-tag safety
 import { expect, test } from 'vitest'
 import type { Command } from '../../../src/base/command.ts'
 import { refuseOtherRun } from '../../../src/check/preflight/other-run.ts'

@@ -1,3 +1,4 @@
+// @module-tag safety
 // Real processes below real starters. Only the control group and systemd's answer are made up.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
