@@ -5,6 +5,8 @@ import { createServer as createHttpServer } from 'node:http'
 import { createServer, connect as dialTcp, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { changes, reads, script } from '../../src/base/command.ts'
 import { exchange } from '../../src/evnode/rpc/exchange.ts'
@@ -282,6 +284,40 @@ describe.skipIf(noSshd !== undefined).each(['ssh2', 'ssh'])(
         await expect.poll(() => open.size).toBe(0)
       },
     )
+
+    test('refused tunnels do not pile up in the client, and a port that opens later is reached', async () => {
+      const host = openSsh(sshd.target, { refusedTunnelsMax: 5 })
+      const web = createHttpServer((_, answer) => answer.end('hi'))
+      onTestFinished(async () => {
+        web.close()
+        await host.close()
+      })
+      const port = await freePort()
+      const ask = () =>
+        exchange(() => host.tunnel({ host: '127.0.0.1', port }), {
+          method: 'GET',
+          path: '/',
+          timeoutMs: 10_000,
+        })
+      for (let k = 0; k < 12; k++) expect(await ask()).toMatchObject({ kind: 'closed' })
+      await new Promise<void>((resolve) => web.listen(port, '127.0.0.1', resolve))
+      expect([await ask(), await ask()]).toMatchObject([{ body: 'hi' }, { body: 'hi' }])
+      expect(sshd.said().split(`port ${port}: failed`).length - 1).toBe(client === 'ssh' ? 5 : 12)
+    })
+
+    test('a closed tunnel is freed while its connection lives', async () => {
+      setFlagsFromString('--expose-gc')
+      const collect = runInNewContext('gc') as () => void
+      const closed = async () =>
+        new WeakRef((await remote.tunnel({ host: '127.0.0.1', port: sshd.target.port })).resume().destroy())
+      const tunnel = await closed()
+      await expect
+        .poll(() => {
+          collect()
+          return tunnel.deref() === undefined
+        })
+        .toBe(true)
+    })
 
     test('without forwarding, no tunnel keeps its session, however and whenever it is ended', async () => {
       const hard = await startOpenSsh(['AllowTcpForwarding no', 'MaxSessions 2'])

@@ -61,11 +61,16 @@ export class LinkGone extends Error {
 /** The link of a client that is connecting. */
 export function linkOf(client: Client, openTimeoutMs: () => number, hostKey: () => string): Link {
   let alive = true
+  // A callback on `lost` would keep each channel in memory for as long as the link lives.
+  const opening = new Set<(error: Error) => void>()
   const lost = new Promise<void>((resolve) => {
     client.on('close', () => {
       alive = false
       resolve()
     })
+  })
+  void lost.then(() => {
+    for (const fail of opening) fail(new Error('the connection was lost'))
   })
   // A link may fail at any time; its channels report that by closing.
   client.on('error', () => {})
@@ -75,29 +80,34 @@ export function linkOf(client: Client, openTimeoutMs: () => number, hostKey: () 
     opened: (channel: ClientChannel) => T,
   ): Promise<T> =>
     new Promise((resolve, reject) => {
+      if (!alive) return reject(new LinkGone('the connection is closed', false))
       let late = false
       const timer = setTimeout(() => {
         late = true
         reject(new LinkGone('the host did not open a channel in time', true))
       }, openTimeoutMs())
-      const fail = (error: unknown): void => {
+      const settle = (): void => {
         clearTimeout(timer)
+        opening.delete(fail)
+      }
+      const fail = (error: unknown): void => {
+        settle()
         const message = error instanceof Error ? error.message : String(error)
         const reason = error instanceof Error && 'reason' in error ? error.reason : undefined
         const denied = typeof reason === 'number' || (alive && message === 'Unable to exec')
         reject(denied ? new ChannelRefused(message, reason) : new LinkGone(message, true))
       }
-      void lost.then(() => fail(new Error('the connection was lost')))
+      opening.add(fail)
       try {
         // On a closed connection ssh2 throws at once instead of calling back.
         how((error, channel) => {
           if (error !== undefined) return fail(error)
-          clearTimeout(timer)
+          settle()
           if (late) channel.destroy().resume()
           else resolve(opened(channel))
         })
       } catch (error) {
-        clearTimeout(timer)
+        settle()
         alive = false
         reject(new LinkGone(error instanceof Error ? error.message : String(error), false))
       }

@@ -49,6 +49,8 @@ export interface SshLimits {
   readonly sessionsPerHostMax: number
   /** The most waiting shells on a host, with which a short command costs one round trip. */
   readonly shellsMax: number
+  /** After so many refused tunnels of the operator's own ssh, a command tries the ports that were closed. */
+  readonly refusedTunnelsMax: number
   /** How long a command may take to end after TERM, and then after KILL. */
   readonly termMs: number
   readonly killMs: number
@@ -66,6 +68,7 @@ export const sshLimits: SshLimits = {
   workTimeoutMinMs: limits.commandTimeoutMs,
   sessionsPerHostMax: limits.sessionsPerHostMax,
   shellsMax: 5,
+  refusedTunnelsMax: 2_048,
   termMs: 2_000,
   killMs: 2_000,
 }

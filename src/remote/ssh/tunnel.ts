@@ -111,14 +111,26 @@ export function tunnels(target: SshTarget, limits: SshLimits): (link: Link, to: 
     throw noTunnel(target, said.text().trim().split('\n').at(-1) ?? '')
   }
 
+  // The operator's own ssh never frees a refused channel, and ends at 16,384 of them. A command leaves nothing behind.
+  const leaked = new WeakMap<Link, number>()
+  const refusing = new Set<string>()
+  const mayForward = (link: Link, address: string) =>
+    forwards && (leaked.get(link) ?? 0) < limits.refusedTunnelsMax * (refusing.has(address) ? 1 : 4)
+
   const open = async (link: Link, to: Address) => {
+    const address = `${to.host}:${to.port}`
     try {
-      if (forwards) return await link.forward(to.host, to.port)
+      if (mayForward(link, address)) return await link.forward(to.host, to.port)
     } catch (error) {
-      if (!(error instanceof ChannelRefused && error.isProhibited)) throw error
+      if (!(error instanceof ChannelRefused)) throw error
+      if (link.hostKey === '') leaked.set(link, (leaked.get(link) ?? 0) + 1)
+      refusing.add(address)
+      if (!error.isProhibited) throw error
       forwards = false
     }
-    return byCommand(link, to)
+    const stream = await byCommand(link, to)
+    refusing.delete(address)
+    return stream
   }
   return (link, to) => openTunnel(target, link, to, limits, open(link, to))
 }
