@@ -1,11 +1,14 @@
 // The last section of docs/automation.md is made from the code; `EVHA_WRITE_DOCS=1 npx vitest run test/docs-hooks.test.ts` writes it.
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { hookNames } from '../src/base/names.ts'
 import { hookVariables } from '../src/run/hooks/hook-environment.ts'
 import { hookPoints } from '../src/run/hooks/hook-points.ts'
+import { watchHookPoints } from '../src/run/hooks/watch-hooks.ts'
 import { defaults } from '../src/runbook/defaults.ts'
+import { metrics } from '../src/ui/watch/metrics.ts'
 
 const page = join(import.meta.dirname, '..', 'docs', 'automation.md')
 
@@ -57,6 +60,31 @@ its duration, but not the output.
 
 After a timeout evha kills the hook with all processes of its group. A hook does not get Ctrl-C, and it continues if evha
 itself is killed.
+
+### Hooks of the watcher
+
+[\`evha watch\`](operate.md#watch) calls these one after the other, and tries a failed one three times. \`EVHA_SAYS\` is the event as a sentence. The variables of a run are not set.
+Each watcher calls its own hooks, and after its start it reports the blockers that it finds again.
+
+| point | when |
+|---|---|
+${Object.entries(watchHookPoints)
+  .map(([name, when]) => `| \`${name}\` | ${when} |`)
+  .join('\n')}
+
+    hooks:
+      blockerFound: [/bin/sh, -c, 'curl -fsS --data-raw "$EVHA_SAYS" https://pager.example/evha']
+
+## Metrics
+
+\`evha watch RUNBOOK --metrics 9464\` serves \`/metrics\` on loopback; \`--metrics HOST:PORT\` names another address. It asks for no password.
+Each metric has the label \`chain\`. A value that is unknown is absent. A member whose host refuses the login counts as out, as in \`check\`.
+
+| metric | value |
+|---|---|
+${Object.entries(metrics)
+  .map(([name, [help]]) => `| \`${name}\` | ${help} |`)
+  .join('\n')}
 `
 
 test('the page on hooks matches the code', () => {

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { hookNames } from '../src/base/names.ts'
+import { allHookNames } from '../src/base/names.ts'
 import { defaults, runbookLimits } from '../src/runbook/defaults.ts'
 import { keysAt } from '../src/runbook/schema.ts'
 
@@ -102,7 +102,7 @@ function keysBelow(path: readonly string[]): string[] {
   if (path.join('.') in rows) return [path.join('.')]
   const own = keysAt(path)
     .filter((key) => path[0] !== 'nodes' || !keysAt(['node']).includes(key))
-    .map((key) => (path[0] === 'hooks' && hookNames.some((name) => name === key) ? 'POINT' : key))
+    .map((key) => (path[0] === 'hooks' && allHookNames.some((name) => name === key) ? 'POINT' : key))
   return own.length === 0 ? [path.join('.')] : [...new Set(own)].flatMap((key) => keysBelow([...path, key]))
 }
 

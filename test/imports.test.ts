@@ -34,6 +34,8 @@ const packages: Readonly<Record<string, readonly string[]>> = {
   'zx/core': ['remote'],
   ws: ['lab'],
   pino: ['journal'],
+  'prom-client': ['ui'],
+  '@noble/hashes/argon2.js': ['evnode'],
   enquirer: ['ui'],
   commander: ['cli'],
   yaml: ['evnode', 'runbook'],

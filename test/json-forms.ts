@@ -15,6 +15,8 @@ export const jsonForms: readonly Form[] = [
   { typed: 'check --fix', prints: ['fixed'] },
   { typed: 'check --unit-file', prints: ['unitFile'] },
   { typed: 'check', prints: ['check'] },
+  { typed: 'watch --print-unit', prints: ['watchUnit'] },
+  { typed: 'watch', prints: ['watchEvent'] },
   { typed: 'plan', prints: ['plan'] },
   { typed: 'rehearse --clean', prints: ['cleaned'] },
   { typed: 'rehearse', prints: ['rehearsal'] },

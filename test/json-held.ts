@@ -17,7 +17,8 @@ export function heldToSchema(args: readonly string[], stdout: string): void {
   if (!args.includes('--json') || stdout.trim() === '') return
   const names = printsOf(args)
   const schemas = [...(names ?? []), 'error' as const].map((name) => jsonSchemas[name])
-  for (const object of args.includes('--watch') ? stdout.trim().split('\n') : [stdout]) {
+  const isLines = args.includes('--watch') || (args[0] === 'watch' && !stdout.startsWith('{\n'))
+  for (const object of isLines ? stdout.trim().split('\n') : [stdout]) {
     const tried = schemas.map((schema) => schema.safeParse(JSON.parse(object)))
     if (tried.some(({ success }) => success)) continue
     const why = tried.map(

@@ -1,18 +1,10 @@
-import {
-  createCipheriv,
-  createDecipheriv,
-  createPrivateKey,
-  generateKeyPairSync,
-  type KeyObject,
-  randomBytes,
-  scryptSync,
-  sign,
-} from 'node:crypto'
+import { createPrivateKey, generateKeyPairSync, type KeyObject, scryptSync, sign } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { KmsSigner } from '../../src/evnode/config/kms.ts'
 import { objectOr } from '../../src/evnode/json.ts'
 import { publicKeyOfSeed } from '../../src/evnode/peer-id.ts'
+import { openKey, sealKey } from '../../src/evnode/signer-key.ts'
 import { goErrorText, NodeFailure } from './failure.ts'
 
 /** The key that signs blocks. */
@@ -31,7 +23,6 @@ export const noKey: SigningKey = {
 }
 
 const pkcs8Ed25519 = Buffer.from('302e020100300506032b657004220420', 'hex')
-const tagBytes = 16
 
 /** A new Ed25519 pair, raw: seed and public key of 32 bytes each. */
 function newKeyPair(): { seed: Buffer; publicKey: Buffer } {
@@ -48,25 +39,10 @@ export function newNodeKeyJson(): string {
   return JSON.stringify({ priv_key: privateKey.toString('base64'), pub_key: publicKey.toString('base64') })
 }
 
-/**
- * The text of a new signer.json with the private key under the passphrase. The real node uses Argon2id and writes its
- * `salt`; a stand-in uses scrypt and omits `salt`, so that neither accepts the other's file.
- */
+/** The text of a new signer.json, in the node's old format without a salt: Argon2id would cost each start a second here. */
 export function newSignerJson(passphrase: string): { json: string; publicKey: Buffer } {
   const { seed, publicKey } = newKeyPair()
-  const nonce = randomBytes(12)
-  const cipher = createCipheriv('aes-256-gcm', keyFrom(passphrase, publicKey), nonce)
-  const sealed = [cipher.update(Buffer.concat([seed, publicKey])), cipher.final(), cipher.getAuthTag()]
-  const json = JSON.stringify({
-    priv_key_encrypted: Buffer.concat(sealed).toString('base64'),
-    nonce: nonce.toString('base64'),
-    pub_key: publicKey.toString('base64'),
-  })
-  return { json, publicKey }
-}
-
-function keyFrom(passphrase: string, publicKey: Buffer): Buffer {
-  return scryptSync(passphrase, publicKey, 32, { N: 4_096, r: 8, p: 1 })
+  return { json: sealKey(Buffer.concat([seed, publicKey]), passphrase, Buffer.alloc(0)), publicKey }
 }
 
 /** The passphrase in the file that the flag names. Throws NodeFailure. */
@@ -98,20 +74,11 @@ export function openSigner(dir: string, passphrase: string): SigningKey & { read
   } catch (thrown) {
     throw failed(`key file not found at ${path}: stat ${path}: ${goErrorText(thrown)}`)
   }
-  const file = objectOr(text)
-  const bytes = (name: string) => Buffer.from(String(file?.[name] ?? ''), 'base64')
-  if (file?.['salt'] !== undefined)
-    throw failed('signer.json was made by a real node (Argon2id); this is a stand-in and cannot open it')
-  const publicKey = bytes('pub_key')
-  const sealed = bytes('priv_key_encrypted')
-  let opened: Buffer
-  try {
-    const decipher = createDecipheriv('aes-256-gcm', keyFrom(passphrase, publicKey), bytes('nonce'))
-    decipher.setAuthTag(sealed.subarray(-tagBytes))
-    opened = Buffer.concat([decipher.update(sealed.subarray(0, -tagBytes)), decipher.final()])
-  } catch {
+  const publicKey = Buffer.from(String(objectOr(text)?.['pub_key'] ?? ''), 'base64')
+  const ofReleasedLab = () => scryptSync(passphrase, publicKey, 32, { N: 4_096, r: 8, p: 1 })
+  const opened = openKey(text, passphrase) ?? openKey(text, passphrase, ofReleasedLab)
+  if (opened === null)
     throw failed('failed to decrypt private key (wrong passphrase?): cipher: message authentication failed')
-  }
   const seed = opened.subarray(0, 32)
   const key = privateKeyOf(seed)
   return { publicKey, seed, sign: (data) => sign(null, data, key) }

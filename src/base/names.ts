@@ -89,3 +89,9 @@ export const hookNames = [
   'ended',
 ] as const
 export type HookName = (typeof hookNames)[number]
+
+/** The hooks that `evha watch` calls. They belong to no run. */
+export const watchHookNames = ['leaderChanged', 'blockerFound', 'blockerGone'] as const
+export type WatchHookName = (typeof watchHookNames)[number]
+export const allHookNames = [...hookNames, ...watchHookNames] as const
+export type AnyHookName = (typeof allHookNames)[number]

@@ -106,16 +106,19 @@ function absenceOf(node: NodeStanding, head: number, hasRisen: boolean): Absence
   if (reason === 'unitNotRunning')
     return unit.sub === 'auto-restart' || (unit.active === 'failed' && crashes > 0) ? 'restarts' : 'stopped'
   const later = known(node.later)
-  if (!later.hasStayedUp || (unit.restarts > 0 && isLooping(known(node.log)))) return 'restarts'
+  const log = ifKnown(node.log)
+  if (!later.hasStayedUp || (unit.restarts > 0 && log !== undefined && isLooping(log))) return 'restarts'
   if (reason !== null) return 'silent'
-  known(node.log)
-  if (known(node.isCutOff)) return 'cutOff'
+  if (ifKnown(node.isCutOff) === true) return 'cutOff'
   const stays = (later.height ?? 0) <= (height ?? 0)
-  return stays && (height ?? 0) < head - (hasRisen ? lagBlocksMax : restingLagMax) ? 'stuck' : null
+  if (stays && (height ?? 0) < head - (hasRisen ? lagBlocksMax : restingLagMax)) return 'stuck'
+  known(node.log)
+  known(node.isCutOff)
+  return null
 }
 
 /** On a chain without a new block a member this far behind has stopped; a nearer one lacks the leader's last commit. */
-const restingLagMax = 10
+export const restingLagMax = 10
 
 export const isLooping = ({ crashes, livesMs, upMs }: LogSummary) =>
   crashes >= crashesMin && upMs < Math.min(...livesMs.slice(-crashesMin))

@@ -23,6 +23,8 @@ export interface Verdict {
   readonly findings: readonly Finding[]
   /** The finding to begin with; null when nothing blocks. */
   readonly cause: Finding | null
+  /** The findings of each rule and subject that could be judged. An absent finding is cured only if its case is here. */
+  readonly cases: ReadonlyMap<string, readonly Finding[]>
 }
 
 const chainRules: readonly Rule<ChainSnapshot>[] = [blocksCome, membersAreIn, sameChain, leadersLast]
@@ -64,11 +66,14 @@ function verdictOf<S extends ChainSnapshot>(
 ): Verdict {
   const roster = rosterOf(snapshot)
   const judged: Finding[] = []
+  const cases = new Map<string, readonly Finding[]>()
   const unchecked: Unchecked[] = []
   for (const rule of all)
     for (const { host, judge } of rule.cases(snapshot, roster)) {
       try {
-        judged.push(...judge())
+        const findings = judge()
+        cases.set(`${host}: ${rule.checks}`, findings)
+        judged.push(...findings)
       } catch (thrown) {
         if (!(thrown instanceof NotChecked)) throw thrown
         const owner = snapshot.nodes.find((node) => Object.values(node).includes(thrown.missing))
@@ -91,6 +96,7 @@ function verdictOf<S extends ChainSnapshot>(
     roster,
     findings,
     cause,
+    cases,
   }
 }
 
@@ -114,7 +120,7 @@ function notChecked({ host, missing, rules: left }: Unchecked, isBlocked: boolea
   )
 }
 
-const absences: readonly Finding['id'][] = [
+export const absences: readonly Finding['id'][] = [
   'member-stopped',
   'member-restarts',
   'member-silent',
@@ -123,7 +129,7 @@ const absences: readonly Finding['id'][] = [
 ]
 
 /** A repair refuses a host with one of these, so such a finding takes the place of the member's absence. */
-const hostCauses: readonly Finding['id'][] = [
+export const hostCauses: readonly Finding['id'][] = [
   'volume-unmounted',
   'raft-port-closed',
   'disk-full',

@@ -50,3 +50,20 @@ export function watchInterrupts(tell: (press: Press, signal: NodeJS.Signals) => 
     },
   }
 }
+
+/** For work without an end of its own. The first signal aborts it, and a second one ends the process. */
+export async function untilSignal(
+  signals: readonly NodeJS.Signals[],
+  work: (signal: AbortSignal) => Promise<void>,
+): Promise<void> {
+  const stopped = new AbortController()
+  const release = () => {
+    for (const signal of signals) process.off(signal, stop)
+  }
+  const stop = () => {
+    release()
+    stopped.abort()
+  }
+  for (const signal of signals) process.on(signal, stop)
+  await work(stopped.signal).finally(release)
+}

@@ -33,6 +33,7 @@ import { addMan } from './commands/tools/man.ts'
 import { addPeerId } from './commands/tools/peer-id.ts'
 import { addProve } from './commands/tools/prove.ts'
 import { addTiming } from './commands/tools/timing.ts'
+import { addWatch } from './commands/watch.ts'
 import { describe, helpWidth, overview } from './help.ts'
 import type { Act } from './result.ts'
 import { acceptRunNames } from './run-names.ts'
@@ -42,7 +43,7 @@ const sentence = 'migrates a live ev-node single sequencer to a Raft cluster ove
 
 const groups = {
   Migrate: [addInit, addAttach, addCheck, addPlan, addRehearse, addMigrate, addRollback],
-  'Operate a cluster': [addBootstrap, addRestart, addDrill, addRepair, addReplace, addRecover],
+  'Operate a cluster': [addBootstrap, addWatch, addRestart, addDrill, addRepair, addReplace, addRecover],
   Runs: [
     addStatus,
     addExplain,

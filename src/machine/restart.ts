@@ -107,10 +107,10 @@ const states = table('restart', {
     runs('clearUp', [toIf('wasPutBack', '#putBack'), toIf('byOperator', '#aborted'), to('#done')], stays),
   ),
   done: ends('finished', 'cluster', 'reversible', {
-    says: 'every node was restarted, and all of them vote',
+    says: 'the restart is complete, and every node votes',
     name: 'restarted',
     went: 'well',
-    tells: 'Every node of {chain} was restarted, one after the other; all of them vote.',
+    tells: 'The restart of {chain} is complete, and every node votes.',
   }),
   putBack: ends('returned', 'cluster', 'reversible', {
     says: 'one node did not come back with the new files and has the old ones again; the cluster runs',

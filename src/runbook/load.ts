@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { usage } from '../base/errors.ts'
-import { type HookName, hookNames } from '../base/names.ts'
+import { type AnyHookName, allHookNames } from '../base/names.ts'
 import { quorumOf } from '../base/quorum.ts'
 import { checkConsistency, countOfNodes } from './check-together.ts'
 import { defaults } from './defaults.ts'
@@ -81,7 +81,7 @@ export interface Hooks {
   /** How long each may take before it is killed. */
   readonly timeoutSeconds: number
   /** Program, absolute, and its arguments. */
-  readonly commands: Readonly<Partial<Record<HookName, readonly [string, ...string[]]>>>
+  readonly commands: Readonly<Partial<Record<AnyHookName, readonly [string, ...string[]]>>>
 }
 
 /** Reads a runbook file. Throws EvhaError 'usage', one sentence with file and line, when anything is wrong. */
@@ -202,7 +202,7 @@ function withHome(ssh: SshLogin): SshLogin {
 const expanded = (path: string): string => (path.startsWith('~/') ? join(homedir(), path.slice(2)) : path)
 
 function hooksOf(written: WrittenRunbook['hooks']): Hooks {
-  const commands = hookNames.flatMap((name) => {
+  const commands = allHookNames.flatMap((name) => {
     const [program, ...words] = written?.[name] ?? []
     return program === undefined ? [] : [[name, [expanded(program), ...words]] as const]
   })

@@ -1,5 +1,5 @@
 import * as z from 'zod'
-import { type HookName, hookNames } from '../base/names.ts'
+import { type AnyHookName, allHookNames } from '../base/names.ts'
 import { runbookLimits } from './defaults.ts'
 import { sshKeys, sshLogin } from './ssh-login.ts'
 import {
@@ -132,6 +132,7 @@ const proxy = z.strictObject({
   /** Absent for a proxy on the host of the node with this name. */
   ssh: sshLogin.exactOptional(),
   paths: section(paths),
+  retired: flag.exactOptional(),
 })
 
 /** The host of a full node whose execution client takes users' transactions. */
@@ -194,8 +195,8 @@ const window = z.strictObject({
 })
 
 const hooks = z.strictObject({
-  ...(Object.fromEntries(hookNames.map((name) => [name, hookCommand.exactOptional()])) as Record<
-    HookName,
+  ...(Object.fromEntries(allHookNames.map((name) => [name, hookCommand.exactOptional()])) as Record<
+    AnyHookName,
     z.ZodExactOptional<typeof hookCommand>
   >),
   timeoutSeconds: amount(1, runbookLimits.hookSecondsMax).exactOptional(),

@@ -11,6 +11,8 @@ export interface SshLogin {
   /** A path on the workstation; absolute once loaded. */
   readonly identityFile?: string
   readonly knownHostsFile?: string
+  /** Commands run as the login itself. No runbook sets it; `watch` does where sudo refuses. */
+  readonly sudo?: false
 }
 
 const shape = 'must be host, user@host or user@host:port, such as root@192.0.2.11'

@@ -31,7 +31,7 @@ export function trafficOf(
   resolve: (host: WrittenNode) => NodeSpec,
 ): Traffic {
   const { proxies = [], fullNodes = [] } = traffic
-  const own = proxies.flatMap(({ ssh, ...rest }) =>
+  const own = proxies.flatMap(({ ssh, retired: _, ...rest }) =>
     ssh === undefined ? [] : { ...rest, ssh, address: ssh.host },
   )
   const route = routeOf(traffic)
@@ -48,7 +48,7 @@ function routeOf({ port, listen = port, proxies = [] }: Written): Route | null {
   return {
     port,
     listen: typeof listen === 'number' ? { host: '', port: listen } : listen,
-    proxies: proxies.map(({ name }) => name),
+    proxies: proxies.flatMap(({ name, retired }) => (retired === true ? [] : name)),
   }
 }
 
@@ -62,6 +62,15 @@ export function trafficProblems({ traffic = {} }: WrittenCluster, nodes: readonl
     return missing('port', 'write the port at which the application takes transactions on each node')
   if (proxies.length === 0 && (port ?? listen) !== undefined)
     return missing('proxies', 'list the hosts of the proxy, each with name and ssh, or by the name of a node')
+  if (proxies.length > 0 && proxies.every(({ retired }) => retired === true))
+    return [
+      {
+        path: ['traffic', 'proxies'],
+        atKey: true,
+        message: 'every proxy is retired',
+        hint: 'add the new proxy first',
+      },
+    ]
   return [...nameProblems(traffic, nodes), ...portProblems(traffic, nodes)]
 }
 

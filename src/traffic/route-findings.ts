@@ -1,12 +1,14 @@
+import { sh } from '../base/command.ts'
 import { hostPort } from '../base/host-port.ts'
+import { fileExists } from '../host/files/swap.ts'
 import { answers, isLinked, linkTimeoutMs } from '../host/links.ts'
-import { blocks, type Finding, notes, tried } from '../step/finding.ts'
+import { blocks, type Finding, notes, tried, warns } from '../step/finding.ts'
 import { until } from '../step/run-command.ts'
 import type { Host, NodesContext } from '../step/step.ts'
 import { type Drift, forwarderDrift, getHaproxy, haproxyOn, proxyDrift, sceneOf } from './inspect-route.ts'
 import { proxiesOf, tellProxy } from './proxies.ts'
 import { askProxy } from './proxy-socket.ts'
-import { type RouteScene, targetOf } from './route-units.ts'
+import { proxyPlace, type RouteScene, targetOf } from './route-units.ts'
 
 /**
  * What keeps the runbook's route from working; reads only. `isDue`: the route should run by now, as on a cluster. Before
@@ -28,8 +30,34 @@ export async function trafficFindings(context: NodesContext, isDue: boolean): Pr
     ...proxiesOf(context).map((proxy) =>
       tried(findings, proxy, () => proxyFindings(context, scene, proxy, isDue)),
     ),
+    ...[...context.nodes, ...context.others]
+      .filter(({ spec }) => !route.proxies.includes(spec.name))
+      .map((host) => tried([], host, () => retiredFindings(context, host))),
   ])
   return [...findings, ...found.flatMap((one) => one ?? [])]
+}
+
+async function retiredFindings(context: NodesContext, host: Host): Promise<Finding[]> {
+  const { spec } = host
+  const { unit, socket, config, states } = proxyPlace(spec, context.runbook.chain)
+  const path = `${spec.paths.units}/${unit}`
+  // Two names of a runbook may be one machine.
+  const isUsed = proxiesOf(context).some((proxy) =>
+    [spec.address, spec.ssh.host].includes(proxy.spec.ssh.host),
+  )
+  if (isUsed || !(await fileExists(context, host, path))) return []
+  const finding = warns(
+    'proxy-retired',
+    spec.name,
+    'it has a proxy that the runbook does not use',
+    'evha does not hold its requests before a node stops, so those transactions may be lost',
+    'point your users at the other proxies, then: evha check RUNBOOK --fix',
+    `${path} exists`,
+  )
+  const commands = [sh('remove-proxy.sh', { unit, socket }, path, config, states)]
+  return [
+    { ...finding, fix: { commands, undo: 'list the proxy in the runbook again, and repeat this command' } },
+  ]
 }
 
 async function proxyFindings(

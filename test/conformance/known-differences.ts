@@ -12,7 +12,7 @@ export interface KnownDifference {
 export const knownDifferences: Readonly<Record<string, KnownDifference>> = {
   'init: signer.json': {
     at: ['fields.salt'],
-    why: 'the real key is sealed with Argon2id, which Node 20 does not have; evha reads the public key alone',
+    why: 'the stand-in writes the old format without a salt, because Argon2id would cost each of its starts a second',
   },
   'init: evnode.yaml': {
     at: ['lines[40]'],

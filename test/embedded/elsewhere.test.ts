@@ -8,10 +8,10 @@ import { findRun } from '../../src/journal/runs.ts'
 import type { DriveOptions } from '../../src/run/api.ts'
 import { resumeRun, startRun } from '../../src/run/drive/drive.ts'
 import type { GateQuestion } from '../../src/run/drive/observer.ts'
+import { silentObserver } from '../../src/run/drive/observer.ts'
 import { migration } from '../../src/run/procedures/migrate.ts'
 import type { MigrationSteps } from '../../src/steps/migrate/facts.ts'
 import { steps as realSteps } from '../../src/steps/migrate/steps.ts'
-import { silentObserver } from '../run/silent-observer.ts'
 import { evha, type Lab, pause, withLab } from './lab.ts'
 
 /** A drive whose gates stay open until the test closes them, like a prompt without an answer. */

@@ -5,9 +5,9 @@ import type { Command } from '../../src/base/command.ts'
 import type { Gate } from '../../src/base/names.ts'
 import { deadManWasFirst } from '../../src/host/dead-man/commands.ts'
 import { startRun } from '../../src/run/drive/drive.ts'
+import { silentObserver } from '../../src/run/drive/observer.ts'
 import { migration } from '../../src/run/procedures/migrate.ts'
 import { realWorld } from '../../src/run/world.ts'
-import { silentObserver } from '../run/silent-observer.ts'
 
 const [runbook = '', stateDir = '', chain = '', sleepBefore = '', guard = ''] = process.argv.slice(2)
 

@@ -1,5 +1,6 @@
 // @module-tag safety
 // The guard's safety law: no height is signed twice, so this file never gets a second run.
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
 import type { CheckReport } from '../../src/run/api.ts'
@@ -7,6 +8,7 @@ import { heightOf, makesBlocks, oneChain } from './blocks.ts'
 import { did, type Hosts, migrate, until, withHosts } from './hosts.ts'
 import { hostsTest } from './hosts-test.ts'
 import { committedBlocks, heightsWithTwoHashes } from './raft-logs.ts'
+import { leaderOf } from './watching.ts'
 
 const guard = 'evha-guard-ev-node.service'
 const onAll = (hosts: Hosts, command: string) =>
@@ -15,12 +17,6 @@ const highest = async (hosts: Hosts) =>
   Math.max(...(await committedBlocks(hosts)).map(({ height }) => height))
 const signedTwice = async (hosts: Hosts) => heightsWithTwoHashes(await committedBlocks(hosts))
 const journals = async (hosts: Hosts) => (await onAll(hosts, 'journalctl -b -u ev-node -o cat')).join('')
-
-const leaderOf = (hosts: Hosts) =>
-  until('a leader', async () => {
-    const roles = await onAll(hosts, 'curl -s -m 2 127.0.0.1:7331/raft/node || :')
-    return hosts.names.find((_, k) => roles[k]?.includes('"is_leader":true'))
-  })
 
 /** Every store loses five blocks or more, with their transactions. Returns the last block that Raft had committed. */
 async function cutPower(hosts: Hosts): Promise<number> {

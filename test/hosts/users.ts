@@ -24,6 +24,7 @@ export async function usersThrough(
   hosts: Hosts,
   perSecond: number,
   work: () => Promise<unknown>,
+  url = txUrl,
 ): Promise<UsersCount> {
   // The nodes' RPC is on loopback; the forwarders for the proxy offer it on these ports.
   const nodes = hosts.names.map((host) => `${addressOf(host)}:8331`)
@@ -32,7 +33,7 @@ export async function usersThrough(
     process.execPath,
     program,
     '--json',
-    txUrl,
+    url,
     String(perSecond),
     ...nodes,
   ])

@@ -5,6 +5,7 @@ import { hookNames } from '../../src/base/names.ts'
 import { advance, begin, viewOf } from '../../src/machine/decider.ts'
 import { stateRows, states } from '../../src/machine/graph.ts'
 import { migrateMachine } from '../../src/machine/migrate/table.ts'
+import { silentObserver } from '../../src/run/drive/observer.ts'
 import { beginRun, closeRun, type OpenRun, reopenRun } from '../../src/run/drive/open-run.ts'
 import { hookVariables } from '../../src/run/hooks/hook-environment.ts'
 import { hookPoints } from '../../src/run/hooks/hook-points.ts'
@@ -15,7 +16,6 @@ import { runbookFromText } from '../../src/runbook/load.ts'
 import { runbookOn } from '../cli/runbook.ts'
 import { refusedBy, scratch } from '../journal/scratch.ts'
 import { viewIn } from '../machine/view-in.ts'
-import { silentObserver } from './silent-observer.ts'
 
 /** A program in `dir`. Each call appends to `calls` there and saves its variables in `env`. */
 function program(dir: string, text: string): string {

@@ -3,10 +3,10 @@ import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
 import { startRun } from '../../src/run/drive/drive.ts'
+import { silentObserver } from '../../src/run/drive/observer.ts'
 import { migration } from '../../src/run/procedures/migrate.ts'
 import { runbookOn } from '../cli/runbook.ts'
 import { scratch } from '../journal/scratch.ts'
-import { silentObserver } from './silent-observer.ts'
 
 // The unchanged machine is safe, so the search is made to find something. This shows that a run uses it.
 vi.mock('../../src/machine/proof/prove.ts', async (original) => ({

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { viewOf } from '../../src/machine/decider.ts'
 import type { DriveOptions } from '../../src/run/api.ts'
 import { type AtGate, Gates } from '../../src/run/drive/gates.ts'
+import { silentObserver } from '../../src/run/drive/observer.ts'
 import type { OpenRun } from '../../src/run/drive/open-run.ts'
 import { OperatorRequests } from '../../src/run/drive/operator-requests.ts'
 import type { Hooks } from '../../src/run/hooks/hooks.ts'
@@ -10,7 +11,6 @@ import type { WindowBudget } from '../../src/run/window/window-budget.ts'
 import { realWorld } from '../../src/run/world.ts'
 import { scratch } from '../journal/scratch.ts'
 import { chain, done, play, warm } from '../machine/walk.ts'
-import { silentObserver } from './silent-observer.ts'
 
 /** The commit gate with `--confirm commit=CHAIN`; `meanwhile` happens during the second look at the evidence. */
 async function atCommit(confirms: Map<'commit', string>, meanwhile: () => void = () => undefined) {

@@ -33,7 +33,10 @@ export async function inspectCluster(
     Promise.all(context.nodes.map(async (host) => (reached.includes(host) ? inspect(host) : notAsked)))
   const reading = onReached((host) => inspectSettings(context, host))
   const [standing, [settings, clocksMs], trips, route] = await Promise.all([
-    inspectStanding(context, paceAmong(context, reached)),
+    inspectStanding(
+      context,
+      paceAmong(context, reached).then((pace) => pace ?? usualPace),
+    ),
     reading.then((all) => [all, context.now() - startedMs] as const),
     measure('the round trips cannot be measured', async () => {
       const links = await roundTrips(context, reached.map(dialled))
@@ -180,16 +183,19 @@ export async function compareWithDa(
 const storesIn = ({ nodes }: NodesContext, standing: Standing): Store[] =>
   rosterOf(standing).seats.flatMap(({ is, status, height }, k) => {
     const host = nodes[k]
-    const answers = status !== undefined && isIn(status) && !['restarts', 'refuses', 'unknown'].includes(is)
+    const hasAnsweredTwice = 'value' in (standing.nodes[k]?.later ?? notAsked)
+    const answers =
+      status !== undefined && isIn(status) && hasAnsweredTwice && !['restarts', 'refuses'].includes(is)
     return host !== undefined && height !== null && answers ? [{ host, height }] : []
   })
 
-async function paceAmong(context: NodesContext, hosts: readonly Host[]): Promise<ChainPace> {
+/** null when no host's settings can be read. */
+export async function paceAmong(context: NodesContext, hosts: readonly Host[]): Promise<ChainPace | null> {
   for (const host of hosts) {
     const config = await orNull(context, () => configOn(context, host))
     if (config !== null) return paceOf({ blockTimeMs: config.blockTimeMs, isLazy: config.lazyMode })
   }
-  return usualPace
+  return null
 }
 
 async function proposerOf(context: NodesContext, voting: readonly Host[]): Promise<string> {

@@ -15,9 +15,10 @@ import { doneFixLines, plannedFixLines } from '../../ui/text/fix.ts'
 import { everyIn } from '../every.ts'
 import { explain } from '../help.ts'
 import { jsonOf } from '../json/schema.ts'
-import { talk, writeData } from '../output.ts'
+import { talk } from '../output.ts'
 import type { Act, Result } from '../result.ts'
 import type { SharedOptions } from '../shared-options.ts'
+import { terminalOf } from '../typed-name.ts'
 import { writeOwn } from '../write-own.ts'
 import { watchCheck } from './watch-check.ts'
 
@@ -58,7 +59,7 @@ export function addCheck(program: Command, act: Act): void {
 }
 
 async function check(runbook: string, shared: SharedOptions): Promise<Result> {
-  const report = await checkRunbook(runbook, shared.stateDir, terminalPassphrase(terminal(shared)))
+  const report = await checkRunbook(runbook, shared.stateDir, terminalPassphrase(terminalOf(shared)))
   const curable = report.findings.filter((finding) => finding.fix !== undefined).length
   const last =
     curable === 0
@@ -74,15 +75,12 @@ async function check(runbook: string, shared: SharedOptions): Promise<Result> {
 }
 
 async function watch(runbook: string, shared: SharedOptions, everyMs: number): Promise<Result> {
-  const look = () => checkRunbook(runbook, shared.stateDir, terminalPassphrase(terminal(shared)))
-  const first = await look()
-  if (!shared.json) writeData(told(first, shared).text)
-  const last = await watchCheck(first, look, { everyMs, json: shared.json })
-  return { exitCode: exitOf(last), json: null, text: '' }
+  const last = await watchCheck(runbook, shared, everyMs, (report) => told(report, shared).text)
+  return { exitCode: last === null ? 130 : exitOf(last), json: null, text: '' }
 }
 
 async function cure(runbook: string, shared: SharedOptions): Promise<Result> {
-  const settings = terminal(shared)
+  const settings = terminalOf(shared)
   const palette = paletteOf(wantsColour(process.stderr, process.env, shared.color))
   const consent = async (planned: readonly PlannedFix[]) => {
     talk([...plannedFixLines(planned, palette), ''])
@@ -109,7 +107,7 @@ function notDone(
 ): Pick<Result, 'exitCode' | 'last'> {
   if (planned.length === 0)
     return { exitCode: result.exitCode, last: ['evha can fix none of these; nothing was changed'] }
-  const refusal = whyNotAsked(terminal(shared))
+  const refusal = whyNotAsked(terminalOf(shared))
   if (refusal === null) return { exitCode: 4, last: ['nothing was changed'] }
   return {
     exitCode: 4,
@@ -136,12 +134,7 @@ function told(report: CheckReport, shared: SharedOptions): Result {
 }
 
 async function writeUnit(runbook: string, shared: SharedOptions, file: string): Promise<Result> {
-  const { text, next } = await unitFileFor(runbook, terminalPassphrase(terminal(shared)))
+  const { text, next } = await unitFileFor(runbook, terminalPassphrase(terminalOf(shared)))
   const path = writeOwn(file, text, '# Written by evha')
   return { exitCode: 0, json: jsonOf('unitFile', { file: path, text, next }), text: `${path}\n`, last: next }
-}
-
-function terminal(shared: SharedOptions) {
-  const { stdin, stderr, env } = process
-  return { ...shared, stdin, stderr, env, closing: new AbortController().signal }
 }

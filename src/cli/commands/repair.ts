@@ -30,10 +30,14 @@ export function addRepair(program: Command, act: Act): void {
     )
 }
 
-function askedIn(path: string, node: string, without: readonly string[]): AskedRepair {
+export function refuseUnknownNodes(path: string, given: readonly string[]): void {
   const names = loadRunbook(path).nodes.map(({ name }) => name)
-  const unknown = [node, ...without].find((name) => !names.includes(name))
+  const unknown = given.find((name) => !names.includes(name))
   if (unknown !== undefined) throw usage(`the runbook has no node ${unknown}`, `it has ${names.join(', ')}`)
+}
+
+function askedIn(path: string, node: string, without: readonly string[]): AskedRepair {
+  refuseUnknownNodes(path, [node, ...without])
   if (without.includes(node))
     throw usage(
       `${node} cannot be repaired and stay away at the same time`,

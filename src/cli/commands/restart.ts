@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import { usage } from '../../base/errors.ts'
 import { mayDiffer, whyNotDiffer } from '../../evnode/config/may-differ.ts'
 import { restart } from '../../run/procedures/restart.ts'
@@ -10,11 +10,15 @@ import type { AskedRestart } from '../../steps/restart/facts.ts'
 import { type DryRunOption, dryRunOption, startOrDryRun } from '../dry-run.ts'
 import { explain } from '../help.ts'
 import type { Act } from '../result.ts'
+import { refuseUnknownNodes } from './repair.ts'
 
 interface Options extends DryRunOption {
   readonly binary?: string
   readonly image?: string
   readonly config?: readonly string[]
+  readonly passphraseFile?: string
+  readonly reboot?: true
+  readonly node?: string
 }
 
 const collect = (value: string, before: readonly string[] = []) => [...before, value]
@@ -29,22 +33,36 @@ export function addRestart(program: Command, act: Act): void {
     ],
     ['evha restart runbook.yaml --image example/ev-node:v2', 'the same for nodes in containers'],
     ['evha restart runbook.yaml --config raft.election_timeout=3s', 'with a changed setting of evnode.yaml'],
+    ['evha restart runbook.yaml --reboot', 'reboot each host in turn'],
+    ['evha restart runbook.yaml --node node-2', 'only this member; afterwards another one leads'],
   ])
     .argument('<runbook>', 'the runbook file')
     .option('--binary <file>', 'a new build of the node, for nodes without a container')
     .option('--image <name>', 'the new image for nodes in containers; a host without it pulls it')
     .option('--config <key=value>', 'a setting of evnode.yaml; repeatable', collect)
+    .option('--passphrase-file <file>', 'a file here with a new passphrase for the key')
+    .option('--reboot', 'reboot each host in its turn')
+    .addOption(
+      new Option('--node <name>', 'restart only this member, and move the lead away from it').conflicts([
+        'binary',
+        'image',
+        'passphraseFile',
+      ]),
+    )
     .addOption(dryRunOption())
     .action((runbook: string, { dryRun, ...written }: Options) =>
       act(async (shared) => {
+        if (written.node !== undefined) refuseUnknownNodes(runbook, [written.node])
         const asked = await askedIn(written)
         return startOrDryRun(restart, runbook, { dryRun, asked }, shared)
       }),
     )
 }
 
-async function askedIn({ binary, image, config }: Options): Promise<AskedRestart> {
+async function askedIn({ binary, image, config, passphraseFile, ...rest }: Options): Promise<AskedRestart> {
   return {
+    ...rest,
+    ...(passphraseFile === undefined ? {} : { passphraseFile: resolve(passphraseFile) }),
     ...(binary === undefined ? {} : { binary: { path: resolve(binary), sha256: await digestOf(binary) } }),
     ...(image === undefined ? {} : { image }),
     ...(config === undefined ? {} : { config: Object.fromEntries(config.map(settingIn)) }),

@@ -1,38 +1,48 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { CheckReport, Finding } from '../../run/api.ts'
+import { preflight } from '../../run/check/check.ts'
+import { repeat, withKeptHosts } from '../../run/watch/session.ts'
 import { counted } from '../../ui/figures.ts'
 import { printable } from '../../ui/printable.ts'
+import { terminalPassphrase } from '../../ui/terminal/passphrase.ts'
+import { untilSignal } from '../interrupts.ts'
 import { jsonOf } from '../json/schema.ts'
-import { writeData } from '../output.ts'
+import { talk, writeData } from '../output.ts'
+import type { SharedOptions } from '../shared-options.ts'
+import { terminalOf } from '../typed-name.ts'
 
 /**
  * Checks repeatedly until Ctrl-C and prints new and resolved findings; with `--json` the whole report as one line after
  * each change. Returns the last report.
  */
 export async function watchCheck(
-  first: CheckReport,
-  look: () => Promise<CheckReport>,
-  { everyMs, json }: { everyMs: number; json: boolean },
-): Promise<CheckReport> {
-  const stopped = new AbortController()
-  const onInt = () => stopped.abort()
-  process.on('SIGINT', onInt)
-  let last = first
-  if (json) writeData(`${JSON.stringify(jsonOf('check', last))}\n`)
-  try {
-    for (;;) {
-      await sleep(everyMs, undefined, { signal: stopped.signal }).catch(() => undefined)
-      if (stopped.signal.aborted) return last
-      const now = await look()
-      const lines = changesBetween(last, now)
-      if (lines.length > 0 && json) writeData(`${JSON.stringify(jsonOf('check', now))}\n`)
-      const time = new Date().toISOString().slice(11, 19)
-      if (!json) for (const line of lines) writeData(`${time} ${line}\n`)
-      last = now
-    }
-  } finally {
-    process.off('SIGINT', onInt)
+  runbookPath: string,
+  shared: SharedOptions,
+  everyMs: number,
+  textOf: (first: CheckReport) => string,
+): Promise<CheckReport | null> {
+  let last: CheckReport | null = null
+  const print = (now: CheckReport) => {
+    const time = new Date().toISOString().slice(11, 19)
+    const text =
+      last === null
+        ? textOf(now)
+        : changesBetween(last, now)
+            .map((line) => `${time} ${line}\n`)
+            .join('')
+    last = now
+    if (text !== '') writeData(shared.json ? `${JSON.stringify(jsonOf('check', now))}\n` : text)
   }
+  const ask = terminalPassphrase(terminalOf(shared))
+  const tell = (text: string) => talk([printable(text)])
+  await untilSignal(['SIGINT'], (signal) =>
+    withKeptHosts({ runbookPath, ask, signal, tell, needsSudo: true }, ({ context }) =>
+      repeat(context, everyMs, async () => {
+        const { report } = await preflight(context, shared.stateDir)
+        if (!context.signal.aborted) print(report)
+      }),
+    ),
+  )
+  return last
 }
 
 /** A finding stays the same when only its figures change. */

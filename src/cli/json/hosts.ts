@@ -15,6 +15,7 @@ import {
 } from '../../run/json/fields.ts'
 import { attachedSchema } from '../../run/json/hold.ts'
 import { paperRunSchema, planSchema } from '../../run/json/plan.ts'
+import { watchEventSchema } from '../../run/json/watch.ts'
 import { names } from './run-parts.ts'
 import { printed } from './shape.ts'
 
@@ -42,6 +43,13 @@ export const unitFile = printed({
   file: text('the file written'),
   text: text('the unit in it'),
   next: texts('what to type to have systemd run it'),
+})
+
+export const watchEvent = printed({ chain, at: time('the watcher saw it'), ...watchEventSchema.shape })
+
+export const watchUnit = printed({
+  name: text('the name of the unit'),
+  text: text('its content'),
 })
 
 export const attached = printed(attachedSchema.shape)

@@ -27,6 +27,10 @@ const otherBlocks =
 /** The node's store has other blocks than the cluster (node.md: Fork on a follower). */
 export const storeIsOther = (error: string) => otherBlocks.test(error)
 
+/** Its blocks differ, and not only its application's state, which a power cut can break. */
+export const storeIsForked = (error: string) =>
+  storeIsOther(error) && !error.includes('invalid last app hash')
+
 /** Messages of its database (badger v4) that cannot be opened. */
 const broken =
   /manifest has (bad magic|checksum mismatch)|MANIFEST invalid|while opening memtables|During db\.vlog\.open|file does not exist for table|checksum mismatch/i

@@ -81,6 +81,10 @@ export function commandRefused(target: SshTarget, asRoot: boolean, said: string)
       )
 }
 
+/** The login itself works. */
+export const isSudoRefusal = ({ kind, message }: EvhaError): boolean =>
+  kind === 'refused' && message.includes(' refuses: sudo ')
+
 /** The host's key is not the known one. `fingerprint` is that of the key it showed. */
 export function hostKeyRefused(target: SshTarget, verdict: HostKeyVerdict, fingerprint: string): EvhaError {
   const { message, hint } = hostKeyWords(target, verdict, fingerprint)

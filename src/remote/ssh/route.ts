@@ -10,6 +10,7 @@ import type { PassphraseOf, SshTarget } from './target.ts'
 export interface WrittenLogin extends AskedLogin {
   readonly identityFile?: string
   readonly knownHostsFile?: string
+  readonly sudo?: false
 }
 
 interface Route {
@@ -49,6 +50,7 @@ async function targetOf(login: WrittenLogin, route: Route, hopsLeft: number): Pr
     certificateFiles: settings.certificateFiles,
     knownHostsFiles: knownHostsFile === undefined ? settings.knownHostsFiles : [knownHostsFile],
     identitiesOnly: identityFile !== undefined || settings.identitiesOnly,
+    ...(login.sudo === undefined ? {} : { sudo: login.sudo }),
     ...(agent === undefined ? {} : { agent }),
     ...(hostKeyAlias === undefined ? {} : { hostKeyAlias }),
     ...(route.passphraseOf === undefined ? {} : { passphraseOf: askedOnce(route.passphraseOf) }),

@@ -55,7 +55,11 @@ export async function afterCheck<T>(
   work: (preflight: Preflight) => Promise<T>,
   stateDir?: string,
 ): Promise<T> {
-  const hooks = unusableHooks(runbook).map((sentence) =>
+  return withoutRun(runbook, { ask }, async (context) => work(await preflight(context, stateDir)))
+}
+
+const hookFindings = (runbook: LoadedRunbook): Finding[] =>
+  unusableHooks(runbook).map((sentence) =>
     blocks(
       'hook-unusable',
       'this workstation',
@@ -65,18 +69,12 @@ export async function afterCheck<T>(
       `hooks of ${runbook.path}`,
     ),
   )
-  return withoutRun(runbook, { ask }, async (context) => work(await preflight(context, hooks, stateDir)))
-}
 
-async function preflight(
-  context: StepContext,
-  hooks: readonly Finding[],
-  stateDir?: string,
-): Promise<Preflight> {
+export async function preflight(context: StepContext, stateDir?: string): Promise<Preflight> {
   const { path, chain } = context.runbook
   const last = stateDir === undefined ? undefined : { before: readLastCheck(stateDir, chain) }
   const { next, ...seen } = await afterLogins(context, (reached, logins) =>
-    preflightOn(context, hooks, reached, logins, last),
+    preflightOn(context, reached, logins, last),
   )
   if (stateDir !== undefined && next !== undefined) keepLastCheck(stateDir, chain, next)
   const pasteable = (one: Finding) => ({ ...one, cure: withRunbook(one.cure, path, stateDir) })
@@ -113,7 +111,6 @@ export async function afterLogins<T>(
 
 async function preflightOn(
   whole: StepContext,
-  hooks: readonly Finding[],
   loggedIn: ReadonlySet<Host>,
   logins: Promise<readonly Finding[]>,
   last: { readonly before: LastCheck | undefined } | undefined,
@@ -146,7 +143,7 @@ async function preflightOn(
     last === undefined || facts === null ? null : await singleAgainstDa(context, facts.head, last.before)
   const unreached = await refusalsOf(whole.nodes)
   const findings = [
-    ...hooks,
+    ...hookFindings(runbook),
     ...unreached,
     ...onHosts,
     ...(onDa?.findings ?? []),

@@ -192,7 +192,7 @@ function tellUnfinished({ journal, procedure }: OpenRun, options: DriveOptions):
 }
 
 /** A confirmation names its chain; a wrong name is a typing error, not a refusal at the gate. */
-function refuseOtherChain(runbook: LoadedRunbook, options: DriveOptions): void {
+export function refuseOtherChain(runbook: LoadedRunbook, options: Pick<DriveOptions, 'confirms'>): void {
   for (const [gate, chain] of options.confirms) {
     if (chain === runbook.chain) continue
     throw usage(

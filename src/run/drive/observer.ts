@@ -52,3 +52,14 @@ export interface Approver {
   readonly isNobody?: () => boolean
   ask(question: GateQuestion, signal: AbortSignal): Promise<Answer>
 }
+
+/** For a run that nobody follows on a terminal. */
+export const silentObserver: Observer = {
+  opened: () => undefined,
+  entered: () => undefined,
+  progress: () => undefined,
+  passing: () => undefined,
+  heights: () => undefined,
+  left: () => undefined,
+  failed: () => undefined,
+}

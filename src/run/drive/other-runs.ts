@@ -15,13 +15,15 @@ interface Unfinished {
   readonly end: 'abort' | 'rollback'
   /** A migration whose cluster is complete; only its finish is left. */
   readonly awaitsFinish: boolean
+  /** Its evidence contradicts itself, or its journal cannot be read. */
+  readonly needsPerson: boolean
   readonly rank: Procedure['rank']
 }
 
 type RunName = Pick<RunFiles, 'chain' | 'run'>
 
 /** The other unfinished runs of a chain, the newest first. */
-const unfinishedBeside = (stateDir: string, { chain, run }: RunName): Unfinished[] =>
+export const unfinishedBeside = (stateDir: string, { chain, run }: RunName): Unfinished[] =>
   listRuns(stateDir).flatMap((files) =>
     files.chain === chain && files.run !== run ? (unfinished(files) ?? []) : [],
   )
@@ -35,10 +37,24 @@ function unfinished(files: RunFiles): Unfinished | null {
     const { hasRollback, rank } = procedureIn(run.records)
     const isCommitted = tags.has('irreversible') && hasRollback === true
     const awaitsFinish = isCommitted && outcome?.went === 'well' && gate !== null
-    return { files, says, end: isCommitted ? 'rollback' : 'abort', awaitsFinish, rank }
+    return {
+      files,
+      says,
+      end: isCommitted ? 'rollback' : 'abort',
+      awaitsFinish,
+      needsPerson: outcome?.name === 'needsHuman',
+      rank,
+    }
   } catch (thrown) {
     rethrowUnless(thrown)
-    return { files, says: thrown.message, end: 'abort', awaitsFinish: false, rank: undefined }
+    return {
+      files,
+      says: thrown.message,
+      end: 'abort',
+      awaitsFinish: false,
+      needsPerson: true,
+      rank: undefined,
+    }
   }
 }
 

@@ -140,16 +140,29 @@ function saidBy({ host, seen, why }: LeaseOn): LockReport['hosts'][number] {
   return { host, says: `epoch ${holder.epoch}, ${holder.by}${released ? ', released' : ''}` }
 }
 
-/** The newest journal of the run on the hosts. Nothing is decided by it, so any answer is enough. */
+/** The newest journal of the run among the hosts that answer. Throws EvhaError when their copies contradict each other. */
+async function journalOn(run: string, runbook: LoadedRunbook, hosts: readonly Host[]) {
+  const read = await readRunCopies(run, hosts, enoughFor(null, runbook, realTime))
+  const whole = read.flatMap((copy) => (copy.kind === 'whole' ? [copy] : []))
+  return chooseCopy(whole, runbook.quorum)?.content.records
+}
+
+/** The holder of the hosts' newest run, while a process drives that run or it waits unfinished; else null. */
+export async function openRunOn(runbook: LoadedRunbook, hosts: readonly Host[]): Promise<Holder | null> {
+  const standing = standingOf(await leasesOn(hosts, runbook))
+  if (standing === null) return null
+  if (!isOver(standing)) return standing.holder
+  const records = await journalOn(standing.holder.run, runbook, hosts)
+  return records === undefined || viewOf(snapshotOf({ records, runbook })).final ? null : standing.holder
+}
+
 async function whereItStands(
   run: string,
   runbook: LoadedRunbook,
   hosts: readonly Host[],
 ): Promise<Pick<LockReport, 'says' | 'unfinished'>> {
-  const read = await readRunCopies(run, hosts, enoughFor(null, runbook, realTime))
-  const whole = read.flatMap((copy) => (copy.kind === 'whole' ? [copy] : []))
   try {
-    const records = chooseCopy(whole, runbook.quorum)?.content.records
+    const records = await journalOn(run, runbook, hosts)
     if (records === undefined) return { says: null, unfinished: null }
     const { says } = viewOf(snapshotOf({ records, runbook }))
     const name = unsettled(records)

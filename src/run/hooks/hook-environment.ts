@@ -77,6 +77,13 @@ export function hookEnvironment(told: HookFacts): Readonly<Partial<Record<Variab
     EVHA_EXIT_CODE: end?.exitCode,
     EVHA_NEXT: end?.next,
   }
+  return asEnvironment(all)
+}
+
+/** Leaves out the variables without a value. */
+export function asEnvironment(
+  all: Readonly<Record<string, string | number | null | undefined>>,
+): Record<string, string> {
   const known = Object.entries(all).flatMap(([name, value]) =>
     // An environment variable cannot hold a NUL, but a host's message may.
     value === null || value === undefined ? [] : [[name, String(value).replaceAll('\0', '')]],

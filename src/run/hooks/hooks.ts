@@ -121,13 +121,17 @@ export class Hooks {
   }
 }
 
+export function hookEndInWords(hook: string, { exit, said }: HookEnd): string {
+  const lastLine = said.trimEnd().split('\n').at(-1)?.slice(0, 300) ?? ''
+  const how = exit === 'timeout' ? 'took too long and was killed' : `ended with exit ${exit}`
+  return `the hook ${hook} ${how}${lastLine === '' ? '' : `: ${lastLine}`}`
+}
+
 function failureOf(hook: HookName, command: readonly string[], ended: HookEnd): Failure | null {
   if (ended.exit === 0) return null
-  const lastLine = ended.said.trimEnd().split('\n').at(-1)?.slice(0, 300) ?? ''
-  const how = ended.exit === 'timeout' ? 'took too long and was killed' : `ended with exit ${ended.exit}`
   return {
     kind: ended.exit === 'stopped' ? 'interrupted' : 'failed',
-    message: `the hook ${hook} ${how}${lastLine === '' ? '' : `: ${lastLine}`}`,
+    message: hookEndInWords(hook, ended),
     changedAnything: 'no',
     retryable: true,
     hint: `fix ${quoteAll(command)}, then \`evha resume\` calls it again; the chain keeps running`,

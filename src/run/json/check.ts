@@ -2,7 +2,7 @@ import * as z from 'zod'
 import type { FindingId } from '../../step/finding-ids.ts'
 import { chain, list, object, orNull, pairs, text, truth } from './fields.ts'
 
-const finding = object({
+export const finding = object({
   id: (z.string() as z.ZodType<FindingId>).describe(
     'the kind of finding; it stays when the words change. docs/findings.md lists them',
   ),

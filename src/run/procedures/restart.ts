@@ -3,6 +3,7 @@ import { restart as searched } from '../../machine/proof/restart.ts'
 import { type RestartStep, restartMachine, restartVersion } from '../../machine/restart.ts'
 import type { StepContext } from '../../step/step.ts'
 import type { RestartedNode, RestartFacts } from '../../steps/restart/facts.ts'
+import { askedNodes, askedOf } from '../../steps/restart/install-files.ts'
 import { restartSteps } from '../../steps/restart/steps.ts'
 import type { EvidenceRow } from '../evidence-of.ts'
 import { procedure } from '../procedure.ts'
@@ -14,15 +15,23 @@ const row = ({ node, led, gapMs, allVotingMs }: RestartedNode): EvidenceRow => [
 ]
 
 /** In a dry run every node comes back, in runbook order, the leader last. */
-function found(step: string, { facts }: StepContext<RestartFacts>): object | undefined {
-  const { check, chooseNode, seeBack } = facts
+function found(step: string, context: StepContext<RestartFacts>): object | undefined {
+  const { check, chooseNode, seeBack } = context.facts
   const over = seeBack?.nodes ?? []
   if (step === 'seeBack')
     return { nodes: [...over, { node: chooseNode?.next, led: false, gapMs: 0, allVotingMs: null, ok: true }] }
   if (step !== 'chooseNode') return undefined
-  const left = Object.keys(check?.binaries ?? {}).filter((name) => !over.some(({ node }) => node === name))
+  const left = askedNodes(context)
+    .map(({ spec }) => spec.name)
+    .filter((name) => !over.some(({ node }) => node === name))
   const next = left.find((name) => name !== check?.leader) ?? left[0] ?? null
-  return { next, led: next === check?.leader, invocation: '', noted: { height: 0, hash: '' } }
+  return {
+    next,
+    led: next === check?.leader,
+    invocation: '',
+    noted: { height: 0, hash: '' },
+    ...(askedOf(context).reboot ? { bootId: '' } : {}),
+  }
 }
 
 /** `evha restart`: restarts every node of a running cluster, one after the other. */

@@ -1,6 +1,12 @@
 import { duration } from '../../base/time-words.ts'
 import { type ConfigDamage, damageInWords } from '../../cluster/member/own-config.ts'
-import { memberNeverIn, storeIsBroken, storeIsOther, tooFarBack } from '../../evnode/log/errors.ts'
+import {
+  memberNeverIn,
+  storeIsBroken,
+  storeIsForked,
+  storeIsOther,
+  tooFarBack,
+} from '../../evnode/log/errors.ts'
 import type { UnitState } from '../../host/systemd/systemd.ts'
 import { type ClientDiagnosis, type ClientInspection, ofClient } from './client-diagnosis.ts'
 import type { Diagnosis } from './facts.ts'
@@ -66,6 +72,12 @@ export function diagnose(look: RepairInspection, others: Reach): Diagnosis | nul
     client: need,
     replays: need === 'fromStart' ? to : replays,
   }
+}
+
+/** Why only a person may repair this member; null when a watcher may. */
+export function whyNeedsPerson({ unit, ranAlone, differsAt, words }: RepairInspection): string | null {
+  if (ranAlone || differsAt !== null || storeIsForked(words)) return 'its store may hold a fork'
+  return unit.load === 'loaded' ? null : 'its host has no unit for the node'
 }
 
 /** Every cure restores the configuration first. */

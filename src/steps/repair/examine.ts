@@ -3,6 +3,7 @@ import { raftLinkFindings } from '../../check/preflight/links.ts'
 import { mountFindings } from '../../check/preflight/mounts.ts'
 import { roomFindings } from '../../check/preflight/resource-findings.ts'
 import { blocksInLog } from '../../check/rules/settings.ts'
+import { pointless } from '../../cluster/found.ts'
 import { probeMembers } from '../../cluster/members.ts'
 import { markCutOff } from '../../cluster/raft-state.ts'
 import { replayPace } from '../../evm/client-behind.ts'
@@ -11,10 +12,10 @@ import { configOn } from '../../host/systemd/started-node.ts'
 import { refuseBlocked } from '../../step/finding.ts'
 import type { Host } from '../../step/step.ts'
 import { clientPlace, knownOfClient } from './client-aside.ts'
-import { diagnose } from './diagnose.ts'
+import { diagnose, whyNeedsPerson } from './diagnose.ts'
 import type { Diagnosis, RepairFacts } from './facts.ts'
 import { inspectDamage } from './inspect.ts'
-import { memberOf, othersOf, type RepairContext } from './sides.ts'
+import { askedOf, memberOf, othersOf, type RepairContext } from './sides.ts'
 
 /** The time for a client to replay a block, from earlier runs. */
 export const replayMsIn = ({ seen }: Pick<RepairContext, 'seen'>): number =>
@@ -32,6 +33,9 @@ export async function examine(
     configOn(context, good),
     inspectDamage(context, memberOf(context), found),
   ])
+  const { node, isUnattended } = askedOf(context)
+  const why = isUnattended ? whyNeedsPerson(damage) : null
+  if (why !== null) throw pointless(`${node} needs a person: ${why}`, `evha repair RUNBOOK ${node}`)
   const { head, blockTimeMs } = found
   const diagnosis = diagnose(damage, {
     head,

@@ -11,6 +11,8 @@ export interface AskedRepair {
   readonly node: string
   /** Other members that are away and need not be waited for. */
   readonly without: readonly string[]
+  /** `evha watch` has begun it, so no person has read the diagnosis. */
+  readonly isUnattended?: true
 }
 
 /** What a member needs; each cure includes those before it. */

@@ -72,7 +72,7 @@ export async function refuseLeaversUp(context: ReplaceContext, { leaves }: Chang
   const first =
     leader === undefined
       ? ''
-      : `${leader.name} leads and has users' transactions: \`evha restart\` with the old runbook hands the lead over without a loss. When this message no longer says so, `
+      : `${leader.name} leads and has users' transactions: \`evha restart --node ${leader.name}\` with the old runbook hands the lead over without a loss. When this message no longer says so, `
   throw blocked(
     `${up.map(({ name }) => name).join(' and ')} ${isOne ? 'leaves and still runs: it' : 'leave and still run: they'} may sign a block that the others do not hear of`,
     `${first}on ${up.map(({ host }) => host).join(' and on ')}: systemctl disable --now ${source.spec.unit}; the chain goes on with the others. Then type the command again`,

@@ -2,11 +2,15 @@ import { beforeLeaderLeaves, mustSubmit } from '../../cluster/da-turns.ts'
 import { waitUntilHealthy } from '../../cluster/healthy.ts'
 import { clusterIn } from '../../cluster/in-turn.ts'
 import { turnOf } from '../../cluster/turn.ts'
+import { bootId } from '../../host/systemd/systemd.ts'
+import { runOk, stuck } from '../../step/run-command.ts'
 import { done, readsOnly, type Step } from '../../step/step.ts'
 import type { RestartFacts } from './facts.ts'
+import { askedNodes, askedOf } from './install-files.ts'
 
 /** For a member that catches up, with the leader's P2P wait (node.md: P2P wait). */
 const wholeTimeoutMs = 150_000
+const turnsMax = 5
 
 /** Followers come first, in runbook order, and the leader last, so that the chain pauses only once. */
 export const chooseNode: Step<'chooseNode', RestartFacts> = {
@@ -20,9 +24,18 @@ export const chooseNode: Step<'chooseNode', RestartFacts> = {
     const cluster = { members: context.nodes, leader }
     if (context.facts.seeBack?.nodes.at(-1)?.ok === false) await mustSubmit(context, cluster, head)
     const over = (context.facts.seeBack?.nodes ?? []).map(({ node }) => node)
-    const left = context.nodes.filter(({ spec }) => !over.includes(spec.name))
+    const { node, reboot } = askedOf(context)
+    // Raft lets nobody choose the leader, so a member that is elected again gets another turn.
+    if (node === leader && over.length >= turnsMax)
+      throw stuck(
+        `${node} leads again after ${over.length} restarts`,
+        '`evha abort` ends this restart; `evha check RUNBOOK` says what keeps the others from leading',
+      )
+    const left = askedNodes(context).filter(({ spec }) => node === leader || !over.includes(spec.name))
     const next = left.find(({ spec }) => spec.name !== leader) ?? left[0]
     if (next?.spec.name === leader) await beforeLeaderLeaves(context, cluster)
-    return done(await turnOf(context, next ?? null, leader, context.source))
+    const turn = await turnOf(context, next ?? null, leader, context.source)
+    const reboots = reboot && next !== undefined && !over.includes(next.spec.name)
+    return done(reboots ? { ...turn, bootId: await runOk(context, next, bootId()) } : turn)
   },
 }

@@ -3,7 +3,7 @@ import { isIn, probeMember } from '../../cluster/members.ts'
 import { runOk, until } from '../../step/run-command.ts'
 import { done, type Host, type Step, type StepContext } from '../../step/step.ts'
 import type { RestartFacts } from './facts.ts'
-import { newFiles, removeUnused, restartWithOld } from './new-files.ts'
+import { beside, newFiles, removeOldKey, removeUnused, restartWithOld } from './new-files.ts'
 
 /** A node that cannot run with its new files ends within this time. */
 const failsMs = 10_000
@@ -32,14 +32,19 @@ async function clear(context: StepContext<RestartFacts>, host: Host): Promise<re
   try {
     if (await failsInItsTurn(context, host)) {
       context.tell(`${name} does not run with the new files, and gets its old files back`)
-      await runOk(context, host, restartWithOld(host.spec))
+      await runOk(context, host, restartWithOld(host.spec, context.facts))
     }
-    const kept = await runOk(context, host, removeUnused(host.spec))
+    if (context.facts.check?.keyFiles !== undefined)
+      await runOk(context, host, removeOldKey(host.spec, context.facts))
+    const kept = await runOk(context, host, removeUnused(host.spec, context.facts))
     return kept.split('\n').flatMap((path) => (path === '' ? [] : [`${name}: ${path}, as it was before`]))
   } catch (thrown) {
     rethrowIfStopped(thrown, context.signal)
-    const installed = newFiles(host.spec).map(({ next }) => next)
-    return [`${name} did not answer: ${installed.join(' and ')} may still be there; nothing reads them`]
+    const installed = newFiles(host.spec, context.facts).map(({ next }) => next)
+    const oldKey = context.facts.check?.keyFiles?.[name]?.map((path) => beside(path).old) ?? []
+    return [
+      `${name} did not answer: ${[...installed, ...oldKey].join(' and ')} may still be there; nothing reads them`,
+    ]
   }
 }
 

@@ -7,7 +7,7 @@ import { boundDigest } from '../../step/approval-digest.ts'
 import { done, fact, type Step, type StepContext } from '../../step/step.ts'
 import { keepRoute, routeRows } from '../../traffic/keep-route.ts'
 import type { RestartFacts } from './facts.ts'
-import { askedOf } from './install-files.ts'
+import { askedNodes, askedOf } from './install-files.ts'
 
 /** How long the gate waits for a cluster that was whole a moment ago. */
 const wholeTimeoutMs = 60_000
@@ -21,6 +21,9 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
       timeoutMs: wholeTimeoutMs,
     })
     const names = context.nodes.map(({ spec }) => spec.name)
+    const order = askedNodes(context)
+      .map(({ spec }) => spec.name)
+      .sort((a, b) => Number(a === leader) - Number(b === leader))
     const da = await daEvidence(context, { members: context.nodes, leader })
     return done({
       daAnswerMs: da.answerMs,
@@ -33,23 +36,43 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
       evidence: [
         ['cluster', `${voting.length} of ${names.length} nodes vote, ${leadsInWords(leader)}, block ${head}`],
         ...da.rows,
-        ['order', [...names.filter((name) => name !== leader), leader].filter(Boolean).join(', ')],
+        ['order', order.join(', ')],
+        ...rebootRows(context, order),
         ...whatIsNew(context),
         ['meanwhile', 'one node at a time is down; the next follows when all vote again'],
-        ['the chain', 'pauses for one failover, when its leader restarts'],
+        [
+          'the chain',
+          leader === '' || order.includes(leader)
+            ? 'pauses for one failover, when its leader restarts'
+            : 'keeps running',
+        ],
         ...routeRows(context),
       ],
     })
   },
 }
 
+function rebootRows(
+  context: StepContext<RestartFacts>,
+  order: readonly string[],
+): (readonly [string, string])[] {
+  if (askedOf(context).reboot !== true) return []
+  const proxies = order.filter((name) => context.runbook.traffic.route?.proxies.includes(name))
+  const away = proxies.length === 0 ? '' : `; the proxy on ${proxies.join(', ')} takes no request meanwhile`
+  return [['reboot', `each of these hosts reboots, with all else that runs on it${away}`]]
+}
+
 function whatIsNew(context: StepContext<RestartFacts>): (readonly [string, string])[] {
   const { binary, image } = askedOf(context)
   const { diff } = fact(context, 'layNew')
+  const secrets = new Set(Object.values(fact(context, 'check').keyFiles ?? {}).map(([, path]) => path))
   const lines = [...new Set(Object.values(diff).flat())]
   return [
     ...(binary === undefined ? [] : [['binary', newBinaryWords(binary, context)] as const]),
     ...(image === undefined ? [] : [['image', image] as const]),
+    ...[...secrets].map(
+      (path) => ['passphrase', `${path} gets the new one; the key stays the same`] as const,
+    ),
     ...lines.map((line) => ['evnode.yaml', line] as const),
     ...(binary === undefined && image === undefined
       ? []

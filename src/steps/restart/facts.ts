@@ -11,7 +11,15 @@ export interface AskedRestart {
   readonly image?: string
   /** Settings of evnode.yaml by their dotted keys. */
   readonly config?: Readonly<Record<string, string>>
+  /** A file of the workstation with the new passphrase of the key. */
+  readonly passphraseFile?: string
+  /** Each host reboots. */
+  readonly reboot?: true
+  /** Only this member is restarted, and afterwards another one leads. */
+  readonly node?: string
 }
+
+export type KeyFiles = readonly [key: string, passphrase: string]
 
 /** The restart of one node. */
 export interface RestartedNode {
@@ -28,7 +36,8 @@ export interface RestartedNode {
 
 /** The results of a rolling restart's steps. Plain JSON without secrets, because it goes into the journal. */
 export interface RestartFacts {
-  check: FoundCluster
+  /** `keyFiles`: by node, when the passphrase changes. */
+  check: FoundCluster & { readonly keyFiles?: Readonly<Record<string, KeyFiles>> }
   layNew: {
     /** The nodes get new files with the restart. */
     readonly isNew: boolean
@@ -37,7 +46,8 @@ export interface RestartFacts {
   }
   /** `daAnswerMs`: what an answer of the slowest DA node takes; absent in older journals. */
   weighRestart: GateEvidence & { readonly daAnswerMs?: number }
-  chooseNode: Turn
+  /** `bootId`: of a host that is to reboot. */
+  chooseNode: Turn & { readonly bootId?: string }
   restartNode: { readonly node: string; readonly askedAtMs: number | null }
   /** `healthyAtMs` only goes from `apply` to `verify`. */
   seeBack: { readonly nodes: readonly RestartedNode[]; readonly healthyAtMs?: number } & SeenUsers

@@ -17,8 +17,13 @@ import { done } from '../../step/step.ts'
 import type { AskedRestart, RestartFacts } from './facts.ts'
 import { installImage } from './install-image.ts'
 import { forgetOld, newBinary, newConfig } from './new-files.ts'
+import { installPassphrase } from './new-passphrase.ts'
 
 export const askedOf = ({ asked }: Pick<StepContext, 'asked'>) => (asked ?? {}) as AskedRestart
+
+/** The nodes that this run restarts. */
+export const askedNodes = (context: Pick<StepContext, 'asked' | 'nodes'>): Host[] =>
+  context.nodes.filter(({ spec }) => spec.name === (askedOf(context).node ?? spec.name))
 
 /**
  * Installs a new binary or image and a changed evnode.yaml beside the old ones, and tries the program on each host. The
@@ -27,7 +32,7 @@ export const askedOf = ({ asked }: Pick<StepContext, 'asked'>) => (asked ?? {}) 
 export const installFiles: Step<'layNew', RestartFacts> = {
   name: 'layNew',
   plan: (context) => {
-    const { binary, image, config } = askedOf(context)
+    const { binary, image, config, passphraseFile } = askedOf(context)
     const hasOwnDa = context.nodes.some(({ spec }) => spec.da !== undefined)
     return [
       ...(binary === undefined
@@ -43,30 +48,36 @@ export const installFiles: Step<'layNew', RestartFacts> = {
       ...(config === undefined
         ? []
         : [`write ${Object.keys(config).join(', ')} into a copy of each node's evnode.yaml`]),
+      ...(passphraseFile === undefined
+        ? []
+        : [
+            `seal each node's key with the passphrase in ${passphraseFile}, and install both beside the present files`,
+          ]),
       ...(hasOwnDa
         ? ["write the runbook's way to DA into a copy of evnode.yaml, where a node has another one"]
         : []),
-      ...(binary === undefined && image === undefined && config === undefined && !hasOwnDa
+      ...((binary ?? image ?? config ?? passphraseFile) === undefined && !hasOwnDa
         ? ['no new files: the nodes are only restarted']
         : []),
     ]
   },
   apply: async (context) => {
-    const { binary, image, config } = askedOf(context)
-    const isAsked = binary !== undefined || image !== undefined || config !== undefined
-    const da = await onEach(context.nodes, (host) => changedDa(context, host))
+    const { binary, image, config, passphraseFile } = askedOf(context)
+    const isAsked = (binary ?? image ?? config ?? passphraseFile) !== undefined
+    const da = await onEach(askedNodes(context), (host) => changedDa(context, host))
     if (!isAsked && Object.values(da).every(isEmpty)) return { isNew: false, diff: {} }
     const content = binary === undefined ? null : await context.ops.readHere(binary.path)
     if (content !== null && hash('sha256', content) !== binary?.sha256)
       throw pointless(`${binary?.path} has changed since you typed the command`, again('the right file'))
     const contained = await takersOfImage(context)
-    const diff = await onEach(context.nodes, async (host) => {
-      await runOk(context, host, forgetOld(host.spec))
+    const diff = await onEach(askedNodes(context), async (host) => {
+      await runOk(context, host, forgetOld(host.spec, context.facts))
       if (content !== null && !contained.includes(host)) await installBinary(context, host, content)
       const settings = { ...config, ...da[host.spec.name] }
       return isEmpty(settings) ? [] : installConfig(context, host, settings)
     })
     if (image !== undefined) await installImages(context, contained, image)
+    if (passphraseFile !== undefined) await installPassphrase(context, passphraseFile)
     return { isNew: true, diff }
   },
   verify: (_context, measured) =>

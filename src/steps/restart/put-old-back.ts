@@ -14,7 +14,9 @@ export const putOldBack: Step<'putOldBack', RestartFacts> = {
     const host = nodeAtTurn(context)
     context.tell(`${host.spec.name} gets its old files back`)
     const stopping = { who: [host], pace: fact(context, 'check'), until: 'empty', insists: true } as const
-    await withoutIntake(context, stopping, () => runOk(context, host, restartWithOld(host.spec)))
+    await withoutIntake(context, stopping, () =>
+      runOk(context, host, restartWithOld(host.spec, context.facts)),
+    )
     return {}
   },
   verify: async (context, measured) => {

@@ -2,18 +2,19 @@ import { beforeLeaderLeaves } from '../../cluster/da-turns.ts'
 import { nodeAtTurn } from '../../cluster/in-turn.ts'
 import { probeMembers } from '../../cluster/members.ts'
 import { markCutOff } from '../../cluster/raft-state.ts'
-import { unitStateOn } from '../../host/systemd/unit-state.ts'
-import { runOk, stuck } from '../../step/run-command.ts'
-import { done, fact, notYet, type Step } from '../../step/step.ts'
+import { isUnitUp, unitStateOn } from '../../host/systemd/unit-state.ts'
+import { orNull, runOk, stuck, whyIn } from '../../step/run-command.ts'
+import { done, fact, type Host, notYet, type Step, type StepContext } from '../../step/step.ts'
 import { holdInWords, withoutIntake } from '../../traffic/intake.ts'
 import type { RestartFacts } from './facts.ts'
-import { restartWithNew } from './new-files.ts'
+import { rebootWithNew, restartWithNew } from './new-files.ts'
+import { hasRebooted } from './reboot.ts'
 
 export const restartNode: Step<'restartNode', RestartFacts> = {
   name: 'restartNode',
   plan: (context) => [
     ...holdInWords(context.runbook),
-    `restart ${nodeAtTurn(context).spec.name}, with the new files`,
+    `${context.facts.chooseNode?.bootId === undefined ? 'restart' : 'reboot'} ${nodeAtTurn(context).spec.name}, with the new files`,
   ],
   // The run may have waited since it chose the node, and no other node may be away now.
   precheck: async (context) => {
@@ -32,17 +33,39 @@ export const restartNode: Step<'restartNode', RestartFacts> = {
     const host = nodeAtTurn(context)
     return withoutIntake(context, { who: [host], pace: fact(context, 'check'), until: 'empty' }, async () => {
       const askedAtMs = context.now()
-      context.tell(`restarting ${host.spec.name}`)
-      await runOk(context, host, restartWithNew(host.spec))
+      await (fact(context, 'chooseNode').bootId === undefined ? restart : reboot)(context, host)
       return { askedAtMs }
     })
   },
   verify: async (context, measured) => {
     const host = nodeAtTurn(context)
-    const { invocation } = await unitStateOn(context, host)
-    if (!context.dryRun && invocation === fact(context, 'chooseNode').invocation)
+    const { bootId, invocation } = fact(context, 'chooseNode')
+    const isRestarted =
+      bootId === undefined
+        ? (await unitStateOn(context, host)).invocation !== invocation
+        : await hasRebooted(context, host, bootId, measured !== undefined)
+    if (!context.dryRun && !isRestarted)
       return notYet(`${host.spec.name}: ${host.spec.unit} still runs as before`)
     return done({ node: host.spec.name, askedAtMs: measured?.askedAtMs ?? null })
   },
   keepsJournal: 'first',
+}
+
+async function restart(context: StepContext<RestartFacts>, host: Host): Promise<void> {
+  context.tell(`restarting ${host.spec.name}`)
+  await runOk(context, host, restartWithNew(host.spec, context.facts))
+}
+
+/** A host that goes down may end the command in any way, so only a node that still runs shows a failure. */
+async function reboot(context: StepContext<RestartFacts>, host: Host): Promise<void> {
+  const { name } = host.spec
+  context.tell(`rebooting ${name}`)
+  const ended = await host.remote.run(rebootWithNew(host.spec, context.facts), context.signal)
+  if (ended.kind !== 'finished' || ended.exitCode === 0) return
+  if ((await orNull(context, () => isUnitUp(context, host))) !== true) return
+  if (await hasRebooted(context, host, fact(context, 'chooseNode').bootId ?? '', false)) return
+  throw stuck(
+    `${name} does not reboot, and its node runs: ${whyIn(ended.stderr) || 'systemd refuses'}`,
+    `see why on ${name}: systemd-inhibit --list; journalctl -n 20; then \`evha resume\``,
+  )
 }

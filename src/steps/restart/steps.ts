@@ -1,11 +1,15 @@
 import { findVotingCluster } from '../../check/inspect/membership.ts'
+import { pointless } from '../../cluster/found.ts'
+import { onEach } from '../../step/run-command.ts'
 import { done, readsOnly, type Step, type StepsOf } from '../../step/step.ts'
 import { chooseNode } from './choose-node.ts'
 import { clearUp } from './clear-up.ts'
 import { collectRestartEvidence } from './evidence.ts'
 import type { RestartFacts } from './facts.ts'
-import { installFiles } from './install-files.ts'
+import { askedNodes, askedOf, installFiles } from './install-files.ts'
+import { findKeyFiles, readNewPassphrase } from './new-passphrase.ts'
 import { putOldBack } from './put-old-back.ts'
+import { refuseDisabled } from './reboot.ts'
 import { restartNode } from './restart-node.ts'
 import { seeBack } from './verify-rejoin.ts'
 
@@ -13,7 +17,19 @@ const check: Step<'check', RestartFacts> = {
   name: 'check',
   plan: ({ nodes }) => [`look at ${nodes.length} nodes and see that all of them vote; nothing is changed`],
   ...readsOnly,
-  verify: async (context) => done(await findVotingCluster(context)),
+  verify: async (context) => {
+    const { reboot, passphraseFile } = askedOf(context)
+    if (passphraseFile !== undefined) await readNewPassphrase(context, passphraseFile)
+    const found = await findVotingCluster(context)
+    if (reboot) await onEach(askedNodes(context), (host) => refuseDisabled(context, host))
+    if (passphraseFile === undefined) return done(found)
+    if (found.kms !== undefined)
+      throw pointless(
+        'a KMS holds the key of this chain, so it has no passphrase',
+        'leave --passphrase-file out',
+      )
+    return done({ ...found, keyFiles: await findKeyFiles(context) })
+  },
 }
 
 export const restartSteps: StepsOf<RestartFacts> = {

@@ -1,8 +1,8 @@
 #!/bin/sh
-# Puts the `new` or the `old` files in place and restarts the unit. LIVE NEXT OLD of each file, in one directory, follow the parameters.
+# Puts the `new` or the `old` files in place and restarts the unit, or reboots. LIVE NEXT OLD of each file, in one directory, follow the parameters.
 set -eu
-unit=$1 files=$2
-shift 2
+unit=$1 files=$2 how=$3
+shift 3
 . atomic-write.sh
 . no-links.sh
 while [ "$#" -gt 0 ]; do
@@ -25,4 +25,9 @@ while [ "$#" -gt 0 ]; do
   sync "${live%/*}"
 done
 systemctl reset-failed "$unit" 2>/dev/null || true
-systemctl restart "$unit"
+# shellcheck disable=SC2016 # The inner shell expands it.
+case $how in
+  restart) systemctl restart "$unit" ;;
+  # The node stops while users' requests are held. systemd runs this, so a lost workstation leaves no node stopped.
+  reboot) systemd-run --quiet --collect --wait sh -c 'systemctl stop "$0"; systemctl reboot || { systemctl start "$0"; exit 1; }' "$unit" ;;
+esac

@@ -272,3 +272,36 @@ day('a wrong source gives one finding, with the node that signs and the line to 
   today.set('source', 'node-1')
   await today.check(0)
 })
+
+day('a restart of one member touches no other, and another member leads afterwards', async (today) => {
+  await today.migrated()
+  const [leader, before] = [today.writer, invocations(today)]
+  await today.ends(0, `restart RUNBOOK --node ${leader} ${confirm('restart')}`)
+  expect(namesOf(today).filter((name, k) => today.invocationOn(name) !== before[k])).toEqual([leader])
+  expect(await today.nextBlock()).toBe('the cluster')
+  expect(today.writer).not.toBe(leader)
+  expect((await today.ends(2, `${restart} --node node-9`)).said).toContain('has no node node-9')
+})
+
+day('a member that is elected again is restarted again, five times at most', async (today) => {
+  await today.migrated()
+  const leader = today.writer
+  let restarts = 0
+  const leadsAgain = after(async () => {
+    restarts += 1
+    while (today.writer !== leader) {
+      await today.does(today.writer, `systemctl restart ${unit}`)
+      await today.wait(20_000)
+    }
+  })
+  const { failure } = await today.run(1, `${restart} --node ${leader}`, { seeBack: leadsAgain })
+  expect([restarts, failure?.message]).toEqual([5, `${leader} leads again after 5 restarts`])
+})
+
+day('no host reboots while a boot would not start one of the nodes', async (today) => {
+  await today.migrated()
+  await today.does('node-3', `systemctl disable ${unit}`)
+  expect((await today.ends(3, `${restart} --reboot`)).said).toContain(
+    `node-3: a reboot does not start ${unit}`,
+  )
+})

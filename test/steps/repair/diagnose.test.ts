@@ -1,7 +1,7 @@
 // @module-tag safety
 import { expect, test } from 'vitest'
 import { readUnit } from '../../../src/host/systemd/systemd.ts'
-import { diagnose, type RepairInspection } from '../../../src/steps/repair/diagnose.ts'
+import { diagnose, type RepairInspection, whyNeedsPerson } from '../../../src/steps/repair/diagnose.ts'
 import type { Diagnosis } from '../../../src/steps/repair/facts.ts'
 import { lacksIn } from '../../../src/steps/repair/inspect.ts'
 import { markIn } from '../../../src/steps/repair/own-store.ts'
@@ -128,4 +128,15 @@ test('the missing parts decide the smallest sufficient cure', () => {
   expect(lacksIn('store\nraft')).toBe('store')
   expect(lacksIn('file signer.json')).toBe('store')
   expect(lacksIn('half\nclient\nraft')).toBe('client')
+})
+
+test('a watcher may repair a broken state, but neither a fork nor a new machine', () => {
+  const why = (ill: Partial<RepairInspection>) =>
+    whyNeedsPerson({ ...healthy, unit: readUnit('LoadState=loaded'), ...ill })
+  const refusal =
+    'invalid state detected (block-height 9, state-height 8) - block references do not match local state'
+  expect(why({ words: `${refusal}: invalid last app hash` })).toBeNull()
+  for (const ill of [{ ranAlone: true }, { differsAt: 9 }, { words: `${refusal}: invalid last header hash` }])
+    expect(why(ill)).toContain('fork')
+  expect(why({ unit: readUnit('LoadState=not-found') })).toContain('no unit')
 })
