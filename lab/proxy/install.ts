@@ -10,11 +10,10 @@ export async function startProxy(host: Host, runbook: LoadedRunbook): Promise<vo
   const { route, hosts } = runbook.traffic
   const [spec] = hosts
   if (route === null || spec === undefined) throw new Error('the runbook of the lab has no proxy')
-  const { unit, files } = proxyUnit(
-    { runbook, route, loopback: null, isLazy: false },
-    spec,
-    join(host.files.bin, 'haproxy'),
-  )
+  const { unit, files } = proxyUnit({ runbook, route, loopback: null, isLazy: false }, spec, {
+    path: join(host.files.bin, 'haproxy'),
+    hasIpv6: false,
+  })
   for (const { path, text } of files) {
     mkdirSync(dirname(path), { recursive: true })
     writeFileSync(path, text)

@@ -13,6 +13,7 @@ import { Routing } from './routing.ts'
 
 const answerMaxMs = 60_000
 const words = process.argv.slice(2)
+if (words.includes('-vv')) process.exit(0)
 const load = () => new Routing(readProxyConfig(readFileSync(words[words.indexOf('-f') + 1] ?? '', 'utf8')))
 let routing = load()
 if (!words.includes('-c')) await serve()

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { type Command, changes, reads, script, sh } from '../base/command.ts'
+import { type Command, changes, sh } from '../base/command.ts'
 import { isLoopback } from '../evnode/config/listeners.ts'
 import { digests, readDigests } from '../host/files/files.ts'
 import { configOn } from '../host/systemd/started-node.ts'
@@ -7,6 +7,7 @@ import { isUp, readUnit, showUnit } from '../host/systemd/systemd.ts'
 import type { Route } from '../runbook/traffic.ts'
 import { orNull, runOk } from '../step/run-command.ts'
 import type { Host, NodesContext } from '../step/step.ts'
+import type { Haproxy } from './haproxy.ts'
 import { tellProxy } from './proxies.ts'
 import { askProxy } from './proxy-socket.ts'
 import { forwarderUnits, proxyUnit, type RouteScene, type RouteUnit } from './route-units.ts'
@@ -38,17 +39,6 @@ export async function sceneOf(
   return { runbook, route, loopback: null, isLazy: false, isSeen: false }
 }
 
-/** The path of HAProxy on a host; '' without it. */
-export const haproxyOn = (context: NodesContext, host: Host): Promise<string> =>
-  runOk(
-    context,
-    host,
-    reads('look for HAProxy', script('PATH=$PATH:/usr/sbin:/usr/local/sbin; command -v haproxy || :')),
-  )
-
-export const getHaproxy =
-  'install the package haproxy, version 2.4 or later: apt-get install haproxy, or dnf install haproxy'
-
 export async function forwarderDrift(context: NodesContext, scene: RouteScene, node: Host): Promise<Drift[]> {
   const found = await Promise.all(
     forwarderUnits(scene, node.spec).map((one) => driftOf(context, node, one, '')),
@@ -60,13 +50,15 @@ export async function proxyDrift(
   context: NodesContext,
   scene: RouteScene,
   proxy: Host,
-  haproxy: string,
+  haproxy: Haproxy,
 ): Promise<Drift[]> {
   const wanted = proxyUnit(scene, proxy.spec, haproxy)
-  const found = await driftOf(context, proxy, wanted, haproxy)
+  const found = await driftOf(context, proxy, wanted, haproxy.path)
   if (found.length > 0 || context.dryRun) return found
   const { digest } = await tellProxy(context, proxy, askProxy)
-  return digest === wanted.digest ? [] : [drift(proxy, wanted, haproxy, 'runs with an older configuration')]
+  return digest === wanted.digest
+    ? []
+    : [drift(proxy, wanted, haproxy.path, 'runs with an older configuration')]
 }
 
 async function driftOf(

@@ -8,7 +8,8 @@ import { refuseBlocked } from '../step/finding.ts'
 import { onEach, orNull, runOk, stuck, until } from '../step/run-command.ts'
 import type { Host, NodesContext } from '../step/step.ts'
 import type { Notes } from './facts.ts'
-import { forwarderDrift, getHaproxy, haproxyOn, proxyDrift, sceneOf } from './inspect-route.ts'
+import { haproxyFindings, haproxyOn } from './haproxy.ts'
+import { forwarderDrift, proxyDrift, sceneOf } from './inspect-route.ts'
 import { release } from './intake.ts'
 import { proxiesOf, tellProxy } from './proxies.ts'
 import { pollMs, single, waitMaxMs } from './proxy-config.ts'
@@ -35,8 +36,9 @@ async function installRoute(context: NodesContext): Promise<RouteScene | null> {
 async function installProxy(context: NodesContext, scene: RouteScene, proxy: Host): Promise<void> {
   const { name } = proxy.spec
   const haproxy = await haproxyOn(context, proxy)
-  if (haproxy === '')
-    throw stuck(`${name}: HAProxy is not installed`, `on ${name} ${getHaproxy}; then \`evha resume\``)
+  const unfit = haproxyFindings(name, haproxy).find(({ level }) => level === 'blocks')
+  if (unfit !== undefined)
+    throw stuck(`${name}: ${unfit.what}`, `on ${name} ${unfit.cure}; then \`evha resume\``)
   const [drift] = await proxyDrift(context, scene, proxy, haproxy)
   if (drift === undefined) return
   context.tell(`${name}: ${drift.what}; installing it`)

@@ -6,13 +6,18 @@ import type { HostPort } from '../runbook/words.ts'
 export const holdMs = 15_000
 /** The proxy asks each node for its role this often, and a waiting request looks for a producer as often. */
 export const pollMs = 200
+/** The same for the producer. HAProxy gives every check only this long to connect, so it must reach around the world. */
+const producerPollMs = 400
+/** A load balancer keeps an idle connection for up to 4,000 s, and must be the one that closes it. */
+const idleMs = 4_200_000
+const connectMs = 1_000
 /** A request waits this long for a producer; then it gets status 503. */
 export const waitMaxMs = 120_000
 /**
  * A node that does not answer for 900 ms may have been restarted, so it is asked again whether it is single. The time
  * counts from its second last answer.
  */
-const singleMs = 900 + pollMs
+const singleMs = 900 + producerPollMs
 /** A member that closes its RPC during a check looks like a single sequencer, so a second check must agree. */
 const singleRise = 'rise 2 fastinter 50'
 
@@ -33,6 +38,9 @@ export interface ProxyPlan {
   readonly socket: string
   /** The path of the file with `startStates`. */
   readonly states: string
+  /** The path of the file with `waitProgram`. */
+  readonly lua: string
+  readonly hasIpv6: boolean
   /** The single sequencer first. */
   readonly targets: readonly Target[]
   /** The chain makes blocks only for transactions, and rarely without. */
@@ -56,7 +64,18 @@ const address = ({ host, port }: HostPort) => hostPort(host, port)
  * The whole configuration of a proxy. It finds the producer by itself, whether that is the single sequencer or a leader
  * that makes blocks, and lets requests wait while there is none. evha only begins a hold, through the socket.
  */
-export function proxyConfig({ chain, listen, socket, states, targets, digest, isLazy }: ProxyPlan): string {
+export function proxyConfig({
+  chain,
+  listen,
+  socket,
+  states,
+  lua,
+  hasIpv6,
+  targets,
+  digest,
+  isLazy,
+}: ProxyPlan): string {
+  const newest = `unix@${newestSocket(socket)}`
   const lines = (each: (target: Target) => string) => targets.map(each).join('\n')
   return `# Written by evha for ${chain}, from the runbook. \`evha check --fix\` writes it again.
 global
@@ -65,7 +84,10 @@ global
   # The counters are variables, which threads would overwrite.
   nbthread 1
   max-spread-checks 1
-  hard-stop-after ${waitMaxMs}
+  hard-stop-after ${idleMs + waitMaxMs}
+.if feature(LUA)
+  lua-load ${lua}
+.endif
   stats socket ${socket} mode 600 level admin expose-fd listeners
   server-state-file ${states}
   set-var proc.digest str(${digest})
@@ -75,18 +97,22 @@ ${counters.map((name) => `  set-var proc.${name} int(0)`).join('\n')}
 ${lines(({ name }) => `  set-var ${holdVariable(name)} int(0)`)}
 
 defaults
-  timeout connect ${pollMs}
+  timeout connect ${connectMs}
   timeout check 1s
   timeout http-request 10s
-  timeout client ${waitMaxMs + 30_000}
-  timeout server 60s
+  timeout http-keep-alive ${idleMs}
+  timeout client ${idleMs}
+  timeout server ${waitMaxMs + 60_000}
   timeout tunnel 1h
 
 frontend users
   mode http
-  bind ${listen.host === '' ? `:${listen.port}` : address(listen)}
+  bind ${listen.host === '' ? `:${listen.port}` : address(listen)}${listen.host === '' && hasIpv6 ? `\n  bind :::${listen.port} v6only` : ''}
   option forwardfor
+  option http-ignore-probes
+.if version_atleast(2.4.13)
   option idle-close-on-response
+.endif
 ${lines(({ name }) => `  acl open srv_is_up(role-${name}/rpc)`)}
   http-request set-var(txn.came) date(0,ms) unless open
   http-response set-var(txn.answered) bool(true)
@@ -94,6 +120,12 @@ ${lines(({ name }) => `  acl open srv_is_up(role-${name}/rpc)`)}
   http-after-response set-var(proc.refused) var(proc.refused),add(1) unless { var(txn.answered) -m found } || { status lt 500 }
   http-after-response set-var(proc.held) var(proc.held),add(1) if held
   http-after-response set-var(proc.longest) date(0,ms),sub(txn.came) if held { date(0,ms),sub(txn.came),sub(proc.longest) gt 0 }
+  default_backend chain
+
+# After a reload the old process checks no node any more. It hands its requests to the newest one here.
+frontend handed-over
+  mode http
+  bind ${newest} mode 666
   default_backend chain
 
 backend chain
@@ -104,13 +136,40 @@ backend chain
   option http-server-close
   option abortonclose
   option redispatch 1
-  retries ${waitMaxMs / pollMs}
+  retries ${waitMaxMs / connectMs}
 ${lines(({ name, application }) => `  server ${name} ${address(application)} track role-${name}/rpc`)}
+  use-server _newest if { stopping }
+.if feature(LUA)
+${lines(({ name }) => `  acl open srv_is_up(role-${name}/rpc)`)}
+  http-request lua.await_producer "${targets.map(({ name }) => `role-${name}/rpc`).join(' ')}" unless open
+  http-request deny deny_status 503 unless open || { stopping }
+  # A request whose node has just gone waits again from the start.
+  server _newest ${newest} backup
+.else
   # Nothing listens here: a request waits, and is tried again.
   server _waiting 127.0.0.1:1 backup
+  server _newest ${newest} weight 0
+.endif
 
 ${lines((target) => roleBackend(target, targets[0], isLazy))}`
 }
+
+export const newestSocket = (socket: string): string => `${socket.replace(/\.sock$/, '')}.new`
+
+/** HAProxy's own retries cannot notice a reload. Its truth values are numbers before version 3.1. */
+export const waitProgram = `-- Written by evha. A request waits here for a producer, or for a reload.
+local function is(value) return value == true or value == 1 end
+
+core.register_action("await_producer", { "http-req" }, function(txn, servers)
+  for _ = 1, ${waitMaxMs / pollMs} do
+    if is(txn.f:stopping()) then return end
+    for server in servers:gmatch("%S+") do
+      if is(txn.f:srv_is_up(server)) then return end
+    end
+    core.msleep(${pollMs})
+  end
+end, 1)
+`
 
 /**
  * Every target begins as down, in the format of `show servers state`. HAProxy would take it for up until its first check
@@ -135,6 +194,6 @@ function roleBackend({ name, rpc }: Target, first: Target | undefined, isLazy: b
   option tcp-check
 ${rules.map((rule) => `  ${rule}`).join('\n')}
   tcp-check expect string-lf %[${within(holdVariable(name), holdMs)},iif(evha-holds-it,HTTP)]
-  server rpc ${address(rpc)} check inter ${pollMs} ${name === single ? singleRise : 'rise 1'} fall 1
+  server rpc ${address(rpc)} check inter ${producerPollMs} downinter ${pollMs} ${name === single ? singleRise : 'rise 1'} fall 1
 `
 }

@@ -85,7 +85,9 @@ export function readProxyStatus(printed: string): ProxyStatus | string {
     const cell = (name: string) => cells[columns.indexOf(name)] ?? ''
     return { of: cell('pxname'), name: cell('svname'), now: Number(cell('scur')), cell }
   })
-  const targets = rows.filter(({ of, name }) => of === 'chain' && name !== 'BACKEND' && name !== '_waiting')
+  const targets = rows.filter(
+    ({ of, name }) => of === 'chain' && !['BACKEND', '_waiting', '_newest'].includes(name),
+  )
   const all = rows.find(({ of, name }) => of === 'chain' && name === 'BACKEND')?.now ?? 0
   const count = (name: string) => Number(variable(name)) || 0
   return {

@@ -5,8 +5,10 @@ import { answers, isLinked, linkTimeoutMs } from '../host/links.ts'
 import { blocks, type Finding, notes, tried, warns } from '../step/finding.ts'
 import { until } from '../step/run-command.ts'
 import type { Host, NodesContext } from '../step/step.ts'
-import { type Drift, forwarderDrift, getHaproxy, haproxyOn, proxyDrift, sceneOf } from './inspect-route.ts'
+import { haproxyFindings, haproxyOn } from './haproxy.ts'
+import { type Drift, forwarderDrift, proxyDrift, sceneOf } from './inspect-route.ts'
 import { proxiesOf, tellProxy } from './proxies.ts'
+import { newestSocket } from './proxy-config.ts'
 import { askProxy } from './proxy-socket.ts'
 import { proxyPlace, type RouteScene, targetOf } from './route-units.ts'
 
@@ -39,7 +41,7 @@ export async function trafficFindings(context: NodesContext, isDue: boolean): Pr
 
 async function retiredFindings(context: NodesContext, host: Host): Promise<Finding[]> {
   const { spec } = host
-  const { unit, socket, config, states } = proxyPlace(spec, context.runbook.chain)
+  const { unit, socket, config, states, lua } = proxyPlace(spec, context.runbook.chain)
   const path = `${spec.paths.units}/${unit}`
   // Two names of a runbook may be one machine.
   const isUsed = proxiesOf(context).some((proxy) =>
@@ -54,7 +56,7 @@ async function retiredFindings(context: NodesContext, host: Host): Promise<Findi
     'point your users at the other proxies, then: evha check RUNBOOK --fix',
     `${path} exists`,
   )
-  const commands = [sh('remove-proxy.sh', { unit, socket }, path, config, states)]
+  const commands = [sh('remove-proxy.sh', { unit, socket }, path, config, states, lua, newestSocket(socket))]
   return [
     { ...finding, fix: { commands, undo: 'list the proxy in the runbook again, and repeat this command' } },
   ]
@@ -67,20 +69,12 @@ async function proxyFindings(
   isDue: boolean,
 ): Promise<Finding[]> {
   const haproxy = await haproxyOn(context, proxy)
-  if (haproxy === '')
-    return [
-      blocks(
-        'haproxy-missing',
-        proxy.spec.name,
-        'HAProxy is not installed',
-        'the runbook names this host as a proxy',
-        getHaproxy,
-        'command -v haproxy',
-      ),
-    ]
+  const own = haproxyFindings(proxy.spec.name, haproxy)
+  if (own.some(({ level }) => level === 'blocks')) return own
   const drifts = await proxyDrift(context, scene, proxy, haproxy)
-  if (drifts.length === 0) return flowFindings(context, scene, proxy, isDue)
+  if (drifts.length === 0) return [...own, ...(await flowFindings(context, scene, proxy, isDue))]
   return [
+    ...own,
     ...drifts.map((one) => driftFinding(one, isDue)),
     ...(await linkFindings(context, scene, proxy, isDue)),
   ]

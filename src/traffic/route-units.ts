@@ -4,7 +4,8 @@ import type { LoadedRunbook } from '../runbook/load.ts'
 import type { NodeSpec } from '../runbook/node-spec.ts'
 import type { Route } from '../runbook/traffic.ts'
 import type { HostPort } from '../runbook/words.ts'
-import { proxyConfig, single, startStates, type Target } from './proxy-config.ts'
+import type { Haproxy } from './haproxy.ts'
+import { proxyConfig, single, startStates, type Target, waitProgram } from './proxy-config.ts'
 
 /** A unit that the route needs on a host, with its files. */
 export interface RouteUnit {
@@ -28,6 +29,7 @@ export const proxyPlace = ({ paths }: NodeSpec, chain: string) => ({
   unit: `evha-proxy-${chain}.service`,
   config: `${paths.evha}-proxy/${chain}.cfg`,
   states: `${paths.evha}-proxy/${chain}.states`,
+  lua: `${paths.evha}-proxy/${chain}.lua`,
   socket: `${paths.run}-proxy-${chain}.sock`,
 })
 
@@ -60,16 +62,26 @@ export function targetOf(scene: RouteScene, spec: NodeSpec): Target {
 export function proxyUnit(
   scene: RouteScene,
   spec: NodeSpec,
-  haproxy: string,
+  { path: haproxy, hasIpv6 }: Pick<Haproxy, 'path' | 'hasIpv6'>,
 ): RouteUnit & { readonly digest: string } {
   const { chain, nodes, source } = scene.runbook
-  const { unit, config, states, socket } = proxyPlace(spec, chain)
+  const { unit, config, states, lua, socket } = proxyPlace(spec, chain)
   const targets = [
     { ...targetOf(scene, source), name: single },
     ...nodes.map((node) => targetOf(scene, node)),
   ]
   const configWith = (digest: string) =>
-    proxyConfig({ chain, listen: scene.route.listen, socket, states, targets, digest, isLazy: scene.isLazy })
+    proxyConfig({
+      chain,
+      listen: scene.route.listen,
+      socket,
+      states,
+      lua,
+      hasIpv6,
+      targets,
+      digest,
+      isLazy: scene.isLazy,
+    })
   const digest = hash('sha256', configWith('')).slice(0, 16)
   const text = `# Written by evha. This HAProxy runs beside any other, and reads only its own files.
 [Unit]
@@ -91,6 +103,7 @@ WantedBy=multi-user.target
 `
   const files = [
     { path: states, text: startStates(targets) },
+    { path: lua, text: waitProgram },
     { path: config, text: configWith(digest) },
     { path: `${spec.paths.units}/${unit}`, text },
   ]
@@ -112,11 +125,11 @@ FreeBind=yes
 [Install]
 WantedBy=sockets.target
 `
-  // It logs each refused connection, five a second while the node is down.
+  // It logs each refused connection, five a second while the node is down. It takes an IPv6 address only without brackets.
   const service = `${head}StartLimitIntervalSec=0
 
 [Service]
-ExecStart=/lib/systemd/systemd-socket-proxyd --connections-max=4096 ${hostPort(to.host, to.port)}
+ExecStart=/lib/systemd/systemd-socket-proxyd --connections-max=4096 ${to.host}:${to.port}
 Environment=SYSTEMD_LOG_LEVEL=crit
 User=nobody
 NoNewPrivileges=yes

@@ -1,4 +1,5 @@
 // evha's configuration in the real HAProxy, on loopback.
+
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -6,11 +7,12 @@ import { createServer as createHttp } from 'node:http'
 import { type AddressInfo, connect, createServer, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { type Exchanged, exchange } from '../../src/evnode/rpc/exchange.ts'
+import { exchange } from '../../src/evnode/rpc/exchange.ts'
 import type { HostPort } from '../../src/runbook/words.ts'
-import { proxyConfig, single, startStates, type Target } from '../../src/traffic/proxy-config.ts'
+import { proxyConfig, single, startStates, type Target, waitProgram } from '../../src/traffic/proxy-config.ts'
 import { freePorts, ownAddress } from '../lab/own-address.ts'
 
 const haproxy = '/usr/sbin/haproxy'
@@ -24,7 +26,7 @@ async function served(server: Server): Promise<HostPort> {
 }
 
 /** Starts a proxy, and returns what sends a request through it. */
-async function proxyFor(targets: readonly Target[], isLazy = false): Promise<() => Promise<Exchanged>> {
+async function proxyFor(targets: readonly Target[], isLazy = false) {
   const dir = mkdtempSync(join(tmpdir(), 'evha-proxy-'))
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }))
   const [port = 0] = await freePorts(host, 1)
@@ -34,22 +36,34 @@ async function proxyFor(targets: readonly Target[], isLazy = false): Promise<() 
     listen: { host, port },
     socket,
     states,
+    lua: join(dir, 'lua'),
+    hasIpv6: false,
     targets,
     isLazy,
     digest: 'd',
   })
   writeFileSync(file, config.replaceAll(/^ {2}(user|group) haproxy\n/gm, ''))
   writeFileSync(states, startStates(targets))
-  const child = spawn(haproxy, ['-db', '-q', '-f', file], { stdio: 'ignore' })
-  onTestFinished(() => void child.kill('SIGKILL'))
+  writeFileSync(join(dir, 'lua'), waitProgram)
+  const child = spawn(haproxy, ['-W', '-db', '-q', '-f', file], { stdio: 'ignore' })
+  onTestFinished(() => void child.kill('SIGTERM'))
   const request = { method: 'POST', path: '/', body: 'a=b', timeoutMs: 20_000 } as const
   const send = () => exchange(async () => connect({ host, port }), request)
-  return async () => {
+  const sendSoon = async () => {
     let answer = await send()
     // The proxy does not listen yet.
     for (let tries = 0; tries < 500 && answer.kind === 'closed'; tries++) answer = await sleep(20).then(send)
     return answer
   }
+  const worker = async () =>
+    /^Pid: \d+/m.exec(await text(connect(socket).end('show info\n')))?.[0] ?? expect.fail('no answer')
+  const reload = async () => {
+    const old = await worker()
+    child.kill('SIGUSR2')
+    await expect.poll(worker).not.toBe(old)
+    await sleep(500)
+  }
+  return Object.assign(sendSoon, { reload, port })
 }
 
 describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 }, () => {
@@ -68,6 +82,44 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
     expect(await Promise.all(targets.map(await proxyFor(targets)))).toMatchObject(
       targets.map(() => ({ status: 200 })),
     )
+  })
+
+  test('over two reloads, a waiting request and a connection that was idle for 11 s reach the next leader', async () => {
+    const cluster = { leader: 'node-1', checks: 0 }
+    const member = async (name: string) => ({
+      name,
+      application: await served(createHttp((_, response) => response.end(`taken by ${name}`))),
+      rpc: await served(
+        createHttp((_, response) => {
+          cluster.checks += 1
+          response.end(`{"is_leader":${cluster.leader === name}}`)
+        }),
+      ),
+    })
+    const leads = (name: string) => {
+      cluster.leader = name
+      return expect.poll(() => cluster.checks).toBeGreaterThan(cluster.checks + 30)
+    }
+    const send = await proxyFor([await member(single), await member('node-1'), await member('node-2')])
+    await send()
+    const kept = connect({ host, port: send.port })
+    onTestFinished(() => void kept.destroy())
+    const overKept = async () => {
+      kept.write('POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\na=b')
+      return String(await once(kept, 'data'))
+    }
+    expect(await overKept()).toContain('taken by node-1')
+    await sleep(11_000)
+    await send.reload()
+    await leads('nobody')
+    const waiting = Promise.all([overKept(), send()])
+    await leads('nobody')
+    await send.reload()
+    await leads('node-2')
+    expect(await waiting).toMatchObject([
+      expect.stringContaining('taken by node-2'),
+      { body: 'taken by node-2' },
+    ])
   })
 
   test.each([false, true])(

@@ -1,0 +1,78 @@
+import { reads, script } from '../base/command.ts'
+import { labelledLines } from '../host/labelled-lines.ts'
+import { blocks, type Finding, warns } from '../step/finding.ts'
+import { runOk } from '../step/run-command.ts'
+import type { CommonContext, Host } from '../step/step.ts'
+
+/** What a host offers a proxy. */
+export interface Haproxy {
+  /** '' without one. */
+  readonly path: string
+  /** '' when it names none. */
+  readonly version: string
+  readonly lacksLua: boolean
+  readonly hasIpv6: boolean
+  readonly isSelinuxOn: boolean
+}
+
+export const inspectHaproxy = () =>
+  reads(
+    'look for HAProxy',
+    script(`PATH=$PATH:/usr/sbin:/usr/local/sbin
+if grep -q -s . /proc/net/if_inet6; then echo 'ipv6 yes'; fi
+echo "selinux $(getenforce 2> /dev/null)"
+echo "path $(command -v haproxy)"
+haproxy -vv 2> /dev/null || :`),
+  )
+
+export function readHaproxy(printed: string): Haproxy {
+  const value = labelledLines(printed)
+  return {
+    path: value('path'),
+    version: /^HA-?Proxy version (\d+\.\d+\S*)/m.exec(printed)?.[1] ?? '',
+    lacksLua: /^Feature list.* -LUA\b/m.test(printed),
+    hasIpv6: value('ipv6') !== '',
+    isSelinuxOn: value('selinux') === 'Enforcing',
+  }
+}
+
+export const haproxyOn = async (context: CommonContext, host: Host): Promise<Haproxy> =>
+  readHaproxy(await runOk(context, host, inspectHaproxy()))
+
+const getHaproxy =
+  'install the package haproxy, version 2.4 or later: apt-get install haproxy, or dnf install haproxy'
+
+/** What keeps that HAProxy from running evha's configuration. */
+export function haproxyFindings(host: string, { path, version, lacksLua, isSelinuxOn }: Haproxy): Finding[] {
+  const why = 'the runbook names this host as a proxy'
+  if (path === '')
+    return [
+      blocks('haproxy-missing', host, 'HAProxy is not installed', why, getHaproxy, 'command -v haproxy'),
+    ]
+  if (/^(1\.|2\.[0-3]\b)/.test(version))
+    return [blocks('haproxy-old', host, `its HAProxy is ${version}`, why, getHaproxy, 'haproxy -vv')]
+  const found: Finding[] = []
+  if (lacksLua)
+    found.push(
+      warns(
+        'haproxy-without-lua',
+        host,
+        'its HAProxy is built without Lua',
+        'requests that wait during a reload of the proxy are refused after two minutes',
+        getHaproxy,
+        'haproxy -vv',
+      ),
+    )
+  if (isSelinuxOn)
+    found.push(
+      warns(
+        'selinux-enforcing',
+        host,
+        'SELinux is enforcing',
+        "its usual policy keeps HAProxy from evha's files and from the nodes' ports, and the forwarders from theirs",
+        'if `ausearch -m avc -ts recent` shows denials, here: semanage permissive -a haproxy_t; on each node: setsebool -P systemd_socket_proxyd_bind_any=1 systemd_socket_proxyd_connect_any=1',
+        'getenforce',
+      ),
+    )
+  return found
+}
