@@ -23,6 +23,8 @@ export const clientOptions = {
   'trusted-only': { type: 'boolean', default: false },
   'disable-tx-gossip': { type: 'boolean', default: false },
   'debug.startup-sync-state-idle': { type: 'boolean', default: false },
+  // The stand-in takes every transaction of its peers, whatever this option is.
+  'txpool.max-account-slots': flag(''),
   ipcpath: flag(usualNetwork.ipcPath),
   ipcdisable: { type: 'boolean' },
   // The stand-in discovers nobody, whatever these options are.
@@ -32,4 +34,4 @@ export const clientOptions = {
 
 /** Where a client waits for peers. Without the last two flags a real one looks for peers in the internet. */
 export const peerFlags = (address: string, port: number) =>
-  `--addr ${address} --port ${port} --nat none --disable-discovery`
+  `--addr ${address} --port ${port} --txpool.max-account-slots 1000 --nat none --disable-discovery`

@@ -1,8 +1,8 @@
 import { reads, sh } from '../base/command.ts'
 import type { ExecutionClient } from '../evnode/execution.ts'
-import { networkFlags, networkSwitches } from '../evnode/reth-network.ts'
+import { networkFlags, networkSwitches, usualNetwork } from '../evnode/reth-network.ts'
 import { urlTarget } from '../evnode/rpc/json-rpc.ts'
-import { type Finding, notes } from '../step/finding.ts'
+import { type Finding, notes, warns } from '../step/finding.ts'
 import { runOk } from '../step/run-command.ts'
 import type { CommonContext, Host } from '../step/step.ts'
 import { clientOn } from './execution.ts'
@@ -32,6 +32,8 @@ export interface ClientStart {
   readonly goesBack: boolean
   /** After its start it takes the transactions that wait at its peers. */
   readonly hearsAtOnce: boolean
+  /** How to start it so that every transaction passes between it and its peers; absent when they do. */
+  readonly poolChanges?: readonly string[]
 }
 
 type Engine = Pick<ExecutionClient, 'engineUrl'>
@@ -79,6 +81,15 @@ export interface ClientProcess {
   readonly flags: Printed
 }
 
+/** The port of the host that leads to this port of the client. */
+export function publishedPort(flags: Printed, port: number): number {
+  const lead = flags
+    .get('leads')
+    ?.split(',')
+    .find((one) => one.endsWith(`:${port}`))
+  return lead === undefined ? port : Number.parseInt(lead, 10)
+}
+
 /** They wait for the client, and have its command line in their own. */
 const starters = /^(docker|docker-init|podman|tini|dumb-init|sudo|runuser|su|sh|bash|dash)$/
 
@@ -100,11 +111,42 @@ export function clientStartedMs(printed: string, client: Engine): number | null 
 export function clientStart(printed: string, client: Engine): ClientStart | null {
   const value = printedOf(printed, client)
   if (value === undefined) return null
+  const poolChanges = poolChangesOf(value)
   return {
+    ...(poolChanges.length === 0 ? {} : { poolChanges }),
     keepsHead: memoryFlags.every((flag) => value.get(flag) === '0'),
     goesBack: value.has(backFlag),
     hearsAtOnce: value.has(networkSwitches.hearsAtOnce),
   }
+}
+
+/** One sender may send so many transactions at once. */
+const burst = 100
+
+function poolChangesOf(value: Printed): string[] {
+  const { slots, leastTip } = networkFlags
+  return [
+    ...(Number(value.get(slots) ?? usualNetwork.slots) < burst ? [`with ${slots} ${10 * burst}`] : []),
+    ...(Number(value.get(leastTip)) > 0 ? [`without ${leastTip}`] : []),
+    ...(value.has(networkSwitches.keepsLocals) ? [`without ${networkSwitches.keepsLocals}`] : []),
+  ]
+}
+
+function poolFindings(starts: Readonly<Record<string, ClientStart | null>>): Finding[] {
+  const names = Object.keys(starts).filter((name) => starts[name]?.poolChanges !== undefined)
+  const changes = new Set(names.flatMap((name) => starts[name]?.poolChanges ?? []))
+  return names
+    .slice(0, 1)
+    .map((first) =>
+      warns(
+        'client-drops-gossip',
+        first,
+        `not every transaction passes between the execution clients (${names.join(', ')})`,
+        `of ${burst} that one sender gives to a follower's client, some may wait there until that member leads`,
+        `start ev-reth ${[...changes].join(', and ')}`,
+        'the command line of the client',
+      ),
+    )
 }
 
 /** The same asked of a host. */
@@ -118,6 +160,7 @@ export function startFindings(starts: Readonly<Record<string, ClientStart | null
   const [short, stuck, deaf] = [without('keepsHead'), without('goesBack'), without('hearsAtOnce')]
   const kept = Object.keys(starts).filter((name) => starts[name]?.keepsHead)
   return [
+    ...poolFindings(starts),
     ...Object.keys(starts)
       .slice(0, 1)
       .map((first) =>

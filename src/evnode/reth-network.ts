@@ -9,6 +9,10 @@ export const networkFlags = {
   config: '--config',
   trustedPeers: '--trusted-peers',
   keyFile: '--p2p-secret-key',
+  /** Limits the transactions of one sender that come from peers, which announce each only once. */
+  slots: '--txpool.max-account-slots',
+  /** Holds only for transactions that come from peers. */
+  leastTip: '--txpool.minimum-priority-fee',
 } as const
 
 /** Flags of which only the presence counts. The value of `key` is a secret. */
@@ -16,12 +20,13 @@ export const networkSwitches = {
   noIpc: '--ipcdisable',
   trustedOnly: '--trusted-only',
   noGossip: '--disable-tx-gossip',
+  keepsLocals: '--txpool.no-local-transactions-propagation',
   /** Without it a started client ignores its peers' transactions until its next block, and never asks for them. */
   hearsAtOnce: '--debug.startup-sync-state-idle',
   key: '--p2p-secret-key-hex',
 } as const
 
-export const usualNetwork = { port: 30303, ipcPath: '/tmp/reth.ipc' } as const
+export const usualNetwork = { port: 30303, slots: 16, ipcPath: '/tmp/reth.ipc' } as const
 
 /** Below the data directory. A running client has `open` open. */
 export const rethFiles = { settings: 'reth.toml', identity: 'discovery-secret', open: 'db/mdbx.lck' } as const

@@ -5,6 +5,7 @@ import {
   clientStart,
   clientStartedMs,
   findClients,
+  publishedPort,
   startFindings,
 } from '../../src/evm/client-start.ts'
 import { locally } from '../host/locally.ts'
@@ -21,6 +22,7 @@ const memory = (threshold: string) => [
   `--engine.persistence-threshold=${threshold}`,
   ...['--engine.memory-block-buffer-target', '0'],
 ]
+const slots = 'with --txpool.max-account-slots 1000'
 const at = (port: number) => ({ engineUrl: `http://127.0.0.1:${port}` })
 
 test('reports for each client whether a crash loses its newest blocks, and reads no secret', () => {
@@ -29,22 +31,32 @@ test('reports for each client whether a crash loses its newest blocks, and reads
     '--authrpc.port',
     '61001',
     back,
+    '--txpool.max-account-slots=100',
     '--debug.startup-sync-state-idle',
     ...memory('0'),
     '--p2p-secret-key-hex',
     'c0ffee',
   )
-  client('--authrpc.port=61002', ...memory('2'))
+  client('--authrpc.port=61002', ...memory('2'), '--txpool.minimum-priority-fee', '7')
   client('--authrpc.port', '61003', '--p2p-secret-key-hex=c0ffee')
   const { stdout, stderr } = locally(findClients())
   expect(stderr).toBe('')
   expect(stdout).not.toContain('c0ffee')
   expect([61001, 61002, 61003, 61004].map((port) => clientStart(stdout, at(port)))).toEqual([
     { keepsHead: true, goesBack: true, hearsAtOnce: true },
-    { keepsHead: false, goesBack: false, hearsAtOnce: false },
-    { keepsHead: false, goesBack: false, hearsAtOnce: false },
+    {
+      keepsHead: false,
+      goesBack: false,
+      hearsAtOnce: false,
+      poolChanges: [slots, 'without --txpool.minimum-priority-fee'],
+    },
+    { keepsHead: false, goesBack: false, hearsAtOnce: false, poolChanges: [slots] },
     null,
   ])
+  expect(startFindings({ 'node-2': clientStart(stdout, at(61003)) })[0]).toMatchObject({
+    level: 'warns',
+    cure: `start ev-reth ${slots}`,
+  })
 })
 
 test("a client's start is that of its process", () => {
@@ -98,4 +110,9 @@ test('of two containers with the same flags, the client is the one to which the 
     undefined,
     undefined,
   ])
+})
+
+test('peers dial the port that Docker publishes', () => {
+  const flags = new Map([['leads', '8551:8551,30313:30303']])
+  expect([30303, 303].map((port) => publishedPort(flags, port))).toEqual([30313, 303])
 })

@@ -20,7 +20,7 @@ import type { ExecutionRpc } from '../../evnode/rpc/execution-rpc.ts'
 import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import { orNull, runCommand, runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host, NodesContext } from '../../step/step.ts'
-import { type ClientProcess, clientProcess, findClients } from '../client-start.ts'
+import { type ClientProcess, clientProcess, findClients, publishedPort } from '../client-start.ts'
 import { silence } from '../client-state.ts'
 import { clientOn, executionOn } from '../execution.ts'
 import { overSocket, readClientFile, type Socket } from './commands.ts'
@@ -94,7 +94,8 @@ async function inspect(
     askAdmin(context, unknown, process),
     settingsOf(context, host, process),
   ])
-  const self = asked?.self ?? (await selfByKey(context, host, process))
+  const inner = asked?.self ?? (await selfByKey(context, host, process))
+  const self = inner === null ? null : { ...inner, port: publishedPort(flags, inner.port) }
   return {
     ...unknown,
     ...asked,
