@@ -4,7 +4,7 @@ import { wholeOf } from './block.ts'
 import { decodeHeaderBlob, type HeaderBlob } from './da-blob.ts'
 import { isObject } from './json.ts'
 import type { Open } from './rpc/exchange.ts'
-import { jsonRpc, type UrlTarget, urlTarget } from './rpc/json-rpc.ts'
+import { type JsonRpcOptions, jsonRpc, type UrlTarget, urlTarget } from './rpc/json-rpc.ts'
 import type { Answer } from './rpc/rpc.ts'
 
 /** Questions to a data availability node. None of them publishes anything or costs funds. */
@@ -38,6 +38,7 @@ export interface DaOptions {
   readonly address: string
   readonly timeoutMs: number
   readonly authToken?: Secret
+  readonly authorities?: JsonRpcOptions['authorities']
   readonly signal?: AbortSignal
 }
 
@@ -71,10 +72,13 @@ export const isReadOnly = (answer: Answer<unknown>): boolean =>
 export const hasNoConsensus = (answer: Answer<unknown>): boolean =>
   answer.kind === 'refused' && answer.message.includes('code = Unavailable')
 
+export const isUntrusted = (answer: Answer<unknown>): boolean =>
+  answer.kind === 'closed' && /certificate\b/.test(answer.why)
+
 /** Why there was no answer, in the same words each time. */
 export function wordsOf(answer: Exclude<Answer<unknown>, { readonly kind: 'ok' }>): string {
   if (answer.kind === 'timeout') return 'no answer in time'
-  if (answer.kind === 'closed') return 'nobody listens'
+  if (answer.kind === 'closed') return isUntrusted(answer) ? answer.why.slice(0, 200) : 'nobody listens'
   if (answer.kind !== 'refused') return 'its answer cannot be read'
   return answer.status === 401 || answer.status === 403
     ? 'it refuses the token'
@@ -94,9 +98,9 @@ export function daTarget(address: string): UrlTarget {
 /** A client for DA's JSON-RPC. `open` opens a stream to host and port of `daTarget` (node.md: DA). */
 export function daClient(open: Open, options: DaOptions): DaClient {
   const target = daTarget(options.address)
-  const { timeoutMs, authToken: bearer, signal } = options
+  const { timeoutMs, authToken: bearer, authorities, signal } = options
   const call = (method: string, params: readonly unknown[]) =>
-    jsonRpc(open, target, { timeoutMs, connectMs, bearer, signal }, method, params)
+    jsonRpc(open, target, { timeoutMs, connectMs, bearer, authorities, signal }, method, params)
   const heightBy = async (method: string) => {
     const answer = await call(method, [])
     return answer.kind === 'ok' ? headIn(answer.value) : answer

@@ -1,3 +1,4 @@
+import { certificatesOn } from '../chain/da/certificates.ts'
 import { type DaClient, type DaOptions, daClient, daTarget } from '../evnode/da.ts'
 import { type NodeRpc, nodeRpc, type RpcOptions } from '../evnode/rpc/rpc.ts'
 import type { AuditEntry } from '../remote/audit.ts'
@@ -30,8 +31,9 @@ export const realWorld: World = {
   random: Math.random,
   openHosts,
   rpc: ({ spec, remote }, options) => nodeRpc(() => remote.tunnel(spec.rpc), options),
-  da: ({ remote }, options) => {
+  da: (through, options) => {
     const { host, port } = daTarget(options.address)
-    return daClient(() => remote.tunnel({ host, port }), options)
+    const authorities = () => certificatesOn(through, realClock.now())
+    return daClient(() => through.remote.tunnel({ host, port }), { ...options, authorities })
   },
 }

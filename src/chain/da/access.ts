@@ -1,6 +1,14 @@
 import { duration } from '../../base/time-words.ts'
 import { isLoopback } from '../../evnode/config/listeners.ts'
-import { daTarget, daTripsToLead, isDenied, isReadOnly, isSyncing, wordsOf } from '../../evnode/da.ts'
+import {
+  daTarget,
+  daTripsToLead,
+  isDenied,
+  isReadOnly,
+  isSyncing,
+  isUntrusted,
+  wordsOf,
+} from '../../evnode/da.ts'
 import type { Answer } from '../../evnode/rpc/rpc.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { blocks, everyNode, type Finding, notes, tried, warns } from '../../step/finding.ts'
@@ -76,6 +84,11 @@ function unread({ spec, route, token }: DaAnswers, head: Refusal, change: Change
     return found(
       token === null ? `DA on ${place} demands a token` : `DA on ${place} refuses its token`,
       `each DA node makes its own tokens: write one of this DA node into a file on ${spec.name}, and ${change(spec)}`,
+    )
+  if (isUntrusted(head))
+    return found(
+      `it does not trust the certificate of DA on ${place}`,
+      `if that certificate is right, copy its authority to /usr/local/share/ca-certificates/da.crt on ${spec.name}, then: update-ca-certificates`,
     )
   if (isSyncing(head))
     return found(`DA on ${place} still syncs`, 'wait until that DA node has reached the head of its network')

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { connect } from 'node:tls'
+import { connect, createSecureContext, type SecureContext } from 'node:tls'
 import type { Secret } from '../../base/secret.ts'
 import { isObject, objectOr } from '../json.ts'
 import { exchange, type Open, withoutEmpty } from './exchange.ts'
@@ -44,6 +44,8 @@ export interface JsonRpcOptions {
   /** Sent as a bearer token in the header. */
   readonly bearer?: Secret | undefined
   readonly bytesMax?: number
+  /** The authorities to trust in place of this workstation's, as PEM. */
+  readonly authorities?: (() => Promise<string | undefined>) | undefined
   readonly signal?: AbortSignal | undefined
 }
 
@@ -51,11 +53,15 @@ export interface JsonRpcOptions {
 export async function jsonRpc(
   open: Open,
   target: UrlTarget,
-  { bearer, ...limits }: JsonRpcOptions,
+  { bearer, authorities, ...limits }: JsonRpcOptions,
   method: string,
   params: readonly unknown[],
 ): Promise<Answer<unknown>> {
-  const answer = await exchange(target.tls ? async () => overTls(await open(), target.host) : open, {
+  const secured = async () => {
+    const ca = await authorities?.()
+    return overTls(await open(), target.host, ca)
+  }
+  const answer = await exchange(target.tls ? secured : open, {
     method: 'POST',
     path: target.path,
     host: `${target.host}:${target.port}`,
@@ -76,9 +82,16 @@ export async function jsonRpc(
   return { kind: 'ok', value: parsed['result'] ?? null }
 }
 
-async function overTls(socket: Duplex, host: string): Promise<Duplex> {
+/** Parsing a host's hundreds of certificates takes longer than a question. */
+const contexts = new Map<string | undefined, SecureContext>()
+const contextsMax = 8
+
+async function overTls(socket: Duplex, host: string, ca: string | undefined): Promise<Duplex> {
+  const secureContext = contexts.get(ca) ?? createSecureContext(ca === undefined ? {} : { ca })
+  if (contexts.size >= contextsMax) contexts.clear()
+  contexts.set(ca, secureContext)
   // The certificate is checked for an IP address as such; only a name is sent along.
-  const secured = connect({ socket, host, ...(isIP(host) === 0 ? { servername: host } : {}) })
+  const secured = connect({ socket, host, secureContext, ...(isIP(host) === 0 ? { servername: host } : {}) })
   secured.on('close', () => socket.destroy())
   return secured
 }
