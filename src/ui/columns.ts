@@ -29,15 +29,24 @@ export function twoColumns(
   })
 }
 
-/** A sentence in lines of at most `width` columns; a longer word gets its own line and is not cut. */
+const programs = 'systemctl|journalctl|ssh|scp|docker|apt-get|ufw|chmod|chown|cp|mv|rm|ss|df'
+const verbs =
+  'init|attach|check|plan|rehearse|migrate|rollback|bootstrap|watch|restart|drill|repair|replace|recover|status|explain|resume|pause|abort|adopt|lock|put-away|report'
+/** A command stands between backticks, or begins a clause and lasts to its end. */
+const commands = new RegExp(
+  `\`[^\`]+\`|\\(umask .*\\)|(?<=^ *|[:;] +)(?:(?:${programs}) |evha (?:${verbs})\\b).*?(?=[;,.] |$)`,
+  'g',
+)
+
+/** A sentence in lines of at most `width` columns. A longer word or command gets its own line, so that it can be pasted. */
 export function wrap(text: string, width: number): string[] {
   const lines: string[] = []
   let line = ''
-  for (const word of text.split(' ')) {
+  for (const word of text.replace(commands, (command) => command.replaceAll(' ', '\0')).split(' ')) {
     if (line !== '' && line.length + 1 + word.length > width) {
       lines.push(line)
       line = word
     } else line = line === '' ? word : `${line} ${word}`
   }
-  return [...lines, line]
+  return [...lines, line].map((one) => one.replaceAll('\0', ' '))
 }

@@ -43,16 +43,26 @@ const plan: Plan = {
       ],
     },
   ],
-  diff: { 'node-2': ['raft.enable: false -> true'] },
+  diff: {
+    'node-1': ['raft.enable: false -> true'],
+    'node-2': ['raft.enable: false -> true', 'rpc.address: a -> b'],
+  },
   timing: 'the defaults',
   unknown: ['the last block'],
 }
 
-test('the steps first, then the unknown parts, and the number of changes; the details have each command once with all its hosts', () => {
-  expect(planText(plan, 80)).toContain('settings that change: node-2 1')
+test('the gates and a diff come first; the details have each command once with all its hosts', () => {
+  expect(planText(plan, 80).split('\n').slice(1)).toEqual([
+    '  cutover?  if you approve: the chain stops',
+    '            stop',
+    'evnode.yaml of node-1',
+    '  ~ raft.enable: false -> true',
+    '  each peer has its own rpc.address',
+    '',
+  ])
   expect(planText(plan, 80)).not.toContain('read the head')
   const text = planText(plan, 80) + planDetails(plan, 80) + commandsText(plan)
-  const order = ['my-chain', 'Steps', 'Not known yet', 'evnode.yaml', 'In words', 'Step by step', '1 script']
+  const order = ['my-chain', 'evnode.yaml', 'In words', 'Not known yet', 'Step by step', '1 script']
   expect(order.map((words) => text.indexOf(words)).every((at, i, all) => at > (all[i - 1] ?? -1))).toBe(true)
   expect(text).toContain('asks you: ready to cut over')
   expect(text).toContain('if you approve: the chain stops')

@@ -15,7 +15,7 @@ export function checkText(report: CheckReport, width: number, palette: Palette =
   }
   for (const [host, findings] of byHost(report.findings)) {
     lines.push(palette.strong(printable(host)))
-    for (const finding of findings) lines.push(...findingLines(finding, palette))
+    for (const finding of findings) lines.push(...findingLines(finding, width, palette))
     lines.push('')
   }
   lines.push(verdict(report, palette), ...causeLines(report, palette))
@@ -32,21 +32,22 @@ function causeLines({ cause }: CheckReport, palette: Palette): string[] {
   return twoColumns(rows, Number.POSITIVE_INFINITY, '  ', palette.dim)
 }
 
-function findingLines(finding: Finding, palette: Palette): string[] {
-  const paint = { blocks: palette.bad, warns: palette.warn, notes: palette.dim }[finding.level]
+function findingLines(
+  { level, id, what, evidence, why, cure }: Finding,
+  width: number,
+  palette: Palette,
+): string[] {
+  const paint = { blocks: palette.bad, warns: palette.warn, notes: palette.dim }[level]
+  const row = (label: string, text: string, columns = width) =>
+    twoColumns([[label.padEnd(4), printable(text)]], columns, ' '.repeat(10), palette.dim)
   return [
-    `  ${paint(finding.level.padEnd(6))}  ${printable(finding.what)} ${palette.dim(`[${finding.id}]`)}`,
-    ...twoColumns(
-      [
-        ...(finding.evidence === '' ? [] : [['seen', printable(finding.evidence)] as const]),
-        ['why', printable(finding.why)],
-        ['fix', printable(finding.cure)],
-      ],
-      // A cure is often a command to copy, so it is never wrapped.
-      Number.POSITIVE_INFINITY,
-      '          ',
-      palette.dim,
+    ...twoColumns([[level.padEnd(6), `${printable(what)} [${id}]`]], width, '  ', paint).map((line) =>
+      line.replace(`[${id}]`, (found) => palette.dim(found)),
     ),
+    ...(evidence === '' ? [] : row('seen', evidence)),
+    ...row('why', why),
+    // A cure is often a command to copy, so it is never wrapped.
+    ...row('fix', cure, Number.POSITIVE_INFINITY),
   ]
 }
 

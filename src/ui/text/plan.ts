@@ -2,32 +2,44 @@ import type { PlannedCommand } from '../../run/plan/command-recorder.ts'
 import type { PlannedState } from '../../run/plan/dry-run.ts'
 import type { Plan } from '../../run/plan/plan.ts'
 import type { DryRun } from '../../run/plan/plan-procedure.ts'
-import { wrap } from '../columns.ts'
+import { twoColumns, wrap } from '../columns.ts'
 import { counted } from '../figures.ts'
 import { printable } from '../printable.ts'
 import { withScriptNamed } from '../report/command-groups.ts'
 import { type Palette, plain } from '../style.ts'
 
-/** The plan on one screen: a line for each step, the irreversible points, and the number of changes in the configs. */
+/** The plan on one screen: the steps between the gates, what each gate decides, and the settings that change. */
 export function planText(plan: Plan, width: number, palette: Palette = plain): string {
-  const changed = Object.entries(plan.diff).map(([node, { length }]) => `${node} ${length}`)
+  const rows: [label: string, text: string][] = []
+  for (const [k, { state, gate, irreversible, says }] of plan.states.entries()) {
+    const [last, name] = [rows.at(-1), state.replace(/^\w+\./, '')]
+    if (gate !== null) rows.push([`${gate}?`, `if you approve: ${irreversible ?? says}`])
+    else if (last !== undefined && plan.states[k - 1]?.gate === null) last[1] += `, ${name}`
+    else rows.push(['', name])
+  }
   const lines = [
     palette.strong(
       `Plan: ${printable(plan.chain)}, from ${plan.source} alone to a Raft cluster of ${plan.nodes.length}`,
     ),
-    `runbook ${printable(plan.runbook.path)}, at block ${plan.world.head.height}`,
-    '',
-    palette.strong('Steps'),
-    ...plan.states.flatMap((state) => wordLines({ ...state, words: [] }, width, palette)),
-    '',
-    palette.strong('Not known yet'),
-    ...plan.unknown.flatMap((sentence) => listed(printable(sentence), width)),
-    '',
-    palette.strong('Changes in evnode.yaml'),
-    ...wrap(`settings that change: ${changed.join(', ')}`, width - 2).map((line) => `  ${line}`),
-    `  Raft timing: ${printable(plan.timing)}`,
+    ...twoColumns(rows, width, '  ', palette.warn),
+    palette.strong(`evnode.yaml of ${plan.source}`),
+    ...diffLines(plan, width, palette),
   ]
   return `${lines.join('\n')}\n`
+}
+
+/** The peers get the source's settings, and differ in their places. */
+function diffLines({ diff, source }: Plan, width: number, palette: Palette): string[] {
+  const shown = diff[source] ?? []
+  const others = Object.values(diff).flatMap((lines) => lines.filter((line) => !shown.includes(line)))
+  const own = [...new Set(others.map((line) => printable(line.replace(/: .*/s, ''))))]
+  const cut = (line: string) => (line.length > width - 4 ? `${line.slice(0, width - 5)}…` : line)
+  return [
+    ...shown.map((line) => `  ${palette.warn('~')} ${cut(printable(line))}`),
+    ...(own.length === 0
+      ? []
+      : wrap(`each peer has its own ${own.join(', ')}`, width - 2).map((line) => `  ${line}`)),
+  ]
 }
 
 /** Each step in words, and every changed line in the configs. */
@@ -36,7 +48,11 @@ export function planDetails(plan: Plan, width: number, palette: Palette = plain)
     palette.strong('In words'),
     ...plan.states.flatMap((state) => wordLines(state, width, palette)),
     '',
+    palette.strong('Not known yet'),
+    ...plan.unknown.flatMap((sentence) => listed(printable(sentence), width)),
+    '',
     palette.strong('Changes in evnode.yaml, line by line'),
+    `  Raft timing: ${printable(plan.timing)}`,
     ...Object.entries(plan.diff).flatMap(([node, changed]) => [
       `  ${node}`,
       ...changed.map((line) => `    ${printable(line)}`),

@@ -56,5 +56,8 @@ export function poolRows(mesh: PoolsFact | undefined): GateEvidence['evidence'] 
   if (mesh === undefined) return []
   return [mesh.peers, mesh.gossip?.words ?? '', ...mesh.notes]
     .filter((text) => text !== '')
-    .map((text, i) => [i === 0 ? 'pools' : '', text] as const)
+    .map(
+      (text, i) =>
+        [i === 0 ? 'pools' : '', text.replace(/enode:\/\/[^\s;]+/g, 'ENODES (the report has them)')] as const,
+    )
 }
