@@ -2,6 +2,7 @@
 # Prints the state of a unit, at how many looks its socket listened, and its log. `showUnitAndLog` in inspect.ts says when.
 set -eu
 unit=$1 lines=$2 looks=$3 text=$4 listener=$5 enough=$6 properties=$7
+. journal.sh
 nl='
 '
 show() {
@@ -12,7 +13,7 @@ show
 invocation=$now log= listens=0 pid=${shown#*MainPID=}
 pid=${pid%%"$nl"*}
 while [ -n "$invocation" ]; do
-  log=$(journalctl --no-pager --quiet -o short-unix -n "$lines" _SYSTEMD_INVOCATION_ID="$invocation")
+  log=$(journal --no-pager --quiet -o short-unix -n "$lines" _SYSTEMD_INVOCATION_ID="$invocation")
   looks=$((looks - 1))
   case $log in *"$text"*) break ;; esac
   case $shown in *ActiveState=active*) ;; *) break ;; esac

@@ -103,7 +103,8 @@ export const inspectFullNode = (spec: NodeSpec): Command =>
     script(
       `systemctl show "$1" --property=ActiveState,NRestarts
 echo --
-journalctl --no-pager --quiet -o short-unix -n ${linesMax} -u "$1"`,
+. journal.sh
+journal --no-pager --quiet -o short-unix -n ${linesMax} -u "$1"`,
       warmUpUnit(spec),
     ),
   )

@@ -2,6 +2,7 @@
 # What the guard does beside one process of the member. It only ever ends that process; systemd starts the next one.
 #   $volatile/allowed   exists while the filter is lifted
 #   $volatile/stalls    processes in a row that the guard ended for want of blocks
+. journal.sh
 . guard-node.sh
 
 # Limits, in seconds. A node waits up to 30 s for its peers before it stores or makes a block (node.md: P2P wait).
@@ -40,7 +41,7 @@ end_stalled() {
 
 # has_logged WORDS LINES
 has_logged() {
-  journalctl -q -o cat -n "$2" "_SYSTEMD_INVOCATION_ID=$invocation" | grep -F "$1" > /dev/null
+  journal -q -o cat -n "$2" "_SYSTEMD_INVOCATION_ID=$invocation" | grep -F "$1" > /dev/null
 }
 
 # An elected follower may give the lead away and win it again. Only a process whose leader's part runs exits with the lead. Its log says

@@ -31,9 +31,12 @@ const levels: Readonly<Record<string, string>> = {
 // biome-ignore lint/suspicious/noControlCharactersInRegex: colours begin with an escape character
 const ansi = /\u001b\[[0-9;]*m/g
 
+/** A log that went through a browser or a chat has these. */
+const pastedSpaces = /[\u00a0\u2007\u202f]/g
+
 /** Reads one line: JSON, the coloured text format, or any other output of a process (node.md: Log lines). */
 export function readLogLine(line: string): LogLine {
-  const bare = outOfDockerFile(line)
+  const bare = outOfDockerFile(line.replace(/^\uFEFF/, '').replace(pastedSpaces, ' '))
     .replace(ansi, '')
     .trimEnd()
     .replace(composePrefix, '')

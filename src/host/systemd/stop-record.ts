@@ -36,7 +36,8 @@ systemctl show "$2" --property=${unitProperties}
 echo --
 if [ -e "$1" ]; then cat "$1"; fi
 echo --
-[ -z "$3" ] || journalctl --no-pager --quiet -o short-unix -n ${stopLinesMax} _SYSTEMD_INVOCATION_ID="$3"`,
+. journal.sh
+[ -z "$3" ] || journal --no-pager --quiet -o short-unix -n ${stopLinesMax} _SYSTEMD_INVOCATION_ID="$3"`,
       fileOf(spec, run, attempt),
       spec.unit,
       invocation,

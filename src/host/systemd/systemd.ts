@@ -103,33 +103,30 @@ start_unit "$1"`,
     ),
   )
 
+const journal = (...words: string[]) => script('. journal.sh\njournal "$@"', ...words)
+
 /** The log of one invocation of a unit, oldest line first. */
 export const logOf = (invocation: string, linesMax = 5_000) =>
-  reads(`read the log of invocation ${invocation}`, [
-    'journalctl',
-    '--no-pager',
-    '--quiet',
-    // The journal's times, because the node's own are whole seconds.
-    '-o',
-    'short-unix',
-    '-n',
-    String(linesMax),
-    `_SYSTEMD_INVOCATION_ID=${invocation}`,
-  ])
+  reads(
+    `read the log of invocation ${invocation}`,
+    journal(
+      '--no-pager',
+      '--quiet',
+      // The journal's times, because the node's own are whole seconds.
+      '-o',
+      'short-unix',
+      '-n',
+      String(linesMax),
+      `_SYSTEMD_INVOCATION_ID=${invocation}`,
+    ),
+  )
 
 /** The last log lines of a unit over all invocations. */
 export const lastLogOf = (unit: string, lines: number) =>
-  reads('read what the node logged last', [
-    'journalctl',
-    '--no-pager',
-    '--quiet',
-    '-o',
-    'short-unix',
-    '-u',
-    unit,
-    '-n',
-    String(lines),
-  ])
+  reads(
+    'read what the node logged last',
+    journal('--no-pager', '--quiet', '-o', 'short-unix', '-u', unit, '-n', String(lines)),
+  )
 
 /** All services that are loaded; their command lines may hold secrets. */
 export const showServices = (...names: readonly string[]) =>

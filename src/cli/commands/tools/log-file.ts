@@ -21,6 +21,8 @@ export async function eachLine(path: string, onLine: (line: string) => void): Pr
     bytes = 0
   }
   for await (const chunk of source as AsyncIterable<Buffer>) {
+    // A line may end in CR too. The empty line within CR LF is dropped.
+    for (let at = chunk.indexOf(13); at !== -1; at = chunk.indexOf(13, at)) chunk[at] = 10
     let from = 0
     for (let at = chunk.indexOf(10); at !== -1; at = chunk.indexOf(10, from)) {
       take(chunk.subarray(from, at))
