@@ -193,11 +193,11 @@ async function optionsOf(options: Options, terminal: Terminal): Promise<InitOpti
   }
 }
 
-async function asked(terminal: Terminal, flag: string, question: string): Promise<string> {
+async function asked(terminal: Terminal, flag: string, question: string, usual = ''): Promise<string> {
   const refusal = whyNotAsked(terminal)
   if (refusal !== null) throw usage(`${flag} is not given, and ${refusal}`, terminal.example)
   const answer = await askPlainly(terminal, question)
-  if (answer !== null && answer !== '') return answer
+  if (answer !== null) return answer || usual || asked(terminal, flag, question)
   throw new EvhaError({
     kind: 'interrupted',
     message: 'nothing was written',
@@ -208,6 +208,7 @@ async function asked(terminal: Terminal, flag: string, question: string): Promis
 }
 
 const nodesMax = 7
+const usualFile = 'runbook.yaml'
 
 /** `beside`: how many nodes of the cluster are known already. */
 async function askPeers(terminal: Terminal, beside = 1): Promise<string[]> {
@@ -227,7 +228,7 @@ async function askPeers(terminal: Terminal, beside = 1): Promise<string[]> {
 
 async function askOut(terminal: Terminal): Promise<string> {
   for (;;) {
-    const answer = await asked(terminal, '--out', 'the runbook to write, a file name')
+    const answer = await asked(terminal, '--out', `the runbook to write (enter: ${usualFile})`, usualFile)
     if (!existsSync(answer)) return answer
     talk([`  ${answer} exists already; evha does not overwrite it`])
   }
