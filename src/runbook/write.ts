@@ -1,5 +1,7 @@
+import { isDeepStrictEqual } from 'node:util'
 import { isMap, parseDocument, type Scalar, stringify } from 'yaml'
 import { defaults } from './defaults.ts'
+import type { NodePaths } from './node-spec.ts'
 import type { SshLogin } from './ssh-login.ts'
 
 /** One node of a new runbook; absent values are as in `node`. */
@@ -18,8 +20,7 @@ export interface DraftNode {
   readonly raftPort?: number
   readonly p2pPort?: number
   readonly passphraseFile?: string
-  /** The path before the host's own /etc, /var and /run; absent on a real host. */
-  readonly root?: string
+  readonly paths?: NodePaths
 }
 
 /** The content of a new runbook, the source first. `notes` name the source of each value. */
@@ -193,21 +194,20 @@ export function withSource(text: string, source: string): string {
 }
 
 function nodeText(node: DraftNode): string {
-  const { root } = node
+  const own = node.paths ?? defaults.paths
   const keys = (
     ['binary', 'home', 'unit', 'user', 'db', 'passphraseFile', 'rpc', 'raftPort', 'p2pPort'] as const
   ).flatMap((key) => {
     const value = node[key]
     return value === undefined ? [] : [`    ${key}: ${typeof value === 'number' ? value : yaml(value)}\n`]
   })
-  const paths =
-    root === undefined
-      ? ''
-      : `    # found: the units of this host lie below ${note(root)}, so what evha installs does too
+  const paths = isDeepStrictEqual(own, defaults.paths)
+    ? ''
+    : `    # found: this host needs other directories than the usual ones; no two chains may share them
     paths:
-      units: ${yaml(`${root}/etc/systemd/system`)}
-      evha: ${yaml(`${root}/var/lib/evha`)}
-      run: ${yaml(`${root}/run/evha`)}
+      units: ${yaml(own.units)}
+      evha: ${yaml(own.evha)}
+      run: ${yaml(own.run)}
 `
   return `  # found: ${note(node.note)}
 ${nodePlace(node)}${keys.join('')}${paths}`

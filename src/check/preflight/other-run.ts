@@ -2,7 +2,9 @@ import { alreadyTaken } from '../../base/already-taken.ts'
 import { EvhaError } from '../../base/errors.ts'
 import { readClaim, refuseClaimed } from '../../host/fence/claim.ts'
 import { parseDecision, readDecisionFile } from '../../host/fence/decision.ts'
-import { runOk } from '../../step/run-command.ts'
+import { dirsNamedAfter, listPermitUsers, otherUserOf } from '../../host/fence/own-paths.ts'
+import { blocks, type Finding } from '../../step/finding.ts'
+import { orNull, runOk } from '../../step/run-command.ts'
 import { fact, type NodesContext, type SingleContext } from '../../step/step.ts'
 
 /**
@@ -38,4 +40,25 @@ export async function refuseStaleInspection(context: SingleContext): Promise<voi
     retryable: false,
     hint: `\`evha put-away ${run}\`, then look with \`evha check RUNBOOK\`, and begin again with \`evha migrate RUNBOOK\``,
   })
+}
+
+/** Comes before all else, because the claim and the decision in such a directory are the other chain's. */
+export async function otherChainFindings(context: NodesContext): Promise<Finding[]> {
+  const found = context.nodes.map(async (host) => {
+    const { name, unit, paths } = host.spec
+    // A host that does not answer gets its finding from the inspection.
+    const printed = await orNull(context, () => runOk(context, host, listPermitUsers(paths.units)))
+    const other = otherUserOf(printed ?? '', unit, paths)
+    if (other === undefined) return []
+    const { evha, run } = dirsNamedAfter(unit)
+    return blocks(
+      'paths-of-other-chain',
+      name,
+      `${other.dir} belongs to the chain of ${other.unit}`,
+      'each chain on a host needs its own directories for its permits, its decision and its lease',
+      `write into the runbook: paths: { evha: ${evha}, run: ${run} }; if that unit is this chain's, correct node.unit`,
+      `${other.unit} looks for its permit there`,
+    )
+  })
+  return (await Promise.all(found)).flat()
 }

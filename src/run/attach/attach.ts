@@ -26,7 +26,7 @@ import { everyLabelled, labelledLines } from '../../host/labelled-lines.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { defaults } from '../../runbook/defaults.ts'
 import { realClock } from '../clock.ts'
-import { heard, type Keys, type NamedHost, openNamed, undone, writeOn } from '../init/init-hosts.ts'
+import { heard, type Keys, type NamedHost, openNamed, pathsOn, undone, writeOn } from '../init/init-hosts.ts'
 import type { Described } from '../json/fields.ts'
 import type { attachedSchema } from '../json/hold.ts'
 import { readAttached } from './attached.ts'
@@ -207,7 +207,12 @@ async function doAttach(at: NamedHost, name: string, prepared: PreparedAttachmen
   const { container, holding, seen, secrets, shown, kept } = prepared
   const files = containerFiles(directoryOf(name))
   const { project, service, folder } = container
-  const member = { ...memberPlace(holding, seen.home), raftDir: `${seen.home}/${defaults.raft.dir}` }
+  const member = {
+    ...holding,
+    home: seen.home,
+    paths: await pathsOn(at, holding.unit, false),
+    raftDir: `${seen.home}/${defaults.raft.dir}`,
+  }
   const unit = heldUnit(holding.binary, seen.words)
   const image = (await heard(at, pinImage(container.imageId, container.image))).trim()
   const { reached, forwarded, named } = seen.ports
@@ -255,13 +260,6 @@ async function doAttach(at: NamedHost, name: string, prepared: PreparedAttachmen
   await seeAnswer(at, shown)
 }
 
-const memberPlace = ({ binary, unit }: AttachedContainer, home: string) => ({
-  binary,
-  unit,
-  home,
-  paths: defaults.paths,
-})
-
 /** Checks that the node answers at the address that evha will use from now on. */
 async function seeAnswer(at: NamedHost, { rpc }: Attachment): Promise<void> {
   const colon = rpc.lastIndexOf(':')
@@ -293,7 +291,7 @@ export async function detach(
 }
 
 async function refuseInUse(at: NamedHost, { unit, container }: AttachedContainer): Promise<void> {
-  const [run = ''] = (await heard(at, readClaim({ paths: defaults.paths }))).split(' ')
+  const [run = ''] = (await heard(at, readClaim({ paths: await pathsOn(at, unit, false) }))).split(' ')
   if (run.trim() !== '')
     throw blocked(`${at.name}: the run ${run} needs ${unit}`, `end that run first: evha abort ${run}`)
   const pid = (await heard(at, pidOf(container))).trim()

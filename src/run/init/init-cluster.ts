@@ -126,7 +126,7 @@ function memberNode(member: FoundMember, first: FoundMember): DraftNode {
     note: `${found.host.hostname}; name and address: as in its Raft settings`,
     ...Object.fromEntries(differing),
     ...(raftPort === first.raftPort ? {} : { raftPort }),
-    ...(found.host.root === '' ? {} : { root: found.host.root }),
+    paths: found.paths,
   }
 }
 

@@ -6,6 +6,7 @@ import { homeFiles } from '../../evnode/home.ts'
 import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import { hostPort } from '../../runbook/address.ts'
 import { defaults } from '../../runbook/defaults.ts'
+import type { NodePaths } from '../../runbook/node-spec.ts'
 import type { DraftNode, RunbookDraft } from '../../runbook/write.ts'
 import { type InitHostInspection, pathOn } from '../../steps/init/inspect.ts'
 import { intakesAmong, likeliestPort, sortPeers } from '../../traffic/talkers/talkers.ts'
@@ -16,6 +17,7 @@ import type { FoundSource } from './init-source.ts'
 export interface FoundPeer {
   readonly at: NamedHost
   readonly host: InitHostInspection
+  readonly paths: NodePaths
   readonly binary: string
   readonly binarySha256: string
   readonly passphraseThere: boolean
@@ -39,9 +41,9 @@ export function draftOf(seen: InitFindings): RunbookDraft {
   const { rpc } = found.config
   const isOwnRpc = !isLocalhost(rpc.host) || rpc.host === address.ip
   const nodes = [
-    draftNode(source, found.host, address, seen, isOwnRpc ? rpc.host : null),
-    ...peers.map(({ at, host }) =>
-      draftNode(at, host, addressOf(at), seen, isOwnRpc ? addressOf(at).ip : null),
+    draftNode(source, found, address, seen, isOwnRpc ? rpc.host : null),
+    ...peers.map(({ at, ...peer }) =>
+      draftNode(at, peer, addressOf(at), seen, isOwnRpc ? addressOf(at).ip : null),
     ),
   ]
   return draftAround(seen, nodes, !isOwnRpc)
@@ -104,7 +106,7 @@ function sourceAddress({ source, found }: InitFindings): { ip: string; from: str
 
 function draftNode(
   at: NamedHost,
-  host: InitHostInspection,
+  { host, paths }: Pick<FoundPeer, 'host' | 'paths'>,
   address: { ip: string; from: string },
   { found }: InitFindings,
   rpcHost: string | null,
@@ -122,7 +124,7 @@ function draftNode(
     ...(found.passphraseFile === '' || on(found.passphraseFile) === found.passphraseFile
       ? {}
       : { passphraseFile: on(found.passphraseFile) }),
-    ...(host.root === '' ? {} : { root: host.root }),
+    paths,
   }
 }
 

@@ -2,6 +2,7 @@ import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import { type Command, reads, script } from '../../base/command.ts'
 import { EvhaError, usage } from '../../base/errors.ts'
+import { dirsFor, listPermitUsers } from '../../host/fence/own-paths.ts'
 import { audited } from '../../remote/audit.ts'
 import type { FileToSend, Remote } from '../../remote/remote.ts'
 import { retrying } from '../../remote/retry.ts'
@@ -9,6 +10,8 @@ import { sshRoute } from '../../remote/ssh/route.ts'
 import { openSsh } from '../../remote/ssh/ssh.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { parseAddress } from '../../runbook/address.ts'
+import { defaults } from '../../runbook/defaults.ts'
+import type { NodePaths } from '../../runbook/node-spec.ts'
 import { type SshLogin, sshLogin } from '../../runbook/ssh-login.ts'
 import { memberAddress } from '../../runbook/words.ts'
 
@@ -119,6 +122,12 @@ export async function heard(
     retryable: true,
     hint: 'fix what the host reports, then type the same command again',
   })
+}
+
+/** evha's directories for a unit on that host. `root` is the path before a lab host's own /etc. */
+export async function pathsOn(at: NamedHost, unit: string, isShared: boolean, root = ''): Promise<NodePaths> {
+  const units = root + defaults.paths.units
+  return { units, ...dirsFor(await heard(at, listPermitUsers(units)), unit, isShared, root) }
 }
 
 /** For an attachment, which undoes its changes after a failure. */

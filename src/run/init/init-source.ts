@@ -19,6 +19,7 @@ import {
 } from '../../evnode/unit/unit.ts'
 import { readFile, readSecretFile } from '../../host/files/files.ts'
 import { readUnitOf } from '../../host/systemd/started-node.ts'
+import type { NodePaths } from '../../runbook/node-spec.ts'
 import { unlessUnread } from '../../step/run-command.ts'
 import {
   findProcesses,
@@ -33,9 +34,10 @@ import {
   readHost,
   readNode,
 } from '../../steps/init/inspect.ts'
+import { dockerOnly } from '../../traffic/talkers/docker-only.ts'
 import { listClientSockets, listSockets, readClientPeers, readSockets } from '../../traffic/talkers/ports.ts'
 import { type NamedPort, withPurposes } from '../../traffic/talkers/talkers.ts'
-import { heard, type NamedHost } from './init-hosts.ts'
+import { heard, type NamedHost, pathsOn } from './init-hosts.ts'
 
 /** The sequencer runs in a container without a unit. */
 export class InContainer extends EvhaError {}
@@ -57,6 +59,9 @@ export class StartedOtherwise extends EvhaError {
 export interface FoundSource {
   readonly host: InitHostInspection
   readonly unit: LoadedUnit
+  /** Another unit of its host starts a node too. */
+  readonly isShared: boolean
+  readonly paths: NodePaths
   readonly command: NodeCommand
   readonly home: string
   /** As its unit has it; `~` is the home directory of its user. */
@@ -74,7 +79,7 @@ export interface FoundSource {
   readonly ethUrl: string | null
   /** null when they could not be read. */
   readonly ports: readonly NamedPort[] | null
-  /** Its P2P peers as multiaddresses. */
+  /** Its P2P peers that another host could reach, as multiaddresses. */
   readonly p2pPeers: readonly string[]
   /** The addresses that are connected to the P2P port of its execution client. */
   readonly clientPeers: readonly string[]
@@ -90,7 +95,9 @@ export async function inspectSource(
   choose: ChooseUnit,
 ): Promise<FoundSource> {
   const host = readHost(await heard(at, inspectHostForInit()))
-  const unit = await oneUnit(at, wantedUnit, choose)
+  const units = nodeUnits(await heard(at, findUnits()))
+  const unit = await oneUnit(at, units, wantedUnit, choose)
+  const isShared = units.length > 1
   const read = await readUnitOf((look) => heard(at, look), unit)
   const { command, home } = await plainCommand(at, unit, read.unit)
   const [configText, genesisText] = await Promise.all([
@@ -109,9 +116,13 @@ export async function inspectSource(
     unlessUnread(() => heard(at, listSockets({ unit: unit.name, binary: command.binary }))),
     client === null ? [] : clientPeersOn(at, client.engineUrl, host),
   ])
+  const peers = p2pPeers.kind === 'ok' ? p2pPeers.value : []
+  const hidden = await dockerOnly((command) => heard(at, command), peers)
   return {
     host,
     unit,
+    isShared,
+    paths: await pathsOn(at, unit.name, isShared, host.root),
     command,
     home,
     workingDirectory: unitValue(read.unit, 'Service', 'WorkingDirectory')?.replace(/^-/, '') || '/',
@@ -124,7 +135,7 @@ export async function inspectSource(
     head: state.kind === 'ok' ? state.value.lastBlockHeight : null,
     ethUrl: client?.ethUrl ?? null,
     ports: sockets === null ? null : withPurposes(readSockets(sockets), config),
-    p2pPeers: p2pPeers.kind === 'ok' ? p2pPeers.value : [],
+    p2pPeers: peers.filter((one) => !hidden.includes(one)),
     clientPeers,
   }
 }
@@ -160,8 +171,12 @@ async function clientPeersOn(
   return readClientPeers((await unlessUnread(() => heard(at, listClientSockets(port)))) ?? '')
 }
 
-async function oneUnit(at: NamedHost, wanted: string | undefined, choose: ChooseUnit): Promise<LoadedUnit> {
-  const units = nodeUnits(await heard(at, findUnits()))
+async function oneUnit(
+  at: NamedHost,
+  units: readonly LoadedUnit[],
+  wanted: string | undefined,
+  choose: ChooseUnit,
+): Promise<LoadedUnit> {
   const full = wanted === undefined || wanted.endsWith('.service') ? wanted : `${wanted}.service`
   if (full !== undefined && units.some(({ name }) => name === full)) return named(at, units, full)
   if (full !== undefined) {

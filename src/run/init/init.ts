@@ -5,9 +5,11 @@ import { defaults, runbookLimits } from '../../runbook/defaults.ts'
 import { runbookFromText } from '../../runbook/load.ts'
 import { type RunbookDraft, runbookText } from '../../runbook/write.ts'
 import {
+  findUnits,
   type InitHostInspection,
   inspectHostForInit,
   inspectNode,
+  nodeUnits,
   pathOn,
   readHost,
   readNode,
@@ -22,7 +24,7 @@ import {
   refuseMissing,
 } from './init-cluster.ts'
 import { addressOf, draftOf, type FoundPeer, type InitFindings, type InitOptions } from './init-draft.ts'
-import { heard, type Keys, type NamedHost, openNamed, parseTarget } from './init-hosts.ts'
+import { heard, type Keys, type NamedHost, openNamed, parseTarget, pathsOn } from './init-hosts.ts'
 import { type ChooseUnit, type FoundSource, inspectSource } from './init-source.ts'
 
 export interface InitResult {
@@ -99,6 +101,12 @@ async function inspectPeer(at: NamedHost, source: FoundSource): Promise<FoundPee
   return {
     at,
     host,
+    paths: await pathsOn(
+      at,
+      source.unit.name,
+      source.isShared || nodeUnits(await heard(at, findUnits())).length > 0,
+      host.root,
+    ),
     binary,
     binarySha256: node.binarySha256,
     passphraseThere: node.passphraseThere,

@@ -8,6 +8,7 @@ import { done, fact, type Step, type StepContext } from '../../step/step.ts'
 import { keepRoute, routeRows } from '../../traffic/keep-route.ts'
 import type { RestartFacts } from './facts.ts'
 import { askedNodes, askedOf } from './install-files.ts'
+import { sharersOf } from './shared-files.ts'
 
 /** How long the gate waits for a cluster that was whole a moment ago. */
 const wholeTimeoutMs = 60_000
@@ -39,6 +40,7 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
         ['order', order.join(', ')],
         ...rebootRows(context, order),
         ...whatIsNew(context),
+        ...(await sharedBinaryRows(context)),
         ['meanwhile', 'one node at a time is down; the next follows when all vote again'],
         [
           'the chain',
@@ -60,6 +62,15 @@ function rebootRows(
   const proxies = order.filter((name) => context.runbook.traffic.route?.proxies.includes(name))
   const away = proxies.length === 0 ? '' : `; the proxy on ${proxies.join(', ')} takes no request meanwhile`
   return [['reboot', `each of these hosts reboots, with all else that runs on it${away}`]]
+}
+
+async function sharedBinaryRows(context: StepContext<RestartFacts>): Promise<(readonly [string, string])[]> {
+  if (askedOf(context).binary === undefined) return []
+  const found = await Promise.all(context.nodes.map((host) => sharersOf(context, host, host.spec.binary)))
+  return [...new Set(found.filter(Boolean))].map((units) => [
+    'also changes',
+    `${units} runs the same file, and gets the new binary at its next start`,
+  ])
 }
 
 function whatIsNew(context: StepContext<RestartFacts>): (readonly [string, string])[] {

@@ -12,6 +12,7 @@ import { onEach, runOk } from '../../step/run-command.ts'
 import { fact, type NodesContext, type StepContext } from '../../step/step.ts'
 import type { KeyFiles, RestartFacts } from './facts.ts'
 import { beside } from './new-files.ts'
+import { sharersOf } from './shared-files.ts'
 
 const bytesMax = 4_096
 
@@ -31,7 +32,13 @@ export async function readNewPassphrase({ ops }: Pick<StepContext, 'ops'>, path:
 export const findKeyFiles = (context: NodesContext): Promise<Record<string, KeyFiles>> =>
   onEach(context.nodes, async (host) => {
     const files = await readNodeFiles(context, host)
-    return [signerFile(files), passphraseFileOf(host.spec, passphraseFileIn(nodeCommand(files.unit)))]
+    const passphraseFile = passphraseFileOf(host.spec, passphraseFileIn(nodeCommand(files.unit)))
+    const sharers = await sharersOf(context, host, passphraseFile)
+    if (sharers === '') return [signerFile(files), passphraseFile]
+    throw pointless(
+      `${host.spec.name}: ${sharers} reads ${passphraseFile} too, and would not start with a new passphrase`,
+      `name a copy of that file in ${sharers}, then: systemctl daemon-reload`,
+    )
   })
 
 const readOwn = (path: string) =>

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Prints processes that may be the node, units that trigger its unit, and lines of cron or other units that name it.
 set -eu
-home=$1 binary=$2 unit=$3 file=$4
+home=$1 binary=$2 unit=$3 file=$4 chain=$5
 # replacedDropInName in permit.ts
 replaced=80-evha-replaced.conf
 # What is not there is nothing found.
@@ -20,6 +20,12 @@ real=$(readlink -f -- "$binary" || echo "$binary")
   printf 'process\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n' "${dir#/proc/}" "$parent" "$(stat -c %U "$dir")" \
     "$(tr '\n' ' ' < "$dir/cgroup")" "$(readlink "$dir/exe")" "$(readlink "$dir/cwd")" "$names" "$argv"
 done 2>/dev/null
+# `of_other_chain` reads a command, and holds if its --home has the genesis of another chain.
+of_other_chain() {
+  theirs=$(tr -d '\\"'"'" | tr '\n' ' ' | sed -n 's/.*--home[= ] *\([^ ]*\).*/\1/p')
+  id=$(sed -n 's/.*"chain_id": *"\([^"]*\)".*/\1/p' "$theirs/config/genesis.json" 2>/dev/null)
+  [ -n "$chain" ] && [ -n "$id" ] && [ "$id" != "$chain" ]
+}
 for trigger in $(systemctl show "$unit" --property=TriggeredBy --value 2>/dev/null); do printf 'trigger\t%s\n' "$trigger"; done
 {
   grep -sHF -e "${unit%.service}" -e "$binary" /etc/crontab /etc/anacrontab /etc/cron.d/* /etc/cron.hourly/* \
@@ -27,9 +33,11 @@ for trigger in $(systemctl show "$unit" --property=TriggeredBy --value 2>/dev/nu
   for other in "${file%/*}"/*.service; do
     # The guard of a member ends its process, and starts none.
     case ${other##*/} in evha-guard-*) continue ;; esac
+    if grep -q -s -F -e "$binary" "$other" && grep -v '^[[:space:]]*#' "$other" | of_other_chain; then continue; fi
     if [ "$other" != "$file" ] && [ ! -e "$other.d/$replaced" ]; then grep -sHE '^[[:space:]]*Exec[A-Za-z]*=' "$other" | grep -F -e "${unit%.service}" -e "$binary"; fi
   done
 } | grep -v '^[^:]*:[[:space:]]*#' | head -n 20 | cut -c 1-300 | while IFS= read -r found; do
+  if printf %s "$found" | of_other_chain; then continue; fi
   printf 'line\t%s\t%s\n' "${found%%:*}" "$(printf %s "${found#*:}" | tr "$tab" ' ')"
 done
 true

@@ -129,7 +129,11 @@ function lineFindings(spec: NodeSpec, { file, line }: StarterLine, homes: readon
         `grep ${spec.unit} ${file}`,
       ),
     ]
-  if (!/\b(systemctl|service)\b/.test(line)) return []
+  // The unit of another chain may begin with the same name.
+  const isNamed = line
+    .split(/[^\w@.-]+/)
+    .some((word) => word === spec.unit || `${word}.service` === spec.unit)
+  if (!isNamed || !/\b(systemctl|service)\b/.test(line)) return []
   return [
     warns(
       'script-controls-unit',

@@ -31,11 +31,17 @@ export interface Starters {
   readonly lines: readonly StarterLine[]
 }
 
-/** One read-only inspection: prints `key` and tab-separated words. */
-export function findStarters(spec: NodeSpec) {
+/** One read-only inspection: prints `key` and tab-separated words. With `chain` it leaves out what starts another chain. */
+export function findStarters(spec: NodeSpec, chain = '') {
   return reads(
     'look for other starters of the node',
-    sh('find-starters.sh', { home: spec.home, binary: spec.binary, unit: spec.unit, file: unitPath(spec) }),
+    sh('find-starters.sh', {
+      home: spec.home,
+      binary: spec.binary,
+      unit: spec.unit,
+      file: unitPath(spec),
+      chain,
+    }),
   )
 }
 
