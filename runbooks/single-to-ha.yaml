@@ -87,6 +87,8 @@ nodes:
 source: node-1
 
 raft:
+  # A cluster that would make fewer blocks than the sequencer needs somebody who accepts that (docs/users.md).
+  # waiveSlowerBlocks: your name
   # The port for Raft; open between all nodes, closed to everybody else.
   # port: 5001
 

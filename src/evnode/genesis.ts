@@ -1,5 +1,6 @@
-import { usage } from '../base/errors.ts'
-import { bytesField, objectIn, textField } from './json.ts'
+import { blocked, usage } from '../base/errors.ts'
+import type { Problem } from './config/problems.ts'
+import { bytesField, objectIn, objectOr, textField } from './json.ts'
 
 /** The chain by its genesis.json. */
 export interface Genesis {
@@ -15,9 +16,22 @@ export interface Genesis {
   readonly daEpoch: number
 }
 
+/** null unless this is the genesis of a Cosmos chain. */
+export function cosmosProblem(text: string): Problem | null {
+  const file = objectOr(text) ?? {}
+  if (!('app_state' in file) || 'proposer_address' in file) return null
+  return {
+    problem: 'it runs a Cosmos chain on ev-abci, which evha does not support',
+    why: 'such a node signs with priv_validator_key.json and keeps its state elsewhere, so evha could neither fence it nor copy it',
+    cure: 'keep the single sequencer',
+  }
+}
+
 /** Reads the text of a genesis.json. Throws EvhaError (usage). */
 export function readGenesis(text: string): Genesis {
   const what = 'genesis.json'
+  const cosmos = cosmosProblem(text)
+  if (cosmos !== null) throw blocked(`${cosmos.problem}: ${cosmos.why}`, cosmos.cure)
   const file = objectIn(text, what)
   const initialHeight = file['initial_height']
   if (typeof initialHeight !== 'number' || !Number.isSafeInteger(initialHeight) || initialHeight < 1) {

@@ -43,7 +43,13 @@ export interface LoadedRunbook {
   readonly peers: readonly NodeSpec[]
   /** floor(n/2) + 1. */
   readonly quorum: number
-  readonly raft: { readonly port: number; readonly dir: string; readonly timing: 'auto' | RaftTiming }
+  readonly raft: {
+    readonly port: number
+    readonly dir: string
+    readonly timing: 'auto' | RaftTiming
+    /** Who accepts that the cluster makes fewer blocks than the sequencer. */
+    readonly waiveSlowerBlocks?: string
+  }
   readonly p2p: { readonly port?: number; readonly fullNodes: readonly string[] }
   readonly traffic: Traffic
   /** The settings of a new chain; null when a live sequencer has them. */

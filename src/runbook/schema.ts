@@ -109,10 +109,13 @@ const autoOrTiming = z.union([
   timing,
 ])
 
+const waivedBy = text('your name').trim().min(1, { error: 'is empty' }).max(100).exactOptional()
+
 const raft = z.strictObject({
   port: port.exactOptional(),
   dir: pathBelowHome.exactOptional(),
   timing: autoOrTiming.exactOptional(),
+  waiveSlowerBlocks: waivedBy,
 })
 
 const fullNodesMax = 50
@@ -174,7 +177,7 @@ const newChain = z.strictObject({
 const da = z.strictObject({
   address: daAddress.exactOptional(),
   namespace: text('the DA namespace').min(1, { error: 'is empty' }).max(256).exactOptional(),
-  waiveForcedInclusion: text('your name').trim().min(1, { error: 'is empty' }).max(100).exactOptional(),
+  waiveForcedInclusion: waivedBy,
 })
 
 const copyVia = z.enum(['auto', 'direct', 'relay'], {

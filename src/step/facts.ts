@@ -166,3 +166,14 @@ export interface Verified {
   /** The members' execution clients compared with the first block of the cluster; absent on a chain without clients. */
   readonly clients?: ClientStands
 }
+
+/** The time between two blocks now, and as a cluster. */
+export interface PredictedPace {
+  readonly blockTimeMs: number
+  /** null: unknown. */
+  readonly everyMs: number | null
+  /** Raft may take much of the block time, so the cutover gate measures again. */
+  readonly isClose: boolean
+  /** What was measured. */
+  readonly seen: string
+}

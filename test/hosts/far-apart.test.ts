@@ -1,9 +1,12 @@
 // @module-tag safety
 // Hosts on three continents: 40 ms on each cable make 160 ms from one to another and back, too much for Raft's usual timeouts.
+
 import { expect } from 'vitest'
 import { readConfig } from '../../src/evnode/config/config.ts'
 import type { Report } from '../../src/run/api.ts'
-import { oneChain } from './blocks.ts'
+import { writes } from '../fixes.ts'
+import { makesBlocks, oneChain } from './blocks.ts'
+import { editsUnit } from './fixes/acts.ts'
 import { confirm, did, migrate, signedTwice, withHosts } from './hosts.ts'
 import { hostsTest } from './hosts-test.ts'
 
@@ -15,6 +18,17 @@ hostsTest('a cluster over three continents is made, restarted and checked', { ta
     async (hosts) => {
       await hosts.far(cableMs)
       for (const host of hosts.names) await did(hosts, host, 'rm -f /bin/ping /usr/bin/ping')
+      const setBlockTime = async (time: string) => {
+        await editsUnit('node-1', `s/block_time [0-9ms]*/block_time ${time}/`)(hosts, '')
+        await did(hosts, 'node-1', 'systemctl restart ev-node')
+        await makesBlocks(hosts, 'node-1')
+      }
+      await setBlockTime('200ms')
+      const slower = await hosts.evha('migrate', hosts.runbook)
+      expect([slower.code, slower.stderr]).toEqual([3, expect.stringContaining('raft.waiveSlowerBlocks')])
+      await setBlockTime('1s')
+      // A busy machine adds to the round trips.
+      await writes({ 'raft.waiveSlowerBlocks': 'ops' })(hosts, '')
       const { code, report, stderr } = await migrate(hosts, 'cutover', 'commit', 'finish')
       expect(code, stderr).toBe(0)
       expect(report).toMatchObject({ outcome: 'migrated', nodesVoting: 3, forks: [] })

@@ -1,9 +1,12 @@
 import { inspectUpkeep } from '../../src/check/inspect/settings.ts'
+import { measureSync } from '../../src/check/preflight/as-member/pace.ts'
+import { inspectSurroundings } from '../../src/check/preflight/as-member/surroundings.ts'
 import { findUnmounted } from '../../src/check/preflight/mounts.ts'
 import { findStarters } from '../../src/check/preflight/starters/starters.ts'
 import { surveyHost } from '../../src/check/preflight/survey.ts'
 import { inspectBinary } from '../../src/host/binary.ts'
 import { inspectSize } from '../../src/host/data-bytes.ts'
+import { listPermitUsers } from '../../src/host/fence/own-paths.ts'
 import { keepEarlierDigests } from '../../src/host/listing/earlier-digests.ts'
 import { emptiedIn, snapshotTree, takeSnapshot } from '../../src/host/listing/snapshot.ts'
 import { surveyResources } from '../../src/host/resources.ts'
@@ -11,6 +14,8 @@ import { listenerText } from '../../src/host/sockets.ts'
 import { killScript, startScript, statusScript } from '../../src/remote/detached.ts'
 import type { NodeSpec } from '../../src/runbook/node-spec.ts'
 import { inspectReturn } from '../../src/steps/drill/strike.ts'
+import { findSharers } from '../../src/steps/restart/shared-files.ts'
+import { findDockerOnly } from '../../src/traffic/talkers/docker-only.ts'
 import { listSockets } from '../../src/traffic/talkers/ports.ts'
 import { directScripts } from './direct.ts'
 import { parentOf } from './files.ts'
@@ -58,6 +63,14 @@ export function modelledScripts(spec: NodeSpec): ReadonlyMap<string, Model> {
     [textOf(inspectSize(spec)), () => ok('65536\n')],
     // No simulated host has had an earlier migration.
     [textOf(keepEarlierDigests({ file: '' })), () => ok()],
+    // No simulated host has a second chain, a tmpfs, Docker or perl.
+    ...[
+      listPermitUsers(''),
+      findSharers(spec, ''),
+      inspectSurroundings(spec, []),
+      findDockerOnly([]),
+      measureSync(''),
+    ].map((command): [string, Model] => [textOf(command), () => ok()]),
     // No simulated host has a volume.
     [textOf(findUnmounted(spec)), () => ok()],
     // No simulated node has an application port.

@@ -1,6 +1,7 @@
-import { type Finding, notes } from '../../step/finding.ts'
-import { unlessUnread } from '../../step/run-command.ts'
+import { type Finding, notes, warns } from '../../step/finding.ts'
+import { runOk, unlessUnread } from '../../step/run-command.ts'
 import type { NodesContext } from '../../step/step.ts'
+import { dockerOnly } from '../../traffic/talkers/docker-only.ts'
 import { openPortsOn } from '../../traffic/talkers/ports.ts'
 import { type SortedPeers, someOf, sortPeers } from '../../traffic/talkers/talkers.ts'
 
@@ -10,8 +11,9 @@ export async function unnamedPeers(context: NodesContext): Promise<SortedPeers> 
   const answer = runbook.p2p.fullNodes.length > 0 ? null : await context.rpc(source).peerAddresses()
   if (answer?.kind !== 'ok' || answer.value.length === 0) return { own: [], others: [] }
   const ports = await unlessUnread(() => openPortsOn(context, source))
+  const hidden = await dockerOnly((command) => runOk(context, source, command), answer.value)
   return sortPeers(
-    answer.value,
+    answer.value.filter((one) => !hidden.includes(one)),
     ports ?? [],
     runbook.nodes.map(({ address }) => address),
   )
@@ -24,7 +26,7 @@ export async function unnamedPeers(context: NodesContext): Promise<SortedPeers> 
 export async function answeringPeer(context: NodesContext): Promise<Finding[]> {
   const { own, others } = await unnamedPeers(context)
   const all = [...own, ...others]
-  if (all.length === 0) return []
+  if (all.length === 0) return hiddenFullNodes(context)
   return [
     notes(
       'no-full-node',
@@ -37,4 +39,19 @@ export async function answeringPeer(context: NodesContext): Promise<Finding[]> {
       `GetPeerInfo of its RPC: ${someOf(all)}`,
     ),
   ]
+}
+
+async function hiddenFullNodes(context: NodesContext): Promise<Finding[]> {
+  const { source, runbook } = context
+  const hidden = await dockerOnly((command) => runOk(context, source, command), runbook.p2p.fullNodes)
+  return hidden.map((peer) =>
+    warns(
+      'full-node-in-docker',
+      source.spec.name,
+      `only its own Docker network knows the full node ${peer}`,
+      'the other members wait for it in vain when they are elected',
+      `publish that P2P port, and write it with ${source.spec.address} into p2p.fullNodes; or take the line out`,
+      'ip route get',
+    ),
+  )
 }

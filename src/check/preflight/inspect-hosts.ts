@@ -3,6 +3,7 @@ import { isUp } from '../../host/systemd/systemd.ts'
 import { type Finding, type RawFinding, tried } from '../../step/finding.ts'
 import { runOk } from '../../step/run-command.ts'
 import type { StepContext } from '../../step/step.ts'
+import { memberFindings } from './as-member/surroundings.ts'
 import { clientInUnit } from './clients/execution-findings.ts'
 import { inspectDocker } from './docker-findings.ts'
 import { hostFindings, peerFindings, sharedNodeKeys } from './findings.ts'
@@ -31,7 +32,7 @@ export async function inspectHosts(context: StepContext, findings: Finding[]): P
       tried(findings, host, async (): Promise<InspectedHost> => {
         const [seen, starters] = await Promise.all([
           inspectHost(context, host, host.spec.user ?? ''),
-          runOk(context, host, findStarters(host.spec)),
+          runOk(context, host, findStarters(host.spec, context.runbook.chain)),
         ])
         return { ...seen, starters: readStarters(starters) }
       }),
@@ -99,6 +100,7 @@ export async function unitFindings(
   const found = await Promise.all(
     seen.flatMap(({ host }) => [
       tried(findings, host, () => inspectNeeds(context, host, live, host.spec.user ?? '')),
+      tried(findings, host, () => memberFindings(context, host, live)),
       tried(findings, host, () => inspectDocker(context, host, live)),
     ]),
   )

@@ -29,15 +29,16 @@ export const dialled = ({ spec, remote }: NodesContext['nodes'][number]): Dialle
   raftPort: spec.raftPort,
 })
 
-/** Round trips between all hosts, each way; null when one is unknown. */
+/** Round trips between all hosts, each way; null when one is unknown. A figure below `enoughMs` is not improved. */
 export async function roundTrips(
   time: Time,
   hosts: readonly Dialled[],
+  enoughMs = nearMs,
 ): Promise<readonly MeasuredLink[] | null> {
   const links = hosts.flatMap((from) => hosts.filter((to) => to !== from).map((to) => ({ from, to })))
   const measured = await Promise.all(
     links.map(async ({ from, to }) => {
-      const rttMs = (await byPing(time, from, to)) ?? (await byConnecting(time, from, to))
+      const rttMs = (await byPing(time, from, to)) ?? (await byConnecting(time, from, to, enoughMs))
       return rttMs === null ? [] : [{ from: from.name, to: to.name, rttMs }]
     }),
   )
@@ -64,7 +65,12 @@ const nearMs = 20
  * For hosts without ping, or a network that drops it: how much longer a connection to the other host takes than one of the host to
  * itself. Its sshd opens both, so the way from here to that host is in each of them.
  */
-async function byConnecting(time: Time, { remote }: Dialled, to: Dialled): Promise<number | null> {
+async function byConnecting(
+  time: Time,
+  { remote }: Dialled,
+  to: Dialled,
+  enoughMs: number,
+): Promise<number | null> {
   const port = to.raftPort
   let [there, here] = [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY]
   for (let k = 0; k < connectionsMax; k++) {
@@ -73,7 +79,7 @@ async function byConnecting(time: Time, { remote }: Dialled, to: Dialled): Promi
     if (toOther === null || toItself === null) return null
     there = Math.min(there, toOther)
     here = Math.min(here, toItself)
-    if (there - here <= nearMs) break
+    if (there - here <= enoughMs) break
   }
   return Math.max(0, Math.round(there - here))
 }

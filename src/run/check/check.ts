@@ -3,6 +3,7 @@ import { rethrowUnless } from '../../base/errors.ts'
 import { inspectCluster } from '../../check/inspect/cluster.ts'
 import { isSettledCluster } from '../../check/inspect/settled.ts'
 import { ifKnown } from '../../check/measured.ts'
+import { paceInWords } from '../../check/preflight/as-member/pace.ts'
 import { type UnitForProcess, unitForProcess } from '../../check/preflight/starters/no-unit.ts'
 import { whoServes } from '../../check/preflight/starters/who-serves.ts'
 import type { LastCheck, Snapshot } from '../../check/snapshot.ts'
@@ -217,6 +218,7 @@ function told(facts: MigrationFacts['check']): CheckReport['facts'] {
     ['chain', facts.chainId],
     ['head', String(facts.head)],
     ['block time', `${facts.blockTimeMs} ms`],
+    ...(facts.pace === undefined ? [] : [['blocks', paceInWords(facts.pace)] as const]),
     ['data on disk', `${facts.dataBytes} bytes`],
     ['proposer', facts.proposerAddress],
     ['DA', `${facts.daAddress}, namespace ${facts.daNamespace}`],

@@ -1,12 +1,13 @@
 import { rethrowUnless } from '../../base/errors.ts'
 import { answeringPeer } from '../../check/preflight/answering-peer.ts'
+import { paceFindings, predictPace } from '../../check/preflight/as-member/pace.ts'
 import { daFindings } from '../../check/preflight/da-findings.ts'
 import { besideUnits, inspectHosts, seenFindings, unitFindings } from '../../check/preflight/inspect-hosts.ts'
 import { linkFindings, seedingFindings } from '../../check/preflight/links.ts'
 import { readLive } from '../../check/preflight/live-chain.ts'
 import { liveFindings } from '../../check/preflight/live-findings.ts'
-import { refuseOtherRun } from '../../check/preflight/other-run.ts'
-import { largestRoundTrip } from '../../check/preflight/round-trips.ts'
+import { otherChainFindings, refuseOtherRun } from '../../check/preflight/other-run.ts'
+import { dialled, largestOf, roundTrips } from '../../check/preflight/round-trips.ts'
 import { refuseWithoutUnit } from '../../check/preflight/starters/no-unit.ts'
 import { type Serving, whoServes } from '../../check/preflight/starters/who-serves.ts'
 import type { Survey } from '../../check/preflight/survey.ts'
@@ -17,12 +18,13 @@ import { effectiveConfig, signerFile } from '../../evnode/config/effective.ts'
 import { kmsFact } from '../../evnode/config/kms.ts'
 import { settingsDigest } from '../../evnode/config/throwaway.ts'
 import { executionClientOf } from '../../evnode/execution.ts'
+import { cosmosProblem } from '../../evnode/genesis.ts'
 import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
 import { passphraseFileOf } from '../../host/service-user.ts'
 import { type SourceFiles, sha256 } from '../../host/source-files.ts'
 import { withKeyAt } from '../../host/transfer/key-place.ts'
-import { type Finding, type RawFinding, refuseBlocked, toldOf, tried } from '../../step/finding.ts'
+import { blocks, type Finding, type RawFinding, refuseBlocked, toldOf, tried } from '../../step/finding.ts'
 import { done, type Host, readsOnly } from '../../step/step.ts'
 import { closedRpc } from '../../traffic/talkers/closed-rpc.ts'
 import { talkerFindings } from '../../traffic/talkers/route.ts'
@@ -42,8 +44,9 @@ export const check: MigrationStep<'check'> = {
   plan: ({ nodes }) => [`look at ${nodes.length} hosts over SSH; nothing is changed`],
   ...readsOnly,
   verify: async (context) => {
+    refuseBlocked(await otherChainFindings(context))
     const decision = await refuseOtherRun(context)
-    const { findings, facts } = await checkHosts(context)
+    const { findings, facts } = await checkOwnChain(context)
     refuseBlocked(findings)
     if (facts === null) throw new Error('check saw no chain and found nothing wrong')
     return done({ ...facts, decision })
@@ -55,6 +58,11 @@ export const check: MigrationStep<'check'> = {
  * findings of the others. `context` has only the hosts that evha can log in to, with or without the source.
  */
 export async function checkHosts(context: MigrationContext): Promise<CheckedHosts> {
+  const findings = await otherChainFindings(context)
+  return findings.length === 0 ? checkOwnChain(context) : { findings, facts: null, isCluster: false }
+}
+
+async function checkOwnChain(context: MigrationContext): Promise<CheckedHosts> {
   const serving = await whoServes(context)
   if (serving.isAll) return { ...serving, facts: null }
   const { findings, facts, besideUnits } = await heldAgainstRunbook(context, serving)
@@ -77,21 +85,36 @@ async function heldAgainstRunbook(given: MigrationContext, { apart }: Serving): 
   const findings: RawFinding[] = []
   const isSeen = given.nodes.includes(given.source)
   const live = isSeen ? await tried(findings, given.source, () => liveFiles(given, given.source)) : null
+  const cosmos = live === null ? null : cosmosProblem(live.genesisText)
+  if (cosmos !== null) {
+    const only = blocks(
+      'cosmos-chain',
+      given.source.spec.name,
+      cosmos.problem,
+      cosmos.why,
+      cosmos.cure,
+      'its genesis.json has app_state',
+    )
+    return { findings: [only], facts: null, besideUnits: new Set() }
+  }
   const config = live === null ? null : configOf(live)
   const context = live === null ? given : asItRuns(given, live, config !== null)
   const { source } = context
   const hosts = await inspectHosts(context, findings)
   const { seen } = hosts
   const here = seen.find(({ host }) => host === source) ?? null
-  const [connections, rttMaxMs, chain, needs, talkers, da] = await Promise.all([
+  const [connections, links, chain, needs, talkers, da] = await Promise.all([
     connectionFindings(context, findings, config),
-    largestRoundTrip(context),
+    roundTrips(context, context.nodes.map(dialled)),
     live === null ? null : tried(findings, source, () => liveFindings(context, live, config, here)),
     live === null || config === null ? [] : unitFindings(context, findings, seen, live.unit),
     live === null || config === null ? [] : userFindings(context, live, config),
     live === null || config === null ? [] : daFindings(context, live, config),
   ])
+  const rttMaxMs = largestOf(links)
+  const pace = config === null ? null : await predictPace(context, config.blockTimeMs, links)
   findings.push(
+    ...(pace === null ? [] : paceFindings(context.runbook, pace)),
     ...(chain?.findings ?? []),
     ...connections,
     ...da,
@@ -111,6 +134,7 @@ async function heldAgainstRunbook(given: MigrationContext, { apart }: Serving): 
           ...(source.spec.signerFile === undefined ? {} : { signerFile: source.spec.signerFile }),
           user: source.spec.user ?? live.unitState.user,
           rttMaxMs,
+          ...(pace === null ? {} : { pace }),
           ...executionFact(nodeCommand(live.unit)),
         }
       : null,
@@ -145,7 +169,7 @@ async function connectionFindings(
   const found = await Promise.all([
     tried(findings, source, () => linkFindings(context, p2pPortOf)),
     tried(findings, source, () => seedingFindings(context)),
-    nodes.includes(source) ? answeringPeer(context) : [],
+    nodes.includes(source) ? tried(findings, source, () => answeringPeer(context)) : [],
   ])
   return found.flatMap((one) => one ?? [])
 }

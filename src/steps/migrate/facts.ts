@@ -7,6 +7,7 @@ import type {
   GateEvidence,
   Head,
   NodeStart,
+  PredictedPace,
   RankedStores,
   Replayed,
   SeenSingle,
@@ -25,7 +26,8 @@ export type MigrationSteps = StepsOf<MigrationFacts>
 
 /** The results of every step. Plain JSON without secrets, because it goes into the journal. */
 export interface MigrationFacts {
-  check: SeenSingle
+  /** `pace` is absent in older journals. */
+  check: SeenSingle & { readonly pace?: PredictedPace }
   preparePeers: {
     readonly peerIds: Readonly<Record<string, string>>
     readonly configSha256: Readonly<Record<string, string>>

@@ -24,6 +24,7 @@ import { coldClients, coldInWords } from './cold-clients.ts'
 import { inspectDa, slowDaInWords } from './da.ts'
 import { keepCopiesFresh, lastPassOf } from './fresh-copies.ts'
 import { joinPools, poolRows } from './join-pools.ts'
+import { predictedPaceRows } from './pace.ts'
 import { planFields } from './plan-fields.ts'
 import {
   openingInWords,
@@ -133,6 +134,7 @@ export const collectCutoverEvidence: MigrationStep<'weighCutover'> = {
         ...(lazyMs(context) === 0
           ? []
           : [['lazy chain', `${lazyWords(context)}. That wait is not in the prediction`] as const]),
+        ...(await predictedPaceRows(context)),
         ...kmsRows(context),
         ...routeRows(context),
         ...notes.map((one) => ['no route', one] as const),
@@ -209,7 +211,7 @@ export const collectCommitEvidence: MigrationStep<'weighCommit'> = {
     const stop = fact(context, 'stopSource')
     const noted = notedBefore(context)
     const { warm, queued } = fact(context, 'warmPeers')
-    const { equal, manifestSha256, refusal, clients, replay } = fact(context, 'proveEqual')
+    const { equal, manifestSha256, clients, replay } = fact(context, 'proveEqual')
     return done({
       roundAtMs,
       notes:
@@ -233,7 +235,7 @@ export const collectCommitEvidence: MigrationStep<'weighCommit'> = {
           : [['clients', standsInWords(clients, stop.height)] satisfies GateEvidence['evidence'][number]]),
         ...(replay === undefined ? [] : [['left to replay', replayInWords(replay)] as const]),
         ...(queued === undefined ? [] : [['queue', queueInWords(queued, hasClients(context))] as const]),
-        ['fence', `systemd refuses to start the old unit: ${refusal}`],
+        ['fence', 'holds: the old sequencer cannot start'],
         ['warm', `${warm.join(', ')}: ${warm.length} of the ${context.quorum} that a quorum needs`],
         ['chain is down', seconds(context.now() - stop.stopAtMs)],
       ],

@@ -15,6 +15,7 @@ import { done, fact, readsOnly } from '../../../step/step.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { membersOf } from '../members.ts'
 import { onlyEmptyNotes } from './only-empty.ts'
+import { measuredPaceRows } from './pace.ts'
 import { planFields } from './plan-fields.ts'
 
 /** A leader that loses its lease ends by design, and is back within this time. */
@@ -79,6 +80,7 @@ export const collectFinishEvidence: MigrationStep<'weighFinish'> = {
             ? `unbroken from ${soak.firstClusterHeight - 1} to ${soak.firstClusterHeight}`
             : 'broken',
         ],
+        ...(await measuredPaceRows(context, members[0])),
         ...clientRows(clients),
         ...onlyEmptyNotes(soak).map((note) => ['empty blocks', note] as const),
         ...(isSound ? daRows(unsubmitted, soak.firstClusterHeight) : []),

@@ -1,0 +1,39 @@
+// The rate that evha predicts for blocks of 100 ms, beside the rate of the cluster's blocks.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { writes } from '../fixes.ts'
+import { chainOf, heightOf, makesBlocks } from '../hosts/blocks.ts'
+import { editsUnit } from '../hosts/fixes/acts.ts'
+import { did, type Hosts, migrate, withHosts } from '../hosts/hosts.ts'
+import { machine } from './page.ts'
+
+const measuredMs = 20_000
+/** A round trip passes two cables twice. */
+const cablesPerTrip = 4
+
+async function rate(hosts: Hosts): Promise<string> {
+  const from = (await heightOf(hosts, 'node-1')) ?? Number.NaN
+  await sleep(measuredMs)
+  const times = (await chainOf(hosts, 'node-1', from))?.timesMs ?? []
+  return ((1_000 * (times.length - 1)) / (Math.max(...times) - Math.min(...times))).toFixed(1)
+}
+
+process.stdout.write(`${machine()}\n`)
+for (const tripMs of [0, 60])
+  await withHosts(
+    3,
+    async (hosts) => {
+      if (tripMs > 0) await hosts.far(tripMs / cablesPerTrip)
+      await editsUnit('node-1', 's/block_time 1s/block_time 100ms/')(hosts, '')
+      await did(hosts, 'node-1', 'systemctl restart ev-node')
+      await makesBlocks(hosts, 'node-1')
+      const before = await rate(hosts)
+      const checked = await hosts.evha('check', hosts.runbook, '--json')
+      await writes({ 'raft.waiveSlowerBlocks': 'the bench' })(hosts, '')
+      const { report, stderr } = await migrate(hosts, 'cutover', 'commit')
+      const said = (checked.stdout + stderr).match(/[\d.]+ a second (now|before)[^"\n]*/g)?.join('\n  ')
+      process.stdout.write(
+        `${tripMs} ms: check ends with ${checked.code}; ${report.outcome} with a gap of ${report.gapMs} ms; ${before} blocks a second, then ${await rate(hosts)}\n  ${said}\n`,
+      )
+    },
+    { evhaMs: 400_000 },
+  )
