@@ -82,6 +82,7 @@ async function measure(hosts: Hosts): Promise<void> {
   const showsMs = new Map<string, number[]>()
   try {
     await sleep(minuteMs / 2)
+    await sample(hosts, [hosts.runbook, ownSsh], minute())
     const before = await onHosts(hosts)
     await sleep(quietMs)
     const costs = (await onHosts(hosts)).map(
@@ -90,16 +91,16 @@ async function measure(hosts: Hosts): Promise<void> {
     )
     say(`one watcher costs each host, in five minutes: ${costs.join('; ')}`)
     await sample(hosts, [hosts.runbook, ownSsh], minute())
-    for (let round = 0; minute() < minutes; ) {
-      for (const [name, fault] of Object.entries(faults)) {
-        const host = hosts.names[round++ % hosts.names.length] ?? ''
+    for (let round = 0; minute() < minutes; round++) {
+      for (const [k, [name, fault]] of Object.entries(faults).entries()) {
+        const host = hosts.names[(round + k) % hosts.names.length] ?? ''
         await fault(hosts, host, false)
         const struckMs = Date.now()
         await first.shows(`evha_member_role{node="${host}",role="out"} 1`)
         showsMs.set(name, [...(showsMs.get(name) ?? []), Date.now() - struckMs])
         await sleep(minuteMs / 2)
         await fault(hosts, host, true)
-        for (const watcher of [first, second]) await watcher.shows('evha_members_voting 5')
+        for (const watcher of [first, second]) await watcher.shows('evha_members_voting 3')
         await sleep(minuteMs)
       }
       await sample(hosts, [hosts.runbook, ownSsh], minute())
@@ -112,4 +113,4 @@ async function measure(hosts: Hosts): Promise<void> {
 }
 
 say(machine())
-await withHosts(5, measure, { intake: '127.0.0.1:9090', evhaMs: (minutes + 20) * minuteMs })
+await withHosts(3, measure, { intake: '127.0.0.1:9090', evhaMs: (minutes + 20) * minuteMs })
