@@ -88,6 +88,18 @@ export function ownClientWords(words: readonly string[], own: OwnClient): string
   return [...kept, ...[...always].flat()]
 }
 
+/** Flags by which a client finds others, reports to them, or takes a port that a second one on the host would need. */
+const outward =
+  /^(--(trusted-peers|bootnodes|addr|port|nat|metrics.*|instance|ws(\..*)?|.*disc(overy|v[45]).*|ethstats|.*otlp.*|rpc.forwarder)|-d)$/
+
+/** The flags of a rehearsal's client. It has production's genesis, so it must find no client of production. */
+export const isolatedWords = (words: readonly string[], address: string, port: number): string[] => [
+  ...optionsIn(words).flatMap(({ name, words: written }) =>
+    outward.test(name || (written[0] ?? '')) ? [] : written,
+  ),
+  ...['--disable-discovery', '--nat', 'none', '--addr', address, networkFlags.port, String(port)],
+]
+
 function changesFor(options: readonly Option[], own: OwnClient) {
   const { address, isContained, eth, engine } = own
   const ip = (host: string) => (host === 'localhost' ? '127.0.0.1' : host)

@@ -32,7 +32,14 @@ test.each<[string, () => readonly string[], number, RegExp]>([
   ['nothing to clean', () => ['--clean'], 2, /no runbook is given/],
   ['a size that is none', () => [file('s.yaml', staging()), '--data', '40 apples'], 2, /size up to 16TiB/],
   ['no times', () => [file('s.yaml', staging()), '--times', '0'], 2, /whole number from 1 to 20/],
-  ['elsewhere', () => ['--on', 'mars'], 2, /Allowed choices are lab/],
+  ['a host without a runbook', () => ['--on', 'mars'], 2, /no runbook is given/],
+  ['a host that is none', () => [file('p.yaml', production), '--on', 'a@b@c'], 2, /not a host to log in to/],
+  [
+    'a host and the lab',
+    () => [file('p.yaml', production), '--on', 'a@b@c', '--on', 'lab'],
+    2,
+    /nor with lab/,
+  ],
 ])('%s is a usage error, and nothing is done', async (_what, args, code, says) => {
   const ended = await evha(['rehearse', ...args(), '--state-dir', dir])
   expect(ended.stderr).toMatch(says)

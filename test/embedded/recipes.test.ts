@@ -32,13 +32,8 @@ test('from a plan to a cluster that is upgraded, drilled and repaired', { tags: 
   withLab(3, async (lab) => {
     const types = typist(lab)
     await writes({ staging: false })(lab, '')
-    for (const line of [
-      'evha migrate RUNBOOK --waive-rehearsal NAME',
-      'evha migrate my-chain.yaml --waive-rehearsal YOUR_NAME',
-    ]) {
-      await types(line, 4)
-      expect((await lab.evha('abort')).code).toBe(5)
-    }
+    await types('evha migrate RUNBOOK --waive-rehearsal NAME', 4)
+    expect((await lab.evha('abort')).code).toBe(5)
     await types('evha plan RUNBOOK --out plan.json', 0)
     await types('evha migrate plan.json --waive-rehearsal NAME', 0, 'cutover', 'commit', 'finish')
     expect(await types('evha explain', 0)).toContain('the cluster produces')

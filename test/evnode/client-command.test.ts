@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { clientNeeds, ownClientWords } from '../../src/evnode/client-command.ts'
+import { clientNeeds, isolatedWords, ownClientWords } from '../../src/evnode/client-command.ts'
 
 const own = {
   dataDir: '/new/data',
@@ -53,4 +53,12 @@ test('a genesis is copied only when the flag names a file, and go-ethereum is no
     settingsFile: 'r.toml',
   })
   expect(clientNeeds(['--datadir', '/geth', '--authrpc.port', '8551'])).toBeNull()
+})
+
+test("a rehearsal's client finds no client of production", () => {
+  const words =
+    'node --chain g.json --trusted-peers e --bootnodes=e -d --enable-discv5-discovery --ws --metrics :9 --port 1 --http'
+  expect(isolatedWords(words.split(' '), '127.0.0.41', 30304).join(' ')).toBe(
+    'node --chain g.json --http --disable-discovery --nat none --addr 127.0.0.41 --port 30304',
+  )
 })

@@ -79,7 +79,7 @@ function nextLines(runbook: string, planned: string): string[] {
   const migrate = `evha migrate ${quote(planned)}`
   if (staging || rehearsal !== undefined) return [`continue with: ${migrate}`]
   return [
-    `rehearse it next: evha rehearse STAGING-RUNBOOK --production ${quote(runbook)}`,
+    `rehearse it next: evha rehearse ${quote(runbook)} --on USER@HOST`,
     `then continue with: ${migrate} --rehearsal DIGEST`,
   ]
 }

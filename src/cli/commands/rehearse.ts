@@ -1,10 +1,13 @@
+import { devNull } from 'node:os'
 import { type Command, InvalidArgumentError, Option } from 'commander'
+import { startDa } from '../../../lab/da/da.ts'
 import { usage } from '../../base/errors.ts'
 import { quote } from '../../base/quote.ts'
 import type { DriveOptions } from '../../run/api.ts'
-import { commandOn } from '../../run/drive/command-on.ts'
+import { commandOn, stateDirOption } from '../../run/drive/command-on.ts'
 import { keepRecord } from '../../run/rehearse/rehearsal-record.ts'
 import { rehearse, type Stage } from '../../run/rehearse/rehearse.ts'
+import { cleanCommand, cleanOn, withStageOn } from '../../run/rehearse/rehearse-on.ts'
 import { cleanStaging, stagingStage } from '../../run/rehearse/rehearse-staging.ts'
 import { loadRunbook } from '../../runbook/load.ts'
 import { Narrator } from '../../ui/narrator.ts'
@@ -21,7 +24,7 @@ import type { SharedOptions } from '../shared-options.ts'
 import { labStage } from './tools/lab-stage.ts'
 
 interface Options {
-  readonly on?: 'lab'
+  readonly on?: readonly string[]
   readonly production?: string
   readonly data?: number
   readonly times: number
@@ -34,19 +37,17 @@ interface Options {
 /** `evha rehearse [RUNBOOK]` */
 export function addRehearse(program: Command, act: Act): void {
   explain(program.command('rehearse'), 'try the migration and each way back on a throwaway chain', [
-    ['evha rehearse --on lab', 'on an embedded lab, with stand-in nodes'],
+    ['evha rehearse runbook.yaml --on root@spare', 'with your node, on a host that the chain does not use'],
+    ['evha rehearse runbook.yaml --on root@spare --data 40GiB', 'with files of the real size to copy'],
     ['evha rehearse staging.yaml --production runbook.yaml', 'on hosts marked `staging: true`'],
-    [
-      'evha rehearse staging.yaml --production runbook.yaml --data 40GiB',
-      'with files of the real size to copy',
-    ],
-    ['evha rehearse staging.yaml --clean', 'remove the files of an unfinished rehearsal'],
+    ['evha rehearse --on lab', 'on an embedded lab, with stand-in nodes'],
   ])
-    .argument(
-      '[runbook]',
-      'a runbook with `staging: true`; with --on lab the runbook whose number of nodes counts',
+    .argument('[runbook]', "with --on production's runbook; else one with `staging: true`")
+    .option(
+      '--on <where>',
+      'a staging host, [user@]host[:port][=ADDRESS]; repeat it for more. Or lab, the embedded one',
+      (value: string, before: readonly string[] = []) => [...before, value],
     )
-    .addOption(new Option('--on <where>', 'where: lab, the embedded one').choices(['lab']))
     .option(
       '--production <runbook>',
       'the production runbook; evha refuses to rehearse with its key, genesis or namespace',
@@ -58,7 +59,7 @@ export function addRehearse(program: Command, act: Act): void {
     .option('--keep', 'leave the throwaway chain running at the end', false)
     .option('--clean', 'only remove the files of an earlier rehearsal', false)
     .action((runbook: string | undefined, options: Options) =>
-      act((shared) => (options.clean ? clean(runbook, shared) : run(runbook, options, shared))),
+      act((shared) => (options.clean ? clean(runbook, options, shared) : run(runbook, options, shared))),
     )
 }
 
@@ -100,9 +101,10 @@ async function run(runbook: string | undefined, options: Options, shared: Shared
     stopSoon: interrupts.stopSoon,
   }
   try {
-    const stage = stageOf(runbook, options, shared, drive)
     const tell = (title: string) => talk(['', palette.strong(title)])
-    const record = await rehearse(stage, drive, options.times, tell)
+    const record = await withStage(runbook, options, drive, (stage) =>
+      rehearse(stage, drive, options.times, tell),
+    )
     const file = keepRecord(shared.stateDir, record)
     const ended = interrupts.exitCode()
     return {
@@ -111,8 +113,13 @@ async function run(runbook: string | undefined, options: Options, shared: Shared
       text: rehearsalText(record, paletteOf(wantsColour(stdout, env, shared.color))),
       last: [
         `kept: ${file}`,
+        ...(options.keep && hostsOf(options).length > 0
+          ? [
+              `the throwaway chain stays, without its DA; to remove it: ${cleanCommand(runbook ?? '', hostsOf(options))}`,
+            ]
+          : []),
         ...(record.ok
-          ? nextAfter(options, record.digest)
+          ? nextAfter(runbook, options, record.digest, shared)
           : nextAfterFailure(runbook, record.runs.at(-1), options, shared)),
       ],
     }
@@ -121,44 +128,52 @@ async function run(runbook: string | undefined, options: Options, shared: Shared
   }
 }
 
-function stageOf(
+const isOnLab = ({ on }: Options) => on?.every((where) => where === 'lab') === true
+const hostsOf = (options: Options) => (isOnLab(options) ? [] : (options.on ?? []))
+
+function withStage<T>(
   runbook: string | undefined,
   options: Options,
-  shared: SharedOptions,
-  drive: DriveOptions,
-): Stage {
-  if (options.on === 'lab')
-    return labStage({
-      stateDir: shared.stateDir,
-      fast: options.fast,
-      evm: options.evm,
-      like: runbook === undefined ? null : loadRunbook(runbook),
-    })
-  if (runbook === undefined)
-    throw usage(
-      'no runbook is given',
-      'evha rehearse --on lab; or evha rehearse STAGING-RUNBOOK --production RUNBOOK',
+  { stateDir, passphraseOf, stopNow, observer }: DriveOptions,
+  work: (stage: Stage) => Promise<T>,
+): Promise<T> {
+  const loaded = runbook === undefined ? null : loadRunbook(runbook)
+  if (isOnLab(options)) return work(labStage({ ...options, stateDir, like: loaded }))
+  if (loaded === null) throw usage('no runbook is given', 'evha rehearse RUNBOOK --on USER@HOST')
+  const { on, production, keep, data = 0 } = options
+  const tell = (text: string) => observer.progress(text)
+  const common = { stateDir, ballastBytes: data, keep, ask: passphraseOf, signal: stopNow, tell }
+  if (on === undefined)
+    return work(
+      stagingStage({
+        ...common,
+        runbook: loaded,
+        production: production === undefined ? null : loadRunbook(production),
+      }),
     )
-  return stagingStage({
-    runbook: loadRunbook(runbook),
-    production: options.production === undefined ? null : loadRunbook(options.production),
-    stateDir: shared.stateDir,
-    ballastBytes: options.data ?? 0,
-    keep: options.keep,
-    ask: drive.passphraseOf,
-    signal: drive.stopNow,
-    tell: (text) => drive.observer.progress(text),
-  })
+  if (production !== undefined || on.includes('lab') || (keep && options.times > 1))
+    throw usage(
+      'hosts in --on go neither with --production, nor with lab, nor with both --keep and --times',
+      'evha rehearse RUNBOOK --on USER@HOST',
+    )
+  const da = { host: '127.0.0.1', port: 0, blockTimeMs: 1_000, logFile: devNull }
+  return withStageOn({ ...common, production: loaded, on, startDa: () => startDa(da) }, work)
 }
 
-function nextAfter({ on, production }: Options, digest: string): string[] {
-  if (on === 'lab')
+function nextAfter(
+  runbook: string | undefined,
+  options: Options,
+  digest: string,
+  shared: SharedOptions,
+): string[] {
+  if (isOnLab(options))
     return [
       'this does not count for production, because the lab has other nodes; rehearse on staging hosts for that',
     ]
+  const production = (options.on === undefined ? options.production : runbook) ?? 'RUNBOOK'
   return [
     'migrate with it:',
-    `  evha migrate ${quote(production ?? 'RUNBOOK')} --rehearsal ${digest.slice(0, 16)}`,
+    `  evha migrate ${quote(production)} --rehearsal ${digest.slice(0, 16)}${stateDirOption(shared.stateDir)}`,
   ]
 }
 
@@ -169,7 +184,7 @@ function nextAfterFailure(
   shared: SharedOptions,
 ): string[] {
   const why = run === undefined ? [] : ['what happened:', `  ${commandOn('report', run, shared.stateDir)}`]
-  if (on === 'lab' || runbook === undefined) return why
+  if (on !== undefined || runbook === undefined) return why
   return [
     ...why,
     'the hosts stay as they are, so that you can look; to end the run and clean up:',
@@ -182,13 +197,14 @@ function nextAfterFailure(
   ]
 }
 
-async function clean(runbook: string | undefined, shared: SharedOptions): Promise<Result> {
+async function clean(runbook: string | undefined, options: Options, shared: SharedOptions): Promise<Result> {
   if (runbook === undefined) throw usage('no runbook is given', 'evha rehearse STAGING-RUNBOOK --clean')
   const { stderr, stdin, env } = process
   const closing = new AbortController().signal
-  const cleaned = await cleanStaging(
-    loadRunbook(runbook),
-    terminalPassphrase({ ...shared, stdin, stderr, env, closing }),
-  )
+  const ask = terminalPassphrase({ ...shared, stdin, stderr, env, closing })
+  const [loaded, on] = [loadRunbook(runbook), hostsOf(options)]
+  const cleaned = await (on.length === 0
+    ? cleanStaging(loaded, ask)
+    : cleanOn({ production: loaded, on, ask }))
   return { exitCode: 0, json: jsonOf('cleaned', { cleaned }), text: `removed on ${cleaned.join(', ')}\n` }
 }

@@ -23,7 +23,7 @@ import { installInOrder } from '../../host/files/install-file.ts'
 import { type MemberFacts, passphraseFileOf } from '../../host/service-user.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { runOk } from '../../step/run-command.ts'
-import { fact, type Host, type StepContext } from '../../step/step.ts'
+import { type CommonContext, fact, type Host, type StepContext } from '../../step/step.ts'
 
 /** Installs what the member's container needs on a peer: the source's image, the launcher and a compose file. */
 export async function installContainer(
@@ -68,7 +68,7 @@ export async function kmsFilesOf(context: StepContext<MemberFacts>, unit: Unit):
 }
 
 /** The image that the source's container has. */
-async function imageOf(context: StepContext<MemberFacts>, source: Host): Promise<PinnedImage & ImageProgram> {
+export async function imageOf(context: CommonContext, source: Host): Promise<PinnedImage & ImageProgram> {
   const about = reads('see which image the node runs', [source.spec.binary, launcherVerbs.about])
   const [id = '', name = '', program = ''] = (await runOk(context, source, about)).trim().split(' ')
   return { ...(await pinnedImage(context, source, id, name)), program }

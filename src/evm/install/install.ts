@@ -36,10 +36,18 @@ const restartsMax = 3
 export async function installClient(context: Context, from: Host, host: Host, unit: Unit): Promise<void> {
   const flags = executionClientOf(nodeCommand(unit))
   const plan = flags === null ? null : await planClient(context, { from, host }, flags)
-  if (plan === null) return
+  if (plan !== null) await installPlanned(context, plan)
+}
+
+/** `runs` says how the new client runs, where that differs from the one that is copied. */
+export async function installPlanned(
+  context: Context,
+  given: ClientPlan,
+  runs = given.running.runs,
+): Promise<void> {
+  const { from, host, running, files, dataDir } = given
+  const plan = { ...given, running: { ...running, runs } }
   const { spec } = host
-  const { running, files, dataDir } = plan
-  const { runs } = running
   context.tell(`${spec.name}: installing the execution client as ${plan.unit}`)
   await runOk(context, host, prepareHost(context, plan))
   const image = runs.kind === 'host' ? null : await pinnedImage(context, from, runs.imageId, runs.image)

@@ -28,7 +28,7 @@ export const unfinishedBeside = (stateDir: string, { chain, run }: RunName): Unf
     files.chain === chain && files.run !== run ? (unfinished(files) ?? []) : [],
   )
 
-function unfinished(files: RunFiles): Unfinished | null {
+export function unfinished(files: RunFiles): Unfinished | null {
   if (putAwayMark(files) !== null) return null
   try {
     const run = readRun(files)

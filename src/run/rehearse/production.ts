@@ -33,11 +33,7 @@ export async function productionOf(
   runbook: LoadedRunbook,
   ask: PassphraseOf | undefined,
 ): Promise<Production> {
-  if (runbook.staging)
-    throw usage(
-      `${runbook.path} says staging: true, so it is not a production runbook`,
-      'give the runbook of the production chain',
-    )
+  refuseStaging(runbook)
   return withoutRun(runbook, { ask }, async (given) => {
     const files = await readSourceFiles(given, given.source)
     const config = effectiveConfig(files)
@@ -63,4 +59,12 @@ export function refuseProductions(staging: Identity, production: Identity): void
     `evha refuses this rehearsal: ${[first, ...rest].join('; ')}`,
     'write another chain id and another da.namespace into the staging runbook, and let evha make the key',
   )
+}
+
+export function refuseStaging(runbook: LoadedRunbook): void {
+  if (runbook.staging)
+    throw usage(
+      `${runbook.path} says staging: true, so it is not a production runbook`,
+      'give the runbook of the production chain',
+    )
 }

@@ -91,7 +91,7 @@ export function listRecords(stateDir: string): RehearsalRecord[] {
 
 /** The newest good record with that digest, or with its first digits, at least twelve. Throws EvhaError 'blocked'. */
 export function findRecord(stateDir: string, wanted: string): RehearsalRecord {
-  const again = 'evha rehearse STAGING-RUNBOOK --production RUNBOOK makes one'
+  const again = 'evha rehearse RUNBOOK --on USER@HOST makes one'
   const fitting = listRecords(stateDir).filter(
     ({ digest }) => wanted.length >= 12 && digest.startsWith(wanted),
   )

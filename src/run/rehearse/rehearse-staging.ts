@@ -3,14 +3,18 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Command, changes, script } from '../../base/command.ts'
 import { blocked, usage } from '../../base/errors.ts'
+import { quote } from '../../base/quote.ts'
 import { ownDaSettings } from '../../chain/da/route.ts'
 import { heightOf } from '../../chain/head.ts'
 import { defaultP2pPort, mergeConfig } from '../../evnode/config/config.ts'
 import { plainSettings, type Settings, singleConfig, singleUnit } from '../../evnode/config/throwaway.ts'
 import { namespaceHexOf } from '../../evnode/da-namespace.ts'
 import { drivesClient } from '../../evnode/execution.ts'
+import { withoutRaftWord } from '../../evnode/unit/full-node.ts'
+import { killsClientLast } from '../../host/container/contained.ts'
+import { launcherVerbs } from '../../host/container/launcher.ts'
 import { readSecretFile } from '../../host/files/files.ts'
-import { enableUnit, reloadUnits, startUnit } from '../../host/systemd/systemd.ts'
+import { enableUnit, lastLogOf, reloadUnits, startUnit } from '../../host/systemd/systemd.ts'
 import { configPath, unitPath } from '../../host/systemd/unit-files.ts'
 import { makePrivateDirectory } from '../../journal/private-directory.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
@@ -62,6 +66,7 @@ export function stagingStage(wishes: StagingOptions): Stage {
   refuseNotStaging(runbook)
   return {
     on: 'staging',
+    staysAfterFailure: true,
     up: () => installChain(wishes),
     down: async () => {
       if (wishes.keep) return
@@ -93,7 +98,8 @@ async function takeAway(context: StepContext): Promise<void> {
   await runOk(context, source, removeInstalled(source.spec, runbook.chain))
 }
 
-async function installChain(wishes: StagingOptions): Promise<string> {
+/** Starts the throwaway sequencer; returns the path of its runbook. */
+export async function installChain(wishes: StagingOptions): Promise<string> {
   const { runbook, production, tell, ask } = wishes
   const known = production === null ? null : await productionOf(production, ask)
   const place = placeOf(wishes, known)
@@ -122,15 +128,9 @@ async function installChain(wishes: StagingOptions): Promise<string> {
       ...(await ownDaSettings(context, source)),
     })
     await runOk(context, source, overwrite('write its evnode.yaml', configPath(source.spec), text))
-    await runOk(
-      context,
-      source,
-      overwrite(
-        'install its unit',
-        unitPath(source.spec),
-        singleUnit({ ...place, ...(execution === null ? {} : { execution }) }, user),
-      ),
-    )
+    const unit = singleUnit({ ...place, ...(execution === null ? {} : { execution }) }, user)
+    const held = source.spec.runs === 'compose' ? inContainer(unit, source.spec) : unit
+    await runOk(context, source, overwrite('install its unit', unitPath(source.spec), held))
     if (wishes.ballastBytes > 0) {
       tell(`writing ${wishes.ballastBytes} bytes to copy; no node opens them`)
       await runOk(context, source, installBallast(source.spec, wishes.ballastBytes, user))
@@ -151,6 +151,13 @@ async function installChain(wishes: StagingOptions): Promise<string> {
   })
 }
 
+/** The launcher runs such a sequencer in a container like a member's. */
+const inContainer = (unit: string, { binary }: NodeSpec) =>
+  unit.replace(
+    '\nRestart=',
+    () => ` ${withoutRaftWord}\nExecStopPost=${binary} ${launcherVerbs.end}\n${killsClientLast}\nRestart=`,
+  )
+
 /** Production's unit decides; without production, the staging runbook. */
 const hasClients = (spec: NodeSpec, known: Production | null) =>
   known === null ? drivesClient(spec) : known.client !== null
@@ -164,7 +171,7 @@ async function seeBlocks(context: StepContext, wanted: number, { blockTimeMs }: 
   })
   if (height !== null) return
   throw blocked(
-    `${source.spec.name}: the throwaway chain made no ${wanted} blocks within ${Math.round(timeoutMs / 1_000)} s`,
+    `${source.spec.name}: the throwaway chain made no ${wanted} blocks within ${Math.round(timeoutMs / 1_000)} s; its log ends: ${await runOk(context, source, lastLogOf(source.spec.unit, 5))}`,
     `on ${source.spec.name}: journalctl -u ${source.spec.unit}; then evha rehearse ${runbook.path} --clean`,
   )
 }
@@ -225,7 +232,7 @@ function refuseNotStaging(runbook: LoadedRunbook): void {
   if (runbook.staging) return
   throw usage(
     `${runbook.path} does not say staging: true, so a rehearsal does not touch its hosts`,
-    'write staging: true only if the hosts carry nothing of value; --on lab rehearses without hosts',
+    `name a spare host: evha rehearse ${quote(runbook.path)} --on USER@HOST`,
   )
 }
 

@@ -2,8 +2,10 @@ import { randomBytes } from 'node:crypto'
 import { EvhaError, failureOf } from '../../base/errors.ts'
 import type { Gate, WindowPart } from '../../base/names.ts'
 import type { Failover } from '../../cluster/failover.ts'
+import { whoDrives } from '../../host/who.ts'
+import { markPutAway } from '../../journal/put-away.ts'
 import type { JournalRecord } from '../../journal/record.ts'
-import { findRun } from '../../journal/runs.ts'
+import { findRun, listRuns } from '../../journal/runs.ts'
 import { viewOf } from '../../machine/decider.ts'
 import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
 import type { MigrationFacts, MigrationSteps } from '../../steps/migrate/facts.ts'
@@ -12,6 +14,7 @@ import { steps as realSteps } from '../../steps/migrate/steps.ts'
 import type { DriveOptions, RunEnd } from '../api.ts'
 import { realClock } from '../clock.ts'
 import { resumeRun, rollbackRun, startRun } from '../drive/drive.ts'
+import { unfinished } from '../drive/other-runs.ts'
 import { readRun, snapshotOf, windowDeadline } from '../drive/rebuild.ts'
 import { ofNoRun, stepContext } from '../drive/step-context.ts'
 import { graphHash } from '../graph-hash.ts'
@@ -26,6 +29,8 @@ import { subjectOf } from './subject.ts'
 /** The place of a rehearsal. */
 export interface Stage {
   readonly on: 'lab' | 'staging'
+  /** The hosts of a staging runbook stay for the operator to inspect. */
+  readonly staysAfterFailure: boolean
   /** Starts a throwaway chain; returns the runbook for it. */
   up(): Promise<string>
   /** Removes everything that `up` made. */
@@ -74,11 +79,21 @@ export async function rehearse(
       await stage.down()
     } catch (thrown) {
       failure = failureOf(thrown).message
-      // An operator's hosts stay as they are for a look; a lab belongs to the rehearsal alone.
-      if (stage.on === 'lab') await stage.down()
+      if (stage.staysAfterFailure) break
+      await stage.down().catch((again: unknown) => {
+        failure += `; ${failureOf(again).message}`
+      })
+      putAway(one.chain, options.stateDir)
     }
   }
   return recordOf(stage.on, seen, failure)
+}
+
+/** `evha status` and `evha abort` would take an unfinished run of a chain that is gone for the one that matters. */
+function putAway(chain: string, stateDir: string): void {
+  const mark = { at: new Date(realClock.now()).toISOString(), by: whoDrives() }
+  for (const files of listRuns(stateDir))
+    if (files.chain === chain && unfinished(files) !== null) markPutAway(files, mark)
 }
 
 const nothingSeen = (): RehearsalMeasurements => ({

@@ -31,7 +31,7 @@ export function rehearsedFor(
   if (digest === undefined)
     throw blocked(
       `the migration of ${runbook.chain} needs a rehearsal`,
-      `evha rehearse STAGING-RUNBOOK --production ${runbook.path}, then give its digest: --rehearsal DIGEST; or migrate without a rehearsal, on your responsibility: --waive-rehearsal NAME`,
+      `evha rehearse ${runbook.path} --on USER@HOST, then give its digest: --rehearsal DIGEST; or migrate without a rehearsal, on your responsibility: --waive-rehearsal NAME`,
     )
   const record = findRecord(stateDir, digest)
   return { digest: record.digest, record: record.id, subject: record.subject }
@@ -83,6 +83,6 @@ function refuseOther(was: Subject, is: Subject, path: string): void {
   if (others.length === 0) return
   throw blocked(
     `the rehearsal was for another migration: ${others.map((key) => words[key]).join(', ')} ${others.length === 1 ? 'differs' : 'differ'}`,
-    `rehearse this one: evha rehearse STAGING-RUNBOOK --production ${path}; or --waive-rehearsal NAME`,
+    `rehearse this one: evha rehearse ${path} --on USER@HOST; or --waive-rehearsal NAME`,
   )
 }

@@ -24,6 +24,7 @@ export function labStage({ stateDir, fast, evm, like }: LabRehearsalOptions): St
   const nodes = (like?.nodes.length ?? 5) as 3 | 5 | 7
   return {
     on: 'lab',
+    staysAfterFailure: false,
     up: async () => {
       await labDown(own)
       // Its runs are listed beside those of real chains, so its name must differ from theirs.

@@ -1,0 +1,19 @@
+#!/bin/sh
+# Prints an id for each connection to $port, and joins it with the connection to $inlet that begins with that id.
+# The side that closes first ends both. Ends with stdin.
+set -eu
+dir=$1 port=$2 inlet=$3
+mkdir -m 700 "$dir"
+cd "$dir"
+accept() {
+  SYSTEMD_LOG_LEVEL=err exec systemd-socket-activate --accept --inetd --listen "127.0.0.1:$1" /bin/sh -c "exec 3<&0; $2" 2>&1
+}
+accept "$inlet" 'read -r id; case $id in "" | *[!0-9]*) exit ;; esac; [ -p "$id.up" ] || exit
+cat <&3 > "$id.down" & cat "$id.up"; kill $!' &
+first=$!
+accept "$port" 'mkfifo $$.up $$.down; echo $$ >&2
+cat <&3 > $$.up & cat $$.down; kill $!; rm $$.up $$.down' &
+cat > /dev/null
+kill "$first" "$!"
+# A connection that nobody has joined still waits at its pipes.
+for pipe in *.up *.down; do [ ! -p "$pipe" ] || : <> "$pipe"; done

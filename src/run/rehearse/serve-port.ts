@@ -1,0 +1,45 @@
+import { connect } from 'node:net'
+import { createInterface } from 'node:readline'
+import { pipeline } from 'node:stream/promises'
+import { changes, sh } from '../../base/command.ts'
+import type { Remote } from '../../remote/remote.ts'
+
+/** Longer than a rehearsal with the largest `--data`. */
+const timeoutMs = 48 * 3_600_000
+const host = '127.0.0.1'
+
+/**
+ * Makes the workstation's port `local` answer at `port` on a host's loopback, until the result is called. Many an sshd
+ * forwards only towards its host, so evha fetches each connection through `inlet`.
+ */
+export async function servePort(
+  remote: Remote,
+  local: number,
+  { dir, port, inlet }: { readonly dir: string; readonly port: number; readonly inlet: number },
+): Promise<() => Promise<void>> {
+  const { stdin, stdout, done } = await remote.stream(
+    changes('serve the throwaway DA', sh('serve-port.sh', { dir, port, inlet }), { timeoutMs }),
+  )
+  const open = new Set<() => void>()
+  const join = async (id: string) => {
+    const far = await remote.tunnel({ host, port: inlet })
+    const near = connect({ host, port: local })
+    const close = () => {
+      open.delete(close)
+      near.destroy()
+      far.destroy().resume()
+    }
+    open.add(close)
+    far.write(`${id}\n`)
+    await Promise.race([pipeline(far, near), pipeline(near, far)]).finally(close)
+  }
+  createInterface(stdout).on('line', (id) => {
+    // The node connects again, as to any DA.
+    if (/^\d+$/.test(id)) join(id).catch(() => undefined)
+  })
+  return async () => {
+    stdin.end()
+    for (const close of open) close()
+    await done.catch(() => undefined)
+  }
+}

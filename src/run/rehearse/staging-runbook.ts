@@ -1,0 +1,82 @@
+import { posix } from 'node:path'
+import { stringify } from 'yaml'
+import { away } from '../../evm/warm-up/place.ts'
+import { defaultP2pPort } from '../../evnode/config/config.ts'
+import { usualNetwork } from '../../evnode/reth-network.ts'
+import { defaults } from '../../runbook/defaults.ts'
+import type { LoadedRunbook } from '../../runbook/load.ts'
+import type { SshLogin } from '../../runbook/ssh-login.ts'
+import { stageName, stageRoot, stageUser } from '../../steps/migrate/rehearse/stage-host.ts'
+
+export interface StagingHost {
+  readonly ssh: SshLogin
+  /** For the other staging hosts. */
+  readonly address: string
+  readonly busy: readonly number[]
+}
+
+/**
+ * A staging runbook like `production`, with its nodes dealt to the hosts in turn. It has none of production's hooks,
+ * proxies, full nodes and ways to DA. Ports are production's where they are free, because a firewall may know those.
+ */
+export function stagingRunbook(
+  production: LoadedRunbook,
+  hosts: readonly StagingHost[],
+  { chain, isContained, hasClients }: { chain: string; isContained: boolean; hasClients: boolean },
+) {
+  const taken = hosts.map(({ busy }) => new Set(busy))
+  const da = { port: takePort(taken, 7980), inlet: takePort(taken, 7980) }
+  const { source, raft, copy, window } = production
+  const placed = production.nodes.map((_node, k) => {
+    const at = k % hosts.length
+    const port = (usual: number) => takePort(taken.slice(at, at + 1), usual)
+    const [name, dir] = [`${stageName}-${k + 1}`, `${stageRoot}/${k + 1}`]
+    const execution = {
+      ethUrl: `http://127.0.0.1:${port(8545)}`,
+      engineUrl: `http://127.0.0.1:${port(8551)}`,
+      jwtSecretFile: `${dir}/etc/jwt.hex`,
+      unit: `${name}-client.service`,
+    }
+    const node = {
+      name: `stage-${k + 1}`,
+      ssh: hosts[at]?.ssh,
+      address: hosts.length === 1 ? `127.0.0.${41 + k}` : hosts[at]?.address,
+      binary: `/opt/${name}/${posix.basename(source.binary)}`,
+      home: `${dir}/home`,
+      unit: `${name}.service`,
+      passphraseFile: `${dir}/etc/passphrase`,
+      rpc: `127.0.0.1:${port(defaults.rpc.port)}`,
+      raftPort: port(raft.port),
+      p2pPort: port(source.p2pPort ?? defaultP2pPort),
+      paths: { evha: `${dir}/evha`, run: `/run/${name}` },
+      ...(hasClients ? { execution } : {}),
+    }
+    return { node, clientPort: port(usualNetwork.port) }
+  })
+  const written = {
+    version: 1,
+    chain,
+    staging: true,
+    node: { db: source.db, ...(isContained ? { runs: 'compose' } : { user: stageUser }) },
+    nodes: placed.map(({ node }) => node),
+    // The pace of these hosts says nothing of production's.
+    raft: { timing: raft.timing, waiveSlowerBlocks: 'a rehearsal' },
+    da: { address: `http://127.0.0.1:${da.port}` },
+    copy: { ...copy, binary: true },
+    window,
+  }
+  return {
+    text: stringify(written, { aliasDuplicateObjects: false }),
+    da,
+    /** The P2P port of each node's execution client. */
+    clientPorts: placed.map(({ clientPort }) => clientPort),
+  }
+}
+
+/** The first port from `usual` on that is free on these hosts, as is its twin for the full node of a warm-up. */
+function takePort(taken: readonly Set<number>[], usual: number): number {
+  let port = usual
+  while (taken.some((ports) => ports.has(port) || ports.has(away(port)))) port += 1
+  for (const ports of taken) ports.add(port).add(away(port))
+  return port
+}

@@ -1,0 +1,92 @@
+import { reads, script } from '../../../base/command.ts'
+import { blocked } from '../../../base/errors.ts'
+import { imageOf } from '../../../cluster/member/install-container.ts'
+import { clientOn } from '../../../evm/execution.ts'
+import { installPlanned } from '../../../evm/install/install.ts'
+import { planClient } from '../../../evm/install/plan.ts'
+import { runningClient } from '../../../evm/install/running-client.ts'
+import { isolatedWords } from '../../../evnode/client-command.ts'
+import { executionClientOf } from '../../../evnode/execution.ts'
+import { nodeCommand } from '../../../evnode/unit/node-command.ts'
+import { composeFile, containerDir } from '../../../host/container/compose-file.ts'
+import { holdsContainer } from '../../../host/container/contained.ts'
+import { bringImage, pinnedImage } from '../../../host/container/image.ts'
+import { containerFiles, launcherText } from '../../../host/container/launcher.ts'
+import { installInOrder } from '../../../host/files/install-file.ts'
+import { installBinary } from '../../../host/install-identity.ts'
+import { readNodeFiles } from '../../../host/systemd/started-node.ts'
+import { runOk } from '../../../step/run-command.ts'
+import type { Host, StepContext } from '../../../step/step.ts'
+import { stageUser } from './stage-host.ts'
+
+/** What production's sequencer runs. */
+export async function programsOf(production: StepContext) {
+  const { source } = production
+  const { unit } = await readNodeFiles(production, source)
+  const client = executionClientOf(nodeCommand(unit))
+  const running = client && (await runningClient(production, source, clientOn(source, client)))
+  if (client !== null && running === null) throw noClient(source)
+  const image = holdsContainer(unit) ? await imageOf(production, source) : null
+  const ofClient =
+    running?.runs.kind === 'container'
+      ? await pinnedImage(production, source, running.runs.imageId, running.runs.image)
+      : null
+  const digest = script('. program-bytes.sh\nprogram_digest "$1"', source.spec.binary)
+  return {
+    client,
+    image,
+    images: [image, ofClient].flatMap((one) => one?.image ?? []),
+    binarySha256: await runOk(
+      production,
+      source,
+      reads('identify the binary', digest, { timeoutMs: 120_000 }),
+    ),
+  }
+}
+
+export type Programs = Awaited<ReturnType<typeof programsOf>>
+
+/** Gives the stage's sequencer the node of `from`, and each staging node its execution client. The migration brings the rest. */
+export async function installPrograms(
+  stage: StepContext,
+  from: Host,
+  { client, image, binarySha256 }: Programs,
+  clientPorts: readonly number[],
+): Promise<void> {
+  const { source } = stage
+  const { spec } = source
+  const context = { ...stage, source: from, facts: { check: { user: '', passphraseFile: '', binarySha256 } } }
+  if (image === null) await installBinary(context, source)
+  else {
+    await bringImage(stage, from, source, image)
+    // Production's variables and its way of logging may hold credentials.
+    const compose = composeFile(image, spec, [spec.passphraseFile ?? spec.home], {})
+    await installInOrder(stage, source, [
+      { path: spec.binary, text: launcherText(), mode: 0o755, owner: '' },
+      { path: containerFiles(containerDir(spec)).compose, text: compose, mode: 0o644, owner: '' },
+    ])
+  }
+  if (client === null) return
+  for (const [k, host] of stage.nodes.entries()) {
+    const plan = await planClient(stage, { from, host }, client)
+    if (plan === null) throw noClient(from)
+    const { runs, words } = plan.running
+    const running = {
+      ...plan.running,
+      words: isolatedWords(words, host.spec.address, clientPorts[k] ?? 0),
+      // It names production's clients as trusted peers.
+      settingsFile: '',
+    }
+    await installPlanned(
+      context,
+      { ...plan, running },
+      runs.kind === 'host' ? { ...runs, user: stageUser } : runs,
+    )
+  }
+}
+
+const noClient = ({ spec }: Host) =>
+  blocked(
+    `${spec.name}: evha can copy only an ev-reth that runs on the sequencer's host`,
+    'start empty clients yourself, and name them in a staging runbook: docs/migrate.md#4-rehearse',
+  )

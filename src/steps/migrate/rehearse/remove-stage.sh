@@ -1,0 +1,22 @@
+#!/bin/sh
+# Removes all that `rehearse --on` has installed. It goes by the names, so it also works after a killed rehearsal.
+set -eu
+root=$1 name=$2 units=$3
+. end-guard.sh
+[ -e "$root/images-before" ] || exit 0
+# A dead-man switch would start a node again.
+for pattern in "evha-dead-man-$name-*" "evha-warm-up-$name-*" "$name-*"; do systemctl stop "$pattern"; done
+for k in 1 2 3 4 5 6 7; do
+  rm -rf -- "$units/$name-$k.service.d/"*.conf
+  end_guard "$units/evha-guard-$name-$k.service" ''
+done
+find "$units" /run/systemd/system -maxdepth 2 -name "*$name-[1-7][.-]*" -prune -exec rm -rf -- {} +
+systemctl daemon-reload
+systemctl reset-failed "*$name-*"
+if timeout 10 docker info >/dev/null 2>&1; then
+  docker ps --all --quiet --filter "name=^/?$name-[1-7]-" | xargs -r docker rm --force --volumes >/dev/null
+  docker images --format '{{.Repository}}:{{.Tag}}' | grep -F -x -f "$root/images" | grep -v -F -x -f "$root/images-before" |
+    xargs -r docker rmi >/dev/null
+fi
+rm -rf -- "/opt/$name-"[1-7] "/run/$name-"[1-7] "/run/$name-"[1-7].* "${root:?}/"[1-7]
+rm -rf -- "$root"
