@@ -59,6 +59,7 @@ export function stagingRunbook(
     staging: true,
     node: { db: source.db, ...(isContained ? { runs: 'compose' } : { user: stageUser }) },
     nodes: placed.map(({ node }) => node),
+    source: 'stage-1',
     // The pace of these hosts says nothing of production's.
     raft: { timing: raft.timing, waiveSlowerBlocks: 'a rehearsal' },
     da: { address: `http://127.0.0.1:${da.port}` },
