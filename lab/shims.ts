@@ -30,6 +30,8 @@ export function writeShims(
   const node = quote(process.execPath)
   for (const command of asked) write(command, shimBody(command))
   for (const command of harmless) write(command, 'exit 0')
+  // The real one would reboot this machine, or cut it off.
+  write('systemd-run', 'echo "a host of the lab can neither reboot nor lose its network" >&2; exit 1')
   // All hosts of a lab have this machine's clock.
   write('timedatectl', 'echo yes')
   write('sudo', 'while [ "$1" = -n ] || [ "$1" = -- ]; do shift; done\nexec "$@"')

@@ -13,6 +13,7 @@ export async function systemctl(host: Host, argv: readonly string[]): Promise<An
   const options = argv.filter((word) => word.startsWith('-'))
   const [verb = options[0] ?? '', ...rest] = argv.filter((word) => !word.startsWith('-'))
   if (verb === '--version') return ok('systemd 252 (the lab)\n')
+  if (verb === 'reboot') return fails(1, 'A host of the lab cannot reboot.\n')
   if (verb === 'daemon-reload') {
     host.reload()
     return ok()
