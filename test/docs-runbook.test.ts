@@ -48,11 +48,14 @@ const rows: Readonly<Record<string, readonly [meaning: string, absent?: string |
     '`auto` measures the round trips; or `heartbeatMs`, `electionMs`, `leaseMs` and `sendMs`',
     defaults.raft.timing,
   ],
+  'raft.waiveSlowerBlocks': ['your name, to accept [fewer blocks](users.md#the-pace-of-blocks)'],
   'p2p.port': ['the P2P port of new nodes', asSource],
   'p2p.fullNodes': ['multiaddresses of full nodes to which the members connect'],
   'traffic.port': ['where the application takes [transactions](users.md)'],
   'traffic.listen': ['where the proxies listen: a port, or `host:port`', '`traffic.port`'],
-  'traffic.proxies': ["hosts for HAProxy: `name`, and `ssh` and `paths` unless it is a node's host"],
+  'traffic.proxies': [
+    "hosts for HAProxy: `name`, and `ssh` and `paths` unless it is a node's host; `retired: true` [removes one](operate.md#chores)",
+  ],
   'traffic.fullNodes': [
     'hosts whose execution clients join [the pool](evm.md#one-pool): `name`, `ssh`, `address`, `execution`',
   ],

@@ -234,3 +234,6 @@ export const yaml = (text: string) => stringify(text, { lineWidth: 0, blockQuote
 
 /** For a comment, because text from a host may contain a line break. */
 const note = (text: string) => text.replaceAll(/\p{Cc}/gu, ' ')
+
+/** A runbook without comments. */
+export const plainRunbookText = (keys: object): string => stringify(keys, { aliasDuplicateObjects: false })

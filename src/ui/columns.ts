@@ -34,7 +34,7 @@ const verbs =
   'init|attach|check|plan|rehearse|migrate|rollback|bootstrap|watch|restart|drill|repair|replace|recover|status|explain|resume|pause|abort|adopt|lock|put-away|report'
 /** A command stands between backticks, or begins a clause and lasts to its end. */
 const commands = new RegExp(
-  `\`[^\`]+\`|\\(umask .*\\)|(?<=^ *|[:;] +)(?:(?:${programs}) |evha (?:${verbs})\\b).*?(?=[;,.] |$)`,
+  `\`[^\`]+\`|\\(umask .*\\)|(?<=^ *|[:;] +)(?:(?:${programs}) |evha (?:${verbs})\\b(?!(?: release)?:)).*?(?=[;,.] |$)`,
   'g',
 )
 

@@ -126,7 +126,8 @@ hostsTest(
         ])
         const endedBy = async (signal: NodeJS.Signals, path: string) => {
           const started = hosts.start(...onSpare(hosts))
-          await until(path, async () => hosts.file('da', path))
+          const early = started.ended.then(({ stdout, stderr }) => stdout + stderr)
+          expect(await Promise.race([early, until(path, async () => hosts.file('da', path) && '')])).toBe('')
           started.kill(signal)
           return started.ended
         }

@@ -14,7 +14,7 @@ const wrong: readonly (readonly [name: string, text: string, message: string, hi
   [
     'a key that is near to none',
     runbookText({ more: 'raft:\n  port: 5001\n  quorumSizeMinimum: 3' }),
-    'chain.yaml:19: unknown key `quorumSizeMinimum` in raft: known are port, dir, timing',
+    'chain.yaml:19: unknown key `quorumSizeMinimum` in raft: known are port, dir, timing, waiveSlowerBlocks',
     'take `quorumSizeMinimum` out',
   ],
   [

@@ -47,8 +47,8 @@ node-2
           why   Raft needs it
           fix   ss -ltnp | grep 5001
   notes   no ping [no-ntp]
-          why  round trips are not measured
-          fix  none
+          why   round trips are not measured
+          fix   none
 
 node-3
   warns   slow disk [disk-fills]

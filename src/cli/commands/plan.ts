@@ -19,7 +19,7 @@ export function addPlan(program: Command, act: Act): void {
   explain(program.command('plan'), 'dry run: show what a migration would do, and change nothing', [
     ['evha plan runbook.yaml', 'checks every host, and describes the migration'],
     ['evha plan runbook.yaml --commands', 'the same with all details and every command'],
-    ['evha plan runbook.yaml --out plan.json', 'save it; evha migrate plan.json follows it exactly'],
+    ['evha plan runbook.yaml --out plan.json', 'save it; `evha migrate plan.json` follows it exactly'],
   ])
     .argument('<runbook>', 'the runbook file')
     .option('--out <file>', 'save the plan, with a digest')

@@ -1,12 +1,15 @@
 import { posix } from 'node:path'
-import { stringify } from 'yaml'
 import { away } from '../../evm/warm-up/place.ts'
 import { defaultP2pPort } from '../../evnode/config/config.ts'
 import { usualNetwork } from '../../evnode/reth-network.ts'
 import { defaults } from '../../runbook/defaults.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { SshLogin } from '../../runbook/ssh-login.ts'
+import { plainRunbookText } from '../../runbook/write.ts'
 import { stageName, stageRoot, stageUser } from '../../steps/migrate/rehearse/stage-host.ts'
+
+/** Any free port would do. */
+const daPortsFrom = 9980
 
 export interface StagingHost {
   readonly ssh: SshLogin
@@ -25,7 +28,7 @@ export function stagingRunbook(
   { chain, isContained, hasClients }: { chain: string; isContained: boolean; hasClients: boolean },
 ) {
   const taken = hosts.map(({ busy }) => new Set(busy))
-  const da = { port: takePort(taken, 7980), inlet: takePort(taken, 7980) }
+  const da = { port: takePort(taken, daPortsFrom), inlet: takePort(taken, daPortsFrom) }
   const { source, raft, copy, window } = production
   const placed = production.nodes.map((_node, k) => {
     const at = k % hosts.length
@@ -67,7 +70,7 @@ export function stagingRunbook(
     window,
   }
   return {
-    text: stringify(written, { aliasDuplicateObjects: false }),
+    text: plainRunbookText(written),
     da,
     /** The P2P port of each node's execution client. */
     clientPorts: placed.map(({ clientPort }) => clientPort),

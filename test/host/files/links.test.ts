@@ -169,7 +169,7 @@ describe.runIf(process.getuid?.() === 0)('as root', () => {
     link(`${dir}/etc/evnode.yaml`, `${live}.next`)
     const swap = sh(
       'swap-and-restart.sh',
-      { unit: 'none', files: 'new' },
+      { unit: 'none', files: 'new', how: 'restart' },
       live,
       `${live}.next`,
       `${live}.old`,
