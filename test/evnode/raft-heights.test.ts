@@ -43,6 +43,7 @@ function bolt(values: readonly Buffer[]): Buffer {
     let at = head.length
     for (const [i, [key, value]] of elements.entries()) {
       const element = 16 + i * 16
+      head.writeUInt32LE(Number(String(key) === 'logs'), element)
       head.writeUInt32LE(at - element, element + 4)
       head.writeUInt32LE(key.length, element + 8)
       head.writeUInt32LE(value.length, element + 12)
@@ -135,4 +136,10 @@ test('a log whose pages refer to each other in a circle has an end', async () =>
   const { height, read } = await highestIn(file)
   expect(height).toBeNull()
   expect(read).toBeLessThan(5_000 * pageBytes)
+})
+
+test('a root page that the running node has reused for entries makes the log unknown, not empty', async () => {
+  const file = bolt([entry(7, 10)])
+  file.copy(file, 2 * pageBytes, 3 * pageBytes)
+  expect((await highestIn(file)).height).toBeNull()
 })

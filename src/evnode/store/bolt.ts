@@ -12,6 +12,7 @@ export type ReadRanges = (ranges: readonly Range[]) => Promise<readonly Buffer[]
 
 const magic = 0xed0cdaed
 const [isBranch, isLeaf] = [0x01, 0x02]
+const isBucket = 0x01
 const headerBytes = 16
 const elementBytes = 16
 /** How many pages of one level to request at once, and how deep a tree may be. */
@@ -81,19 +82,19 @@ async function rootOf(
   root: number,
   bucket: string,
 ): Promise<number | Page | null> {
-  let found: number | Page | null = null
-  await walkBack(read, pageBytes, [root], (page) => {
-    for (let i = 0; i < page.count; i++) {
-      const { at, key } = placeOf(page, i)
-      if (page.bytes.toString('latin1', key, at) !== bucket) continue
-      const first = Number(page.bytes.readBigUInt64LE(at))
-      // A small bucket is inside its parent.
-      found = first === 0 ? pageIn(page.bytes.subarray(at + 16), page.at + at + 16) : first
-      return false
-    }
-    return true
-  })
-  return found
+  const [bytes = Buffer.alloc(0)] = await read([{ at: root * pageBytes, length: pageBytes }])
+  const page = pageIn(bytes, root * pageBytes)
+  for (let i = 0; i < page.count; i++) {
+    // Raft's two buckets fit one leaf. A running node may have reused that page for its entries since the last read.
+    if (page.flags !== isLeaf || bytes.readUInt32LE(headerBytes + i * elementBytes) !== isBucket)
+      throw new NotBolt('its root names no buckets')
+    const { at, key } = placeOf(page, i)
+    if (bytes.toString('latin1', key, at) !== bucket) continue
+    const first = Number(bytes.readBigUInt64LE(at))
+    // A small bucket is inside its parent.
+    return first === 0 ? pageIn(bytes.subarray(at + 16), page.at + at + 16) : first
+  }
+  return null
 }
 
 /** Calls `leaf` for each leaf page, the last one first, until it returns false. */
