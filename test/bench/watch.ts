@@ -42,10 +42,13 @@ const onHosts = (hosts: Hosts) =>
   )
 
 async function sample(hosts: Hosts, runbooks: readonly string[], minute: number): Promise<void> {
-  const each = runbooks.map((runbook) => {
+  const asked = runbooks.map(async (runbook) => {
     const [pid = ''] = lines('pgrep', '-f', `main.js watch ${runbook}`)
-    return `${Math.round(Number(lines('ps', '-o', 'rss=', '-p', pid)) / 1_024)} MB, ${readdirSync(`/proc/${pid}/fd`).length} files and sockets`
+    process.kill(Number(pid), 'SIGUSR2')
+    await sleep(5_000)
+    return `${readFileSync(join(hosts.stateDir, `heap-${pid}`), 'utf8')} MB of heap in ${Math.round(Number(lines('ps', '-o', 'rss=', '-p', pid)) / 1_024)} MB, ${readdirSync(`/proc/${pid}/fd`).length} files and sockets`
   })
+  const each = await Promise.all(asked)
   const masters = lines(
     'pgrep',
     '--ns',
@@ -112,5 +115,14 @@ async function measure(hosts: Hosts): Promise<void> {
   }
 }
 
+/** At a signal evha collects its garbage, and writes what stays into its state directory. */
+const heapProbe = `import { writeFileSync } from 'node:fs'
+process.on('SIGUSR2', () => {
+  gc()
+  const { heapUsed, external } = process.memoryUsage()
+  writeFileSync(process.argv.at(-1) + '/heap-' + process.pid, ((heapUsed + external) / 2 ** 20).toFixed(1))
+})`
+const env = { NODE_OPTIONS: `--expose-gc --import=data:text/javascript;base64,${btoa(heapProbe)}` }
+
 say(machine())
-await withHosts(3, measure, { intake: '127.0.0.1:9090', evhaMs: (minutes + 20) * minuteMs })
+await withHosts(3, measure, { env, intake: '127.0.0.1:9090', evhaMs: (minutes + 20) * minuteMs })

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { changes, reads, script } from '../../src/base/command.ts'
 import { exchange } from '../../src/evnode/rpc/exchange.ts'
 import { killDetached, startDetached, statusOfDetached } from '../../src/remote/detached.ts'
@@ -15,6 +15,8 @@ import { relay } from '../../src/remote/relay.ts'
 import type { Finished, Remote } from '../../src/remote/remote.ts'
 import { openSsh as openRemote, type SshLimits, type SshTarget } from '../../src/remote/ssh/ssh.ts'
 import { tunnelSessionsMax } from '../../src/remote/ssh/tunnel.ts'
+import { KeptHost } from '../../src/run/watch/kept-host.ts'
+import { nodeIn } from '../host/locally.ts'
 import { byOwnSsh, freePort, makeKey, noSshd, type OpenSsh, startOpenSsh } from './openssh.ts'
 
 /** Behaviour that only a real sshd has: its session limit, its refusal of signals, its own process groups. */
@@ -162,6 +164,28 @@ describe.skipIf(noSshd !== undefined).each(['ssh2', 'ssh'])(
       const door = openSsh({ ...tight.target, identityFiles: keys })
       await expect(door.run(reads('try', ['true']))).rejects.toMatchObject({ kind: 'refused' })
       await tight.stop()
+    })
+
+    test("a watcher's host keeps sending, and so notices a connection that ended unseen", async () => {
+      const proxy = await blackHole(sshd.target.port)
+      const known = join(sshd.dir, 'watcher_known_hosts')
+      writeFileSync(known, `[127.0.0.1]:${proxy.port} ${readFileSync(`${sshd.hostKeyFile}.pub`, 'utf8')}`)
+      const door = openSsh({ ...sshd.target, port: proxy.port, knownHostsFiles: [known] })
+      const streamed = vi.spyOn(door, 'stream')
+      const kept = new KeptHost(
+        { spec: nodeIn('/d'), remote: door },
+        { open: async () => door, needsSudo: true, now: Date.now },
+      )
+      for (let k = 0; k < 3; k++) await kept.tend(new AbortController().signal)
+      await expect.poll(() => streamed.mock.settledResults.map(({ type }) => type)).toEqual(['fulfilled'])
+      const [, far = expect.fail('no connection')] = proxy.swallow()
+      // Answers that were under way have come by then.
+      await sleep(3_000)
+      const before = far.bytesRead
+      await expect.poll(() => far.bytesRead, { timeout: 100_000 }).toBeGreaterThan(before)
+      far.destroy()
+      await door.close()
+      await proxy.close()
     })
 
     test('a connection without any answer is noticed, and the next command finds the host again', async () => {
@@ -357,7 +381,9 @@ describe.skipIf(noSshd !== undefined).each(['ssh2', 'ssh'])(
 )
 
 /** A TCP proxy that can drop everything on its way like a cut cable: no reset, no answer. */
-async function blackHole(port: number): Promise<{ port: number; swallow(): void; close(): Promise<void> }> {
+async function blackHole(
+  port: number,
+): Promise<{ port: number; swallow(): Socket[]; close(): Promise<void> }> {
   const sockets = new Set<Socket>()
   const server = createServer((near) => {
     const far = dialTcp(port, '127.0.0.1')
@@ -378,7 +404,9 @@ async function blackHole(port: number): Promise<{ port: number; swallow(): void;
         socket.unpipe()
         socket.resume()
       }
+      const swallowed = [...sockets]
       sockets.clear()
+      return swallowed
     },
     async close() {
       server.close()

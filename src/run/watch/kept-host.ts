@@ -1,4 +1,4 @@
-import { type Command, reads } from '../../base/command.ts'
+import { type Command, reads, script } from '../../base/command.ts'
 import { blocked, type EvhaError, rethrowUnless } from '../../base/errors.ts'
 import { hourMs } from '../../base/time-words.ts'
 import type { Outcome, Remote } from '../../remote/remote.ts'
@@ -12,6 +12,18 @@ const [pauseMinMs, pauseMaxMs] = [5_000, 300_000]
 /** A script would take a file that it may not see for a missing one. These answer every user truly. */
 const worksWithoutSudo = ({ argv: [program, verb] }: Command) =>
   program === 'true' || (program === 'systemctl' && verb === 'show')
+
+const beatMs = 10_000
+
+/** An sshd that sends nothing keeps the processes of a lost connection for two hours. */
+const heartbeat = reads(
+  'keep the host sending',
+  script(
+    'while sleep "$1" > /dev/null 2>&1 && echo; do :; done &\ncat > /dev/null\nkill "$!"',
+    String(beatMs / 1_000),
+  ),
+  { timeoutMs: 24 * hourMs },
+)
 
 interface Logins {
   /** Reads the operator's ssh configuration again, so it finds a renewed certificate. */
@@ -32,6 +44,8 @@ export class KeptHost {
   #hasSudo = true
   #pauseMs = 0
   #triedMs = 0
+  /** When the last heartbeat ended; null while one runs. */
+  #beatEndedMs: number | null = 0
 
   constructor({ spec, remote }: Host, logins: Logins) {
     this.#remote = remote
@@ -62,6 +76,7 @@ export class KeptHost {
 
   /** Logs in, if that is due. */
   async tend(signal: AbortSignal): Promise<void> {
+    if (this.#triedMs !== 0 && this.#lost === null) void this.#beat()
     const dueMs = { lost: this.#pauseMs, 'without sudo': hourMs, root: this.#triedMs === 0 ? 0 : Infinity }
     if (Math.abs(this.#logins.now() - this.#triedMs) < dueMs[this.access]) return
     const isSameLogin = this.access === 'root' || this.#lost?.kind === 'unreachable'
@@ -73,6 +88,19 @@ export class KeptHost {
     this.#triedMs = this.#logins.now()
     const isRefused = error !== null && error.kind !== 'unreachable'
     this.#pauseMs = isRefused ? Math.min(pauseMaxMs, 2 * Math.max(pauseMinMs, this.#pauseMs)) : pauseMinMs
+  }
+
+  async #beat(): Promise<void> {
+    const { now } = this.#logins
+    if (this.#remote.login === undefined || this.#beatEndedMs === null) return
+    if (Math.abs(now() - this.#beatEndedMs) < beatMs) return
+    this.#beatEndedMs = null
+    // The next question reports a lost host.
+    await this.#remote
+      .stream(heartbeat)
+      .then(({ stdout, done }) => stdout.resume() && done)
+      .catch(() => undefined)
+    this.#beatEndedMs = now()
   }
 
   /** With `fresh` a new connection takes the place of the old one, if it works. */
