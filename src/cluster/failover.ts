@@ -1,5 +1,5 @@
 import { blocksOfAny, longestGapMs } from '../chain/blocks.ts'
-import { killUnit } from '../host/systemd/systemd.ts'
+import { killUnit, startUnit, stopUnit } from '../host/systemd/systemd.ts'
 import { runOk, stuck, until } from '../step/run-command.ts'
 import type { CommonContext, Host } from '../step/step.ts'
 import { type Expected, inspectCluster } from './converged.ts'
@@ -33,6 +33,8 @@ export async function failOver(
   if (before === null || leader === undefined) throw stuck('the cluster did not settle before the failover')
   const killedAtMs = context.now()
   await runOk(context, leader, killUnit(leader.spec.unit))
+  // systemd would have it back before the election, which it may then win.
+  await runOk(context, leader, stopUnit(leader.spec.unit))
   const inspectOthers = async () => {
     const others = (await probeMembers(context, members)).filter(({ host }) => host !== leader)
     return { others, height: highestHead(others) }
@@ -46,6 +48,7 @@ export async function failOver(
     const next = others.find(({ host }) => host.spec.name === name)?.host
     return next === undefined ? null : { next, height }
   })
+  await runOk(context, leader, startUnit(leader.spec.unit))
   if (after === null)
     throw stuck(`no other node led within ${healTimeoutMs / 1_000} s after ${leader.spec.name} was killed`)
   const blocks = await blocksOfAny(context, [after.next, ...members], before.head, after.height)

@@ -5,12 +5,12 @@ root=$1 name=$2 units=$3
 . end-guard.sh
 [ -e "$root/images-before" ] || exit 0
 # A dead-man switch would start a node again.
-for pattern in "evha-dead-man-$name-*" "evha-warm-up-$name-*" "$name-*"; do systemctl stop "$pattern"; done
+for pattern in "evha-dead-man-$name-*" "evha-warm-up-$name-*" "evha-smoke-stage-[1-7].*" "evha-frame-stage-[1-7].*" "$name-*"; do systemctl stop "$pattern"; done
 for k in 1 2 3 4 5 6 7; do
   rm -rf -- "$units/$name-$k.service.d/"*.conf
   end_guard "$units/evha-guard-$name-$k.service" ''
 done
-find "$units" /run/systemd/system -maxdepth 2 -name "*$name-[1-7][.-]*" -prune -exec rm -rf -- {} +
+find "$units" /run/systemd/system -maxdepth 2 \( -name "*$name-[1-7][.-]*" -o -name "evha-smoke-stage-[1-7].*" -o -name "evha-frame-stage-[1-7].*" \) -prune -exec rm -rf -- {} +
 systemctl daemon-reload
 systemctl reset-failed "*$name-*"
 if timeout 10 docker info >/dev/null 2>&1; then
