@@ -11,6 +11,7 @@ export async function highestInRaftLogOf(
   context: CommonContext,
   host: Host,
   entries?: number,
+  ifReused?: 0,
 ): Promise<number | null> {
   const of = { says: 'read the last entries of the Raft log', dir: host.spec.raftDir, outputBytesMax }
   const asked = (ranges: readonly Range[]) =>
@@ -26,5 +27,10 @@ export async function highestInRaftLogOf(
     async (ranges) => (await asked(ranges)).map((piece) => piece?.bytes ?? Buffer.alloc(0)),
     file.size,
     entries,
+    ifReused,
   )
 }
+
+/** A log that changes faster than evha reads it counts too, because the stop of its node ends that. */
+export const isRaftLogReadable = async (context: CommonContext, host: Host): Promise<boolean> =>
+  (await highestInRaftLogOf(context, host, undefined, 0)) !== null

@@ -1,10 +1,12 @@
 // The highest block in a Raft log, read from a few ranges of the file: a real log, one with large blocks, and the
 // simulation's.
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import type { ReadRanges } from '../../src/evnode/store/bolt.ts'
 import { highestInRaftLog } from '../../src/evnode/store/raft-heights.ts'
 
 const real = gunzipSync(
@@ -142,4 +144,6 @@ test('a root page that the running node has reused for entries makes the log unk
   const file = bolt([entry(7, 10)])
   file.copy(file, 2 * pageBytes, 3 * pageBytes)
   expect((await highestIn(file)).height).toBeNull()
+  const read: ReadRanges = async (ranges) => ranges.map(({ at, length }) => file.subarray(at, at + length))
+  expect(await highestInRaftLog(read, file.length, 1, 0)).toBe(0)
 })

@@ -33,6 +33,9 @@ interface Page {
 /** Why a file is not a valid bolt file. */
 export class NotBolt extends Error {}
 
+/** A running node has reused the root page for its entries, between two reads. */
+export class RootReused extends NotBolt {}
+
 /**
  * The last `max` entries of a bucket, the newest first, with the first `headBytes` of each value; empty when there is
  * no such bucket. Throws NotBolt for bytes that are not a bolt file.
@@ -85,9 +88,9 @@ async function rootOf(
   const [bytes = Buffer.alloc(0)] = await read([{ at: root * pageBytes, length: pageBytes }])
   const page = pageIn(bytes, root * pageBytes)
   for (let i = 0; i < page.count; i++) {
-    // Raft's two buckets fit one leaf. A running node may have reused that page for its entries since the last read.
+    // Raft's two buckets fit one leaf.
     if (page.flags !== isLeaf || bytes.readUInt32LE(headerBytes + i * elementBytes) !== isBucket)
-      throw new NotBolt('its root names no buckets')
+      throw new RootReused('its root names no buckets')
     const { at, key } = placeOf(page, i)
     if (bytes.toString('latin1', key, at) !== bucket) continue
     const first = Number(bytes.readBigUInt64LE(at))

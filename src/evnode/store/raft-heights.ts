@@ -1,6 +1,6 @@
 import { objectOr } from '../json.ts'
 import { readVarint } from '../wire.ts'
-import { lastEntries, NotBolt, type ReadRanges } from './bolt.ts'
+import { lastEntries, NotBolt, type ReadRanges, RootReused } from './bolt.ts'
 import { bytesOfField } from './msgpack.ts'
 
 /** The file of a node's Raft log, in its Raft directory (node.md: Raft directory). */
@@ -24,6 +24,7 @@ export async function highestInRaftLog(
   read: ReadRanges,
   fileBytes: number,
   max = entriesMax,
+  ifReused: 0 | null = null,
 ): Promise<number | null> {
   if (fileBytes === 0) return 0
   const [first = Buffer.alloc(0)] = await read([{ at: 0, length: 1 }])
@@ -32,6 +33,7 @@ export async function highestInRaftLog(
     const heads = await lastEntries(read, 'logs', { max, headBytes })
     return Math.max(0, ...heads.map(heightIn))
   } catch (thrown) {
+    if (thrown instanceof RootReused) return ifReused
     if (thrown instanceof NotBolt || thrown instanceof RangeError) return null
     throw thrown
   }

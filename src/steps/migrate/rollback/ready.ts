@@ -6,7 +6,7 @@ import { heldBy } from '../../../host/fence/hold.ts'
 import { fencedFile, keyAsidePath } from '../../../host/fence/key-aside.ts'
 import { digests, readDigests } from '../../../host/files/files.ts'
 import { inspectResources } from '../../../host/inspect.ts'
-import { highestInRaftLogOf } from '../../../host/raft-heights.ts'
+import { isRaftLogReadable } from '../../../host/raft-heights.ts'
 import { isUp } from '../../../host/systemd/systemd.ts'
 import { configPath, kept, unitPath } from '../../../host/systemd/unit-files.ts'
 import { isUnitUp } from '../../../host/systemd/unit-state.ts'
@@ -138,8 +138,7 @@ async function inspectHost(
 }
 
 async function canReadRaftLog(context: MigrationContext, host: Host): Promise<boolean> {
-  for (let look = 0; look < raftLogReads; look++)
-    if ((await highestInRaftLogOf(context, host)) !== null) return true
+  for (let look = 0; look < raftLogReads; look++) if (await isRaftLogReadable(context, host)) return true
   return false
 }
 
