@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { blocked, failureOf, usage } from '../../base/errors.ts'
 import { quoteAll } from '../../base/quote.ts'
 import { type LoadedRunbook, runbookFromText } from '../../runbook/load.ts'
+import type { Host } from '../../step/step.ts'
 import { installPrograms, programsOf } from '../../steps/migrate/rehearse/like-production.ts'
 import {
   claimStage,
@@ -44,7 +45,12 @@ export function withStageOn<T>(wishes: OnHosts, work: (stage: Stage) => Promise<
   if (on.length > production.nodes.length)
     throw usage(`${on.length} hosts are given for ${production.nodes.length} nodes`, 'name fewer hosts')
   return withNamed(wishes, async (hosts) => {
-    await refuseProduction(wishes, hosts)
+    const used = await openHosts(withOtherHosts(production), () => undefined, wishes.ask)
+    try {
+      await refuseProduction(production, used, hosts)
+    } finally {
+      await closeHosts(used)
+    }
     const programs = await withoutRun(production, wishes, programsOf)
     const places = await Promise.all(hosts.map((host) => placeOn(host, wishes, programs.images.length > 0)))
     const undo: (() => Promise<unknown>)[] = []
@@ -116,11 +122,14 @@ async function withNamed<T>(wishes: Named, work: (hosts: readonly NamedHost[]) =
 }
 
 /** A host of production that does not answer may be a staging host under another name, so it ends the rehearsal too. */
-async function refuseProduction({ production, ask }: Named, staging: readonly NamedHost[]): Promise<void> {
-  const hosts = await openHosts(withOtherHosts(production), () => undefined, ask)
+async function refuseProduction(
+  production: LoadedRunbook,
+  hosts: readonly Host[],
+  staging: readonly NamedHost[],
+): Promise<void> {
   const idOf = async ({ remote }: Pick<NamedHost, 'remote'>) =>
     heard({ name: remote.name, remote }, readBootId())
-  const ofProduction = await Promise.all(hosts.map(idOf)).finally(() => closeHosts(hosts))
+  const ofProduction = await Promise.all(hosts.map(idOf))
   const ids = await Promise.all(staging.map(idOf))
   for (const [k, id] of ids.entries()) {
     const same = hosts[ofProduction.indexOf(id)]

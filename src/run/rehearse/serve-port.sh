@@ -8,6 +8,7 @@ cd "$dir"
 accept() {
   SYSTEMD_LOG_LEVEL=err exec systemd-socket-activate --accept --inetd --listen "127.0.0.1:$1" /bin/sh -c "exec 3<&0; $2" 2>&1
 }
+# shellcheck disable=SC2016 # The inner shell expands it.
 accept "$inlet" 'read -r id; case $id in "" | *[!0-9]*) exit ;; esac; [ -p "$id.up" ] || exit
 cat <&3 > "$id.down" & cat "$id.up"; kill $!' &
 first=$!
