@@ -5,7 +5,12 @@ import { withDaStart } from '../../evnode/unit/da-start.ts'
 import { withoutPermit } from '../../evnode/unit/permit.ts'
 import { type RaftUnit, raftUnit } from '../../evnode/unit/raft.ts'
 import { parseUnit, type Unit } from '../../evnode/unit/unit.ts'
-import { holdsContainer, isContained, withoutContainer } from '../../host/container/contained.ts'
+import {
+  holdsContainer,
+  isContained,
+  withOwnLauncher,
+  withoutContainer,
+} from '../../host/container/contained.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import type { Host } from '../../step/step.ts'
 
@@ -21,7 +26,10 @@ export function memberUnit(good: Host, unit: Unit, spec: NodeSpec): RaftUnit {
     address: { source: good.spec.address, own: spec.address },
     ...(spec.execution === undefined ? {} : { execution: spec.execution }),
   })
-  return { ...made, text: isContained(spec, unit) ? made.text : withoutContainer(made.text) }
+  return {
+    ...made,
+    text: isContained(spec, unit) ? withOwnLauncher(made.text, spec) : withoutContainer(made.text),
+  }
 }
 
 /** A member's unit as it is installed: with its DA start height. */

@@ -26,7 +26,7 @@ import { raftChanges } from '../../evnode/config/raft-changes.ts'
 import { unitMode } from '../../evnode/unit/mode.ts'
 import { raftUnit } from '../../evnode/unit/raft.ts'
 import type { Unit } from '../../evnode/unit/unit.ts'
-import { isContained, withoutContainer } from '../../host/container/contained.ts'
+import { isContained, withOwnLauncher, withoutContainer } from '../../host/container/contained.ts'
 import { removeDeadMan } from '../../host/dead-man/commands.ts'
 import { deadManUnit, deadManUnitPath, deadManUnitText } from '../../host/dead-man/place.ts'
 import { claimSource } from '../../host/fence/claim.ts'
@@ -229,7 +229,10 @@ async function planFiles(
     const changed = Object.entries(all).filter(([key]) => !unit.stays.includes(key))
     const merged = mergeConfig(live.configText, Object.fromEntries(changed))
     diff[spec.name] = merged.diff
-    const text = isSource || isContained(spec, live.unit) ? unit.text : withoutContainer(unit.text)
+    const text =
+      isSource || isContained(spec, live.unit)
+        ? withOwnLauncher(unit.text, spec)
+        : withoutContainer(unit.text)
     files[spec.name] = filesFor(context, spec, isSource, merged.text, asInstalled(text, spec, config), live)
   }
   return { unit: live.unit, files, diff, timing: timing.because, peerIds }
