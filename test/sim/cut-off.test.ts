@@ -21,7 +21,7 @@ const ways: readonly Way[] = [
   { goal: 'migrate', first: [], end: 'done' },
   { goal: 'abort in the window', first: [], end: 'aborted' },
   { goal: 'roll back', first: [], end: 'rolledBack' },
-  { goal: 'migrate', first: [{ kind: 'kill before it', state: 'commit.decide', nth: 1 }], end: 'done' },
+  { goal: 'migrate', first: [{ kind: 'kill before it', state: 'commit.decide', nth: 2 }], end: 'done' },
 ]
 
 const standings = new Map(statesAtWork.map(({ path, standing }) => [path, standing]))

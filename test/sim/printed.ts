@@ -62,6 +62,8 @@ async function migrateUntil(sim: Sim, laptop: Workstation, next: 'abort' | 'roll
 export async function followPrinted({ verb, at, lost, first, meanwhile }: PrintedScene): Promise<Followed> {
   installDisks()
   const sim = new Sim(1, 5, isOnBareHosts(verb))
+  // With only torn copies the chain needs the source's disk (docs/recover.md: Limits).
+  if (!isLater(verb) && lost.includes('node-1')) sim.tornShare = 0
   const laptop = workstation(sim, 'laptop', isLater(verb) ? verb : 'migrate')
   const planned: Fault[] = at === undefined ? [] : [{ ...at, kind: 'kill after it' }]
   const faults = new Faults(sim, new Random(1), planned)

@@ -89,6 +89,8 @@ export class Sim {
   patch: (script: string) => string = (script) => script
   /** Called when the workstation has just lost all its links. */
   cutOff: () => void = () => undefined
+  /** The share of the copies of a running node's store that do not open. */
+  tornShare = 0.3
   /** Called with evha's messages while it works. */
   hears: (text: string) => void = () => undefined
 

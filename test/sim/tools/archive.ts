@@ -28,7 +28,8 @@ function tar(call: Call, args: readonly string[]): number {
   }
   // While a process writes, a copy mixes several moments: the result is a store that does not open, or an old one.
   const running = host.sim.nodes().some((node) => node.host === host && node.home === home && node.up)
-  if (running && host.sim.random.chance(0.3)) for (const name of names) packed[name] = `torn ${packed[name]}`
+  if (running && host.sim.random.chance(host.sim.tornShare))
+    for (const name of names) packed[name] = `torn ${packed[name]}`
   io.out.write(JSON.stringify(packed))
   return 0
 }
