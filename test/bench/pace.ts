@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { writes } from '../fixes.ts'
 import { chainOf, heightOf, makesBlocks } from '../hosts/blocks.ts'
-import { editsUnit } from '../hosts/fixes/acts.ts'
+import { unit } from '../hosts/found-chain.ts'
 import { did, type Hosts, migrate, withHosts } from '../hosts/hosts.ts'
 import { machine } from './page.ts'
 
@@ -23,8 +23,11 @@ for (const tripMs of [0, 60])
     3,
     async (hosts) => {
       if (tripMs > 0) await hosts.far(tripMs / cablesPerTrip)
-      await editsUnit('node-1', 's/block_time 1s/block_time 100ms/')(hosts, '')
-      await did(hosts, 'node-1', 'systemctl restart ev-node')
+      await did(
+        hosts,
+        'node-1',
+        `sed -i 's/block_time 1s/block_time 100ms/' ${unit}; systemctl daemon-reload; systemctl restart ev-node`,
+      )
       await makesBlocks(hosts, 'node-1')
       const before = await rate(hosts)
       const checked = await hosts.evha('check', hosts.runbook, '--json')

@@ -17,7 +17,7 @@ import {
   libp2pPublicKey,
   verifySignature,
 } from '../../src/evnode/block.ts'
-import { clientNeeds, ownClientWords } from '../../src/evnode/client-command.ts'
+import { clientNeeds, isolatedWords, ownClientWords } from '../../src/evnode/client-command.ts'
 import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
 import { durationMs } from '../../src/evnode/config/go-duration.ts'
 import { isKmsVariable, isSameKmsKey } from '../../src/evnode/config/kms.ts'
@@ -35,8 +35,14 @@ import { type Container, homeIn, keptIn } from '../../src/evnode/container.ts'
 import { daClient, daTarget } from '../../src/evnode/da.ts'
 import { decodeHeaderBlob } from '../../src/evnode/da-blob.ts'
 import { executionClientOf, executionFlagProblems } from '../../src/evnode/execution.ts'
-import { readGenesis } from '../../src/evnode/genesis.ts'
-import { explainError, memberNeverIn, storeIsBroken, storeIsOther } from '../../src/evnode/log/errors.ts'
+import { cosmosProblem, readGenesis } from '../../src/evnode/genesis.ts'
+import {
+  explainError,
+  memberNeverIn,
+  storeIsBroken,
+  storeIsForked,
+  storeIsOther,
+} from '../../src/evnode/log/errors.ts'
 import { readLogLine } from '../../src/evnode/log/line.ts'
 import { eventOf, readLog } from '../../src/evnode/log/logs.ts'
 import { peerIdOf } from '../../src/evnode/peer-id.ts'
@@ -50,6 +56,7 @@ import { replyIn } from '../../src/evnode/rpc/pipelined.ts'
 import { nodeRpc, type Open } from '../../src/evnode/rpc/rpc.ts'
 import { seenFromHost } from '../../src/evnode/rpc/seen-from-host.ts'
 import { readSigner } from '../../src/evnode/signer.ts'
+import { openKey, passphraseIn, sealKey } from '../../src/evnode/signer-key.ts'
 import { transactionsIn } from '../../src/evnode/store/queue.ts'
 import { membersInRaftLog, membersInSnapshots } from '../../src/evnode/store/raft-members.ts'
 import { Unreadable } from '../../src/evnode/store/reading.ts'
@@ -80,6 +87,7 @@ import {
 import { isOwnDropIn, requiresPermit } from '../../src/evnode/unit/permit.ts'
 import { unitProblems } from '../../src/evnode/unit/problems.ts'
 import { raftUnit, withoutReplaced } from '../../src/evnode/unit/raft.ts'
+import { sandboxProblems } from '../../src/evnode/unit/sandbox.ts'
 import { refusedSignatureIn, signingUnit } from '../../src/evnode/unit/signing-trial.ts'
 import { specifiersOf, withSpecifiers } from '../../src/evnode/unit/surroundings.ts'
 import { aloneUnit, frameUnit } from '../../src/evnode/unit/trial.ts'
@@ -162,6 +170,22 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
     'startLines',
     (text) => startLines(absoluteWords(text.split(' '), '/a', '/h'), text, text, [environmentLine(text)]),
     'start --home ../b',
+  ],
+  ['isolatedWords', (text) => isolatedWords(text.split(' '), '127.0.0.41', 1), 'node --ws --port=2 -d'],
+  ['cosmosProblem', cosmosProblem, '{"app_state":{}}'],
+  ['passphraseIn', passphraseIn, ' a passphrase\n'],
+  ['openKey', (text) => openKey(text, 'a'), sealKey(Buffer.alloc(64), 'a', Buffer.alloc(0))],
+  ['storeIsForked', storeIsForked, 'invalid last app hash'],
+  [
+    'sandboxProblems',
+    (text) =>
+      sandboxProblems(parseUnit(text), {
+        written: ['/a'],
+        read: [],
+        others: ['10.0.0.2', 'fd00::2'],
+        raftPort: 5001,
+      }),
+    '[Service]\nIPAddressDeny=10.0.0.0/8 fd00::/8\nBindPaths=/b:/a\nSocketBindDeny=tcp:1-9\n',
   ],
   ['isOwnVariable', isOwnVariable, 'RUST_LOG'],
   [

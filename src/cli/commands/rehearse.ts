@@ -38,7 +38,7 @@ interface Options {
 export function addRehearse(program: Command, act: Act): void {
   explain(program.command('rehearse'), 'try the migration and each way back on a throwaway chain', [
     ['evha rehearse runbook.yaml --on root@spare', 'with your node, on a host that the chain does not use'],
-    ['evha rehearse runbook.yaml --on root@spare --data 40GiB', 'with files of the real size to copy'],
+    ['evha rehearse runbook.yaml --on root@spare --clean', 'remove what a killed rehearsal has left'],
     ['evha rehearse staging.yaml --production runbook.yaml', 'on hosts marked `staging: true`'],
     ['evha rehearse --on lab', 'on an embedded lab, with stand-in nodes'],
   ])

@@ -40,7 +40,7 @@ test('answers to a wrong command line or home', () =>
     )
     const signer = join(home, 'config', 'signer.json')
     writeFileSync(signer, fixture('homes/node-1/signer.json'))
-    expect(await refused(scratch, home, flags)).toContain('this is a stand-in and cannot open it')
+    expect(await refused(scratch, home, flags)).toBe(said('wrong passphrase'))
     rmSync(signer)
     expect(await refused(scratch, home, flags)).toBe(
       said('missing signer.json').replaceAll('/var/lib/ev-node/home/config/signer.json', signer),
