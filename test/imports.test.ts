@@ -107,7 +107,7 @@ test('the value of a procedure in src/run imports neither value nor steps of ano
   const ownerOf = (file: string) =>
     names.find((name) => file === join(src, 'run', 'procedures', `${name}.ts`))
   const values = imports.filter(({ file }) => ownerOf(file) !== undefined)
-  expect(new Set(values.map(({ file }) => file)).size).toBe(7)
+  expect(new Set(values.map(({ file }) => file)).size).toBe(procedures.length)
   const borrowed = values.filter(({ file, from }) => {
     const target = join(file, '..', from)
     const owner = ownerOf(target) ?? folderOfSteps(target)

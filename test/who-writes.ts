@@ -10,6 +10,7 @@ type Writers = typeof oldSequencer | typeof cluster | typeof nobody
 /** The allowed writers, by whether the decision has been made. */
 export const promised: { readonly [K in StandingName]: (committed: boolean) => readonly Writers[] } = {
   alone: () => [oldSequencer],
+  upgrading: () => [oldSequencer],
   fencing: () => [oldSequencer],
   stopped: () => [oldSequencer],
   warm: () => [oldSequencer],

@@ -24,13 +24,17 @@ export const dryRunOption = (): Option =>
 
 /** Begins a procedure other than the migration, or prints its dry run. */
 export function startOrDryRun(
-  procedure: Procedure,
+  chosen: Procedure | ((ask: PassphraseOf | undefined) => Promise<Procedure>),
   runbook: string,
   { dryRun, ...given }: { readonly dryRun: boolean | undefined } & Pick<DriveOptions, 'asked' | 'lost'>,
   shared: SharedOptions,
 ): Promise<Result> {
-  if (dryRun === true) return printDryRun(shared, (ask) => planProcedure(procedure, runbook, given, ask))
-  return driveCommand(shared, (options) => startRun(procedure, runbook, { ...options, ...given }))
+  const procedure = (ask: PassphraseOf | undefined) => (typeof chosen === 'function' ? chosen(ask) : chosen)
+  if (dryRun === true)
+    return printDryRun(shared, async (ask) => planProcedure(await procedure(ask), runbook, given, ask))
+  return driveCommand(shared, async (options) =>
+    startRun(await procedure(options.passphraseOf), runbook, { ...options, ...given }),
+  )
 }
 
 /** The result of a command with `--dry-run`. */

@@ -37,17 +37,12 @@ const wholeTimeoutMs = 20_000
  * missing.
  */
 export async function findCluster(context: NodesContext): Promise<FoundCluster> {
-  const { nodes, source, runbook } = context
+  const { nodes, source } = context
   await refuseClaimedCluster(context, source)
   const inspections = await Promise.all(nodes.map((host) => inspectNode(context, host)))
   const own = inspections[nodes.indexOf(source)]
   if (own === undefined) throw new Error('the source is one of the nodes')
   const chain = { ...settingsOf(own.files), ...(await chainOf(context, source)) }
-  if (chain.chainId !== runbook.chain)
-    throw blocked(
-      `the live chain is ${chain.chainId}, the runbook says ${runbook.chain}`,
-      'give the runbook of the chain that you mean',
-    )
   const clients = clientsIn(inspections)
   const cluster = clusterOf(context, { ...chain, ...clients })
   const { leader, head } = await waitUntilHealthy(context, cluster, { timeoutMs: wholeTimeoutMs }).catch(
@@ -101,13 +96,17 @@ async function inspectNode(context: CommonContext, host: Host): Promise<NodeInsp
       `${name}: the node of ${unit} runs without Raft, so it is not a member of a cluster`,
       `\`evha migrate RUNBOOK\` migrates a single sequencer to a cluster; if the other nodes are one, \`evha repair RUNBOOK ${name}\` restores its configuration`,
     )
+  refuseOtherBinary(host, files)
+  return { host, files, binary: readBinary(about) }
+}
+
+export function refuseOtherBinary({ spec: { name, unit, binary } }: Host, files: NodeFiles): void {
   const started = nodeCommand(files.unit).binary
   if (started !== binary)
     throw blocked(
       `${name}: ${unit} runs ${started}, but the runbook says ${binary}`,
       'correct the runbook: node.binary',
     )
-  return { host, files, binary: readBinary(about) }
 }
 
 export function settingsOf(files: NodeFiles) {
@@ -130,8 +129,8 @@ function clientsIn(inspections: readonly NodeInspection[]): Pick<FoundCluster, '
   return clients.length === 0 ? {} : { clients: Object.fromEntries(clients) }
 }
 
-/** What the chain reports of itself; where a node names no proposer, the genesis does. */
-async function chainOf(context: NodesContext, source: Host) {
+/** What the chain reports of itself; where a node names no proposer, the genesis does. Throws for another chain than the runbook's. */
+export async function chainOf(context: NodesContext, source: Host) {
   const rpc = context.rpc(source)
   const genesis = await runOk(context, source, readFile(genesisPath(source.spec)))
   // A node closes its RPC for a moment when it is elected.
@@ -146,6 +145,11 @@ async function chainOf(context: NodesContext, source: Host) {
       `check that ${source.spec.unit} runs there, and that node.rpc in the runbook is right`,
     )
   const { state, namespace } = said
+  if (state.value.chainId !== context.runbook.chain)
+    throw blocked(
+      `the live chain is ${state.value.chainId}, the runbook says ${context.runbook.chain}`,
+      'give the runbook of the chain that you mean',
+    )
   return {
     chainId: state.value.chainId,
     proposerAddress: state.value.nextProposerAddress || readGenesis(genesis).proposerAddress,

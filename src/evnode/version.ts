@@ -11,6 +11,8 @@ const oldestVersion = 'v1.1.1'
 /** The version on which all facts here were seen or read (node.md: Version). */
 export const knownVersion = 'v1.2.3'
 
+export const upgradeCure = `get ev-node ${knownVersion} or later`
+
 /** Reads the output of `version`: `evolve version: v1.2.3`, or an error that no version is set. */
 export function readVersion(said: string): BinaryVersion {
   const [, text, ...numbers] =
@@ -69,7 +71,7 @@ export function binaryProblem(said: string, known: readonly string[] | null): Co
     blocks: true,
     problem: `the binary does not know --${lacking.join(' and --')}`,
     why: 'a node that can be a cluster member has them: its `start --help` lists them',
-    cure: `update the single sequencer to ${knownVersion} or later first`,
+    cure: upgradeCure,
   }
 }
 
@@ -88,7 +90,7 @@ export function versionProblem(said: string): ConfigProblem | null {
       blocks: true,
       problem: `the binary is ${version.text}`,
       why: `before ${oldestVersion} a node knows neither raft.election_timeout nor raft.snapshot_threshold, and does not hand over its leadership`,
-      cure: `update the single sequencer to ${knownVersion} or later first`,
+      cure: upgradeCure,
     }
   return knownFaults(said)
 }
@@ -101,6 +103,6 @@ export function knownFaults(said: string): ConfigProblem | null {
     blocks: false,
     problem: `the binary is ${release.text}`,
     why: release.faults.join('; '),
-    cure: `update the single sequencer to ${knownVersion} or later first, if you can`,
+    cure: upgradeCure,
   }
 }

@@ -27,6 +27,13 @@ export const standings = {
     source: sourceGoesOn,
     peer: 'the chain keeps running; the run stops at that host, and `evha resume` tries it again',
   },
+  upgrading: {
+    runs: '{source} produces alone, or is restarting with the new or the old version',
+    workstation:
+      'the host of {source} completes a restart that has begun, and restores the old version if no block comes',
+    source: 'the chain is down until its host is up again; the host then completes the restart',
+    peer: 'the chain does not need it; `evha abort` ends the run without that host',
+  },
   fencing: {
     runs: '{source} still produces alone; evha is blocking new starts of its unit',
     workstation: 'the chain keeps running; the dead-man switch of {source}, once armed, restores the permit',

@@ -3,11 +3,13 @@ import type { StateView } from '../machine/decider.ts'
 import type { Procedure } from './procedure.ts'
 
 /** The refusal of `evha rollback` in this state, with the command that leads back from it. */
-export function noRollbackFrom(view: StateView, { noun, hasRollback }: Procedure): EvhaError {
-  return usage(`there is nothing to roll back: ${view.says}`, wayBackFrom(view, noun, hasRollback))
+export function noRollbackFrom(view: StateView, procedure: Procedure): EvhaError {
+  return usage(`there is nothing to roll back: ${view.says}`, wayBackFrom(view, procedure))
 }
 
-function wayBackFrom(view: StateView, noun: string, hasRollback = false): string {
+function wayBackFrom(view: StateView, { noun, hasRollback, worksOn }: Procedure): string {
+  if (!hasRollback && worksOn === 'single')
+    return `\`evha abort\` cancels an open ${noun}; \`evha restart RUNBOOK --binary FILE\` or \`--image NAME\` changes the version again`
   if (!hasRollback)
     return `a ${noun} has no rollback; \`evha recover RUNBOOK\` leads from a cluster to one sequencer`
   if (view.final && view.outcome?.went === 'back')

@@ -112,6 +112,16 @@ export async function withoutIntake<T>(
   }
 }
 
+/** Within `withoutIntake`, after the stop: renews the hold until the wait is over. */
+export async function holdUntil(
+  context: NodesContext,
+  stopping: Stopping,
+  { timeoutMs, look }: LastWait,
+): Promise<void> {
+  if (context.runbook.traffic.route !== null)
+    await new Hold(context, { ...stopping, insists: true }).wait(timeoutMs, look)
+}
+
 /** A producer whose host does not answer has nothing to seal that evha could wait for. */
 const headOn = (context: NodesContext, producer: Host) => orNull(context, () => heightOf(context, producer))
 

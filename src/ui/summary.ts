@@ -27,8 +27,8 @@ export function summaryText(
     ...(isPlain ? [] : downtimeRows(report)),
   ]
   if (rows.length > 0) lines.push(...twoColumns(rows, width))
-  // The chain's key stays on the hosts that have left.
-  if (report.procedure === 'replace')
+  // The chain's key stays on the hosts that have left, and an upgraded sequencer may have another container.
+  if (['replace', 'upgrade'].includes(report.procedure))
     for (const one of report.leftBehind) lines.push(...wrap(printable(one), width))
   if (hasResult(report) && report.standIn) lines.push(...wrap(standInNote, width))
   return `${lines.join('\n')}\n`

@@ -16,6 +16,7 @@ const size = sizeOf(5)
 /** The others are standings of a running cluster, of a new chain, or of a recovery. */
 type OfMigration = Exclude<
   StandingName,
+  | 'upgrading'
   | 'oneAway'
   | 'oneOut'
   | 'switching'

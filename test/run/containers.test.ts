@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest'
-import { neededFlags } from '../../src/evnode/version.ts'
 import { declaredIn } from '../../src/host/container/inspect.ts'
-import { containersIn, refuseOld, sequencerAmong } from '../../src/run/attach/containers.ts'
+import { containersIn, sequencerAmong } from '../../src/run/attach/containers.ts'
 
 const words = (...argv: string[]) => Buffer.from(argv.map((word) => `${word}\0`).join('')).toString('base64')
 
@@ -66,14 +65,6 @@ test('among several nodes the one that signs is the sequencer', () => {
     expect(sequencerAmong(containersIn(engine() + others + started(9, '/signs', flag)), 'a').name).toBe(
       'signs',
     )
-})
-
-test("a node without Raft's flags is refused, and one that only hides its version is not", () => {
-  const sequencer = sequencerAmong(containersIn(engine() + node(7)), 'a')
-  const asked = (knownFlags: readonly string[]) => () =>
-    refuseOld(sequencer, { sha256: '', version: 'git SHA not set', knownFlags }, 'a')
-  expect(asked([])).toThrow('a: the node in example/evm:v1 is too old for a Raft cluster')
-  expect(asked(neededFlags)).not.toThrow()
 })
 
 test('declared ports may be ranges', () => {

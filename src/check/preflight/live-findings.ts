@@ -2,6 +2,7 @@ import { defaultP2pPort, type NodeConfig } from '../../evnode/config/config.ts'
 import { takenFrom } from '../../evnode/unit/of-process.ts'
 import { unitProblems } from '../../evnode/unit/problems.ts'
 import { nodeCommand } from '../../evnode/unit/unit.ts'
+import { holdsContainer } from '../../host/container/contained.ts'
 import type { SourceFiles } from '../../host/source-files.ts'
 import { blocks, tried } from '../../step/finding.ts'
 import type { StepContext } from '../../step/step.ts'
@@ -39,7 +40,7 @@ export async function liveFindings(
   if (config === null) return { findings, facts: null }
   if (here !== null)
     findings.push(
-      ...sourceFindings(spec, here.survey, files.unitState, config),
+      ...sourceFindings(spec, here.survey, files.unitState, config, holdsContainer(files.unit)),
       ...commandFindings(spec, files.unit),
       // A command that evha took from this process differs from it only by absolute paths.
       ...(files.unit.dropIns.some(({ text }) => text.startsWith(takenFrom(files.unitState.mainPid)))

@@ -2,7 +2,7 @@ import type { NodeConfig } from '../../evnode/config/config.ts'
 import { type ConfigProblem, configProblems } from '../../evnode/config/problems.ts'
 import { dataDirName, homeFiles } from '../../evnode/home.ts'
 import { immutableSuffix, valueLogSuffix } from '../../evnode/store/store.ts'
-import { binaryProblem } from '../../evnode/version.ts'
+import { binaryProblem, upgradeCure } from '../../evnode/version.ts'
 import { lockDir } from '../../host/files/tree.ts'
 import { listedFilesMax } from '../../host/listing/manifest.ts'
 import { enableUnit, type UnitState } from '../../host/systemd/systemd.ts'
@@ -17,6 +17,7 @@ export function sourceFindings(
   survey: Survey,
   unit: UnitState,
   config: NodeConfig,
+  isContained = false,
 ): Finding[] {
   const found: Finding[] = []
   if (unit.active !== 'active')
@@ -116,7 +117,13 @@ export function sourceFindings(
         `db_path in ${homeFiles(spec.home).config} and the flags of ${spec.unit}`,
       ),
     )
-  found.push(...versionFindings(spec, survey))
+  found.push(
+    ...versionFindings(
+      spec,
+      survey,
+      `evha restart RUNBOOK ${isContained ? '--image NAME' : '--binary FILE'}`,
+    ),
+  )
   const evidence = `${homeFiles(spec.home).config}, and the flags of ${spec.unit} above it`
   for (const problem of configProblems(config)) found.push(fromProblem(spec, problem, evidence))
   return found
@@ -126,11 +133,12 @@ export function sourceFindings(
 export function versionFindings(
   spec: NodeSpec,
   { binaryVersion, knownFlags }: Pick<Survey, 'binaryVersion' | 'knownFlags'>,
+  upgrade = `install it as ${spec.binary}`,
 ): Finding[] {
   const problem = binaryProblem(binaryVersion, knownFlags)
-  return problem === null
-    ? []
-    : [fromProblem(spec, problem, `${spec.binary} version: ${binaryVersion.slice(0, 80)}`)]
+  if (problem === null) return []
+  const cure = problem.cure === upgradeCure ? `${upgradeCure}; ${upgrade}` : problem.cure
+  return [fromProblem(spec, { ...problem, cure }, `${spec.binary} version: ${binaryVersion.slice(0, 80)}`)]
 }
 
 const ownDropIns = (spec: NodeSpec) => `${unitPath(spec)}.d`

@@ -5,8 +5,15 @@ import { pipeline } from 'node:stream/promises'
 import { type Command, Option } from 'commander'
 import { usage } from '../../base/errors.ts'
 import { mayDiffer, whyNotDiffer } from '../../evnode/config/may-differ.ts'
+import type { PassphraseOf } from '../../remote/ssh/target.ts'
+import type { Procedure } from '../../run/procedure.ts'
 import { restart } from '../../run/procedures/restart.ts'
+import { upgrade } from '../../run/procedures/upgrade.ts'
+import { withoutRun } from '../../run/without-run.ts'
+import { loadRunbook } from '../../runbook/load.ts'
+import { unlessUnread } from '../../step/run-command.ts'
 import type { AskedRestart } from '../../steps/restart/facts.ts'
+import { isSingle } from '../../steps/upgrade/check.ts'
 import { type DryRunOption, dryRunOption, startOrDryRun } from '../dry-run.ts'
 import { explain } from '../help.ts'
 import type { Act } from '../result.ts'
@@ -29,7 +36,7 @@ export function addRestart(program: Command, act: Act): void {
     ['evha restart runbook.yaml', 'asks once, then goes from node to node'],
     [
       'evha restart runbook.yaml --binary ./new-build',
-      'with a new binary; a node that fails gets the old one back',
+      'a new binary, also for a single sequencer; a node that fails gets the old one back',
     ],
     ['evha restart runbook.yaml --image example/ev-node:v2', 'the same for nodes in containers'],
     ['evha restart runbook.yaml --config raft.election_timeout=3s', 'with a changed setting of evnode.yaml'],
@@ -54,9 +61,22 @@ export function addRestart(program: Command, act: Act): void {
       act(async (shared) => {
         if (written.node !== undefined) refuseUnknownNodes(runbook, [written.node])
         const asked = await askedIn(written)
-        return startOrDryRun(restart, runbook, { dryRun, asked }, shared)
+        return startOrDryRun((ask) => procedureFor(runbook, asked, ask), runbook, { dryRun, asked }, shared)
       }),
     )
+}
+
+/** A source that cannot be read gets the restart, whose first step names the cause. */
+async function procedureFor(
+  path: string,
+  { binary, image }: AskedRestart,
+  ask: PassphraseOf | undefined,
+): Promise<Procedure> {
+  const runbook = loadRunbook(path)
+  if ((binary ?? image) === undefined || runbook.newChain !== null) return restart
+  return (await withoutRun(runbook, { ask }, (context) => unlessUnread(() => isSingle(context))))
+    ? upgrade
+    : restart
 }
 
 async function askedIn({ binary, image, config, passphraseFile, ...rest }: Options): Promise<AskedRestart> {

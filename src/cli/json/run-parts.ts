@@ -13,6 +13,6 @@ const outcome = z
   )
 
 const procedure = z.enum(procedures.map(({ name }) => name)).describe('what the run does')
-const gate = z.enum(procedures.flatMap(({ gates }) => gates))
+const gate = z.enum([...new Set(procedures.flatMap(({ gates }) => gates))])
 
 export const names: Names = { procedure, outcome, gate }

@@ -60,16 +60,6 @@ export const seeFree = ({ unit, binary, place }: Pick<AttachedContainer, 'unit' 
 export const pinImage = (id: string, name: string) =>
   changes(`pin the image ${name}`, script('. image-content.sh\npin_image "$1" "$2"', id, name))
 
-/** What the program of a running container says of itself. */
-export const askProgram = (container: string, program: string) =>
-  reads(
-    `ask the program of ${container}`,
-    script('. about-binary.sh\nabout_program docker exec "$1" "$2"', container, program),
-    {
-      timeoutMs: 60_000,
-    },
-  )
-
 const reachPrefix = (unit: string) => `${unit.replace(/\.service$/, '')}-reach-`
 
 /** The socket and its service through which the host reaches a port of another container, by path. */

@@ -252,6 +252,8 @@ isUsable() {
     read -r runs
     [ "$runs" != true ] || exit 0
     [ ! -e "$here/only" ] || grep -q -x -F "$1" "$here/only" || exit 1
+    # After `evha restart --image` it would run the old version.
+    [ ! -e "$here/wanted" ] || [ "$(docker inspect --format '{{.Image}}' "$1")" = "$image" ] || exit 1
     hasData=
     while IFS= read -r source; do
       if [ "$(readlink -- "$source")" = "$door" ]; then hasData=yes; else [ -z "$source" ] || [ -e "$source" ] || exit 1; fi
@@ -285,7 +287,7 @@ hold() {
   container=$(held)
   [ -n "$container" ] || [ -e "$here/only" ] || remake
   if rm "$refused" 2>/dev/null || ! isUsable "$container"; then
-    echo "the container of the service $service cannot start; the sequencer runs in $member-single, on the host's network" >&2
+    echo "the container of the service $service cannot start, or has an older image; the sequencer runs in $member-single, on the host's network" >&2
     withoutRaft "$@"
   fi
   if [ -e "$here/names" ] && systemctl --quiet is-active "$name-names"; then systemctl stop "$name-names"; fi

@@ -5,11 +5,9 @@ import { nodeRpc } from '../../evnode/rpc/rpc.ts'
 import { type HostView, type SeenFromHost, seenFromHost } from '../../evnode/rpc/seen-from-host.ts'
 import { unitMode } from '../../evnode/unit/mode.ts'
 import { flagOverrides, nodeCommand, parseUnit } from '../../evnode/unit/unit.ts'
-import { readBinary } from '../../host/binary.ts'
 import { composeFile, composeMode, dirOf } from '../../host/container/compose-file.ts'
 import {
   type AttachedContainer,
-  askProgram,
   heldUnit,
   hold,
   letGo,
@@ -30,7 +28,7 @@ import { heard, type Keys, type NamedHost, openNamed, pathsOn, undone, writeOn }
 import type { Described } from '../json/fields.ts'
 import type { attachedSchema } from '../json/hold.ts'
 import { readAttached } from './attached.ts'
-import { containersIn, refuseOld, sequencerAmong } from './containers.ts'
+import { containersIn, sequencerAmong } from './containers.ts'
 import { type HomeSaving, saveHome } from './save-home.ts'
 import { findKmsFiles, inspectSettings, settingsIn, withKmsFiles } from './settings.ts'
 
@@ -93,7 +91,6 @@ async function prepare(at: NamedHost, name: string): Promise<PreparedAttachment>
   const listed = await heard(at, findContainers())
   const container = sequencerAmong(containersIn(listed), at.name)
   const home = homeIn(container)
-  refuseOld(container, readBinary(await heard(at, askProgram(container.name, container.program))), at.name)
   const unit = `${name}.service`
   const data = home.mount.source
   const places = [

@@ -1,9 +1,7 @@
 import * as z from 'zod'
 import { blocked } from '../../base/errors.ts'
-import { type Container, recreate } from '../../evnode/container.ts'
+import type { Container } from '../../evnode/container.ts'
 import { isNodeStart } from '../../evnode/unit/unit.ts'
-import { binaryProblem } from '../../evnode/version.ts'
-import type { Binary } from '../../host/binary.ts'
 import { everyLabelled, labelledLines } from '../../host/labelled-lines.ts'
 
 const mount = z.object({ Source: z.string(), Destination: z.string() })
@@ -114,16 +112,6 @@ export function sequencerAmong(containers: readonly Container[], host: string): 
       'docs/docker-compose.md#leave-the-container shows how to continue without the container',
     )
   return one
-}
-
-/** For a container whose home lies in a volume, so that the new container of the cure loses nothing. */
-export function refuseOld(container: Container, { version, knownFlags }: Binary, host: string): void {
-  const problem = binaryProblem(version, knownFlags)
-  if (problem?.blocks === true)
-    throw blocked(
-      `${host}: the node in ${container.image} is too old for a Raft cluster: ${problem.problem}`,
-      `${problem.cure}: read ev-node's changelog for flags that have changed, set image: of ${container.service} to that release; ${recreate(container)}`,
-    )
 }
 
 function refuseEngine(value: (label: string) => string): void {

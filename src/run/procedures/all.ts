@@ -6,6 +6,7 @@ import { recover } from './recover.ts'
 import { repair } from './repair.ts'
 import { replace } from './replace.ts'
 import { restart } from './restart.ts'
+import { upgrade } from './upgrade.ts'
 
 /** Every procedure of evha; a new one needs a line here. */
 export const procedures: readonly Procedure[] = [
@@ -16,4 +17,5 @@ export const procedures: readonly Procedure[] = [
   repair,
   replace,
   recover,
+  upgrade,
 ]

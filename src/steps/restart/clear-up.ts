@@ -1,9 +1,10 @@
 import { rethrowIfStopped } from '../../base/errors.ts'
+import { beside, removeUnused } from '../../cluster/member/version/swap.ts'
 import { isIn, probeMember } from '../../cluster/members.ts'
 import { runOk, until } from '../../step/run-command.ts'
 import { done, type Host, type Step, type StepContext } from '../../step/step.ts'
 import type { RestartFacts } from './facts.ts'
-import { beside, newFiles, removeOldKey, removeUnused, restartWithOld } from './new-files.ts'
+import { newFiles, removeOldKey, restartWithOld } from './new-files.ts'
 
 /** A node that cannot run with its new files ends within this time. */
 const failsMs = 10_000
@@ -36,7 +37,7 @@ async function clear(context: StepContext<RestartFacts>, host: Host): Promise<re
     }
     if (context.facts.check?.keyFiles !== undefined)
       await runOk(context, host, removeOldKey(host.spec, context.facts))
-    const kept = await runOk(context, host, removeUnused(host.spec, context.facts))
+    const kept = await runOk(context, host, removeUnused(newFiles(host.spec, context.facts)))
     return kept.split('\n').flatMap((path) => (path === '' ? [] : [`${name}: ${path}, as it was before`]))
   } catch (thrown) {
     rethrowIfStopped(thrown, context.signal)

@@ -1,6 +1,7 @@
 import { daEvidence } from '../../cluster/da-turns.ts'
 import { waitUntilHealthy } from '../../cluster/healthy.ts'
 import { clusterIn } from '../../cluster/in-turn.ts'
+import { sharedBinaryRows } from '../../cluster/member/version/shared-files.ts'
 import { leadsInWords } from '../../cluster/who-leads.ts'
 import { raftMembers } from '../../host/members.ts'
 import { boundDigest } from '../../step/approval-digest.ts'
@@ -8,7 +9,6 @@ import { done, fact, type Step, type StepContext } from '../../step/step.ts'
 import { keepRoute, routeRows } from '../../traffic/keep-route.ts'
 import type { RestartFacts } from './facts.ts'
 import { askedNodes, askedOf } from './install-files.ts'
-import { sharersOf } from './shared-files.ts'
 
 /** How long the gate waits for a cluster that was whole a moment ago. */
 const wholeTimeoutMs = 60_000
@@ -40,7 +40,7 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
         ['order', order.join(', ')],
         ...rebootRows(context, order),
         ...whatIsNew(context),
-        ...(await sharedBinaryRows(context)),
+        ...(await sharedBinaryRows(context, askedOf(context).binary === undefined ? [] : context.nodes)),
         ['meanwhile', 'one node at a time is down; the next follows when all vote again'],
         [
           'the chain',
@@ -62,15 +62,6 @@ function rebootRows(
   const proxies = order.filter((name) => context.runbook.traffic.route?.proxies.includes(name))
   const away = proxies.length === 0 ? '' : `; the proxy on ${proxies.join(', ')} takes no request meanwhile`
   return [['reboot', `each of these hosts reboots, with all else that runs on it${away}`]]
-}
-
-async function sharedBinaryRows(context: StepContext<RestartFacts>): Promise<(readonly [string, string])[]> {
-  if (askedOf(context).binary === undefined) return []
-  const found = await Promise.all(context.nodes.map((host) => sharersOf(context, host, host.spec.binary)))
-  return [...new Set(found.filter(Boolean))].map((units) => [
-    'also changes',
-    `${units} runs the same file, and gets the new binary at its next start`,
-  ])
 }
 
 function whatIsNew(context: StepContext<RestartFacts>): (readonly [string, string])[] {

@@ -1,14 +1,11 @@
 import type { FoundCluster } from '../../cluster/found.ts'
+import type { AskedVersion } from '../../cluster/member/version/install-binary.ts'
 import type { Turn } from '../../cluster/turn.ts'
 import type { GateEvidence } from '../../step/facts.ts'
 import type { SeenUsers } from '../../traffic/facts.ts'
 
 /** The options of `evha restart`, as plain JSON in the journal's header. */
-export interface AskedRestart {
-  /** A file of the workstation that replaces every node's binary. */
-  readonly binary?: { readonly path: string; readonly sha256: string }
-  /** The image that replaces the one of nodes in containers. */
-  readonly image?: string
+export interface AskedRestart extends AskedVersion {
   /** Settings of evnode.yaml by their dotted keys. */
   readonly config?: Readonly<Record<string, string>>
   /** A file of the workstation with the new passphrase of the key. */

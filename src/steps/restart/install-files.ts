@@ -1,13 +1,18 @@
-import { hash } from 'node:crypto'
 import { Secret } from '../../base/secret.ts'
 import { ownDaSettings } from '../../chain/da/route.ts'
 import { pointless } from '../../cluster/found.ts'
+import {
+  again,
+  installBinary,
+  readAskedBinary,
+  refuseUnfit,
+} from '../../cluster/member/version/install-binary.ts'
+import { installImage } from '../../cluster/member/version/install-image.ts'
+import { forgetOld } from '../../cluster/member/version/swap.ts'
 import { refuseFlags } from '../../cluster/refuse-flags.ts'
 import type { ConfigChanges } from '../../evnode/config/config.ts'
 import { mergeConfig, readConfig } from '../../evnode/config/config.ts'
 import { flagOverrides, nodeCommand } from '../../evnode/unit/unit.ts'
-import { binaryProblem } from '../../evnode/version.ts'
-import { type Binary, inspectBinary, readBinary } from '../../host/binary.ts'
 import { holdsContainer } from '../../host/container/contained.ts'
 import { installInOrder } from '../../host/files/install-file.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
@@ -15,8 +20,7 @@ import { onEach, runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host, Step, StepContext } from '../../step/step.ts'
 import { done } from '../../step/step.ts'
 import type { AskedRestart, RestartFacts } from './facts.ts'
-import { installImage } from './install-image.ts'
-import { forgetOld, newBinary, newConfig } from './new-files.ts'
+import { newConfig, newFiles } from './new-files.ts'
 import { installPassphrase } from './new-passphrase.ts'
 
 export const askedOf = ({ asked }: Pick<StepContext, 'asked'>) => (asked ?? {}) as AskedRestart
@@ -66,12 +70,10 @@ export const installFiles: Step<'layNew', RestartFacts> = {
     const isAsked = (binary ?? image ?? config ?? passphraseFile) !== undefined
     const da = await onEach(askedNodes(context), (host) => changedDa(context, host))
     if (!isAsked && Object.values(da).every(isEmpty)) return { isNew: false, diff: {} }
-    const content = binary === undefined ? null : await context.ops.readHere(binary.path)
-    if (content !== null && hash('sha256', content) !== binary?.sha256)
-      throw pointless(`${binary?.path} has changed since you typed the command`, again('the right file'))
+    const content = binary === undefined ? null : await readAskedBinary(context, binary)
     const contained = await takersOfImage(context)
     const diff = await onEach(askedNodes(context), async (host) => {
-      await runOk(context, host, forgetOld(host.spec, context.facts))
+      await runOk(context, host, forgetOld(newFiles(host.spec, context.facts)))
       if (content !== null && !contained.includes(host)) await installBinary(context, host, content)
       const settings = { ...config, ...da[host.spec.name] }
       return isEmpty(settings) ? [] : installConfig(context, host, settings)
@@ -103,10 +105,6 @@ async function changedDa(context: CommonContext, host: Host): Promise<ConfigChan
     ),
   )
 }
-
-/** A run keeps what it was asked for, so `evha resume` would only fail again. */
-const again = (right: string) =>
-  `no node was restarted; \`evha abort\` ends this restart, then type it again with ${right}`
 
 /** A tag may name another content on each host. */
 async function installImages(
@@ -149,28 +147,6 @@ async function takersOfImage(context: StepContext<RestartFacts>): Promise<readon
     `${first.spec.name}: its node runs in a container, which takes no --binary`,
     again(isMixed ? 'both --binary FILE and --image NAME' : '--image NAME alone'),
   )
-}
-
-async function installBinary(context: CommonContext, host: Host, content: Buffer): Promise<void> {
-  const { next } = newBinary(host.spec)
-  await installInOrder(context, host, [{ path: next, text: content, mode: 0o755, owner: '' }])
-  if (context.dryRun) return
-  refuseUnfit(context, host, readBinary(await runOk(context, host, inspectBinary(next))), 'binary')
-}
-
-function refuseUnfit(
-  { dryRun }: CommonContext,
-  host: Host,
-  { version, knownFlags }: Binary,
-  what: 'binary' | 'image',
-): void {
-  if (dryRun) return
-  const problem = binaryProblem(version, knownFlags)
-  if (knownFlags === null || problem?.blocks === true)
-    throw pointless(
-      `${host.spec.name}: ${problem?.blocks === true ? problem.problem : `the new ${what} does not run there: ${version || 'it says nothing'}`}`,
-      again('a build for the architecture of that host'),
-    )
 }
 
 /** Installs the changed configuration and returns the changed lines. */

@@ -2,6 +2,8 @@ import { isUtf8 } from 'node:buffer'
 import { reads, script } from '../../base/command.ts'
 import { Secret } from '../../base/secret.ts'
 import { pointless } from '../../cluster/found.ts'
+import { sharersOf } from '../../cluster/member/version/shared-files.ts'
+import { beside } from '../../cluster/member/version/swap.ts'
 import { signerFile } from '../../evnode/config/effective.ts'
 import { openKey, passphraseIn, sealKey } from '../../evnode/signer-key.ts'
 import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
@@ -11,8 +13,6 @@ import { readNodeFiles } from '../../host/systemd/started-node.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
 import { fact, type NodesContext, type StepContext } from '../../step/step.ts'
 import type { KeyFiles, RestartFacts } from './facts.ts'
-import { beside } from './new-files.ts'
-import { sharersOf } from './shared-files.ts'
 
 const bytesMax = 4_096
 

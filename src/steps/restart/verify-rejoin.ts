@@ -2,6 +2,7 @@ import { tellingOfDa, whyNotSubmitted } from '../../cluster/da-turns.ts'
 import { Healer } from '../../cluster/heal.ts'
 import { healthyWithin, waitUntilHealthy } from '../../cluster/healthy.ts'
 import { clusterIn, nodeAtTurn } from '../../cluster/in-turn.ts'
+import { seeImageRuns } from '../../cluster/member/version/install-image.ts'
 import { type MemberStatus, readLastFatalError } from '../../cluster/members.ts'
 import { backTimeoutMs, daWaitMs, failedStartsMax } from '../../cluster/start.ts'
 import { gapSince } from '../../cluster/turn.ts'
@@ -10,7 +11,6 @@ import { done, fact, notYet, type Step, type StepContext, waitFor } from '../../
 import { seenUsers } from '../../traffic/users.ts'
 import type { RestartFacts } from './facts.ts'
 import { askedOf } from './install-files.ts'
-import { seeImageRuns } from './install-image.ts'
 
 export const seeBack: Step<'seeBack', RestartFacts> = {
   name: 'seeBack',

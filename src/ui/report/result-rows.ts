@@ -28,6 +28,11 @@ function chainRows(report: Report): Row[] {
   if (report.nodes !== undefined) return nodeRows(report, report.nodes)
   if (report.rounds !== undefined) return roundRows(report, report.rounds)
   if (report.repair !== undefined) return repairRows(report, report.repair)
+  if (report.procedure === 'upgrade')
+    return [
+      ['gap', span(report.gapMs)],
+      ['hash link', link(report.hashContinuity)],
+    ]
   if (isAloneAgain(report)) return rollbackRows(report)
   return [
     // A chain that begins as a cluster has no old blocks, so there is no gap.
@@ -156,6 +161,7 @@ export function hasResult(report: Report): boolean {
     report.firstClusterHeight !== null ||
     report.outcome === 'rolledBack' ||
     (report.outcome === 'recovered' && report.standstills.length > 0) ||
+    (report.procedure === 'upgrade' && report.gapMs !== null) ||
     report.repair !== undefined ||
     (report.nodes ?? report.rounds ?? []).length > 0
   )

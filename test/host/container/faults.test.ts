@@ -3,8 +3,8 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { type Command, changes } from '../../../src/base/command.ts'
+import { compareImage } from '../../../src/cluster/member/version/install-image.ts'
 import { containerFiles, launcherText } from '../../../src/host/container/launcher.ts'
-import { compareImage } from '../../../src/steps/restart/install-image.ts'
 import { locally, nodeIn, scratch } from '../locally.ts'
 
 function hostWith(programs: Readonly<Record<string, string>>) {

@@ -147,7 +147,7 @@ const otherKey: Fault = {
 const oldBinary = (body: string, says: RegExp): Fault => ({
   breaks: covers('node-1', binary, body),
   says,
-  fix: ['update the single sequencer to v1.2.3', source(`umount ${binary}`)],
+  fix: ['get ev-node v1.2.3 or later; evha restart', source(`umount ${binary}`)],
 })
 
 const manyFiles: Fault = {

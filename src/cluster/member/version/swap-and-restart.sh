@@ -1,5 +1,5 @@
 #!/bin/sh
-# Puts the `new` or the `old` files in place and restarts the unit, or reboots. LIVE NEXT OLD of each file, in one directory, follow the parameters.
+# Puts the `new` or the `old` files in place; $how is restart, reboot or stay. LIVE NEXT OLD of each file, in one directory, follow the parameters.
 set -eu
 unit=$1 files=$2 how=$3
 shift 3

@@ -1,17 +1,17 @@
-import { changes, reads, script, sh } from '../../base/command.ts'
-import { blocked } from '../../base/errors.ts'
-import { Secret } from '../../base/secret.ts'
-import { type Binary, readBinary } from '../../host/binary.ts'
-import { containerDir } from '../../host/container/compose-file.ts'
-import { containerFiles, memberContainer } from '../../host/container/launcher.ts'
-import { readSecretFile } from '../../host/files/files.ts'
-import { installInOrder } from '../../host/files/install-file.ts'
-import { fileExists } from '../../host/files/swap.ts'
-import { labelledLines } from '../../host/labelled-lines.ts'
-import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { runOk, stuck } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
-import { newCompose } from './new-files.ts'
+import { changes, reads, script, sh } from '../../../base/command.ts'
+import { blocked } from '../../../base/errors.ts'
+import { Secret } from '../../../base/secret.ts'
+import { type Binary, readBinary } from '../../../host/binary.ts'
+import { containerDir } from '../../../host/container/compose-file.ts'
+import { containerFiles, memberContainer } from '../../../host/container/launcher.ts'
+import { readSecretFile } from '../../../host/files/files.ts'
+import { installInOrder } from '../../../host/files/install-file.ts'
+import { fileExists } from '../../../host/files/swap.ts'
+import { labelledLines } from '../../../host/labelled-lines.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
+import { runOk, stuck } from '../../../step/run-command.ts'
+import type { CommonContext, Host } from '../../../step/step.ts'
+import { newCompose } from './swap.ts'
 
 /** For an image of some GB over a slow link. */
 const pullTimeoutMs = 1_800_000
@@ -20,6 +20,9 @@ const pullTimeoutMs = 1_800_000
 export interface NewImage extends Binary {
   /** The member runs this content already. */
   readonly isRunning: boolean
+  /** A name that no pull moves. */
+  readonly pinned: string
+  readonly program: string
 }
 
 /** Installs a compose file with another image beside the member's, once the host has the image and its program runs. */
@@ -33,13 +36,19 @@ export async function installImage(context: CommonContext, host: Host, image: st
     )
   const answer = await runOk(context, host, tryImage(host, image))
   const value = labelledLines(answer)
-  const text = withImage(await runOk(context, host, readSecretFile(compose)), value('pinned') || image)
+  const pinned = value('pinned') || image
+  const text = withImage(await runOk(context, host, readSecretFile(compose)), pinned)
   // The swap gives it the mode of the present file.
   await installInOrder(context, host, [
     { path: newCompose(spec).next, text: new Secret(text), mode: 0o600, owner: '' },
     { path: wanted, text: `${value('binary')}\n`, mode: 0o644, owner: '' },
   ])
-  return { ...readBinary(answer), isRunning: value('running') === value('binary') }
+  return {
+    ...readBinary(answer),
+    isRunning: value('running') === value('binary'),
+    pinned,
+    program: value('program'),
+  }
 }
 
 /** Throws when the member's container has another content than `installImage` found. */

@@ -11,6 +11,7 @@ fi
 pinned=$(pin_image "$image" "$image")
 program=$(docker inspect --format '{{index .Config.Entrypoint 3}}' "$member")
 echo "pinned $pinned"
+echo "program $program"
 echo "binary $(image_content "$pinned")"
 echo "running $(image_content "$(docker inspect --format '{{.Image}}' "$member")")"
 about_program docker run --rm --network none --entrypoint "$program" "$pinned"

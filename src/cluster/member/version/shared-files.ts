@@ -1,7 +1,7 @@
-import { reads, script } from '../../base/command.ts'
-import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { runOk } from '../../step/run-command.ts'
-import type { CommonContext, Host } from '../../step/step.ts'
+import { reads, script } from '../../../base/command.ts'
+import type { NodeSpec } from '../../../runbook/node-spec.ts'
+import { runOk } from '../../../step/run-command.ts'
+import type { CommonContext, Host } from '../../../step/step.ts'
 
 /** Prints each unit that starts a node on another home, and names the file. */
 export const findSharers = ({ paths, unit, home }: NodeSpec, path: string) =>
@@ -24,3 +24,15 @@ done`,
 /** The units of other nodes on that host that use the same file, in words; '' without any. */
 export const sharersOf = async (context: CommonContext, host: Host, path: string): Promise<string> =>
   (await runOk(context, host, findSharers(host.spec, path))).replaceAll('\n', ', ')
+
+/** For the gate before a new binary. */
+export async function sharedBinaryRows(
+  context: CommonContext,
+  hosts: readonly Host[],
+): Promise<(readonly [string, string])[]> {
+  const found = await Promise.all(hosts.map((host) => sharersOf(context, host, host.spec.binary)))
+  return [...new Set(found.filter(Boolean))].map((units) => [
+    'also changes',
+    `${units} runs the same file, and gets the new binary at its next start`,
+  ])
+}

@@ -1,0 +1,51 @@
+import { hash } from 'node:crypto'
+import { binaryProblem } from '../../../evnode/version.ts'
+import { type Binary, inspectBinary, readBinary } from '../../../host/binary.ts'
+import { installInOrder } from '../../../host/files/install-file.ts'
+import { runOk } from '../../../step/run-command.ts'
+import type { CommonContext, Host, StepContext } from '../../../step/step.ts'
+import { pointless } from '../../found.ts'
+import { newBinary } from './swap.ts'
+
+/** `--binary` and `--image`, as plain JSON in the journal's header. */
+export interface AskedVersion {
+  /** A file of the workstation that replaces the node's binary. */
+  readonly binary?: { readonly path: string; readonly sha256: string }
+  /** The image that replaces the one of a node in a container. */
+  readonly image?: string
+}
+
+/** A run keeps what it was asked for, so `evha resume` would only fail again. */
+export const again = (right: string) =>
+  `no node was restarted; \`evha abort\` ends this restart, then type it again with ${right}`
+
+export async function readAskedBinary(
+  { ops }: Pick<StepContext, 'ops'>,
+  { path, sha256 }: NonNullable<AskedVersion['binary']>,
+): Promise<Buffer> {
+  const content = await ops.readHere(path)
+  if (hash('sha256', content) === sha256) return content
+  throw pointless(`${path} has changed since you typed the command`, again('the right file'))
+}
+
+export async function installBinary(context: CommonContext, host: Host, content: Buffer): Promise<void> {
+  const { next } = newBinary(host.spec)
+  await installInOrder(context, host, [{ path: next, text: content, mode: 0o755, owner: '' }])
+  if (context.dryRun) return
+  refuseUnfit(context, host, readBinary(await runOk(context, host, inspectBinary(next))), 'binary')
+}
+
+export function refuseUnfit(
+  { dryRun }: CommonContext,
+  host: Host,
+  { version, knownFlags }: Binary,
+  what: 'binary' | 'image',
+): void {
+  if (dryRun) return
+  const problem = binaryProblem(version, knownFlags)
+  if (knownFlags === null || problem?.blocks === true)
+    throw pointless(
+      `${host.spec.name}: ${problem?.blocks === true ? problem.problem : `the new ${what} does not run there: ${version || 'it says nothing'}`}`,
+      again('a build for the architecture of that host'),
+    )
+}

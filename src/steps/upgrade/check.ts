@@ -1,0 +1,64 @@
+import { reads } from '../../base/command.ts'
+import { blocked, usage } from '../../base/errors.ts'
+import { headOf } from '../../chain/head.ts'
+import { isSettledCluster } from '../../check/inspect/settled.ts'
+import { whoServes } from '../../check/preflight/starters/who-serves.ts'
+import { chainOf, pointless, refuseOtherBinary, settingsOf } from '../../cluster/found.ts'
+import { inspectBinary, readBinary } from '../../host/binary.ts'
+import { holdsContainer } from '../../host/container/contained.ts'
+import { configOn, readNodeFiles } from '../../host/systemd/started-node.ts'
+import { refuseBlocked } from '../../step/finding.ts'
+import { onEach, runOk, succeeds } from '../../step/run-command.ts'
+import { done, readsOnly, type Step, type StepContext } from '../../step/step.ts'
+import { askedOf, type UpgradeFacts } from './facts.ts'
+
+/** A member whose configuration was overwritten has Raft off too, and is no single sequencer. */
+export async function isSingle(context: StepContext): Promise<boolean> {
+  return !(await configOn(context, context.source)).raft.enable && !(await isSettledCluster(context, false))
+}
+
+export const check: Step<'check', UpgradeFacts> = {
+  name: 'check',
+  plan: ({ source }) => [`see that ${source.spec.name} makes the blocks alone; nothing is changed`],
+  ...readsOnly,
+  verify: async (context) => {
+    const { source, peers } = context
+    const { name } = source.spec
+    refuseBlocked((await whoServes(context)).findings)
+    const files = await readNodeFiles(context, source)
+    refuseOtherBinary(source, files)
+    refuseOtherOptions(context, holdsContainer(files.unit))
+    const chain = await chainOf(context, source)
+    const head = await headOf(context, source)
+    if (head === null) throw blocked(`${name}: its node has no block`, '`evha check RUNBOOK` names the cause')
+    if (!(await succeeds(context, source, reads('find bash', ['test', '-x', '/bin/bash']))))
+      throw blocked(`${name} has no /bin/bash, which restores the old version`, 'install bash there')
+    const { binary } = askedOf(context)
+    const own = readBinary(await runOk(context, source, inspectBinary(source.spec.binary)))
+    if (own.sha256 === binary?.sha256)
+      throw pointless(`${name} has the content of ${binary.path} already`, 'give another build')
+    const isSame = await onEach(
+      binary === undefined ? [] : peers,
+      async (host) =>
+        readBinary(await runOk(context, host, inspectBinary(host.spec.binary))).sha256 === own.sha256,
+    )
+    return done({
+      ...settingsOf(files),
+      ...chain,
+      head,
+      user: source.spec.user ?? files.unitState.user,
+      binarySha256: own.sha256,
+      peers: Object.keys(isSame).filter((peer) => isSame[peer]),
+      standIn: own.version.includes('stand-in'),
+    })
+  },
+}
+
+function refuseOtherOptions(context: StepContext, isContained: boolean): void {
+  const [option, value] = isContained ? ['image', 'NAME'] : ['binary', 'FILE']
+  if (Object.keys(askedOf(context)).join() === option) return
+  throw usage(
+    `${context.source.spec.name} is a single sequencer ${isContained ? 'in' : 'without'} a container, so it takes only --${option}`,
+    `type \`evha restart RUNBOOK --${option} ${value}\``,
+  )
+}

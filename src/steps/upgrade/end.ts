@@ -1,0 +1,88 @@
+import { blocksBetween, longestGapMs } from '../../chain/blocks.ts'
+import { hashAt, heightOf } from '../../chain/head.ts'
+import { seeImageRuns } from '../../cluster/member/version/install-image.ts'
+import { removeUnused, swapFiles } from '../../cluster/member/version/swap.ts'
+import { containerDir } from '../../host/container/compose-file.ts'
+import { memberContainer } from '../../host/container/launcher.ts'
+import { contradiction, onEach, runOk, stuck } from '../../step/run-command.ts'
+import { done, fact, notYet, type Step } from '../../step/step.ts'
+import { routeNote } from '../../traffic/keep-route.ts'
+import { seenUsers } from '../../traffic/users.ts'
+import { askedOf, takersIn, type UpgradeContext, type UpgradeFacts, versionFile } from './facts.ts'
+import { settleSwitch } from './switch.ts'
+import { removeSwitch, type Switch } from './switch-unit.ts'
+import { removeTrial } from './trial.ts'
+
+type Result = Omit<UpgradeFacts['endUpgrade'], 'leftBehind'>
+
+export const endUpgrade: Step<'endUpgrade', UpgradeFacts> = {
+  name: 'endUpgrade',
+  withoutLost: 'any',
+  plan: () => ['see that the new blocks continue the old ones; the old version stays beside the new one'],
+  apply: async (context) => {
+    const { source, nodes, facts } = context
+    const result: Result = nodes.includes(source) ? await endOnSource(context) : { runs: 'unknown' }
+    const kept = await onEach(takersIn(context), async (host) => {
+      const files = [versionFile(context, host)]
+      if (result.runs === 'new' && host !== source)
+        await runOk(context, host, swapFiles('take the new binary', host.spec, files, 'new', 'stay'))
+      return runOk(context, host, removeUnused(files))
+    })
+    const leftBehind = [
+      ...Object.entries(kept).flatMap(([name, path]) =>
+        path === '' ? [] : `${name}: ${path}, as it was before`,
+      ),
+      ...(result.runs === 'new' ? containerNote(context) : []),
+      ...(facts.weighUpgrade === undefined ? [] : routeNote(context)),
+    ]
+    return { ...result, leftBehind }
+  },
+  verify: (_context, measured) =>
+    Promise.resolve(
+      measured?.runs === undefined
+        ? notYet('evha did not see which version runs')
+        : done({ leftBehind: [], ...measured, runs: measured.runs }),
+    ),
+}
+
+async function endOnSource(context: UpgradeContext): Promise<Result> {
+  const { source } = context
+  const seen = await settleSwitch(context)
+  const { stage: runs } = seen
+  await runOk(context, source, removeSwitch(context))
+  await removeTrial(context)
+  if (runs === 'untouched') return { runs: context.dryRun ? 'new' : runs }
+  const { image } = askedOf(context)
+  if (runs === 'new' && image !== undefined) await seeImageRuns(context, source, image)
+  return { runs, ...(await gapOf(context, seen)), ...(await seenUsers(context)) }
+}
+
+/** Throws unless the blocks around the restart are one chain. */
+async function gapOf(context: UpgradeContext, { before, after }: Switch): Promise<{ gapMs?: number }> {
+  const { source } = context
+  const { name, unit } = source.spec
+  const { head } = fact(context, 'check')
+  const blocks = await blocksBetween(context, source, before, after)
+  const known = await hashAt(context, source, head.height)
+  if ((await heightOf(context, source)) === null)
+    throw stuck(
+      `${name}: its node made a block, but does not answer now`,
+      `read why: \`journalctl -u ${unit}\`; then \`evha resume\``,
+    )
+  if (known !== null && known !== head.hash)
+    throw contradiction(`${name} has another block ${head.height} than before the restart`)
+  const unlinked = blocks?.find(({ header }, k) => k > 0 && header.lastHeaderHash !== blocks[k - 1]?.hash)
+  if (unlinked !== undefined)
+    throw contradiction(`${name}: block ${unlinked.header.height} does not continue the block before it`)
+  return blocks === null ? {} : { gapMs: longestGapMs(blocks) }
+}
+
+function containerNote(context: UpgradeContext): string[] {
+  const { spec } = context.source
+  if (askedOf(context).image === undefined) return []
+  const member = memberContainer(containerDir(spec))
+  const names = member.replace(/member$/, 'names')
+  return [
+    `${spec.name}: the sequencer runs in ${member}-single; ${names} keeps the names of your stopped container`,
+  ]
+}

@@ -1,0 +1,76 @@
+import { duration } from '../../base/time-words.ts'
+import { inspectSurroundings, surroundingFindings } from '../../check/preflight/as-member/surroundings.ts'
+import { sharedBinaryRows } from '../../cluster/member/version/shared-files.ts'
+import { neighbourRows } from '../../host/container/neighbours.ts'
+import { boundDigest } from '../../step/approval-digest.ts'
+import type { GateEvidence } from '../../step/facts.ts'
+import { refuseBlocked } from '../../step/finding.ts'
+import { runOk } from '../../step/run-command.ts'
+import { done, fact, type Step } from '../../step/step.ts'
+import { unsealedMs } from '../../traffic/intake.ts'
+import { keepRoute, routeRows } from '../../traffic/keep-route.ts'
+import { askedOf, takersIn, type UpgradeContext, type UpgradeFacts } from './facts.ts'
+import { blockWithinMs } from './switch-unit.ts'
+
+type Rows = GateEvidence['evidence']
+
+export const weighUpgrade: Step<'weighUpgrade', UpgradeFacts> = {
+  name: 'weighUpgrade',
+  plan: () => ['show the new version, the trial, and what users will notice'],
+  apply: (context) => keepRoute(context).then(() => undefined),
+  verify: async (context) => {
+    const { binary, image = '' } = askedOf(context)
+    const { binarySha256 } = fact(context, 'check')
+    const { height } = fact(context, 'tryVersion')
+    return done({
+      digest: boundDigest({ runbook: context.runbook.digest, asked: context.asked, binarySha256 }),
+      evidence: [
+        ...(await (binary === undefined ? imageRows(context, image) : binaryRows(context, binary))),
+        ['trial', `it knows the unit's flags; both versions read a copy of the store, at block ${height}`],
+        [
+          'if it fails',
+          `without a block in ${duration(blockWithinMs(context))}, ${context.source.spec.name} restores the old version by itself`,
+        ],
+        ...userRows(context),
+        ['full nodes', "keep their version; ev-node's changelog says whether they need the new one"],
+      ],
+    })
+  },
+}
+
+async function binaryRows(
+  context: UpgradeContext,
+  { path, sha256 }: { path: string; sha256: string },
+): Promise<Rows> {
+  const hosts = takersIn(context)
+  const before = fact(context, 'check').binarySha256
+  return [
+    ['binary', `${path}: sha256 ${before.slice(0, 12)}… becomes ${sha256.slice(0, 12)}…`],
+    ['on', hosts.map(({ spec }) => spec.name).join(', ')],
+    ...(await sharedBinaryRows(context, hosts)),
+  ]
+}
+
+/** The new image runs as a member's would, so firewall, labels and neighbours matter now, not at the cutover. */
+async function imageRows(context: UpgradeContext, image: string): Promise<Rows> {
+  const { source } = context
+  const found = surroundingFindings(
+    source.spec.name,
+    await runOk(context, source, inspectSurroundings(source.spec, [])),
+  )
+  refuseBlocked(found)
+  return [
+    ['image', `${image}, in a container of evha on the host's network; your compose file stays as it is`],
+    ...found.map(({ what, cure }) => ['warning', `${what}; ${cure}`] as const),
+    ...(await neighbourRows(context, source)),
+  ]
+}
+
+function userRows(context: UpgradeContext): Rows {
+  const chain = fact(context, 'check')
+  if (context.runbook.traffic.route !== null) return routeRows(context)
+  if (chain.execution !== undefined)
+    return [['users', 'the execution client runs on, and keeps their transactions']]
+  const lost = `requests fail during the pause, and those of the last ${duration(unsealedMs(chain))} may be lost`
+  return [['users', `${lost}; with \`traffic\` in the runbook they wait`]]
+}

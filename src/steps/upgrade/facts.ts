@@ -1,0 +1,42 @@
+import type { AskedVersion } from '../../cluster/member/version/install-binary.ts'
+import { type NewFile, newBinary, newCompose } from '../../cluster/member/version/swap.ts'
+import type { GateEvidence, Head, SeenChain } from '../../step/facts.ts'
+import type { Host, StepContext } from '../../step/step.ts'
+import type { SeenUsers } from '../../traffic/facts.ts'
+
+/** The results of an upgrade's steps. Plain JSON without secrets, because it goes into the journal. */
+export interface UpgradeFacts {
+  check: SeenChain & {
+    readonly head: Head
+    /** '' for root. */
+    readonly user: string
+    readonly binarySha256: string
+    /** Future members that have the sequencer's binary. They get the new one, because a migration needs equal ones. */
+    readonly peers: readonly string[]
+  }
+  /** `image`: its pinned name, and the node's program in it. */
+  installVersion: { readonly image: { readonly pinned: string; readonly program: string } | null }
+  tryVersion: { readonly height: number; readonly openMs: number }
+  weighUpgrade: GateEvidence
+  switchVersion: object
+  awaitBlock: object
+  endUpgrade: SeenUsers & {
+    /** `unknown`: the sequencer's host was left out. */
+    readonly runs: 'new' | 'old' | 'untouched' | 'unknown'
+    /** Of the blocks around the restart; absent without a restart, or when the node has pruned them. */
+    readonly gapMs?: number
+    readonly leftBehind: readonly string[]
+  }
+}
+
+export type UpgradeContext = StepContext<UpgradeFacts>
+
+export const askedOf = ({ asked }: Pick<StepContext, 'asked'>) => asked as AskedVersion
+
+/** The file that decides which version a host runs. */
+export const versionFile = (context: UpgradeContext, { spec }: Host): NewFile =>
+  askedOf(context).image === undefined ? newBinary(spec) : newCompose(spec)
+
+/** The hosts that get the new version. */
+export const takersIn = ({ nodes, source, facts }: UpgradeContext): Host[] =>
+  nodes.filter((host) => host === source || facts.check?.peers.includes(host.spec.name))

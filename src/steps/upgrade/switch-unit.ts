@@ -1,0 +1,136 @@
+// The unit on the sequencer's host that runs switch-version.sh.
+import { type Command, changes, reads, script } from '../../base/command.ts'
+import { quoteAll } from '../../base/quote.ts'
+import { shellProgram } from '../../base/shell-files.ts'
+import { swapFiles } from '../../cluster/member/version/swap.ts'
+import { execQuote } from '../../evnode/unit/exec-start.ts'
+import { containerDir } from '../../host/container/compose-file.ts'
+import { memberContainer } from '../../host/container/launcher.ts'
+import { installInOrder } from '../../host/files/install-file.ts'
+import { runOk } from '../../step/run-command.ts'
+import { fact } from '../../step/step.ts'
+import { askedOf, type UpgradeContext, versionFile } from './facts.ts'
+
+const stages = ['switching', 'trying', 'returning', 'restored', 'new', 'old'] as const
+
+export interface Switch {
+  readonly stage: (typeof stages)[number] | 'untouched'
+  /** Heights on both sides of the restart. */
+  readonly before: number
+  readonly after: number
+  /** An invocation of the new version; '' without one. */
+  readonly tried: string
+}
+
+/** A node starts within seconds; the rest is for an entrypoint and a busy host. */
+const startMaxMs = 30_000
+
+export function blockWithinMs(context: UpgradeContext): number {
+  const { blockTimeMs, lazyIntervalMs = 0 } = fact(context, 'check')
+  const openMs = context.facts.tryVersion?.openMs ?? 0
+  return Math.ceil((startMaxMs + 2 * blockTimeMs + lazyIntervalMs + 3 * openMs) / 1_000) * 1_000
+}
+
+/** The state stays with the run's journal, so that a resumed run finds the result after the unit is gone. */
+function placeOf({ source: { spec }, run }: UpgradeContext) {
+  const [unit, dir] = [`evha-upgrade-${spec.unit}`, `${spec.paths.evha}/runs/${run}`]
+  return {
+    unit,
+    unitFile: `${spec.paths.units}/${unit}`,
+    program: `${dir}/switch.sh`,
+    state: `${dir}/switch`,
+  }
+}
+
+function programText(context: UpgradeContext): string {
+  const { spec } = context.source
+  // The launcher takes the image from the member's container, and makes a missing one from the compose file.
+  const member = quoteAll([memberContainer(containerDir(spec))])
+  const remake =
+    askedOf(context).image === undefined
+      ? ''
+      : ` && { docker rm --force ${member} || ! docker inspect ${member}; }`
+  const install = (files: 'new' | 'old') =>
+    `install_${files}() {\n${quoteAll(swapFiles('', spec, [versionFile(context, context.source)], files, 'stay').argv)}${remake}\n}`
+  const values = [
+    placeOf(context).state,
+    spec.unit,
+    spec.rpc.host,
+    spec.rpc.port,
+    blockWithinMs(context) / 1_000,
+  ]
+  return [
+    `set -- ${quoteAll(values.map(String))}`,
+    install('new'),
+    install('old'),
+    `${shellProgram('switch-version.sh').text}\n`,
+  ].join('\n')
+}
+
+/** The unit does nothing before `beginSwitch`. */
+export async function installSwitch(context: UpgradeContext): Promise<void> {
+  const { source } = context
+  const { unit, unitFile, program, state } = placeOf(context)
+  const unitText = [
+    `# Written by evha. Restores the old version of ${source.spec.unit} if the new one makes no block.`,
+    '[Unit]',
+    `Description=evha upgrades ${source.spec.unit}`,
+    `After=${source.spec.unit}`,
+    `ConditionPathExists=${state}`,
+    'StartLimitIntervalSec=0',
+    '[Service]',
+    `ExecStart=/bin/bash ${execQuote(program)}`,
+    'Restart=on-failure',
+    'RestartSec=2',
+    '[Install]',
+    'WantedBy=multi-user.target\n',
+  ].join('\n')
+  await installInOrder(context, source, [
+    { path: program, text: programText(context), mode: 0o600, owner: '' },
+    { path: unitFile, text: unitText, mode: 0o644, owner: '' },
+  ])
+  const enable = script('systemctl daemon-reload\nsystemctl enable "$1"\nsync -f "$2"', unit, unitFile)
+  await runOk(context, source, changes(`enable ${unit}`, enable, { timeoutMs: 120_000 }))
+}
+
+/** Safe to repeat: a switch that has begun continues. */
+export function beginSwitch(context: UpgradeContext, height: number): Command {
+  const { unit, state } = placeOf(context)
+  return changes(
+    `restart ${context.source.spec.unit} with the new version`,
+    script(
+      '. atomic-write.sh\n[ -e "$2" ] || write_atomic "$2" "switching $3 0"\nsync "${2%/*}"\nsystemctl start "$1"',
+      unit,
+      state,
+      String(height),
+    ),
+  )
+}
+
+export async function readSwitch(context: UpgradeContext): Promise<Switch> {
+  const read = script('[ ! -e "$1" ] || cat "$1"', placeOf(context).state)
+  const said = await runOk(
+    context,
+    context.source,
+    reads('read how far the switch is', read, { often: true }),
+  )
+  const [word, before, after, tried = ''] = said.split(' ')
+  const stage = stages.find((one) => one === word) ?? 'untouched'
+  return { stage, before: Number(before), after: Number(after), tried }
+}
+
+export function removeSwitch(context: UpgradeContext): Command {
+  const { unit, unitFile, program } = placeOf(context)
+  return changes(
+    `remove ${unit}`,
+    script(
+      `. unit-control.sh
+if [ -e "$2" ]; then end_unit "$1"; systemctl disable "$1"; fi
+rm -f -- "$2" "$3"
+systemctl daemon-reload`,
+      unit,
+      unitFile,
+      program,
+    ),
+  )
+}

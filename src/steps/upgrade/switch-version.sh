@@ -1,0 +1,54 @@
+#!/bin/bash
+# Restarts a single sequencer with its new version, and restores the old one unless a block comes within $seconds.
+# A unit runs this, so it ends without a workstation and continues after a power cut.
+# $state has the stage, a height before the restart, one after it, and the last invocation of the new version.
+# evha puts two functions before this code: install_new and install_old.
+# shellcheck disable=SC2034,SC2154 # guard-node.sh reads the address and sets $stored.
+state=$1 unit=$2 rpcHost=$3 rpcPort=$4 seconds=$5
+. atomic-write.sh
+. unit-control.sh
+. guard-node.sh
+read -r stage before after tried < "$state" || exit 0
+# A full disk must not keep the old version from starting.
+enter() {
+  stage=$1
+  write_atomic "$state" "$stage $before $after $tried" && sync "${state%/*}"
+}
+about() { systemctl show "$unit" "--property=$1" | cut -d = -f 2; }
+
+# The height that the node reports first may be the old version's, so only a rise counts.
+makes_block() {
+  local first= ends=$((SECONDS + seconds)) inspected=$SECONDS starts=0 invocation
+  while [ "$SECONDS" -lt "$ends" ]; do
+    if ask_height; then
+      after=$stored first=${first:-$stored}
+      [ "$after" -le "$first" ] || [ "$after" -le "$before" ] || return 0
+    fi
+    if [ "$stage" = trying ] && [ "$SECONDS" != "$inspected" ]; then
+      inspected=$SECONDS invocation=$(about InvocationID)
+      if [ -n "$invocation" ] && [ "$invocation" != "$tried" ]; then
+        [ "$((starts += 1))" -lt 3 ] || return 1
+        tried=$invocation
+      fi
+      case $(about ActiveState) in failed | inactive) return 1 ;; esac
+    fi
+    sleep 0.1
+  done
+  return 1
+}
+
+if [ "$stage" = switching ]; then
+  if install_new && systemctl restart "$unit"; then enter trying; else enter returning; fi
+fi
+if [ "$stage" = trying ]; then
+  if makes_block; then enter new; else enter returning; fi
+fi
+if [ "$stage" = returning ]; then
+  install_old || exit
+  timeout 15 systemctl restart "$unit" || { kill_unit "$unit"; start_unit "$unit"; }
+  enter restored
+fi
+if [ "$stage" = restored ]; then
+  # The unit may have no Restart= of its own. This program's unit tries again.
+  start_unit "$unit" && makes_block && enter old
+fi

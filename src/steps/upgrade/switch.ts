@@ -1,0 +1,115 @@
+import { duration } from '../../base/time-words.ts'
+import { heightOf } from '../../chain/head.ts'
+import { whoServes } from '../../check/preflight/starters/who-serves.ts'
+import { pointless } from '../../cluster/found.ts'
+import { again } from '../../cluster/member/version/install-binary.ts'
+import { readLastFatalError } from '../../cluster/members.ts'
+import { inspectBinary, readBinary } from '../../host/binary.ts'
+import { fileExists } from '../../host/files/swap.ts'
+import { refuseBlocked } from '../../step/finding.ts'
+import { runOk, stuck, until } from '../../step/run-command.ts'
+import { done, fact, notYet, type Step } from '../../step/step.ts'
+import { holdInWords, holdUntil, withoutIntake } from '../../traffic/intake.ts'
+import { single } from '../../traffic/proxy-config.ts'
+import { askedOf, type UpgradeContext, type UpgradeFacts, versionFile } from './facts.ts'
+import { beginSwitch, blockWithinMs, installSwitch, readSwitch, type Switch } from './switch-unit.ts'
+
+/** systemd's own limit for a stop. */
+const stopMaxMs = 90_000
+const switchMaxMs = (context: UpgradeContext) => stopMaxMs + 2 * blockWithinMs(context)
+
+export const switchVersion: Step<'switchVersion', UpgradeFacts> = {
+  name: 'switchVersion',
+  plan: ({ runbook, source }) => [
+    ...holdInWords(runbook),
+    `restart ${source.spec.name} with the new version`,
+  ],
+  // The run may have waited at its gate for days.
+  precheck: async (context) => {
+    if (context.dryRun || (await readSwitch(context)).stage !== 'untouched') return
+    refuseBlocked((await whoServes(context)).findings)
+    const { source } = context
+    const { live, next } = versionFile(context, source)
+    const { binary } = askedOf(context)
+    const digestOf = async (path: string) =>
+      readBinary(await runOk(context, source, inspectBinary(path))).sha256
+    const isAsTried =
+      (await digestOf(source.spec.binary)) === fact(context, 'check').binarySha256 &&
+      (binary === undefined
+        ? await fileExists(context, source, next)
+        : (await digestOf(next)) === binary.sha256)
+    if (!isAsTried)
+      throw pointless(
+        `${source.spec.name}: ${live} or ${next} has changed since the trial`,
+        again('the same words'),
+      )
+  },
+  apply: async (context) => {
+    if ((await readSwitch(context)).stage !== 'untouched') return {}
+    const { source } = context
+    const pace = fact(context, 'check')
+    const stopping = { who: single, pace, until: 'empty' } as const
+    // A version that makes no block must accept no transaction. A lazy chain needs one to make its block soon.
+    const held = pace.lazyIntervalMs === undefined ? ['switching', 'trying', 'returning'] : ['switching']
+    await installSwitch(context)
+    await withoutIntake(context, stopping, async () => {
+      const height = await heightOf(context, source)
+      if (height === null)
+        throw stuck(`${source.spec.name}: its node does not answer, so evha has not restarted it`)
+      await runOk(context, source, beginSwitch(context, height))
+      await holdUntil(context, stopping, {
+        timeoutMs: switchMaxMs(context),
+        look: async () => {
+          await context.sleep(100)
+          return !held.includes((await readSwitch(context)).stage) || null
+        },
+      })
+    })
+    return {}
+  },
+  verify: async (context) =>
+    context.dryRun || (await readSwitch(context)).stage !== 'untouched'
+      ? done({})
+      : notYet('the switch has not begun'),
+  keepsJournal: 'first',
+}
+
+type Settled = Switch & { readonly stage: 'untouched' | 'new' | 'old' }
+const isSettled = (seen: Switch): seen is Settled => ['untouched', 'new', 'old'].includes(seen.stage)
+
+/** Waits until one of the versions has made a block. */
+export async function settleSwitch(context: UpgradeContext): Promise<Settled> {
+  const { name, unit } = context.source.spec
+  const first = await readSwitch(context)
+  if (isSettled(first)) return first
+  // The command that began the switch may have been cut off before it started the unit.
+  await runOk(context, context.source, beginSwitch(context, first.before))
+  const settled = await until(context, { timeoutMs: switchMaxMs(context), everyMs: 250 }, async () => {
+    const seen = await readSwitch(context)
+    return isSettled(seen) ? seen : null
+  })
+  if (settled !== null) return settled
+  throw stuck(
+    `${name}: neither version has made a block, so the chain is down; the host keeps starting the old version`,
+    `read why on ${name}: \`journalctl -u ${unit} -u evha-upgrade-${unit}\`; then \`evha resume\``,
+  )
+}
+
+export const awaitBlock: Step<'awaitBlock', UpgradeFacts> = {
+  name: 'awaitBlock',
+  plan: (context) => [
+    `wait ${duration(blockWithinMs(context))} for a block; without one the host restores the old version`,
+  ],
+  apply: (context) => settleSwitch(context).then(() => undefined),
+  verify: async (context) => {
+    const { name, unit } = context.source.spec
+    const { stage, tried } = await readSwitch(context)
+    if (stage === 'new') return done({})
+    if (stage !== 'old') return notYet(`${name} has made no block yet`)
+    const error = await readLastFatalError(context, context.source, [tried].filter(Boolean))
+    throw stuck(
+      `${name}: the new version made no block${error === '' ? '' : `: ${error}`}`,
+      `read its log on ${name}: \`journalctl -u ${unit} -u evha-upgrade-${unit}\`; fix the cause, then begin again`,
+    )
+  },
+}

@@ -1,0 +1,150 @@
+// The trial never starts the node, and its home has no key: a second signature at one height would be a fork.
+import { type Command, changes, reads, script, sh } from '../../base/command.ts'
+import { blocked } from '../../base/errors.ts'
+import { whyNot } from '../../chain/offline-height.ts'
+import { pointless } from '../../cluster/found.ts'
+import { scratchOf } from '../../cluster/member/trial/trial.ts'
+import { again } from '../../cluster/member/version/install-binary.ts'
+import { newBinary } from '../../cluster/member/version/swap.ts'
+import { homeFiles } from '../../evnode/home.ts'
+import { offlineHeightArgv, readOfflineHeight } from '../../evnode/store/store.ts'
+import { nodeCommand } from '../../evnode/unit/unit.ts'
+import { dataBytesOf } from '../../host/data-bytes.ts'
+import { labelledLines } from '../../host/labelled-lines.ts'
+import { dropSnapshot, emptiedIn, snapshotTree, takeSnapshot } from '../../host/listing/snapshot.ts'
+import { asServiceUser } from '../../host/service-user.ts'
+import { readNodeFiles } from '../../host/systemd/started-node.ts'
+import { orNull, runCommand, runOk, stuck, whyIn } from '../../step/run-command.ts'
+import { done, fact, notYet, type Step } from '../../step/step.ts'
+import type { UpgradeContext, UpgradeFacts } from './facts.ts'
+
+const copyMaxMs = 6 * 3_600_000
+const openMaxMs = 600_000
+/** The sequencer writes to the same disk meanwhile. */
+const spareBytes = 512 * 2 ** 20
+
+export const tryVersion: Step<'tryVersion', UpgradeFacts> = {
+  name: 'tryVersion',
+  plan: () => [
+    "ask the new version whether it knows the unit's flags",
+    'copy the store while the sequencer runs; the new version opens the copy, then the old one does',
+  ],
+  apply: async (context) => {
+    await removeTrial(context)
+    try {
+      await tryFlags(context)
+      await copyStore(context)
+      return await tryStore(context)
+    } finally {
+      await orNull(context, () => removeTrial(context))
+    }
+  },
+  verify: (_context, measured) =>
+    Promise.resolve(
+      measured?.height === undefined
+        ? notYet('evha did not see the end of the trial')
+        : done({ height: measured.height, openMs: measured.openMs ?? 0 }),
+    ),
+}
+
+export async function removeTrial(context: UpgradeContext): Promise<void> {
+  const { source } = context
+  await runOk(context, source, dropSnapshot(source.spec))
+  const argv = ['rm', '-rf', '--', scratchOf(source.spec)] as const
+  await runOk(context, source, changes('remove the copy of the store', argv, { timeoutMs: openMaxMs }))
+}
+
+/** The words that run the new version's program. */
+function newProgram(context: UpgradeContext): Command['argv'] {
+  const { spec } = context.source
+  const { image } = fact(context, 'installVersion')
+  if (image === null) return asServiceUser(fact(context, 'check').user, [newBinary(spec).next])
+  const volume = `--volume=${scratchOf(spec)}:${scratchOf(spec)}`
+  return ['docker', 'run', '--rm', '--network=none', volume, `--entrypoint=${image.program}`, image.pinned]
+}
+
+/** The node reads all flags before it prints its help. 0 is a value of every type, and the real values may be secrets. */
+async function tryFlags(context: UpgradeContext): Promise<void> {
+  const { source } = context
+  const flags = nodeCommand((await readNodeFiles(context, source)).unit).flags.map(
+    ({ name }) => `--${name}=0`,
+  )
+  const argv = [...newProgram(context), 'start', ...flags, '--help'] as const
+  const { exitCode, stderr } = await runCommand(context, source, changes("try the unit's flags", argv))
+  if (exitCode !== 0)
+    throw blocked(
+      `${source.spec.name}: the new version refuses the flags of ${source.spec.unit}: ${whyIn(stderr)}`,
+      'take that flag out of the unit, type `systemctl daemon-reload` there, then `evha resume`',
+    )
+}
+
+async function copyStore(context: UpgradeContext): Promise<void> {
+  const { source } = context
+  const { spec } = source
+  const { user } = fact(context, 'check')
+  const [live, copy] = [homeFiles(spec.home), homeFiles(scratchOf(spec))]
+  await refuseFullDisk(context)
+  await runOk(context, source, takeSnapshot(spec))
+  const clone = sh('clone-store.sh', { from: homeFiles(snapshotTree(spec).root).data, to: copy.data })
+  await runOk(context, source, changes('copy the store', clone, { timeoutMs: copyMaxMs }))
+  if (!context.dryRun && (await runOk(context, source, emptiedIn(spec))) !== '')
+    throw stuck(`${spec.name}: its database removed a table during the copy`, '`evha resume` copies again')
+  if (user !== '')
+    await runOk(
+      context,
+      source,
+      changes(`give the copy to ${user}`, ['chown', '-R', '-h', user, scratchOf(spec)]),
+    )
+  const settings = script(
+    'mkdir -m 700 "$1"\ncp -- "$2" "$3" "$1"',
+    copy.configDir,
+    live.config,
+    live.genesis,
+  )
+  await runOk(context, source, changes('copy configuration and genesis', asServiceUser(user, settings)))
+}
+
+async function refuseFullDisk(context: UpgradeContext): Promise<void> {
+  const { source } = context
+  const { name, home } = source.spec
+  const needed = (await dataBytesOf(context, source)) + spareBytes
+  const room = await runOk(
+    context,
+    source,
+    reads('measure the free space', script('. room.sh\nroom "$1"', home)),
+  )
+  const free = Number.parseInt(labelledLines(room)('free'), 10)
+  if (free >= needed) return
+  const said = Number.isNaN(free) ? 'df does not say how much is' : `${Math.floor(free / 1e6)} MB are`
+  throw blocked(
+    `${name}: the copy of the store needs ${Math.ceil(needed / 1e6)} MB in ${home}, and ${said} free`,
+    'make room there, then `evha resume`',
+  )
+}
+
+async function tryStore(context: UpgradeContext): Promise<UpgradeFacts['tryVersion']> {
+  const { source } = context
+  const { name, binary } = source.spec
+  const { head, user } = fact(context, 'check')
+  const [, ...question] = offlineHeightArgv({ binary, home: scratchOf(source.spec) })
+  const open = async (which: string, program: Command['argv']) => {
+    const command = changes(`${which} opens the copy`, [...program, ...question], { timeoutMs: openMaxMs })
+    const { stdout, stderr } = await runCommand(context, source, command)
+    if (context.dryRun) return head.height
+    const read = readOfflineHeight(`${stdout}\n${stderr}`)
+    if (read.kind === 'height' && read.height >= head.height) return read.height
+    const why =
+      read.kind === 'height'
+        ? `it finds block ${read.height}, and the chain is past ${head.height}`
+        : whyNot(read)
+    throw pointless(
+      `${name}: ${which} cannot read a copy of the store: ${why}`,
+      again("a build of this chain's application that keeps the store's format"),
+    )
+  }
+  const beganMs = context.now()
+  const height = await open('the new version', newProgram(context))
+  const openMs = context.now() - beganMs
+  await open('the old version, after the new one,', asServiceUser(user, [binary]))
+  return { height, openMs }
+}

@@ -1,0 +1,23 @@
+// Builds of the node with one difference each, as shell programs in front of the usual one.
+
+const starts = '*--help*) ;; start*)'
+const differences = {
+  good: () => '',
+  /** As v1.0.0, it lacks the flags that a member needs. */
+  old: (usual: string) => `*--help*) ${usual} "$@" | grep -v election_timeout; exit ;;`,
+  lacksFlag: () =>
+    `*passphrase_file*) echo 'Error: unknown flag: --evnode.signer.passphrase_file' >&2; exit 1 ;;`,
+  /** As another application, it finds no block in the store. */
+  blind: () =>
+    `rollback*) echo "Error: current height 0 is already less than or equal to rollback height $5"; exit 1 ;;`,
+  /** Leaves a store that the old version cannot read. */
+  converts: (usual: string) =>
+    `rollback*) ${usual} "$@"; find "$3/data" -type f -exec truncate -s 0 {} +; exit 1 ;;`,
+  crashes: () => `${starts} echo 'Error: this build does not start' >&2; exit 1 ;;`,
+  /** Accepts transactions and answers, but makes no block. */
+  stalls: () => `${starts} set -- "$@" --evnode.node.block_time=1h ;;`,
+}
+export type Build = keyof typeof differences
+
+export const buildText = (build: Build, usual: string): string =>
+  `#!/bin/sh\ncase "$*" in ${differences[build](usual)} esac\nexec ${usual} "$@"\n`
