@@ -67,6 +67,17 @@ async function asCompany(hosts: Hosts) {
   }
 }
 
+/** Refuses every password, and counts the end of its input as one, as sudo-rs does before 0.2.11. */
+const countingSudo = `#!/bin/sh
+[ "$1" != -n ] || exit 1
+for try in 1 2 3; do printf %s "$4" >&2; read -r answer; echo "$try" >> /tmp/failed; done; exit 1`
+
+async function failsOnce(hosts: Hosts): Promise<void> {
+  await did(hosts, 'node-3', 'install /dev/stdin /usr/local/bin/sudo', countingSudo)
+  expect((await hosts.evha('check', hosts.runbook)).stdout).toContain('with that password')
+  expect((await did(hosts, 'node-3', 'rm /usr/local/bin/sudo; cat /tmp/failed')).stdout).toBe('1\n')
+}
+
 /** Migrates and rolls back; returns evha's own part of the gap. */
 async function thereAndBack(hosts: Hosts, verb: readonly string[]): Promise<number | null | undefined> {
   const made = await hosts.evha(...verb, '--json', ...confirm(hosts, 'cutover', 'commit'))
@@ -84,11 +95,14 @@ hostsTest(
     withHosts(3, async (hosts) => {
       const overSsh2 = realNode ? await thereAndBack(hosts, ['migrate', hosts.runbook]) : null
       const { company, renew, timesAsked } = await asCompany(hosts)
+      renew('+1h')
+      await failsOnce(company)
+      const askedBefore = timesAsked()
       renew('+2m')
       const expiring = await migrate(company, 'cutover', 'commit')
       expect(expiring.report.state, expiring.stderr).toBe('gate.cutover')
       expect(expiring.stderr).toMatch(/your SSH certificate for node-1 (expires in|has expired)/)
-      expect(timesAsked()).toBe(1)
+      expect(timesAsked()).toBe(askedBefore + 1)
       renew('+1h')
       const overSsh = await thereAndBack(company, ['resume'])
       if (realNode) process.stdout.write(`own part: ${overSsh2} ms over ssh2, ${overSsh} ms over ssh\n`)

@@ -1,4 +1,5 @@
 // Logins as operators have them, with real sshds: jumps by their own ssh configuration, and what only their own ssh can do.
+
 import { execFileSync, spawnSync } from 'node:child_process'
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
@@ -108,6 +109,33 @@ describe.skipIf(noSshd !== undefined)(`logins${noSshd === undefined ? '' : ` (${
     expect(await remote.login?.endsMs()).toBeNull()
     writeFileSync(`${key}-cert.pub`, '')
     await expect(remote.login?.endsMs()).rejects.toThrow(/could not measure when your SSH certificate/)
+  })
+
+  test("the operator's own ssh keeps the ssh of its jump host quiet", async () => {
+    const { sshd, ca, key } = await certifying()
+    certify(ca, key)
+    const target = await configured(sshd, 'ProxyJump door', 'Host *', `IdentityFile ${key}`)
+    expect(await door(target).run(hello)).toMatchObject({ stdout: 'hello\n' })
+    expect(execFileSync('pgrep', ['-af', `${sshd.dir}/config.* -W`], { encoding: 'utf8' })).not.toMatch(/ -v/)
+  })
+
+  // ssh2 2.0.0 never closes such a channel, so evha stays with 1.17.
+  test('a command that times out with unread input frees its session', async () => {
+    const remote = door((await server()).target)
+    const connection = async () => ({
+      ...(await remote.run(reads('ask', ['printenv', 'SSH_CONNECTION']))),
+      durationMs: 0,
+    })
+    const first = await connection()
+    for (let k = 0; k < 12; k++) {
+      const { stdin, stdout, done } = await remote.stream(
+        changes('stall', ['sleep', '9'], { timeoutMs: 200 }),
+      )
+      stdout.resume()
+      stdin.on('error', () => undefined).end(Buffer.alloc(8e6))
+      await done
+      expect(await connection()).toEqual(first)
+    }
   })
 
   test('a certificate that only the agent has logs in', async () => {

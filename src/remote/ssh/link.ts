@@ -2,7 +2,7 @@ import type { Duplex, Readable } from 'node:stream'
 import type { Client, ClientChannel } from 'ssh2'
 
 /** The streams of a command. It emits `exit` with code and signal, and `close` when its output has been read. */
-export type Channel = Duplex & { readonly stderr: Readable }
+export type Channel = Duplex & { readonly stderr: Readable; signal(name: 'KILL'): void }
 
 /** An open SSH connection, until `lost`. */
 export interface Link {

@@ -54,9 +54,12 @@ export async function execAs(link: Link, argv: readonly string[], asRoot: AsRoot
       if (rest !== undefined) return handOver(rest)
       if (said.split(prompt).length - 1 === prompts) return
       prompts += 1
-      // A second prompt means a wrong password. Without input sudo ends.
       if (prompts === 1) channel.write(Buffer.concat([asRoot.reveal(), Buffer.from('\n')]))
-      else channel.end()
+      else {
+        // The password was wrong. sudo-rs before 0.2.11 takes the end of its input for two more wrong ones, which locks the account.
+        channel.signal('KILL')
+        channel.end()
+      }
     }
     const timer = setTimeout(() => {
       channel.destroy().resume()

@@ -29,12 +29,15 @@ export async function sudoPassword(target: SshTarget, link: Link, timeoutMs: num
   // A password that the operator has just given to sudo elsewhere may still count, but not for long.
   const plain = await outputOf(await link.exec(loginText(['true'], '-n -k')), timeoutMs)
   if (plain?.code === 0) return true
-  const tried = new Map<Secret, boolean>()
+  const wrong: Secret[] = []
+  let right: Secret | undefined
   const fits = async (password: Secret) => {
-    // Each wrong attempt counts towards a locked account.
-    if (!tried.has(password))
-      tried.set(password, (await outputOf(await execAs(link, ['true'], password), timeoutMs))?.code === 0)
-    return tried.get(password) === true
+    if (password === right) return true
+    // Each wrong attempt counts towards a locked account, and a program may give the same answer to both questions.
+    if (wrong.some((one) => one.reveal().equals(password.reveal()))) return false
+    if ((await outputOf(await execAs(link, ['true'], password), timeoutMs))?.code === 0) right = password
+    else wrong.push(password)
+    return password === right
   }
   for (const question of [
     `sudo password of ${target.user}`,
@@ -44,7 +47,7 @@ export async function sudoPassword(target: SshTarget, link: Link, timeoutMs: num
     if (password === null) break
     if (await fits(password)) return password
   }
-  if (tried.size === 0) return true
+  if (wrong.length === 0) return true
   throw refused(
     target,
     `sudo runs no command for ${target.user} with that password`,

@@ -47,6 +47,10 @@ export class SharedChannel extends Duplex {
     if (this.#theirs !== undefined) this.#send(type, this.#theirs, ...fields)
   }
 
+  signal(name: string): void {
+    this.tell(message.request, 'signal', false, name)
+  }
+
   hear(type: number, fields: Fields): void {
     switch (type) {
       case message.opened:

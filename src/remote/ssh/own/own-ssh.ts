@@ -56,7 +56,7 @@ async function logIn(
   const [socket, log, errors] = [join(dir, 's'), join(dir, 'log'), join(dir, 'errors')]
   const logFile = await open(log, 'a', 0o600)
   try {
-    const words = [...masterWords(socket, limits, asks), '-v', '-E', log, ...(target.own?.words ?? [])]
+    const words = [...masterWords(socket, limits, asks), '-E', log, ...(target.own?.words ?? [])]
     // A ProxyCommand stays in the terminal's process group, and must outlive the Ctrl-C that turns a run back. At a
     // terminal its messages, and ssh's request for a touch, are the operator's to see.
     const text = `trap '' INT; exec ssh "$@"${process.stderr.isTTY ? '' : ` 2>${quote(errors)}`}`
@@ -113,6 +113,8 @@ function masterWords(socket: string, limits: HostLimits, asks: boolean): string[
   // ssh cannot tell a busy host from a lost one, so both get the longer limits.
   const patienceMs = limits.pace.patienceMs(limits.connectTimeoutMs)
   const options = {
+    // ssh would pass -v on to the ssh of a ProxyJump, which writes to the terminal.
+    LogLevel: 'DEBUG1',
     ControlMaster: 'yes',
     ControlPath: `"${socket.replaceAll('%', '%%')}"`,
     ControlPersist: persistSeconds,
