@@ -94,6 +94,8 @@ composeTest(
         await upgrade('crashes', 'putBack')
         expect(await running()).toContain(stack.container)
         await upgrade('good', 'restarted')
+        // A single sequencer syncs no block, with or without evha.
+        await did(hosts, 'node-1', 'systemctl stop ev-node; sync -f /var/lib')
         await hosts.fault('kill', 'node-1')
         await hosts.fault('boot', 'node-1')
         await makesBlocks(hosts, 'node-1')
@@ -104,6 +106,8 @@ composeTest(
         expect(made.code, made.stderr).toBe(0)
         for (const host of hosts.names)
           expect(await running(host)).toContain('ev-node-member example/ev-node:good')
+        const habit = await hosts.on('node-1', `cd ${stack.folder} && docker compose up -d`)
+        expect([habit.code, habit.stderr]).toEqual([1, expect.stringContaining('replaced-by-evha')])
         await oneChain(hosts, hosts.names)
         expect(signedTwice(hosts)).toEqual([])
       },

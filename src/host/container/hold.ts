@@ -111,6 +111,21 @@ export function hold(attached: AttachedContainer, secrets: readonly { from: stri
   )
 }
 
+/** `docker compose up` fails on the old container, and Docker's message has its name. So the name says why. */
+export const markReplaced = (binary: string) =>
+  changes(
+    'rename the old container',
+    script(
+      `{ read -r project; read -r service; } < "$1"
+for name in $(docker ps --all --format '{{.Names}}' --filter "label=$2.project=$project" --filter "label=$2.service=$service"); do
+  case $name in *"$3") ;; *) docker rename "$name" "$name$3" ;; esac
+done`,
+      containerFiles(dirOf(binary)).held,
+      'com.docker.compose',
+      '-replaced-by-evha-delete-this-service',
+    ),
+  )
+
 /** The first process of a container; 0 without one. A different one means that the container was restarted. */
 export const pidOf = (container: string) =>
   reads(
