@@ -11,6 +11,7 @@ import { eventsIn } from '../../../host/systemd/log.ts'
 import { type StartFailure, whyNotStarted } from '../../../host/systemd/start-failure.ts'
 import { isUp, readUnit, stateOption, type UnitState } from '../../../host/systemd/systemd.ts'
 import { unitPath } from '../../../host/systemd/unit-files.ts'
+import { defaults } from '../../../runbook/defaults.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import type { Smoke } from '../../../step/facts.ts'
 import { runCommand, runOk, stuck, until } from '../../../step/run-command.ts'
@@ -30,7 +31,9 @@ export type TrialContext = StepContext<TrialFacts> & {
 /** A unit that is installed, started and removed while the chain runs. */
 export type TrialUnit = 'frame' | 'smoke'
 
-export const trialUnit = ({ name }: NodeSpec, which: TrialUnit) => `evha-${which}-${name}.service`
+/** Two chains on one host may have nodes of the same name. */
+export const trialUnit = ({ name, unit }: NodeSpec, which: TrialUnit) =>
+  `evha-${which}-${name}.${unit === defaults.unit ? 'service' : unit.replace('@', '-')}`
 const pathOf = (spec: NodeSpec, which: TrialUnit) => `${spec.paths.units}/${trialUnit(spec, which)}`
 
 /** Longer than systemd lets a trial take. */
