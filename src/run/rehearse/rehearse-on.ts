@@ -1,13 +1,13 @@
 import { randomBytes } from 'node:crypto'
 import { blocked, failureOf, usage } from '../../base/errors.ts'
 import { quoteAll } from '../../base/quote.ts'
+import { bootId } from '../../host/systemd/systemd.ts'
 import { type LoadedRunbook, runbookFromText } from '../../runbook/load.ts'
 import type { Host } from '../../step/step.ts'
 import { installPrograms, programsOf } from '../../steps/migrate/rehearse/like-production.ts'
 import {
   claimStage,
   inspectStage,
-  readBootId,
   removeStage,
   stageIn,
   stageRoot,
@@ -66,7 +66,7 @@ export function withStageOn<T>(wishes: OnHosts, work: (stage: Stage) => Promise<
       for (const host of hosts) {
         await heard(host, claimStage(programs.images))
         if (!wishes.keep) undo.push(() => heard(host, removeStage()))
-        undo.push(await servePort(host.remote, da.port, { ...derived.da, dir: `${stageRoot}/da` }))
+        undo.push(await servePort(host.remote, da.port, { ...derived.da, dir: `${stageRoot}/da` }, tell))
       }
       tell(`copying the node from ${production.source.name}`)
       await withoutRun(production, wishes, ({ source }) =>
@@ -101,7 +101,7 @@ async function withNamed<T>(wishes: Named, work: (hosts: readonly NamedHost[]) =
   const logIn = async (typed: string, keys: Keys) => {
     const host = await openNamed(typed.split('=')[0] ?? typed, typed, keys, wishes.ask)
     opened.push(host)
-    await heard(host, readBootId())
+    await heard(host, bootId())
     return host
   }
   try {
@@ -127,8 +127,8 @@ async function refuseProduction(
   hosts: readonly Host[],
   staging: readonly NamedHost[],
 ): Promise<void> {
-  const idOf = async ({ remote }: Pick<NamedHost, 'remote'>) =>
-    heard({ name: remote.name, remote }, readBootId())
+  // Cloned hosts often share their machine-id, and never their boot id.
+  const idOf = async ({ remote }: Pick<NamedHost, 'remote'>) => heard({ name: remote.name, remote }, bootId())
   const ofProduction = await Promise.all(hosts.map(idOf))
   const ids = await Promise.all(staging.map(idOf))
   for (const [k, id] of ids.entries()) {

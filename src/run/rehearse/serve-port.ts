@@ -2,6 +2,7 @@ import { connect } from 'node:net'
 import { createInterface } from 'node:readline'
 import { pipeline } from 'node:stream/promises'
 import { changes, sh } from '../../base/command.ts'
+import { failureOf } from '../../base/errors.ts'
 import type { Remote } from '../../remote/remote.ts'
 
 /** Longer than a rehearsal with the largest `--data`. */
@@ -16,11 +17,18 @@ export async function servePort(
   remote: Remote,
   local: number,
   { dir, port, inlet }: { readonly dir: string; readonly port: number; readonly inlet: number },
+  tell: (text: string) => void,
 ): Promise<() => Promise<void>> {
   const { stdin, stdout, done } = await remote.stream(
     changes('serve the throwaway DA', sh('serve-port.sh', { dir, port, inlet }), { timeoutMs }),
   )
   const open = new Set<() => void>()
+  let isQuiet = false
+  const report = (why: string) => {
+    if (!isQuiet) tell(`${remote.name} does not reach the throwaway DA: ${why}`)
+    isQuiet = true
+  }
+  const ended = done.catch(() => undefined).then(() => report(`its listener on port ${port} has ended`))
   const join = async (id: string) => {
     const far = await remote.tunnel({ host, port: inlet })
     const near = connect({ host, port: local })
@@ -31,15 +39,17 @@ export async function servePort(
     }
     open.add(close)
     far.write(`${id}\n`)
-    await Promise.race([pipeline(far, near), pipeline(near, far)]).finally(close)
+    // After a broken connection the node connects again, as to any DA.
+    await Promise.race([pipeline(far, near), pipeline(near, far)]).then(close, close)
   }
   createInterface(stdout).on('line', (id) => {
-    // The node connects again, as to any DA.
-    if (/^\d+$/.test(id)) join(id).catch(() => undefined)
+    if (/^\d+$/.test(id)) join(id).catch((thrown: unknown) => report(failureOf(thrown).message))
+    else if (id.startsWith('Failed')) report(id)
   })
   return async () => {
+    isQuiet = true
     stdin.end()
     for (const close of open) close()
-    await done.catch(() => undefined)
+    await ended
   }
 }

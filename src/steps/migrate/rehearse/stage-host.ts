@@ -10,9 +10,6 @@ export const stageRoot = `/var/lib/${stageName}`
 /** Every host has this user, so a rehearsal makes none. */
 export const stageUser = 'nobody'
 
-/** The same under each of a host's names and addresses. Cloned hosts often share their machine-id, and never this. */
-export const readBootId = () => reads('identify the host', ['cat', '/proc/sys/kernel/random/boot_id'])
-
 export const inspectStage = () =>
   reads(
     'inspect the staging host',
