@@ -6,7 +6,7 @@ import { objectOr } from './json.ts'
 
 const [keyBytes, tagBytes, nonceBytes, saltBytes] = [32, 16, 12, 16]
 
-/** The passphrase in a file's bytes, without the white space that Go's TrimSpace removes. A BOM is none. */
+/** The passphrase in a file's bytes, without the white space that Go's TrimSpace removes. A BOM stays. */
 export const passphraseIn = (file: string): string =>
   file.replace(/^\p{White_Space}+|\p{White_Space}+$/gu, '')
 

@@ -30,10 +30,10 @@ test.each<[string, () => readonly string[], number, RegExp]>([
   ['no runbook', () => [], 2, /no runbook is given/],
   ['a runbook of production', () => [file('p.yaml', production)], 2, /does not say staging: true/],
   ['nothing to clean', () => ['--clean'], 2, /no runbook is given/],
-  ['a size that is none', () => [file('s.yaml', staging()), '--data', '40 apples'], 2, /size up to 16TiB/],
+  ['an invalid size', () => [file('s.yaml', staging()), '--data', '40 apples'], 2, /size up to 16TiB/],
   ['no times', () => [file('s.yaml', staging()), '--times', '0'], 2, /whole number from 1 to 20/],
   ['a host without a runbook', () => ['--on', 'mars'], 2, /no runbook is given/],
-  ['a host that is none', () => [file('p.yaml', production), '--on', 'a@b@c'], 2, /not a host to log in to/],
+  ['an invalid host', () => [file('p.yaml', production), '--on', 'a@b@c'], 2, /not a host to log in to/],
   [
     'a host and the lab',
     () => [file('p.yaml', production), '--on', 'a@b@c', '--on', 'lab'],
@@ -79,8 +79,8 @@ test.each<[string, string, readonly string[], RegExp]>([
 test.each<[string, readonly string[], number, RegExp]>([
   ['no rehearsal', [], 3, /needs a rehearsal[\s\S]*evha rehearse[\s\S]*--waive-rehearsal NAME/],
   ['one that is not kept', ['--rehearsal', '0123456789ab'], 3, /there is no rehearsal 0123456789ab/],
-  ['one that is none', ['--rehearsal', 'yes'], 2, /is not a digest/],
-  ['a name that is none', ['--waive-rehearsal', ' '], 2, /names nobody/],
+  ['an invalid digest', ['--rehearsal', 'yes'], 2, /is not a digest/],
+  ['an empty name', ['--waive-rehearsal', ' '], 2, /names nobody/],
   ['both', ['--rehearsal', '0123456789ab', '--waive-rehearsal', 'Ada'], 2, /are both given/],
 ])('migrate on production with %s is refused, and no run is begun', async (_what, args, code, says) => {
   const ended = await evha([

@@ -135,16 +135,16 @@ test('each wrong input gives one sentence, and nothing is written', async () => 
 
 test('without a usable key the terminal asks for another one, and no answer is lost', async () => {
   const [first] = lab.hosts
-  const out = join(lab.stateDir, 'answered.yaml')
+  const out = join(lab.stateDir, 'runbook.yaml')
   const wrong = join(lab.stateDir, 'none')
   const words = ['--known-hosts', first?.ssh.knownHostsFile ?? '', '--identity', wrong]
-  const asked = onTerminal([process.execPath, main, 'init', ...words], 60_000)
+  const asked = onTerminal(['env', '-C', lab.stateDir, process.execPath, main, 'init', ...words], 60_000)
   for (const [question, answer] of [
     ['the sequencer', ssh('node-1')],
     ['a host for a new node', ssh('node-2')],
     ['another one (at least one more', ssh('node-3')],
     ['another one (enter', ''],
-    ['the runbook to write', out],
+    ['the runbook to write', ''],
     ['the key file to log in with', first?.ssh.identityFile ?? ''],
   ] as const) {
     await asked.shows(question)

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Plan } from '../../src/run/plan/plan.ts'
 import { planFileText } from '../../src/run/plan/plan-file.ts'
+import { onTerminal } from '../on-terminal.ts'
 import { purposes, purposesOfRun } from './as-planned.ts'
 import { confirm, filesOf, type Lab, labForAll } from './lab.ts'
 
@@ -61,6 +62,14 @@ test('a blocking finding is reported instead of a plan', async () => {
   expect(ended.stdout).toContain('another-chain')
   expect(ended.stderr).toContain('no plan was made')
   expect(existsSync(file)).toBe(false)
+})
+
+test('a plan fits one screen of 80 columns, with its settings as a diff', async () => {
+  const main = join(import.meta.dirname, '../../dist/cli/main.js')
+  const shown = onTerminal([process.execPath, main, 'plan', lab.runbook, '--no-color'], 60_000)
+  expect(await shown.ended()).toBe(0)
+  expect(shown.screen()).toMatch(/raft.enable.*true/)
+  expect(shown.screen().trim().split('\n').length).toBeLessThanOrEqual(40)
 })
 
 test('a plan changes nothing, and names exactly what the migration after it does', async () => {

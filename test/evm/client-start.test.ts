@@ -8,6 +8,7 @@ import {
   publishedPort,
   startFindings,
 } from '../../src/evm/client-start.ts'
+import { poolRows } from '../../src/steps/migrate/gates/join-pools.ts'
 import { locally } from '../host/locally.ts'
 
 /** Starts a sleeping process with a client's command line. */
@@ -115,4 +116,13 @@ test('of two containers with the same flags, the client is the one to which the 
 test('peers dial the port that Docker publishes', () => {
   const flags = new Map([['leads', '8551:8551,30313:30303']])
   expect([30303, 303].map((port) => publishedPort(flags, port))).toEqual([30313, 303])
+})
+
+test('the gate names the flag for a full node without its enodes', () => {
+  const notes = [
+    `start it with --trusted-peers ${`enode://${'a'.repeat(128)}@10.0.0.1:30303,`.repeat(3)}; done`,
+  ]
+  expect(poolRows({ isComplete: true, peers: '', notes })).toEqual([
+    ['pools', 'start it with --trusted-peers ENODES (the report has them); done'],
+  ])
 })

@@ -1,6 +1,7 @@
 // @module-tag safety
 // Hosts on three continents: 40 ms on each cable make 160 ms from one to another and back, too much for Raft's usual timeouts.
 
+import { existsSync } from 'node:fs'
 import { expect } from 'vitest'
 import { readConfig } from '../../src/evnode/config/config.ts'
 import type { Report } from '../../src/run/api.ts'
@@ -9,8 +10,10 @@ import { makesBlocks, oneChain } from './blocks.ts'
 import { editsUnit } from './fixes/acts.ts'
 import { confirm, did, migrate, signedTwice, withHosts } from './hosts.ts'
 import { hostsTest } from './hosts-test.ts'
+import { withRoute } from './users.ts'
 
 const cableMs = 40
+const loopback = existsSync('/proc/net/if_inet6') ? '[::1]' : '127.0.0.1'
 
 hostsTest('a cluster over three continents is made, restarted and checked', { tags: 'shard-3' }, () =>
   withHosts(
@@ -43,8 +46,19 @@ hostsTest('a cluster over three continents is made, restarted and checked', { ta
       const checked = await hosts.evha('check', hosts.runbook, '--json')
       expect(checked.code, checked.stdout).toBe(0)
       expect(checked.stdout).not.toContain('too short')
+
+      // A proxy 240 ms from the nodes takes requests over IPv6, for an application on [::1].
+      await withRoute(hosts)
+      await hosts.near()
+      await hosts.far(120)
+      const sent = await did(
+        hosts,
+        'da',
+        `sleep 2; curl -gs -m 40 -o /dev/null -w '%{http_code}' -d a=b http://${loopback}:9090/tx`,
+      )
+      expect(sent.stdout).toBe('202')
       expect(signedTwice(hosts)).toEqual([])
     },
-    { evhaMs: 300_000 },
+    { evhaMs: 300_000, intake: `${loopback}:9090` },
   ),
 )

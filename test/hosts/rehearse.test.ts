@@ -94,6 +94,7 @@ async function rehearsesOn(hosts: Hosts, ...more: readonly string[]): Promise<vo
   const before = await state()
   const ended = await hosts.evha(
     ...onSpare(hosts),
+    ...(more.length === 0 ? [] : ['--data', '20MiB']),
     ...more.flatMap((host) => ['--on', `root@${addressOf(host)}`]),
   )
   process.stdout.write(ended.stdout)

@@ -59,7 +59,7 @@ test('a block waits for the quickest quorum of the slowest leader', () => {
   expect(raftMsPerBlock(links(''), { a: 10 })).toBe(63)
 })
 
-test('a tenth fewer blocks is a blocker until it is waived, and an unknown pace is none', () => {
+test('a tenth fewer blocks is a blocker until it is waived, and an unknown pace does not block', () => {
   const levels = (everyMs: number | null, waiver = {}) =>
     paceFindings(
       { raft: { ...defaults.raft, ...waiver } },
