@@ -1,5 +1,5 @@
 import { duration } from '../base/time-words.ts'
-import { byRestart, type DaAccess, inspectAccess, slowestMs } from '../chain/da/access.ts'
+import { byRestart, type DaAccess, inspectAccess, slowestMs, submitBlockerIn } from '../chain/da/access.ts'
 import { downtimesInWords, forcedDowntimes } from '../chain/da/forced.ts'
 import { placeOf } from '../chain/da/outlook.ts'
 import { highest, progressOf, untilFollowersRead, untilSubmitted } from '../chain/da/progress.ts'
@@ -30,8 +30,7 @@ function leaderIn({ members, leader }: Led): Host {
 const accessOf = async (context: DaContext, host: Host): Promise<DaAccess> =>
   inspectAccess(context, host, await configOn(context, host), byRestart)
 
-const blockerOf = (access: DaAccess | null): Finding | undefined =>
-  access?.findings.find(({ level }) => level === 'blocks')
+const blockerOf = (access: DaAccess | null): Finding | undefined => submitBlockerIn(access?.findings ?? [])
 
 /** The lines of a gate before a leader is touched, and the answer time of the slowest DA node. */
 export async function daEvidence(

@@ -6,6 +6,7 @@ import { isObject } from './json.ts'
 import type { Open } from './rpc/exchange.ts'
 import { type JsonRpcOptions, jsonRpc, type UrlTarget, urlTarget } from './rpc/json-rpc.ts'
 import type { Answer } from './rpc/rpc.ts'
+import { endsSubscription } from './rpc/subscription.ts'
 
 /** Questions to a data availability node. None of them publishes anything or costs funds. */
 export interface DaClient {
@@ -17,6 +18,8 @@ export interface DaClient {
   account(): Promise<Answer<string>>
   /** Submits no blobs; `ok` when the DA node accepts a submission with this token. */
   maySubmit(): Promise<Answer<true>>
+  /** True for a local DA before v1.0.0, from which a follower reads nothing (node.md: DA-included height). */
+  endsSubscriptions(): Promise<boolean>
   /** The funds of an account, in its smallest unit; '' is the DA node's own account. */
   balance(account: string): Promise<Answer<number>>
   /**
@@ -46,6 +49,8 @@ export interface DaOptions {
 const connectMs = 4_000
 /** A new header is verified before it is stored. */
 const behindMax = 3
+
+const anyNamespace = Buffer.concat([Buffer.alloc(19), Buffer.from('evha-probe')]).toString('base64')
 
 /** Round trips to DA before a node starts Raft: two clients with two WebSockets each (node.md: DA at a start). */
 export const daTripsToStart = 4
@@ -140,6 +145,8 @@ export function daClient(open: Open, options: DaOptions): DaClient {
         answer.kind === 'ok' || (answer.kind === 'refused' && answer.message.includes('no blobs provided'))
       return isAccepted ? { kind: 'ok', value: true } : answer
     },
+    endsSubscriptions: async () =>
+      !target.tls && endsSubscription(open, target, 'blob.Subscribe', [anyNamespace]),
     balance: async (account) => {
       const answer = await (account === ''
         ? call('state.Balance', [])

@@ -1,4 +1,4 @@
-/** Every kind of finding. Programs rely on these ids, so none is ever renamed. docs/findings.md is made from this list. */
+/** Every kind of finding. Programs rely on these ids, so none is ever renamed. docs/troubleshooting.md is made from this list. */
 export const findingKinds = {
   'bad-link': "a link among the node's files is not safe for root to follow",
   'binary-differs': 'a host has another binary',
@@ -52,6 +52,7 @@ export const findingKinds = {
   'da-contradicts': 'DA has a signed block that the chain does not have',
   'da-frozen': 'a DA node gets no new blocks',
   'da-funds-low': "an account's funds end within a week",
+  'da-ends-subscriptions': 'the DA node ends every subscription, so no follower reads it',
   'da-inclusion-stuck': "a node's DA-included height does not rise",
   'da-no-funds': 'an account cannot pay for one submission',
   'da-not-submitted': 'blocks do not reach DA',

@@ -87,8 +87,7 @@ export type SingleContext = StepContext<{ check: SeenSingle }>
 
 /** The result of `verify`, which alone decides whether the step is done. */
 export type Verdict<T> =
-  | { readonly done: true; readonly output: T }
-  | { readonly done: false; readonly why: string }
+  { readonly done: true; readonly output: T } | { readonly done: false; readonly why: string }
 
 interface StepParts<K extends string, Fact, F> {
   readonly name: K

@@ -1,5 +1,8 @@
 // @module-tag safety
-import { expect, test } from 'vitest'
+import { once } from 'node:events'
+import { type AddressInfo, connect } from 'node:net'
+import { expect, onTestFinished, test } from 'vitest'
+import { WebSocketServer } from 'ws'
 import { Secret } from '../../src/base/secret.ts'
 import { daClient, daTarget } from '../../src/evnode/da.ts'
 import { fixture } from './fixture.ts'
@@ -98,4 +101,29 @@ test.each([
     socket.end(http(200, `{"result":{"height":${request.includes('NetworkHead') ? 16 : local.shift()}}}`)),
   )
   expect(await daClient(open, options).head()).toMatchObject(answer)
+})
+
+test.each([true, false])(
+  'a DA that ends a subscription at once is told from one that keeps it: %s',
+  async (ends) => {
+    const server = new WebSocketServer({ host: '127.0.0.1', port: 0 })
+    onTestFinished(() => server.close())
+    server.on('connection', (client) =>
+      client.once('message', () => {
+        client.send('{"jsonrpc":"2.0","result":1,"id":1}')
+        if (ends) client.send('{"jsonrpc":"2.0","method":"xrpc.ch.close","params":[1]}')
+      }),
+    )
+    await once(server, 'listening')
+    const { port } = server.address() as AddressInfo
+    const da = daClient(async () => connect(port, '127.0.0.1'), {
+      address: `127.0.0.1:${port}`,
+      timeoutMs: 5_000,
+    })
+    expect(await da.endsSubscriptions()).toBe(ends)
+  },
+)
+
+test('a DA without WebSockets ends no subscription, because the node polls it', async () => {
+  expect(await (await saying('{}')).da.endsSubscriptions()).toBe(false)
 })

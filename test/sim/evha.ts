@@ -34,15 +34,7 @@ export interface Point {
 
 /** What a fault does to the command or the line; null when no fault strikes. */
 export type Struck =
-  | 'lostAnswer'
-  | 'late'
-  | 'hung'
-  | 'killedAfter'
-  | 'reboot'
-  | 'torn'
-  | 'full'
-  | 'killed'
-  | null
+  'lostAnswer' | 'late' | 'hung' | 'killedAfter' | 'reboot' | 'torn' | 'full' | 'killed' | null
 
 /** It counts as a change because the database may rewrite its own files on opening, but it is safe to repeat. */
 const asksOnly = ({ says }: Command): boolean => says.startsWith('ask the store')
@@ -351,6 +343,7 @@ export class Evha implements Watcher {
         }
         return {
           head: () => asked(() => sim.chain.da.length - 1),
+          endsSubscriptions: async () => false,
           maySubmit: () => asked(() => true as const),
           tip: () => asked(() => ({ network: '', timeMs: null })),
           account: () => asked(() => 'celestia1sim'),

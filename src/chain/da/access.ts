@@ -10,6 +10,7 @@ import {
   wordsOf,
 } from '../../evnode/da.ts'
 import type { Answer } from '../../evnode/rpc/rpc.ts'
+import { knownVersion } from '../../evnode/version.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { blocks, everyNode, type Finding, notes, tried, warns } from '../../step/finding.ts'
 import type { Host } from '../../step/step.ts'
@@ -51,7 +52,7 @@ export async function inspectAccess(
   return { ...answers, findings: ownFindings(answers, change) }
 }
 
-/** What keeps one host from submitting, now or soon. */
+/** What keeps one host from submitting or following, now or soon. */
 export function ownFindings(answers: DaAnswers, change: Change): Finding[] {
   const { spec, route, head, submit } = answers
   const token = tokenFindings(answers, change(spec))
@@ -60,11 +61,26 @@ export function ownFindings(answers: DaAnswers, change: Change): Finding[] {
   return [
     ...(submit.kind === 'ok' ? [] : [unwritten(spec, route, submit, change)]),
     ...token,
+    ...(answers.endsSubscriptions === true ? [unfollowed(answers)] : []),
     ...frozenFindings(answers),
     ...fundFindings(answers),
     ...keyFindings(answers),
   ]
 }
+
+/** The finding that keeps a host from submitting. */
+export const submitBlockerIn = (findings: readonly Finding[]): Finding | undefined =>
+  findings.find(({ level, id }) => level === 'blocks' && id !== 'da-ends-subscriptions')
+
+const unfollowed = ({ spec, route }: DaAnswers): Finding =>
+  blocks(
+    'da-ends-subscriptions',
+    spec.name,
+    `DA on ${placeOf(route)} ends every subscription, as the local DA does before v1.0.0`,
+    'a follower then reads nothing from DA, so its included height stops',
+    `run the local DA of ${knownVersion} in its place, with its new image in Compose; it starts without the old blobs, so do that before you migrate`,
+    'blob.Subscribe, asked from there',
+  )
 
 type Refusal = Exclude<Answer<unknown>, { readonly kind: 'ok' }>
 

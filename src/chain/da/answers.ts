@@ -30,6 +30,8 @@ export interface DaAnswers {
   readonly tip: Answer<DaTip>
   readonly submit: Answer<true>
   readonly ownAccount: Answer<string>
+  /** Asked only of a DA without accounts, which is ev-node's local DA. */
+  readonly endsSubscriptions?: boolean
   /** By account; '' is the DA node's own. */
   readonly funds: readonly { readonly account: string; readonly balance: Answer<number> }[]
   /** null when the chain's pace is unknown, or another account pays. */
@@ -67,6 +69,7 @@ export async function askDa(context: DaContext, host: Host, route: Submitter): P
     tip,
     submit,
     ownAccount,
+    endsSubscriptions: head.kind === 'ok' && ownAccount.kind === 'refused' && (await da.endsSubscriptions()),
     funds,
     pays: daHasFeeGranter ? null : paceOf(route),
     isGranted: daHasFeeGranter,

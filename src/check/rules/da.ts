@@ -1,7 +1,7 @@
 // Whether a cluster's blocks reach DA now, and would after a failover or a restart.
 import { sh } from '../../base/command.ts'
 import { duration } from '../../base/time-words.ts'
-import { byRestart, jointFindings, ownFindings } from '../../chain/da/access.ts'
+import { byRestart, jointFindings, ownFindings, submitBlockerIn } from '../../chain/da/access.ts'
 import { downtimesInWords } from '../../chain/da/forced.ts'
 import type { Late } from '../../chain/da/stalls.ts'
 import { daStartPlace, keeperFile, setStartHeight, writeDaStart } from '../../chain/da/start-height.ts'
@@ -60,9 +60,7 @@ const lateness = ({ height, waitedMs }: Late) => `block ${height + 1} was made $
 
 function blockerOf({ da }: NodeSnapshot): Finding | undefined {
   const answers = ifKnown(da)
-  return answers === undefined
-    ? undefined
-    : ownFindings(answers, byRestart).find(({ level }) => level === 'blocks')
+  return answers === undefined ? undefined : submitBlockerIn(ownFindings(answers, byRestart))
 }
 
 function notSubmitted(submitted: Late, leader: NodeSnapshot): Finding {
@@ -115,7 +113,7 @@ function notIncluded(late: DaHeights['included'], { nodes }: Snapshot, running: 
         cure,
         seen,
       )
-    if (known(node.da).head.kind !== 'ok')
+    if (known(node.da).head.kind !== 'ok' || known(node.da).endsSubscriptions === true)
       return found('', 'fix its way to DA first: see the other finding of this node')
     if (areAllLost)
       return found(

@@ -11,6 +11,7 @@ import { recording } from '../../remote/recording.ts'
 const ok = <T>(value: T) => Promise.resolve({ kind: 'ok' as const, value })
 const healthy: DaClient = {
   head: () => ok(7),
+  endsSubscriptions: async () => false,
   maySubmit: () => ok(true),
   tip: () => ok({ network: '', timeMs: null }),
   account: () => ok('celestia1a'),
@@ -87,6 +88,12 @@ test.each<[string, Partial<DaClient>, string, RegExp]>([
     { maySubmit: refused('node is running without state access.') },
     'blocks',
     /can only read/,
+  ],
+  [
+    'an old local DA',
+    { account: refused('method not found'), endsSubscriptions: async () => true },
+    'blocks',
+    /ends every subscription/,
   ],
   [
     'another refusal',
