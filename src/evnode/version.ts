@@ -13,6 +13,10 @@ export const knownVersion = 'v1.2.3'
 
 export const upgradeCure = `get ev-node ${knownVersion} or later`
 
+/** After the restart of its sequencer such a node may get no block for minutes (node.md: Version). */
+export const oldFullNodes =
+  'give your full nodes the new version too: one of v1.0.0 does not dial a restarted sequencer again'
+
 /** Reads the output of `version`: `evolve version: v1.2.3`, or an error that no version is set. */
 export function readVersion(said: string): BinaryVersion {
   const [, text, ...numbers] =

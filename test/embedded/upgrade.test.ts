@@ -106,6 +106,7 @@ test('a good build reaches the sequencer and its future members, and check passe
   expect(ended.code, ended.stderr).toBe(0)
   expect(JSON.parse(ended.stdout)).toMatchObject({
     procedure: 'upgrade',
+    notes: [expect.stringContaining('full nodes')],
     outcome: 'restarted',
     hashContinuity: true,
   })

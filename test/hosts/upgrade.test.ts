@@ -64,7 +64,7 @@ const makeImage = (hosts: Hosts, build: Build) =>
     'node-1',
     `docker run -i --name build --entrypoint sh example/ev-node:main -c \\
        'mkdir /usual; busybox mv /usr/bin/testapp /usual; cat > /usr/bin/testapp; chmod 755 /usr/bin/testapp' &&
-     docker commit build example/ev-node:${build} && docker rm build`,
+     docker commit -c 'ENTRYPOINT ["/usr/bin/entrypoint.sh"]' build example/ev-node:${build} && docker rm build`,
     buildText(build, '/usual/testapp'),
   )
 
@@ -101,6 +101,17 @@ composeTest(
         await makesBlocks(hosts, 'node-1')
         expect(await running()).toContain('ev-node-member-single example/ev-node:good')
         expect(await running()).not.toContain(stack.container)
+
+        // The way back into the operator's own container, by the manual, and a second upgrade out of it.
+        await did(
+          hosts,
+          'node-1',
+          `cd ${stack.folder} && sed -i '/^  ${stack.service}:/,/image/s/:main/:good/' docker-compose.yml &&
+           docker compose up --no-start --no-deps ${stack.service} && systemctl restart ev-node`,
+        )
+        await makesBlocks(hosts, 'node-1')
+        expect(await running()).toContain(`${stack.container} example/ev-node:good`)
+        await upgrade('good', 'restarted')
 
         const made = await migrate(hosts, 'cutover', 'commit', 'finish')
         expect(made.code, made.stderr).toBe(0)

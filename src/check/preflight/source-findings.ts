@@ -117,17 +117,14 @@ export function sourceFindings(
         `db_path in ${homeFiles(spec.home).config} and the flags of ${spec.unit}`,
       ),
     )
-  found.push(
-    ...versionFindings(
-      spec,
-      survey,
-      `evha restart RUNBOOK ${isContained ? '--image NAME' : '--binary FILE'}`,
-    ),
-  )
+  found.push(...versionFindings(spec, survey, upgradeCommand(isContained)))
   const evidence = `${homeFiles(spec.home).config}, and the flags of ${spec.unit} above it`
   for (const problem of configProblems(config)) found.push(fromProblem(spec, problem, evidence))
   return found
 }
+
+export const upgradeCommand = (isContained: boolean): string =>
+  isContained ? 'evha restart RUNBOOK --image NAME' : 'evha restart RUNBOOK --binary FILE'
 
 /** A binary that cannot be a member, or may not be able to. */
 export function versionFindings(

@@ -2,6 +2,7 @@ import { reads } from '../../base/command.ts'
 import { blocked, usage } from '../../base/errors.ts'
 import { headOf } from '../../chain/head.ts'
 import { isSettledCluster } from '../../check/inspect/settled.ts'
+import { upgradeCommand } from '../../check/preflight/source-findings.ts'
 import { whoServes } from '../../check/preflight/starters/who-serves.ts'
 import { chainOf, pointless, refuseOtherBinary, settingsOf } from '../../cluster/found.ts'
 import { inspectBinary, readBinary } from '../../host/binary.ts'
@@ -24,6 +25,8 @@ export const check: Step<'check', UpgradeFacts> = {
   verify: async (context) => {
     const { source, peers } = context
     const { name } = source.spec
+    // A peer that is away would look like one whose role cannot be read.
+    await onEach(peers, (host) => runOk(context, host, reads('log in', ['true'])))
     refuseBlocked((await whoServes(context)).findings)
     const files = await readNodeFiles(context, source)
     refuseOtherBinary(source, files)
@@ -55,10 +58,10 @@ export const check: Step<'check', UpgradeFacts> = {
 }
 
 function refuseOtherOptions(context: StepContext, isContained: boolean): void {
-  const [option, value] = isContained ? ['image', 'NAME'] : ['binary', 'FILE']
+  const option = isContained ? 'image' : 'binary'
   if (Object.keys(askedOf(context)).join() === option) return
   throw usage(
     `${context.source.spec.name} is a single sequencer ${isContained ? 'in' : 'without'} a container, so it takes only --${option}`,
-    `type \`evha restart RUNBOOK --${option} ${value}\``,
+    `type \`${upgradeCommand(isContained)}\``,
   )
 }

@@ -2,6 +2,7 @@ import { blocksBetween, longestGapMs } from '../../chain/blocks.ts'
 import { hashAt, heightOf } from '../../chain/head.ts'
 import { seeImageRuns } from '../../cluster/member/version/install-image.ts'
 import { removeUnused, swapFiles } from '../../cluster/member/version/swap.ts'
+import { oldFullNodes } from '../../evnode/version.ts'
 import { containerDir } from '../../host/container/compose-file.ts'
 import { memberContainer } from '../../host/container/launcher.ts'
 import { contradiction, onEach, runOk, stuck } from '../../step/run-command.ts'
@@ -35,7 +36,7 @@ export const endUpgrade: Step<'endUpgrade', UpgradeFacts> = {
       ...(result.runs === 'new' ? containerNote(context) : []),
       ...(facts.weighUpgrade === undefined ? [] : routeNote(context)),
     ]
-    return { ...result, leftBehind }
+    return { ...result, leftBehind, notes: result.runs === 'new' ? [oldFullNodes] : [] }
   },
   verify: (_context, measured) =>
     Promise.resolve(

@@ -1,6 +1,7 @@
 import { duration } from '../../base/time-words.ts'
 import { inspectSurroundings, surroundingFindings } from '../../check/preflight/as-member/surroundings.ts'
 import { sharedBinaryRows } from '../../cluster/member/version/shared-files.ts'
+import { oldFullNodes } from '../../evnode/version.ts'
 import { neighbourRows } from '../../host/container/neighbours.ts'
 import { boundDigest } from '../../step/approval-digest.ts'
 import type { GateEvidence } from '../../step/facts.ts'
@@ -32,7 +33,7 @@ export const weighUpgrade: Step<'weighUpgrade', UpgradeFacts> = {
           `without a block in ${duration(blockWithinMs(context))}, ${context.source.spec.name} restores the old version by itself`,
         ],
         ...userRows(context),
-        ['full nodes', "keep their version; ev-node's changelog says whether they need the new one"],
+        ['afterwards', oldFullNodes],
       ],
     })
   },

@@ -2,7 +2,7 @@ import type { AskedVersion } from '../../cluster/member/version/install-binary.t
 import { type NewFile, newBinary, newCompose } from '../../cluster/member/version/swap.ts'
 import type { GateEvidence, Head, SeenChain } from '../../step/facts.ts'
 import type { Host, StepContext } from '../../step/step.ts'
-import type { SeenUsers } from '../../traffic/facts.ts'
+import type { Notes, SeenUsers } from '../../traffic/facts.ts'
 
 /** The results of an upgrade's steps. Plain JSON without secrets, because it goes into the journal. */
 export interface UpgradeFacts {
@@ -20,13 +20,14 @@ export interface UpgradeFacts {
   weighUpgrade: GateEvidence
   switchVersion: object
   awaitBlock: object
-  endUpgrade: SeenUsers & {
-    /** `unknown`: the sequencer's host was left out. */
-    readonly runs: 'new' | 'old' | 'untouched' | 'unknown'
-    /** Of the blocks around the restart; absent without a restart, or when the node has pruned them. */
-    readonly gapMs?: number
-    readonly leftBehind: readonly string[]
-  }
+  endUpgrade: SeenUsers &
+    Notes & {
+      /** `unknown`: the sequencer's host was left out. */
+      readonly runs: 'new' | 'old' | 'untouched' | 'unknown'
+      /** Of the blocks around the restart; absent without a restart, or when the node has pruned them. */
+      readonly gapMs?: number
+      readonly leftBehind: readonly string[]
+    }
 }
 
 export type UpgradeContext = StepContext<UpgradeFacts>

@@ -74,7 +74,7 @@ async function tryFlags(context: UpgradeContext): Promise<void> {
   if (exitCode !== 0)
     throw blocked(
       `${source.spec.name}: the new version refuses the flags of ${source.spec.unit}: ${whyIn(stderr)}`,
-      'take that flag out of the unit, type `systemctl daemon-reload` there, then `evha resume`',
+      '`evha abort` if it is the wrong build. If the node no longer needs that flag, take it out of the unit, type `systemctl daemon-reload` there, then `evha resume`',
     )
 }
 
