@@ -77,6 +77,7 @@ test('a plan changes nothing, and names exactly what the migration after it does
   const before = filesOf(lab)
   const planned = await lab.evha('plan', lab.runbook, '--out', file, '--json')
   expect(planned.stderr).toContain('nothing was changed')
+  expect(planned.stderr).toContain(`evha migrate ${file} --state-dir ${lab.stateDir}`)
   expect(planned.code).toBe(0)
   const { plan, ok } = JSON.parse(planned.stdout) as { plan: Plan; ok: boolean }
   expect(ok).toBe(true)

@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import { quote } from '../../base/quote.ts'
+import { stateDirOption } from '../../run/drive/command-on.ts'
 import { planRunbook } from '../../run/plan/plan.ts'
 import { planFileText, planMark } from '../../run/plan/plan-file.ts'
 import { loadRunbook } from '../../runbook/load.ts'
@@ -68,18 +69,18 @@ export async function dryRun(
       'nothing was changed',
       ...(commands ? [] : [`with all details: evha plan ${quote(runbook)} --commands`]),
       ...(file === null ? [] : [`saved in ${file}`]),
-      ...nextLines(runbook, file ?? runbook),
+      ...nextLines(runbook, file ?? runbook, stateDirOption(shared.stateDir)),
     ],
   }
 }
 
 /** On hosts of value `evha migrate` alone would be refused, so its line has the flag that it still needs. */
-function nextLines(runbook: string, planned: string): string[] {
+function nextLines(runbook: string, planned: string, option: string): string[] {
   const { staging, rehearsal } = loadRunbook(runbook)
-  const migrate = `evha migrate ${quote(planned)}`
+  const migrate = `evha migrate ${quote(planned)}${option}`
   if (staging || rehearsal !== undefined) return [`continue with: ${migrate}`]
   return [
-    `rehearse it next: evha rehearse ${quote(runbook)} --on USER@HOST`,
+    `rehearse it next: evha rehearse ${quote(runbook)} --on USER@HOST${option}`,
     `then continue with: ${migrate} --rehearsal DIGEST`,
   ]
 }

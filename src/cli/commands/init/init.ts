@@ -4,6 +4,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander'
 import { EvhaError, usage } from '../../../base/errors.ts'
 import { quote } from '../../../base/quote.ts'
 import { attachProcess } from '../../../run/attach/process.ts'
+import { stateDirOption } from '../../../run/drive/command-on.ts'
 import { initRunbook } from '../../../run/init/init.ts'
 import type { InitOptions } from '../../../run/init/init-draft.ts'
 import type { ChooseUnit } from '../../../run/init/init-source.ts'
@@ -173,7 +174,7 @@ async function init(options: Options, shared: SharedOptions): Promise<Result> {
       result.isCluster
         ? 'the hosts are a cluster already, so there is nothing to migrate. Read the runbook, then see how the cluster stands:'
         : 'read it, then continue with:',
-      `  evha check ${quote(path)}`,
+      `  evha check ${quote(path)}${stateDirOption(shared.stateDir)}`,
     ],
   }
 }
