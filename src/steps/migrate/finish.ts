@@ -2,7 +2,6 @@ import { reads, script } from '../../base/command.ts'
 import { quoteAll } from '../../base/quote.ts'
 import { helpersOn } from '../../cluster/member/helpers.ts'
 import { onReachable } from '../../cluster/reach.ts'
-import { isAttached } from '../../cluster/single/container.ts'
 import { removeFullNode } from '../../evm/warm-up/end.ts'
 import { hasClients } from '../../evm/warm-up/warm-up.ts'
 import { containerDir } from '../../host/container/compose-file.ts'
@@ -20,7 +19,7 @@ import { reloadUnits } from '../../host/systemd/systemd.ts'
 import { configPath, kept, permitDropInPath, unitPath } from '../../host/systemd/unit-files.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
-import { done, type Host, notYet, sourceIfThere } from '../../step/step.ts'
+import { done, type Host, notYet } from '../../step/step.ts'
 import type { MigrationContext, MigrationStep } from './facts.ts'
 import { onlyEmptyNotes } from './gates/only-empty.ts'
 import { membersOf } from './members.ts'
@@ -52,10 +51,10 @@ export const finish: MigrationStep<'finish'> = {
     })
     if (hasClients(context))
       await onReachable(context, context.peers, (peer) => removeFullNode(context, peer))
-    for (const source of sourceIfThere(context))
-      if (await isAttached(context, source)) await runOk(context, source, markReplaced(source.spec.binary))
+    const service = await oldService(context)
+    if (service.length > 0) await runOk(context, context.source, markReplaced(context.source.spec.binary))
     await endClaim(context)
-    for (const left of await oldService(context)) context.tell(left)
+    for (const left of service) context.tell(left)
     for (const note of onlyEmptyNotes(context.facts.soak)) context.tell(note)
     for (const line of finalFiles(context)) context.tell(line)
     return undefined
