@@ -1,10 +1,12 @@
 // @module-tag shard-1
 // evha as npm installs it from a fresh clone of the committed files, typed in an empty directory outside the checkout.
+
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { LabInfo } from '../lab/layout.ts'
 
 const root = resolve(import.meta.dirname, '..')
 const dir = join(tmpdir(), `evha-installed-${process.pid}`)
@@ -40,7 +42,7 @@ beforeAll(() => {
 })
 afterAll(() => rmSync(dir, { recursive: true, force: true }))
 
-function isWhole(evha: string, name: string): void {
+function expectWorking(evha: string, name: string): void {
   const here = emptyDirectory(name)
   expect(typed(here, evha, '--version').split('+')[0]).toBe(version)
   expect(typed(here, evha, 'init', '--example')).toBe(join(here, 'runbook.yaml'))
@@ -52,8 +54,16 @@ function isWhole(evha: string, name: string): void {
   expect(readdirSync(join(manual, '..', 'docs'))).toContain('troubleshooting.md')
   // The lab starts its own programs from the installed package.
   const lab = ['--state-dir', join(here, 'state')]
-  expect(typed(here, evha, 'lab', 'up', '--nodes', '3', ...lab)).toContain('runbook.yaml')
-  typed(here, evha, 'lab', 'down', ...lab)
+  const { runbook, chain } = JSON.parse(
+    typed(here, evha, 'lab', 'up', '--nodes', '3', '--json', ...lab),
+  ) as LabInfo
+  try {
+    const gates = ['cutover', 'commit', 'finish'].flatMap((gate) => ['--confirm', `${gate}=${chain}`])
+    const report: unknown = JSON.parse(typed(here, evha, 'migrate', runbook, '--json', ...gates, ...lab))
+    expect(report).toMatchObject({ outcome: 'migrated', nodesVoting: 3, hashContinuity: true })
+  } finally {
+    typed(here, evha, 'lab', 'down', ...lab)
+  }
 }
 
 test('packed in a clone and installed globally: the program, its docs and its manual page', () => {
@@ -61,7 +71,7 @@ test('packed in a clone and installed globally: the program, its docs and its ma
   const tarball = join(clone, typed(clone, 'npm', 'pack', '--silent'))
   const prefix = emptyDirectory('prefix')
   typed(prefix, 'npm', 'install', '--global', '--prefix', prefix, tarball)
-  isWhole(join(prefix, 'bin', 'evha'), 'anywhere')
+  expectWorking(join(prefix, 'bin', 'evha'), 'anywhere')
   expect(typed(prefix, join(prefix, 'bin', 'evha'), '--version')).toBe(`${version}+${commit}`)
   expect(readFileSync(join(prefix, 'share', 'man', 'man1', 'evha.1'), 'utf8')).toMatch(/^\.TH EVHA 1/)
   const dist = join(prefix, 'lib', 'node_modules', 'evha', 'dist')
@@ -80,5 +90,5 @@ test('a git URL, installed into a project', () => {
   const project = emptyDirectory('project')
   typed(project, 'npm', 'init', '--yes')
   typed(project, 'npm', 'install', `git+file://${clone}`)
-  isWhole(join(project, 'node_modules', '.bin', 'evha'), 'outside-of-the-project')
+  expectWorking(join(project, 'node_modules', '.bin', 'evha'), 'outside-of-the-project')
 })

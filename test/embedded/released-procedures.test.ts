@@ -54,6 +54,15 @@ describe.skipIf(!hasReleased(releases.third)).each([releases.second, releases.th
       }),
     )
 
+    test('a plan that it saved is followed', { tags: 'shard-10' }, () =>
+      withLab(3, async (lab) => {
+        const plan = `${lab.stateDir}/plan.json`
+        expect((await released.run('plan', lab.runbook, '--out', plan)).code).toBe(0)
+        const waiting = await lab.evha('migrate', plan)
+        expect(waiting.code, waiting.stderr).toBe(4)
+      }),
+    )
+
     test('bootstrap', () =>
       withLab(
         3,
