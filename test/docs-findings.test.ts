@@ -36,10 +36,10 @@ const makers = filesBelow('src', '.ts')
   .map((file) => readFileSync(join(top, file), 'utf8'))
   .join('\n')
 
-test('every kind of finding is made somewhere, and docs/findings.md lists the kinds and the rules; EVHA_WRITE_DOCS=1 writes it', () => {
+test('every kind of finding is made somewhere, and docs/troubleshooting.md lists the kinds and the rules; EVHA_WRITE_DOCS=1 writes it', () => {
   const kinds = Object.entries(findingKinds)
   expect(kinds.filter(([id]) => !makers.includes(`'${id}'`))).toEqual([])
-  const path = join(top, 'docs', 'findings.md')
+  const path = join(top, 'docs', 'troubleshooting.md')
   const written = readFileSync(path, 'utf8')
   const tables = [
     '## Rules of a cluster\n',

@@ -61,3 +61,13 @@ test('every page that evha prints, or that a comment names, exists', () => {
     existsSync(join(root, page)) && (anchor === undefined || anchorsIn(join(root, page)).includes(anchor))
   expect(named.filter((one) => !isThere(one)).map(([link]) => link)).toEqual([])
 })
+
+test('the manual has at most 16 pages; each begins with what to type, and none keeps a diary', () => {
+  const manual = pages.filter((page) => dirname(page) === 'docs')
+  expect(manual.length).toBeLessThanOrEqual(16)
+  for (const page of manual) {
+    const text = readFileSync(join(root, page), 'utf8')
+    expect(text.split('\n').slice(0, 8).join('\n'), page).toContain('```')
+    expect(text.match(/\.test\.ts|\(seen\)|20\d\d-\d\d-\d\d|\bgoal\b/g), page).toBeNull()
+  }
+})

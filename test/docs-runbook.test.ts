@@ -1,9 +1,11 @@
 // docs/runbook.md has the keys of the schema; `EVHA_WRITE_DOCS=1 npx vitest run test/docs-runbook.test.ts` writes it.
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { allHookNames } from '../src/base/names.ts'
 import { defaults, runbookLimits } from '../src/runbook/defaults.ts'
+import { runbookFromText } from '../src/runbook/load.ts'
 import { keysAt } from '../src/runbook/schema.ts'
 
 const page = join(import.meta.dirname, '..', 'docs', 'runbook.md')
@@ -109,10 +111,23 @@ function keysBelow(path: readonly string[]): string[] {
   return own.length === 0 ? [path.join('.')] : [...new Set(own)].flatMap((key) => keysBelow([...path, key]))
 }
 
+const shortest = `version: 1
+chain: my-chain
+source: node-1
+node: { binary: /usr/local/bin/evm, db: evm-single }
+nodes:
+${[1, 2, 3].map((k) => `  - { name: node-${k}, ssh: root@192.0.2.1${k}, address: 192.0.2.1${k} }`).join('\n')}`
+
 const keys = keysBelow([])
 const text = `# Runbook reference
 
-\`evha init\` writes a runbook for your hosts, and \`evha init --example\` one to fill in. An unknown key is refused. Paths on hosts are absolute.
+\`evha init\` writes a runbook for your hosts, and \`evha init --example\` one to fill in. The shortest one:
+
+\`\`\`yaml
+${shortest}
+\`\`\`
+
+An unknown key is refused. Paths on hosts are absolute.
 
 \`nodes\` lists 3, 5 or 7 nodes. Each key of \`node\` holds for all of them, and may also stand at a single one, where it wins.
 
@@ -125,4 +140,8 @@ test('the reference has exactly the keys of the schema, with its defaults', () =
   expect(keys.toSorted()).toEqual(Object.keys(rows).sort())
   if (process.env['EVHA_WRITE_DOCS'] === '1') writeFileSync(page, text)
   expect(readFileSync(page, 'utf8')).toBe(text)
+})
+
+test('its example is a runbook', () => {
+  expect(runbookFromText(shortest, 'my-chain.yaml')).toMatchObject({ chain: 'my-chain', quorum: 2 })
 })

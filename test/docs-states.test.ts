@@ -15,10 +15,10 @@ test('the page on states matches the machine', () => {
   expect(readFileSync(page, 'utf8')).toBe(text)
 })
 
-test('ARCHITECTURE.md begins with the overview of that page', () => {
+test.each(['README.md', 'ARCHITECTURE.md'])('%s has the overview of that page', (name) => {
   const firstDiagram = (markdown: string) => /```mermaid\n[^`]*```/.exec(markdown)?.[0]
   expect(firstDiagram(text)).toContain('gate_commit ==> commit')
-  expect(firstDiagram(readFileSync(join(page, '../../../ARCHITECTURE.md'), 'utf8'))).toBe(firstDiagram(text))
+  expect(firstDiagram(readFileSync(join(page, '../../..', name), 'utf8'))).toBe(firstDiagram(text))
 })
 
 const id = (path: string) => `s_${path.replaceAll('.', '_')}`

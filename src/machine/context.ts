@@ -4,13 +4,7 @@ import type { StandingName } from './standing.ts'
 
 /** Why a run goes back to the single sequencer. */
 export type ReturnCause =
-  | 'operator'
-  | 'failure'
-  | 'budget'
-  | 'declined'
-  | 'interrupted'
-  | 'deadMan'
-  | 'signedTwice'
+  'operator' | 'failure' | 'budget' | 'declined' | 'interrupted' | 'deadMan' | 'signedTwice'
 
 /** The content of an approval: the digest of the gate's bound fields, and the typed chain id. */
 export interface Approval<G extends string = string> {

@@ -24,14 +24,13 @@ const shown: Readonly<Record<WindowPart, string>> = {
 
 /** The section of the page, from any number of rounds. */
 export function evmSection(rounds: readonly EvmRound[]): string {
-  const days = [...new Set(rounds.map(({ at }) => at.slice(0, 10)))].join(', ')
   const label = rounds.every(({ real }) => real)
     ? "the real `evm` application over go-ethereum behind the tests' proxy, the real `testapp` and the real local DA"
     : 'stand-ins, not the real node and clients'
   const kinds = (['without', 'warm'] as const).filter((kind) => made(rounds, kind).length > 0)
   return `${evmHeading}
 
-Written by \`script/bench evm --write\` on ${days}, with **${label}**, on one machine: ${machine()}.
+Written by \`script/bench evm --write\`, with **${label}**, on one machine: ${machine()}.
 Five hosts shared it ([test hosts](host-tier.md)), new ones for each round. Blocks of 1 s without transactions. Both chains ran in turn. On the EVM chain each host has an
 execution client beside its node. The gap is from the times in the blocks, its parts are from evha's journal. Median (lowest to highest).
 

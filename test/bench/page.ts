@@ -1,4 +1,4 @@
-import { cpus, release, totalmem } from 'node:os'
+import { cpus, totalmem } from 'node:os'
 import { counted, quantile } from './figures.ts'
 import { goalsOf, goalTable } from './goals.ts'
 import { outcomeOf, type Verdict } from './judge.ts'
@@ -14,7 +14,7 @@ const tableHead = `| way | data | rounds | gap p50, ms | gap p99, ms | part of t
 /** This machine, in one line. */
 export function machine(): string {
   const [first] = cpus()
-  return `${cpus().length} x ${first?.model.trim() ?? 'unknown processor'}, ${Math.round(totalmem() / 1e9)} GB, Linux ${release()}, ${new Date().toISOString().slice(0, 10)}`
+  return `${cpus().length} x ${first?.model.trim() ?? 'unknown processor'}, ${Math.round(totalmem() / 1e9)} GB`
 }
 
 /** One line for rounds of one way and size. */
@@ -57,13 +57,13 @@ export function pageOf(rounds: readonly Round[]): string {
   )
   const of = (way: string, size: number) => rounds.filter((one) => one.way === way && one.size === size)
   const rows = sizes.flatMap((size) => ways.map((way) => rowOf(of(way, size)))).filter((row) => row !== '')
-  const days = [...new Set(rounds.map(({ at }) => at.slice(0, 10)))].join(', ')
+
   const label = rounds.every(({ real }) => real)
     ? 'the real node and its local DA'
     : 'the stand-in, not the real node'
   return `# More measurements
 
-Written by \`script/bench compare\` on ${days}, with **${label}**, on one machine: ${machine()}.
+Written by \`script/bench compare\`, with **${label}**, on one machine: ${machine()}.
 Five hosts shared that machine, each with its own systemd and sshd ([test hosts](host-tier.md)). Blocks of 1 s. All ways ran in turn on the same hosts,
 each round on a new chain of the same size (${sizes.map((size) => dataOf(rounds, size)).join('; ')}).
 

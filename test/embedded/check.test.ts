@@ -236,7 +236,9 @@ test('evha accepts every check of docs/migrate.md, and does what the page says',
   const commands = documented('migrate.md').filter(([command]) => command === 'check')
   expect(commands.length).toBeGreaterThan(2)
   for (const words of commands) {
-    const ended = await lab.evha(...words.map((word) => (word === 'RUNBOOK' ? lab.runbook : word)))
+    const ended = await lab.evha(
+      ...words.map((word) => (['RUNBOOK', 'my-chain.yaml'].includes(word) ? lab.runbook : word)),
+    )
     // No unit has to be written here, and evha says so.
     expect(ended.code, `${words.join(' ')}: ${ended.stderr}`).toBe(words.includes('--unit-file') ? 2 : 0)
   }

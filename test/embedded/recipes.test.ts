@@ -21,7 +21,9 @@ const typist =
       ...Object.fromEntries(
         ['plan.json', './new-build', 'node.log'].map((name) => [name, join(lab.stateDir, name)]),
       ),
-      'recover=CHAIN_ID': `recover=${lab.chain}`,
+      ...Object.fromEntries(
+        ['cutover', 'commit', 'recover'].map((gate) => [`${gate}=CHAIN_ID`, `${gate}=${lab.chain}`]),
+      ),
     })
     const { code, stdout, stderr } = await lab.evha(...words, ...confirm(lab, ...gates))
     expect(code, `${line}\n${stdout}${stderr}`).toBe(exitCode)
@@ -35,7 +37,11 @@ test('from a plan to a cluster that is upgraded, drilled and repaired', { tags: 
     await types('evha migrate RUNBOOK --waive-rehearsal NAME', 4)
     expect((await lab.evha('abort')).code).toBe(5)
     await types('evha plan RUNBOOK --out plan.json', 0)
-    await types('evha migrate plan.json --waive-rehearsal NAME', 0, 'cutover', 'commit', 'finish')
+    await types('evha migrate plan.json --waive-rehearsal NAME', 4)
+    const made = await types('evha resume --json --confirm cutover=CHAIN_ID --confirm commit=CHAIN_ID', 4)
+    expect(JSON.parse(made)).toMatchObject({ outcome: 'migrated', ok: true, state: 'gate.finish' })
+    expect((await lab.evha('resume', ...confirm(lab, 'finish'))).code).toBe(0)
+    expect(await types('evha check RUNBOOK', 0)).toContain('on DA')
     expect(await types('evha explain', 0)).toContain('the cluster produces')
 
     const [build, installed] = [join(lab.stateDir, 'new-build'), join(lab.root, 'node-3/bin/testapp')]

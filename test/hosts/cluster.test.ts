@@ -1,6 +1,5 @@
 // @module-tag safety
-// The life of a cluster on five machines: restarted node by node, then drilled in each way. With EVHA_NODE_BIN and
-// EVHA_TEST_TIER=exhaustive its output has the figures of docs/operate.md.
+// The life of a cluster on five machines: restarted node by node, then drilled in each way.
 import { expect } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
 import { strikes } from '../../src/steps/drill/facts.ts'

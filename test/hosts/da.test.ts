@@ -1,6 +1,6 @@
 // @module-tag safety
 // Three machines behind a DA like Celestia's: a token for each host, a window, and slow answers. With EVHA_NODE_BIN it
-// has Celestia's pace, and its output has the figures of docs/da.md.
+// has Celestia's pace, and its output has the figures of docs/dev/measurements.md.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect } from 'vitest'
 import { mergeConfig } from '../../src/evnode/config/config.ts'

@@ -187,7 +187,7 @@ function placeFor(at: NamedHost, text: string, data: string): string {
   if (place === '')
     throw blocked(
       `${at.name}: the data at ${data} cannot be moved by a rename: every possible place is taken or on another file system`,
-      'docs/docker-compose.md#leave-the-container shows how to make a place on the same disk',
+      'docs/docker-compose.md#leave-the-container shows how to move it to a place of your choice',
     )
   return place
 }

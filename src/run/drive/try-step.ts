@@ -3,8 +3,7 @@ import type { AnyStep, StepContext, Verdict } from '../../step/step.ts'
 
 /** How a try ended. */
 export type Ended =
-  | { readonly kind: 'done'; readonly output: unknown }
-  | { readonly kind: 'failed'; readonly failure: Failure }
+  { readonly kind: 'done'; readonly output: unknown } | { readonly kind: 'failed'; readonly failure: Failure }
 
 /**
  * Tries one step. After a crash it calls `verify` first, so that a finished step is never repeated. When the end of the

@@ -74,12 +74,8 @@ composeTest("each fix for a host's Docker removes its finding", { tags: 'shard-1
 
 const manual = readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs', 'docker-compose.md'), 'utf8')
 
-/** The commands of a part of the manual, without those for Compose v1 and for another file system. */
 const commandsIn = (text: string) =>
-  [...text.matchAll(/```sh\n(.*?)```/gs)]
-    .map(([, block = '']) => block)
-    .filter((block) => !/^(docker\(\)|place=)/.test(block))
-    .join('')
+  [...text.matchAll(/```sh\n(.*?)```/gs)].map(([, block]) => block).join('')
 
 const heightsIn = (log: string) =>
   [...log.matchAll(/produced block.*?height\W+(?:0m)?(\d+)/g)].map(([, at]) => Number(at))
@@ -93,30 +89,20 @@ composeTest(
       async (hosts) => {
         const [, out = '', back = ''] = manual.split(/^## Leave the container|^### Back into the container/m)
         const paste = async (text: string) =>
-          (await hosts.on('node-1', 'cat > /root/steps; EDITOR=/root/editor bash /root/steps 2>&1', text))
-            .stdout
+          (await hosts.on('node-1', 'cat > /root/steps; bash /root/steps 2>&1', text)).stdout
         await letRunThere(hosts, 'node-1')
-        await did(
-          hosts,
-          'node-1',
-          'install /dev/stdin /root/editor',
-          `#!/bin/sh\nsed -i '/^  ${stack.service}:/,/^$/d' "$1"\n`,
-        )
 
         const left = await paste(
-          commandsIn(out).replace('ev-node-evm', stack.service).replace('192.0.2.11', addressOf('node-1')),
+          commandsIn(out).replace('CONTAINER', stack.container).replace('192.0.2.11', addressOf('node-1')),
         )
-        expect(left).toMatch(
-          /runs here.*the flags are understood.*:7980 answers.*the data moves by one rename/s,
-        )
+        expect(left).toMatch(/the binary runs.*:7980 answers.*the data can move/s)
         const underUnit = async () =>
           heightsIn((await did(hosts, 'node-1', 'journalctl -u ev-node -o cat')).stdout)
         await expect.poll(async () => (await underUnit())[0]).toBeGreaterThan(3)
         expect((await did(hosts, 'node-1', 'docker ps')).stdout).not.toContain(stack.container)
+        expect((await hosts.on('node-1', `docker start ${stack.container}`)).code).toBe(1)
 
-        const again = await paste(
-          `cd ${stack.folder}; cp -p docker-compose.yml.with-sequencer docker-compose.yml\n${commandsIn(back)}`,
-        )
+        const again = await paste(`${commandsIn(back)}sleep 15; docker logs --tail 5 ${stack.container}`)
         expect(heightsIn(again).at(-1), again).toBeGreaterThan(Math.max(...(await underUnit())))
       },
       { compose: true },
