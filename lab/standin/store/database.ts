@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { syncDirectory, writeAtomically } from '../../../src/base/atomic-write.ts'
 import { objectOr } from '../../../src/evnode/json.ts'
 import { queuePrefix } from '../../../src/evnode/store/queue.ts'
+import { NodeFailure } from '../failure.ts'
 import type { Change, ValueLocation } from './batch.ts'
 import { Memtable } from './memtable.ts'
 import { createSparse, shrinkToHead } from './sparse-file.ts'
@@ -150,8 +151,10 @@ export class Database {
 
   #listed(): string[] {
     const path = join(this.#dir, 'MANIFEST')
-    const manifest = existsSync(path) ? objectOr(readFileSync(path, 'utf8')) : undefined
-    const tables = manifest?.['tables']
+    const text = existsSync(path) ? readFileSync(path, 'utf8') : ''
+    // One without tables is not synced, so a power cut may leave nothing of it.
+    if (text.endsWith('}') && !text.startsWith('{')) throw new NodeFailure('manifest has bad magic')
+    const tables = objectOr(text)?.['tables']
     return Array.isArray(tables) ? tables.filter((name) => typeof name === 'string') : []
   }
 
