@@ -8,6 +8,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { changes, reads, script } from '../../src/base/command.ts'
 import { sshRoute } from '../../src/remote/ssh/route.ts'
 import { openSsh, type SshTarget } from '../../src/remote/ssh/ssh.ts'
+import { onTerminal } from '../on-terminal.ts'
 import { makeKey, noSshd, type OpenSsh, startOpenSsh } from './openssh.ts'
 
 const hello = reads('say hello', ['echo', 'hello'])
@@ -111,12 +112,22 @@ describe.skipIf(noSshd !== undefined)(`logins${noSshd === undefined ? '' : ` (${
     await expect(remote.login?.endsMs()).rejects.toThrow(/could not measure when your SSH certificate/)
   })
 
-  test("the operator's own ssh keeps the ssh of its jump host quiet", async () => {
-    const { sshd, ca, key } = await certifying()
-    certify(ca, key)
-    const target = await configured(sshd, 'ProxyJump door', 'Host *', `IdentityFile ${key}`)
-    expect(await door(target).run(hello)).toMatchObject({ stdout: 'hello\n' })
-    expect(execFileSync('pgrep', ['-af', `${sshd.dir}/config.* -W`], { encoding: 'utf8' })).not.toMatch(/ -v/)
+  test("at a terminal the ssh of a jump host shows the host's banner, and no debug line", async () => {
+    const banner = join((await server()).dir, 'banner')
+    writeFileSync(banner, 'Welcome at the door\n')
+    const sshd = await server(`Banner ${banner}`, 'KexAlgorithms sntrup761x25519-sha512@openssh.com')
+    const target = await configured(sshd, 'ProxyJump door', 'Host *', keyOf(sshd))
+    const program = `const { openSsh } = await import('./src/remote/ssh/ssh.ts')
+      const remote = openSsh(${JSON.stringify(target)})
+      console.log((await remote.run(${JSON.stringify(hello)})).stdout)
+      await remote.close()`
+    const shown = onTerminal(
+      [process.execPath, '--import', 'tsx', '--input-type=module', '-e', program],
+      60_000,
+    )
+    expect(await shown.ended(), shown.screen()).toBe(0)
+    expect(shown.screen()).toMatch(/Welcome at the door.*hello/s)
+    expect(shown.screen()).not.toContain('debug1')
   })
 
   // ssh2 2.0.0 never closes such a channel, so evha stays with 1.17.

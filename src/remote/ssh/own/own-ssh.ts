@@ -27,6 +27,9 @@ const tmpdirBytesMax = 60
 /** ssh writes a line to its log for each channel. */
 const emptyLogEveryMs = 60_000
 
+/** The lines that -v adds. The ssh of a ProxyJump inherits that flag; without it ssh hides all that a proxy says. */
+const verbose = '^(debug[0-9]:|OpenSSH_|Authenticated to |Transferred: |Bytes per second: |Killed by signal )'
+
 let asking: Promise<unknown> = Promise.resolve()
 
 /**
@@ -56,10 +59,13 @@ async function logIn(
   const [socket, log, errors] = [join(dir, 's'), join(dir, 'log'), join(dir, 'errors')]
   const logFile = await open(log, 'a', 0o600)
   try {
-    const words = [...masterWords(socket, limits, asks), '-E', log, ...(target.own?.words ?? [])]
+    const words = [...masterWords(socket, limits, asks), '-v', '-E', log, ...(target.own?.words ?? [])]
     // A ProxyCommand stays in the terminal's process group, and must outlive the Ctrl-C that turns a run back. At a
     // terminal its messages, and ssh's request for a touch, are the operator's to see.
-    const text = `trap '' INT; exec ssh "$@"${process.stderr.isTTY ? '' : ` 2>${quote(errors)}`}`
+    const shown = quote(join(dir, 'shown'))
+    const text = process.stderr.isTTY
+      ? `trap '' INT; mkfifo ${shown}; grep -a -E -v ${quote(verbose)} <${shown} >&2 & exec ssh "$@" 2>${shown}`
+      : `trap '' INT; exec ssh "$@" 2>${quote(errors)}`
     const run = $({
       shell: 'sh',
       prefix: 'exec ',
@@ -113,8 +119,6 @@ function masterWords(socket: string, limits: HostLimits, asks: boolean): string[
   // ssh cannot tell a busy host from a lost one, so both get the longer limits.
   const patienceMs = limits.pace.patienceMs(limits.connectTimeoutMs)
   const options = {
-    // ssh would pass -v on to the ssh of a ProxyJump, which writes to the terminal.
-    LogLevel: 'DEBUG1',
     ControlMaster: 'yes',
     ControlPath: `"${socket.replaceAll('%', '%%')}"`,
     ControlPersist: persistSeconds,
