@@ -32,7 +32,7 @@ const packages: Readonly<Record<string, readonly string[]>> = {
   xstate: ['machine'],
   ssh2: ['remote', 'lab'],
   'zx/core': ['remote'],
-  ws: ['lab'],
+  ws: ['evnode', 'lab'],
   pino: ['journal'],
   'prom-client': ['ui'],
   '@noble/hashes/argon2.js': ['evnode'],
