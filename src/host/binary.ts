@@ -1,4 +1,6 @@
 import { reads, script } from '../base/command.ts'
+import { runOk } from '../step/run-command.ts'
+import type { CommonContext, Host } from '../step/step.ts'
 
 /** A node's binary as its host sees it. */
 export interface Binary {
@@ -12,6 +14,9 @@ export interface Binary {
 
 export const inspectBinary = (path: string) =>
   reads(`look at ${path}`, script('. about-binary.sh\nabout_binary "$1"', path), { timeoutMs: 60_000 })
+
+export const binaryOn = async (context: CommonContext, host: Host, path: string): Promise<Binary> =>
+  readBinary(await runOk(context, host, inspectBinary(path)))
 
 export function readBinary(text: string): Binary {
   const lines = text.split('\n').map((line) => {

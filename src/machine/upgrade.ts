@@ -18,7 +18,7 @@ export const upgradeSteps = [
   'check',
   'installVersion',
   'tryVersion',
-  'weighUpgrade',
+  'collectEvidence',
   'switchVersion',
   'awaitBlock',
   'endUpgrade',
@@ -52,7 +52,7 @@ const states = table('upgrade', {
   check: checks('alone', 'inspecting the sequencer; nothing is changed', tries('check', '#install')),
   install: prepares('installing the new version beside the old one', tries('installVersion', '#trial')),
   trial: prepares('trying both versions on a copy of the store', tries('tryVersion', '#gate.restart')),
-  gate: onlyGate('restart', 'weighUpgrade', {
+  gate: onlyGate('restart', 'collectEvidence', {
     standing: 'alone',
     says: 'ready to restart {source} with the new version',
     title: 'Ready to upgrade',

@@ -25,7 +25,7 @@ export const upgrade: Subject<Upgrading> = {
       acts: [act('both versions open a copy of the store', (world) => [{ ...world, isTried: true }])],
       done: ({ isTried }) => when(isTried),
     },
-    weighUpgrade: inspects((world) => when(produces(world), { digest: 'evidence of restart' })),
+    collectEvidence: inspects((world) => when(produces(world), { digest: 'evidence of restart' })),
     switchVersion: {
       needs: 'restart',
       acts: [act('the sequencer restarts with the new version', moves('untouched', 'trying'))],

@@ -3,7 +3,7 @@ import { upgrade as searched } from '../../machine/proof/upgrade.ts'
 import { type UpgradeStep, upgradeMachine, upgradeVersion } from '../../machine/upgrade.ts'
 import { check } from '../../steps/upgrade/check.ts'
 import { endUpgrade } from '../../steps/upgrade/end.ts'
-import { weighUpgrade } from '../../steps/upgrade/evidence.ts'
+import { collectEvidence } from '../../steps/upgrade/evidence.ts'
 import type { UpgradeFacts } from '../../steps/upgrade/facts.ts'
 import { installVersion } from '../../steps/upgrade/install.ts'
 import { awaitBlock, switchVersion } from '../../steps/upgrade/switch.ts'
@@ -23,7 +23,7 @@ export const upgrade = procedure<UpgradeFacts, UpgradeStep>({
   abortDoes: 'removes the new version; a restart that has begun ends first',
   whenSignedTwice: runsOn,
   gates: ['restart'],
-  steps: { check, installVersion, tryVersion, weighUpgrade, switchVersion, awaitBlock, endUpgrade },
+  steps: { check, installVersion, tryVersion, collectEvidence, switchVersion, awaitBlock, endUpgrade },
   sees: {
     check: ({ head: { height } }, node) => ({
       by: 'single',
@@ -32,7 +32,7 @@ export const upgrade = procedure<UpgradeFacts, UpgradeStep>({
       says: `${node} produces alone, block ${height}`,
     }),
   },
-  evidence: ({ weighUpgrade: gate }) =>
+  evidence: ({ collectEvidence: gate }) =>
     gate === undefined ? [] : [{ title: 'the new version', rows: gate.evidence }],
   figures: ({ endUpgrade: end }) => ({
     leftBehind: end?.leftBehind ?? [],
@@ -42,7 +42,7 @@ export const upgrade = procedure<UpgradeFacts, UpgradeStep>({
   rank: 'upkeep',
   dryRun: {
     inspected: new Set<UpgradeStep>(['check']),
-    readOnly: new Set<UpgradeStep>(['weighUpgrade', 'awaitBlock']),
+    readOnly: new Set<UpgradeStep>(['collectEvidence', 'awaitBlock']),
     found: () => undefined,
   },
   proof: provable(searched),

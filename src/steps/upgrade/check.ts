@@ -5,7 +5,7 @@ import { isSettledCluster } from '../../check/inspect/settled.ts'
 import { upgradeCommand } from '../../check/preflight/source-findings.ts'
 import { whoServes } from '../../check/preflight/starters/who-serves.ts'
 import { chainOf, pointless, refuseOtherBinary, settingsOf } from '../../cluster/found.ts'
-import { inspectBinary, readBinary } from '../../host/binary.ts'
+import { binaryOn } from '../../host/binary.ts'
 import { holdsContainer } from '../../host/container/contained.ts'
 import { configOn, readNodeFiles } from '../../host/systemd/started-node.ts'
 import { refuseBlocked } from '../../step/finding.ts'
@@ -37,13 +37,12 @@ export const check: Step<'check', UpgradeFacts> = {
     if (!(await succeeds(context, source, reads('find bash', ['test', '-x', '/bin/bash']))))
       throw blocked(`${name} has no /bin/bash, which restores the old version`, 'install bash there')
     const { binary } = askedOf(context)
-    const own = readBinary(await runOk(context, source, inspectBinary(source.spec.binary)))
+    const own = await binaryOn(context, source, source.spec.binary)
     if (own.sha256 === binary?.sha256)
       throw pointless(`${name} has the content of ${binary.path} already`, 'give another build')
     const isSame = await onEach(
       binary === undefined ? [] : peers,
-      async (host) =>
-        readBinary(await runOk(context, host, inspectBinary(host.spec.binary))).sha256 === own.sha256,
+      async (host) => (await binaryOn(context, host, host.spec.binary)).sha256 === own.sha256,
     )
     return done({
       ...settingsOf(files),

@@ -34,7 +34,7 @@ export const endUpgrade: Step<'endUpgrade', UpgradeFacts> = {
         path === '' ? [] : `${name}: ${path}, as it was before`,
       ),
       ...(result.runs === 'new' ? containerNote(context) : []),
-      ...(facts.weighUpgrade === undefined ? [] : routeNote(context)),
+      ...(facts.collectEvidence === undefined ? [] : routeNote(context)),
     ]
     return { ...result, leftBehind, notes: result.runs === 'new' ? [oldFullNodes] : [] }
   },

@@ -15,8 +15,8 @@ import { blockWithinMs } from './switch-unit.ts'
 
 type Rows = GateEvidence['evidence']
 
-export const weighUpgrade: Step<'weighUpgrade', UpgradeFacts> = {
-  name: 'weighUpgrade',
+export const collectEvidence: Step<'collectEvidence', UpgradeFacts> = {
+  name: 'collectEvidence',
   plan: () => ['show the new version, the trial, and what users will notice'],
   apply: (context) => keepRoute(context).then(() => undefined),
   verify: async (context) => {

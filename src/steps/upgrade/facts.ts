@@ -17,7 +17,7 @@ export interface UpgradeFacts {
   /** `image`: its pinned name, and the node's program in it. */
   installVersion: { readonly image: { readonly pinned: string; readonly program: string } | null }
   tryVersion: { readonly height: number; readonly openMs: number }
-  weighUpgrade: GateEvidence
+  collectEvidence: GateEvidence
   switchVersion: object
   awaitBlock: object
   endUpgrade: SeenUsers &

@@ -4,7 +4,7 @@ import { whoServes } from '../../check/preflight/starters/who-serves.ts'
 import { pointless } from '../../cluster/found.ts'
 import { again } from '../../cluster/member/version/install-binary.ts'
 import { readLastFatalError } from '../../cluster/members.ts'
-import { inspectBinary, readBinary } from '../../host/binary.ts'
+import { binaryOn } from '../../host/binary.ts'
 import { fileExists } from '../../host/files/swap.ts'
 import { refuseBlocked } from '../../step/finding.ts'
 import { runOk, stuck, until } from '../../step/run-command.ts'
@@ -31,8 +31,7 @@ export const switchVersion: Step<'switchVersion', UpgradeFacts> = {
     const { source } = context
     const { live, next } = versionFile(context, source)
     const { binary } = askedOf(context)
-    const digestOf = async (path: string) =>
-      readBinary(await runOk(context, source, inspectBinary(path))).sha256
+    const digestOf = async (path: string) => (await binaryOn(context, source, path)).sha256
     const isAsTried =
       (await digestOf(source.spec.binary)) === fact(context, 'check').binarySha256 &&
       (binary === undefined

@@ -1,8 +1,7 @@
 import { hash } from 'node:crypto'
 import { binaryProblem } from '../../../evnode/version.ts'
-import { type Binary, inspectBinary, readBinary } from '../../../host/binary.ts'
+import { type Binary, binaryOn } from '../../../host/binary.ts'
 import { installInOrder } from '../../../host/files/install-file.ts'
-import { runOk } from '../../../step/run-command.ts'
 import type { CommonContext, Host, StepContext } from '../../../step/step.ts'
 import { pointless } from '../../found.ts'
 import { newBinary } from './swap.ts'
@@ -32,7 +31,7 @@ export async function installBinary(context: CommonContext, host: Host, content:
   const { next } = newBinary(host.spec)
   await installInOrder(context, host, [{ path: next, text: content, mode: 0o755, owner: '' }])
   if (context.dryRun) return
-  refuseUnfit(context, host, readBinary(await runOk(context, host, inspectBinary(next))), 'binary')
+  refuseUnfit(context, host, await binaryOn(context, host, next), 'binary')
 }
 
 export function refuseUnfit(
