@@ -62,7 +62,7 @@ export const collectRollbackEvidence: MigrationStep<'weighRollback'> = {
 }
 
 const spareInWords =
-  "the old container is gone or lacks a mount. If Compose cannot make it again, the sequencer runs in a container like a member's"
+  "the old container is gone, lacks a mount, or has an older image than the members. Unless Compose can make it again with their image, the sequencer runs in a container like a member's"
 
 const daRow = ({ da }: Ready): GateEvidence['evidence'] =>
   da === null
