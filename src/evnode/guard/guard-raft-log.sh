@@ -72,12 +72,12 @@ raft_entries() {
     }'
 }
 
-# Sets $logged to the last block that the log or a snapshot has, 0 without one, and $lastEntry. It fails as raft_entries does.
+# Sets $logged to the last block that the log or a snapshot has, 0 without one; also $snapshotted and $lastEntry. It fails as raft_entries does.
 read_logged() {
   local entries code=0 file byte height shift
   entries=$(raft_entries 1e18) || code=$?
   lastEntry=${entries%%$'\n'*} logged=${entries##* }
-  logged=${logged:-0}
+  logged=${logged:-0} snapshotted=0
   for file in "$raftDir"/snapshots/*[0-9]/state.bin; do
     [ -s "$file" ] || continue
     height=0 shift=0
@@ -85,8 +85,9 @@ read_logged() {
       height=$((height + ((byte & 127) << shift))) shift=$((shift + 7))
       [ "$byte" -ge 128 ] || break
     done
-    [ "$height" -le "$logged" ] || logged=$height
+    [ "$height" -le "$snapshotted" ] || snapshotted=$height
   done
+  [ "$snapshotted" -le "$logged" ] || logged=$snapshotted
   return "$code"
 }
 
@@ -96,4 +97,13 @@ index_of() { awk -v height="$1" -v block="$blockEntry" '$2 == block && $4 == hei
 # last_of_term TERM ENTRIES: prints `barrier`, the height of a block, or 0 for any other entry.
 last_of_term() {
   awk -v term="$1" -v barrier="$barrierEntry" '$3 "" == term "" { print $2 == barrier ? "barrier" : $4; exit }' <<< "$2"
+}
+
+# last_committed ENTRIES: prints the highest block of these entries that Raft has certainly committed, or 0. A leader begins a block
+# with a barrier, and only after Raft has committed its last block. A later leader's barrier proves nothing.
+last_committed() {
+  awk -v block="$blockEntry" -v barrier="$barrierEntry" '
+    $2 == barrier { hasBarrier["term " $3] = 1 }
+    $2 == block { height = ("term " $3) in hasBarrier ? $4 : $4 - 1; exit }
+    END { printf "%.0f\n", height }' <<< "$1"
 }

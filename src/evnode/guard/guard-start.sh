@@ -68,6 +68,8 @@ roll_back_if_in_doubt() {
   elif node_rollback --height "$target" --sync-node && checkpoint "$target"; then
     echo "evha: the application's state may not have fitted the store. Both went back from height $height to $target; Raft has the blocks above."
     synced=$target
+    # This member may have the longest log, and then wins each election without those blocks.
+    [ "$(last_committed "$(raft_entries 1e18)")" -le "$target" ] || : > "$volatile/catch-up"
     return 0
   fi
   echo "evha refuses to start $unit: its application's state may not fit its store, and cannot go back: ${said##*$'\n'}" >&2

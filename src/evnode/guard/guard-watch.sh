@@ -136,43 +136,53 @@ await_syncer() {
   while [ "$now" -lt "$until" ] && ! has_logged 'syncer started' all; do tick 0.5; done
 }
 
-# Applies the member's own Raft log to its store, up to the block before the last (node.md: Raft log). The member is cut off,
-# because a leader would apply the log before the node listens to it.
+# take_blocks HEIGHT ENTRIES: commits the member's log step by step, until its store has that block.
+take_blocks() {
+  local target from=$stored
+  say "This member's store has block $stored, and its Raft log has block $logged. It takes the blocks between from that log."
+  append_entries "$term" $(($(index_of $((stored + 1)) "$2") - 1))
+  await_syncer
+  while [ "$stored" -lt "$1" ]; do
+    # The node holds 100 blocks that Raft delivers, and drops further ones.
+    target=$((stored + 50 < $1 ? stored + 50 : $1))
+    append_entries "$term" "$(index_of "$target" "$2")"
+    for ((roseAt = now; stored < target; )); do
+      tick 0.2
+      if ask_height && [ "$stored" -gt "$from" ]; then from=$stored roseAt=$now; fi
+      [ $((now - roseAt)) -le "$stallMax" ] || end_stalled "This member took no block above $stored from its Raft log."
+    done
+  done
+  checkpoint "$stored"
+  rm -f "$volatile/failures"
+}
+
+# Applies the committed part of the member's own Raft log to its store (node.md: Raft log). The member is cut off meanwhile,
+# because a leader would apply the log before the node listens to it. The same process then joins the others as a follower:
+# a new one would begin at its snapshot, and could not lead before a quorum has its log.
 catch_up() {
-  local entries index step target from
+  local entries committed
   rm -f "$volatile/catch-up"
   forbid_signing_and_elections && cut_off || return
   until append_entries 00 0 && append_entries "$term" 0 && ask_height; do
     tick 0.2
     [ $((now - beganAt)) -le "$startMax" ] || end 5 "This member has not started in $startMax s."
   done
-  from=$stored entries=$(raft_entries $((stored + 1)))
+  entries=$(raft_entries $((stored + 1))) || entries=''
+  committed=$(last_committed "$entries")
   read_logged
-  index=$(index_of $((stored + 1)) "$entries")
-  if [ -n "$index" ] && [ "$logged" -gt $((stored + 1)) ]; then
-    say "This member's store has block $stored, and its Raft log has block $logged. It takes the blocks between from that log."
-    append_entries "$term" $((index - 1))
-    await_syncer
-    # The node holds 100 blocks that Raft delivers, and drops further ones.
-    for ((step = stored + 50; stored < logged - 1; step += 50)); do
-      target=$((step < logged ? step : logged - 1))
-      append_entries "$term" $(($(index_of $((target + 1)) "$entries") - 1))
-      for ((roseAt = now; stored < target; )); do
-        tick 0.2
-        if ask_height && [ "$stored" -gt "$from" ]; then from=$stored roseAt=$now; fi
-        [ $((now - roseAt)) -le "$stallMax" ] || end_stalled "This member took no block above $stored from its Raft log."
-      done
-    done
-    checkpoint "$stored"
-    rm -f "$volatile/failures"
-  elif [ "$logged" -gt "$stored" ]; then
+  # Raft delivers no block of a snapshot.
+  if [ "$committed" -gt "$stored" ] && [ "$snapshotted" -le "$stored" ] && [ -n "$(index_of $((stored + 1)) "$entries")" ]; then
+    take_blocks "$committed" "$entries"
+  else
     await_syncer
     for ((roseAt = now; stored < logged && now - roseAt < 5; )); do
       tick 0.2
       ask_height
     done
   fi
-  end 10 "This member has taken what it can from its Raft log, and has block $stored."
+  say "This member has taken what it can from its Raft log, and has block $stored."
+  roseAt=$now
+  reconnect
 }
 
 read_settings() {

@@ -1,4 +1,3 @@
-// @module-tag safety
 // The guard's own reader of the Raft log, on logs that the real node wrote.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -64,4 +63,16 @@ test('a former leader is in doubt unless its term ends with a block that its sto
   expect(isInDoubt(34, '02')).toBe(true)
   expect(isInDoubt(35, '03')).toBe(true)
   expect(guard('last_of_term 02 "$(raft_entries 34 | tail -n +2)"')).toBe('barrier')
+})
+
+// An entry is `INDEX TYPE TERM HEIGHT`, the last one first. Type 0 is a block, 1 a leader's first entry, and 4 a barrier.
+test.each([
+  ['nothing follows it', ['41 0 02 35', '40 4 02 0'], '34'],
+  ['a barrier of its term follows it', ['42 4 02 0', '41 0 02 35'], '35'],
+  ["only a later leader's entries follow it", ['43 4 03 0', '42 1 03 0', '41 0 02 35'], '34'],
+  ['both follow it', ['44 4 03 0', '43 1 03 0', '42 4 02 0', '41 0 02 35'], '35'],
+  ['the later term reads as the same number', ['43 4 1e 0', '42 1 1e 0', '41 0 01 35'], '34'],
+  ['the log has no block', ['3 4 02 0', '2 1 02 0'], '0'],
+])('the last block is certainly committed, or only the one below it: %s', (_, entries, height) => {
+  expect(guardOn(Buffer.alloc(0))(`last_committed '${entries.join('\n')}'`)).toBe(height)
 })

@@ -34,5 +34,6 @@ function rollBackIfInDoubt(host: SimHost, log: RaftDir, hasRebooted: boolean): v
   const misfit = misfitFile(host.spec.home)
   if (Number(host.files.read(misfit)) >= target) host.files.remove(misfit)
   note(host, 'checkpoint', target)
+  if (log.height - (log.endsInBarrier ? 0 : 1) > target) note(host, 'catch-up')
   host.sim.tell(`the guard of ${host.name} rolls back from block ${height} to ${target}`)
 }

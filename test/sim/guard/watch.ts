@@ -87,14 +87,18 @@ export class Watch implements Running {
     if (this.#mayEnd(node, `it leads with block ${stored} in its store and ${logged} in its log`)) node.term()
   }
 
-  /** Up to the block before the last, which Raft may never have committed; that one comes only from a peer's store. */
+  /** Raft may never have committed the last block, unless a barrier follows it or a peer has stored it. */
   #catchUp(node: SimNode): void {
     const { raft } = node
     if (raft === null || node.stopping) return
     const { chain, cluster } = this.#host.sim
     const isStored = [...cluster.members].some((peer) => heightOf(peer.store) >= raft.height)
-    node.applyUpTo(storeUpTo(chain.store(raft.store), raft.height - (isStored ? 0 : 1)))
-    if (this.#mayEnd(node, `it has caught up to block ${this.#checkpoint(node)}`)) node.term()
+    node.applyUpTo(storeUpTo(chain.store(raft.store), raft.height - (raft.endsInBarrier || isStored ? 0 : 1)))
+    this.#host.sim.tell(
+      `the guard reconnects ${node.name}: it has caught up to block ${this.#checkpoint(node)}`,
+    )
+    node.isCutOff = false
+    cluster.joined(node)
   }
 
   #checkpoint(node: SimNode): number {
