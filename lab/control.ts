@@ -57,9 +57,8 @@ async function answerOne(
 
 /**
  * Sends a request to the lab of a state directory: `down`, `status`, `da JSON` (a
- * part of `DaManner`; answers DA's head); with a host `reboot`,
- * `drop-links`, `refuse-links`, `accept-links`, `rtt MS`. Throws EvhaError `failed` when the lab does not answer or
- * refuses.
+ * part of `DaManner`; answers DA's head); with a host `reboot`.
+ * Throws EvhaError `failed` when the lab does not answer or refuses.
  */
 export function labControl(
   stateDir: string,

@@ -125,7 +125,7 @@ async function answer(request: LabRequest): Promise<Answer> {
       await reboot(host)
       return ok()
     default:
-      return answerLink(request)
+      return fails(1, `the lab does not know "${request.name}"\n`)
   }
 }
 
@@ -134,19 +134,6 @@ const rebootsAfterMs = 200
 async function reboot(host: Host): Promise<void> {
   servers.get(host.name)?.dropLinks()
   await host.reboot()
-}
-
-function answerLink({ host, name, argv }: LabRequest): Answer {
-  const server = servers.get(host)
-  if (server === undefined) return fails(1, `there is no SSH server for ${host}\n`)
-  if (name === 'rtt') server.rttMs = Number(argv[0] ?? 0)
-  else if (name === 'accept-links') server.accepting = true
-  else if (name === 'drop-links') server.dropLinks()
-  else if (name === 'refuse-links') {
-    server.accepting = false
-    server.dropLinks()
-  } else return fails(1, `the lab does not know "${name}"\n`)
-  return ok()
 }
 
 async function answerLab({ name, argv }: LabRequest): Promise<Answer> {

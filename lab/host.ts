@@ -99,7 +99,6 @@ export class Host {
       env: {
         ...hostEnvironment(this.name, this.dir, this.#socket),
         ...this.#extraEnv,
-        EVHA_STANDIN_SIGNED: this.files.signed,
       },
       cwd: this.dir,
       log: (line: { invocation: string; pid: number; tag: string; message: string }) =>

@@ -93,7 +93,6 @@ export const hostFiles = (dir: string) => ({
   evha: join(dir, 'var', 'lib', 'evha'),
   run: join(dir, 'run'),
   journal: join(dir, 'var', 'log', 'journal'),
-  signed: join(dir, 'var', 'log', 'signed.log'),
   tmp: join(dir, 'tmp'),
 })
 

@@ -12,8 +12,6 @@ export interface LabSshServer {
    * ones from these clients do not run.
    */
   dropLinks(): void
-  /** New connections are refused while false. */
-  accepting: boolean
   /** Round trip of all new connections to this host, and from it to others. */
   rttMs: number
   close(): Promise<void>
@@ -40,7 +38,6 @@ export async function startSshServer(options: Options): Promise<LabSshServer> {
   /** For each running command: ends its input. */
   const heard = new Set<() => void>()
   const handle: LabSshServer = {
-    accepting: true,
     rttMs: options.rttMs,
     dropLinks: () => {
       for (const client of clients) client.end()
@@ -55,10 +52,6 @@ export async function startSshServer(options: Options): Promise<LabSshServer> {
       }),
   }
   const server = new ssh2.Server({ hostKeys: [options.hostKey] }, (client) => {
-    if (!handle.accepting) {
-      client.end()
-      return
-    }
     clients.add(client)
     // As in sshd; otherwise each command waits 40 ms for the client's delayed acknowledgement.
     setNoDelay(client)

@@ -3,8 +3,6 @@
 const starts = '*--help*) ;; start*)'
 const differences = {
   good: () => '',
-  /** As v1.0.0, it lacks the flags that a member needs. */
-  old: (usual: string) => `*--help*) ${usual} "$@" | grep -v election_timeout; exit ;;`,
   lacksFlag: () =>
     `*passphrase_file*) echo 'Error: unknown flag: --evnode.signer.passphrase_file' >&2; exit 1 ;;`,
   /** As another application, it finds no block in the store. */

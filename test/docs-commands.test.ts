@@ -10,14 +10,7 @@ import type { Result } from '../src/cli/result.ts'
 import { sharedOf } from '../src/cli/shared-options.ts'
 import { readJournal } from '../src/journal/read-journal.ts'
 import { runFiles } from '../src/journal/runs.ts'
-import {
-  type Documented,
-  documented,
-  documentedEverywhere,
-  filesBelow,
-  recipes,
-  wordsOf,
-} from './documented.ts'
+import { type Documented, documentedEverywhere, filesBelow, recipes, wordsOf } from './documented.ts'
 import { scratch } from './journal/scratch.ts'
 import { heldToSchema } from './json-held.ts'
 
@@ -125,7 +118,7 @@ test('every documented command that needs no host runs as it is written', async 
 
 /** The functions with which tests type a command; its words are in the call itself. The last two start a lab. */
 const typing =
-  /\b(?:evha|recipe|reported|rehearsedOn|types|start|guided|toCommit|elsewhere|(?<day>today\.(?:ends|run|type))|(?<dry>asPlanned)|(?<labUp>labForAll|withLab))\(/g
+  /\b(?:evha|recipe|start|(?<line>(?:today\.)?(?:ends|runs?|type|migrates|goesAlone|guided))|(?<dry>asPlanned)|(?<labUp>onLab|withLab))\(/g
 
 /** Each call of a test that types a command, with its arguments. */
 function callsIn(source: string): string[] {
@@ -137,8 +130,8 @@ function callsIn(source: string): string[] {
       if (source[end] === ')') depth--
       end++
     } while (depth > 0 && end < source.length)
-    // A day writes its command as one line.
-    if (groups?.['day'] !== undefined) return source.slice(index, end).replace(/['`{(]/g, ' ')
+    // A day or a journey writes its command as one line.
+    if (groups?.['line'] !== undefined) return source.slice(index, end).replace(/['`{(]/g, ' ')
     if (groups?.['dry'] !== undefined) return `${source.slice(index, end)} --dry-run --json`
     // The work on a lab contains calls of its own.
     if (groups?.['labUp'] === undefined) return source.slice(index, end)
@@ -146,18 +139,14 @@ function callsIn(source: string): string[] {
   })
 }
 
-const testSources = ['embedded', 'hosts', 'cli', 'openssh', 'crash', 'sim/days']
+const testSources = ['journeys', 'site', 'embedded', 'hosts', 'cli', 'openssh', 'crash', 'sim/days']
   .flatMap((room) => filesBelow(join('test', room), '.ts'))
   .map((name) => readFileSync(join(root, name), 'utf8'))
 
 test('a test takes each recipe of the manual word for word', () => {
   const takers = testSources.filter((source) => source.includes('recipe(')).join()
-  // check.test.ts reads the checks of that page itself.
-  const checks = documented('migrate.md').flatMap((words) =>
-    words[0] === 'check' ? [`evha ${words.join(' ')}`] : [],
-  )
   expect(recipes().length).toBeGreaterThan(30)
-  expect(recipes().filter((line) => !takers.includes(`'${line}'`) && !checks.includes(line))).toEqual([])
+  expect(recipes().filter((line) => !takers.includes(`'${line}'`))).toEqual([])
 })
 
 test('every other documented command is typed by a test on a lab, on hosts or in a day, with all its options in one call', () => {

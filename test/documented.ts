@@ -14,12 +14,6 @@ export interface Documented {
   readonly whole: boolean
 }
 
-/** The commands on a page in docs, each as its words after `evha`: the lines of its `sh` blocks without comments. */
-export const documented = (page: string): (readonly string[])[] =>
-  commandsOf(join('docs', page)).flatMap(({ program, words, whole }) =>
-    whole && program === 'evha' ? [words] : [],
-  )
-
 /** Every command that README, docs, ARCHITECTURE and CHANGELOG name. */
 export function documentedEverywhere(): Documented[] {
   const pages = readdirSync(root).filter((name) => name.endsWith('.md'))

@@ -1,21 +1,14 @@
 // Tries the fixes of `evha check`: make the fault, read the finding, do what it says, and check again.
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect } from 'vitest'
 import { parseDocument } from 'yaml'
 import type { CheckReport } from '../src/run/api.ts'
 import type { Finding } from '../src/step/finding.ts'
-import type { Ended } from './output-of.ts'
-
-/** Test hosts, or an embedded lab. */
-export interface Stage {
-  readonly chain: string
-  readonly runbook: string
-  on(host: string, command: string, stdin?: string): Promise<Ended>
-  evha(...args: string[]): Promise<Ended>
-}
+import type { Site } from './site/site.ts'
 
 /** `fix` is the printed one; '' before the check. */
-export type Act = (stage: Stage, fix: string) => Promise<unknown>
+export type Act = (site: Site, fix: string) => Promise<unknown>
 
 export interface Fault {
   /** Absent when another fault, or the set-up, has this finding too. */
@@ -37,15 +30,15 @@ interface Round {
 
 export const on =
   (host: string, command: string, stdin?: string): Act =>
-  async (stage) => {
-    const { code, stderr } = await stage.on(host, `set -e\n${command}`, stdin)
+  async (site) => {
+    const { code, stderr } = await site.on(host, `set -e\n${command}`, stdin)
     expect.soft(code, `${host}: ${command}: ${stderr}`).toBe(0)
   }
 
 export const inTurn =
   (...acts: readonly Act[]): Act =>
-  async (stage, fix) => {
-    for (const act of acts) await act(stage, fix)
+  async (site, fix) => {
+    for (const act of acts) await act(site, fix)
   }
 
 /** Sets keys of a YAML text, such as `nodes.1.home`; undefined removes one. */
@@ -81,16 +74,16 @@ export const wrongKey = (
 /** Pastes this part of the printed fix on a host. */
 export const pastes =
   (host: string, part = /^[^;]+/): Act =>
-  (stage, fix) =>
-    on(host, part.exec(fix)?.[0] ?? expect.fail(`no command to paste in: ${fix}`))(stage, fix)
+  (site, fix) =>
+    on(host, part.exec(fix)?.[0] ?? expect.fail(`no command to paste in: ${fix}`))(site, fix)
 
 /** Types the evha commands of a fix, and approves their gates. */
-export const types: Act = async (stage, fix) => {
+export const types: Act = async (site, fix) => {
   const commands = [...fix.matchAll(/evha (\w+) (\/\S+?\.yaml)((?: [\w./=-]+)*)/g)]
   expect(commands, fix).not.toEqual([])
   for (const [, verb = '', runbook = '', rest = ''] of commands) {
-    const gates = verb === 'check' ? ['--yes'] : ['--confirm', `${verb}=${stage.chain}`]
-    const { code, stdout, stderr } = await stage.evha(
+    const gates = verb === 'check' ? ['--yes'] : ['--confirm', `${verb}=${site.chain}`]
+    const { code, stdout, stderr } = await site.evha(
       verb,
       runbook,
       ...rest.split(' ').filter(Boolean),
@@ -105,13 +98,13 @@ const lineOf = ({ host, what }: Finding) => `${host}: ${what}`
 
 /** Checks until nothing is `wrong`, and returns the last findings. */
 async function checkUntil(
-  stage: Stage,
+  site: Site,
   waitMs: number,
   wrong: (findings: readonly Finding[]) => readonly string[],
 ): Promise<readonly Finding[]> {
   for (const deadlineMs = Date.now() + waitMs; ; ) {
     const isLast = Date.now() > deadlineMs
-    const { stdout, stderr } = await stage.evha('check', stage.runbook, '--json')
+    const { stdout, stderr } = await site.evha('check', site.runbook, '--json')
     const { findings = expect.fail(stdout + stderr) } = JSON.parse(stdout) as Partial<CheckReport>
     const left = wrong(findings)
     if (isLast) expect.soft(left, [...left, 'among:', ...findings.map(lineOf)].join('\n')).toEqual([])
@@ -121,31 +114,31 @@ async function checkUntil(
 
 /** One round of faults that do not hide each other. */
 export async function tries(
-  stage: Stage,
+  site: Site,
   faults: readonly Fault[],
   { leadsOn, waitMs = 15_000 }: Round = {},
 ): Promise<void> {
-  const runbook = readFileSync(stage.runbook, 'utf8')
+  const runbook = readFileSync(site.runbook, 'utf8')
   const among = (findings: readonly Finding[], { says }: Fault) =>
     findings.find((one) => says.test(lineOf(one)))
-  for (const { breaks } of faults) await breaks?.(stage, '')
-  const found = await checkUntil(stage, waitMs, (findings) =>
+  for (const { breaks } of faults) await breaks?.(site, '')
+  const found = await checkUntil(site, waitMs, (findings) =>
     faults.filter((fault) => among(findings, fault) === undefined).map(({ says }) => `not found: ${says}`),
   )
   for (const fault of faults) {
     const [words, act] = fault.fix
     const printed = among(found, fault)?.cure ?? words
     expect.soft(printed).toContain(words)
-    await act?.(stage, printed)
+    await act?.(site, printed)
   }
   // A blocker may hide a finding, so none may stay.
-  await checkUntil(stage, waitMs, (findings) =>
+  await checkUntil(site, waitMs, (findings) =>
     findings
       .filter(
         (one) => (one.level === 'blocks' && !leadsOn) || faults.some(({ says }) => says.test(lineOf(one))),
       )
       .map((one) => `stays: ${lineOf(one)}`),
   )
-  for (const { restores } of faults.toReversed()) await restores?.(stage, '')
-  writeFileSync(stage.runbook, runbook)
+  for (const { restores } of faults.toReversed()) await restores?.(site, '')
+  writeFileSync(site.runbook, runbook)
 }

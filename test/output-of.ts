@@ -51,11 +51,5 @@ export function outputOf(child: ChildProcess, { says, timeoutMs }: Limit = {}): 
   })
 }
 
-/** Registers other work that a test waits for, with its progress. */
-export function whileAtWork<T>(told: () => string, work: Promise<T>): Promise<T> {
-  atWork.add(told)
-  return work.finally(() => atWork.delete(told))
-}
-
 /** The running commands with their output so far: the things that a test waited for when it ran out of time. */
 export const commandsAtWork = (): string[] => [...atWork].map((told) => told())

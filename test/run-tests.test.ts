@@ -1,107 +1,81 @@
-// @module-tag safety
-// The runner of CI, on a small project whose tests fail at their first run only.
+// The runner of CI and the stages of a journey, on small projects of their own.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { filesBelow } from './documented.ts'
 import { scratch } from './journal/scratch.ts'
-import { isExhaustive, sampleOf, someOf } from './rotation.ts'
+import { sampleOf, takesAll } from './samples.ts'
 
 const top = join(import.meta.dirname, '..')
 
-const failsOnce = (name: string) => `import { appendFileSync, readFileSync } from 'node:fs'
-test('${name}', () => {
-  appendFileSync('${name}.runs', 'x')
-  expect(readFileSync('${name}.runs', 'utf8')).not.toBe('x')
-})`
-
-function runOn(files: Readonly<Record<string, string>>, tags = '') {
+function runOn(source: string, env = {}) {
   const cwd = scratch()
-  const config =
-    "export default { test: { globals: true, tags: [{ name: 'shard-1' }, { name: 'shard-12' }, { name: 'safety' }] } }"
-  for (const [path, text] of Object.entries({ ...files, 'vitest.config.mjs': config })) {
-    mkdirSync(dirname(join(cwd, path)), { recursive: true })
-    writeFileSync(join(cwd, path), text)
-  }
-  const env = { PATH: process.env['PATH'], EVHA_TAGS: tags, EVHA_REPEAT: 'Repeat it' }
+  mkdirSync(join(cwd, 'state/runs'), { recursive: true })
+  writeFileSync(join(cwd, 'state/runs/evha.log'), 'of evha')
+  writeFileSync(join(cwd, 'vitest.config.mjs'), 'export default { test: { globals: true } }')
+  writeFileSync(join(cwd, 'a.test.js'), source)
   const { status, stdout } = spawnSync(process.execPath, [join(top, 'script', 'run-tests.mjs')], {
     cwd,
-    env,
+    env: { PATH: process.env['PATH'], ...env },
     encoding: 'utf8',
   })
-  const runsOf = (name: string) => readFileSync(join(cwd, `${name}.runs`), 'utf8').length
-  return { status, lines: stdout.trim().split('\n'), runsOf }
+  const closing = stdout.slice(stdout.indexOf('The slowest files'))
+  return { status, closing, file: (path: string) => readFileSync(join(cwd, path), 'utf8') }
 }
 
-test('a test of a safety law runs once; another test runs again, and the closing lines name it as flaky', () => {
-  const { status, lines, runsOf } = runOn({
-    // In two parts, or vitest would take it for the tag of this file.
-    'test/b.test.js': `// @module${'-tag'} safety\n${failsOnce('judged')}`,
-    'test/c.test.js': failsOnce('plain'),
-  })
-  expect(['judged', 'plain'].map(runsOf)).toEqual([1, 2])
-  expect(lines.slice(-4, -2).sort()).toEqual([
-    'failed: test/b.test.js: judged',
-    'flaky: test/c.test.js: plain',
-  ])
-  expect([status, ...lines.slice(-2)]).toEqual([1, 'Repeat it', '1 passed, 1 failed'])
-})
-
-test('a run takes the core and its shard, and names what it skipped and its slowest files', () => {
-  const file = `test('core', () => {})
-test('mine', { tags: 'shard-12' }, () => {})
-test.skip('unable', { tags: 'shard-12' }, () => {})
-test('other', { tags: 'shard-1' }, () => expect.unreachable())`
-  const { status, lines } = runOn({ 'test/a.test.js': file }, '!shard-* || shard-12')
-  expect(lines.join('\n')).toMatch(
-    /The slowest files:\n +\d+ s {2}test\/a.test.js\nskipped: test\/a.test.js: unable\n1 tests belong to other runs/,
+test('a test that fails gets no second run, and the closing lines name it and what was skipped', () => {
+  const { status, closing, file } = runOn(`import { appendFileSync } from 'node:fs'
+test('good', () => {})
+test.skip('unable', () => {})
+test('bad', () => { appendFileSync('runs', 'x'); expect.unreachable() })`)
+  expect([status, file('runs')]).toEqual([1, 'x'])
+  expect(closing).toMatch(
+    /skipped: a.test.js: unable\n.*failed: a.test.js: bad\n1 passed, 1 failed, 1 skipped\n$/s,
   )
-  expect([status, lines.at(-1)]).toEqual([0, '2 passed, 0 failed, 1 skipped'])
 })
 
-test('each test that counts signatures or transactions says that it holds a safety law', () => {
-  const counts = /signedTwice\(|goesOnAlone\(|unnoticed\(|from '[./]*days\.ts'|simulate\(/
-  const files = readdirSync(join(top, 'test'), { recursive: true, encoding: 'utf8' })
-    .filter((path) => path.endsWith('.test.ts'))
-    .map((path) => ({ path, text: readFileSync(join(top, 'test', path), 'utf8') }))
-    .filter(({ text }) => counts.test(text))
-  expect(files.length).toBeGreaterThan(50)
-  expect(files.filter(({ text }) => !text.includes('-tag safety\n')).map(({ path }) => path)).toEqual([])
+/** Its hosts have no block at all. */
+const blind = `import { writeFileSync } from 'node:fs'
+import { journey } from '${top}/test/site/journey.ts'
+const site = {
+  names: ['node-1'], stateDir: 'state', raftLogOf: () => 'none',
+  rpcOf: () => ({ state: async () => ({ kind: 'closed' }) }),
+  on: async () => ({ stdout: 'of the host', stderr: '' }),
+}
+const setUp = { isPossible: true, start: async () => [site, async () => writeFileSync('down', 'yes')] }
+journey('a day', { setUps: { usual: setUp, rare: setUp } }, (stage) => {
+  stage('morning', async () => {})
+  stage('evening', async () => {})
+})`
+
+test('a stage fails when the witness reads nothing: it is named, its logs are kept, and the journey ends', () => {
+  const { status, closing, file } = runOn(blind, { EVHA_SET_UP: 'rare' })
+  expect(closing).toMatch(
+    /skipped: [^\n]*evening.*the witness read no block.*of the host.*failed: a.test.js: a day \(rare\): morning\n1 passed, 1 failed/s,
+  )
+  const kept = ['runs/evha.log', 'node-1.log'].map((name) => file(`test-logs/a-day-rare/${name}`))
+  expect([status, file('down'), ...kept]).toEqual([1, 'yes', 'of evha', 'of the host'])
 })
 
-test('a run records its durations, and keeps those of the tests that it left to another run', () => {
-  const cwd = scratch()
-  mkdirSync(join(cwd, 'test'))
-  writeFileSync(join(cwd, 'test/a.test.js'), '')
-  const before = {
-    'test/a.test.js': { elsewhere: 70, renamed: 30, long: 50 },
-    'test/gone.test.js': { others: 5 },
-  }
-  writeFileSync(join(cwd, 'test/durations.json'), JSON.stringify(before))
-  const ran = (title: string, duration: number) => ({ title, duration, status: 'passed' })
-  const assertionResults = [
-    { title: 'elsewhere', status: 'skipped' },
-    ran('long', 20_400),
-    ran('a', 900),
-    ran('b', 900),
-  ]
-  const script = `(await import(process.argv[1])).record(${JSON.stringify([{ name: 'test/a.test.js', assertionResults }])})`
-  spawnSync(process.execPath, ['--input-type=module', '-e', script, join(top, 'script', 'durations.mjs')], {
-    cwd,
-  })
-  expect(JSON.parse(readFileSync(join(cwd, 'test/durations.json'), 'utf8'))).toEqual({
-    'test/a.test.js': { elsewhere: 70, long: 20, others: 2 },
-  })
+test('a set-up that does not exist fails the run, and the others are named', () => {
+  const { status, closing } = runOn(blind, { EVHA_SET_UP: 'rar' })
+  expect([status, closing]).toEqual([1, expect.stringContaining('no set-up rar; it has: usual, rare')])
 })
 
-test('commits choose every shard that a test can name, and no other', () => {
-  const named = readFileSync(join(top, 'vitest.config.ts'), 'utf8').match(/const shards = (\d+)/)?.[1]
-  expect(readFileSync(join(top, 'script', 'test'), 'utf8')).toContain(`\nshards=${named}\n`)
+test('at most sixteen journeys exist, tests.md lists each, and no other test starts hosts or a lab', () => {
+  const names = readdirSync(join(top, 'test/journeys')).map((file) => file.replace('.test.ts', ''))
+  expect(names.length).toBeLessThanOrEqual(16)
+  const page = readFileSync(join(top, 'docs/dev/tests.md'), 'utf8')
+  expect(names.filter((name) => !page.includes(`| \`${name}\` |`))).toEqual([])
+  const starts = (file: string) =>
+    /\b(with|start|on)(Hosts|Lab)\(\d/.test(readFileSync(join(top, file), 'utf8'))
+  expect(
+    filesBelow('test', '.test.ts').filter((file) => !file.includes('/journeys/') && starts(file)),
+  ).toEqual([])
 })
 
-test.skipIf(isExhaustive)('rotations in a row take every item, and none twice', () => {
+test.skipIf(takesAll)('seeds in a row take every item, and none twice', () => {
   const items = Array.from({ length: 10 }, (_, k) => k)
-  const byNumber = (a: number, b: number) => a - b
-  expect([7, 8, 9].flatMap((turn) => sampleOf(items, 3, turn)).sort(byNumber)).toEqual(items)
-  expect(items.flatMap((turn) => someOf(items, 1, turn))).toEqual(items)
+  expect([7, 8, 9].flatMap((seed) => sampleOf(items, 3, seed)).sort()).toEqual(items)
 })

@@ -1,4 +1,3 @@
-// @module-tag safety
 // The compiler does not read shell files, so these tests hold them against the code that calls them.
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'

@@ -1,4 +1,3 @@
-// @module-tag safety
 // An operator at 3 a.m. types what evha prints. These tests read every text from the source, so new findings, hints and
 // commands are covered too. No cure may take anything from a node that produces or votes, evha must accept every
 // command, and no command may approve a gate.

@@ -3,8 +3,6 @@ import { type App, databaseOf } from './app.ts'
 
 /** The lab's settings for a stand-in, which the real node does not have. */
 export interface StandinEnvironment {
-  /** File with a line for each signed header, written before the header is sent anywhere. */
-  readonly signedFile: string | undefined
   /** Divides the documented waits (P2P retry, DA batch). */
   readonly speed: number
   /**
@@ -38,7 +36,6 @@ export function standinEnvironment(env: NodeJS.ProcessEnv, app: App): StandinEnv
   const speed = wished >= 1 && wished <= 100 ? wished : 1
   return {
     app,
-    signedFile: env['EVHA_STANDIN_SIGNED'] || undefined,
     speed,
     lenient: speed > 1 && env['EVHA_STANDIN_STRICT'] !== '1',
     hangs: env['EVHA_STANDIN_HANGS'] === '1',

@@ -5,9 +5,10 @@ import { mergeConfig } from '../../src/evnode/config/config.ts'
 import { raftChanges } from '../../src/evnode/config/raft-changes.ts'
 import type { Timing } from '../../src/evnode/config/timing.ts'
 import { peerIdOf } from '../../src/evnode/peer-id.ts'
-import { chainOf, heightOf } from '../hosts/blocks.ts'
 import { beginChain, passphrase } from '../hosts/found-chain.ts'
-import { addressOf, did as done, type Hosts, hostsDir, hostsOf, run, script, until } from '../hosts/hosts.ts'
+import { addressOf, type Hosts, hostsDir, hostsOf, run, script } from '../hosts/hosts.ts'
+import { chainOf, heightOf } from '../site/blocks.ts'
+import { did as done, until } from '../site/site.ts'
 
 const home = '/var/lib/ev-node'
 const config = `${home}/config/evnode.yaml`

@@ -1,7 +1,9 @@
 // Measures the life of a cluster: `script/bench cluster`. A new chain on five hosts, then one that grows, loses disks
 // and shrinks.
+
 import type { Report } from '../../src/run/api.ts'
-import { confirm, did, type Hosts, realNode, withHosts } from '../hosts/hosts.ts'
+import { type Hosts, withHosts } from '../hosts/hosts.ts'
+import { confirm, did, realNode } from '../site/site.ts'
 import { withSomeNodes } from '../some-nodes.ts'
 
 const evhaMs = 400_000

@@ -6,9 +6,11 @@
 //   --write FILE    writes the page (docs/dev/measurements.md) and keeps the sections of `script/bench ssh --write` and
 //                   `evm --write`
 // It runs to its end without a person: a failed round is reported, and the next one begins.
+
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import { type Hosts, realNode, run } from '../hosts/hosts.ts'
+import { type Hosts, run } from '../hosts/hosts.ts'
+import { realNode } from '../site/site.ts'
 import { dataBytes, freshChain, settledHead, withArena } from './arena.ts'
 import { judge, outcomeOf } from './judge.ts'
 import { keepReport } from './kept-reports.ts'

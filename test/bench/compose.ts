@@ -1,7 +1,9 @@
 // Measures what a container adds to the window: `script/bench compose [ROUNDS]`. The same chain runs in Docker Compose
 // and under systemd in turn, on hosts that all run Docker. The gap comes from the blocks, not from evha.
+
 import { attach, writeRunbook } from '../hosts/compose-stack.ts'
-import { realNode, withHosts } from '../hosts/hosts.ts'
+import { withHosts } from '../hosts/hosts.ts'
+import { realNode } from '../site/site.ts'
 import { medianOf } from './figures.ts'
 import { nodes, type WindowRound, windowOn } from './window-round.ts'
 

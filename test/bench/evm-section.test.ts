@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import type { EvmRound } from './evm-rounds.ts'
 import { errorOf, evmSection } from './evm-section.ts'

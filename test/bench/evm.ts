@@ -7,6 +7,7 @@
 //   --write FILE    writes the figures into a section of that page
 // With the real application EVHA_NODE_BIN is its `evm`, EVHA_EL_BIN its client, EVHA_DA_BIN its DA, and EVHA_PLAIN_NODE_BIN
 // its `testapp`, for the rounds without clients.
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { replayedIn } from '../../src/evm/client-log.ts'
@@ -15,7 +16,8 @@ import type { JournalRecord } from '../../src/journal/record.ts'
 import { listRuns } from '../../src/journal/runs.ts'
 import { readRun } from '../../src/run/drive/rebuild.ts'
 import type { Replayed } from '../../src/step/facts.ts'
-import { did, type Hosts, realNode, withHosts } from '../hosts/hosts.ts'
+import { type Hosts, withHosts } from '../hosts/hosts.ts'
+import { did, realNode } from '../site/site.ts'
 import {
   type EvmRound,
   hostsOf,

@@ -1,5 +1,6 @@
 // Strikes one cluster for faults.ts, from within the hosts' network, and judges it by stores, Raft logs and DA. It ends early when the
 // cluster has forked, or does not come back.
+
 import { writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -10,10 +11,11 @@ import { namespaceHexOf } from '../../src/evnode/da-namespace.ts'
 import { nodeRpc } from '../../src/evnode/rpc/rpc.ts'
 import type { CheckReport } from '../../src/run/api.ts'
 import { flow } from '../go-ethereum/traffic.ts'
-import { addressOf, confirm, ethUrlOf, hostsOf } from '../hosts/hosts.ts'
-import { committedBlocks, heightsWithTwoHashes, type LoggedBlock } from '../hosts/raft-logs.ts'
+import { addressOf, ethUrlOf, hostsOf } from '../hosts/hosts.ts'
 import { txUrl } from '../hosts/users.ts'
 import { Random } from '../sim/random.ts'
+import { committedBlocks, heightsWithTwoHashes, type LoggedBlock } from '../site/raft-logs.ts'
+import { confirm } from '../site/site.ts'
 import { type FaultKind, rpcForwarded, strike } from './faults-kinds.ts'
 
 export interface ClusterJob {

@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { did, type Hosts } from '../hosts/hosts.ts'
-import { committedBlocks, type LoggedBlock } from '../hosts/raft-logs.ts'
+import type { Hosts } from '../hosts/hosts.ts'
 import type { Random } from '../sim/random.ts'
+import { committedBlocks, type LoggedBlock } from '../site/raft-logs.ts'
+import { did } from '../site/site.ts'
 
 /** The port on which each host offers its node's RPC to the judge. */
 export const rpcForwarded = 7431

@@ -1,14 +1,16 @@
 // What a finished cluster does by itself when things fail: `script/bench faults`. Three hosts, blocks of 1 s, five transactions a second
 // through evha's proxy, or with --evm one transfer a second to every client. faults-cluster.ts strikes and judges each cluster.
+
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { appendFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { releasedEvha } from '../embedded/released-evha.ts'
-import { did, type Hosts, hostsOf, migrate, realNode, script, withHosts } from '../hosts/hosts.ts'
+import { type Hosts, hostsOf, migrate, script, withHosts } from '../hosts/hosts.ts'
 import { withRoute } from '../hosts/users.ts'
 import { Random } from '../sim/random.ts'
+import { did, realNode } from '../site/site.ts'
 import type { ClusterJob, Struck } from './faults-cluster.ts'
 import { type FaultKind, faultWords, rpcForwarded } from './faults-kinds.ts'
 import { counted } from './figures.ts'

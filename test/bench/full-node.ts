@@ -1,8 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
 import { peerIdOf } from '../../src/evnode/peer-id.ts'
-import { heightOf } from '../hosts/blocks.ts'
-import { addressOf, did, type Hosts, until } from '../hosts/hosts.ts'
+import { addressOf, type Hosts } from '../hosts/hosts.ts'
+import { heightOf } from '../site/blocks.ts'
+import { did, until } from '../site/site.ts'
 
 const home = '/root/full'
 const config = `${home}/config/evnode.yaml`

@@ -1,9 +1,10 @@
 // Judges a cutover by the nodes' own blocks and by systemd's journal on the hosts. This is the same for every way of
 // migrating, and independent of the tool.
+
 import { type LogLine, readLogLine } from '../../src/evnode/log/line.ts'
 import { meaningOf } from '../../src/evnode/log/logs.ts'
-import { type Chain, chainOf } from '../hosts/blocks.ts'
 import type { Hosts } from '../hosts/hosts.ts'
+import { type Chain, chainOf } from '../site/blocks.ts'
 
 const quorum = 3
 /** A node takes part when it has this many blocks after the gap within this time. */

@@ -1,7 +1,9 @@
 // Kills evha in the middle of the copy of one large file. The hosts' own counters say what is sent after that.
+
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { did, type Hosts, until } from '../hosts/hosts.ts'
+import type { Hosts } from '../hosts/hosts.ts'
+import { did, until } from '../site/site.ts'
 import { ballastDir, killedFileBytes } from './store-sizes.ts'
 
 const killedAt = 0.6

@@ -1,4 +1,5 @@
-import { did, ethUrlOf, type Hosts } from '../hosts/hosts.ts'
+import { ethUrlOf, type Hosts } from '../hosts/hosts.ts'
+import { did } from '../site/site.ts'
 
 /** evha's full node on a peer may run while this file exists, and is killed in the window. */
 const permit = '/run/evha/permits/warm-up'

@@ -1,9 +1,11 @@
 // The rate that evha predicts for blocks of 100 ms, beside the rate of the cluster's blocks.
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { writes } from '../fixes.ts'
-import { chainOf, heightOf, makesBlocks } from '../hosts/blocks.ts'
 import { unit } from '../hosts/found-chain.ts'
-import { did, type Hosts, migrate, withHosts } from '../hosts/hosts.ts'
+import { type Hosts, migrate, withHosts } from '../hosts/hosts.ts'
+import { chainOf, heightOf, makesBlocks } from '../site/blocks.ts'
+import { did } from '../site/site.ts'
 import { machine } from './page.ts'
 
 const measuredMs = 20_000

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { goalsOf } from './goals.ts'
 import type { Verdict } from './judge.ts'

@@ -1,8 +1,10 @@
 // One migration of `script/bench scale`, in its parts: up to the cutover gate, the window, and the way back.
+
 import type { Report } from '../../src/run/api.ts'
-import { makesBlocks } from '../hosts/blocks.ts'
-import { confirm, did, type Hosts, realNode } from '../hosts/hosts.ts'
+import type { Hosts } from '../hosts/hosts.ts'
 import { peakMbIn } from '../peak-memory.ts'
+import { headOf, makesBlocks } from '../site/blocks.ts'
+import { confirm, did, realNode } from '../site/site.ts'
 import { keepReport } from './kept-reports.ts'
 import { killDuringCopy } from './killed-copy.ts'
 import { noteRemaining, worstError } from './remaining.ts'
@@ -25,7 +27,8 @@ export async function atTheGate(
   hosts: Hosts,
   planned: Pick<ScaleRound, 'size' | 'kind' | 'turn'>,
 ): Promise<Migrate> {
-  const began = await makesBlocks(hosts, 'node-1')
+  await makesBlocks(hosts, 'node-1')
+  const began = await headOf(hosts, ['node-1'])
   const sentSince = planned.size === 'killed' ? await killDuringCopy(hosts) : null
   const noted = noteRemaining(hosts.stateDir)
   const first = sentSince === null ? ['migrate', hosts.runbook] : ['resume']

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { pageOf } from './page.ts'
 import { type ScaleRound, scaleSection } from './scale-section.ts'

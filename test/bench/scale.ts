@@ -1,8 +1,10 @@
 // Measures a migration as the store grows, see `script/bench`. Each store has three hosts of its own on the disk of this machine.
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import { did, type Hosts, realNode, withHosts } from '../hosts/hosts.ts'
+import { type Hosts, withHosts } from '../hosts/hosts.ts'
 import { tellsPeak } from '../peak-memory.ts'
+import { did, realNode } from '../site/site.ts'
 import { keepRounds, keptRounds } from './kept-rounds.ts'
 import { atTheGate, type Migrate } from './scale-round.ts'
 import { comparedSizes, type Kind, laterKinds, type ScaleRound, scaleSection } from './scale-section.ts'

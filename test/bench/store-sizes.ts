@@ -1,6 +1,8 @@
 // The stores of `script/bench scale`, and how the sequencer's store grows to each.
+
 import { join } from 'node:path'
-import { did, type Hosts } from '../hosts/hosts.ts'
+import type { Hosts } from '../hosts/hosts.ts'
+import { did } from '../site/site.ts'
 import { addTables } from './badger-tables.ts'
 
 const data = '/var/lib/ev-node/data'

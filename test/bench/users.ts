@@ -1,12 +1,14 @@
 // What users see of a migration: `script/bench users [ROUNDS] [--rates 10,200]`. Five hosts, one full node, HAProxy on the host
 // of DA. evha and the hand-tuned script take turns, each on a new chain with the same users. After evha's first round of
 // each rate the cluster gets two later leaders by `evha restart`, and then three failovers by `evha drill`.
+
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import type { UsersCount } from '../../lab/users/users.ts'
 import type { Report } from '../../src/run/api.ts'
-import { confirm, type Hosts, realNode } from '../hosts/hosts.ts'
+import type { Hosts } from '../hosts/hosts.ts'
 import { usersThrough, withRoute } from '../hosts/users.ts'
+import { confirm, realNode } from '../site/site.ts'
 import { freshChain, runbookOf, settledHead, withArena } from './arena.ts'
 import { counted, medianOf } from './figures.ts'
 import { layFullNode } from './full-node.ts'

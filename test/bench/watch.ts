@@ -1,11 +1,13 @@
 // What a watcher costs over time, while hosts go and come. One logs in with ssh2, and one with the operator's own ssh.
+
 import { execFileSync } from 'node:child_process'
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { did, type Hosts, migrate, withHosts } from '../hosts/hosts.ts'
+import { type Hosts, migrate, withHosts } from '../hosts/hosts.ts'
 import { withRoute } from '../hosts/users.ts'
 import { startWatcher } from '../hosts/watching.ts'
+import { did } from '../site/site.ts'
 import { counted } from './figures.ts'
 import { machine } from './page.ts'
 

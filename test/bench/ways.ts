@@ -1,10 +1,12 @@
 // Four ways from one sequencer to five nodes. Each prepares as much as it can before the window, then cuts over.
+
 import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { nodeTiming, type Timing } from '../../src/evnode/config/timing.ts'
 import type { Report } from '../../src/run/api.ts'
-import { addressOf, confirm, type Hosts, hostsDir, run, script } from '../hosts/hosts.ts'
+import { addressOf, type Hosts, hostsDir, run, script } from '../hosts/hosts.ts'
 import { peakMbIn, tellsPeak } from '../peak-memory.ts'
+import { confirm } from '../site/site.ts'
 import { prepareMembers } from './arena.ts'
 
 export interface Way {

@@ -1,7 +1,9 @@
 // One migration through `finish` on its own hosts, judged by the nodes' blocks and not by evha.
+
 import type { Report } from '../../src/run/api.ts'
-import { type Chain, chainOf, heightOf } from '../hosts/blocks.ts'
-import { type Hosts, migrate, until } from '../hosts/hosts.ts'
+import { type Hosts, migrate } from '../hosts/hosts.ts'
+import { type Chain, chainOf, heightOf } from '../site/blocks.ts'
+import { until } from '../site/site.ts'
 
 export const nodes = 5
 /** A node takes part when it has this many blocks after the gap. */

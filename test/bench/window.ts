@@ -2,10 +2,12 @@
 // The time comes from the blocks, not from evha. `--against` runs the evha of that commit in turn with today's. With a full
 // node that keeps running, the first leader need not wait for an answer of the other members. `--far` makes the cable of each
 // node slower by this much in each direction.
+
 import { parseArgs } from 'node:util'
 import { median } from '../../src/base/median.ts'
 import { releasedEvha } from '../embedded/released-evha.ts'
-import { realNode, withHosts } from '../hosts/hosts.ts'
+import { withHosts } from '../hosts/hosts.ts'
+import { realNode } from '../site/site.ts'
 import { layFullNode } from './full-node.ts'
 import { keepReport } from './kept-reports.ts'
 import { nodes, type WindowRound, windowOn } from './window-round.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { firstOther } from '../../src/chain/first-other.ts'
 

@@ -1,4 +1,3 @@
-// @module-tag safety
 // How the snapshot's values come from the nodes' answers.
 import { expect, test } from 'vitest'
 import { compareChains, contradictedBy } from '../../src/check/inspect/chains.ts'

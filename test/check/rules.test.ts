@@ -1,4 +1,3 @@
-// @module-tag safety
 // Each fault of a cluster, on a recorded snapshot.
 import { expect, test } from 'vitest'
 import { producingIn } from '../../src/check/producing.ts'

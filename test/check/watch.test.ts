@@ -1,4 +1,3 @@
-// @module-tag safety
 // What a watcher shows, says and may do, on a recorded snapshot.
 import { expect, test } from 'vitest'
 import { ifKnown } from '../../src/check/measured.ts'

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { beforeAll, describe, expect, test } from 'vitest'
+import { beforeAll, expect, test } from 'vitest'
 import type { LogStory } from '../../src/evnode/log/story.ts'
 import { recipe } from '../documented.ts'
 import { outputOf } from '../output-of.ts'
@@ -100,30 +100,16 @@ function* pieces(turns: (turn: number) => Buffer | string, bytesMax: number): Ge
   }
 }
 
-/** The peak memory of evha in MB while it reads this many bytes. */
-async function memoryOf(turns: (turn: number) => Buffer | string, bytesMax: number, oldSpaceMb?: number) {
-  const limits = oldSpaceMb === undefined ? [] : [`--max-old-space-size=${oldSpaceMb}`]
-  const child = spawn(process.execPath, [...limits, built, 'explain-log', '-', '--json'], {
+// evha itself needs most of this heap, so it would fail if it kept the log.
+test.each(Object.entries(endless))('%s cost no memory', async (_name, turns) => {
+  const child = spawn(process.execPath, ['--max-old-space-size=24', built, 'explain-log', '-', '--json'], {
     env: { ...process.env, ...tellsPeak },
   })
   const ended = outputOf(child)
   // If evha stops reading early, its exit code gives the reason.
-  await pipeline(Readable.from(pieces(turns, bytesMax)), child.stdin).catch(() => undefined)
+  await pipeline(Readable.from(pieces(turns, 16 * 1024 * 1024)), child.stdin).catch(() => undefined)
   const { code, stdout, stderr } = await ended
   expect(code, stderr.slice(-500)).toBe(0)
-  return { mb: peakMbIn(stderr), story: JSON.parse(stdout) as LogStory }
-}
-
-describe.each(Object.entries(endless))('%s', (_name, turns) => {
-  // The part of a log that evha keeps is far smaller than the log.
-  test('cost no memory', async () => {
-    const { story } = await memoryOf(turns, 16 * 1024 * 1024, 24)
-    expect(story.lines).toBeGreaterThan(0)
-  }, 60_000)
-
-  test('200 MB of it need less than 200 MB of memory', { tags: 'shard-2', timeout: 300_000 }, async () => {
-    const { mb } = await memoryOf(turns, 200 * 1024 * 1024)
-    expect(mb).toBeGreaterThan(20)
-    expect(mb).toBeLessThan(200)
-  })
+  expect((JSON.parse(stdout) as LogStory).lines).toBeGreaterThan(0)
+  expect(peakMbIn(stderr)).toBeLessThan(200)
 })

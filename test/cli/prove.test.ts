@@ -1,4 +1,3 @@
-// @module-tag safety
 import { beforeAll, expect, test } from 'vitest'
 import { proofResult } from '../../src/cli/commands/tools/prove.ts'
 import { guard } from '../../src/machine/proof/cluster/guard.ts'
@@ -9,14 +8,14 @@ import { built, evha } from './built.ts'
 
 beforeAll(() => built(), 120_000)
 
-test('`evha prove --json` prints every machine and exits 0', { tags: 'shard-1' }, async () => {
+test('`evha prove --json` prints every machine and exits 0', async () => {
   const { exitCode, stdout, stderr } = await evha(['prove', '--json'])
   expect(exitCode, stderr).toBe(0)
   const { machines, cluster } = JSON.parse(stdout) as Proof
   expect(cluster).toMatchObject({ findings: [], ok: true })
   const proved = { ungated: [], deadEnds: [], unreachable: [], ok: true }
   expect(machines).toMatchObject(
-    ['migrate', 'bootstrap', 'restart', 'drill', 'repair', 'replace', 'recover'].map((name) => ({
+    ['migrate', 'bootstrap', 'restart', 'drill', 'repair', 'replace', 'recover', 'upgrade'].map((name) => ({
       name,
       ...proved,
     })),

@@ -1,4 +1,3 @@
-// @module-tag safety
 // A cluster without a migration: only its hosts, a block and a few figures are known.
 import { expect, test } from 'vitest'
 import { type Expected, inspectCluster, waitUntilConverged } from '../../src/cluster/converged.ts'

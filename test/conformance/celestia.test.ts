@@ -1,4 +1,3 @@
-// @module-tag safety
 // The lab's DA gives evha the answers of celestia-node. celestia.json has those of the real one. With EVHA_CELESTIA set to a
 // JSON file that names the port and token of a private network for each set-up, this asks the real one and writes that
 // file anew (docs/dev/real-node.md).

@@ -28,10 +28,10 @@ export type Verdict =
 
 /** Compares the stand-in's outcome of a case with the real node's. */
 export function compare(standIn: Outcome, real: Outcome): Verdict {
-  if (standIn.kind === 'failed') return { kind: 'failed', why: `stand-in: ${standIn.why}` }
+  // Only the real node may miss a harm by chance.
+  if (standIn.kind !== 'seen') return { kind: 'failed', why: `stand-in: ${standIn.why}` }
   if (real.kind === 'failed') return { kind: 'failed', why: `real node: ${real.why}` }
   if (real.kind === 'notReachable') return { kind: 'notReachable', why: `real node: ${real.why}` }
-  if (standIn.kind === 'notReachable') return { kind: 'notReachable', why: `stand-in: ${standIn.why}` }
   const differences = differencesOf(standIn.observation, real.observation, '')
   return differences.length === 0 ? { kind: 'same' } : { kind: 'differs', differences }
 }

@@ -1,4 +1,3 @@
-// @module-tag safety
 // The parts of the crash matrix on real processes, tested without a lab.
 import { expect, test } from 'vitest'
 import { type Cell, cellsOf, nameOf, ownPoints } from './cells.ts'

@@ -1,20 +1,17 @@
 import { readJournal } from '../../src/journal/read-journal.ts'
 import { runFiles } from '../../src/journal/runs.ts'
-import { nextBlock } from '../embedded/chain.ts'
-import { type Lab, pause } from '../embedded/lab.ts'
+import type { Lab } from '../embedded/lab.ts'
 import { usersThrough } from '../embedded/users.ts'
-import { lastKept } from '../lab/witness.ts'
 import type { Verb } from '../sim/operator.ts'
+import { headOf, makesBlocks } from '../site/blocks.ts'
+import { until } from '../site/site.ts'
+import type { Witness } from '../site/witness.ts'
 import type { Goal } from './cells.ts'
 import { afterCommit, goneWell, isAbort, type Standing } from './operator.ts'
 
-const nextBlockMs = 90_000
-const lookMs = 100
-
-/** Everything that is wrong with a lab after a command, with or without a fault. */
-export function wrongAfter(lab: Lab, verb: Verb, stateDir: string, standing: Standing | null): string[] {
-  const twice = lab.signedTwice()
-  const wrong = twice.length > 0 ? [`signed twice after ${verb}: ${twice.join(', ')}`] : []
+/** Everything that is wrong with the journal after a command, with or without a fault. */
+export function wrongAfter(verb: Verb, stateDir: string, standing: Standing | null): string[] {
+  const wrong: string[] = []
   if (standing === null) return wrong
   try {
     readJournal(runFiles(stateDir, standing.run).dir)
@@ -24,37 +21,36 @@ export function wrongAfter(lab: Lab, verb: Verb, stateDir: string, standing: Sta
   return wrong
 }
 
-/** Hosts that do not get the blocks of the others, asked without evha. */
-async function notFollowing(lab: Lab): Promise<string[]> {
-  const names = lab.hosts.map(({ name }) => name)
-  const newest = Math.max(...names.map((name) => lastKept(lab.root, name)))
-  const behind = () => names.filter((name) => lastKept(lab.root, name) < newest)
-  const startedMs = performance.now()
-  while (behind().length > 0 && performance.now() - startedMs < nextBlockMs) await pause(lookMs)
-  return behind()
+/** Waits for a new block: on every member of a finished cluster, and otherwise on any host. */
+async function continues(lab: Lab, isCluster: boolean): Promise<void> {
+  if (isCluster) return makesBlocks(lab)
+  const head = await headOf(lab)
+  await until('a new block', async () => (await headOf(lab)) > head || undefined)
 }
 
 /**
  * There must be one chain that continues. If a signed and kept block had been lost, its height would be signed twice.
  */
-export async function wrongAtEnd(lab: Lab, goal: Goal, ended: Standing | null): Promise<string[]> {
+export async function wrongAtEnd(
+  lab: Lab,
+  witness: Witness,
+  goal: Goal,
+  ended: Standing | null,
+): Promise<string[]> {
   const state = ended?.state ?? 'nothing'
   const wrong: string[] = []
   const late = isAbort(goal) && afterCommit.test(state)
   if (state !== goneWell[goal] && state !== 'done' && !late) wrong.push(`it ends in ${state}`)
-  if ((await nextBlock(lab, nextBlockMs)) === null) wrong.push(`the chain is down, in ${state}`)
-  else if (state === 'done' && goal !== 'recover') {
-    const behind = await notFollowing(lab)
-    if (behind.length > 0)
-      wrong.push(`${behind.join(', ')}: no member at the end, or without the last blocks`)
-  }
+  await continues(lab, state === 'done' && goal !== 'recover').catch((thrown: unknown) =>
+    wrong.push(`${String(thrown)}, in ${state}`),
+  )
   if (wrong.length === 0 && lab.proxy !== undefined) {
     // A hold that a killed workstation left must end by itself.
     const { sent, refused, lost } = await usersThrough(lab, () => Promise.resolve())
     if (refused > 0 || lost === sent)
       wrong.push(`of ${sent} transactions ${refused} are refused and ${lost} lost, in ${state}`)
   }
-  const twice = lab.signedTwice()
+  const twice = await witness.signedTwice()
   if (twice.length > 0) wrong.push(`signed twice at the end: ${twice.join(', ')}`)
   return wrong
 }

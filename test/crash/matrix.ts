@@ -3,8 +3,9 @@
 import { readFileSync, rmSync } from 'node:fs'
 import { setWindow } from '../embedded/chain.ts'
 import { withLab, withProxy } from '../embedded/lab.ts'
-import { someOf } from '../rotation.ts'
+import { someOf } from '../samples.ts'
 import { isLater, isOnBareHosts, nodesFor } from '../sim/later.ts'
+import { keepLogs } from '../site/keep-logs.ts'
 import { builtWorkstation } from './built.ts'
 import { type Cell, cellsOf, type Goal, nameOf, ownPoints, type Way } from './cells.ts'
 import { type Chain, chainsOf, chainsOfSorts, chainsOfStates, shareOf } from './chains.ts'
@@ -76,11 +77,21 @@ async function strike({ goal, cells, exact }: Chain, index: number, built: strin
     async (lab) => {
       setWindow(lab, { deadManSeconds: deadManSeconds[length], budgetSeconds })
       ended = await new StruckLab(lab, { goal, cells, exact, hungMs: hungMs[length], built }).through()
+      if (ended.broken.length > 0)
+        ended = { ...ended, told: [...ended.told, await keepLogs(lab, `crash matrix ${goal} ${index}`)] }
     },
     ...hostsFor(goal),
   )
   if (ended === undefined) throw new Error('the lab did not work')
   return ended
+}
+
+/** Strikes these cells of one way on one lab, without a run before that finds the points. */
+export async function strikeCells(goal: Goal, cells: readonly Cell[]): Promise<Ended> {
+  const built = await builtWorkstation()
+  return strike({ goal, cells, exact: false }, 0, built).finally(() =>
+    rmSync(built, { recursive: true, force: true }),
+  )
 }
 
 /** Strikes the requested cells, and reports each lab when it ends. */

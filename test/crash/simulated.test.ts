@@ -1,20 +1,19 @@
-// @module-tag safety
 // The crash matrix: evha writes a journal line, sends a command or gets an answer at each point of a migration, an
 // abort in the window and a rollback. Every kind of fault that fits strikes there, and the run continues on the same
 // and on another workstation. The points come from a run without a fault, so a new command is a new row. CI strikes a
-// sample that the commit chooses, `script/test exhaustive` all of them.
+// fixed sample.
 
 import { expect, test } from 'vitest'
-import { isExhaustive, rotation } from '../rotation.ts'
+import { sampleSeed, takesAll } from '../samples.ts'
 import { crashMatrix } from '../sim/matrix.ts'
 
 /** One cell in this many. The number is a prime, so that a sample has every kind of fault. */
-const every = isExhaustive ? 1 : 3_023
+const every = takesAll ? 1 : 3_023
 
 test(
   'wherever it is struck: one writer, no height signed twice, no block lost, a final state reached, the journal complete',
   async () => {
-    const matrix = await crashMatrix({ every, first: rotation % every })
+    const matrix = await crashMatrix({ every, first: sampleSeed % every })
     process.stdout.write(matrix.text)
     expect(matrix.broken).toEqual([])
     expect(matrix.cells).toBeGreaterThan(30)

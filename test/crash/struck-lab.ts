@@ -6,6 +6,7 @@ import { evha, type Lab } from '../embedded/lab.ts'
 import { outputOf } from '../output-of.ts'
 import { isLater, isOnBareHosts } from '../sim/later.ts'
 import type { Verb } from '../sim/operator.ts'
+import { Witness } from '../site/witness.ts'
 import { main, workstationIn } from './built.ts'
 import type { Cell, Goal } from './cells.ts'
 import { losesDisk, runbookBefore } from './cluster-before.ts'
@@ -54,6 +55,7 @@ interface Way {
 export class StruckLab {
   readonly heard: string
   readonly #lab: Lab
+  readonly #witness: Witness
   readonly #way: Way
   readonly #told: string[] = []
   readonly #broken: string[] = []
@@ -73,6 +75,7 @@ export class StruckLab {
 
   constructor(lab: Lab, way: Way) {
     this.#lab = lab
+    this.#witness = new Witness(lab)
     this.#way = way
     this.#waiting = way.cells ?? []
     this.heard = join(lab.stateDir, 'heard')
@@ -94,7 +97,7 @@ export class StruckLab {
     const ended = this.#standing
     await this.#wakesUp()
     await this.#again(ended)
-    this.#broken.push(...(await wrongAtEnd(this.#lab, this.#way.goal, ended)))
+    this.#broken.push(...(await wrongAtEnd(this.#lab, this.#witness, this.#way.goal, ended)))
     return {
       struck: this.#struck,
       state: ended?.state ?? 'nothing',
@@ -159,7 +162,8 @@ export class StruckLab {
     const state = this.#standing?.state ?? 'nothing'
     for (const { kind, point } of strikes) this.#told.push(`  ${kind} at ${textOf(point)}`)
     this.#told.push(`${verb} at ${this.#place}, ${seconds} s: ${said}; in ${state}`)
-    this.#broken.push(...wrongAfter(this.#lab, verb, this.#at, this.#standing))
+    await this.#witness.read()
+    this.#broken.push(...wrongAfter(verb, this.#at, this.#standing))
     this.#idle = strikes.length > 0 ? 0 : this.#idle + 1
     if (this.#idle >= idleMax) this.#givesUp()
     const elsewhere = goal === 'go on elsewhere' && this.#isHeard

@@ -1,7 +1,7 @@
 import type { LabInfo } from '../../lab/layout.ts'
-import { confirm } from '../embedded/lab.ts'
 import { asked, isLater } from '../sim/later.ts'
 import type { Verb } from '../sim/operator.ts'
+import { confirm } from '../site/site.ts'
 
 /** A command as an operator types it on this lab. */
 export function typed(

@@ -1,10 +1,11 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect } from 'vitest'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { withoutDaStart } from '../../src/evnode/unit/da-start.ts'
 import { parseUnit, unitList } from '../../src/evnode/unit/unit.ts'
-import { nextBlock } from './chain.ts'
-import { does, type Lab, pause } from './lab.ts'
+import { leaderOf, makesBlocks } from '../site/blocks.ts'
+import { did } from '../site/site.ts'
+import type { Lab } from './lab.ts'
 
 /** A node does not roll back this many blocks by itself. */
 const blocks = 8
@@ -19,11 +20,11 @@ export async function goesAstray(lab: Lab, node: string): Promise<void> {
     '--evnode.p2p.listen_address=/ip4/127.0.0.13/tcp/0',
     '--evnode.da.address=http://127.0.0.1:9',
   ]
-  await does(lab, node, 'systemctl stop ev-node.service')
+  await did(lab, node, 'systemctl stop ev-node.service')
   // An execution client counts time in whole seconds: within one second, it builds the same empty blocks as the others.
-  for (let k = 0; k < 2; k++) expect(await nextBlock(lab, 60_000)).not.toBeNull()
-  await pause(1_000)
-  await does(
+  await makesBlocks(lab, await leaderOf(lab))
+  await sleep(1_000)
+  await did(
     lab,
     node,
     `: > astray.log

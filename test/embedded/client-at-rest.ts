@@ -1,12 +1,13 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
-import { type Lab, pause } from './lab.ts'
+import type { Lab } from './lab.ts'
 
 export const clientUnit = 'ev-reth.service'
 
 /** More blocks than a member may have to replay, so a client without them is worth a copy. */
-export const worthCopying = 25
+const worthCopying = 25
 
 export async function ask(url: string, method: string, ...params: unknown[]): Promise<unknown> {
   const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method, params })
@@ -15,13 +16,13 @@ export async function ask(url: string, method: string, ...params: unknown[]): Pr
   return ((await response.json()) as { result: unknown }).result
 }
 
-export const headOf = async (url: string) => Number(await ask(url, 'eth_blockNumber'))
+const clientHead = async (url: string) => Number(await ask(url, 'eth_blockNumber'))
 
 /** `systemctl start` returns before the client listens. */
 export async function clientAnswers(lab: Lab, name: string): Promise<void> {
   const url =
     lab.hosts.find((host) => host.name === name)?.execution?.ethUrl ?? expect.fail(`${name}: no client`)
-  await expect.poll(() => headOf(url), { timeout: 60_000 }).toBeGreaterThanOrEqual(0)
+  await expect.poll(() => clientHead(url), { timeout: 60_000 }).toBeGreaterThanOrEqual(0)
 }
 
 /**
@@ -33,7 +34,7 @@ export async function copyAtRest(lab: Lab): Promise<string> {
   const { name = '', execution } = source ?? {}
   const url = execution?.ethUrl ?? ''
   const comesTo = async (height: number) => {
-    while ((await headOf(url).catch(() => -1)) < height) await pause(200)
+    while ((await clientHead(url).catch(() => -1)) < height) await sleep(200)
   }
   await comesTo(worthCopying)
   const to = join(lab.root, name, 'srv', 'client-at-rest')
@@ -49,7 +50,7 @@ systemctl start ${clientUnit}`,
   expect(made.code, made.stderr).toBe(0)
   // A node exits when its client does not answer yet.
   await clientAnswers(lab, name)
-  const height = await headOf(url)
+  const height = await clientHead(url)
   expect((await lab.on(name, 'systemctl start ev-node.service')).code).toBe(0)
   await comesTo(height + 2)
   return to

@@ -5,11 +5,12 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { expect, onTestFinished } from 'vitest'
+import { expect } from 'vitest'
 import { hostFiles } from '../../lab/layout.ts'
 import { openSigner, privateKeyOf } from '../../lab/standin/keys.ts'
 import { trialChain } from '../../src/evnode/unit/signing-trial.ts'
-import { does, type Lab } from './lab.ts'
+import { did } from '../site/site.ts'
+import type { Lab } from './lab.ts'
 
 const arn = 'arn:aws:kms:eu-west-1:111122223333:key/of-the-test'
 
@@ -61,7 +62,7 @@ export async function intoKms(lab: Lab): Promise<TestKms> {
   writeFileSync(lab.runbook, readFileSync(lab.runbook, 'utf8').replace(/^ *passphraseFile:.*\n/gm, ''))
   rmSync(join(home, 'config', 'signer.json'))
   for (const { dir } of lab.hosts) rmSync(hostFiles(dir).passphrase)
-  await does(lab, 'node-1', 'systemctl daemon-reload && systemctl restart ev-node.service')
+  await did(lab, 'node-1', 'systemctl daemon-reload && systemctl restart ev-node.service')
   const answers = () =>
     fetch(`http://${lab.hosts[0]?.rpc}/health/live`).then(
       ({ ok }) => ok,
@@ -111,6 +112,7 @@ async function served(
     })
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  onTestFinished(() => void server.close().closeAllConnections())
+  // It serves all later stages, and ends with the process.
+  server.unref()
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }

@@ -6,7 +6,7 @@ import { freePort } from '../openssh/openssh.ts'
 
 export const hasPrometheus = existsSync('/usr/bin/promtool')
 export const monitoring = join(import.meta.dirname, '..', '..', 'monitoring')
-export const rulesFile = join(monitoring, 'evha.rules.yml')
+const rulesFile = join(monitoring, 'evha.rules.yml')
 
 interface Alert {
   readonly state: string

@@ -7,7 +7,7 @@ import { evhaTimeoutMs, type Lab } from './lab.ts'
 
 const top = join(import.meta.dirname, '..', '..')
 /** The released commits: the first has the migration, the second all six procedures. */
-export const releases = { first: '98ac6e9', second: 'be8944d', third: '03a4162' } as const
+export const releases = { first: '98ac6e9', second: 'be8944d', third: '03a4162', fourth: '2e6ca39' } as const
 
 /** False in a copy of the sources without the git history. */
 export function hasReleased(commit: string): boolean {
@@ -32,7 +32,7 @@ export async function releasedEvha(commit: string): Promise<Released> {
   const dir = join(top, 'node_modules', '.cache', `evha-${commit}-${process.pid}`)
   rmSync(dir, { recursive: true, force: true })
   mkdirSync(dir, { recursive: true })
-  const archive = execFileSync('git', ['archive', commit, 'src', 'package.json'], {
+  const archive = execFileSync('git', ['archive', commit, '.', ':!test', ':!docs'], {
     cwd: top,
     maxBuffer: 64 * 1024 * 1024,
   })

@@ -1,4 +1,3 @@
-// @module-tag safety
 // A file from a host may be truncated, foreign, or binary. A parser must return a value or throw an EvhaError in every
 // case, without any other error and without hanging.
 

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { createPrivateKey, generateKeyPairSync, sign } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { blockOf } from '../../src/evnode/block.ts'

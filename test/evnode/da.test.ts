@@ -1,4 +1,3 @@
-// @module-tag safety
 import { once } from 'node:events'
 import { type AddressInfo, connect } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'

@@ -3,7 +3,7 @@ import { readEnvironmentFile } from '../../src/evnode/unit/environment-file.ts'
 
 const read = (text: string) => Object.fromEntries(readEnvironmentFile(text))
 
-/** test/hosts/environment.test.ts tests the same forms with a real systemd. */
+/** test/hosts/unit-words.ts tests the same forms with a real systemd. */
 test.each([
   ['A=b', { A: 'b' }],
   ['  A = b c  \n', { A: 'b c' }],

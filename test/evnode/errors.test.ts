@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { explainError } from '../../src/evnode/log/errors.ts'
 import { fixture } from './fixture.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { LogReader, type LogStory } from '../../src/evnode/log/story.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { permitDropIn, permitDropInName } from '../../src/evnode/unit/permit.ts'
 import { parseUnit, unitList } from '../../src/evnode/unit/unit.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { fullNodeUnit } from '../../src/evnode/unit/full-node.ts'
 import { nodeCommand, parseUnit, unitValue } from '../../src/evnode/unit/unit.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { dangerousNames, environmentFiles, unitEnvironment } from '../../src/evnode/unit/environment.ts'
 import { unitProblems } from '../../src/evnode/unit/problems.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import type { Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { expect, test } from 'vitest'

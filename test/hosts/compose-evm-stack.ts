@@ -1,11 +1,13 @@
 // An EVM chain in the shape of ev-toolbox's stack: DA, a sequencer and a full node, each node with its own execution
 // client. They know each other by their names in Compose, and only the full node's ports are published.
+
 import { labGenesis } from '../../lab/genesis.ts'
+import { did, until } from '../site/site.ts'
 import { stack, standInAs } from './compose-stack.ts'
-import { did, type Hosts, realEvm, until } from './hosts.ts'
+import { type Hosts, realEvm } from './hosts.ts'
 
 export const fullNode = 'evolve-fullnode-1'
-export const jwtSecret = 'f747494bb0fb338a0d71f5f9fe5b5034c17cc988c229b59fd71e005ee692e9bf'
+const jwtSecret = 'f747494bb0fb338a0d71f5f9fe5b5034c17cc988c229b59fd71e005ee692e9bf'
 
 /** One image for all services. The stand-in's `evm` is Node.js under that name. */
 const image = () => `set -eu
@@ -32,7 +34,7 @@ tar -C "$root" -c . | docker import -c 'ENV HOME=/root' -c 'ENV PATH=/usr/bin:/b
   -c 'ENV NODE_OPTIONS=--import=/app/evm.js' -c 'WORKDIR /root' - example/evm:main
 rm -rf "$root"`
 
-export const post = (url: string, body = '{}') =>
+const post = (url: string, body = '{}') =>
   `timeout 5 wget -q -O - --header 'Content-Type: application/json' --post-data '${body}' ${url}`
 
 const askClient = (name: string, method: string, params = '') =>

@@ -1,7 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { expect } from 'vitest'
+import { loadRunbook } from '../../src/runbook/load.ts'
 import { recipe } from '../documented.ts'
-import { addressOf, did, type Hosts, hostsDir, realNode, until } from './hosts.ts'
+import { did, realNode, until } from '../site/site.ts'
+import { addressOf, type Hosts, hostsDir } from './hosts.ts'
 
 /** A project of Docker Compose as chains use it: DA and one sequencer, made from the stand-in. */
 export const stack = {
@@ -67,15 +69,13 @@ rm -rf "$root"`
 export const standInAs = (name: string, main: string) => `import { basename } from 'node:path'
 if (basename(process.execPath) === '${name}') {
   const [program, verb, ...words] = process.argv
-  const home = /--home[= ](\\S+)/.exec(words.join(' '))?.[1]
-  if (home !== undefined) process.env.EVHA_STANDIN_SIGNED = home + '/signed.log'
   process.argv = [program, '${name}', ...(verb === undefined ? [] : [basename(verb)]), ...words]
   await import('./dist/lab/standin/${main}')
 }
 `
 const standIn = standInAs('testapp', 'main.js')
 
-export const da = () =>
+const da = () =>
   realNode ? ['/usr/bin/local-da', '-listen-all', '-block-time', '1s'] : ['/usr/bin/testapp', '/app/da.js']
 
 const composeText = (chain: string) => `services:
@@ -136,25 +136,6 @@ export async function foundStack(hosts: Hosts): Promise<void> {
   })
 }
 
-/** Lets the program of the image run on a host without a container. */
-export async function letRunThere(hosts: Hosts, host: string): Promise<void> {
-  if (realNode) return
-  await did(hosts, host, `mkdir /app && ln -s /opt/evha/dist /app/dist && cat > /app/testapp.js`, standIn)
-  await did(
-    hosts,
-    host,
-    `echo '{ "type": "module" }' > /app/package.json && echo NODE_OPTIONS=--import=/app/testapp.js >> /etc/environment &&
-     systemctl set-environment NODE_OPTIONS=--import=/app/testapp.js`,
-  )
-}
-
-/** Puts the passphrase on the new hosts, as the released evha needs it. */
-export async function installPassphrase(hosts: Hosts): Promise<void> {
-  const { stdout } = await did(hosts, 'node-1', 'cat /etc/ev-node/passphrase.txt')
-  for (const host of hosts.names.slice(1))
-    await did(hosts, host, 'install -D -m 600 /dev/stdin /etc/ev-node/passphrase.txt', stdout)
-}
-
 const login = () => ['--identity', `${hostsDir}/operator_key`, '--known-hosts', `${hostsDir}/known_hosts`]
 
 /** Puts the sequencer under a unit. */
@@ -191,7 +172,7 @@ export async function writeRunbook(hosts: Hosts, ...options: readonly string[]):
 }
 
 /** Files of a host that have the DA token, and that everybody can read. */
-export async function openTokens(hosts: Hosts, host: string): Promise<string[]> {
+async function openTokens(hosts: Hosts, host: string): Promise<string[]> {
   const places = '/etc/systemd/system /etc/ev-node /opt/ev-node /var/lib/evha /run/evha'
   const found = await hosts.on(
     host,
@@ -205,15 +186,17 @@ export async function expectConfined(hosts: Hosts, host: string): Promise<void> 
   const mounts =
     '{{range .Mounts}}{{.Source}}={{.RW}} {{end}}{{index .HostConfig.LogConfig.Config "max-size"}}'
   const { stdout } = await did(hosts, host, `docker inspect --format '${mounts}' ev-node-member`)
-  expect(stdout.trim().split(' ').sort(), host).toEqual([
-    '/etc/ev-node=false',
-    '/run/evha/permits=false',
-    '/run/evha/waits=false',
-    '/var/lib/ev-node=true',
-    '/var/lib/evha/da=false',
-    '/var/lib/evha/permits=false',
-    '50m',
-  ])
+  expect(stdout.trim().split(' ').sort(), host).toEqual(
+    [
+      '/etc/ev-node=false',
+      '/run/evha/permits=false',
+      '/run/evha/waits=false',
+      `${loadRunbook(hosts.runbook).source.home}=true`,
+      '/var/lib/evha/da=false',
+      '/var/lib/evha/permits=false',
+      '50m',
+    ].sort(),
+  )
   expect(await openTokens(hosts, host)).toEqual([])
 }
 
@@ -224,3 +207,7 @@ export const startTimes = async (hosts: Hosts) => {
   const inspect = "docker inspect --format '{{.Name}} {{.State.StartedAt}}' $(docker compose ps -q)"
   return (await did(hosts, 'node-1', `cd ${stack.folder} && ${inspect}`)).stdout
 }
+
+/** Runs a command in the project's folder, and returns its output. */
+export const inProject = async (hosts: Hosts, command: string): Promise<string> =>
+  (await did(hosts, 'node-1', `cd ${stack.folder} && ${command}`)).stdout

@@ -1,8 +1,9 @@
 import { mergeConfig } from '../../src/evnode/config/config.ts'
 import { blockBelow } from '../documented.ts'
-import { heightOf } from './blocks.ts'
+import { heightOf } from '../site/blocks.ts'
+import { did, until } from '../site/site.ts'
 import { foundClients } from './found-clients.ts'
-import { type Application, addressOf, did, type Hosts, until } from './hosts.ts'
+import { type Application, addressOf, type Hosts } from './hosts.ts'
 
 const home = '/var/lib/ev-node'
 const units = '/etc/systemd/system'

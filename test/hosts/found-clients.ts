@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto'
 import { peerFlags } from '../../lab/execution/command-line.ts'
 import { labGenesis } from '../../lab/genesis.ts'
-import { did, ethUrlOf, type Hosts, until } from './hosts.ts'
+import { did, until } from '../site/site.ts'
+import { ethUrlOf, type Hosts } from './hosts.ts'
 
 const genesisFile = '/etc/ev-reth/genesis.json'
 const jwtSecretFile = '/etc/ev-node/jwt.hex'

@@ -3,12 +3,16 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os'
 import { basename, join, resolve } from 'node:path'
 import type { Gate } from '../../src/base/names.ts'
+import { nodeRpc } from '../../src/evnode/rpc/rpc.ts'
 import type { Report } from '../../src/run/api.ts'
+import { loadRunbook } from '../../src/runbook/load.ts'
 import { heldToSchema } from '../json-held.ts'
-import { heightsTwice } from '../lab/witness.ts'
 import { type Ended, outputOf } from '../output-of.ts'
+import { withLogs } from '../site/keep-logs.ts'
+import { confirm, did, type Site } from '../site/site.ts'
 import { foundEvmStack } from './compose-evm-stack.ts'
 import { foundStack } from './compose-stack.ts'
+import { connectOn } from './connect.ts'
 import { foundBare, foundChain, operator } from './found-chain.ts'
 import { holdingToReports } from './left-running.ts'
 
@@ -27,15 +31,10 @@ const usual: Patience = { onMs: 60_000, evhaMs: 180_000 }
 const faultTimeoutMs = 100_000
 const upTimeoutMs = 150_000
 const downTimeoutMs = 90_000
-const waitMaxMs = 120_000
-/** The limit for the details of a failure, because a host may be cut off. */
-const toldTimeoutMs = 15_000
 
 /** The directory in which `script/hosts` keeps its machines. */
 export const hostsDir = process.env['EVHA_HOSTS_DIR'] ?? '/var/tmp/evha-hosts'
 
-/** True when the real node is used. Tests that need the stand-in's notes must check this. */
-export const realNode = (process.env['EVHA_NODE_BIN'] ?? '') !== ''
 export const realEvm = basename(process.env['EVHA_NODE_BIN'] ?? '') === 'evm'
 
 /** A running command, and a way to send it a signal. */
@@ -53,7 +52,7 @@ const testapp: Application = { name: 'testapp', db: 'testapp' }
 const evm: Application = { name: 'evm', db: 'evm-single' }
 
 /** A test's own settings. */
-interface Wish extends Partial<Patience> {
+export interface Wish extends Partial<Patience> {
   /** A chain with execution clients, one on each host. */
   readonly evm?: boolean
   /** The sequencer runs in a project of Docker Compose, and no runbook exists. */
@@ -82,32 +81,18 @@ const envOf = (wish: Wish): Record<string, string> => ({
 })
 
 /** Machines with their own systemd and sshd, a live single sequencer on node-1, and DA beside them. */
-export interface Hosts {
-  readonly chain: string
+export interface Hosts extends Site {
   readonly application: Application
-  readonly runbook: string
-  readonly stateDir: string
   /** Where `script/hosts` keeps these machines. */
   readonly dir: string
-  readonly names: readonly string[]
-  /** Runs on a host as root, over its sshd. */
-  on(host: string, command: string, stdin?: string): Promise<Ended>
-  /** The built evha, in the hosts' network. */
+  /** The built evha, in the hosts' network. Unlike `evha`, it does not compare what a run leaves with its report. */
   start(...args: string[]): Started
-  /** The same until its end. What a run leaves on the hosts must be in its report. */
-  evha(...args: string[]): Promise<Ended>
-  /** The same, but it kills itself with SIGKILL at a named place. */
-  killedAt(place: string, ...args: string[]): Promise<Ended>
   /** `kill`, `boot`, `cut` or `join` of `script/hosts`. The first two take several hosts at once. */
   fault(what: 'kill' | 'boot' | 'cut' | 'join', ...hosts: readonly string[]): Promise<void>
   /** Makes the cable of each node slower by this much in each direction, and lets it lose frames. */
   far(ms: number, lossPercent?: number): Promise<void>
   /** Takes `far` back. */
   near(): Promise<void>
-  /** The port of the nodes' RPC on their hosts; Docker has taken a container's own port. */
-  readonly rpcPort: number
-  /** The file in which the stand-ins note what they sign. */
-  readonly signedLog: string
   /** A file of a host, read from its disk. */
   file(host: string, path: string): string | undefined
 }
@@ -130,14 +115,17 @@ export function run(
   return { ended, kill: (signal) => child.kill(signal) }
 }
 
-/** Machines for one test, always removed at its end. */
-export async function withHosts(
+/** Boots machines. Returns them, and the function that removes them. */
+export async function startHosts(
   count: 3 | 5,
-  work: (hosts: Hosts) => Promise<void>,
   wish: Wish = {},
-): Promise<void> {
+): Promise<[hosts: Hosts, down: () => Promise<void>]> {
   const stateDir = mkdtempSync(join(tmpdir(), 'evha-hosts-'))
   const hosts = hostsOf(count, stateDir, wish)
+  const down = async () => {
+    await run(script, ['down'], { timeoutMs: downTimeoutMs, env: envOf(wish) }).ended
+    rmSync(stateDir, { recursive: true, force: true })
+  }
   try {
     const up = await run(script, ['up', String(count)], {
       timeoutMs: upTimeoutMs,
@@ -151,33 +139,28 @@ export async function withHosts(
     }
     // An operator's hosts have had their files for a long time.
     await Promise.all(hosts.names.map((host) => did(hosts, host, 'sync -f / /var/lib')))
-    await work(hosts)
+    return [hosts, down]
   } catch (thrown) {
-    // On CI nobody can look at the machines afterwards.
-    if (thrown instanceof Error) thrown.message = `${thrown.message}\n\n${await toldBy(hosts)}`
+    await withLogs(thrown, hosts)
+    await down()
     throw thrown
-  } finally {
-    await run(script, ['down'], { timeoutMs: downTimeoutMs, env: envOf(wish) }).ended
-    rmSync(stateDir, { recursive: true, force: true })
   }
 }
 
-const toldByHost = "journalctl -u 'ev-node.service' -u 'evha-dead-man-*' -n 30 --no-pager -o short-precise"
-
-/** The newest run's report without its steps, and the last log lines of node and dead-man on each host that answers. */
-async function toldBy(hosts: Hosts): Promise<string> {
-  const soon = (asked: Promise<Ended>) => {
-    const silent = new Promise<null>((over) => setTimeout(over, toldTimeoutMs, null))
-    return Promise.race([asked.catch(() => null), silent])
+/** Machines for one measurement. */
+export async function withHosts(
+  count: 3 | 5,
+  work: (hosts: Hosts) => Promise<void>,
+  wish: Wish = {},
+): Promise<void> {
+  const [hosts, down] = await startHosts(count, wish)
+  try {
+    await work(hosts)
+  } catch (thrown) {
+    throw await withLogs(thrown, hosts)
+  } finally {
+    await down()
   }
-  const report = (await soon(hosts.start('report', '--json').ended)) ?? { stdout: '', stderr: 'no report' }
-  const nodes = await Promise.all(
-    hosts.names.map(async (host) => {
-      const journal = await soon(hosts.on(host, toldByHost))
-      return `--- ${host}\n${journal === null ? 'it does not answer' : journal.stdout + journal.stderr}`
-    }),
-  )
-  return [report.stdout.replace(/"steps": \[[\s\S]*?\n {2}\],?/, ''), report.stderr, ...nodes].join('\n')
 }
 
 export function hostsOf(count: number, stateDir: string, wish: Wish = {}): Hosts {
@@ -197,12 +180,20 @@ export function hostsOf(count: number, stateDir: string, wish: Wish = {}): Hosts
   }
   const on: Hosts['on'] = (host, command, stdin = '') =>
     run(script, ['exec', host, command], { stdin, env, timeoutMs: onMs }).ended
+  const pathOf = (host: string, path: string) =>
+    // With Docker, this directory is on a disk of its own.
+    wish.compose === true && path.startsWith('/var/lib/')
+      ? join(dir, 'm', host, path.slice('/var/'.length))
+      : join(dir, 'm', host, 'root', path)
+  // A project of Compose has its own DA, and Docker has taken the container's port.
+  const [daHost, rpcPort] = wish.compose === true ? ['node-1', 17_331] : ['da', 7331]
+  const runbook = join(stateDir, 'runbook.yaml')
   const away = new Set<string>()
   const holdToReport = holdingToReports(on, (...args) => start(...args).ended)
   return {
     chain: 'hosts-chain',
     application: wish.evm === true ? evm : testapp,
-    runbook: join(stateDir, 'runbook.yaml'),
+    runbook,
     stateDir,
     dir,
     names,
@@ -229,15 +220,15 @@ export function hostsOf(count: number, stateDir: string, wish: Wish = {}): Hosts
     far: (ms, lossPercent = 0) =>
       typed('far', [String(ms), ...names], { EVHA_HOSTS_LOSS: String(lossPercent) }),
     near: () => typed('near', names),
-    rpcPort: wish.compose === true ? 17_331 : 7331,
-    signedLog: wish.compose === true ? '/var/lib/ev-node/signed.log' : '/var/log/ev-node/signed.log',
-    file(host, path) {
-      const machine = join(dir, 'm', host)
-      // With Docker, this directory is on a disk of its own.
-      const isOnDisk = wish.compose === true && path.startsWith('/var/lib/')
-      const at = isOnDisk ? join(machine, path.slice('/var/'.length)) : join(machine, 'root', path)
-      return existsSync(at) ? readFileSync(at, 'utf8') : undefined
+    rpcOf: (host) => nodeRpc(connectOn(dir, host, '127.0.0.1', rpcPort), { timeoutMs: 10_000 }),
+    raftLogOf: (host) => {
+      // init may have chosen the homes.
+      const nodes = existsSync(runbook) ? loadRunbook(runbook).nodes : []
+      return pathOf(host, `${nodes.find(({ name }) => name === host)?.home ?? homeOf(host)}/raft/raft-log.db`)
     },
+    openDa: connectOn(dir, daHost, addressOf(daHost), 7980),
+    file: (host, path) =>
+      existsSync(pathOf(host, path)) ? readFileSync(pathOf(host, path), 'utf8') : undefined,
   }
 }
 
@@ -249,7 +240,7 @@ export function addressOf(host: string): string {
 export const ethUrlOf = (host: string): string => `http://${addressOf(host)}:8545`
 
 /** The address of a host in the runbook: IPv6 for one of five, if this machine has it. */
-const writtenAddressOf = (host: string): string =>
+export const writtenAddressOf = (host: string): string =>
   host === 'node-4' && existsSync('/proc/net/if_inet6') ? 'fd78::14' : addressOf(host)
 
 /** The directory of the node's home; two of five hosts have their own path. */
@@ -281,13 +272,11 @@ ${isBare ? `newChain:\nda: { address: "http://${addressOf('da')}:7980" }` : 'sou
 copy:
   via: direct
 window:
+  budgetSeconds: 120
   soakSeconds: 3
 staging: true
 `
 }
-
-export const confirm = (hosts: Hosts, ...gates: string[]): string[] =>
-  gates.flatMap((gate) => ['--confirm', `${gate}=${hosts.chain}`])
 
 /** The migration, as `evha migrate --json` reports it. */
 export async function migrate(
@@ -296,44 +285,4 @@ export async function migrate(
 ): Promise<{ code: number | null; report: Report; stderr: string }> {
   const ended = await hosts.evha('migrate', hosts.runbook, '--json', ...confirm(hosts, ...gates))
   return { code: ended.code, report: JSON.parse(ended.stdout) as Report, stderr: ended.stderr }
-}
-
-interface Noted {
-  readonly what: 'signed' | 'kept'
-  readonly height: number
-  readonly hash: string
-}
-
-/** Heights with two signed and kept headers, by the stand-in's notes; the real node has no notes. */
-export function signedTwice(hosts: Hosts): number[] {
-  const noted = hosts.names.flatMap((host) =>
-    (hosts.file(host, hosts.signedLog) ?? '')
-      .split('\n')
-      .slice(0, -1)
-      .map((line) => JSON.parse(line) as Noted),
-  )
-  if (!realNode && noted.length === 0) throw new Error('the stand-in noted no signature at all')
-  return heightsTwice(noted.filter(({ what }) => what === 'kept'))
-}
-
-/** Repeats a question until there is an answer. */
-export async function until<T>(
-  what: string,
-  ask: () => Promise<T | undefined>,
-  waitMs = waitMaxMs,
-): Promise<T> {
-  const deadlineMs = Date.now() + waitMs
-  for (;;) {
-    const answer = await ask()
-    if (answer !== undefined) return answer
-    if (Date.now() > deadlineMs) throw new Error(`waited ${waitMs / 1_000} s in vain for ${what}`)
-    await new Promise((wake) => setTimeout(wake, 50))
-  }
-}
-
-/** Runs a command on a host, and throws unless it exits 0. */
-export async function did(hosts: Hosts, host: string, command: string, stdin = ''): Promise<Ended> {
-  const ended = await hosts.on(host, command, stdin)
-  if (ended.code !== 0) throw new Error(`${host}: ${command}: exit ${ended.code}: ${ended.stderr}`)
-  return ended
 }

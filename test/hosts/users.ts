@@ -1,7 +1,9 @@
 // Users of the test hosts' chain, and the real HAProxy for them on the host of DA.
+
 import { spawn } from 'node:child_process'
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { expect } from 'vitest'
 import type { UsersCount } from '../../lab/users/users.ts'
 import { outputOf } from '../output-of.ts'
 import { addressOf, type Hosts, script } from './hosts.ts'
@@ -50,4 +52,12 @@ export async function usersThrough(
   if (stdout === '') throw new Error(`the users counted nothing: ${stderr}`)
   process.stderr.write(stderr)
   return JSON.parse(stdout) as UsersCount
+}
+
+/** evha's promise to users, by the blocks. */
+export async function unnoticed(hosts: Hosts, work: () => Promise<unknown>): Promise<void> {
+  const count = await usersThrough(hosts, 5, work)
+  process.stdout.write(`users: ${JSON.stringify(count)}\n`)
+  expect(count).toMatchObject({ refused: 0, lost: 0, twice: 0 })
+  expect(count.sent).toBeGreaterThan(10)
 }

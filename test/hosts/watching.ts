@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { recipe } from '../documented.ts'
-import { did, type Hosts, run, script, until } from './hosts.ts'
+import { until } from '../site/site.ts'
+import { type Hosts, run, script } from './hosts.ts'
 
 /** A watcher beside the test hosts. Its metrics are on loopback of their network. */
 export function startWatcher(hosts: Hosts, port: number, args: readonly string[]) {
@@ -36,13 +37,4 @@ export const repairing = (hosts: Hosts): string[] =>
   recipe('evha watch RUNBOOK --confirm repair=CHAIN_ID', {
     RUNBOOK: hosts.runbook,
     'repair=CHAIN_ID': `repair=${hosts.chain}`,
-  })
-
-/** By the nodes' own answers. */
-export const leaderOf = (hosts: Hosts): Promise<string> =>
-  until('a leader', async () => {
-    const roles = await Promise.all(
-      hosts.names.map((host) => did(hosts, host, 'curl -s -m 2 127.0.0.1:7331/raft/node || :')),
-    )
-    return hosts.names.find((_, k) => roles[k]?.stdout.includes('"is_leader":true'))
   })

@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { expect } from 'vitest'
+import { recipe } from '../documented.ts'
+import { did, until } from '../site/site.ts'
 import { unit } from './found-chain.ts'
-import { did, type Hosts, until } from './hosts.ts'
+import type { Hosts } from './hosts.ts'
 import { home } from './worlds.ts'
 
 /**
@@ -28,7 +30,12 @@ sleep 3`,
   )
   expect(refused.text).toContain('evha init')
   const file = `${hosts.runbook}.service`
-  const written = await hosts.evha('check', hosts.runbook, '--unit-file', file)
+  const written = await hosts.evha(
+    ...recipe('evha check RUNBOOK --unit-file ev-node.service', {
+      RUNBOOK: hosts.runbook,
+      'ev-node.service': file,
+    }),
+  )
   expect(written.code, written.stderr).toBe(0)
   // The stand-in is a script, so its interpreter is the running program. An operator would notice that too.
   const laid = readFileSync(file, 'utf8').replace(/\/opt\/evha\/node \S+/, '/usr/local/bin/testapp')

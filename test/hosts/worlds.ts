@@ -24,7 +24,7 @@ const firstClause = /^[^;]+/
 
 export const full = (dir: string) => `mkdir -p ${dir} && mount -t tmpfs -o size=1m full ${dir}`
 const gone = (dir: string) => `umount ${dir} && rmdir ${dir}`
-export const listener = `/opt/evha/node -e 'require("net").createServer().listen(5001)'`
+const listener = `/opt/evha/node -e 'require("net").createServer().listen(5001)'`
 const dropInOf = (text: string, name = 'ev-node.service.d/90-world') =>
   `mkdir -p ${units}/${name.replace(/\/.*/, '')} && printf '${text}' > ${units}/${name}.conf && systemctl daemon-reload`
 const withoutDropIn = `rm ${units}/ev-node.service.d/90-world.conf && systemctl daemon-reload`

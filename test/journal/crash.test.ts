@@ -1,4 +1,3 @@
-// @module-tag safety
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { appendFileSync, readFileSync, statSync } from 'node:fs'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'

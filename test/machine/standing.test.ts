@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import type { StepName } from '../../src/base/names.ts'
 import { advance, begin, type RunEvent, type Snapshot, viewOf } from '../../src/machine/decider.ts'

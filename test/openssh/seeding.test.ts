@@ -21,7 +21,7 @@ import { knockAnswer } from '../../src/host/transfer/run-key.ts'
 import type { Finished } from '../../src/remote/remote.ts'
 import { CommandRecorder, dryRun, dryRunContext } from '../../src/run/plan/command-recorder.ts'
 import type { Host } from '../../src/step/step.ts'
-import { isExhaustive } from '../rotation.ts'
+import { takesAll } from '../samples.ts'
 import { noSshd } from './openssh.ts'
 import { expectEqualStores, ground, seed, useGround } from './seeding-ground.ts'
 
@@ -124,7 +124,7 @@ describe.skipIf(noSshd !== undefined)(
       const name = '000007.sst'
       const large = join(ground.data('node-1'), 'testapp', name)
       const mib = 1024 * 1024
-      const size = (isExhaustive ? 5 * 1024 : 400) * mib
+      const size = (takesAll ? 5 * 1024 : 400) * mib
       const bytes = 'openssl enc -aes-128-ctr -nosalt -K 00 -iv 00 < /dev/zero 2> /dev/null | head -c'
       execFileSync('sh', ['-c', `${bytes} ${size} > "$1"`, 'sh', large], { stdio: 'pipe' })
       utimesSync(large, 1, 1)

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { evidenceOf } from '../../src/run/evidence-of.ts'
 import type { MigrationFacts } from '../../src/steps/migrate/facts.ts'

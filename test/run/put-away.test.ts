@@ -1,4 +1,3 @@
-// @module-tag safety
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { markPutAway } from '../../src/journal/put-away.ts'

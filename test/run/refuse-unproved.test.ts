@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import type { Proof } from '../../src/machine/proof/prove.ts'
 import { proveMachine } from '../../src/machine/proof/prove.ts'

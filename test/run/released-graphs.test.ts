@@ -1,4 +1,3 @@
-// @module-tag safety
 // Today's evha continues runs of released versions: each edge of their state machines exists today, and is tried in the
 // same order.
 

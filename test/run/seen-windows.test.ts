@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import type { JournalRecord } from '../../src/journal/record.ts'
 import { windowsIn } from '../../src/run/window/seen-windows.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { advance, ignores, type Snapshot, viewOf } from '../../src/machine/decider.ts'
 import type { DeadMen } from '../../src/run/window/dead-men.ts'

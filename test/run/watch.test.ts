@@ -1,4 +1,3 @@
-// @module-tag safety
 // An hour of a realistic chain in simulated time: nodes that are down, behind, back again, and late; DA with repeated,
 // forged and foreign headers. There must be no alarm. Then one second signature must cause one.
 import { generateKeyPairSync, sign } from 'node:crypto'

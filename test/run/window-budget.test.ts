@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { viewOf } from '../../src/machine/decider.ts'
 import type { OpenRun } from '../../src/run/drive/open-run.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 // The engine knows no single procedure: another one is a table, its steps, one value and a line in the list. It is
 // driven, interrupted, resumed and reported like the migration.
 import { expect, test, vi } from 'vitest'

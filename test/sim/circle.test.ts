@@ -1,4 +1,3 @@
-// @module-tag safety
 // A simulation that runs in a loop must end and say so. Otherwise a seed that finds such a loop hangs the whole batch.
 import { expect, test } from 'vitest'
 import { execute } from './remote.ts'

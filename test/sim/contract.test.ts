@@ -1,4 +1,3 @@
-// @module-tag safety
 // The simulated hosts must behave like real ones. So every script of a migration that only works on files runs here
 // twice on the same state, by the simulated shell and by the real sh in a directory, with the same result.
 import { spawnSync } from 'node:child_process'

@@ -1,4 +1,3 @@
-// @module-tag safety
 // The workstation loses its links to all hosts at once, in every state of the machine. Who writes then without
 // anybody's help must match the standing of the state, and a later resume must reach an end.
 import { expect, test } from 'vitest'

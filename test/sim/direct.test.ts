@@ -1,4 +1,3 @@
-// @module-tag safety
 // The simulation really reaches the seeding from host to host, and its failures end well.
 import { expect, test } from 'vitest'
 import { authorizedKeys } from './direct.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 // A run reports all of its downtime, and starts no window that it knows would go back.
 import { expect, test } from 'vitest'
 import { reportOf } from '../../src/run/report/report.ts'

@@ -1,5 +1,4 @@
 import { plantedBugs } from './planted.ts'
-import type { Sim } from './sim.ts'
 import { simulate } from './simulate.ts'
 
 export interface Found {
@@ -16,9 +15,8 @@ export async function findPlanted(
   tell: (found: Found) => void = () => undefined,
   wanted: (name: string) => boolean = () => true,
 ): Promise<Found[]> {
-  let current: Sim | null = null
   const all: Found[] = []
-  for (const { name, steps, prepare, kinds, walks, scene, around } of plantedBugs(() => current as Sim)) {
+  for (const { name, steps, prepare, kinds, walks, scene, around } of plantedBugs()) {
     if (!wanted(name)) continue
     const giveBack = around?.()
     let found: Found = { name, seeds: null, why: '' }
@@ -32,10 +30,7 @@ export async function findPlanted(
           ...(walks === undefined
             ? {}
             : { faults: [{ ...walks.fault, nth: ((seed - 1) % walks.points) + 1 }] }),
-          prepare: (sim) => {
-            current = sim
-            prepare?.(sim)
-          },
+          ...(prepare === undefined ? {} : { prepare }),
         })
         if (broken.length > 0) found = { name, seeds: seed, why: broken.join('; ') }
       }

@@ -1,4 +1,3 @@
-// @module-tag safety
 // After the first change on a host, its run must be found there, wherever evha died before.
 import { expect, test } from 'vitest'
 import { claimPath } from '../../src/host/fence/claim.ts'

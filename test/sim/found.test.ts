@@ -1,4 +1,3 @@
-// @module-tag safety
 // Bugs that the simulation found, each with the run that showed it.
 import { expect, test } from 'vitest'
 import { EvhaError } from '../../src/base/errors.ts'

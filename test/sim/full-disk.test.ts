@@ -1,4 +1,3 @@
-// @module-tag safety
 // A state directory on a full disk: evha names it, changes nothing, and exits with 2.
 
 import { expect, test } from 'vitest'

@@ -1,4 +1,3 @@
-// @module-tag safety
 // The gates of every procedure on five hosts, on a terminal of 80 x 24.
 import { expect, test } from 'vitest'
 import { folded, gatePages } from '../../src/ui/text/gate.ts'

@@ -42,6 +42,8 @@ export class SimHost {
   diskLies = false
   /** Another program listens on the Raft port. */
   isRaftPortTaken = false
+  /** What an inspection finds free in each directory. */
+  freeBytes = 1e12
   /** Programs that replace the usual ones. */
   readonly programs = new Map<string, Tool>()
   readonly #locks = new Map<string, object>()

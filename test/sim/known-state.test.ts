@@ -1,4 +1,3 @@
-// @module-tag safety
 // How long evha needs to find out where an interrupted run stands. It is simulated time, and so the same on every test
 // machine.
 import { expect, test } from 'vitest'

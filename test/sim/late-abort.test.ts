@@ -1,4 +1,3 @@
-// @module-tag safety
 // `evha abort` ends a bootstrap, a replacement or a recovery from any state, whichever hosts are gone.
 import { expect, test } from 'vitest'
 import { claimPath } from '../../src/host/fence/claim.ts'
@@ -7,7 +6,7 @@ import { signerPath } from '../../src/host/systemd/unit-files.ts'
 import { explainRun } from '../../src/run/report/explain.ts'
 import { statusOf } from '../../src/run/report/report.ts'
 import { switchFiles } from '../../src/steps/replace/next.ts'
-import { isExhaustive, rotation } from '../rotation.ts'
+import { sampleSeed, takesAll } from '../samples.ts'
 import { mount, unwatched } from './disk.ts'
 import type { Workstation } from './evha.ts'
 import type { SimHost } from './host.ts'
@@ -36,11 +35,11 @@ async function holds(scene: PrintedScene): Promise<void> {
 
 test.each(['bootstrap', 'replace', 'recover'] as const)(
   'one abort ends a %s, and the printed command cleans the hosts when they are back',
-  { tags: 'shard-3', timeout: 3_600_000 },
+  { timeout: 3_600_000 },
   async (verb) => {
     const { log } = await followPrinted({ verb, lost: [] })
     for (const [k, at] of sampled(log).entries())
-      for (const lost of losses.filter((_, i) => isExhaustive || i === (rotation + k) % losses.length))
+      for (const lost of losses.filter((_, i) => takesAll || i === (sampleSeed + k) % losses.length))
         await holds({
           verb,
           at,
@@ -212,7 +211,7 @@ test.each([
   const { log } = await followPrinted({ verb, lost: [] })
   const points = log.filter((point) => point.state === state)
   expect(points).not.toEqual([])
-  for (const at of points.filter((_, k) => isExhaustive || k % 5 === 4))
+  for (const at of points.filter((_, k) => takesAll || k % 5 === 4))
     await holds({
       verb,
       at,

@@ -1,4 +1,3 @@
-// @module-tag safety
 // The workstation is lost for good at every point of the switch of `evha replace`, and nobody types a command. The
 // hosts must reach a chain that produces, even if one of them reboots at that moment. When the workstation is back, it
 // must finish the replacement.

@@ -1,9 +1,8 @@
-// @module-tag safety
 // The workstation is lost for good at every point of a migration, and nobody types a command. The hosts must reach a
 // chain that produces, even if one of them reboots at that moment.
 
 import { expect, test } from 'vitest'
-import { sampleOf } from '../rotation.ts'
+import { sampleOf } from '../samples.ts'
 import { idleDeadMen, type LoggedPoint } from './faults.ts'
 import { type LostScene, lose, reboots } from './lost.ts'
 import { struckPoints } from './struck-points.ts'

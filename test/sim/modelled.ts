@@ -147,10 +147,10 @@ const survey: Model = (
 }
 
 /** The function `room` of the scripts that look at a host: free space for each directory, and what others listen on. */
-export function room({ spec, sim, isRaftPortTaken }: SimHost, dirs: readonly string[]): string {
+export function room({ spec, sim, isRaftPortTaken, freeBytes }: SimHost, dirs: readonly string[]): string {
   const [, socket] = listenerText(spec.address, spec.raftPort).split(' ')
   const taken = isRaftPortTaken && !sim.bugs.has('other listeners are not seen') ? `listen ${socket}\n` : ''
-  return `${dirs.map((dir) => `free 1000000000000 ${dir}\n`).join('')}${taken}`
+  return `${dirs.map((dir) => `free ${freeBytes} ${dir}\n`).join('')}${taken}`
 }
 
 /** $1 user, $2 passphrase, $3 signer, $4 config, then the directories. */

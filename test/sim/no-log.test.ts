@@ -1,4 +1,3 @@
-// @module-tag safety
 // Nodes that log to a file, so that the journals of their hosts have no line of them.
 import { expect, test } from 'vitest'
 import { simulate } from './simulate.ts'

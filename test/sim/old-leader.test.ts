@@ -1,4 +1,3 @@
-// @module-tag safety
 // Nodes that still name an old leader after an election, or no leader. The blocks prove that there is a leader, and the
 // logs show which node it is.
 import { expect, test } from 'vitest'

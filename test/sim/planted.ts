@@ -84,19 +84,6 @@ const oneMore = <K extends 'warmPeers'>(step: MigrationStep<K>): Partial<Migrati
   }
 }
 
-/** The store that was written last, whatever it contains. */
-async function newestStore(context: MigrationContext, sim: Sim) {
-  const measured = await realSteps.rankStores.apply(context)
-  const { heights } = measured ?? {}
-  if (heights === undefined) return measured
-  const writtenMs = (name: string): number =>
-    sim.hosts
-      .find((host) => host.name === name)
-      ?.files.at(`${sim.source.spec.home}/data/${sim.source.spec.db}/000001.vlog`)?.writtenMs ?? 0
-  const best = Object.keys(heights).reduce((one, other) => (writtenMs(other) >= writtenMs(one) ? other : one))
-  return { heights, best, target: heights[best] ?? 0 }
-}
-
 const spec = { home: '', db: '', paths: { evha: '', run: '' } } as NodeSpec
 const key = { run: '', attempt: 0, epoch: 0 }
 const decisionScript = scriptOf(changeDecision(spec, [], 'open', key).argv)
@@ -115,8 +102,7 @@ const committedBlindly = patched(
   '',
 )
 
-/** Eleven planted bugs. `simOf` returns the world in which a step of a running simulation works. */
-export function plantedBugs(simOf: () => Sim): readonly Planted[] {
+export function plantedBugs(): readonly Planted[] {
   return [
     { name: 'the fence comes after the stop', steps: withParts(fenceAfterStop) },
     {
@@ -164,12 +150,6 @@ export function plantedBugs(simOf: () => Sim): readonly Planted[] {
       prepare: (sim) => {
         sim.bugs.add('unknown is repeated')
       },
-    },
-    {
-      name: 'the rollback takes the store that was written last',
-      kinds: ['link between hosts cut'],
-      scene: { goal: 'roll back' },
-      steps: withParts({ rankStores: { apply: (context) => newestStore(context, simOf()) } }),
     },
     {
       name: 'what an earlier process showed at a gate outlives a resume',

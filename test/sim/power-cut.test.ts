@@ -1,4 +1,3 @@
-// @module-tag safety
 // After a migration the members lose power, and nobody types a command.
 import { expect, test } from 'vitest'
 import { guardFiles } from '../../src/host/guard/member-guard.ts'

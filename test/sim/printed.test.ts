@@ -1,8 +1,7 @@
-// @module-tag safety
 // No dead end: with a minority of the hosts lost for good, the commands that evha prints lead from every state to a
 // chain that produces, with no open run.
 import { expect, test } from 'vitest'
-import { isExhaustive, rotation } from '../rotation.ts'
+import { sampleSeed, takesAll } from '../samples.ts'
 import type { LoggedPoint } from './faults.ts'
 import { isLater, later } from './later.ts'
 import { followPrinted, sampled } from './printed.ts'
@@ -15,36 +14,29 @@ const needsSource = /^(preparePeers|copySigner|seedData|abort\.tidy)$/
 const isLast = (log: readonly LoggedPoint[], at: LoggedPoint) =>
   at === log.findLast(({ state }) => state === at.state)
 
-test.each(['migrate', 'abort', 'rollback', ...later] as const)(
-  '%s',
-  { tags: 'shard-3', timeout: 3_600_000 },
-  async (verb) => {
-    const plain = await followPrinted({ verb, lost: [] })
-    expect(plain.wrong).toEqual([])
-    const wrong: string[] = []
-    for (const [k, at] of sampled(plain.log).entries())
-      for (const lost of minorities.filter(
-        (_, i) => isExhaustive || i === (rotation + k) % minorities.length,
-      )) {
-        if (!isLater(verb) && lost.includes('node-1') && needsSource.test(at.state)) continue
-        // The run has recorded its block, so the lost host would be the sequencer of a finished run.
-        if (lost.includes('node-1') && /^(alone|rollback)\.block$/.test(at.state) && isLast(plain.log, at))
-          continue
-        // Two are no minority beside the node under repair, nor of the three old members of a replace.
-        if (lost.length > 1 && (verb === 'repair' || (verb === 'replace' && lost.includes('node-1'))))
-          continue
-        const seen = await followPrinted({ verb, at, lost })
-        if (seen.wrong.length > 0)
-          wrong.push(
-            `${lost.join(', ')} at ${at.state} ${at.nth}: ${seen.wrong.join('; ')}\n${seen.story
-              .filter((line) => / evha( ends| refuses|:)|\$ evha/.test(line))
-              .slice(-4)
-              .join('\n')}`,
-          )
-      }
-    expect(wrong).toEqual([])
-  },
-)
+test.each(['migrate', 'abort', 'rollback', ...later] as const)('%s', { timeout: 3_600_000 }, async (verb) => {
+  const plain = await followPrinted({ verb, lost: [] })
+  expect(plain.wrong).toEqual([])
+  const wrong: string[] = []
+  for (const [k, at] of sampled(plain.log).entries())
+    for (const lost of minorities.filter((_, i) => takesAll || i === (sampleSeed + k) % minorities.length)) {
+      if (!isLater(verb) && lost.includes('node-1') && needsSource.test(at.state)) continue
+      // The run has recorded its block, so the lost host would be the sequencer of a finished run.
+      if (lost.includes('node-1') && /^(alone|rollback)\.block$/.test(at.state) && isLast(plain.log, at))
+        continue
+      // Two are no minority beside the node under repair, nor of the three old members of a replace.
+      if (lost.length > 1 && (verb === 'repair' || (verb === 'replace' && lost.includes('node-1')))) continue
+      const seen = await followPrinted({ verb, at, lost })
+      if (seen.wrong.length > 0)
+        wrong.push(
+          `${lost.join(', ')} at ${at.state} ${at.nth}: ${seen.wrong.join('; ')}\n${seen.story
+            .filter((line) => / evha( ends| refuses|:)|\$ evha/.test(line))
+            .slice(-4)
+            .join('\n')}`,
+        )
+    }
+  expect(wrong).toEqual([])
+})
 
 test.each([
   ['bootstrap', 'chain.start', 'node-1', /^evha resume .*--lost node-1/],

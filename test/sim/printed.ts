@@ -1,5 +1,5 @@
 import { failureOf } from '../../src/base/errors.ts'
-import { rotation } from '../rotation.ts'
+import { sampleSeed } from '../samples.ts'
 import { discard, installDisks } from './disk.ts'
 import type { Workstation } from './evha.ts'
 import { type Fault, Faults, type LoggedPoint } from './faults.ts'
@@ -110,13 +110,13 @@ export async function followPrinted({ verb, at, lost, first, meanwhile }: Printe
   return { wrong: sim.judge.broken, typed, story: sim.story, questions: sim.questions, log: faults.log ?? [] }
 }
 
-/** One point of each state in which hosts are changed, chosen by the commit. */
+/** One point of each state in which hosts are changed, chosen by the sample's seed. */
 export function sampled(log: readonly LoggedPoint[]): LoggedPoint[] {
   const states = [...new Set(log.map(({ state }) => state))].filter(
     (state) => !/^(begin|check|done|aborted|rolledBack)$/.test(state),
   )
   return states.flatMap((state, k) => {
     const points = log.filter((point) => point.state === state)
-    return points[(rotation + k) % points.length] ?? []
+    return points[(sampleSeed + k) % points.length] ?? []
   })
 }

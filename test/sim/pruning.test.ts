@@ -1,4 +1,3 @@
-// @module-tag safety
 // evha is killed after the commit, and comes back when the nodes have pruned the blocks around the cutover.
 import { expect, test } from 'vitest'
 import { followPrinted } from './printed.ts'

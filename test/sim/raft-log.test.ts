@@ -1,4 +1,3 @@
-// @module-tag safety
 // A leader has its block in the Raft logs before it is in any store. A rollback that read only stores, node logs and DA
 // would let the single sequencer sign that height a second time.
 import { expect, test } from 'vitest'

@@ -1,4 +1,3 @@
-// @module-tag safety
 // A replacement is killed after its gate. A resume must not wait for members that were never started, and at the end
 // every member must be able to lead.
 import { expect, test } from 'vitest'

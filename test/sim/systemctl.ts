@@ -17,6 +17,10 @@ export function* systemctl(call: Call, argv: readonly string[]): Waits<number> {
     systemd.reload()
     return 0
   }
+  if (verb === 'reboot') {
+    host.in(100, () => host.sim.reboot(host))
+    return 0
+  }
   const service = systemd.service(name)
   if (verb === 'show') {
     io.out.write(shown(host, name, service, options))

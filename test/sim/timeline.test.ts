@@ -1,4 +1,3 @@
-// @module-tag safety
 // Events inside a host run without a pause between them. This must not change the order of events.
 import { PassThrough } from 'node:stream'
 import { pipeline } from 'node:stream/promises'

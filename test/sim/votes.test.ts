@@ -1,4 +1,3 @@
-// @module-tag safety
 // A command that takes a node down counts the votes that Raft has at that moment.
 import { expect, test } from 'vitest'
 import type { SimHost } from './host.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 // Something that a rollback may need is lost during it, and stays away. Each choice that evha names must bring the
 // chain back.
 import { expect, test } from 'vitest'

@@ -1,4 +1,3 @@
-// @module-tag safety
 // A host's output may be cut off, or mixed with words of its shell. Its reader must return a value or throw an
 // EvhaError in every case.
 import fc from 'fast-check'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import type { Producing, Report } from '../../src/run/api.ts'
 import { pageMark, reportPage } from '../../src/ui/report/html-page.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import type { Report } from '../../src/run/api.ts'
 import { fitted } from '../../src/ui/report/fitted.ts'

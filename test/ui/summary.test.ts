@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { plain } from '../../src/ui/style.ts'
 import { summaryText } from '../../src/ui/summary.ts'

@@ -26,7 +26,7 @@ export function checkFollower({ store, log }: Node, raftBlock: SignedBlock): voi
  * (node.md: First leader, Store behind Raft). Throws NodeFailure.
  */
 export async function checkFirstLeader(
-  { store, executor, witness, environment }: Node,
+  { store, executor, environment }: Node,
   raftBlock: SignedBlock | undefined,
 ): Promise<void> {
   if (raftBlock === undefined) return
@@ -39,7 +39,6 @@ export async function checkFirstLeader(
     throw invalid(`block hash mismatch at height ${height}`)
   if (environment.lenient && head.height + 1 === height && raftBlock.header.lastHeaderHash === head.hash) {
     store.append(raftBlock, await executor.execute(executableOf(raftBlock)))
-    witness.kept(raftBlock.header)
   }
 }
 

@@ -3,7 +3,6 @@ import { join } from 'node:path'
 import { type Genesis, readGenesis } from '../../../src/evnode/genesis.ts'
 import { peerIdOf } from '../../../src/evnode/peer-id.ts'
 import { proposerAddressOf } from '../../../src/evnode/signer.ts'
-import { trialChain } from '../../../src/evnode/unit/signing-trial.ts'
 import type { StandinEnvironment } from '../environment.ts'
 import { ClientExecutor } from '../execution/client-executor.ts'
 import { clientFlags } from '../execution/client-flags.ts'
@@ -13,7 +12,6 @@ import type { Flags } from '../flags.ts'
 import { noKey, openKms, openSigner, readPassphrase, type SigningKey } from '../keys.ts'
 import type { Logger } from '../logger.ts'
 import { type Settings, validate } from '../settings.ts'
-import { Witness } from '../witness.ts'
 import type { BatchQueue } from './batch-queue.ts'
 import { ChainStore } from './chain-store.ts'
 import { KvState } from './kv-state.ts'
@@ -31,7 +29,6 @@ export interface Node {
   /** Only in the test application. */
   readonly kv: KvState | undefined
   readonly queue: BatchQueue
-  readonly witness: Witness
 }
 
 /** Opens everything that a node needs before it listens, in the real node's order. Throws NodeFailure in its words. */
@@ -54,12 +51,6 @@ export function openNode(
     const key = aggregator ? signerOf(settings, environment) : noKey
     const genesis = genesisOf(settings.home)
     const peerId = peerIdOf(readFileSync(join(settings.home, 'config', 'node_key.json'), 'utf8'))
-    const nodeId = settings.config.raft.enable ? settings.config.raft.nodeId : ''
-    const witness = new Witness(
-      genesis.chainId === trialChain ? undefined : environment.signedFile,
-      nodeId,
-      !environment.lenient,
-    )
     return {
       settings,
       environment,
@@ -71,7 +62,6 @@ export function openNode(
       executor,
       kv,
       queue: store.loadQueue(),
-      witness,
     }
   } catch (thrown) {
     store.close()

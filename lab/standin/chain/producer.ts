@@ -96,7 +96,7 @@ export class Producer {
   }
 
   async #make(forced: Forced, signal: AbortSignal): Promise<void> {
-    const { store, executor: state, key, genesis, queue, witness, log } = this.#node
+    const { store, executor: state, key, genesis, queue, log } = this.#node
     const executor = log.of('executor')
     // An unfinished block is made again with the same content; another one at its height would be a second signature.
     const begun = store.pending
@@ -119,7 +119,6 @@ export class Producer {
     if (!(await this.#mayGoOn(signal))) return
     const block = signBlock({ chainId: genesis.chainId, parent, timeNs, transactions }, key)
     const before = state.executesFirst ? await this.#executed(block) : undefined
-    witness.signed(block.header)
     try {
       await this.#broadcast.commit(block)
     } catch (thrown) {
@@ -128,7 +127,6 @@ export class Producer {
     }
     store.append(block, before ?? (await state.execute(executableOf(block))))
     queue.acknowledge()
-    witness.kept(block.header)
     executor.info('produced block', { height: block.header.height, txs: transactions.length })
     this.#broadcast.stored(block)
   }

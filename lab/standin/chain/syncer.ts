@@ -125,7 +125,6 @@ export class Syncer {
     }
     if (verdict === 'otherParent') this.#tolerated = true
     store.append(block, await executor.execute(executableOf(block)))
-    this.#node.witness.kept(block.header)
     // The real node answers Raft's heartbeats while it catches up.
     await (this.#blockMs > 0 ? sleep(this.#blockMs) : nextTurn())
     return true

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import type { Command } from '../../../src/base/command.ts'
 import { refuseOtherRun } from '../../../src/check/preflight/other-run.ts'

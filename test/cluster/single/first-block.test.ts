@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { firstBlockAlone } from '../../../src/cluster/single/first-block.ts'
 import type { CommonContext } from '../../../src/step/step.ts'

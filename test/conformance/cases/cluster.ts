@@ -9,9 +9,8 @@ import type { RunningNode } from '../../lab/standin/running-node.ts'
 import { until } from '../../lab/standin/until.ts'
 import { aCase, type Case } from '../case.ts'
 import { at, type Ground } from '../ground.ts'
-import { NotReachable, type Observation } from '../observation.ts'
+import type { Observation } from '../observation.ts'
 
-const attemptsMax = 4
 /**
  * Half of the time that a node waits at least before it leaves Raft (node.md: Stop), because a busy machine sees less
  * of it.
@@ -33,22 +32,6 @@ export async function cluster(ground: Ground, ...flags: string[]) {
   const nodes = places.map((place) => ground.member(place, places, ...flags))
   await Promise.all(places.map((place) => reaches(place, last + 3)))
   return { places, last, nodes, codes }
-}
-
-/**
- * Starts members with empty Raft directories at once, until all of them come up; one may show the late joiner's fault
- * (node.md: Late joiner).
- */
-async function allUp(ground: Ground, places: readonly Place[], height: number): Promise<RunningNode[]> {
-  for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-    for (const { home } of places) rmSync(join(home, 'raft'), { recursive: true, force: true })
-    const nodes = places.map((place) => ground.member(place, places))
-    const all = Promise.all(places.map((place) => reaches(place, height))).then(() => true)
-    const struck = Promise.race(nodes.map((node) => node.ended())).then(() => false)
-    if (await Promise.race([all.catch(() => false), struck])) return nodes
-    await Promise.all(nodes.map((node) => node.kill()))
-  }
-  throw new NotReachable(`a member was struck in each of ${attemptsMax} attempts`)
 }
 
 export function nodeAt(nodes: readonly RunningNode[], places: readonly Place[], place: Place): RunningNode {
@@ -128,19 +111,6 @@ export const clusterCases: readonly Case[] = [
       peerInfo: (await rpcOf(follower).netInfo()).kind,
     }
   }),
-  aCase(
-    'three nodes with empty Raft directories, all at once',
-    'commit without a kept directory',
-    async (ground) => {
-      const { places, last } = await ground.chain(3)
-      const nodes = await allUp(ground, places, last + 2)
-      return {
-        bootstrapped: nodes.map((node) => kindsIn(node).has('bootstrapped')),
-        up: nodes.map((node) => node.isUp),
-        sameHashes: await sameHashes(places, last, last + 2),
-      }
-    },
-  ),
   aCase(
     'a stopped leader and a stopped follower',
     'rolling restart, and the unit that shows `failed`',

@@ -1,14 +1,14 @@
 import { execFileSync } from 'node:child_process'
 import { rmSync, writeFileSync } from 'node:fs'
-import { createServer, type Socket } from 'node:net'
+import { connect } from 'node:net'
 import { join } from 'node:path'
+import { encodeRequest } from '../../../lab/standin/raft/format/wire.ts'
 import { explainError } from '../../../src/evnode/log/errors.ts'
 import { hashAt, heightOf, memberFlags, type Place, reaches, rpcOf } from '../../lab/standin/place.ts'
 import type { RunningNode } from '../../lab/standin/running-node.ts'
 import { until } from '../../lab/standin/until.ts'
 import { aCase, type Case } from '../case.ts'
 import { at, type Ground } from '../ground.ts'
-import { NotReachable } from '../observation.ts'
 import { cluster } from './cluster.ts'
 
 /** Hashes of the heights from..to from a node, by height. */
@@ -30,52 +30,26 @@ async function staleCluster(ground: Ground) {
   return { places, first, others: places.slice(1), last, ahead, signed }
 }
 
-/** A listener that accepts connections and never answers, so that callers wait. */
-async function silentPeer(address: string): Promise<{ port: number; close: () => void }> {
-  const sockets = new Set<Socket>()
-  const server = createServer((socket) => {
-    sockets.add(socket)
-    socket.on('error', () => {})
+/**
+ * Plays a leader whose heartbeat arrives as soon as the Raft port opens. A real one has that luck only in one of a few
+ * starts (node.md: Late joiner). Returns the function that ends it.
+ */
+function beatsAt({ raftPort, address }: Place): () => void {
+  const from = { id: 'node-1', address: '127.0.0.1:1' }
+  const beat = encodeRequest({
+    type: 'append',
+    from,
+    term: 7,
+    prevIndex: 0,
+    prevTerm: 0,
+    entries: [],
+    commit: 0,
   })
-  await new Promise<void>((done) => server.listen(0, address, done))
-  return {
-    port: (server.address() as { port: number }).port,
-    close: () => {
-      for (const socket of sockets) socket.destroy()
-      server.close()
-    },
-  }
-}
-
-/** Only one in a few of the real ones shows the fault (node.md: Late joiner). */
-const startsMax = 30
-
-/** Starts a member with an empty Raft directory beside a leader, until it shows the fault or joins. */
-async function joinLate(
-  ground: Ground,
-  place: Place,
-  places: readonly Place[],
-  silentPort: number,
-): Promise<RunningNode | undefined> {
-  for (let attempt = 0; attempt < startsMax; attempt += 1) {
-    rmSync(join(place.home, 'raft'), { recursive: true, force: true })
-    // Sometimes another peer that never answers delays the node between its Raft listener and its bootstrap.
-    const peers = memberFlags(place, places)[memberFlags(place, places).indexOf('--evnode.p2p.peers') + 1]
-    const silent = `/ip4/${place.address}/tcp/${silentPort}/p2p/12D3KooWGR5tdMnYZvmMYhUQfHFTYYuA8MYbQGfQ1oKKVKYpUoNe`
-    const flags = [
-      ...memberFlags(place, places),
-      '--evnode.p2p.peers',
-      attempt % 2 === 1 ? `${silent},${peers}` : `${peers}`,
-    ]
-    // At full length the stand-in takes as long to its bootstrap as the real node.
-    const node = ground.start(place.home, flags, { env: { EVHA_STANDIN_SPEED: '1' } })
-    const ended = node.ended()
-    const says = (kind: 'bootstrapped' | 'raftStarted') => node.until(kind).catch(() => ended)
-    await Promise.race([ended, says('bootstrapped'), says('raftStarted')])
-    if (!node.isUp) return node
-    await node.stop()
-  }
-  return undefined
+  const calling = setInterval(() => {
+    const socket = connect(raftPort, address, () => socket.write(beat))
+    socket.on('error', () => {}).setTimeout(2_000, () => socket.destroy())
+  }, 5)
+  return () => clearInterval(calling)
 }
 
 /** The harm without each of evha's guards: a guard is only justified if its harm is real. */
@@ -131,33 +105,24 @@ export const harmCases: readonly Case[] = [
   }),
   aCase('a late joiner with an empty Raft directory', 'smoke: the directory is kept', async (ground) => {
     const { places, last } = await ground.chain(3)
-    const pair = places.slice(0, 2)
-    const joiner = at(places, 2)
-    await ground.bootstrap(places)
-    const running = pair.map((place) => ground.member(place, places))
-    await Promise.all(pair.map((place) => reaches(place, last + 2)))
-    const silent = await silentPeer(joiner.address)
-    try {
-      const struck = await joinLate(ground, joiner, places, silent.port)
-      if (struck === undefined) throw new NotReachable(`no joiner was struck in ${startsMax} starts`)
-      // A leader that reaches it early in a later start may give it the members after all.
-      await Promise.all(running.map((node) => node.kill()))
-      const again: { code: number | null; last: string; index: number }[] = []
-      for (let time = 0; time < 2; time += 1) {
-        const node = ground.member(joiner, places)
-        const code = await ground.ended(node)
-        again.push({ code, last: node.last, index: (await node.until('configuration')).index })
-      }
-      rmSync(join(joiner.home, 'raft'), { recursive: true })
-      return {
-        code: await ground.ended(struck),
-        last: struck.last,
-        again,
-        explained: explainError(struck.last) !== undefined,
-      }
-    } finally {
-      silent.close()
+    const [peer, joiner] = [at(places, 0), at(places, 2)]
+    // A peer that answers over P2P makes the node look for more peers between its listener and its bootstrap.
+    ground.single(peer)
+    await reaches(peer, last + 1)
+    const struck = ground.start(joiner.home, memberFlags(joiner, places), {
+      env: { EVHA_STANDIN_SPEED: '1' },
+    })
+    const code = await ground.ended(struck).finally(beatsAt(joiner))
+    const again: { code: number | null; last: string; index: number }[] = []
+    for (let time = 0; time < 2; time += 1) {
+      const node = ground.member(joiner, places)
+      again.push({
+        code: await ground.ended(node),
+        last: node.last,
+        index: (await node.until('configuration')).index,
+      })
     }
+    return { code, last: struck.last, again, explained: explainError(struck.last) !== undefined }
   }),
   aCase(
     'elected before the first cluster block, having followed',

@@ -1,4 +1,3 @@
-// @module-tag safety
 // A real stand-in client with real files, and evha's commands that copy them.
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'

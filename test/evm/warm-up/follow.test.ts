@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { warmUp } from '../../../src/evm/warm-up/warm-up.ts'
 import type { NodeRpc } from '../../../src/evnode/rpc/rpc.ts'

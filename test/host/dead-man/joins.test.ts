@@ -1,4 +1,3 @@
-// @module-tag safety
 // After the commit the hosts continue by themselves: node-1 joins the cluster, and a rebooted member joins again.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

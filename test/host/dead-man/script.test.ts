@@ -1,4 +1,3 @@
-// @module-tag safety
 // The dead-man's script as a host runs it, in dash and bash, with a systemctl that only notes its calls.
 import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'

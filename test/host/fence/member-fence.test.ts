@@ -1,4 +1,3 @@
-// @module-tag safety
 // The fence reads flags and YAML with awk. It must decide as evha's own reader does: a wrong yes forks, a wrong no costs a member.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { claim, readClaim } from '../../../src/host/fence/claim.ts'
 import { givePermit, listPermits, takePermit } from '../../../src/host/fence/permits.ts'

@@ -1,5 +1,4 @@
-// @module-tag safety
-// A store whose parts lie elsewhere, behind links. test/hosts/disks.test.ts has the mounts.
+// A store whose parts lie elsewhere, behind links. The journey odd-hosts has the mounts.
 import { execFileSync } from 'node:child_process'
 import {
   existsSync,

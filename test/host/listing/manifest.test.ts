@@ -1,4 +1,3 @@
-// @module-tag safety
 import { createHash } from 'node:crypto'
 import {
   appendFileSync,

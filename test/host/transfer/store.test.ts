@@ -1,4 +1,3 @@
-// @module-tag safety
 import { spawn, spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import {

@@ -1,5 +1,5 @@
 // What an operator, or a fault, does on the test hosts.
-import { type Act, on, withKeys, writes } from '../../fixes.ts'
+import { type Act, on, withKeys } from '../../fixes.ts'
 import { unit } from '../found-chain.ts'
 import { addressOf } from '../hosts.ts'
 import { home } from '../worlds.ts'
@@ -11,9 +11,9 @@ export const daUrl = `http://${addressOf('da')}:7980`
 
 export const configures =
   (host: string, changes: Readonly<Record<string, unknown>>): Act =>
-  async (stage, fix) => {
-    const { stdout } = await stage.on(host, `cat ${config}`)
-    await on(host, `cat > ${config}`, withKeys(stdout, changes))(stage, fix)
+  async (site, fix) => {
+    const { stdout } = await site.on(host, `cat ${config}`)
+    await on(host, `cat > ${config}`, withKeys(stdout, changes))(site, fix)
   }
 
 export const editsUnit = (host: string, sed: string, path = unit): Act =>
@@ -27,9 +27,9 @@ export const dropsLine = (start: string, host = 'node-1'): Act => editsUnit(host
 /** With owner and mode. */
 export const copies =
   (path: string, from: string, to: string): Act =>
-  async (stage, fix) => {
-    const { stdout } = await stage.on(from, `tar -cP ${path} | base64`)
-    await on(to, 'base64 -d | tar -xpP', stdout)(stage, fix)
+  async (site, fix) => {
+    const { stdout } = await site.on(from, `tar -cP ${path} | base64`)
+    await on(to, 'base64 -d | tar -xpP', stdout)(site, fix)
   }
 
 /** Puts a shell script in the place of a program; `umount` takes it away. */
@@ -38,10 +38,6 @@ export const covers = (host: string, path: string, body: string): Act =>
 
 export const firewall = (verb: 'add' | 'del', from: string, to: string, port: number): Act =>
   on(from, `ip rule ${verb} to ${addressOf(to)} ipproto tcp dport ${port} prohibit`)
-
-/** Lets a node of the runbook be another machine. */
-export const movesNode = (index: number, host: string): Act =>
-  writes({ [`nodes.${index}.ssh.host`]: addressOf(host), [`nodes.${index}.address`]: addressOf(host) })
 
 /** How a front answers one method; it passes everything else on. */
 interface Manner {

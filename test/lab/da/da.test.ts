@@ -1,4 +1,3 @@
-// @module-tag safety
 import { generateKeyPairSync, sign } from 'node:crypto'
 import { connect } from 'node:net'
 import { join } from 'node:path'

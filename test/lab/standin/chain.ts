@@ -4,10 +4,7 @@ import type { RunningNode } from './running-node.ts'
 import type { Scratch } from './stand.ts'
 
 /** A chain from a single sequencer, and places for members with equal stores. */
-export async function chainFor(
-  scratch: Scratch,
-  count: number,
-): Promise<{ places: Place[]; last: number; lastHash: string }> {
+export async function chainFor(scratch: Scratch, count: number): Promise<{ places: Place[]; last: number }> {
   const home = await scratch.newHome('node-1')
   const first = await placeFor(home, 'node-1')
   const single = scratch.start(home, singleFlags(first))
@@ -19,8 +16,7 @@ export async function chainFor(
     const name = `node-${k}`
     places.push(await placeFor(await scratch.peerOf(home, name), name))
   }
-  const lastHash = scratch.signed(home).at(-1)?.hash ?? ''
-  return { places, last, lastHash }
+  return { places, last }
 }
 
 /** Bootstraps every Raft directory in advance, in an isolated network: the cure for the late joiner's loop. */

@@ -6,9 +6,6 @@ const rows = fixture('errors.tsv')
   .slice(1)
   .map((line) => line.split('\t'))
 
-/** The names of all cases that were recorded on the real node. */
-export const recordedCases: readonly string[] = rows.map(([name = '']) => name)
-
 /** The real node's last line in a recorded case. */
 export function said(name: string): string {
   const line = rows.find(([one]) => one === name)?.[2]

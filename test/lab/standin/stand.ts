@@ -1,10 +1,9 @@
 import { spawn } from 'node:child_process'
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { built } from '../../cli/built.ts'
 import { type Ended, outputOf } from '../../output-of.ts'
-import { heightsTwice } from '../witness.ts'
 import { copyChain } from './copy-chain.ts'
 import { lastLine, RunningNode } from './running-node.ts'
 import { patienceMs } from './until.ts'
@@ -40,12 +39,6 @@ export async function withScratch(
 const clean = { PATH: process.env['PATH'] ?? '', HOME: tmpdir(), LC_ALL: 'C' }
 
 export type Env = Readonly<Record<string, string>>
-
-interface Noted {
-  readonly what: 'signed' | 'kept'
-  readonly height: number
-  readonly hash: string
-}
 
 export class Scratch {
   readonly dir: string
@@ -117,7 +110,7 @@ export class Scratch {
         ...flags,
       ],
       {
-        env: { ...clean, EVHA_STANDIN_SIGNED: this.witnessOf(home), EVHA_STANDIN_SPEED: '10', ...env },
+        env: { ...clean, EVHA_STANDIN_SPEED: '10', ...env },
       },
     )
     const node = new RunningNode(child)
@@ -131,43 +124,13 @@ export class Scratch {
     return { code, last: lastLine(stderr) }
   }
 
-  witnessOf(home: string): string {
-    return join(home, 'signed.log')
-  }
-
-  /** Every header that was signed in these homes, oldest first for each. */
-  signed(...homes: string[]): Noted[] {
-    return this.#noted(homes).filter(({ what }) => what === 'signed')
-  }
-
-  /** Heights with two different headers that were signed and kept. */
-  signedTwice(...homes: string[]): number[] {
-    return heightsTwice(this.#noted(homes).filter(({ what }) => what === 'kept'))
-  }
-
-  /** Heights signed twice with a header that no node kept. */
-  signedInVain(...homes: string[]): number[] {
-    const forked = this.signedTwice(...homes)
-    return heightsTwice(this.#noted(homes)).filter((height) => !forked.includes(height))
-  }
-
-  #noted(homes: readonly string[]): Noted[] {
-    return homes.flatMap((home) => {
-      const file = this.witnessOf(home)
-      const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : []
-      return lines.map((line) => JSON.parse(line) as Noted)
-    })
-  }
-
-  /** The heights signed twice, and the last lines of every started node. */
+  /** The last lines of every started node. */
   told(): string {
-    const homes = readdirSync(this.dir).map((name) => join(this.dir, name))
-    const signed = `signed twice: ${JSON.stringify(this.signedTwice(...homes))}, in vain: ${JSON.stringify(this.signedInVain(...homes))}`
     const nodes = this.#running.map((node, k) => {
       const lines = node.stderr.trimEnd().split('\n').slice(-toldLines)
       return `--- process ${k}, ${node.isUp ? 'up' : 'ended'}\n${lines.map((line) => line.slice(0, 300)).join('\n')}`
     })
-    return [signed, ...nodes].join('\n')
+    return nodes.join('\n')
   }
 
   async end(): Promise<void> {

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { bootstrap, type NewChain } from '../../../src/machine/proof/bootstrap.ts'
 import { act, type Effect, when } from '../../../src/machine/proof/effect.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 // The search of a running cluster finds each decision of the guard that is taken out.
 import { expect, test } from 'vitest'
 import { type Guard, guard } from '../../../src/machine/proof/cluster/guard.ts'

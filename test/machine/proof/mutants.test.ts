@@ -1,8 +1,6 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { migrate } from '../../../src/machine/proof/migrate.ts'
 import { proveMachine } from '../../../src/machine/proof/prove.ts'
-import { sampleOf } from '../../rotation.ts'
 import { deadManMutants } from './dead-man-mutants.ts'
 import { effectMutants } from './effect-mutants.ts'
 import { tableMutants } from './table-mutants.ts'
@@ -12,7 +10,7 @@ import { tableMutants } from './table-mutants.ts'
 
 const mutants = [...tableMutants, ...effectMutants, ...deadManMutants]
 
-test.each(sampleOf(mutants, 3))('without %s the search fails', (_what, subject, law, words) => {
+test.each(mutants)('without %s the search fails', (_what, subject, law, words) => {
   const proof = proveMachine(subject, [3])
   expect(proof.ok).toBe(false)
   expect(proof.findings.map((one) => one.law)).toContain(law)

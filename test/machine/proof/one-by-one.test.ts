@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { drill } from '../../../src/machine/proof/drill.ts'
 import type { OneByOne } from '../../../src/machine/proof/one-by-one.ts'

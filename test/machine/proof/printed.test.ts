@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { migrate } from '../../../src/machine/proof/migrate.ts'
 import { Pilots } from '../../../src/machine/proof/pilot.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { edges, states } from '../../../src/machine/graph.ts'
 import { migrateMachine } from '../../../src/machine/migrate/table.ts'

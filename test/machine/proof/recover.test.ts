@@ -1,4 +1,3 @@
-// @module-tag safety
 // The search of a recovery finds each guard that is taken out.
 import { expect, test } from 'vitest'
 import { act, type Effect, inspects } from '../../../src/machine/proof/effect.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { act, type Effect, when } from '../../../src/machine/proof/effect.ts'
 import { proveMachine } from '../../../src/machine/proof/prove.ts'

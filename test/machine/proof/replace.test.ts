@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import type { Effect } from '../../../src/machine/proof/effect.ts'
 import { act, when } from '../../../src/machine/proof/effect.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { stepNames } from '../../../src/base/names.ts'
 import type { RunContext } from '../../../src/machine/context.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { migrate } from '../../../src/machine/proof/migrate.ts'
 import { proveMachine, searchUsers } from '../../../src/machine/proof/prove.ts'

@@ -1,6 +1,7 @@
-// @module-tag safety
 // The life of a cluster: restart, drill, repair and replace, each on a bad day.
+
 import { expect } from 'vitest'
+import { recipe } from '../../documented.ts'
 import { confirm, type Day, unit } from './day.ts'
 import { day } from './days.ts'
 import { after, atStart } from './parts.ts'
@@ -301,7 +302,34 @@ day('a member that is elected again is restarted again, five times at most', asy
 day('no host reboots while a boot would not start one of the nodes', async (today) => {
   await today.migrated()
   await today.does('node-3', `systemctl disable ${unit}`)
-  expect((await today.ends(3, `${restart} --reboot`)).said).toContain(
+  expect((await today.ends(3, recipe('evha restart RUNBOOK --reboot').join(' '))).said).toContain(
     `node-3: a reboot does not start ${unit}`,
   )
+})
+
+day('a repair of no member, or of a healthy one, is refused', async (today) => {
+  await today.migrated()
+  const before = invocations(today)
+  expect((await today.ends(2, repair('node-9'))).said).toMatch(/no node node-9.*node-1, node-2, node-3/)
+  expect((await today.ends(3, repair('node-2'))).said).toContain('node-2 needs no repair')
+  expect(invocations(today)).toEqual(before)
+})
+
+day('a member cannot start while a repair copies its store', async (today) => {
+  await today.migrated()
+  await today.does('node-3', `systemctl stop ${unit}; rm -rf ${home}/data`)
+  const codes: unknown[] = []
+  const starts = atStart(async () => codes.push((await today.on('node-3', `systemctl start ${unit}`)).code))
+  await today.ends(0, repair('node-3'), { copyStore: starts })
+  expect(codes).toEqual([1])
+})
+
+day('five become three, once the leaving members are down', { hosts: 5 }, async (today) => {
+  await today.migrated()
+  today.names(1, 2, 4)
+  expect((await today.run(3, replace)).failure?.message).toMatch(/^node-3 and node-5 leave and still run/)
+  for (const name of ['node-3', 'node-5'])
+    await today.does(name, `systemctl disable ${unit}; systemctl stop ${unit}`)
+  expect(await today.run(0, replace)).toMatchObject({ outcome: 'replaced', nodesVoting: 3, nodesTotal: 3 })
+  expect(await today.nextBlock()).toBe('the cluster')
 })

@@ -1,4 +1,3 @@
-// @module-tag safety
 // evha dies between any two commands of a step, and its changes so far stay. The step's verify must then answer "not
 // yet" or "done" without an error, and a repeated step must end well.
 import { expect } from 'vitest'

@@ -1,4 +1,3 @@
-// @module-tag safety
 // The guards against a height that is signed twice, one behind the other.
 import { expect } from 'vitest'
 import { unlockStore } from '../../without-fence.ts'

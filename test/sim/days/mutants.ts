@@ -4,9 +4,10 @@ import { offlineHeight } from '../../../src/chain/offline-height.ts'
 import { endDeadMan } from '../../../src/host/dead-man/commands.ts'
 import { runOk } from '../../../src/step/run-command.ts'
 import { done, fact } from '../../../src/step/step.ts'
-import type { MigrationContext } from '../../../src/steps/migrate/facts.ts'
+import type { MigrationContext, MigrationFacts } from '../../../src/steps/migrate/facts.ts'
 import { SignatureWatch } from '../../../src/steps/migrate/watch/signatures.ts'
 import { unlockStore, withoutFence } from '../../without-fence.ts'
+import type { SimHost } from '../host.ts'
 import type { Sim } from '../sim.ts'
 import { type Context, install, type Parts, withoutPrecheck } from './parts.ts'
 
@@ -78,6 +79,20 @@ export const mutants = {
       },
     }),
   }),
+  'the ranking of the stores by height, and not by their last write': (sim) =>
+    install({
+      rankStores: (real) => ({
+        apply: async (context) => {
+          const writtenMs = ({ files, spec }: SimHost) =>
+            files.at(`${spec.home}/data/${spec.db}/000001.vlog`)?.writtenMs ?? 0
+          const best = sim.hosts.reduce((one, other) =>
+            writtenMs(other) >= writtenMs(one) ? other : one,
+          ).name
+          const { heights } = (await real.apply(context)) as MigrationFacts['rankStores']
+          return { heights, best, target: heights[best] ?? 0 }
+        },
+      }),
+    }),
   'the look for a running member before the sequencer starts': inSteps({ startSource: withoutPrecheck }),
   'the look for a member that is away before a restart': inSteps({ restartNode: withoutPrecheck }),
   'the wait for a healthy cluster before a drill strikes': inSteps({ strikeNode: withoutPrecheck }),

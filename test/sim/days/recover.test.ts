@@ -1,5 +1,4 @@
-// @module-tag safety
-// The source of a migration is lost before the commit. Each day types the commands that evha prints.
+// The source of a migration is lost before the commit, or the quorum of a cluster. Each day types the commands that evha prints.
 import { expect } from 'vitest'
 import { confirm, type Day, toFinishGate, toTheEnd, unit } from './day.ts'
 import { day } from './days.ts'
@@ -57,3 +56,37 @@ day('before the first copy only a backup helps, and the printed commands lead on
   await today.ends(5, 'abort')
   await today.ends(0, `migrate RUNBOOK ${toTheEnd}`)
 })
+
+const others = ['node-1', 'node-2']
+const withoutOthers = `recover RUNBOOK --lost ${others.join()} ${confirm('recover')}`
+
+/** node-3 stops, the others make more blocks, and then evha no longer reaches them. */
+async function leavesThirdBehind(today: Day): Promise<void> {
+  await today.migrated()
+  await today.does('node-3', `systemctl stop ${unit}`)
+  await today.wait(60_000)
+  today.cutOff(...others)
+}
+
+day('no sequencer starts beside a quorum that evha cannot reach', async (today) => {
+  await leavesThirdBehind(today)
+  expect((await today.run(3, withoutOthers)).failure?.message).toContain('their members run and are a quorum')
+  expect(await today.nextBlock()).toBe('the cluster')
+})
+
+day(
+  'an approval counts only with the names of the lost hosts, and the survivor first fetches what DA has',
+  async (today) => {
+    await leavesThirdBehind(today)
+    for (const name of others) await today.does(name, `systemctl stop ${unit}`)
+    expect((await today.ends(2, 'recover RUNBOOK --lost node1')).said).toContain(
+      'the runbook has no node node1',
+    )
+    expect((await today.ends(4, `recover RUNBOOK ${confirm('recover')}`)).said).toContain(
+      'counts only together with --lost node-1,node-2',
+    )
+    await today.makesNoBlock(10_000)
+    await today.ends(0, `resume --lost ${others.join()} ${confirm('recover')}`)
+    expect(await today.nextBlock()).toBe('node-3 alone')
+  },
+)

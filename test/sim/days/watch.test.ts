@@ -1,4 +1,3 @@
-// @module-tag safety
 // Nights with a watcher: what it says, and when it repairs.
 import { expect } from 'vitest'
 import type { WatchEvent } from '../../../src/check/watch/events.ts'

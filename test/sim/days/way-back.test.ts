@@ -1,4 +1,3 @@
-// @module-tag safety
 // An abort and a rollback on a bad day.
 import { expect } from 'vitest'
 import { confirm, type Day, toFinishGate, unit } from './day.ts'
@@ -61,6 +60,22 @@ day('a rollback from before the source has joined ends the lock of its store', a
   expect(today.host('node-1').isLocked('/var/lib/ev-node/data/testapp')).toBe(true)
   await goesOnAlone(today, rollback)
 })
+
+day(
+  'a rollback continues from the highest store, although a lower one was written later',
+  { holds: ['the ranking of the stores by height, and not by their last write'] },
+  async (today) => {
+    await today.migrated('at the finish gate')
+    const behind = today.writer === 'node-3' ? 'node-2' : 'node-3'
+    await today.does(behind, `systemctl stop ${unit}`)
+    for (let blocks = 0; blocks < 3; blocks++) await today.nextBlock()
+    const { files } = today.host(behind)
+    const store = '/var/lib/ev-node/data/testapp/000001.vlog'
+    await goesOnAlone(today, rollback, {
+      rankStores: atStart(() => files.write(store, files.read(store) ?? '')),
+    })
+  },
+)
 
 /** The real node says this once when a process has left an empty memtable (node.md: Database files). */
 const error = 'while opening memtables error: while opening fid: 1 error: Create a new file'

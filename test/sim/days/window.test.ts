@@ -1,4 +1,3 @@
-// @module-tag safety
 // Faults of the hosts in a migration, each with its required end.
 import { expect } from 'vitest'
 import type { Report } from '../../../src/run/api.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 // The workstation is killed, asleep or cut off in a migration. The hosts continue by themselves.
 import { expect } from 'vitest'
 import type { Remote } from '../../../src/remote/remote.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 // The simulated shell must cut the same from a value as the real one.
 import { spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'

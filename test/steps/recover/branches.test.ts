@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { branchesInWords, compareStores, type Holder } from '../../../src/steps/recover/branches.ts'
 

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import type { NodeAnswers } from '../../../src/cluster/single/ranking.ts'
 import type { Host } from '../../../src/step/step.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { readUnit } from '../../../src/host/systemd/systemd.ts'
 import { diagnose, type RepairInspection, whyNeedsPerson } from '../../../src/steps/repair/diagnose.ts'

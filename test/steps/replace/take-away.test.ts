@@ -1,4 +1,3 @@
-// @module-tag safety
 import { mkdirSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import type { Command } from '../../../src/base/command.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 // Real processes below real starters. Only the control group and systemd's answer are made up.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { generateKeyPairSync, sign } from 'node:crypto'
 import { expect, test } from 'vitest'
 import {

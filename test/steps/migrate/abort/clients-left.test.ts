@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { clientsLeft } from '../../../../src/steps/migrate/abort/tidy.ts'
 import { executionHosts } from '../../execution-hosts.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 // On a return, the dead-man switches of the peers end, and none before the member that it must stop.
 import { expect, test } from 'vitest'
 import type { Command } from '../../../../src/base/command.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { readLog } from '../../../../src/evnode/log/logs.ts'
 import { lastBlock } from '../../../../src/steps/migrate/cutover/last-block.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import type { Manifest } from '../../../../src/host/listing/manifest.ts'
 import { perhapsEqualBytes } from '../../../../src/steps/migrate/cutover/listed-ahead.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { proveClients } from '../../../../src/steps/migrate/cutover/prove-clients.ts'
 import { proveEqual, withClients } from '../../../../src/steps/migrate/cutover/prove-equal.ts'

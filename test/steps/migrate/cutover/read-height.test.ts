@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import type { Command } from '../../../../src/base/command.ts'
 import type { Host, StepContext } from '../../../../src/step/step.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import type { NodeStart } from '../../../../src/step/facts.ts'
 import { decide } from '../../../../src/steps/migrate/cutover/decide.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import type { Host, StepContext } from '../../../../src/step/step.ts'
 import { startingOf } from '../../../../src/steps/migrate/cutover/start-peer.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 // The start of the other members after the commit, while only a quorum runs.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import type { Host } from '../../../../src/step/step.ts'
 import { openIn, sha256Of, storesOf, withChanges } from '../../../../src/steps/migrate/cutover/stores.ts'

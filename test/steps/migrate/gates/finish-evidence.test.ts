@@ -1,4 +1,3 @@
-// @module-tag safety
 // The finish gate may have waited for days, so it does not repeat what the soak saw.
 import { expect, test } from 'vitest'
 import type { Host, StepContext } from '../../../../src/step/step.ts'

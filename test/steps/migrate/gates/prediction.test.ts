@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import type { SeenWindows } from '../../../../src/step/window-figures.ts'
 import type { MigrationFacts } from '../../../../src/steps/migrate/facts.ts'

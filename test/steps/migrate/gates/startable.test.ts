@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { readResources } from '../../../../src/host/resources.ts'
 import type { StepContext } from '../../../../src/step/step.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 // What a host does without evha during a rollback: it is a member again, until node-1 continues alone.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { leaderFirst } from '../../../../src/cluster/single/leader-first.ts'
 import type { Host, StepContext } from '../../../../src/step/step.ts'

@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { blockOf } from '../../../../src/evnode/block.ts'
 import type { StepContext } from '../../../../src/step/step.ts'

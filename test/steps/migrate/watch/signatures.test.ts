@@ -1,4 +1,3 @@
-// @module-tag safety
 import { expect, test } from 'vitest'
 import { SignatureWatch } from '../../../../src/steps/migrate/watch/signatures.ts'
 

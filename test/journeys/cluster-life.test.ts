@@ -1,0 +1,113 @@
+// A cluster of three is drilled, grows to five, loses its quorum for good, and is recovered.
+
+import { expect } from 'vitest'
+import { recipe } from '../documented.ts'
+import { writes } from '../fixes.ts'
+import { writeRunbook } from '../hosts/compose-stack.ts'
+import { changesOf, filesOf } from '../hosts/files.ts'
+import { signer } from '../hosts/fixes/acts.ts'
+import type { Hosts } from '../hosts/hosts.ts'
+import { includesHead, leaderOf, makesBlocks } from '../site/blocks.ts'
+import { journey } from '../site/journey.ts'
+import { check, ends, goesAlone, killedAfter, migrates, runs } from '../site/operator.ts'
+import { onHosts } from '../site/set-ups.ts'
+import { did, onAll } from '../site/site.ts'
+import { withSomeNodes } from '../some-nodes.ts'
+
+/** `useradd` and `userdel` keep a backup of their lists, and a lock. */
+const keptByUseradd = /^\S+ \/etc\/(((passwd|shadow|group|gshadow|subuid|subgid)-)|\.pwd\.lock)$/
+const first = ['node-1', 'node-2', 'node-3']
+/** node-1 survives, because a project of Compose has its DA there. */
+const lost = ['node-2', 'node-3', 'node-4']
+const threeOf = (hosts: Hosts): Hosts => ({
+  ...hosts,
+  names: first,
+  runbook: withSomeNodes(hosts.runbook, ...first),
+})
+
+const setUps = {
+  'new-chain': onHosts(5, { bare: true }),
+  compose: onHosts(5, { compose: true }),
+  evm: onHosts(5, { evm: true }),
+}
+
+journey('cluster life', { setUps }, (stage, setUp) => {
+  if (setUp === 'new-chain') {
+    stage(
+      'no node starts before the gate of a bootstrap, and an abort leaves nothing',
+      async (hosts) => {
+        await writes({ 'copy.passphrase': true })(hosts, '')
+        // Gives each host its own copies of the user lists, so that the comparison starts with them.
+        await onAll(hosts, 'useradd --system other && userdel other')
+        const before = filesOf(hosts)
+        await ends(threeOf(hosts), 4, 'bootstrap RUNBOOK')
+        expect((await hosts.on('node-2', 'systemctl start ev-node')).code).toBe(1)
+        await ends(hosts, 5, 'abort')
+        expect(
+          Object.keys(changesOf(before, filesOf(hosts))).filter((path) => !keptByUseradd.test(path)),
+        ).toEqual([])
+      },
+      'no chain yet',
+    )
+
+    stage('three bare hosts begin a chain with one key', async (hosts) => {
+      const three = threeOf(hosts)
+      await ends(three, 0, recipe('evha bootstrap my-chain.yaml'), 'bootstrap')
+      expect(new Set(await onAll(three, `cat ${signer}`)).size).toBe(1)
+      await makesBlocks(three)
+    })
+  } else
+    stage('the sequencer becomes a cluster of three', async (hosts) => {
+      if (setUp === 'compose') await writeRunbook(hosts, '--yes')
+      await migrates(threeOf(hosts))
+    })
+
+  stage("a drill cuts the leader's network, and all vote again", async (hosts) => {
+    const line = recipe('evha drill runbook.yaml --rounds 20 --every 5m --by cut', { 20: '1' })
+    expect((await runs(threeOf(hosts), 0, line, 'drill')).rounds).toMatchObject([{ ok: true, led: true }])
+    await makesBlocks(threeOf(hosts))
+  })
+
+  stage(
+    "check names a firewall at the leader's Raft port, which only the next election would show",
+    async (hosts) => {
+      const [leader, rule] = [await leaderOf(hosts), 'INPUT -p tcp --dport 5001 --syn -j DROP']
+      await did(hosts, leader, `iptables -I ${rule}`)
+      expect((await check(threeOf(hosts))).blockers).toMatchObject([{ id: 'raft-port-closed', host: leader }])
+      await did(hosts, leader, `iptables -D ${rule}`)
+    },
+  )
+
+  stage('three become five, although evha is killed after the decision', async (hosts) => {
+    await killedAfter(hosts, 'goOver', recipe('evha replace runbook.yaml'), 'replace')
+    await makesBlocks(hosts, 'node-1')
+    expect(await runs(hosts, 0, 'resume', 'replace')).toMatchObject({ outcome: 'replaced', nodesVoting: 5 })
+    await makesBlocks(hosts)
+  })
+
+  stage('three hosts are lost: check prints the recovery, and a survivor continues alone', async (hosts) => {
+    await hosts.fault('kill', ...lost)
+    const { state, blockers } = await check(hosts)
+    expect([state, blockers[0]?.cure]).toEqual([
+      'down',
+      expect.stringContaining(`evha recover ${hosts.runbook}`),
+    ])
+    const line = recipe(
+      'evha recover runbook.yaml --lost node-1,node-2,node-3 --confirm recover=CHAIN_ID --json',
+      {
+        'node-1,node-2,node-3': lost.join(),
+        'recover=CHAIN_ID': `recover=${hosts.chain}`,
+      },
+    )
+    const survivor = (await goesAlone(hosts, line, 'recover')).producing?.node ?? ''
+    await makesBlocks(hosts, survivor)
+    await includesHead(hosts, [survivor])
+  })
+
+  stage('a lost host comes back, and is fenced', async (hosts) => {
+    await hosts.fault('boot', 'node-3')
+    const { producing } = await goesAlone(hosts, 'recover RUNBOOK --lost node-2,node-4', 'recover')
+    expect((await hosts.on('node-3', 'systemctl start ev-node')).code).toBe(1)
+    await makesBlocks(hosts, producing?.node ?? '')
+  })
+})

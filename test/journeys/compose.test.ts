@@ -1,0 +1,154 @@
+// A sequencer in Docker Compose goes to a cluster of containers, and back. node-2 has containerd's image store.
+
+import { spawnSync } from 'node:child_process'
+import { readdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect } from 'vitest'
+import { loadRunbook } from '../../src/runbook/load.ts'
+import { recipe } from '../documented.ts'
+import { writes } from '../fixes.ts'
+import {
+  attach,
+  detach,
+  expectConfined,
+  inProject,
+  stack,
+  startTimes,
+  writeRunbook,
+} from '../hosts/compose-stack.ts'
+import type { Hosts } from '../hosts/hosts.ts'
+import { expectRelease, release, tag, withRegistry } from '../hosts/registry.ts'
+import { makesBlocks } from '../site/blocks.ts'
+import { journey } from '../site/journey.ts'
+import { ends, goesAlone, killedAfter, migrates, toFinishGate } from '../site/operator.ts'
+import { onHosts } from '../site/set-ups.ts'
+import { confirm, did, onAll } from '../site/site.ts'
+
+const containersOn = async (hosts: Hosts, host: string) =>
+  (await did(hosts, host, 'docker ps --format "{{.Names}}" --filter name=ev-node')).stdout.split('\n')
+
+/** A Docker whose first copy out of a container breaks off. */
+const brokenCopy = `#!/bin/sh
+case " $* " in *' cp -a '*) rm "$0"; echo 'unexpected EOF' >&2; exit 1 ;; esac
+exec /usr/bin/docker "$@"
+`
+
+const three = onHosts(3, { compose: true })
+
+journey('compose', { setUps: { compose: three, 'compose-v1': three } }, (stage, setUp) => {
+  const compose = setUp === 'compose' ? 'docker compose' : 'docker-compose'
+
+  stage('a home in no volume is saved behind a gate, also after a copy that broke off', async (hosts) => {
+    await withRegistry(hosts)
+    await inProject(
+      hosts,
+      `docker compose down -v -t 1 && sed -i 's#node-data:/root/.testapp#node-data:/data#' docker-compose.yml && docker compose up -d
+      until docker logs ${stack.container} 2>&1 | grep -q 'produced block'; do sleep 1; done`,
+    )
+    const key = await inProject(hosts, `docker exec ${stack.container} cat /root/.testapp/config/signer.json`)
+    const folder = () => inProject(hosts, 'ls; cat docker-compose.yml')
+    const [before, saving] = [await folder(), ['--yes', ...confirm(hosts, 'save')]]
+    expect(await attach(hosts, '--yes')).toMatchObject({
+      code: 4,
+      stdout: expect.stringContaining('--confirm save='),
+    })
+    await did(hosts, 'node-1', 'install /dev/stdin /usr/local/bin/docker', brokenCopy)
+    expect((await attach(hosts, ...saving)).stdout).toContain('unexpected EOF')
+    expect(await folder()).toBe(before)
+    await inProject(
+      hosts,
+      `until docker logs --since 2s ${stack.container} 2>&1 | grep -q 'produced block'; do sleep 1; done`,
+    )
+    await writeRunbook(hosts, ...saving)
+    expect(await inProject(hosts, `cat ${loadRunbook(hosts.runbook).source.home}/config/signer.json`)).toBe(
+      key,
+    )
+    await makesBlocks(hosts, 'node-1')
+  })
+
+  stage(
+    'attach --undo gives the container back to Docker, and attach takes it again, without a stop',
+    async (hosts) => {
+      const started = await startTimes(hosts)
+      const policy = () =>
+        inProject(hosts, `docker inspect --format '{{.HostConfig.RestartPolicy.Name}}' ${stack.container}`)
+      expect([await detach(hosts), await policy()]).toMatchObject([{ code: 0 }, 'always\n'])
+      expect([await attach(hosts, '--yes'), await policy()]).toMatchObject([{ code: 0 }, 'no\n'])
+      expect(await startTimes(hosts)).toBe(started)
+      await makesBlocks(hosts, 'node-1')
+    },
+  )
+
+  stage('Docker alone cannot start the sequencer; without the fence it can', async (hosts) => {
+    await did(hosts, 'node-1', 'systemctl stop ev-node')
+    for (const starter of [
+      `docker start ${stack.container}`,
+      `docker compose up -d --force-recreate --no-deps ${stack.service}`,
+    ]) {
+      await inProject(hosts, `! ${starter}`)
+      await inProject(
+        hosts,
+        `ln -s ${loadRunbook(hosts.runbook).source.home} /run/ev-node.door && ${starter} && rm /run/ev-node.door && docker stop ${stack.container}`,
+      )
+    }
+    await did(hosts, 'node-1', 'systemctl start ev-node')
+    await makesBlocks(hosts, 'node-1')
+  })
+
+  stage('evha is killed in the window: the old container makes blocks again', async (hosts) => {
+    if (setUp === 'compose-v1') await onAll(hosts, 'rm /usr/local/lib/docker/cli-plugins/docker-compose')
+    await writes({ 'window.budgetSeconds': 120 })(hosts, '')
+    await killedAfter(hosts, 'warmPeers', 'migrate RUNBOOK', ...toFinishGate)
+    await makesBlocks(hosts, 'node-1')
+    expect(await containersOn(hosts, 'node-1')).toContain(stack.container)
+  })
+
+  stage(
+    'another workstation adopts the run; the members are confined, and a habitual `up` fails',
+    async (hosts) => {
+      for (const file of readdirSync(hosts.stateDir))
+        if (join(hosts.stateDir, file) !== hosts.runbook)
+          rmSync(join(hosts.stateDir, file), { recursive: true })
+      await migrates(hosts, 'adopt RUNBOOK', toFinishGate)
+      for (const host of hosts.names) await expectConfined(hosts, host)
+      await inProject(hosts, `! ${compose} up -d --no-deps ${stack.service}`)
+    },
+  )
+
+  stage('restart gives each member a new image from a registry', async (hosts) => {
+    await release(hosts, 2)
+    await ends(
+      hosts,
+      0,
+      recipe('evha restart runbook.yaml --image example/ev-node:v2', { 'example/ev-node:v2': tag }),
+      'restart',
+    )
+    await expectRelease(hosts, 2)
+  })
+
+  // The operator's container has the old image, which may not read what the new one has written.
+  stage('a rollback keeps that image: the sequencer runs in the spare container', async (hosts) => {
+    const { run } = await goesAlone(hosts, 'rollback', 'rollback')
+    expect((await ends(hosts, 0, `report ${run} --commands`)).said).toContain(
+      'has an older image than the members',
+    )
+    await makesBlocks(hosts, 'node-1')
+    expect(await containersOn(hosts, 'node-1')).not.toContain(stack.container)
+    expect(await inProject(hosts, 'docker exec ev-node-member-single env')).toContain('RELEASE=2')
+    expect(spawnSync('grep', ['-rlF', stack.passphrase, hosts.stateDir]).status).toBe(1)
+  })
+
+  stage(
+    'the spare container ends with its unit, and starts after a prune and a moved folder',
+    async (hosts) => {
+      await did(hosts, 'node-1', 'systemctl kill --signal=SIGKILL ev-node; systemctl stop ev-node')
+      expect(await containersOn(hosts, 'node-1')).not.toContain('ev-node-member-single')
+      await did(
+        hosts,
+        'node-1',
+        `docker system prune -f && mv ${stack.folder} ${stack.folder}.moved && systemctl start ev-node`,
+      )
+      await makesBlocks(hosts, 'node-1')
+    },
+  )
+})

@@ -1,0 +1,129 @@
+// The operator's own execution clients: copied, proved in the window, connected, and repaired.
+
+import { readdirSync } from 'node:fs'
+import { expect } from 'vitest'
+import { recipe } from '../documented.ts'
+import { goesAstray } from '../embedded/astray.ts'
+import { slowDown } from '../embedded/chain.ts'
+import { ask, clientAnswers, clientUnit, copyAtRest, wantCopy } from '../embedded/client-at-rest.ts'
+import { resumeWith } from '../embedded/drive-with.ts'
+import type { Lab } from '../embedded/lab.ts'
+import { expectMesh } from '../embedded/mesh.ts'
+import { type RunningClient, startExecutionClient } from '../execution-client.ts'
+import { writes } from '../fixes.ts'
+import { isGeth } from '../go-ethereum/as-ev-reth.ts'
+import { whileFlowing } from '../go-ethereum/traffic.ts'
+import { after } from '../sim/days/parts.ts'
+import { followerOf, makesBlocks } from '../site/blocks.ts'
+import { journey } from '../site/journey.ts'
+import { ends, goesAlone, migrates, runs, toFinishGate } from '../site/operator.ts'
+import { onLab } from '../site/set-ups.ts'
+import { did, invocationOn, onAll } from '../site/site.ts'
+
+const warmUp = 'evha-warm-up-ev-node.service'
+/** Paths in a client's directory. */
+const [identity, database] = isGeth ? ['geth/nodekey', 'geth/chaindata'] : ['discovery-secret', 'db']
+
+const clientOf = (lab: Lab, name: string) =>
+  lab.hosts.find((host) => host.name === name)?.execution ?? expect.fail()
+const identities = (lab: Lab) => onAll(lab, `cat var/lib/ev-reth/${identity}`)
+const noWarmUpIsLeft = (lab: Lab) =>
+  onAll(lab, `test ! -e etc/systemd/system/${warmUp} && test ! -e var/lib/ev-node/warm-up`)
+
+/** Transfers go to the old sequencer's client alone, so they need the mesh. Clients of go-ethereum get none. */
+async function losesNoTransfer(lab: Lab, work: () => Promise<unknown>): Promise<void> {
+  const urls = (isGeth ? lab.names : ['node-1']).map((name) => clientOf(lab, name).ethUrl)
+  const { transfers } = await whileFlowing({ urls, chainId: lab.evm?.chainId ?? 0, everyMs: 700 }, work)
+  const end = await transfers
+  expect(end).toMatchObject({ missing: [], twice: [] })
+  expect(end.taken).toBeGreaterThan(0)
+}
+
+journey('evm', { setUps: { three: onLab(3, '--evm') } }, (stage) => {
+  stage('check refuses a database in use as the source of a copy', async (lab) => {
+    const atRest = await copyAtRest(lab)
+    await slowDown(lab)
+    wantCopy(lab, `${clientOf(lab, 'node-1').dataDir}/${database}`)
+    expect((await ends(lab, 3, 'check RUNBOOK')).said).toMatch(
+      /ev-reth\/\S+ is open in the process \d+ .*torn/,
+    )
+    await writes({ 'execution.copyFrom': atRest })(lab, '')
+  })
+
+  stage(
+    'a copy breaks off: the client cannot start on half of it, and keeps its identity afterwards',
+    async (lab) => {
+      const before = [await identities(lab), await invocationOn(lab, 'node-1', clientUnit)]
+      const failing =
+        '#!/bin/sh\ncase "$*" in *.evha/tree/*) echo broken off >&2; exit 9 ;; esac\nexec /bin/mv "$@"\n'
+      await did(lab, 'node-2', 'cat > bin/mv; chmod 755 bin/mv', failing)
+      expect((await ends(lab, 1, 'migrate RUNBOOK')).said).toContain(
+        'node-2: putting the copy in place ended with exit 9',
+      )
+      await did(lab, 'node-2', `rm bin/mv; ! systemctl start ${clientUnit}`)
+      expect((await ends(lab, 4, 'resume')).said).toContain(
+        'node-2: its execution client stands on the copied data',
+      )
+      expect([await identities(lab), await invocationOn(lab, 'node-1', clientUnit)]).toEqual(before)
+    },
+  )
+
+  stage('a client has another last block in the window: the run returns to the sequencer', async (lab) => {
+    let other: RunningClient | undefined
+    const end = await resumeWith(lab, {
+      stopSource: after(async () => {
+        await did(lab, 'node-2', `systemctl stop ${clientUnit}`)
+        const [at, secret] = [clientOf(lab, 'node-2'), '00'.repeat(32)]
+        other = await startExecutionClient({
+          secret,
+          at,
+          head: () => 1_000_000,
+          stateRoot: () => `0x${secret}`,
+        })
+      }),
+    }).finally(() => other?.close())
+    expect(end.failure?.message).toMatch(/node-2: its execution client has another block \d+/)
+    expect(end.outcome).toBe('returned')
+    await did(lab, 'node-2', `systemctl start ${clientUnit}`)
+    await clientAnswers(lab, 'node-2')
+    await makesBlocks(lab, 'node-1')
+  })
+
+  stage('the next attempt migrates, and every client has the first block of the cluster', (lab) =>
+    losesNoTransfer(lab, async () => {
+      const first = `0x${(await migrates(lab, 'resume', toFinishGate)).firstClusterHeight?.toString(16)}`
+      const blocks = await Promise.all(
+        lab.names.map((name) => ask(clientOf(lab, name).ethUrl, 'eth_getBlockByNumber', first, false)),
+      )
+      expect([...new Set(blocks.map((block) => (block as { hash: string }).hash))]).toEqual([
+        expect.stringMatching(/^0x/),
+      ])
+    }),
+  )
+
+  stage('a drill kills the leader, and transfers reach the next one', (lab) =>
+    losesNoTransfer(lab, () => ends(lab, 0, recipe('evha drill runbook.yaml --by kill'), 'drill')),
+  )
+
+  stage('repair sets the data of a client with other blocks aside, and connects it again', async (lab) => {
+    const node = await followerOf(lab)
+    await goesAstray(lab, node)
+    const { repair, leftBehind } = await runs(lab, 0, `repair RUNBOOK ${node}`, 'repair')
+    expect(repair).toMatchObject({
+      done: 'client',
+      found: expect.stringMatching(/of its execution client is another one/),
+    })
+    const [, kept = ''] =
+      /the data that its execution client had, in ([^;]+);/.exec(leftBehind.join('\n')) ?? []
+    expect(readdirSync(kept)).not.toEqual([])
+    expectMesh((await ends(lab, 0, recipe('evha check RUNBOOK --json'))).stdout)
+  })
+
+  stage('a rollback reports every client, and leaves no full node', (lab) =>
+    losesNoTransfer(lab, async () => {
+      const { clients } = await goesAlone(lab, 'rollback', 'rollback')
+      expect(clients).toMatchObject(lab.names.map((node) => ({ node, why: null })))
+      await noWarmUpIsLeft(lab)
+    }),
+  )
+})

@@ -1,0 +1,105 @@
+// The README's four commands, on a sequencer that no plain unit starts. The host of DA is the spare one.
+
+import { rmSync } from 'node:fs'
+import { expect } from 'vitest'
+import { recipe } from '../documented.ts'
+import { writes } from '../fixes.ts'
+import { writeRunbook } from '../hosts/compose-stack.ts'
+import { contentsOf } from '../hosts/files.ts'
+import { binary } from '../hosts/fixes/acts.ts'
+import { unit } from '../hosts/found-chain.ts'
+import { addressOf, type Hosts } from '../hosts/hosts.ts'
+import { asProgram, starters } from '../hosts/starters.ts'
+import { makesBlocks } from '../site/blocks.ts'
+import { journey } from '../site/journey.ts'
+import { ends, migrates, wordsFor } from '../site/operator.ts'
+import { onHosts } from '../site/set-ups.ts'
+import { did, onAll, realNode, until } from '../site/site.ts'
+
+const spare = `root@${addressOf('da')}`
+const rehearsalOn = (login: string) =>
+  recipe('evha rehearse my-chain.yaml --on root@192.0.2.20', { 'root@192.0.2.20': login })
+
+const nodeOn = async (hosts: Hosts, host: string) =>
+  (await did(hosts, host, "pgrep -n -f '^[^ ]*( [^ ]*)?testap[p] start'")).stdout.trim()
+
+/** Files, units, rules, ports, containers and images of the spare host. */
+async function stateOfSpare(hosts: Hosts) {
+  const { stdout } = await hosts.on(
+    'da',
+    `systemctl list-units --all --plain --no-legend '*evha*'; find /run /var/lib /opt /etc/systemd/system -maxdepth 1 -name '*evha-r*'
+    iptables-save | grep -i evha; ss -Hltn | awk '{ print $4 }' | sort; docker ps -aq; docker images -q; pgrep -af '[.]down'`,
+  )
+  return [stdout, contentsOf({ ...hosts, names: ['da'] })]
+}
+
+const three = onHosts(3, { evhaMs: 850_000 })
+const compose = onHosts(3, { evhaMs: 850_000, compose: true })
+
+journey(
+  'first day',
+  { setUps: { terminal: three, wrapper: three, pipe: three, 'user-unit': three, compose } },
+  (stage, setUp) => {
+    const starter = setUp === 'compose' ? undefined : starters[setUp]
+    let sequencer = ''
+    let DIGEST = ''
+
+    stage('init writes a runbook that passes check', async (hosts) => {
+      if (starter !== undefined) {
+        if (!realNode) await onAll(hosts, `cat > ${binary}`, asProgram)
+        await did(
+          hosts,
+          'node-1',
+          `systemctl disable -q --now ev-node && rm -r ${unit} ${unit}.d && systemctl daemon-reload`,
+        )
+        await did(hosts, 'node-1', starter.start)
+        await makesBlocks(hosts, 'node-1')
+        rmSync(hosts.runbook)
+      }
+      sequencer = await nodeOn(hosts, 'node-1')
+      await writeRunbook(hosts, '--yes')
+      await writes({ staging: false, 'window.budgetSeconds': 45 })(hosts, '')
+      expect((await ends(hosts, 0, recipe('evha check my-chain.yaml'))).said).not.toContain(
+        'another command line',
+      )
+    })
+
+    stage('a rehearsal refuses a host of production, and cleans up after a kill', async (hosts) => {
+      const before = await stateOfSpare(hosts)
+      expect((await ends(hosts, 3, rehearsalOn(`root@${addressOf('node-2')}`))).said).toContain(
+        'is node-2 of hosts-chain',
+      )
+      const started = hosts.start(...wordsFor(hosts, rehearsalOn(spare)))
+      const begun = until('its first unit', async () =>
+        hosts.file('da', '/etc/systemd/system/evha-rehearsal-1.service'),
+      )
+      expect(await Promise.race([started.ended, begun])).toEqual(expect.any(String))
+      started.kill('SIGKILL')
+      await started.ended
+      await ends(hosts, 0, recipe('evha rehearse RUNBOOK --on root@spare --clean', { 'root@spare': spare }))
+      expect(await stateOfSpare(hosts)).toEqual(before)
+    })
+
+    stage('a rehearsal on one spare host passes, leaves nothing, and prints the migration', async (hosts) => {
+      const before = await stateOfSpare(hosts)
+      const { stderr } = await ends(hosts, 0, [...rehearsalOn(spare), '--data', '20MiB'])
+      expect(await stateOfSpare(hosts)).toEqual(before)
+      DIGEST = /--rehearsal (\w+)/.exec(stderr)?.[1] ?? ''
+      expect(stderr).toContain(
+        wordsFor(hosts, recipe('evha migrate RUNBOOK --rehearsal DIGEST', { DIGEST })).join(' '),
+      )
+    })
+
+    stage('the sequencer is migrated as it runs, without a restart before the cutover', async (hosts) => {
+      await ends(hosts, 4, recipe('evha migrate my-chain.yaml --rehearsal DIGEST', { DIGEST }))
+      expect(await nodeOn(hosts, 'node-1')).toBe(sequencer)
+      expect((await migrates(hosts, 'resume')).attempt).toBe(1)
+      if (starter === undefined) return
+      if (starter.old !== '')
+        expect((await hosts.on('node-1', starter.old)).stderr).toMatch(/Assertion failed/)
+      expect(
+        (await did(hosts, 'node-2', `cat /proc/${await nodeOn(hosts, 'node-2')}/environ`)).stdout,
+      ).toContain('GOGC=77')
+    })
+  },
+)

@@ -1,0 +1,108 @@
+// Each release in turn leaves a run at a gate, and today's evha ends it. So each also works on hosts that today's has changed.
+
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect } from 'vitest'
+import { type Build, buildText } from '../builds.ts'
+import { slowDown } from '../embedded/chain.ts'
+import type { Lab } from '../embedded/lab.ts'
+import { giveSystemdRun, hasReleased, releasedEvha, releases } from '../embedded/released-evha.ts'
+import { makesBlocks, submitsHead } from '../site/blocks.ts'
+import { journey } from '../site/journey.ts'
+import { ends, goesAlone, type Line, migrates, runs, toFinishGate, wordsFor } from '../site/operator.ts'
+import { onLab, onlyIf } from '../site/set-ups.ts'
+import { did, invocationOn, onAll } from '../site/site.ts'
+
+/** Returns the id of the run. */
+async function leftBy(commit: string, lab: Lab, line: Line, ...gates: string[]): Promise<string> {
+  const { run, remove } = await releasedEvha(commit)
+  const old = { ...lab, evha: (...args: string[]) => run(...args, '--state-dir', lab.stateDir) }
+  return (await runs(old, 4, line, ...gates).finally(remove)).run
+}
+
+const textOf = (build: Build) => buildText(build, '"${0%/*}/usual"')
+
+function upgradeTo(lab: Lab, build: Build): string {
+  writeFileSync(join(lab.stateDir, build), textOf(build))
+  return `restart RUNBOOK --binary ${join(lab.stateDir, build)}`
+}
+
+journey('open runs', { setUps: { three: onlyIf(hasReleased(releases.first), onLab(3)) } }, (stage) => {
+  let source = ''
+
+  stage(`a migration of ${releases.first} goes from the cutover gate to its end`, async (lab) => {
+    await slowDown(lab)
+    await onAll(lab, 'cp bin/systemd-run bin/systemd-run.own; cp bin/testapp bin/usual')
+    giveSystemdRun(lab)
+    const run = await leftBy(releases.first, lab, 'migrate RUNBOOK')
+    await onAll(lab, 'mv bin/systemd-run.own bin/systemd-run')
+    expect((await migrates(lab, 'resume')).run).toBe(run)
+  })
+
+  stage(`a repair of ${releases.second} is finished`, async (lab) => {
+    await did(lab, 'node-3', 'systemctl stop ev-node.service; rm -rf var/lib/ev-node/raft')
+    await makesBlocks(lab, 'node-2')
+    const run = await leftBy(releases.second, lab, 'repair RUNBOOK node-3')
+    expect(await runs(lab, 0, 'resume', 'repair')).toMatchObject({ run, outcome: 'repaired' })
+    await makesBlocks(lab)
+  })
+
+  stage('a binary that does not start reaches one member, which gets the old one back', async (lab) => {
+    const report = await runs(lab, 5, upgradeTo(lab, 'crashes'), 'restart')
+    expect(report).toMatchObject({
+      outcome: 'putBack',
+      nodes: [{ ok: false }],
+      said: expect.stringContaining('this build does not start'),
+    })
+    await onAll(lab, 'cmp bin/testapp bin/usual')
+    await makesBlocks(lab)
+  })
+
+  stage(`a recovery of ${releases.third} is finished`, async (lab) => {
+    for (const name of ['node-2', 'node-3']) await did(lab, name, 'systemctl stop ev-node.service')
+    const run = await leftBy(releases.third, lab, 'recover RUNBOOK')
+    const report = await goesAlone(lab, 'resume', 'recover')
+    expect(report).toMatchObject({ run, outcome: 'recovered' })
+    source = report.producing?.node ?? ''
+    await makesBlocks(lab, source)
+  })
+
+  stage(
+    'an upgrade refuses bad builds, and one that changed after its trial, while the sequencer runs',
+    async (lab) => {
+      const sequencer = await invocationOn(lab, source)
+      for (const [build, says] of [
+        ['lacksFlag', /refuses the flags of ev-node.service: .*unknown flag/],
+        ['blind', /the new version cannot read a copy of the store: it finds block 0/],
+        ['converts', /the old version, after the new one, cannot read/],
+      ] as const) {
+        expect((await runs(lab, 3, upgradeTo(lab, build), 'restart')).failure?.message).toMatch(says)
+        await ends(lab, 5, 'abort')
+      }
+      await ends(lab, 4, upgradeTo(lab, 'good'))
+      await did(lab, source, 'echo >> bin/testapp.evha-new')
+      expect((await lab.evha(...wordsFor(lab, 'resume', 'restart'))).stderr).toContain(
+        'has changed since the trial',
+      )
+      await ends(lab, 5, 'abort')
+      expect(await invocationOn(lab, source)).toBe(sequencer)
+      await onAll(lab, 'cmp bin/testapp bin/usual && test ! -e bin/testapp.evha-new')
+    },
+  )
+
+  stage(`an upgrade of ${releases.fourth} is finished`, async (lab) => {
+    const run = await leftBy(releases.fourth, lab, upgradeTo(lab, 'good'))
+    expect(await runs(lab, 0, 'resume', 'restart')).toMatchObject({
+      run,
+      procedure: 'upgrade',
+      outcome: 'restarted',
+    })
+    expect(new Set(await onAll(lab, 'cat bin/testapp'))).toEqual(new Set([textOf('good')]))
+  })
+
+  stage(`a migration of ${releases.fourth} is rolled back from the finish gate`, async (lab) => {
+    const run = await leftBy(releases.fourth, lab, 'migrate RUNBOOK', ...toFinishGate)
+    expect(await goesAlone(lab, 'rollback', 'rollback')).toMatchObject({ run, outcome: 'rolledBack' })
+    await submitsHead(lab, source)
+  })
+})

@@ -1,0 +1,130 @@
+// A migration and its ways back, with a kill and a pulled cable on each side of the commit. Users send through HAProxy.
+
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { expect } from 'vitest'
+import type { StepName } from '../../src/base/names.ts'
+import { findRun } from '../../src/journal/runs.ts'
+import { filesOf } from '../hosts/files.ts'
+import { addressOf, type Hosts, type Started } from '../hosts/hosts.ts'
+import { expectAborted, expectFinished, expectReturned, expectRolledBack } from '../hosts/promised.ts'
+import { unnoticed, withRoute } from '../hosts/users.ts'
+import { makesBlocks, submitsHead } from '../site/blocks.ts'
+import { journey } from '../site/journey.ts'
+import { ends, goesAlone, killedAfter, migrates, toFinishGate, wordsFor } from '../site/operator.ts'
+import { loggedBlocks } from '../site/raft-logs.ts'
+import { onHosts } from '../site/set-ups.ts'
+import { did, invocationOn } from '../site/site.ts'
+
+const intake = `${addressOf('node-1')}:9090`
+const decisionOn = (hosts: Hosts) => hosts.file('node-1', '/var/lib/evha/decision')
+
+/** Resumes the run, and pulls the source's cable when this step begins. evha is stopped until the cable is out. */
+async function cutAt(hosts: Hosts, step: StepName): Promise<Started> {
+  const journal = join(findRun(hosts.stateDir).dir, 'journal.jsonl')
+  const { length } = readFileSync(journal, 'utf8')
+  const started = hosts.start(...wordsFor(hosts, 'resume', ...toFinishGate))
+  while (!readFileSync(journal, 'utf8').includes(`"type":"intent","step":"${step}"`, length)) {
+    const ended = await Promise.race([started.ended, sleep(20)])
+    expect(ended, `evha ended before ${step}`).toBeUndefined()
+  }
+  started.kill('SIGSTOP')
+  await hosts.fault('cut', 'node-1').finally(() => started.kill('SIGCONT'))
+  return started
+}
+
+journey(
+  'there and back',
+  { setUps: { units: onHosts(3, { intake }), five: onHosts(5, { intake }) } },
+  (stage) => {
+    let files: ReadonlyMap<string, string>
+
+    stage("check --fix installs the users' proxy beside the operator's own HAProxy", async (hosts) => {
+      const config = 'defaults\n  mode http\nfrontend own\n  bind :8080\n  http-request return status 418\n'
+      await did(hosts, 'da', 'cat > /etc/haproxy/haproxy.cfg && systemctl start haproxy', config)
+      const own = await invocationOn(hosts, 'da', 'haproxy')
+      await withRoute(hosts)
+      expect([
+        await invocationOn(hosts, 'da', 'haproxy'),
+        hosts.file('da', '/etc/haproxy/haproxy.cfg'),
+      ]).toEqual([own, config])
+      files = filesOf(hosts)
+    })
+
+    stage(
+      'an abort at the cutover gate leaves the hosts as they were, and the chain never stopped',
+      async (hosts) => {
+        const sequencer = await invocationOn(hosts, 'node-1')
+        expect((await ends(hosts, 4, 'migrate RUNBOOK')).said).toContain(
+          'node-1 sends straight to node-2, node-3',
+        )
+        await ends(hosts, 5, 'abort')
+        expectAborted(hosts, files)
+        expect(await invocationOn(hosts, 'node-1')).toBe(sequencer)
+      },
+    )
+
+    stage('evha is killed before the commit: the sequencer returns by itself', (hosts) =>
+      unnoticed(hosts, async () => {
+        await killedAfter(hosts, 'warmPeers', 'migrate RUNBOOK', ...toFinishGate)
+        await makesBlocks(hosts, 'node-1')
+        await expect.poll(async () => (await hosts.on('node-2', 'systemctl is-active ev-node')).code).toBe(3)
+        expect((await hosts.on('node-2', 'systemctl start ev-node')).code).toBe(1)
+        expectReturned(hosts, files)
+      }),
+    )
+
+    stage("the source's cable is pulled before the commit: it continues alone, and no peer signs", (hosts) =>
+      unnoticed(hosts, async () => {
+        const { ended } = await cutAt(hosts, 'proveEqual')
+        await makesBlocks(hosts, 'node-1')
+        expect(decisionOn(hosts)).toMatch(/^returned /)
+        expect(await loggedBlocks(hosts, 'node-2')).toEqual([])
+        await hosts.fault('join', 'node-1')
+        const { code, stderr } = await ended
+        expect(code, stderr).toBe(5)
+      }),
+    )
+
+    stage(
+      "the source's cable is pulled after the commit: the peers make blocks, and it joins them later",
+      (hosts) =>
+        unnoticed(hosts, async () => {
+          const { ended } = await cutAt(hosts, 'startQuorum')
+          await makesBlocks(hosts, 'node-2')
+          expect(decisionOn(hosts)).toMatch(/^committed /)
+          await hosts.fault('join', 'node-1')
+          const { code, stderr } = await ended
+          expect(code, stderr).toBe(4)
+          await makesBlocks(hosts)
+        }),
+    )
+
+    stage('a rollback leaves one sequencer, and a boot starts no member', async (hosts) => {
+      await unnoticed(hosts, async () => {
+        const { outcome, users } = await goesAlone(hosts, 'rollback', 'rollback')
+        expect(outcome).toBe('rolledBack')
+        expect(users?.held).toBeGreaterThan(0)
+      })
+      expectRolledBack(hosts, files)
+      await hosts.fault('kill', 'node-2')
+      await hosts.fault('boot', 'node-2')
+      expect((await hosts.on('node-2', 'systemctl start ev-node')).code).toBe(1)
+      await submitsHead(hosts, 'node-1')
+    })
+
+    stage('evha is killed after the commit: the hosts start the cluster by themselves', (hosts) =>
+      unnoticed(hosts, async () => {
+        await killedAfter(hosts, 'decide', 'migrate RUNBOOK', ...toFinishGate)
+        await makesBlocks(hosts, 'node-1', 'node-2')
+      }),
+    )
+
+    stage('resume finishes the migration, and the blocks reach DA', async (hosts) => {
+      await unnoticed(hosts, () => migrates(hosts, 'resume'))
+      expectFinished(hosts, files)
+      await submitsHead(hosts, 'node-1')
+    })
+  },
+)

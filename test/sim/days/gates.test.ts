@@ -1,0 +1,85 @@
+// What an operator types around the gates of a migration, and what may go wrong while one waits.
+import { expect, vi } from 'vitest'
+import { recipe } from '../../documented.ts'
+import { confirm, toFinishGate, toTheEnd, unit } from './day.ts'
+import { day } from './days.ts'
+import { after } from './parts.ts'
+
+day('nothing continues without its approval, and a command at the wrong time is refused', async (today) => {
+  const sequencer = today.invocationOn('node-1')
+  const half = await today.run(4, `migrate RUNBOOK ${confirm('cutover')}`)
+  expect([half.state, half.said]).toEqual([
+    'gate.cutover',
+    expect.stringContaining('--confirm cutover does not count here'),
+  ])
+  expect((await today.ends(2, 'resume --confirm cutover=other-chain')).said).toContain('other-chain')
+  expect((await today.ends(2, `rollback ${confirm('rollback')}`)).said).toContain('evha abort')
+  expect((await today.ends(2, 'migrate RUNBOOK')).said).toMatch(/is not finished.*evha resume/)
+  expect(today.invocationOn('node-1')).toBe(sequencer)
+
+  const approves = recipe('evha resume --json --confirm cutover=CHAIN_ID --confirm commit=CHAIN_ID')
+  await today.ends(4, approves.join(' ').replaceAll('CHAIN_ID', 'sim-chain'))
+  expect((await today.ends(2, 'abort')).said).toContain('point of no return')
+  expect((await today.ends(0, recipe('evha explain').join(' '))).said).toContain('the cluster produces')
+  expect((await today.run(4, 'rollback')).state).toBe('gate.rollback')
+  expect(await today.nextBlock()).toBe('the cluster')
+  await today.ends(5, `rollback ${confirm('rollback')}`)
+  expect((await today.ends(2, 'rollback')).said).toContain('the single sequencer has the chain already')
+})
+
+day('a second workstation is refused by the claim on the sequencer', async (today) => {
+  await today.ends(4, 'migrate RUNBOOK')
+  today.movesOn()
+  expect((await today.ends(7, 'migrate RUNBOOK')).said).toContain('claimed by the run sim-chain-')
+})
+
+day('a run is put away only when its hosts are gone, and only by the name of its chain', async (today) => {
+  const { run } = await today.run(4, 'migrate RUNBOOK')
+  expect((await today.ends(3, `put-away ${run} --chain sim-chain`)).said).toContain(`evha abort ${run}`)
+  today.cutOff('node-1', 'node-2', 'node-3')
+  await today.ends(4, `put-away ${run}`)
+  await today.ends(2, `put-away ${run} --chain another`)
+  await today.ends(0, `put-away ${run} --chain sim-chain --json`)
+  expect((await today.ends(0, `report ${run}`)).said).toContain('was put away at')
+})
+
+day(
+  'a disk fills and a port is taken while the cutover gate waits: the chain does not stop',
+  async (today) => {
+    const [peer, sequencer] = [today.host('node-3'), today.invocationOn('node-1')]
+    await today.ends(4, 'migrate RUNBOOK')
+    const refusal = async () => (await today.run(1, `resume ${toFinishGate}`)).failure?.message
+    peer.freeBytes = 0
+    expect(await refusal()).toMatch(/^node-3: only 0 bytes are free/)
+    peer.freeBytes = 1e12
+    peer.isRaftPortTaken = true
+    expect(await refusal()).toMatch(/^node-3: another process already listens/)
+    peer.isRaftPortTaken = false
+    expect(today.invocationOn('node-1')).toBe(sequencer)
+    await today.resumedToTheEnd()
+  },
+)
+
+day('without a block of the cluster on DA the finish gate stays shut', async (today) => {
+  const { chain } = today.sim
+  const refusing = vi.spyOn(chain, 'daTick')
+  const refuses = after(() => refusing.mockImplementation(() => void chain.da.push([])))
+  const waits = await today.run(4, `migrate RUNBOOK ${toTheEnd}`, { decide: refuses })
+  expect([waits.state, waits.said]).toEqual(['gate.finish', expect.stringMatching(/block \d+ is not on DA/)])
+  refusing.mockRestore()
+  await today.resumedToTheEnd()
+})
+
+day('a stall after the commit is in the report', async (today) => {
+  await today.migrated('at the finish gate')
+  for (const verb of ['stop', 'start']) {
+    for (const { name } of today.sim.hosts) await today.does(name, `systemctl ${verb} ${unit}`)
+    await today.wait(30_000)
+  }
+  const { stalls = [] } = await today.resumedToTheEnd()
+  expect(Math.max(...stalls.map(({ durationMs }) => durationMs))).toBeGreaterThan(30_000)
+})
+
+day('a runbook for an existing chain begins no new one', async (today) => {
+  expect((await today.ends(2, 'bootstrap RUNBOOK')).said).toMatch(/is for an existing chain.*evha init --new/)
+})

@@ -1,0 +1,85 @@
+// A journey sets up once, and then has named stages that build on each other: docs/dev/tests.md.
+import { afterAll, describe, expect, test } from 'vitest'
+import { commandsAtWork } from '../output-of.ts'
+import { keepLogs } from './keep-logs.ts'
+import type { Site } from './site.ts'
+import { type Place, Witness } from './witness.ts'
+
+export interface SetUp<S extends Site> {
+  /** False when this machine cannot have it. */
+  readonly isPossible: boolean
+  start(): Promise<readonly [site: S, down: () => Promise<void>]>
+}
+
+/** What the witness finds after a stage. */
+type Leaves = 'one chain' | 'no chain yet' | 'a fork'
+
+export type Stage<S> = (name: string, work: (site: S) => Promise<unknown>, leaves?: Leaves) => void
+
+interface Plan<S extends Site, Name extends string> {
+  /** CI runs the first. */
+  readonly setUps: Readonly<Record<Name, SetUp<S>>>
+  /** The places in which this chain never has a block. */
+  readonly without?: readonly Place[]
+}
+
+/** The set-ups that EVHA_SET_UP asks for: one by its name, or `others` for all but the first. */
+export function chosenOf<Name extends string>(names: readonly Name[]): readonly Name[] {
+  const wanted = process.env['EVHA_SET_UP'] || names[0]
+  if (wanted === 'others') return names.slice(1)
+  const chosen = names.filter((name) => name === wanted)
+  if (chosen.length === 0)
+    throw new Error(`this journey has no set-up ${wanted}; it has: ${names.join(', ')}`)
+  return chosen
+}
+
+const verdicts: Readonly<Record<Leaves, (witness: Witness) => Promise<void>>> = {
+  'one chain': async (witness) => expect(await witness.signedTwice(), 'heights signed twice').toEqual([]),
+  'no chain yet': async (witness) => expect(await witness.read(), 'a block exists').toBe(false),
+  'a fork': async (witness) => {
+    await expect.poll(() => witness.signedTwice(), { timeout: 120_000, interval: 1_000 }).not.toEqual([])
+  },
+}
+
+export function journey<S extends Site, Name extends string>(
+  title: string,
+  { setUps, without = [] }: Plan<S, Name>,
+  stages: (stage: Stage<S>, setUp: Name) => void,
+): void {
+  for (const name of chosenOf(Object.keys(setUps) as Name[]))
+    describe.skipIf(!setUps[name].isPossible)(`${title} (${name}):`, () => {
+      let begun: { site: S; witness: Witness; down: () => Promise<void> } | undefined
+      let hasFailed = false
+      const step = (says: string, work: (site: S, witness: Witness) => Promise<void>) =>
+        test(says, async ({ skip, onTestFailed }) => {
+          const { site, witness } = (hasFailed ? undefined : begun) ?? skip('an earlier stage has failed')
+          onTestFailed(async ({ task }) => {
+            hasFailed = true
+            const atWork = commandsAtWork().map((one) => `still at work: ${one}`)
+            const told = await keepLogs(site, `${title} ${name}`)
+            const [first] = task.result?.errors ?? []
+            const more = ['', ...atWork, told].join('\n')
+            if (first !== undefined)
+              Object.assign(first, { message: first.message + more, stack: first.stack + more })
+          })
+          await work(site, witness)
+        })
+
+      test('the set-up', async () => {
+        const [site, down] = await setUps[name].start()
+        begun = { site, down, witness: new Witness(site) }
+      })
+      stages(
+        (says, work, leaves = 'one chain') =>
+          step(says, async (site, witness) => {
+            await work(site)
+            await verdicts[leaves](witness)
+          }),
+        name,
+      )
+      step('the witness has read every place that has blocks', async (_, { unread }) =>
+        expect(unread).toEqual(without),
+      )
+      afterAll(() => begun?.down())
+    })
+}
