@@ -210,6 +210,8 @@ journey('da and kms', { setUps: { kms: three, 'key-file': three } }, (stage, set
       await expect.poll(() => values('evha_leader_changes_total'), patient).toEqual([1])
       await daBecomes(lab, { silent: true })
       await alerts().toEqual(expect.arrayContaining(['EvhaMemberOut', 'EvhaDaStalled']))
+      // A hook pages only when a later inspection agrees, so DA stays silent until then.
+      await expect.poll(() => readFileSync(pages, 'utf8'), patient).toContain('blockerFound da-not-submitted')
       await daBecomes(lab, { silent: false })
       await alerts().toEqual(['EvhaMemberOut'])
       await did(lab, other, 'systemctl stop ev-node.service')
