@@ -24,7 +24,7 @@ export function isRecent(roundAtMs: number, nowMs: number): boolean {
 }
 
 /** A slow round is repeated whole, because nothing is decided yet. */
-export const roundsMax = 3
+const roundsMax = 3
 
 /**
  * One round over all hosts. Throws the first condition that no longer holds, or when no round was fast enough. Returns

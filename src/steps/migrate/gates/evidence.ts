@@ -17,7 +17,7 @@ import { sealingMs } from '../../../traffic/intake.ts'
 import { keepRoute, routeNote, routeRows, tryHold } from '../../../traffic/keep-route.ts'
 import { routeNotes } from '../../../traffic/talkers/route.ts'
 import { freshOf } from '../cutover/fresh.ts'
-import { isRecent, measureAll, roundAtGateMaxMs, roundMaxMs, roundsMax } from '../cutover/round.ts'
+import { isRecent, measureAll, roundAtGateMaxMs, roundMaxMs } from '../cutover/round.ts'
 import { notedBefore } from '../cutover/stop-source.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { coldClients, coldInWords } from './cold-clients.ts'
@@ -160,6 +160,9 @@ function kmsRows(context: MigrationContext): GateEvidence['evidence'] {
   ]
 }
 
+/** The chain still runs, so a host gets half a minute to finish what keeps it busy. */
+const [roundsMax, roundPauseMs] = [12, 2_000]
+
 /**
  * The duration of one inspection of all hosts, ms, of which the decision consists. Throws when a peer could not start, or
  * when the window's own round would be too slow.
@@ -167,6 +170,7 @@ function kmsRows(context: MigrationContext): GateEvidence['evidence'] {
 async function roundOf(context: MigrationContext): Promise<number> {
   let best = { ms: Number.POSITIVE_INFINITY, slowest: '' }
   for (let round = 0; round < roundsMax && best.ms > roundAtGateMaxMs; round++) {
+    if (round > 1) await context.sleep(roundPauseMs)
     const startedMs = context.now()
     let slowest = ''
     const seen = await onEach(context.nodes, async (host) => {
