@@ -23,5 +23,5 @@ for file in "$pass" "$signer"; do
   fi
 done
 echo "boot $(boot_id)"
-# Where the bus or timedated does not come up, timedatectl waits for half a minute.
-if command -v timedatectl >/dev/null 2>&1; then echo "ntp $(timeout 3 timedatectl show -p NTPSynchronized --value 2>/dev/null)"; fi
+# Where the bus or timedated does not come up, timedatectl waits for half a minute. A busy host needs seconds to start timedated.
+if command -v timedatectl >/dev/null 2>&1; then echo "ntp $(timeout 10 timedatectl show -p NTPSynchronized --value 2>/dev/null)"; fi

@@ -23,8 +23,8 @@ export function isRecent(roundAtMs: number, nowMs: number): boolean {
   return ageMs >= 0 && ageMs <= roundMaxMs - decidingMs
 }
 
-/** A slow round is repeated whole, because nothing is decided yet. */
-const roundsMax = 3
+/** A slow round is repeated whole, because nothing is decided yet. Nodes that start keep their hosts busy for some seconds. */
+const roundsMax = 6
 
 /**
  * One round over all hosts. Throws the first condition that no longer holds, or when no round was fast enough. Returns

@@ -62,7 +62,7 @@ test('nothing is decided without the guard of the store', async () => {
 test('a round that was too slow is repeated, and finally refused', async () => {
   const { context, rounds } = atTheDecision({}, { tookMs: roundMaxMs + 1 })
   await expect(measureAll(context)).rejects.toThrow(/its results may be out of date/)
-  expect(rounds()).toBe(3)
+  expect(rounds()).toBe(6)
 })
 
 test('while the warm nodes start, the round leaves only them to the step that starts them', async () => {
