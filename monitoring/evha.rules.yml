@@ -27,11 +27,11 @@ groups:
 
       - alert: EvhaHeightSignedTwice
         expr: |
-          (evha_heights_signed_twice > 0 or evha_finding{id="signs-alone"})
+          (evha_heights_signed_twice > 0 or evha_finding{id=~"signs-alone|guard-leaked"})
           * on (job, instance) group_left (runbook) evha_watch_info
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.chain }} has forked, or a member signs alone'
+          summary: '{{ $labels.chain }} has forked, or a member signs alone or past its guard'
           command: 'evha check {{ $labels.runbook }}'
 
       # A login without sudo cannot read how often the node submits, so there a growing lag counts.
@@ -50,7 +50,7 @@ groups:
       # Every blocker that has no alert of its own.
       - alert: EvhaBlocker
         expr: |
-          (evha_finding{severity="blocks", id!~"chain-.*|member-.*|host-lost|signs-alone|da-contradicts|da-not-submitted|da-inclusion-stuck|not-checked"})
+          (evha_finding{severity="blocks", id!~"chain-.*|member-.*|host-lost|signs-alone|guard-leaked|da-contradicts|da-not-submitted|da-inclusion-stuck|not-checked"})
           * on (job, instance) group_left (runbook) evha_watch_info
         for: 2m
         labels: { severity: critical }
@@ -62,6 +62,16 @@ groups:
       - alert: EvhaRunsOut
         expr: |
           (evha_finding{severity="warns", id=~"da-funds-low|da-token-expires|disk-fills"})
+          * on (job, instance) group_left (runbook) evha_watch_info
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.chain }}, {{ $labels.node }}: {{ $labels.id }}'
+          command: 'evha check {{ $labels.runbook }}'
+
+      - alert: EvhaMemberAtRisk
+        expr: |
+          (evha_finding{severity="warns", id=~"guard-missing|member-behind"})
           * on (job, instance) group_left (runbook) evha_watch_info
         for: 10m
         labels: { severity: warning }

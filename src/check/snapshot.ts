@@ -8,6 +8,7 @@ import type { NodeConfig } from '../evnode/config/config.ts'
 import type { MeasuredLink } from '../evnode/config/timing.ts'
 import type { RefusedBlock } from '../evnode/log/state-seen.ts'
 import type { Binary } from '../host/binary.ts'
+import type { GuardStatus } from '../host/guard/guard-status.ts'
 import type { Unmeasured } from '../host/measured.ts'
 import type { HostResources } from '../host/resources.ts'
 import type { UnitState } from '../host/systemd/systemd.ts'
@@ -111,6 +112,7 @@ export interface Snapshot extends ChainSnapshot {
   /** Execution clients, proxies and users' connections. The code that a migration's preflight uses judges them. */
   readonly clients: Measured<readonly Finding[]>
   readonly route: Measured<readonly Finding[]>
+  readonly ports: Measured<readonly Finding[]>
   readonly users: Measured<readonly Finding[]>
 }
 
@@ -140,6 +142,7 @@ export interface MemberSettings {
   readonly guardDrift: string | null
   /** Its process runs, and its guard does not. */
   readonly isGuardStopped: boolean
+  readonly guard: GuardStatus
   /** Its unit keeps a DA start height. */
   readonly hasKeeper: boolean
   readonly isContained: boolean

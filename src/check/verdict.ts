@@ -3,6 +3,7 @@ import { ifKnown, known, NotChecked, type Unknown } from './measured.ts'
 import { type Roster, rosterOf } from './roster.ts'
 import { sameChain, sameOnDa } from './rules/chains.ts'
 import { daRules } from './rules/da.ts'
+import { guardRules } from './rules/guard.ts'
 import { blocksCome, leadersLast, membersAreIn, raftPorts, volumes } from './rules/members.ts'
 import { sameMembers, strangerFindings } from './rules/membership.ts'
 import { ofCluster, type Rule } from './rules/rule.ts'
@@ -39,6 +40,8 @@ export const rules: readonly Rule[] = [
   ...daRules,
   ...settingsRules,
   ...upkeepRules,
+  ...guardRules,
+  ofCluster("the members' ports", 'onlyWarns', ({ ports }) => known(ports)),
   ofCluster("users' connections", 'onlyWarns', ({ users }) => known(users)),
   ofCluster('the proxies', 'canBlock', ({ route }) => known(route)),
 ]
@@ -134,6 +137,7 @@ export const hostCauses: readonly Finding['id'][] = [
   'raft-port-closed',
   'disk-full',
   'read-only',
+  'guard-leaked',
 ]
 
 function withCauses(findings: readonly Finding[], { voting, quorum }: Roster): Finding[] {
@@ -152,6 +156,7 @@ function withCauses(findings: readonly Finding[], { voting, quorum }: Roster): F
 const order: readonly (Finding['id'] | 'any other')[] = [
   'signs-alone',
   'chain-forked',
+  'chain-gone-back',
   ...hostCauses,
   'not-a-member',
   'members-unlisted',
@@ -164,6 +169,7 @@ const order: readonly (Finding['id'] | 'any other')[] = [
   'member-stuck',
   'member-silent',
   'host-lost',
+  'guard-in-doubt',
   'chain-down',
   'any other',
   'da-not-submitted',

@@ -19,18 +19,28 @@ export interface Failover {
 /** The election, systemd's restart of the node and its catching up can take a minute with the leader's P2P wait. */
 const healTimeoutMs = 120_000
 
+/** Waits until every member votes. */
+export async function settled(
+  context: CommonContext,
+  members: readonly Host[],
+  expected: Expected,
+): Promise<{ readonly leader: Host; readonly head: number }> {
+  const seen = await until(context, { timeoutMs: healTimeoutMs, everyMs: 250 }, async () => {
+    const look = await inspectCluster(context, members, expected)
+    return typeof look === 'string' || look.leader === '' ? null : look
+  })
+  const leader = members.find(({ spec }) => spec.name === seen?.leader)
+  if (seen === null || leader === undefined) throw stuck('the cluster did not settle before the failover')
+  return { leader, head: seen.head }
+}
+
 /** Kills the leader as a host failure would, and waits until another one leads and every node is back. */
 export async function failOver(
   context: CommonContext,
   members: readonly Host[],
   expected: Expected,
 ): Promise<Failover> {
-  const before = await until(context, { timeoutMs: healTimeoutMs, everyMs: 250 }, async () => {
-    const look = await inspectCluster(context, members, expected)
-    return typeof look === 'string' || look.leader === '' ? null : look
-  })
-  const leader = members.find(({ spec }) => spec.name === before?.leader)
-  if (before === null || leader === undefined) throw stuck('the cluster did not settle before the failover')
+  const { leader, head } = await settled(context, members, expected)
   const killedAtMs = context.now()
   await runOk(context, leader, killUnit(leader.spec.unit))
   // systemd would have it back before the election, which it may then win.
@@ -43,7 +53,7 @@ export async function failOver(
   const { height: left } = await inspectOthers()
   const after = await until(context, { timeoutMs: healTimeoutMs, everyMs: 100 }, async () => {
     const { others, height } = await inspectOthers()
-    if (height <= Math.max(left, before.head) + 2) return null
+    if (height <= Math.max(left, head) + 2) return null
     const name = await whoLeads(context, others)
     const next = others.find(({ host }) => host.spec.name === name)?.host
     return next === undefined ? null : { next, height }
@@ -51,7 +61,7 @@ export async function failOver(
   await runOk(context, leader, startUnit(leader.spec.unit))
   if (after === null)
     throw stuck(`no other node led within ${healTimeoutMs / 1_000} s after ${leader.spec.name} was killed`)
-  const blocks = await blocksOfAny(context, [after.next, ...members], before.head, after.height)
+  const blocks = await blocksOfAny(context, [after.next, ...members], head, after.height)
   if (blocks === null) throw stuck('no member gives the blocks around the failover')
   const healed = await until(context, { timeoutMs: healTimeoutMs, everyMs: 250 }, async () => {
     const look = await inspectCluster(context, members, expected)

@@ -89,6 +89,12 @@ export const findingKinds = {
   'genesis-of-other-chain': 'genesis.json belongs to another chain',
   'guard-missing': 'a member has no guard, or an old one',
   'guard-stopped': 'a member runs, and its guard does not',
+  'guard-frozen': "a member's guard hangs",
+  'guard-leaked': 'a member has signed while its guard forbade that',
+  'guard-in-doubt': 'no block comes, and a guard cannot show that its member may sign',
+  'chain-gone-back': 'the members were restored, and the chain had been further',
+  'member-ports':
+    "others than members and proxies can reach Raft's port or a forwarder, or one of those cannot",
   'haproxy-missing': "a proxy's host has no HAProxy",
   'haproxy-old': "a proxy's HAProxy is older than 2.4",
   'haproxy-without-lua': "a proxy's HAProxy cannot hand waiting requests over at a reload",

@@ -44,6 +44,9 @@ function hidden({ route, loopback }: RouteScene, { rpc, address }: NodeSpec) {
   }
 }
 
+export const forwardedPorts = (scene: RouteScene, spec: NodeSpec): number[] =>
+  Object.values(hidden(scene, spec)).flatMap((to) => (to === null ? [] : forwarded(to.port)))
+
 /** Where a proxy reaches a node. */
 export function targetOf(scene: RouteScene, spec: NodeSpec): Target {
   const { rpc, application } = hidden(scene, spec)

@@ -207,13 +207,6 @@ test.each<[string, readonly Changes[], readonly string[]]>([
     [on(1, { 'settings.damage': 'raft', 'settings.fence': 'missing' })],
     ['blocks raft-off node-1', 'warns fence-missing node-1'],
   ],
-  ['a stopped guard', [on(1, { 'settings.isGuardStopped': true })], ['blocks guard-stopped node-1']],
-  [
-    'a stopped guard of another evha',
-    [on(1, { 'settings.isGuardStopped': true, 'settings.guardDrift': '/x' })],
-    ['warns guard-missing node-1', 'blocks guard-stopped node-1'],
-  ],
-  ['no guard', [on(1, { 'settings.guardDrift': '/x' })], ['warns guard-missing node-1']],
   [
     'another key',
     [{ proposer: { value: 'AAAA' } }],

@@ -100,6 +100,30 @@ test('a blocker pages after a second inspection, and is gone only when its rule 
   expect(pages(viewAt(80, { 'onDa.contradicted': [7] }))).toEqual(['found'])
 })
 
+test("a guard's action is told once and counted, and a leak pages at once", async () => {
+  const tracker = new EventTracker()
+  const told = (view: ClusterView) =>
+    tracker.next(view).flatMap(({ says }) => (says.includes('guard') ? says : []))
+  const acted = on(2, { 'settings.guard.actions': 1, 'settings.guard.said': 'It hangs.' })
+  expect([viewAt(0), viewAt(1, acted), viewAt(2, acted)].map(told)).toEqual([
+    [],
+    ['the guard of node-2: It hangs.'],
+    [],
+  ])
+  expect(told(viewAt(3, on(1, { 'settings.guard.hasLeaked': true })))).toEqual([
+    expect.stringMatching(/^blocks: node-1/),
+  ])
+  expect(
+    (await metricsOf(viewAt(4, acted, on(1, { 'settings.guard.silentMs': 60_000 })))).split('\n'),
+  ).toEqual(
+    expect.arrayContaining([
+      'evha_guard_up{node="node-1"} 0',
+      'evha_guard_up{node="node-2"} 1',
+      'evha_guard_actions_total{node="node-2"} 1',
+    ]),
+  )
+})
+
 const closed = {
   closedLinks: { value: ['node-1', 'node-3'].map((from) => ({ from, to: 'node-2', why: 'no answer' })) },
 }

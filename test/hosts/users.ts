@@ -6,7 +6,8 @@ import { join } from 'node:path'
 import { expect } from 'vitest'
 import type { UsersCount } from '../../lab/users/users.ts'
 import { outputOf } from '../output-of.ts'
-import { addressOf, type Hosts, script } from './hosts.ts'
+import { networkOf } from './connect.ts'
+import { addressOf, type Hosts } from './hosts.ts'
 
 const program = join(import.meta.dirname, '..', '..', 'dist', 'lab', 'users', 'main.js')
 const usersTimeoutMs = 900_000
@@ -28,10 +29,10 @@ export async function usersThrough(
   work: () => Promise<unknown>,
   url = txUrl,
 ): Promise<UsersCount> {
-  // The nodes' RPC is on loopback; the forwarders for the proxy offer it on these ports.
+  // The nodes' RPC is on loopback; the forwarders offer it on these ports, and only to the proxy's host.
   const nodes = hosts.names.map((host) => `${addressOf(host)}:8331`)
-  const users = spawn(script, [
-    'within',
+  const users = spawn('nsenter', [
+    ...networkOf(hosts.dir, 'da'),
     process.execPath,
     program,
     '--json',

@@ -7,7 +7,8 @@ import { writeRunbook } from '../hosts/compose-stack.ts'
 import { changesOf, filesOf } from '../hosts/files.ts'
 import { signer } from '../hosts/fixes/acts.ts'
 import type { Hosts } from '../hosts/hosts.ts'
-import { includesHead, leaderOf, makesBlocks } from '../site/blocks.ts'
+import { addressOf } from '../hosts/hosts.ts'
+import { followerOf, includesHead, leaderOf, makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
 import { check, ends, goesAlone, killedAfter, migrates, runs } from '../site/operator.ts'
 import { onHosts } from '../site/set-ups.ts'
@@ -68,6 +69,17 @@ journey('cluster life', { setUps }, (stage, setUp) => {
     await makesBlocks(threeOf(hosts))
   })
 
+  stage('the lead moves to the member that the operator names', async (hosts) => {
+    const next = await followerOf(threeOf(hosts))
+    await ends(
+      threeOf(hosts),
+      0,
+      recipe('evha restart RUNBOOK --leader node-2', { 'node-2': next }),
+      'restart',
+    )
+    expect(await leaderOf(threeOf(hosts))).toBe(next)
+  })
+
   stage(
     "check names a firewall at the leader's Raft port, which only the next election would show",
     async (hosts) => {
@@ -79,10 +91,15 @@ journey('cluster life', { setUps }, (stage, setUp) => {
   )
 
   stage('three become five, although evha is killed after the decision', async (hosts) => {
+    const reaches = async (from: string, to: string) =>
+      (await hosts.on(from, `: < /dev/tcp/${addressOf(to)}/5001`)).code === 0
+    expect([await reaches('node-3', 'node-1'), await reaches('node-4', 'node-1')]).toEqual([true, false])
     await killedAfter(hosts, 'goOver', recipe('evha replace runbook.yaml'), 'replace')
     await makesBlocks(hosts, 'node-1')
     expect(await runs(hosts, 0, 'resume', 'replace')).toMatchObject({ outcome: 'replaced', nodesVoting: 5 })
     await makesBlocks(hosts)
+    // node-4 is a member by its IPv6 address, and connects from its other one.
+    expect([await reaches('node-4', 'node-1'), await reaches('da', 'node-5')]).toEqual([true, false])
   })
 
   stage('three hosts are lost: check prints the recovery, and a survivor continues alone', async (hosts) => {

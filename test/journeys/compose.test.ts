@@ -117,12 +117,13 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three } }, (stage, 
 
   stage('restart gives each member a new image from a registry', async (hosts) => {
     await release(hosts, 2)
-    await ends(
+    const { said } = await ends(
       hosts,
       0,
       recipe('evha restart runbook.yaml --image example/ev-node:v2', { 'example/ev-node:v2': tag }),
       'restart',
     )
+    expect(said).toContain('has held it back')
     await expectRelease(hosts, 2)
   })
 

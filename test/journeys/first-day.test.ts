@@ -84,6 +84,7 @@ journey(
       const before = await stateOfSpare(hosts)
       const { stderr } = await ends(hosts, 0, [...rehearsalOn(spare), '--data', '20MiB'])
       expect(await stateOfSpare(hosts)).toEqual(before)
+      expect(stderr).toContain('has held it back')
       DIGEST = /--rehearsal (\w+)/.exec(stderr)?.[1] ?? ''
       expect(stderr).toContain(
         wordsFor(hosts, recipe('evha migrate RUNBOOK --rehearsal DIGEST', { DIGEST })).join(' '),

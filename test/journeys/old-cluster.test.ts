@@ -10,7 +10,7 @@ import { tries } from '../fixes.ts'
 import { signer } from '../hosts/fixes/acts.ts'
 import { upkeep } from '../hosts/fixes/cluster.ts'
 import { passphrase } from '../hosts/found-chain.ts'
-import { type Hosts, homeOf, hostsOf } from '../hosts/hosts.ts'
+import { addressOf, type Hosts, homeOf, hostsOf } from '../hosts/hosts.ts'
 import { unnoticed, withRoute } from '../hosts/users.ts'
 import { repairing, startWatcher } from '../hosts/watching.ts'
 import { followerOf, makesBlocks, submitsHead } from '../site/blocks.ts'
@@ -48,11 +48,17 @@ journey(
 
     stage('the printed commands bring the cluster up to date', (hosts) =>
       unnoticed(hosts, async () => {
-        await ends(hosts, 0, recipe('evha check RUNBOOK --fix --yes'))
+        const raft = `/dev/tcp/${addressOf('node-1')}/5001`
+        await did(hosts, 'da', `systemd-run -q bash -c 'exec sleep 300 3< ${raft}'`)
+        const { said } = await ends(hosts, 0, recipe('evha check RUNBOOK --fix --yes'))
+        expect(said).toContain(`shuts out ${addressOf('da')} on port 5001`)
+        expect((await hosts.on('da', `: < ${raft}`)).stderr).toContain('refused')
         const restart = (await curesOf(hosts)).find((cure) => cure.includes('--config'))
         if (restart !== undefined) await ends(unlisted(hosts), 0, wordsOf(restart), 'restart')
         expect(await curesOf(hosts)).toEqual([])
         await onAll(hosts, 'systemctl is-active evha-guard-ev-node')
+        // nft could not load a saved ruleset with the guard's rules.
+        expect((await onAll(hosts, 'iptables-nft-save')).join()).not.toContain('evha')
       }),
     )
 

@@ -1,5 +1,6 @@
 // What hosts do without evha: in an upgrade, with old files, and after a power cut of all members.
 
+import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -8,14 +9,15 @@ import { advises } from '../advice.ts'
 import { type Build, buildText } from '../builds.ts'
 import { recipe } from '../documented.ts'
 import { types } from '../fixes.ts'
+import { backUp, restore } from '../hosts/backups.ts'
 import { binary, config } from '../hosts/fixes/acts.ts'
 import { unit } from '../hosts/found-chain.ts'
 import type { Hosts } from '../hosts/hosts.ts'
 import { hostsOf } from '../hosts/hosts.ts'
 import { peakMbIn, tellsPeak } from '../peak-memory.ts'
-import { followerOf, leaderOf, makesBlocks } from '../site/blocks.ts'
+import { followerOf, heightOf, leaderOf, makesBlocks, submitsHead } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
-import { check, ends, runs, toTheEnd, wordsFor } from '../site/operator.ts'
+import { blocker, check, ends, runs, toTheEnd, wordsFor } from '../site/operator.ts'
 import { committedBlocks } from '../site/raft-logs.ts'
 import { onHosts } from '../site/set-ups.ts'
 import { did, onAll, until } from '../site/site.ts'
@@ -36,6 +38,10 @@ function upgradeTo(hosts: Hosts, build: Build): string[] {
   writeFileSync(file, buildText(build, usual))
   return recipe('evha restart runbook.yaml --binary ./new-build', { './new-build': file })
 }
+
+/** A member stays out of elections until its guard has seen it follow. */
+const allMayLead = (hosts: Hosts) =>
+  onAll(hosts, "until grep -qs ' - ' /run/evha/guard/status; do sleep 0.5; done")
 
 /** Every store loses five blocks or more, with their transactions. */
 async function cutPower(hosts: Hosts): Promise<void> {
@@ -84,25 +90,45 @@ journey('power cut', { setUps: { units: onHosts(3, { intake }), five: onHosts(5,
     },
   )
 
-  stage('a new leader cannot sign while its guard does nothing', async (hosts) => {
-    const first = await leaderOf(hosts)
-    await onAll(hosts, `systemctl kill -s STOP ${guardUnit}`)
-    await did(hosts, first, 'systemctl stop ev-node')
-    const second = await leaderOf(hosts)
-    const last = await highest(hosts)
-    await sleep(4_000)
-    expect(await highest(hosts)).toBe(last)
-    await did(hosts, first, 'systemctl start ev-node')
-    await did(hosts, second, `systemctl kill -s CONT ${guardUnit}`)
-    await onAll(hosts, `systemctl kill -s CONT ${guardUnit} || :`)
-    await makesBlocks(hosts)
-  })
+  stage(
+    'a new leader cannot sign while its guard does nothing, and is stopped when it passes the filter',
+    async (hosts) => {
+      await allMayLead(hosts)
+      const first = await leaderOf(hosts)
+      await onAll(hosts, `systemctl kill -s STOP ${guardUnit}`)
+      await did(hosts, first, 'systemctl stop ev-node')
+      const second = await leaderOf(hosts)
+      const last = await highest(hosts)
+      await sleep(4_000)
+      expect(await highest(hosts)).toBe(last)
+      await did(hosts, first, 'systemctl start ev-node')
+      await did(hosts, second, 'iptables-legacy -t raw -F; ip6tables-legacy -t raw -F')
+      await makesBlocks(hosts)
+      await onAll(hosts, `systemctl kill -s CONT ${guardUnit} || :`)
+      const { host, cure } = await blocker(hosts, /signed a block while its guard forbade/)
+      expect([host, await heightOf(hosts, second)]).toEqual([second, undefined])
+      await did(hosts, second, /rm -f .*/.exec(cure)?.[0] ?? 'false')
+      await makesBlocks(hosts)
+    },
+  )
 
   stage('the guard restarts a member that hangs', async (hosts) => {
     const frozen = await followerOf(hosts)
     await did(hosts, frozen, 'systemctl kill --kill-who=main -s STOP ev-node')
     await makesBlocks(hosts, frozen)
     expect(await journals(hosts)).toMatch(/evha: This member has not answered for \d+ s/)
+  })
+
+  stage("the leader's disk hangs, and another member takes over", async (hosts) => {
+    await allMayLead(hosts)
+    const leader = await leaderOf(hosts)
+    const others = { ...hosts, names: hosts.names.filter((host) => host !== leader) }
+    const disk = (flag: string) => execFileSync('fsfreeze', [flag, join(hosts.dir, 'm', leader)])
+    disk('--freeze')
+    await leaderOf(others)
+      .then(() => makesBlocks(others))
+      .finally(() => disk('--unfreeze'))
+    await makesBlocks(hosts)
   })
 
   stage('all members lose their power, and come back with every block', async (hosts) => {
@@ -138,9 +164,26 @@ journey('power cut', { setUps: { units: onHosts(3, { intake }), five: onHosts(5,
     },
   )
 
+  stage('all members are restored from backups, with or without their guards: none signs', async (hosts) => {
+    await backUp(hosts, 'old')
+    await onAll(hosts, 'systemctl start ev-node')
+    await makesBlocks(hosts)
+    await submitsHead(hosts, await leaderOf(hosts))
+    await backUp(hosts, 'new')
+    await restore(hosts, 'old', 'homes')
+    await onAll(hosts, 'until grep -qs gone-back /run/evha/guard/status; do sleep 0.5; done')
+    await restore(hosts, 'old', 'machines')
+    expect((await blocker(hosts, /gone back in time, and DA is \d+ blocks ahead/)).cure).toMatch(
+      /^evha recover/,
+    )
+    // With a backup that has lost nothing the cluster starts by itself.
+    await restore(hosts, 'new', 'homes')
+    await makesBlocks(hosts)
+  })
+
   stage('check --fix brings back a guard that is missing or stopped', async (hosts) => {
     await did(hosts, 'node-2', removeGuard)
-    expect((await did(hosts, 'node-2', 'iptables-save')).stdout).not.toContain('evha')
+    expect((await did(hosts, 'node-2', 'iptables-legacy-save')).stdout).not.toContain('evha')
     await did(hosts, 'node-3', `systemctl stop ${guardUnit}`)
     const unguarded = (await check(hosts)).findings.filter(({ id }) => id.startsWith('guard-'))
     expect(unguarded.map(({ id, host }) => `${host} ${id}`).sort()).toEqual([

@@ -5,6 +5,7 @@ import type { NodeConfig } from '../../evnode/config/config.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
 import { orNull, runOk } from '../../step/run-command.ts'
 import type { Host, NodesContext, StepContext } from '../../step/step.ts'
+import { portFindings } from '../../traffic/member-ports.ts'
 import { trafficFindings } from '../../traffic/route-findings.ts'
 import { routeFindings } from '../../traffic/talkers/route.ts'
 import { ifKnown, known, type Measured, measure, NotChecked } from '../measured.ts'
@@ -77,6 +78,7 @@ export async function inspectCluster(
     proposer,
     forced,
     clients,
+    ports,
     users,
   ] = await Promise.all([
     asking,
@@ -106,6 +108,10 @@ export async function inspectCluster(
       voting[0] === undefined ? [] : forcedDowntimes(context, voting, configOf(voting[0])),
     ),
     measure('the execution clients cannot be inspected', () => clientFindings(here, readable, roster)),
+    // A member that is out has a finding that comes first.
+    measure("the members' ports cannot be inspected", async () =>
+      voting.length < context.nodes.length ? [] : portFindings(context),
+    ),
     measure("users' connections cannot be read", () =>
       routeFindings(
         here,
@@ -133,6 +139,7 @@ export async function inspectCluster(
     forced,
     clients,
     route,
+    ports,
     users,
   }
 }

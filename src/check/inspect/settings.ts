@@ -10,6 +10,7 @@ import { inspectBinary, readBinary } from '../../host/binary.ts'
 import { holdsContainer } from '../../host/container/contained.ts'
 import { containerFindings } from '../../host/container/container-findings.ts'
 import { memberFenceFiles } from '../../host/fence/member-fence.ts'
+import { guardStatusOn } from '../../host/guard/guard-status.ts'
 import { guardDrift, isGuardStopped } from '../../host/guard/member-guard.ts'
 import { measurements } from '../../host/measured.ts'
 import { readResources, surveyResources } from '../../host/resources.ts'
@@ -44,17 +45,19 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
   const { execution } = executionFact(nodeCommand(files.unit))
   const secrets = [passphraseFile, execution?.jwtSecretFile ?? ''].filter(Boolean)
   const isContained = holdsContainer(files.unit)
-  const [binary, resources, upkeep, damage, publicKey, drift, isStopped, ...exposed] = await Promise.all([
-    runOk(context, host, inspectBinary(nodeCommand(files.unit).binary)),
-    runOk(context, host, surveyResources(spec, user)),
-    runOk(context, host, inspectUpkeep(spec)),
-    configDamageOf(context, host, files),
-    runOk(context, host, readPublicKey(signerFile(files))),
-    guardDrift(context, host),
-    isGuardStopped(context, host),
-    isContained ? containerFindings(context, host, secrets) : [],
-    openUnitFindings(context, host),
-  ])
+  const [binary, resources, upkeep, damage, publicKey, drift, isStopped, guard, ...exposed] =
+    await Promise.all([
+      runOk(context, host, inspectBinary(nodeCommand(files.unit).binary)),
+      runOk(context, host, surveyResources(spec, user)),
+      runOk(context, host, inspectUpkeep(spec)),
+      configDamageOf(context, host, files),
+      runOk(context, host, readPublicKey(signerFile(files))),
+      guardDrift(context, host),
+      isGuardStopped(context, host),
+      guardStatusOn(context, host),
+      isContained ? containerFindings(context, host, secrets) : [],
+      openUnitFindings(context, host),
+    ])
   return {
     spec,
     config,
@@ -65,6 +68,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     damage,
     guardDrift: drift,
     isGuardStopped: isStopped,
+    guard,
     hasKeeper: hasKeeper(files.unitText),
     isContained,
     exposed: exposed.flat(),

@@ -2,9 +2,8 @@ import { dayMs } from '../../base/time-words.ts'
 import { damageInWords } from '../../cluster/member/own-config.ts'
 import { isSameKmsKey, kmsKeyOf } from '../../evnode/config/kms.ts'
 import { installMemberFence, memberFenceFiles } from '../../host/fence/member-fence.ts'
-import { guardFiles, installGuard } from '../../host/guard/member-guard.ts'
 import { unmeasuredFindings } from '../../host/measured.ts'
-import { enableUnit, startUnit } from '../../host/systemd/systemd.ts'
+import { enableUnit } from '../../host/systemd/systemd.ts'
 import { blocks, type Finding, notes, warns } from '../../step/finding.ts'
 import { ifKnown, known } from '../measured.ts'
 import { isProposer } from '../preflight/live-chain.ts'
@@ -35,16 +34,9 @@ export const upkeepRules: readonly Rule[] = [
       ...keyFindings(own.spec, own.resources, own.user, true),
     ]
   }),
-  ofEachNode('its unit, fence and guard', 'canBlock', ({ settings }, { is }) => {
+  ofEachNode('its unit and fence', 'canBlock', ({ settings }) => {
     const own = known(settings)
-    return [
-      ...fenceFindings(own),
-      ...guardFindings(own),
-      ...(is === 'in' ? stoppedGuard(own) : []),
-      ...own.exposed,
-      ...restartFindings(own),
-      ...openRpc(own),
-    ]
+    return [...fenceFindings(own), ...own.exposed, ...restartFindings(own), ...openRpc(own)]
   }),
   ofEachNode('its disks and its clock', 'canBlock', ({ settings }, _seat, { pace, atMs }, { head }) => {
     const { spec, resources, upkeep } = known(settings)
@@ -140,49 +132,6 @@ function fenceFindings({ spec, damage, fence }: MemberSettings): Finding[] {
       fix: { commands: [installMemberFence(spec).argv], undo: `rm ${dropIn}; systemctl daemon-reload` },
     })
   return found
-}
-
-/** A member with the files of a single sequencer gets its guard from `repair`. */
-function guardFindings({ spec, guardDrift, damage }: MemberSettings): Finding[] {
-  if (guardDrift === null || damage === 'raft') return []
-  const { guard, dropIn } = guardFiles(spec)
-  const { argv, stdin } = installGuard(spec)
-  return [
-    {
-      ...warns(
-        'guard-missing',
-        spec.name,
-        guardDrift === dropIn ? 'it has no guard' : 'its guard is not the one that this evha installs',
-        'without a guard, a member may sign heights twice after a power cut or a lost lead, and one that hangs stays out',
-        'evha check RUNBOOK --fix',
-        `${guardDrift} is missing or differs`,
-      ),
-      fix: {
-        commands: [argv],
-        stdin: String(stdin),
-        undo: `rm ${dropIn}; systemctl daemon-reload; systemctl stop ${guard}`,
-      },
-    },
-  ]
-}
-
-/** A member without the guard's drop-in signs without a guard, and has its own finding. */
-function stoppedGuard({ spec, guardDrift, isGuardStopped }: MemberSettings): Finding[] {
-  const { guard, dropIn } = guardFiles(spec)
-  if (!isGuardStopped || guardDrift === dropIn) return []
-  return [
-    {
-      ...blocks(
-        'guard-stopped',
-        spec.name,
-        'its guard does not run',
-        'if this member is elected, it cannot sign and the chain stops. If it leads already, nothing restarts it when it hangs',
-        `on ${spec.name}: systemctl start ${guard}`,
-        `${spec.unit} is active, and ${guard} is not`,
-      ),
-      fix: { commands: [startUnit(guard).argv], undo: `systemctl stop ${guard}` },
-    },
-  ]
 }
 
 function restartFindings({ spec, upkeep }: MemberSettings): Finding[] {

@@ -30,6 +30,7 @@ export const forks: readonly Finding['id'][] = [
   'member-forked',
   'da-contradicts',
   'signs-alone',
+  'guard-leaked',
 ]
 
 const memberOut: readonly Finding['id'][] = [...absences, 'member-state-broken', 'host-lost']
@@ -57,11 +58,13 @@ export class EventTracker {
   #state: ClusterView['state'] | null = null
   #knownMs: number | null = null
   readonly #out = new Set<string>()
+  readonly #guardActions = new Map<string, number>()
   readonly #findings = new Map<string, Tracked>()
 
   next(view: ClusterView): WatchEvent[] {
     return [
       ...this.#ofMembers(view),
+      ...this.#ofGuards(view),
       ...this.#ofLeader(view),
       ...this.#ofState(view),
       ...this.#found(view),
@@ -76,6 +79,16 @@ export class EventTracker {
       const says =
         is === 'in' ? 'votes again' : is === 'unknown' ? 'follows again' : `is out: ${absenceInWords[is]}`
       return { event: 'member', node: name, says: `${name} ${says}` } as const
+    })
+  }
+
+  #ofGuards({ members }: ClusterView): WatchEvent[] {
+    return members.flatMap(({ name, guard }) => {
+      if (guard === null) return []
+      const before = this.#guardActions.get(name) ?? guard.actions
+      this.#guardActions.set(name, guard.actions)
+      if (guard.actions === before || guard.said === '') return []
+      return { event: 'note', node: name, says: `the guard of ${name}: ${guard.said}` } as const
     })
   }
 

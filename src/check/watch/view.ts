@@ -1,11 +1,12 @@
 import { fundsLastMs } from '../../chain/da/outlook.ts'
 import { highestHead } from '../../cluster/members.ts'
+import { guardSilenceMaxMs } from '../../host/guard/guard-status.ts'
 import { blocks, everyNode, type Finding } from '../../step/finding.ts'
 import type { ProxyStatus } from '../../traffic/proxy-socket.ts'
 import { ifKnown } from '../measured.ts'
 import { producingIn } from '../producing.ts'
 import type { Roster, Seat } from '../roster.ts'
-import type { Snapshot, Standing } from '../snapshot.ts'
+import type { MemberSettings, Snapshot, Standing } from '../snapshot.ts'
 import { judge, judgeChain, type Verdict } from '../verdict.ts'
 import { ageMs, everyMs, type Pulse, type Readings, unexpired } from './readings.ts'
 
@@ -37,6 +38,7 @@ export interface MemberView {
   readonly isRising: boolean
   readonly fundsLeftMs: number | null
   readonly tokenLeftMs: number | null
+  readonly guard: { readonly isUp: boolean | null; readonly actions: number; readonly said: string } | null
 }
 
 export const isOut = (is: Seat['is']): boolean => is !== 'in' && is !== 'unknown'
@@ -129,8 +131,8 @@ function memberOf(
   const seat = roster?.seats.find(({ spec }) => spec.name === name)?.is ?? 'unknown'
   // A pulse can put a member in doubt. Only an inspection by the rules of `check` counts it in.
   const is = seat === 'in' && pulse === null ? 'unknown' : seat
-  const answers = snapshot?.nodes.find(({ spec }) => spec.name === name)?.da
-  const da = answers === undefined ? undefined : ifKnown(answers)
+  const node = snapshot?.nodes.find(({ spec }) => spec.name === name)
+  const [da, settings] = node === undefined ? [] : [ifKnown(node.da), ifKnown(node.settings)]
   const endsMs = da?.token?.endsMs ?? null
   const roseAtMs = pulse?.roseAtMs ?? null
   const role =
@@ -143,6 +145,18 @@ function memberOf(
     isRising: roseAtMs !== null && ageMs(roseAtMs, nowMs) <= 2 * (everyMs.pulse + (pace?.blockTimeMs ?? 0)),
     fundsLeftMs: da === undefined ? null : fundsLastMs(da),
     tokenLeftMs: endsMs === null ? null : endsMs - nowMs,
+    guard: settings === undefined ? null : guardOf(settings),
+  }
+}
+
+function guardOf({
+  guard: { silentMs, actions, said },
+  isGuardStopped,
+}: MemberSettings): MemberView['guard'] {
+  return {
+    isUp: !isGuardStopped && (silentMs === null ? null : silentMs <= guardSilenceMaxMs),
+    actions,
+    said,
   }
 }
 

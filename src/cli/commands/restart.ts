@@ -26,6 +26,7 @@ interface Options extends DryRunOption {
   readonly passphraseFile?: string
   readonly reboot?: true
   readonly node?: string
+  readonly leader?: string
 }
 
 const collect = (value: string, before: readonly string[] = []) => [...before, value]
@@ -56,10 +57,17 @@ export function addRestart(program: Command, act: Act): void {
         'passphraseFile',
       ]),
     )
+    .addOption(
+      new Option(
+        '--leader <name>',
+        'move the lead to this member; only the former leader restarts',
+      ).conflicts(['binary', 'image', 'config', 'passphraseFile', 'reboot', 'node']),
+    )
     .addOption(dryRunOption())
     .action((runbook: string, { dryRun, ...written }: Options) =>
       act(async (shared) => {
-        if (written.node !== undefined) refuseUnknownNodes(runbook, [written.node])
+        const named = written.node ?? written.leader
+        if (named !== undefined) refuseUnknownNodes(runbook, [named])
         const asked = await askedIn(written)
         return startOrDryRun((ask) => procedureFor(runbook, asked, ask), runbook, { dryRun, asked }, shared)
       }),

@@ -1,63 +1,113 @@
-# shellcheck shell=bash disable=SC2154 # member-guard.sh sets the variables.
+# shellcheck shell=bash disable=SC2154,SC2034 # The files of the guard share their variables.
 # The member's packet filter. Raft's requests are msgpack, and begin with the sender's address (node.md: Raft wire).
+# These variables say what it does:
+#   hold       all: no barrier and no block leaves. level: the same for the term $heldTerm from $heldIndex on. none
+#   abstains   no request for a vote leaves; the member still votes
+#   isUnfit    other guards learn that this member should not get the lead
+#   isCutOff   no other member's request arrives
+#   admitted   lines of `PORT ADDRESS...`: nobody else connects to that port
+. guard-raft-port.sh
 
 chain=evha-$(printf %s "$unit" | cksum | cut -d ' ' -f 1)
 families=iptables
 [ ! -e /proc/net/if_inet6 ] || families='iptables ip6tables'
 sender=$raftHost:$raftPort
 [[ $raftHost != *:* ]] || sender="[$raftHost]:$raftPort"
+has='-m string --algo kmp --hex-string'
+begins='-m string --algo kmp --to 200 --hex-string'
+reset='-j REJECT --reject-with tcp-reset'
 
-# has PATTERN [OPTION]
-has() { printf -- '-m string --algo kmp %s --hex-string "%s" ' "${2:-}" "$1"; }
-ownAppend=$(has "$sender|a7|Entries" '--to 200')
-barrier=$(has '|a4|Type|04|')
-ownVote=$(has "$sender" '--to 200')$(has LastLogTerm)
-
-# set_rules TABLE HOOK [RULE...]: replaces the rules of the member's chain at once.
-set_rules() {
-  local table=$1 hook=$2 family rule
-  shift 2
-  for family in $families; do
-    {
-      printf '*%s\n:%s - [0:0]\n' "$table" "$chain"
-      for rule in "$@"; do printf -- '-A %s -p tcp %s\n' "$chain" "$rule"; done
-      echo COMMIT
-    } | "$family-restore" -w 5 --noflush || return 1
-    [ -n "$hook" ] || continue
-    "$family" -w 5 -t "$table" -C "$hook" -j "$chain" 2>/dev/null || "$family" -w 5 -t "$table" -I "$hook" -j "$chain" || return 1
-  done
+# nft neither lists nor flushes the legacy tables. It would list a string match in a form that it cannot load.
+choose_backend() {
+  local family
+  backend=-legacy
+  for family in $families; do "$family-legacy" -w 5 -t raw -S OUTPUT > /dev/null 2>&1 || backend=''; done
 }
 
-# remove_rules TABLE HOOK
-remove_rules() {
+# is_of FAMILY ADDRESS
+is_of() { if [ "$1" = iptables ]; then [[ $2 =~ ^([0-9]{1,3}\.){3}[0-9]{1,3}$ ]]; else [[ $2 =~ ^[0-9a-fA-F]*:[0-9a-fA-F:]+$ ]]; fi; }
+
+rule() { printf -- '-A %s -p tcp %s\n' "$chain" "$1"; }
+
+outgoing_rules() {
+  local pattern peer patterns=()
+  case $hold in
+    all) patterns=('|a4|Type|04|' '|a4|Type|00|') ;;
+    level) patterns=("|a5|Index|$(packed "$heldIndex")a4|Term|$heldTerm|" "|a4|Term|${heldTerm}a4|Type|00|") ;;
+  esac
+  for pattern in "${patterns[@]}"; do
+    rule "$begins \"$sender|a7|Entries\" $has \"$pattern\" -j DROP"
+    # Only the first packet of a long request names its sender. In a rehearsal another member may send from this host too.
+    [[ " ${peers[*]}" != *" $raftHost/"* ]] || continue
+    for peer in "${peers[@]}"; do
+      if is_of "$1" "${peer%/*}"; then rule "! -o lo -d ${peer%/*} --dport ${peer#*/} $has \"$pattern\" -j DROP"; fi
+    done
+  done
+  ((abstains)) || return 0
+  rule "$begins \"$sender|a9|Candidate\" -j DROP"
+  rule "$begins \"$sender|a2|ID\" $has LastLogTerm -j DROP"
+}
+
+incoming_rules() {
+  local port addresses address
+  is_of "$1" "$raftHost" || return 0
+  # The port still accepts a connection, so `check` does not take this for a firewall.
+  ((!isCutOff)) || rule "! -i lo -d $raftHost --dport $raftPort --tcp-flags PSH PSH $reset"
+  # The last packet of any request with a block is longer, so no transaction can set this off.
+  ((!isUnfit)) || rule "-d $raftHost --dport $raftPort -m length --length 0:150 $has $fitQuestion $reset"
+  while read -r port addresses; do
+    [[ $port =~ ^[1-9][0-9]{0,4}$ ]] || continue
+    for address in $addresses "${peers[@]%/*}"; do
+      if is_of "$1" "$address"; then rule "-s $address --dport $port -j RETURN"; fi
+    done
+    rule "! -i lo -d $raftHost --dport $port $reset"
+  done <<< "$admitted"
+}
+
+read_admitted() {
+  admitted=
+  { read -r -d '' admitted < "$kept/admitted"; } 2>/dev/null
+}
+
+# Replaces the rules of the member's chains at once. In the table raw no rule of a firewall can accept a packet first.
+set_rules() {
   local family
   for family in $families; do
-    "$family" -w 5 -t "$1" -F "$chain" 2>/dev/null || continue
-    [ -z "$2" ] || "$family" -w 5 -t "$1" -D "$2" -j "$chain" 2>/dev/null
-    "$family" -w 5 -t "$1" -X "$chain"
+    {
+      printf '*raw\n:%s - [0:0]\n' "$chain"
+      outgoing_rules "$family"
+      printf 'COMMIT\n*filter\n:%s - [0:0]\n' "$chain"
+      incoming_rules "$family"
+      echo COMMIT
+    } | "$family$backend-restore" -w 5 --noflush || return 1
   done
 }
 
-# In the table raw no rule of a firewall can accept a packet first.
-forbid_signing() { set_rules raw OUTPUT "$ownAppend$barrier-j DROP"; }
-forbid_signing_and_elections() { set_rules raw OUTPUT "$ownAppend$barrier-j DROP" "$ownVote-j DROP"; }
-allow_signing() { set_rules raw ''; }
+# for_each_hook COMMAND: calls it with the program, the table and the built-in chain.
+for_each_hook() {
+  local family
+  for family in $families; do "$1" "$family$backend" raw OUTPUT && "$1" "$family$backend" filter INPUT || return 1; done
+}
+hook() { "$1" -w 5 -t "$2" -C "$3" -j "$chain" 2>/dev/null || "$1" -w 5 -t "$2" -I "$3" -j "$chain"; }
+unhook() {
+  "$1" -w 5 -t "$2" -F "$chain" 2>/dev/null || return 0
+  "$1" -w 5 -t "$2" -D "$3" -j "$chain" 2>/dev/null
+  "$1" -w 5 -t "$2" -X "$chain"
+}
 
-# Lets the barriers of earlier terms pass, which a follower with a shorter log needs. $1 is the present term in hex.
-forbid_signing_in_term() { set_rules raw OUTPUT "$ownAppend$(has "|a4|Term|$1a4|Type|04|")-j DROP"; }
+install_filter() { set_rules && for_each_hook hook; }
+remove_filter() { for_each_hook unhook; }
 
-# No leader reaches the member's Raft port; the guard does.
-cut_off() { set_rules filter INPUT "! -i lo --dport $raftPort -j REJECT --reject-with tcp-reset"; }
-reconnect() { remove_rules filter INPUT; }
-
-remove_filter() {
-  reconnect
-  remove_rules raw OUTPUT
+# The guard of evha 0.3.0 used the default tables.
+remove_former_filter() {
+  [ ! -e "$volatile/moved" ] || return 0
+  if [ -n "$backend" ] && [[ $(iptables -V) == *nf_tables* ]]; then backend='' remove_filter; fi
+  : > "$volatile/moved"
 }
 
 try_filter() {
   local chain=$chain-try
-  set_rules raw '' "$ownAppend$barrier-j DROP" && remove_rules raw '' && return 0
-  echo "evha: iptables cannot match strings on this host, so $unit cannot be guarded. The kernel needs the module xt_string." >&2
+  set_rules && remove_filter && return 0
+  echo "evha: iptables cannot match strings on this host, so $unit cannot be guarded. The kernel needs the modules xt_string and xt_length." >&2
   return 1
 }

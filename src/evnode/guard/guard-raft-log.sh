@@ -8,20 +8,17 @@ blockEntry=0 barrierEntry=4
 raft_entries() {
   RAFT_LOG=$raftDir/raft-log.db awk -v lowest="$1" '
     function fail() { exit 1 }
-    function byte(at,   chunk, od, line, words, count, i, k) {
+    function byte(at,   chunk, od, line, digits) {
       chunk = int(at / 4096)
-      if (!(chunk in size)) {
-        od = sprintf("exec od -An -v -tu1 -w4096 -j %.0f -N 4096 \"$RAFT_LOG\"", chunk * 4096)
-        if (++chunks % 64 == 0) { split("", size); split("", bytes) }
-        while ((od | getline line) > 0) {
-          count = split(line, words)
-          for (i = 1; i <= count; i++) bytes[chunk, k++] = words[i]
-        }
+      if (!(chunk in bytes)) {
+        od = sprintf("dd if=\"$RAFT_LOG\" bs=4096 skip=%.0f count=1 status=none | od -An -v -tu1 -w4096", chunk)
+        if (++chunks % 64 == 0) split("", bytes)
+        od | getline line
         close(od)
-        size[chunk] = k + 0
+        bytes[chunk] = line
       }
-      if (at % 4096 >= size[chunk]) fail()
-      return bytes[chunk, at % 4096] + 0
+      if ((digits = substr(bytes[chunk], at % 4096 * 4 + 1, 4)) == "") fail()
+      return digits + 0
     }
     function little(at, count,   value) { while (count-- > 0) value = value * 256 + byte(at + count); return value }
     function big(at, count,   value) { while (count-- > 0) value = value * 256 + byte(at++); return value }
@@ -67,17 +64,34 @@ raft_entries() {
       meta = newest()
       transaction = little(meta + 64, 8)
       walk(little(meta + 32, 8) * pageBytes, 1, 0)
-      split("", size)
+      split("", bytes)
       exit little(newest() + 64, 8) == transaction ? 0 : 2
     }'
 }
 
-# Sets $logged to the last block that the log or a snapshot has, 0 without one; also $snapshotted and $lastEntry. It fails as raft_entries does.
+# summarize ENTRIES, which end with the last block. Sets $logged, $lastEntry and $blockEntryName; of the last term $lastTerm, $barriers,
+# $hasSigned and $termIndex, its first entry. $committed is the last block that Raft has certainly committed: a leader begins a block
+# with a barrier, and only after Raft has committed its last block. A later leader's barrier proves nothing.
+summarize() {
+  local index type term height barrierTerm=''
+  lastEntry=${1%%$'\n'*} lastTerm='' blockEntryName='' logged=0 committed=0 barriers=0 hasSigned=0 termIndex=0
+  while read -r index type term height && [ -n "$height" ]; do
+    if [ "$term" = "${lastTerm:=$term}" ]; then
+      termIndex=$index barriers=$((barriers + (type == barrierEntry))) hasSigned=$((type == blockEntry))
+    fi
+    ((type != barrierEntry)) || barrierTerm=$term
+    ((type == blockEntry)) || continue
+    logged=$height committed=$((height - 1)) blockEntryName="$index $term"
+    [ "$barrierTerm" != "$term" ] || committed=$height
+  done <<< "$1"
+}
+
+# The same for the member's log, where a snapshot counts too; also sets $snapshotted. It fails as raft_entries does.
 read_logged() {
   local entries code=0 file byte height shift
   entries=$(raft_entries 1e18) || code=$?
-  lastEntry=${entries%%$'\n'*} logged=${entries##* }
-  logged=${logged:-0} snapshotted=0
+  summarize "$entries"
+  snapshotted=0
   for file in "$raftDir"/snapshots/*[0-9]/state.bin; do
     [ -s "$file" ] || continue
     height=0 shift=0
@@ -87,23 +101,14 @@ read_logged() {
     done
     [ "$height" -le "$snapshotted" ] || snapshotted=$height
   done
-  [ "$snapshotted" -le "$logged" ] || logged=$snapshotted
+  [ "$snapshotted" -lt "$logged" ] || logged=$snapshotted committed=$snapshotted
   return "$code"
 }
 
-# index_of HEIGHT ENTRIES
-index_of() { awk -v height="$1" -v block="$blockEntry" '$2 == block && $4 == height { print $1; exit }' <<< "$2"; }
-
-# last_of_term TERM ENTRIES: prints `barrier`, the height of a block, or 0 for any other entry.
-last_of_term() {
-  awk -v term="$1" -v barrier="$barrierEntry" '$3 "" == term "" { print $2 == barrier ? "barrier" : $4; exit }' <<< "$2"
-}
-
-# last_committed ENTRIES: prints the highest block of these entries that Raft has certainly committed, or 0. A leader begins a block
-# with a barrier, and only after Raft has committed its last block. A later leader's barrier proves nothing.
-last_committed() {
-  awk -v block="$blockEntry" -v barrier="$barrierEntry" '
-    $2 == barrier { hasBarrier["term " $3] = 1 }
-    $2 == block { height = ("term " $3) in hasBarrier ? $4 : $4 - 1; exit }
-    END { printf "%.0f\n", height }' <<< "$1"
+# last_executed TERM ENTRIES: prints the last block that the leader of that term may have executed; nothing if the entries do not tell.
+# A leader executes a block after Raft has committed two barriers, so no later leader removes those.
+last_executed() {
+  awk -v term="$1" -v block="$blockEntry" -v barrier="$barrierEntry" '
+    $3 "" == term "" { isSeen = 1; barriers += $2 == barrier }
+    isSeen && $2 == block { printf "%.0f\n", $4 + (barriers > 1); exit }' <<< "$2"
 }

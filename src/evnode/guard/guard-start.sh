@@ -1,30 +1,10 @@
 # shellcheck shell=bash disable=SC2154,SC2034 # The files of the guard share their variables.
-# What the guard does before a start. Its files:
-#   $kept/checkpoint      a height that the store and the application's state have on the disk
-#   $kept/led             the term in which the last process was allowed to sign
-#   $volatile/booted      exists when the data has been checked since the boot
-#   $volatile/failures    starts in a row after which the store did not rise
-#   $volatile/catch-up    the next process takes blocks from its own Raft log
+# What the guard does before a start.
+. guard-notes.sh
 . guard-raft-log.sh
 
 # After so many failed starts a member waits between starts, and lets the others stand for election first.
 failuresMax=5
-
-# number_in FILE: sets $number; 0 without the file.
-number_in() {
-  number=
-  { read -r number < "$1"; } 2>/dev/null
-  if [[ $number =~ ^\ *([1-9][0-9]*)$ ]]; then number=${BASH_REMATCH[1]}; else number=0; fi
-}
-
-# write_durably FILE VALUE: in place and of one length, so a power cut leaves the old value or the new one.
-write_durably() { printf '%20s\n' "$2" | dd of="$1" conv=notrunc,fsync status=none; }
-
-# checkpoint HEIGHT. The database syncs its tables itself (node.md: Power cut).
-checkpoint() {
-  find -L "$home/data" -name evha-old -prune -o ! -name '*.sst' -type f \( -name '*.mem' -o -mmin -2 \) -exec sync -d -- {} + 2>/dev/null &&
-    write_durably "$kept/checkpoint" "$1"
-}
 
 # Sets $said to the output of the node's `rollback`. A database may need a second try after a crash (node.md: Database files).
 node_rollback() {
@@ -38,43 +18,68 @@ node_rollback() {
   return 1
 }
 
-# A leader executes a block after its barriers, and Raft may never commit that block.
-may_have_executed() {
-  local led='' last
-  { read -r led < "$kept/led"; } 2>/dev/null
-  [ -n "$led" ] || return 1
-  last=$(last_of_term "$led" "$(raft_entries "$synced")")
-  [[ ! $last =~ ^[0-9]+$ ]] || [ "$last" -gt "$synced" ]
+# Sets $executed to the last block that the last process may have executed as a leader; Raft may never commit that block.
+read_executed() {
+  local led=''
+  { read -r led < "$volatile/led" || read -r led < "$kept/led"; } 2>/dev/null
+  executed=0
+  [ -z "$led" ] || executed=$(last_executed "$led" "$(raft_entries "$synced")")
+  : "${executed:=$((1 << 62))}"
 }
 
-# Takes the store and the application's state back to a height at which they fit. Returns 1 if the member must not start.
+# choose_target HEIGHT: sets $target to a height at which store and application's state fit; HEIGHT if they do so now.
+choose_target() {
+  target=$(($1 - (executed > $1)))
+  ((hasRebooted && synced > 0)) || return 0
+  # An application that is one block ahead executes that block again, as after a kill.
+  (($1 == synced && logged <= synced + 1)) || target=$((synced < $1 ? synced : $1 - 1))
+}
+
+# Returns 1 if the member must not start, and 2 if its state stays in doubt.
 roll_back_if_in_doubt() {
-  local isInDoubt='' height target
-  if may_have_executed; then isInDoubt=yes; fi
-  [ -n "$isInDoubt$hasRebooted" ] || return 0
+  local height target
+  read_executed
+  ((hasRebooted || executed > synced)) || return 0
   node_rollback --height 18446744073709551615
-  # The node's own start fails on such a store, and says why.
-  [[ $said =~ current\ height\ ([0-9]{1,18})\ is\ already ]] || return 0
-  height=${BASH_REMATCH[1]} target=$((BASH_REMATCH[1] - 1))
-  if [ -n "$hasRebooted" ] && [ "$synced" -gt 0 ]; then
-    # An application that is one block ahead executes that block again, as after a kill.
-    if [ "$height" -ne "$synced" ] || [ "$logged" -gt $((synced + 1)) ]; then isInDoubt=yes; fi
-    [ "$synced" -ge "$target" ] || target=$synced
-  fi
-  [ -n "$isInDoubt" ] && [ "$target" -gt 0 ] || return 0
+  [[ $said =~ current\ height\ ([0-9]{1,18})\ is\ already ]] || return 2
+  height=${BASH_REMATCH[1]}
+  choose_target "$height"
+  ((target < height && target > 0)) || return 0
   # Blocks from before the cluster are in no Raft log, and after a power cut of all members each would give up the same block.
-  if [ -n "$hasRebooted" ] && [[ $(raft_entries $((target + 1)) | tail -n 1) == '1 '* ]]; then
+  # Those below a compacted log are hours old, and come from peers or DA.
+  if ((hasRebooted && snapshotted == 0)) && [[ $(raft_entries $((target + 1)) | tail -n 1) == '1 '* ]]; then
     said="its Raft log lacks block $((target + 1))"
   elif node_rollback --height "$target" --sync-node && checkpoint "$target"; then
-    echo "evha: the application's state may not have fitted the store. Both went back from height $height to $target; Raft has the blocks above."
+    tell "The application's state may not have fitted the store. Both went back from height $height to $target; Raft has the blocks above."
     synced=$target
-    # This member may have the longest log, and then wins each election without those blocks.
-    [ "$(last_committed "$(raft_entries 1e18)")" -le "$target" ] || : > "$volatile/catch-up"
+    : > "$volatile/behind"
     return 0
   fi
   echo "evha refuses to start $unit: its application's state may not fit its store, and cannot go back: ${said##*$'\n'}" >&2
   echo 'To give it a new store, type on the workstation: evha repair RUNBOOK NODE' >&2
   return 1
+}
+
+tell() { note_action "$1" && echo "evha: $1"; }
+
+# A member in doubt follows and votes. The blocks that it takes then prove its state.
+check_data() {
+  local hasRebooted=0 synced code=0 said='its Raft log cannot be read'
+  [[ -e $volatile/booted && ! -e $volatile/doubt ]] || hasRebooted=1
+  number_in "$kept/checkpoint"
+  synced=$number
+  if ((!isLogRead)); then code=2
+  elif ((logged > 0)) && [ "$state" = own ]; then roll_back_if_in_doubt || code=$?; fi
+  ((code != 1)) || return 1
+  : > "$volatile/booted"
+  ((!hasRebooted || logged <= synced + 1)) || : > "$volatile/behind"
+  if ((code == 2)); then
+    : > "$volatile/doubt"
+    tell "This member's state cannot be checked, so it signs only after it has followed two blocks: ${said##*$'\n'}"
+  else
+    rm -f "$volatile"/{doubt,led}
+    write_durably "$kept/led" '' || :
+  fi
 }
 
 is_started_by_hand() { [ "$(systemctl show "$unit" --property=NRestarts --value)" = 0 ]; }
@@ -85,29 +90,35 @@ wait_after_failures() {
   if [ "$number" -gt 0 ] && is_started_by_hand; then number=0; fi
   echo $((number + 1)) > "$volatile/failures"
   [ "$number" -ge "$failuresMax" ] || return 0
-  until=$((number > 9 ? 30 : 5 * (number - 4)))
+  until=$((number > 7 ? 15 : 5))
   echo "evha: $number starts of $unit stored no block. The next one is in $until s. If it stays out, type on the workstation: evha check RUNBOOK"
   while [ $((until -= 1)) -ge 0 ] && ! is_started_by_hand; do sleep 1; done
 }
 
 before() {
-  local hasRebooted='' synced
+  local isLogRead=1
   # The guard of the last process must not lift the filter of this one.
   systemctl stop "evha-guard-$unit"
-  rm -f "$volatile/allowed"
-  if ! forbid_signing; then
+  rm -f "$volatile"/{allowed,behind,cut-off,prove,status,successor}
+  read_settings
+  logged=0
+  [ ! -s "$raftDir/raft-log.db" ] || read_logged 2>/dev/null || isLogRead=0
+  # evha itself has compared the stores of a new cluster.
+  if ((isLogRead && logged == 0)); then abstains=0 && : > "$volatile/compared"; else isCutOff=1 && : > "$volatile/cut-off"; fi
+  if ! install_filter; then
     echo "evha refuses to start $unit: iptables did not take the guard's rule, so the node could sign a height twice." >&2
     return 1
   fi
+  remove_former_filter
+  : > "$volatile/held"
   wait_after_failures
-  [ -e "$volatile/booted" ] || hasRebooted=yes
-  number_in "$kept/checkpoint"
-  synced=$number logged=0
-  if [ -n "$hasRebooted" ] || [ -e "$kept/led" ]; then read_logged 2>/dev/null; fi
-  if [ "$logged" -gt 0 ]; then
-    [ "$state" != own ] || roll_back_if_in_doubt || return 1
-    if [ -n "$hasRebooted" ] && [ "$synced" -gt 0 ] && [ "$logged" -gt $((synced + 1)) ]; then : > "$volatile/catch-up"; fi
+  if [[ -e $volatile/leaked || -e $kept/leaked ]]; then
+    echo "evha refuses to start $unit: it has signed a block while its guard forbade that. Type on the workstation: evha check RUNBOOK" >&2
+    return 1
   fi
-  rm -f "$kept/led"
-  : > "$volatile/booted"
+  # A rollback or a restored store lowers the checkpoint.
+  read_highest
+  note highest "$highest"
+  write_durably "$kept/highest" "$highest"
+  check_data
 }

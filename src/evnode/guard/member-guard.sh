@@ -12,22 +12,32 @@ for name in unit binary home state raftDir raftHost raftPort rpcHost rpcPort kep
   IFS= read -r "${name?}" || exit 1
 done < "${0%.sh}.values"
 export LC_ALL=C PATH=$PATH:/usr/sbin:/sbin
+. guard-settings.sh
 . guard-filter.sh
 . guard-start.sh
 . guard-watch.sh
 # holdDropInNames.recover in permit.ts
-hold=93-evha-recover.conf
+recovery=93-evha-recover.conf
+hold=all abstains=1 isUnfit=1 isCutOff=0 peers=()
+
+# `before` has just done more than that.
+[[ $verb != try || ! -e $volatile/held || -e $volatile/status ]] || exit 0
+choose_backend
+read_admitted
 
 if [ "$verb" = try ]; then
   try_filter
 elif [ "$verb" = after ] && [ ! -e "$dropIn" ]; then
   remove_filter
+  rm -f "$volatile"/{allowed,held,status}
   exit 0
 # A recovery runs this unit as a full node, which signs nothing, and whose store must stay as it is.
-elif [ "$verb" != after ] && grep -qs -e --evnode.node.aggregator=false "${dropIn%/*}/$hold"; then
+elif [ "$verb" != after ] && grep -qs -e --evnode.node.aggregator=false "${dropIn%/*}/$recovery"; then
   exit 0
 # The single sequencer has the same unit until the commit.
 elif [ ! -e "$singlePermit" ]; then
   mkdir -p "$kept" "$volatile"
+  # Bash before 5.1 writes a file for each here-string, and the disk may hang.
+  TMPDIR=$volatile
   "$verb"
 fi

@@ -7,17 +7,18 @@ guard=$1 program=$2 unitFile=$3 unitText=$4 dropIn=$5 dropInText=$6 values=$7 va
 programText=$(cat)
 has() { [ -e "$1" ] && [ "$(cat "$1")" = "$2" ]; }
 PATH=$PATH:/usr/sbin:/sbin
-if ! command -v iptables >/dev/null; then
+for tool in iptables curl; do
+  if command -v "$tool" >/dev/null; then continue; fi
   if command -v apt-get >/dev/null; then
-    DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends iptables >/dev/null ||
-      { apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends iptables; } >/dev/null
+    DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "$tool" >/dev/null ||
+      { apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "$tool"; } >/dev/null
   elif command -v dnf >/dev/null; then
-    dnf install -y -q iptables >/dev/null
+    dnf install -y -q "$tool" >/dev/null
   else
-    echo 'the guard of a member needs iptables; install that package' >&2
+    echo "the guard of a member needs $tool; install that package" >&2
     exit 1
   fi
-fi
+done
 if has "$program" "$programText" && has "$values" "$valuesText" && has "$unitFile" "$unitText" && has "$dropIn" "$dropInText"; then
   systemctl start "$guard"
   exit 0
@@ -30,7 +31,7 @@ write_atomic "$unitFile" "$unitText"
 systemctl daemon-reload
 if ! systemctl restart "$guard"; then
   systemctl stop "$guard"
-  echo "the guard of a member does not start; iptables needs the kernel's module xt_string. See: journalctl -u $guard" >&2
+  echo "the guard of a member does not start; iptables needs the kernel's modules xt_string and xt_length, on RHEL 10 from kernel-modules-extra. See: journalctl -u $guard" >&2
   exit 1
 fi
 write_atomic "$dropIn" "$dropInText"

@@ -83,7 +83,7 @@ export function installGuard(spec: NodeSpec): Command {
       values,
       valuesText,
     }),
-    // It may have to install iptables.
+    // It may have to install iptables and curl.
     { stdin: programText, timeoutMs: 180_000 },
   )
 }
@@ -127,6 +127,20 @@ export async function guardIfPossible(context: CommonContext, host: Host): Promi
     context.tell(`${thrown.message}. Without its guard this member may sign a height twice after a power cut`)
   }
 }
+
+/** For the leader's host: its guard makes `successor` stand for election. Without a guard the command does that itself. */
+export const handOver = (leader: NodeSpec, successor: NodeSpec): Command =>
+  changes(`make ${successor.name} stand for election`, [
+    'bash',
+    '-c',
+    withLibraries(`. guard-raft-port.sh
+[ -e "$0/status" ] || { start_election "$1"; exit; }
+echo "$1" > "$0/successor"
+for _ in {1..40}; do [ ! -e "$0/successor" ] || sleep 0.2; done
+rm -f "$0/successor"`),
+    guardFiles(leader).volatile,
+    `${successor.address}/${successor.raftPort}`,
+  ])
 
 /** systemd must read its units again afterwards. */
 export function removeGuard(spec: NodeSpec): Command {

@@ -21,7 +21,7 @@ function found(step: string, context: StepContext<RestartFacts>): object | undef
   if (step === 'seeBack')
     return { nodes: [...over, { node: chooseNode?.next, led: false, gapMs: 0, allVotingMs: null, ok: true }] }
   if (step !== 'chooseNode') return undefined
-  const left = askedNodes(context)
+  const left = askedNodes(context, check?.leader)
     .map(({ spec }) => spec.name)
     .filter((name) => !over.some(({ node }) => node === name))
   const next = left.find((name) => name !== check?.leader) ?? left[0] ?? null

@@ -12,6 +12,7 @@ import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
 import { done, notYet, type Step } from '../../step/step.ts'
 import { routeAtEnd } from '../../traffic/keep-route.ts'
+import { limitPorts, orLeftToCheck } from '../../traffic/member-ports.ts'
 import type { BootstrapFacts } from './facts.ts'
 
 /** The members end up as after a migration, so `restart`, `drill` and `check` treat them alike. */
@@ -23,6 +24,7 @@ export const tidy: Step<'tidy', BootstrapFacts> = {
     `end the claim of this run on ${source.spec.name}`,
   ],
   apply: async (context) => {
+    await orLeftToCheck(context, limitPorts)
     await onEach(context.nodes, async (host) => {
       await runOk(context, host, installMemberFence(host.spec))
       await guardIfPossible(context, host)

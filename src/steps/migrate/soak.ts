@@ -6,6 +6,7 @@ import { installMemberFence } from '../../host/fence/member-fence.ts'
 import { guardIfPossible } from '../../host/guard/member-guard.ts'
 import { runOk, stuck, until } from '../../step/run-command.ts'
 import { done, fact, type Host, notYet } from '../../step/step.ts'
+import { limitPorts, orLeftToCheck } from '../../traffic/member-ports.ts'
 import type { MigrationContext, MigrationStep } from './facts.ts'
 import { onlyEmpty } from './gates/only-empty.ts'
 import { membersOf } from './members.ts'
@@ -19,6 +20,7 @@ export const soak: MigrationStep<'soak'> = {
   name: 'soak',
   plan: ({ runbook }) => [
     "let each unit start only with a member's configuration, and with the volumes of its store",
+    "let only members reach Raft's port, and only members and proxies the forwarders",
     `watch every node and DA for ${runbook.window.soakSeconds} s: heights advance, none is signed twice`,
   ],
   apply: async (context) => {
@@ -28,6 +30,7 @@ export const soak: MigrationStep<'soak'> = {
       await runOk(context, host, installMemberFence(host.spec))
       await guardIfPossible(context, host)
     })
+    await orLeftToCheck(context, limitPorts)
     const before = await lowestThatAnswers(context)
     await context.sleep(soakSeconds * 1_000)
     const after = await lowestAbove(context, before)

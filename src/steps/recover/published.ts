@@ -4,6 +4,7 @@ import type { Signed } from '../../cluster/single/ranking.ts'
 import type { Unseen } from '../../cluster/single/unseen.ts'
 import { fullNodeOf } from '../../evm/warm-up/place.ts'
 import type { HeaderBlob } from '../../evnode/da-blob.ts'
+import { guardStatusOn } from '../../host/guard/guard-status.ts'
 import { orNull } from '../../step/run-command.ts'
 import type { Host } from '../../step/step.ts'
 import type { Survey } from './facts.ts'
@@ -46,14 +47,21 @@ export async function readPublished(context: RecoverContext, seen: Survey): Prom
     })),
   ])
   const answered = heads.filter(({ height }) => height > 0)
+  const before = await Promise.all(storesIn(context, seen).map((host) => beforeRestore(context, host)))
   return {
-    signed: [...(typeof da === 'number' ? [{ by: 'DA', height: da }] : []), ...answered],
+    signed: [...(typeof da === 'number' ? [{ by: 'DA', height: da }] : []), ...answered, ...before.flat()],
     onDa: typeof da === 'number' ? da : 0,
     hashesOnDa,
     fullNodes: answered,
     unseen: typeof da === 'number' ? [] : [da],
     hasUnasked: p2p.fullNodes.length > 0 || answered.length < heads.length,
   }
+}
+
+/** The guard of a restored home remembers blocks that may not have reached DA. */
+async function beforeRestore(context: RecoverContext, host: Host): Promise<Signed[]> {
+  const { absent, highest } = await guardStatusOn(context, host)
+  return absent === 'gone-back' ? [{ by: `the guard of ${host.spec.name}`, height: highest }] : []
 }
 
 async function highestOnDa(

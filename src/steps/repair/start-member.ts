@@ -10,6 +10,7 @@ import { permitDropInPath } from '../../host/systemd/unit-files.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { runOk } from '../../step/run-command.ts'
 import { done, fact, notYet, type Step } from '../../step/step.ts'
+import { keepPortsLimited, orLeftToCheck } from '../../traffic/member-ports.ts'
 import type { RepairFacts } from './facts.ts'
 import { holderOf, mustHold } from './hold.ts'
 import { endFullNodeOf, startClient } from './led-client.ts'
@@ -57,4 +58,5 @@ async function fenceAndStamp(context: RepairContext): Promise<void> {
   if (stamp !== '') await runOk(context, member, writeStamp(member.spec, stamp))
   await runOk(context, member, installMemberFence(member.spec))
   await guardIfPossible(context, member)
+  await orLeftToCheck(context, keepPortsLimited)
 }

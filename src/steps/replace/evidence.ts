@@ -8,6 +8,7 @@ import { boundDigest } from '../../step/approval-digest.ts'
 import { stuck } from '../../step/run-command.ts'
 import { done, fact, type Step } from '../../step/step.ts'
 import { keepRoute, routeRows } from '../../traffic/keep-route.ts'
+import { keepPortsLimited } from '../../traffic/member-ports.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { hostsThat } from './switch/sides.ts'
 
@@ -19,7 +20,11 @@ const timesMax = 3
 export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
   name: 'weighReplace',
   plan: () => ['see once more that every member that stays votes, and show who comes and who leaves'],
-  apply: (context) => keepRoute(context).then(() => undefined),
+  apply: async (context) => {
+    await keepPortsLimited(context)
+    await keepRoute(context)
+    return undefined
+  },
   verify: async (context) => {
     const { comes, leaves, stays } = fact(context, 'check')
     const { times = 0 } = context.facts.settle ?? {}

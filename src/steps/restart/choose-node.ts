@@ -4,7 +4,7 @@ import { clusterIn } from '../../cluster/in-turn.ts'
 import { turnOf } from '../../cluster/turn.ts'
 import { bootId } from '../../host/systemd/systemd.ts'
 import { runOk, stuck } from '../../step/run-command.ts'
-import { done, readsOnly, type Step } from '../../step/step.ts'
+import { done, notYet, readsOnly, type Step } from '../../step/step.ts'
 import type { RestartFacts } from './facts.ts'
 import { askedNodes, askedOf } from './install-files.ts'
 
@@ -24,14 +24,16 @@ export const chooseNode: Step<'chooseNode', RestartFacts> = {
     const cluster = { members: context.nodes, leader }
     if (context.facts.seeBack?.nodes.at(-1)?.ok === false) await mustSubmit(context, cluster, head)
     const over = (context.facts.seeBack?.nodes ?? []).map(({ node }) => node)
-    const { node, reboot } = askedOf(context)
-    // Raft lets nobody choose the leader, so a member that is elected again gets another turn.
-    if (node === leader && over.length >= turnsMax)
+    const { node, reboot, leader: wanted = leader } = askedOf(context)
+    if (leader === '' && wanted !== '') return notYet('the nodes do not say who leads')
+    // Raft may elect another member than the wanted one, and that member gets another turn.
+    const mustMove = node === leader || wanted !== leader
+    if (mustMove && over.length >= turnsMax)
       throw stuck(
-        `${node} leads again after ${over.length} restarts`,
+        `${leader} leads again after ${over.length} restarts`,
         '`evha abort` ends this restart; `evha check RUNBOOK` says what keeps the others from leading',
       )
-    const left = askedNodes(context).filter(({ spec }) => node === leader || !over.includes(spec.name))
+    const left = askedNodes(context, leader).filter(({ spec }) => mustMove || !over.includes(spec.name))
     const next = left.find(({ spec }) => spec.name !== leader) ?? left[0]
     if (next?.spec.name === leader) await beforeLeaderLeaves(context, cluster)
     const turn = await turnOf(context, next ?? null, leader, context.source)

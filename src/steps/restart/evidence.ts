@@ -22,9 +22,10 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
       timeoutMs: wholeTimeoutMs,
     })
     const names = context.nodes.map(({ spec }) => spec.name)
-    const order = askedNodes(context)
+    const order = askedNodes(context, leader)
       .map(({ spec }) => spec.name)
       .sort((a, b) => Number(a === leader) - Number(b === leader))
+    const successor = askedOf(context).leader
     const da = await daEvidence(context, { members: context.nodes, leader })
     return done({
       daAnswerMs: da.answerMs,
@@ -38,6 +39,7 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
         ['cluster', `${voting.length} of ${names.length} nodes vote, ${leadsInWords(leader)}, block ${head}`],
         ...da.rows,
         ['order', order.join(', ')],
+        ...(successor === undefined ? [] : [['next leader', successor] as const]),
         ...rebootRows(context, order),
         ...whatIsNew(context),
         ...(await sharedBinaryRows(context, askedOf(context).binary === undefined ? [] : context.nodes)),
@@ -78,7 +80,13 @@ function whatIsNew(context: StepContext<RestartFacts>): (readonly [string, strin
     ...lines.map((line) => ['evnode.yaml', line] as const),
     ...(binary === undefined && image === undefined
       ? []
-      : [['if it fails', 'a node that does not come back gets the old one again'] as const]),
+      : ([
+          [
+            'guard',
+            "the first member's guard shows that it holds the new build back; that costs two more failovers",
+          ],
+          ['if it fails', 'a node that does not come back gets the old one again'],
+        ] as const)),
   ]
 }
 

@@ -14,6 +14,8 @@ export interface AskedRestart extends AskedVersion {
   readonly reboot?: true
   /** Only this member is restarted, and afterwards another one leads. */
   readonly node?: string
+  /** This member is elected, and only the former leader is restarted. */
+  readonly leader?: string
 }
 
 export type KeyFiles = readonly [key: string, passphrase: string]

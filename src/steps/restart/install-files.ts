@@ -26,8 +26,12 @@ import { installPassphrase } from './new-passphrase.ts'
 export const askedOf = ({ asked }: Pick<StepContext, 'asked'>) => (asked ?? {}) as AskedRestart
 
 /** The nodes that this run restarts. */
-export const askedNodes = (context: Pick<StepContext, 'asked' | 'nodes'>): Host[] =>
-  context.nodes.filter(({ spec }) => spec.name === (askedOf(context).node ?? spec.name))
+export function askedNodes(context: Pick<StepContext, 'asked' | 'nodes'>, leads?: string): Host[] {
+  const { node, leader } = askedOf(context)
+  return context.nodes.filter(({ spec: { name } }) =>
+    leader === undefined ? name === (node ?? name) : name === leads && name !== leader,
+  )
+}
 
 /**
  * Installs a new binary or image and a changed evnode.yaml beside the old ones, and tries the program on each host. The

@@ -2,11 +2,13 @@ import { beforeLeaderLeaves } from '../../cluster/da-turns.ts'
 import { nodeAtTurn } from '../../cluster/in-turn.ts'
 import { probeMembers } from '../../cluster/members.ts'
 import { markCutOff } from '../../cluster/raft-state.ts'
+import { handOver } from '../../host/guard/member-guard.ts'
 import { isUnitUp, unitStateOn } from '../../host/systemd/unit-state.ts'
 import { orNull, runOk, stuck, whyIn } from '../../step/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../../step/step.ts'
 import { holdInWords, withoutIntake } from '../../traffic/intake.ts'
 import type { RestartFacts } from './facts.ts'
+import { askedOf } from './install-files.ts'
 import { rebootWithNew, restartWithNew } from './new-files.ts'
 import { hasRebooted } from './reboot.ts'
 
@@ -51,7 +53,15 @@ export const restartNode: Step<'restartNode', RestartFacts> = {
   keepsJournal: 'first',
 }
 
+/** A leader that is stopped before it has heard of the election hands over to a member of its own choice. */
+const electionMs = 500
+
 async function restart(context: StepContext<RestartFacts>, host: Host): Promise<void> {
+  const successor = context.nodes.find(({ spec }) => spec.name === askedOf(context).leader)
+  if (successor !== undefined) {
+    await runOk(context, host, handOver(host.spec, successor.spec))
+    await context.sleep(electionMs)
+  }
   context.tell(`restarting ${host.spec.name}`)
   await runOk(context, host, restartWithNew(host.spec, context.facts))
 }

@@ -18,9 +18,10 @@ const check: Step<'check', RestartFacts> = {
   plan: ({ nodes }) => [`look at ${nodes.length} nodes and see that all of them vote; nothing is changed`],
   ...readsOnly,
   verify: async (context) => {
-    const { reboot, passphraseFile } = askedOf(context)
+    const { reboot, passphraseFile, leader } = askedOf(context)
     if (passphraseFile !== undefined) await readNewPassphrase(context, passphraseFile)
     const found = await findVotingCluster(context)
+    if (found.leader === leader) throw pointless(`${leader} leads already`, 'name another member')
     if (reboot) await onEach(askedNodes(context), (host) => refuseDisabled(context, host))
     if (passphraseFile === undefined) return done(found)
     if (found.kms !== undefined)

@@ -4,6 +4,7 @@ import { healthyWithin, waitUntilHealthy } from '../../cluster/healthy.ts'
 import { clusterIn, nodeAtTurn } from '../../cluster/in-turn.ts'
 import { seeImageRuns } from '../../cluster/member/version/install-image.ts'
 import { type MemberStatus, readLastFatalError } from '../../cluster/members.ts'
+import { needsProof, proveHold } from '../../cluster/prove-hold.ts'
 import { backTimeoutMs, daWaitMs, failedStartsMax } from '../../cluster/start.ts'
 import { gapSince } from '../../cluster/turn.ts'
 import { stuck } from '../../step/run-command.ts'
@@ -27,7 +28,15 @@ export const seeBack: Step<'seeBack', RestartFacts> = {
         return tend(seen)
       },
     })
-    return { healthyAtMs: context.now() }
+    const healthyAtMs = context.now()
+    if (await isUnproved(context))
+      await proveHold(context, {
+        host: nodeAtTurn(context),
+        pace: fact(context, 'check'),
+        leader: async () =>
+          (await waitUntilHealthy(context, clusterIn(context), { timeoutMs: backTimeoutMs })).leader,
+      })
+    return { healthyAtMs }
   },
   verify: async (context, measured) => {
     const host = nodeAtTurn(context)
@@ -35,6 +44,8 @@ export const seeBack: Step<'seeBack', RestartFacts> = {
     const timeoutMs = waitFor(measured, backTimeoutMs)
     const healthy = await healthyWithin(context, clusterIn(context), { timeoutMs })
     if (typeof healthy === 'string') return notYet(healthy)
+    if (await isUnproved(context))
+      return notYet(`the guard of ${host.spec.name} has not held the new build back yet`)
     const { head, leader } = healthy
     const { image } = askedOf(context)
     if (image !== undefined && !context.dryRun) await seeImageRuns(context, host, image)
@@ -54,6 +65,13 @@ export const seeBack: Step<'seeBack', RestartFacts> = {
     }
     return done({ nodes: [...(context.facts.seeBack?.nodes ?? []), back], ...(await seenUsers(context)) })
   },
+}
+
+/** The first member with a new build tries it against its guard, while a quorum still has the old one. */
+async function isUnproved(context: StepContext<RestartFacts>): Promise<boolean> {
+  const { binary, image } = askedOf(context)
+  if ((binary ?? image) === undefined || context.facts.seeBack !== undefined) return false
+  return needsProof(context, nodeAtTurn(context))
 }
 
 /** With unchanged files, a node that hangs or stays down is restarted. */

@@ -54,6 +54,14 @@ export const metrics: Readonly<Record<string, readonly [help: string, samples: S
     'a `node` has seen every block up to this one on DA',
     ofMembers(({ pulse }) => pulse?.included),
   ],
+  evha_guard_up: [
+    '1 while the guard of a `node` runs, 0 while it is stopped or hangs',
+    ofMembers(({ guard }) => guard?.isUp),
+  ],
+  evha_guard_actions_total: [
+    'how often the guard of a `node` has ended it, rolled it back or caught it up since the boot',
+    ofMembers(({ guard }) => guard?.actions),
+  ],
   evha_last_block_age_seconds: [
     "the age of the newest block, by the watcher's clock",
     ofCluster(({ blockAgeMs }) => per(1_000, blockAgeMs)),

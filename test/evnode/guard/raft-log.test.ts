@@ -22,7 +22,7 @@ function guardOn(log: Buffer, snapshots: Readonly<Record<string, readonly number
   }
   return (commands: string) => {
     const program = withLibraries(`. guard-start.sh\n${commands}`)
-    const env = { ...process.env, raftDir, kept: raftDir }
+    const env = { ...process.env, raftDir, kept: raftDir, volatile: join(raftDir, 'none') }
     return spawnSync('bash', ['-u', '-c', program], { env, encoding: 'utf8' }).stdout.trimEnd()
   }
 }
@@ -54,15 +54,14 @@ test.each([
   expect(guardOn(log)(logged)).toMatch(/^1 /)
 })
 
-test('a former leader is in doubt unless its term ends with a block that its store has on the disk', () => {
+test('a former leader has executed its last block, and after two barriers one more', () => {
   const guard = guardOn(recorded('raft-log'))
-  const isInDoubt = (synced: number, led: string) =>
-    guard(`synced=${synced}; write_durably "$kept/led" '${led}'; may_have_executed && echo yes`) === 'yes'
-  expect(isInDoubt(34, '')).toBe(false)
-  expect(isInDoubt(35, '02')).toBe(false)
-  expect(isInDoubt(34, '02')).toBe(true)
-  expect(isInDoubt(35, '03')).toBe(true)
-  expect(guard('last_of_term 02 "$(raft_entries 34 | tail -n +2)"')).toBe('barrier')
+  const executed = (led: string) =>
+    Number(guard(`synced=34; write_durably "$kept/led" '${led}'; read_executed; echo "$executed"`))
+  expect([executed(''), executed('02')]).toEqual([0, 35])
+  expect(executed('03'), 'the log does not tell').toBeGreaterThan(1e18)
+  const without = (last: number) => guard(`last_executed 02 "$(raft_entries 33 | tail -n +${last + 1})"`)
+  expect([1, 2, 3].map(without)).toEqual(['35', '34', '34'])
 })
 
 // An entry is `INDEX TYPE TERM HEIGHT`, the last one first. Type 0 is a block, 1 a leader's first entry, and 4 a barrier.
@@ -74,5 +73,5 @@ test.each([
   ['the later term reads as the same number', ['43 4 1e 0', '42 1 1e 0', '41 0 01 35'], '34'],
   ['the log has no block', ['3 4 02 0', '2 1 02 0'], '0'],
 ])('the last block is certainly committed, or only the one below it: %s', (_, entries, height) => {
-  expect(guardOn(Buffer.alloc(0))(`last_committed '${entries.join('\n')}'`)).toBe(height)
+  expect(guardOn(Buffer.alloc(0))(`summarize '${entries.join('\n')}'; echo "$committed"`)).toBe(height)
 })

@@ -38,10 +38,18 @@ function ping(call: Call, args: readonly string[]): number {
   return 0
 }
 
-/** Every simulated host has iptables. */
+/** Every simulated host has iptables and curl. */
 function command({ io }: Call, args: readonly string[]): number {
-  if (args.join(' ') !== '-v iptables') throw new Error(`nobody has modelled command ${args.join(' ')}`)
-  io.out.write('/usr/sbin/iptables\n')
+  if (!/^-v (iptables|curl)$/.test(args.join(' ')))
+    throw new Error(`nobody has modelled command ${args.join(' ')}`)
+  io.out.write(`/usr/sbin/${args[1]}\n`)
+  return 0
+}
+
+/** A simulated host has one address. */
+function ip({ host, io }: Call, args: readonly string[]): number {
+  if (!args.join(' ').startsWith('-o route get ')) throw new Error(`nobody has modelled ip ${args.join(' ')}`)
+  io.out.write(`${args.at(-1)} dev eth0 src ${host.spec.address} uid 0\n`)
   return 0
 }
 
@@ -49,6 +57,9 @@ function command({ io }: Call, args: readonly string[]): number {
 export const machineTools: Tools = {
   command,
   date,
+  ip,
+  // No stranger is connected.
+  ss: () => 0,
   systemctl,
   'systemd-id128': (call) => {
     call.io.out.write(`${call.host.bootId}\n`)

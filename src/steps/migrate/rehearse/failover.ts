@@ -1,7 +1,14 @@
-import { type Failover, failOver } from '../../../cluster/failover.ts'
+import { type Failover, failOver, settled } from '../../../cluster/failover.ts'
+import { needsProof, proveHold } from '../../../cluster/prove-hold.ts'
+import { fact } from '../../../step/step.ts'
 import type { MigrationContext } from '../facts.ts'
 import { expectedOf, membersOf } from '../members.ts'
 
-/** Kills the leader of the cluster that a rehearsal has made. */
-export const killLeader = (context: MigrationContext): Promise<Failover> =>
-  failOver(context, membersOf(context), expectedOf(context))
+/** Tries a guard of the cluster that a rehearsal has made, and then kills its leader. */
+export async function killLeader(context: MigrationContext): Promise<Failover> {
+  const [members, expected, host] = [membersOf(context), expectedOf(context), context.source]
+  const leader = async () => (await settled(context, members, expected)).leader.spec.name
+  if (await needsProof(context, host))
+    await proveHold(context, { host, pace: fact(context, 'check'), leader })
+  return failOver(context, members, expected)
+}

@@ -1,0 +1,150 @@
+import { duration } from '../../base/time-words.ts'
+import { guardSilenceMaxMs } from '../../host/guard/guard-status.ts'
+import { guardFiles, installGuard } from '../../host/guard/member-guard.ts'
+import { restartUnit, startUnit } from '../../host/systemd/systemd.ts'
+import { blocks, everyNode, type Finding, warns } from '../../step/finding.ts'
+import { ifKnown, known } from '../measured.ts'
+import type { MemberSettings } from '../snapshot.ts'
+import { ofCluster, ofEachNode, type Rule } from './rule.ts'
+
+const withoutGuard =
+  'this member cannot become a leader that signs. If it leads already, nothing restarts it when it hangs'
+
+export const guardRules: readonly Rule[] = [
+  ofEachNode('its guard', 'canBlock', ({ settings }, { is }, _snapshot, { produces }) => {
+    const own = known(settings)
+    return [
+      ...guardFindings(own),
+      ...(is === 'in' ? [...stoppedGuard(own), ...frozenGuard(own)] : []),
+      ...leak(own),
+      ...(produces === true ? [] : doubts(own)),
+    ]
+  }),
+  // The rule above names a member whose guard cannot be read.
+  ofCluster('whether it has gone back in time', 'canBlock', ({ nodes }, { produces, quorum }) => {
+    const guards = nodes.flatMap(({ settings }) => ifKnown(settings)?.guard ?? [])
+    const top = (key: 'logged' | 'highest' | 'onDa') => Math.max(...guards.map((guard) => guard[key]))
+    const [logged, highest, onDa] = [top('logged'), top('highest'), top('onDa')]
+    // One log of every quorum has each committed block.
+    const isQuorum = guards.filter((guard) => guard.logged > 0).length >= quorum
+    if (
+      produces === true ||
+      !isQuorum ||
+      highest <= logged ||
+      !guards.some(({ absent }) => absent === 'gone-back')
+    )
+      return []
+    const ahead =
+      onDa > logged
+        ? `DA is ${onDa - logged} blocks ahead`
+        : `its hosts have seen ${highest - logged} more blocks`
+    return [
+      blocks(
+        'chain-gone-back',
+        everyNode,
+        `the cluster has gone back in time, and ${ahead}`,
+        'a leader would sign those heights again, so the guards let no member lead',
+        'evha recover RUNBOOK; it takes the blocks from DA and your full nodes, and continues above them',
+        `the Raft logs end at block ${logged}; the guards know of block ${highest}`,
+      ),
+    ]
+  }),
+]
+
+/** A member with the files of a single sequencer gets its guard from `repair`. */
+function guardFindings({ spec, guardDrift, damage }: MemberSettings): Finding[] {
+  if (guardDrift === null || damage === 'raft') return []
+  const { guard, dropIn } = guardFiles(spec)
+  const { argv, stdin } = installGuard(spec)
+  return [
+    {
+      ...(guardDrift === dropIn ? blocks : warns)(
+        'guard-missing',
+        spec.name,
+        guardDrift === dropIn ? 'it has no guard' : 'its guard is not the one that this evha installs',
+        'a member may sign heights twice after a power cut or a restore, and the chain may stay down while a member is away',
+        'evha check RUNBOOK --fix',
+        `${guardDrift} is missing or differs`,
+      ),
+      fix: {
+        commands: [argv],
+        stdin: String(stdin),
+        undo: `rm ${dropIn}; systemctl daemon-reload; systemctl stop ${guard}`,
+      },
+    },
+  ]
+}
+
+/** A member without the guard's drop-in signs without a guard, and has its own finding. */
+function stoppedGuard({ spec, guardDrift, isGuardStopped }: MemberSettings): Finding[] {
+  const { guard, dropIn } = guardFiles(spec)
+  if (!isGuardStopped || guardDrift === dropIn) return []
+  return [
+    {
+      ...blocks(
+        'guard-stopped',
+        spec.name,
+        'its guard does not run',
+        withoutGuard,
+        `on ${spec.name}: systemctl start ${guard}`,
+        `${spec.unit} is active, and ${guard} is not`,
+      ),
+      fix: { commands: [startUnit(guard).argv], undo: `systemctl stop ${guard}` },
+    },
+  ]
+}
+
+function frozenGuard({ spec, guard: { silentMs }, guardDrift, isGuardStopped }: MemberSettings): Finding[] {
+  if (isGuardStopped || guardDrift !== null || silentMs === null || silentMs <= guardSilenceMaxMs) return []
+  const { guard } = guardFiles(spec)
+  const finding = blocks(
+    'guard-frozen',
+    spec.name,
+    'its guard hangs',
+    withoutGuard,
+    `on ${spec.name}: systemctl restart ${guard}`,
+    `its last round was ${duration(silentMs)} ago`,
+  )
+  return [{ ...finding, fix: { commands: [restartUnit(guard).argv], undo: `systemctl stop ${guard}` } }]
+}
+
+function leak({ spec, guard }: MemberSettings): Finding[] {
+  if (!guard.hasLeaked) return []
+  const { kept, volatile } = guardFiles(spec)
+  return [
+    blocks(
+      'guard-leaked',
+      spec.name,
+      'it has signed a block while its guard forbade that, and the guard keeps it stopped',
+      "the guard's filter does not hold this build, or something has removed its rules; a stale leader can fork the chain",
+      `put the former build back, or stop what flushes iptables. Then on ${spec.name}: rm -f ${kept}/leaked ${volatile}/leaked`,
+      `${kept}/leaked has the block's height`,
+    ),
+  ]
+}
+
+/** While blocks come, a member's doubt ends by itself. */
+function doubts({ spec, guard }: MemberSettings): Finding[] {
+  const held = (what: string, why: string, cure: string) => [
+    blocks(
+      'guard-in-doubt',
+      spec.name,
+      `its guard does not let it lead: ${what}`,
+      why,
+      cure,
+      `its status is ${guard.absent}`,
+    ),
+  ]
+  if (guard.absent === 'da-unread')
+    return held(
+      'it has not read DA since the boot',
+      'only DA can show that the hosts were not restored from backups',
+      `wait, or bring its DA node back. If you know that no host was restored, on ${spec.name}: touch ${guardFiles(spec).volatile}/compared`,
+    )
+  if (guard.absent !== 'state-in-doubt') return []
+  return held(
+    "its application's state could not be checked",
+    'after a power cut that state may not fit the store',
+    'bring back a member that can lead; without one: evha recover RUNBOOK',
+  )
+}

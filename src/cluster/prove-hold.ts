@@ -1,0 +1,80 @@
+// The guard's filter relies on how the node uses Raft, so evha tries it on the operator's own build (decision 0013).
+
+import { changes, script } from '../base/command.ts'
+import { guardStatusOn } from '../host/guard/guard-status.ts'
+import { guardFiles, handOver } from '../host/guard/member-guard.ts'
+import { runOk, stuck, until } from '../step/run-command.ts'
+import type { CommonContext, Host, NodesContext } from '../step/step.ts'
+import { holdUntil, type Stopping, withoutIntake } from '../traffic/intake.ts'
+
+/** A member that lacks the newest entry loses its election. */
+const attemptsMax = 4
+/** The guard ignores an older request, so an interrupted run leaves no trap for the next failover. */
+const electedSeconds = 20
+/** With the leader's wait for its peers (node.md: P2P wait). */
+const heldMs = 60_000
+
+export interface Trial {
+  readonly host: Host
+  readonly pace: Stopping['pace'] & { readonly lazyIntervalMs?: number }
+  /** Waits until every member votes, and names the leader. */
+  leader(): Promise<string>
+}
+
+/** False also where no guard of this evha runs; `check` names that. */
+export async function needsProof(context: CommonContext, host: Host): Promise<boolean> {
+  if (context.dryRun) return false
+  const { silentMs, proof, proofFor } = await guardStatusOn(context, host)
+  return proofFor === context.run ? proof !== 'held' : silentMs !== null
+}
+
+/** The member is elected, held back by its guard, and ended before it signs. Throws EvhaError unless the guard has held it. */
+export async function proveHold(context: NodesContext, trial: Trial): Promise<void> {
+  const { name, unit } = trial.host.spec
+  context.tell(`${name} is elected once, to show that its guard can hold this build back`)
+  let proof = ''
+  for (let attempt = 0; attempt < attemptsMax && proof === ''; attempt++) proof = await elect(context, trial)
+  if (proof !== 'held')
+    throw stuck(
+      proof === 'leaked'
+        ? `the guard of ${name} cannot hold this build back, so a stale leader would sign heights twice`
+        : `the guard of ${name} has not shown in ${attemptsMax} elections that it holds this build back`,
+      `keep the former build, and read on ${name}: journalctl -u ${unit} | grep evha:`,
+    )
+  context.tell(`the guard of ${name} has held it back`)
+  await trial.leader()
+}
+
+async function elect(context: NodesContext, { host, pace, leader }: Trial): Promise<string> {
+  const name = await leader()
+  const leads = context.nodes.find(({ spec }) => spec.name === name)
+  if (leads === undefined) return ''
+  // The member itself may lead, and then another one is elected first.
+  const next = (leads === host && context.nodes.find((one) => one !== host)) || host
+  const who = [...new Set([leads, host])]
+  const stopping = { who, pace, until: 'empty' } as const
+  return withoutIntake(context, stopping, async () => {
+    if (next === host) await runOk(context, host, askForProof(host, context.run))
+    await runOk(context, leads, handOver(leads.spec, next.spec))
+    const electedMs = context.now() + electedSeconds * 1_000
+    const look = async () => {
+      const { proof, absent } = await guardStatusOn(context, host)
+      if (next === host && proof !== '') return proof
+      return absent !== 'held' && context.now() > electedMs ? '' : null
+    }
+    const timeoutMs = heldMs + 2 * (pace.lazyIntervalMs ?? pace.blockTimeMs)
+    await holdUntil(context, stopping, { timeoutMs, look: async () => (await look()) !== null || null })
+    return (await until(context, { timeoutMs, everyMs: 500 }, look)) ?? ''
+  })
+}
+
+const askForProof = ({ spec }: Host, run: string) =>
+  changes(
+    'ask the guard to hold its member back at the next election',
+    script(
+      'rm -f "$1/proof"\necho "$2" > "$1/proof-for"\necho $(($(cut -d . -f 1 /proc/uptime) + $3)) > "$1/prove"',
+      guardFiles(spec).volatile,
+      run,
+      String(electedSeconds),
+    ),
+  )

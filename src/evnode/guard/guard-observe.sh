@@ -1,0 +1,238 @@
+# shellcheck shell=bash disable=SC2154,SC2034 # The files of the guard share their variables.
+# What the guard observes beside one process of the member. While blocks come it asks only for role and height.
+# Whatever may hang runs in the background.
+. journal.sh
+. guard-node.sh
+. guard-da.sh
+
+# The facts at the start of a process. Times are in seconds.
+initial_facts() {
+  # leader, follower, closed or silent; and for how long it has led, or RPC has not answered
+  role=closed roleAge=0 hasAnswered=0 quiet=0 age=0
+  # Its Raft port answers, and for how long it does or does not; for how long it has had a leader.
+  votes=0 hasVoted=0 votesAge=0 hadLeader=0 ledAge=0 term=0 hasStood=0
+  # Its state machine is at the checkpoint; it has dialled its P2P peers.
+  isPrimed=0 hasP2p=0
+  # The last block of the store, the log, the log's committed part, its snapshot, and what the guard has had applied.
+  stored=0 logged=0 committed=0 snapshotted=0 offered=0 isLogRead=0
+  # The time since a new block in the store, since one in the log, and since any entry; and for which the store has been behind.
+  idle=0 logIdle=0 entryIdle=0 behindAge=0
+  # The highest block that is known to exist, and whether DA or a running chain has confirmed that since the boot.
+  highest=0 isCompared=0
+  # It has stored a block that was made in its lifetime; it does so now; it takes blocks from Raft; its journal has lines of level info.
+  isLive=0 isCalm=0 listens=0 isLogged=0
+  # What the log has of the term in which it leads.
+  isOwnTerm=0 barriers=0 hasSigned=0 runsAsLeader=0 hasProduced=0
+  # ok, bad or unknown
+  disk=unknown client=unknown da=unknown
+  aloneWithoutDa=0 waitsForDa=0 waitsForKms=0 hasFollowerRpc=0
+  # The peers that vote; those of them that could lead; and those of these whose logs are shorter than its own.
+  voters=0 fitPeers=0 shorterPeers=0 isTurn=0
+  # From the guard's files.
+  wasHeld=0 isBehind=0 isCatchingUp=0 isStateInDoubt=0 isProving=0 hasSuccessor=0 stalls=0 failures=0
+}
+
+declare -A jobPid jobAt since
+
+is_running() { [ -e "/proc/${jobPid[$1]:-none}" ]; }
+
+# every SECONDS COMMAND...: in the background, and never twice at once.
+every() {
+  if is_running "$2" || ((now - ${jobAt[$2]:--999} < $1)); then return 1; fi
+  "${@:2}" &
+  jobPid[$2]=$! jobAt[$2]=$now
+}
+
+# lasts FACT IS_TRUE: sets the fact to the seconds for which the condition has held.
+lasts() {
+  (($2)) || since[$1]=
+  (($2 == 0)) || : "${since[$1]:=$now}"
+  printf -v "$1" %d $((now - ${since[$1]:-$now}))
+}
+
+# exists FACT FILE
+exists() { if [ -e "$volatile/$2" ]; then printf -v "$1" 1; else printf -v "$1" 0; fi; }
+
+# has_logged PATTERN LINES
+has_logged() { grep -qE "$1" < <(journal -q -o cat -n "$2" "_SYSTEMD_INVOCATION_ID=$invocation" 2>/dev/null); }
+
+# It writes no file, because copies of the store are compared file by file.
+probe_disk() {
+  local dirs=("$raftDir/." "$home/data/.")
+  if touch -c -a -- "${dirs[@]}" && sync -d -- "${dirs[@]}" && ! stat -f -c %a -- "${dirs[@]}" | grep -qx 0; then note disk ok; else note disk bad; fi
+}
+
+# Any answer will do. curl exits 7, 28, 52 or 56 without one.
+probe_client() {
+  curl -q -s -g -m 3 -o /dev/null --proto =http,https -H 'Content-Type: application/json' \
+    -d '{"jsonrpc":"2.0","id":1,"method":"eth_blockNumber","params":[]}' -K - <<< "url = \"${setting[evm.eth-url]:-http://localhost:8545}\""
+  case $? in 0) note client ok ;; 7 | 28 | 52 | 56) note client bad ;; *) note client unknown ;; esac
+}
+
+probe_da() { if daWait=10 ask_da_head; then note da ok; else note da bad; fi; }
+probe_peers() { survey_peers > "$volatile/peers.new" && mv -f "$volatile/peers.new" "$volatile/peers"; }
+
+# Raft's own rule: a leader's log is committed when a quorum has an entry of its term.
+probe_commit() {
+  local count=1
+  while ((count < quorum)) && read -r _; do count=$((count + 1)); done < <(peers_with_entry "$termIndex" "$term" 2>/dev/null)
+  ((count < quorum)) || note committed "$blockEntryName"
+}
+
+observe_store() {
+  local before=$stored
+  ask_height || return
+  ((stored > before)) || return 0
+  roseAt=$now
+  : "${firstStored:=$stored}"
+  [ "$hold" != none ] || ((before == 0)) || hasProduced=1
+  ((before == 0)) || listens=1 rises=$((rises + 1))
+  if ((hasProduced)) || { ((before > 0)) && [[ $blockTime > $beganTime ]]; }; then isLive=1; fi
+  ((stored <= highest && !isLive)) || highest=$stored
+}
+
+observe_log() {
+  local before=$logged entryBefore=$lastEntry proved='' code=0
+  if [[ $role == leader && $hold != none ]] || ((!isLogRead)) || [ ! "$volatile/log-read" -nt "$raftDir/raft-log.db" ]; then
+    echo > "$volatile/log-read"
+    read_logged 2>/dev/null || code=$?
+    # A follower's log changes all the time, and a page is reused only two writes later.
+    isLogRead=$((code == 0 || code == 2)) isLogSteady=$((code == 0))
+    ((isLogRead)) || logged=$before lastEntry=$entryBefore
+    [[ -z $entryBefore || $lastEntry == "$entryBefore" ]] || entryAt=$now hadLeader=1
+    # After a calm time the log has changed at some point, and the store tells when.
+    if [ -n "$entryBefore" ] && ((logged != before)); then loggedAt=$((now - logReadAt > 3 && stored + 1 >= logged ? roseAt : now)); fi
+  fi
+  logReadAt=$now
+  { read -r proved < "$volatile/committed"; } 2>/dev/null
+  [[ -z $proved || $proved != "$blockEntryName" ]] || committed=$logged
+}
+
+# The store only rises, so it is asked after the log. The role is asked between two readings of the same term.
+observe_term() {
+  isOwnTerm=0
+  observe_log
+  ((isLogSteady)) && observe_store && ask_role && [ "$role" = leader ] && ask_raft "$raftHost/$raftPort" || return
+  unpack "${lastTerm:-00}"
+  ((number == itsTerm)) || return
+  isOwnTerm=1 term=$itsTerm ledTerm=$itsTerm
+  # An elected follower may give the lead away and win it again. Only a process whose leader's part runs exits with the lead.
+  if ((runsAsLeader || barriers > 0)) || has_logged 'starting leader operations' 200; then runsAsLeader=1; fi
+  ((stored >= logged || committed >= logged || termIndex == 0)) || every 0 probe_commit
+  number_in "$volatile/prove"
+  isProving=$((isProving || number > now))
+}
+
+observe_peers() {
+  local isFit index ownIndex=${lastEntry%% *}
+  every $((idle > 60 ? 5 : 2)) probe_peers
+  voters=0 fitPeers=0 shorterPeers=0
+  [ -e "$volatile/peers" ] || return 0
+  while read -r isFit index _; do
+    # While blocks come, a peer with a much shorter log is one that the leader does not reach.
+    ((logIdle > 5 || index + 300 > ${ownIndex:-0})) && voters=$((voters + 1)) fitPeers=$((fitPeers + isFit))
+    shorterPeers=$((shorterPeers + (isFit && index < ${ownIndex:-0})))
+  done < "$volatile/peers"
+  printf -v number '%(%s)T' -1
+  isTurn=$((number / 2 % (4 * (${#peers[@]} + 1)) == 4 * rank))
+}
+
+observe_needs() {
+  local need pause=10
+  [ "$hold" != none ] || ((idle < 2)) || pause=2
+  ((idle < 2)) && [ "$disk" != bad ] || every "$pause" probe_disk
+  [ "$state" = own ] || every "$pause" probe_client
+  every 10 probe_da
+  for need in disk client da; do { read -r "${need?}" < "$volatile/$need"; } 2>/dev/null; done
+  if is_running probe_disk && ((now - ${jobAt[probe_disk]:-0} > 4)); then disk=bad; fi
+}
+
+# Only a line of its log shows that the node listens to Raft. Without such lines a member that lacks blocks sits out its wait for peers.
+observe_listening() {
+  ((isLogged)) || ! has_logged 'starting follower operations' all || isLogged=1
+  if ((!wasHeld || now - openedAt > (isLogged || stored < committed ? 33 : 5))) || has_logged 'syncer started' all; then listens=1 roseAt=$now; fi
+}
+
+observe_stall() {
+  local before=$submitted pendingMax=${setting[node.max_pending_headers_and_data]:-0}
+  submitted=$(($(submitted_height))) waitsForDa=0 waitsForKms=0 hasFollowerRpc=0
+  if [[ $pendingMax =~ ^[1-9][0-9]{0,17}$ ]] && ((stored - submitted >= pendingMax)); then waitsForDa=1; fi
+  if [ "$da" = bad ]; then lasts aloneWithoutDa $((fitPeers > 0 && submitted == before)); else lasts aloneWithoutDa 0; fi
+  # Its wait begins anew when DA is back.
+  if ((idle > stallMax)) && { ((waitsForDa)) || [ "$da" = bad ]; }; then roseAt=$((now - 6)); fi
+  if [ "${setting[signer.signer_type]:-}" = kms ] && ((barriers > 1)) && ! has_logged 'AccessDenied|PermissionDenied|Unauthenticated|ExpiredToken|UnrecognizedClient' 20; then
+    waitsForKms=1
+  fi
+  # node.md: Silent stall
+  if ((!hasProduced && idle >= 6)) && ask /health/ready && [[ $answer == *'not executing blocks'* ]]; then hasFollowerRpc=1; fi
+}
+
+observe_own_raft() {
+  local before=$votes
+  votes=0
+  if { ((hasVoted)) || { : <> "/dev/tcp/$raftHost/$raftPort"; } 2>/dev/null; } && ask_raft "$raftHost/$raftPort"; then votes=1 hasVoted=1 term=$itsTerm; fi
+  ((votes == before)) || votesAt=$now
+  if ((isPrimed && isCutOff && !hasP2p)) && has_logged 'started with existing local state' all; then hasP2p=1; fi
+}
+
+observe_trouble() {
+  observe_log
+  logIdle=$((now - loggedAt))
+  if ((hasAnswered || hasVoted && logged > 0)); then observe_peers; fi
+  case $role in
+    leader) [ "$hold" != none ] || observe_stall ;;
+    follower)
+      ((listens)) || observe_listening
+      if ((!isLive && isLogRead && logIdle > 1 && (!isCompared || highest > logged))) && [ ! -e "$volatile/on-da" ]; then every 3 compare_with_da "$logged"; fi
+      ;;
+    *) observe_own_raft ;;
+  esac
+}
+
+observe_each_second() {
+  local wasCalm=$isCalm
+  ((quiet > 0)) || observe_store
+  idle=$((now - roseAt))
+  observe_needs
+  isCalm=$((isLive && idle <= rest + 1 && quiet == 0 && !isCutOff))
+  [[ $hold != none || $disk$client$da != *bad* ]] || isCalm=0
+  if ((!isCalm)); then observe_trouble
+  elif ((!wasCalm)); then voters=0 fitPeers=0 hasFollowerRpc=0 && lasts aloneWithoutDa 0
+  elif [ -e "$volatile/peers" ]; then rm -f "$volatile/peers"; fi
+  exists isCompared compared
+  exists isStateInDoubt doubt
+  number_in "$volatile/on-da"
+  ((isLive || number <= highest)) || highest=$number
+  lasts behindAge $((!isCalm && stored < committed))
+  read_admitted
+}
+
+observe() {
+  ask_role
+  if [[ $role == leader || $role == follower ]]; then
+    ((hasAnswered)) || hasAnswered=1 openedAt=$now observedAt=0
+    answeredAt=$now
+  fi
+  quiet=$((now - answeredAt)) isNewSecond=$((now != observedAt)) observedAt=$now
+  if ((isNewSecond)); then observe_each_second
+  # An election may wait for this port.
+  elif ((!hasVoted && !hasAnswered)); then observe_own_raft; fi
+  if [[ $role == leader && $hold != none ]]; then observe_term; fi
+  case $role in leader) lasts roleAge 1 ;; follower) lasts roleAge 0 ;; esac
+  exists hasSuccessor successor
+  lasts ledAge "$hadLeader"
+  age=$((now - beganAt)) idle=$((now - roseAt)) entryIdle=$((now - entryAt)) votesAge=$((now - votesAt))
+}
+
+begin_observing() {
+  initial_facts
+  beganAt=$now roseAt=$now answeredAt=$now entryAt=$now votesAt=$now logReadAt=$now loggedAt=-99999 observedAt=0
+  lastEntry='' firstStored='' rises=0 submitted=0 ledTerm=0
+  TZ=UTC printf -v beganTime '%(%FT%T)T' -1
+  rm -f "$volatile"/{disk,client,da,peers}
+  exists wasHeld held
+  exists isBehind behind
+  read_highest
+  number_in "$volatile/stalls" && stalls=$number
+  number_in "$volatile/failures" && failures=$number
+}

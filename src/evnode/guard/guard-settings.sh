@@ -1,0 +1,58 @@
+# shellcheck shell=bash disable=SC2154,SC2034 # The files of the guard share their variables.
+# The member's settings: evnode.yaml, and over it the flags of the process $pid.
+
+declare -A setting
+
+# Prints `SECTION.KEY VALUE`; a later line wins.
+list_settings() {
+  { [ -z "${pid:-}" ] || tr '\0' '\n' < "/proc/$pid/cmdline"; } | awk '
+    !isFlag {
+      gsub(/["\047\r]|^\357\273\277/, "")
+      if (folded != "") print folded, $1
+      folded = ""
+      match($0, /^ */)
+      if (!sub(/:$/, "", $1) || $1 ~ /^#/) next
+      if (RLENGTH == 0) { section = $1; depth = 0 }
+      else if (depth == 0 || RLENGTH == depth) { depth = RLENGTH; print section "." $1, $2 ~ /^#/ ? "" : $2; if ($2 ~ /^[>|]/) folded = section "." $1 }
+      next
+    }
+    key != "" && !/^-/ { print key, $0 }
+    { key = "" }
+    sub(/^--((evnode|rollkit)[.])?/, "") { if (sub(/=/, " ")) print; else print key = $0, "true" }' "$home/config/evnode.yaml" isFlag=1 -
+}
+
+# Whole seconds of a duration of Go, rounded up.
+seconds_of() {
+  awk -v text="$1" 'BEGIN {
+    for (; match(text, /^[0-9.]+[a-z]+/); text = substr(text, RLENGTH + 1)) {
+      part = substr(text, 1, RLENGTH)
+      sum += (part + 0) * (part ~ /h$/ ? 3600 : part ~ /m$/ ? 60 : part ~ /[0-9.]s$/ ? 1 : part ~ /ms$/ ? 0.001 : 0)
+    }
+    printf "%d\n", sum + 0.999
+  }'
+}
+
+# Also sets $peers, $quorum, and $rank: the member's place in an order that all guards share.
+read_settings() {
+  local key value listed peer
+  while read -r key value; do [[ ! $key =~ ^[a-z_.-]+$ ]] || setting[$key]=$value; done < <(list_settings)
+  peers=() rank=0
+  IFS=, read -r -a listed <<< "${setting[raft.peers]:-}"
+  for peer in "${listed[@]}"; do
+    [[ $peer =~ @\[?([-.:0-9a-zA-Z]+)\]?:([0-9]{1,5})$ ]] || continue
+    peer=${BASH_REMATCH[1]}/${BASH_REMATCH[2]}
+    [ "$peer" != "$raftHost/$raftPort" ] || continue
+    peers+=("$peer")
+    [[ $peer > $raftHost/$raftPort ]] || rank=$((rank + 1))
+  done
+  quorum=$(((${#peers[@]} + 1) / 2 + 1))
+}
+
+# Sets $rest, the usual time between two blocks, and $blockWait, the longest one.
+read_pace() {
+  rest=$(seconds_of "${setting[node.block_time]:-1s}")
+  blockWait=$((5 * rest))
+  [ "${setting[node.lazy_mode]:-}" = true ] || return 0
+  rest=$(seconds_of "${setting[node.lazy_block_interval]:-1m}")
+  blockWait=$((blockWait + 2 * rest))
+}

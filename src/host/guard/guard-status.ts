@@ -1,0 +1,59 @@
+import { reads, script } from '../../base/command.ts'
+import { runOk } from '../../step/run-command.ts'
+import type { CommonContext, Host } from '../../step/step.ts'
+import { guardFiles } from './member-guard.ts'
+
+/** What a guard has noted in its files (docs/dev/files-on-hosts.md). */
+export interface GuardStatus {
+  /** The time since its last round; null between two processes, and for the guard of an earlier evha. */
+  readonly silentMs: number | null
+  /** The last block of the Raft log. It is current only while no block comes. */
+  readonly logged: number
+  /** Why the member stays out of elections, as `decide_candidacy` names it; else ''. */
+  readonly absent: string
+  /** The highest block that its host has known of. */
+  readonly highest: number
+  /** A block above the Raft log that DA has; else 0. */
+  readonly onDa: number
+  /** The member has signed while that was forbidden. */
+  readonly hasLeaked: boolean
+  /** How often the guard has intervened since the boot, and its last reason. */
+  readonly actions: number
+  readonly said: string
+  /** The result of the last trial of its filter, and the run that asked for it. */
+  readonly proof: string
+  readonly proofFor: string
+}
+
+/** No round of a guard takes this long. */
+export const guardSilenceMaxMs = 20_000
+
+export async function guardStatusOn(context: CommonContext, host: Host): Promise<GuardStatus> {
+  const { kept, volatile } = guardFiles(host.spec)
+  const read = script(
+    `for name in status highest on-da actions said proof proof-for; do
+  if [ -e "$1/$name" ] && read -r line < "$1/$name"; then echo "$name $line"; fi
+done
+if [ -e "$1/leaked" ] || [ -e "$2/leaked" ]; then echo 'leaked yes'; fi
+if [ -e "$1/status" ]; then echo "uptime $(cat /proc/uptime)"; fi`,
+    volatile,
+    kept,
+  )
+  const printed = await runOk(context, host, reads("read the notes of the member's guard", read))
+  const value = (name: string) => new RegExp(`^${name} (.{0,400})`, 'm').exec(printed)?.[1] ?? ''
+  const [atSeconds = '', logged, absent = '-'] = value('status').split(' ')
+  const silentMs = 1_000 * (Number.parseInt(value('uptime'), 10) - Number.parseInt(atSeconds, 10))
+  const onDa = Number(value('on-da')) || 0
+  return {
+    silentMs: Number.isNaN(silentMs) ? null : silentMs,
+    logged: Number(logged) || 0,
+    absent: absent === '-' ? '' : absent,
+    highest: Math.max(onDa, Number(value('highest')) || 0),
+    onDa,
+    hasLeaked: value('leaked') !== '',
+    actions: Number(value('actions')) || 0,
+    said: value('said'),
+    proof: value('proof'),
+    proofFor: value('proof-for'),
+  }
+}

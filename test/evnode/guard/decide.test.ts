@@ -1,0 +1,196 @@
+// The decisions of the real guard, as tables. A row names the facts that differ from those of a process that has just started.
+import { spawnSync } from 'node:child_process'
+import { describe, expect, test } from 'vitest'
+import { withLibraries } from '../../../src/base/shell-files.ts'
+
+const guard = withLibraries('. guard-start.sh\n. guard-observe.sh\n. guard-decide.sh')
+const ofThree = 'quorum=2 rest=1 blockWait=5 hold=all abstains=1 isCutOff=0'
+
+function run(facts: string, commands: string): string {
+  const program = `${guard}\ninitial_facts\n${ofThree}\n${facts}\n${commands}`
+  const { stdout, stderr } = spawnSync('bash', ['--norc', '-u', '-c', program], { encoding: 'utf8' })
+  expect(stderr).toBe('')
+  return stdout.trim()
+}
+
+type Row = readonly [when: string, facts: string, expected: string]
+
+const table = (title: string, base: string, commands: string, rows: readonly Row[]) =>
+  describe(title, () => {
+    for (const [when, facts, expected] of rows)
+      test(`${when}: ${expected || 'nothing'}`, () =>
+        expect(run(`${base} ${facts}`, commands)).toBe(expected))
+  })
+
+const action = 'decide; echo "$action"'
+const started =
+  'wasHeld=1 isLogRead=1 isCompared=1 logged=100 committed=99 highest=100 voters=2 fitPeers=2 isTurn=1'
+const member = `${started} hasAnswered=1 listens=1 stored=100 disk=ok client=ok da=ok`
+const elected = `${member} role=leader isOwnTerm=1 runsAsLeader=1`
+
+table('a member is elected', elected, action, [
+  ['its store has every block', '', 'allow'],
+  ['as the first leader of a cluster', 'logged=0', 'allow'],
+  ['it lacks a block', 'stored=99', 'level'],
+  ['it lacks a block, and could still win a later term', 'stored=99 abstains=0', 'none'],
+  ['its log is not committed yet', 'stored=99 hold=level', 'none'],
+  ['its log is committed', 'stored=99 hold=level committed=100', 'end_stale'],
+  ['as a follower it may still take that block', 'stored=99 hold=level committed=100 runsAsLeader=0', 'none'],
+  ['its log is never committed', 'stored=99 hold=level roleAge=16', 'end_stale'],
+  ['it could still give the lead away and live on', 'runsAsLeader=0', 'level'],
+  ['it never begins to lead', 'runsAsLeader=0 hold=level roleAge=46', 'end_stalled'],
+  ['the log is of another term', 'isOwnTerm=0 hasSigned=1', 'none'],
+  ['that stays so', 'isOwnTerm=0 roleAge=20', 'end'],
+  ['the log cannot be read', 'isLogRead=0 hold=level roleAge=4', 'end'],
+  ['its host has known a higher block', 'highest=101 hold=level roleAge=4', 'end'],
+  ['the same with a new Raft directory', 'highest=101 logged=0 hold=level roleAge=4', 'end'],
+  ['DA is not read since the boot', 'isCompared=0 hold=level roleAge=4', 'end'],
+  ['its state is in doubt', 'isStateInDoubt=1 hold=level roleAge=4', 'end'],
+  ['it has signed behind the filter', 'hasSigned=1', 'stop_for_leak'],
+  ['it has signed before it had a guard', 'hasSigned=1 wasHeld=0 stored=99', 'allow'],
+])
+
+table('evha tries a build', `${elected} isProving=1 entryIdle=2`, action, [
+  ['no block is begun', '', 'none'],
+  ['none is ever begun', 'roleAge=46', 'end'],
+  ['the first barrier is new', 'barriers=1 entryIdle=1', 'none'],
+  ['the first barrier waits', 'barriers=1', 'level'],
+  ['the first barrier passes', 'barriers=2', 'stop_for_leak'],
+  ['the second barrier waits', 'barriers=2 hold=level', 'end_proved'],
+  ['it signs without a second barrier', 'hasSigned=1 hold=level', 'stop_for_leak'],
+])
+
+table('a leader may sign', `${elected} hold=none hasProduced=1`, action, [
+  ['it makes blocks', '', 'none'],
+  ['evha has named the next leader', 'hasSuccessor=1', 'hand_over'],
+  ['it makes none', 'idle=21', 'end_stalled'],
+  ['it makes none, with a bare quorum', 'idle=21 voters=1', 'end_stalled'],
+  ['no follower takes its entries', 'idle=21 voters=0', 'none'],
+  ['a restart has not helped', 'idle=21 stalls=1', 'none'],
+  ['it waits for its peers', 'idle=35 hasProduced=0', 'none'],
+  ['the chain is lazy', 'idle=61 blockWait=125', 'none'],
+  ["its leader's part has failed", 'idle=6 hasFollowerRpc=1', 'end_stalled'],
+  ['its disk hangs', 'idle=4 disk=bad', 'resign'],
+  ['its disk is slow, and blocks come', 'disk=bad', 'none'],
+  ['its disk hangs, and the quorum needs it', 'idle=99 disk=bad voters=1', 'none'],
+  ['its disk hangs, and so does its RPC', 'role=silent disk=bad quiet=5', 'resign'],
+  ['its client is silent', 'idle=4 client=bad', 'resign'],
+  ['all clients are silent', 'idle=99 client=bad fitPeers=0', 'none'],
+  ['only it has lost DA', 'da=bad aloneWithoutDa=31', 'end_stalled'],
+  ['the same with a bare quorum', 'da=bad aloneWithoutDa=31 voters=1', 'none'],
+  ['all have lost DA', 'idle=999 da=bad fitPeers=0', 'none'],
+  ['too many blocks wait for DA', 'idle=999 waitsForDa=1', 'none'],
+  ['its KMS hangs', 'idle=100 waitsForKms=1', 'none'],
+  ['its KMS hangs for minutes', 'idle=126 waitsForKms=1', 'end_stalled'],
+  ["the next leader's KMS hangs too", 'idle=999 waitsForKms=1 hasProduced=0', 'none'],
+  ['it hangs in its shutdown', 'role=closed quiet=4', 'resign'],
+  ['it follows', 'role=follower', 'forbid'],
+])
+
+const stuck = 'isLive=1 stored=50 idle=16 behindAge=6'
+
+table('a follower', `${member} role=follower`, action, [
+  ['it takes blocks', 'isLive=1 isCalm=1', 'none'],
+  ['it has led behind the filter of one term', 'hold=level', 'forbid'],
+  ['its store rests', stuck, 'end_behind'],
+  ['its store rests, and the quorum needs its vote', `${stuck} voters=1`, 'none'],
+  ['its store rests, and no block comes anyway', `${stuck} voters=1 logIdle=7`, 'end_behind'],
+  ["its store rests, and it is another guard's turn", `${stuck} isTurn=0`, 'none'],
+  ['its store rests, because its client is silent', `${stuck} client=bad`, 'none'],
+  ['it has started without a leader', 'logIdle=9 listens=0', 'apply_log'],
+  ['it could win an election meanwhile', 'logIdle=9 abstains=0', 'none'],
+  ['it lacks blocks, and does not listen yet', 'logIdle=9 stored=50 offered=50 listens=0', 'none'],
+  ['it lacks blocks', 'logIdle=9 stored=50 offered=50', 'apply_log'],
+  ['it has not taken the last step', 'logIdle=9 stored=50 offered=70', 'none'],
+  ['it lacks only a block that may never be committed', 'logIdle=9 stored=99 offered=99', 'none'],
+  ['its snapshot is above its store', 'logIdle=9 stored=50 snapshotted=60', 'none'],
+  ['it is cut off, and takes blocks', 'isCutOff=1 isCatchingUp=1 stored=50 offered=70', 'none'],
+  ['it is cut off, and has them', 'isCutOff=1 isCatchingUp=1 stored=99 offered=99', 'reconnect'],
+  ['it is frozen', 'role=silent quiet=21 voters=1', 'resign'],
+  ['only its RPC hangs', 'role=silent quiet=21 votes=1', 'resign'],
+  ['only its RPC hangs, and the quorum needs its vote', 'role=silent quiet=21 votes=1 voters=1', 'none'],
+])
+
+table('a member starts', `${started} votes=1 hasVoted=1`, action, [
+  ['it waits for DA', 'votes=0 hasVoted=0 age=200', 'none'],
+  ['it never opens its Raft port', 'votes=0 hasVoted=0 age=901', 'end'],
+  ['it freezes', 'votes=0 votesAge=21', 'resign'],
+  ['its Raft is at its snapshot', 'isCutOff=1 hasP2p=1', 'prime'],
+  ['it has not dialled its peers', 'isCutOff=1 isPrimed=1', 'none'],
+  ['it has dialled them', 'isCutOff=1 isPrimed=1 hasP2p=1', 'reconnect'],
+  ['its log does not tell', 'isCutOff=1 isPrimed=1 votesAge=4', 'reconnect'],
+  ['it was restarted to take its own log', 'isCutOff=1 isPrimed=1 hasP2p=1 isCatchingUp=1', 'wake'],
+  ['a leader may still call', '', 'none'],
+  ['a quorum runs without a leader', 'votesAge=2', 'wake'],
+  ['it has just been elected', 'votesAge=2 hadLeader=1', 'none'],
+  ['only it can win', 'votesAge=2 isPrimed=1 failures=1 voters=1 shorterPeers=1', 'none'],
+  [
+    'only it can win, and its last start was in vain',
+    'votesAge=2 isPrimed=1 failures=2 voters=1 shorterPeers=1',
+    'wake',
+  ],
+  ['it is alone', 'votesAge=999 voters=0', 'none'],
+  ['it is alone, and behind its log', 'voters=0 isBehind=1 votesAge=6', 'wake'],
+  ['it does not follow its leader', 'ledAge=41', 'end_stalled'],
+  ['the same while DA hangs', 'ledAge=41 da=bad', 'none'],
+  ['its cluster has had no election', 'logged=0 term=1', 'stand_first'],
+  ['its cluster has had one', 'logged=0 term=2 votesAge=9', 'none'],
+])
+
+table(
+  'what keeps a member out of elections',
+  `${member} role=follower offered=100 age=99`,
+  'decide_candidacy; echo "$absent"',
+  [
+    ['it has every block', '', ''],
+    ['it lacks the last one', 'stored=99', ''],
+    ['it lacks committed ones', 'stored=90', 'behind'],
+    ['it has lacked them for long', 'stored=90 idle=15', ''],
+    ['its log is not applied', 'offered=0', 'behind'],
+    ['it waits for its peers', 'listens=0', 'starts'],
+    ['its RPC is not open yet', 'hasAnswered=0', 'starts'],
+    ['the same, and only it can win', 'hasAnswered=0 isPrimed=1 failures=1 voters=1 shorterPeers=1', ''],
+    ['the same in a new cluster', 'hasAnswered=0 logged=0', ''],
+    ['it was restored', 'highest=101 idle=9999', 'gone-back'],
+    ['DA is not read', 'isCompared=0 idle=9999', 'da-unread'],
+    ['its state is in doubt', 'isStateInDoubt=1 isCalm=1', 'state-in-doubt'],
+    ['its disk hangs', 'disk=bad', 'cannot-work'],
+    ['its last process has stalled', 'stalls=1 age=5', 'has-failed'],
+    ['it is behind the filter of one term', 'role=closed hold=level isCalm=1', 'held'],
+  ],
+)
+
+// A peer is `IS_FIT LAST_INDEX TERM NAME`.
+table(
+  'who follows the leader of term 7',
+  '',
+  `choose_successor 7 "$(tr , '\\n' <<< "$all")"; echo "$successor"`,
+  [
+    ['equal logs', "all='0 50 7 a,1 50 7 b'", 'b'],
+    ['only the longer log can win', "all='0 51 7 a,1 50 7 b'", 'a'],
+    ['of five a shorter log can', "quorum=3 all='0 51 7 a,1 50 7 b,0 50 7 c,0 49 7 d'", 'b'],
+    ['no quorum', "all='1 50 7 a'", ''],
+    ['an election has begun', "all='1 50 7 a,1 50 8 b'", ''],
+  ],
+)
+
+table(
+  'where a store of 100 blocks starts',
+  'executed=0 hasRebooted=0 synced=95 logged=100',
+  'choose_target 100; echo "$target"',
+  [
+    ['a leader has stored what it executed', 'executed=100', '100'],
+    ['a leader has executed one more', 'executed=101', '99'],
+    ['after a power cut', 'hasRebooted=1', '95'],
+    ['everything was synced', 'hasRebooted=1 synced=100', '100'],
+    ['the application may be blocks ahead', 'hasRebooted=1 synced=100 logged=102', '99'],
+  ],
+)
+
+test.each([
+  ['names the height', 'current height 100 is already less', '0'],
+  ['has other words', 'unknown command rollback', '2'],
+])('after a power cut the node %s', (_, said, code) => {
+  const facts = `hasRebooted=1 synced=100 logged=100 kept=/nowhere volatile=/nowhere; node_rollback() { said='${said}'; }`
+  expect(run(facts, 'roll_back_if_in_doubt; echo $?')).toBe(code)
+})

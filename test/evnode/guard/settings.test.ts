@@ -1,0 +1,63 @@
+// How the guard reads a member's settings, and the rules that follow from them.
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { withLibraries } from '../../../src/base/shell-files.ts'
+
+const yaml = `node:
+  # block_time: 9s
+  block_time: 1m30s # slow
+raft:
+  peers: "a@192.0.2.1:5001,b@192.0.2.2:5001,c@[2001:db8::3]:5002"
+signer:
+  signer_type: 'kms'
+  kms:
+    signer_type: deeper
+`
+
+/** The flags are those of the shell itself. */
+function guard(config: string, commands: string, ...flags: string[]): string {
+  const home = mkdtempSync(join(tmpdir(), 'evha-guard '))
+  onTestFinished(() => rmSync(home, { recursive: true }))
+  mkdirSync(join(home, 'config'))
+  writeFileSync(join(home, 'config', 'evnode.yaml'), config)
+  const input = withLibraries(
+    `. guard-settings.sh\n. guard-filter.sh\npid=$$; read_settings; read_pace\n${commands}`,
+  )
+  const env = { ...process.env, LC_ALL: 'C', home, unit: 'u', raftHost: '192.0.2.2', raftPort: '5001' }
+  return spawnSync('bash', ['--norc', '-us', 'start', ...flags], {
+    input,
+    env,
+    encoding: 'utf8',
+  }).stdout.trim()
+}
+
+test.each([
+  ['as the node writes it', yaml],
+  ['as Windows saves it', `\uFEFF${yaml.replaceAll('\n', '\r\n')}`],
+  ['with a wider indent', yaml.replaceAll('  ', '    ')],
+  ['with a folded value', yaml.replace(/peers: "(.*)"/, 'peers: >-\n    $1')],
+])('evnode.yaml %s', (_, config) => {
+  expect(guard(config, `echo "\${peers[*]}" $quorum $rank $rest "\${setting[signer.signer_type]}"`)).toBe(
+    '192.0.2.1/5001 2001:db8::3/5002 2 1 90 kms',
+  )
+})
+
+test('flags win, in each spelling', () => {
+  const flags = [
+    '--evnode.node.lazy_mode',
+    '--rollkit.node.block_time',
+    '100ms',
+    '--evnode.node.lazy_block_interval=10s',
+  ]
+  expect(guard(yaml, 'echo $rest $blockWait', ...flags)).toBe('10 25')
+})
+
+test('the filter holds barriers and blocks also in a packet that does not name its sender', () => {
+  const rules = guard(yaml, 'hold=all abstains=0 outgoing_rules ip6tables').split('\n')
+  expect(rules.filter((rule) => !rule.includes('Entries'))).toEqual(
+    ['04', '00'].map((type) => expect.stringMatching(`-d 2001:db8::3 --dport 5002 .*Type.${type}.* -j DROP`)),
+  )
+})
