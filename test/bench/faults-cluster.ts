@@ -6,17 +6,17 @@ import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { labGenesis } from '../../lab/genesis.ts'
 import { Users } from '../../lab/users/users.ts'
-import { daClient } from '../../src/evnode/da.ts'
-import { namespaceHexOf } from '../../src/evnode/da-namespace.ts'
 import { nodeRpc } from '../../src/evnode/rpc/rpc.ts'
 import type { CheckReport } from '../../src/run/api.ts'
 import { flow } from '../go-ethereum/traffic.ts'
 import { addressOf, ethUrlOf, hostsOf } from '../hosts/hosts.ts'
 import { txUrl } from '../hosts/users.ts'
 import { Random } from '../sim/random.ts'
-import { committedBlocks, heightsWithTwoHashes, type LoggedBlock } from '../site/raft-logs.ts'
+import { committedBlocks, type LoggedBlock } from '../site/raft-logs.ts'
 import { confirm } from '../site/site.ts'
+import { Witness } from '../site/witness.ts'
 import { type FaultKind, rpcForwarded, strike } from './faults-kinds.ts'
+import { keepJournals } from './faults-sequence.ts'
 
 export interface ClusterJob {
   readonly stateDir: string
@@ -94,30 +94,6 @@ async function storedBy(host: string, from: number): Promise<(LoggedBlock & { ti
   }
 }
 
-const daAt = { host: addressOf('da'), port: 7980 }
-const da = daClient(async () => connect(daAt), {
-  address: `http://${daAt.host}:${daAt.port}`,
-  timeoutMs: 10_000,
-})
-const seen: LoggedBlock[] = []
-let daRead = 0
-
-/** Returns the highest block on DA. */
-async function readDa(): Promise<number> {
-  const head = await da.head()
-  if (head.kind !== 'ok') throw new Error('DA does not answer')
-  let highest = 0
-  for (; daRead < head.value; daRead++) {
-    const blobs = await da.headerBlobs(daRead + 1, namespaceHexOf('hosts-namespace'))
-    if (blobs.kind !== 'ok') break
-    for (const { header, hash } of blobs.value) {
-      seen.push({ height: header.height, hash })
-      highest = Math.max(highest, header.height)
-    }
-  }
-  return highest
-}
-
 /** Three faults in four strike the leader. */
 async function target(): Promise<string> {
   const roles = await Promise.all(hosts.names.map((host) => rpcOf(host).raftNode()))
@@ -133,7 +109,7 @@ const transfers = job.isEvm
   : null
 const users = job.isEvm ? null : new Users(txUrl, perSecond)
 const done: (Omit<Struck, 'sent' | 'lost'> & { readonly atMs: number })[] = []
-let onDa = 0
+const witness = new Witness({ ...hosts, rpcOf })
 await membersOut(job.patienceMs)
 for (const kind of job.kinds) {
   const [atMs, from, host] = [Date.now(), Math.max(...(await heights())), await target()]
@@ -144,12 +120,10 @@ for (const kind of job.kinds) {
   const isBack = out.length === 0 || (commands > 0 && (await membersOut(30_000)).length === 0)
   const stores = await Promise.all(hosts.names.map((name) => storedBy(name, from)))
   const chain = stores.reduce((best, one) => (one.length > best.length ? one : best))
-  seen.push(...stores.flat(), ...(await committedBlocks(hosts)).filter(({ height }) => height >= from - 50))
-  onDa = Math.max(onDa, await readDa())
   const times = [...(chain.length === 0 ? [atMs] : []), ...chain.map(({ timeMs }) => timeMs), unattendedMs]
   const one = {
     kind,
-    twice: heightsWithTwoHashes(seen).length,
+    twice: (await witness.signedTwice()).length,
     missing: committed.filter(({ height, hash }) => height >= from && chain[height - from]?.hash !== hash)
       .length,
     gapMs: Math.max(...times.slice(1).map((timeMs, k) => timeMs - (times[k] ?? timeMs))),
@@ -158,16 +132,9 @@ for (const kind of job.kinds) {
   }
   done.push({ ...one, atMs })
   const took = `${new Date(atMs).toISOString().slice(11, 19)} +${Math.round((Date.now() - atMs) / 1_000)} s`
-  say(`${took} ${host} ${JSON.stringify(one)}; head ${chain.at(-1)?.height}, on DA ${onDa}`)
-  const keep = process.env['EVHA_BENCH_REPORTS']
-  if (keep !== undefined && (!isBack || one.twice > 0 || out.length > 0 || one.gapMs > 15_000))
-    for (const name of hosts.names) {
-      const { stdout } = await hosts.on(
-        name,
-        `journalctl -u ev-node -o short-precise --since @${Math.floor(atMs / 1_000)}`,
-      )
-      writeFileSync(`${keep}/${atMs}-${kind}-${name}.log`, stdout)
-    }
+  say(`${took} ${host} ${JSON.stringify(one)}; head ${chain.at(-1)?.height}`)
+  if (one.twice > 0 || out.length > 0 || one.gapMs > 15_000)
+    await keepJournals(hosts, `${atMs}-${kind}`, atMs)
   if (!isBack || one.twice > 0) break
 }
 

@@ -7,12 +7,14 @@ import { appendFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { releasedEvha } from '../embedded/released-evha.ts'
-import { type Hosts, hostsOf, migrate, script, withHosts } from '../hosts/hosts.ts'
+import { type Hosts, hostsOf, script, withHosts } from '../hosts/hosts.ts'
 import { withRoute } from '../hosts/users.ts'
 import { Random } from '../sim/random.ts'
+import { migrates } from '../site/operator.ts'
 import { did, realNode } from '../site/site.ts'
 import type { ClusterJob, Struck } from './faults-cluster.ts'
 import { type FaultKind, faultWords, rpcForwarded } from './faults-kinds.ts'
+import { benchSequences } from './faults-sequences.ts'
 import { counted } from './figures.ts'
 import { machine } from './page.ts'
 
@@ -20,6 +22,9 @@ const { values } = parseArgs({
   options: {
     faults: { type: 'string', default: 'all=10,power=20,blip=20,loss=20,freeze=20,kill=20' },
     seed: { type: 'string', default: '1' },
+    sequences: { type: 'string' },
+    members: { type: 'string', default: '3' },
+    chain: { type: 'string', default: 'usual' },
     evha: { type: 'string' },
     timing: { type: 'string' },
     evm: { type: 'boolean', default: false },
@@ -58,8 +63,7 @@ async function strikeOne(hosts: Hosts, main: string | undefined): Promise<Struck
   const wish = { evhaMs: 600_000, ...(main === undefined ? {} : { main }) }
   const operator = hostsOf(hosts.names.length, hosts.stateDir, wish)
   if (!values.evm) await withRoute(operator)
-  const { code, report, stderr } = await migrate(operator, 'cutover', 'commit', 'finish')
-  if (code !== 0) throw new Error(`evha migrate: ${stderr}`)
+  const report = await migrates(operator)
   process.stderr.write(`migrated with a gap of ${report.gapMs} ms\n`)
   await Promise.all(hosts.names.map((host) => did(hosts, host, forwarder)))
   const job: ClusterJob = {
@@ -80,34 +84,51 @@ async function strikeOne(hosts: Hosts, main: string | undefined): Promise<Struck
   return JSON.parse(readFileSync(job.results, 'utf8')) as Struck[]
 }
 
-const released = values.evha === undefined ? undefined : await releasedEvha(values.evha)
-const all: Struck[] = []
-try {
+async function benchFaults(main: string | undefined): Promise<string[]> {
+  const all: Struck[] = []
   while (waiting.length > 0)
     await withHosts(
       3,
       async (hosts) => {
-        const struck = await strikeOne(hosts, released?.main)
+        const struck = await strikeOne(hosts, main)
         all.push(...struck)
         waiting.splice(0, struck.length)
       },
       values.evm ? { evm: true } : { intake: '127.0.0.1:9090' },
     )
-} finally {
-  released?.remove()
+  return [
+    '| fault | runs | heights signed twice | committed blocks missing | ms without a block | transactions lost | members out | commands |',
+    '|---|---|---|---|---|---|---|---|',
+    ...Object.entries(faultWords).flatMap(([kind, words]) => {
+      const runs = all.filter((one) => one.kind === kind)
+      const sum = (key: Exclude<keyof Struck, 'kind'>) => runs.reduce((total, one) => total + one[key], 0)
+      const [gaps, lost] = [counted(runs.map(({ gapMs }) => gapMs)), `${sum('lost')} of ${sum('sent')}`]
+      const cells = [
+        words,
+        runs.length,
+        sum('twice'),
+        sum('missing'),
+        gaps,
+        lost,
+        sum('out'),
+        sum('commands'),
+      ]
+      return runs.length > 0 ? `| ${cells.join(' | ')} |` : []
+    }),
+  ]
 }
 
+const released = values.evha === undefined ? undefined : await releasedEvha(values.evha)
+const lines = await (values.sequences === undefined
+  ? benchFaults(released?.main)
+  : benchSequences({
+      ...values,
+      count: Number(values.sequences),
+      seed: Number(values.seed),
+      main: released?.main,
+    })
+).finally(() => released?.remove())
 say(
   `${realNode ? 'The real node' : 'Stand-in nodes'}, evha ${values.evha ?? 'of this checkout'}, seed ${values.seed}, on ${machine()}\n`,
 )
-say(
-  '| fault | runs | heights signed twice | committed blocks missing | ms without a block | transactions lost | members out | commands |',
-)
-say('|---|---|---|---|---|---|---|---|')
-for (const [kind, words] of Object.entries(faultWords)) {
-  const runs = all.filter((one) => one.kind === kind)
-  const sum = (key: Exclude<keyof Struck, 'kind'>) => runs.reduce((total, one) => total + one[key], 0)
-  const [gaps, lost] = [counted(runs.map(({ gapMs }) => gapMs)), `${sum('lost')} of ${sum('sent')}`]
-  const cells = [words, runs.length, sum('twice'), sum('missing'), gaps, lost, sum('out'), sum('commands')]
-  if (runs.length > 0) say(`| ${cells.join(' | ')} |`)
-}
+lines.forEach(say)

@@ -3,8 +3,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { writes } from '../fixes.ts'
 import { unit } from '../hosts/found-chain.ts'
-import { type Hosts, migrate, withHosts } from '../hosts/hosts.ts'
+import { type Hosts, withHosts } from '../hosts/hosts.ts'
 import { chainOf, heightOf, makesBlocks } from '../site/blocks.ts'
+import { migrates, toFinishGate } from '../site/operator.ts'
 import { did } from '../site/site.ts'
 import { machine } from './page.ts'
 
@@ -34,8 +35,10 @@ for (const tripMs of [0, 60])
       const before = await rate(hosts)
       const checked = await hosts.evha('check', hosts.runbook, '--json')
       await writes({ 'raft.waiveSlowerBlocks': 'the bench' })(hosts, '')
-      const { report, stderr } = await migrate(hosts, 'cutover', 'commit')
-      const said = (checked.stdout + stderr).match(/[\d.]+ a second (now|before)[^"\n]*/g)?.join('\n  ')
+      const report = await migrates(hosts, 'migrate RUNBOOK', toFinishGate)
+      const said = (checked.stdout + report.said)
+        .match(/[\d.]+ a second (now|before)[^"\n]{0,120}/g)
+        ?.join('\n  ')
       process.stdout.write(
         `${tripMs} ms: check ends with ${checked.code}; ${report.outcome} with a gap of ${report.gapMs} ms; ${before} blocks a second, then ${await rate(hosts)}\n  ${said}\n`,
       )

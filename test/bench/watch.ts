@@ -4,9 +4,10 @@ import { execFileSync } from 'node:child_process'
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Hosts, migrate, withHosts } from '../hosts/hosts.ts'
+import { type Hosts, withHosts } from '../hosts/hosts.ts'
 import { withRoute } from '../hosts/users.ts'
 import { startWatcher } from '../hosts/watching.ts'
+import { migrates } from '../site/operator.ts'
 import { did } from '../site/site.ts'
 import { counted } from './figures.ts'
 import { machine } from './page.ts'
@@ -75,8 +76,7 @@ const faults: Readonly<Record<string, (hosts: Hosts, host: string, isOver: boole
 
 async function measure(hosts: Hosts): Promise<void> {
   await withRoute(hosts)
-  const { code, stderr } = await migrate(hosts, 'cutover', 'commit', 'finish')
-  if (code !== 0) throw new Error(stderr)
+  await migrates(hosts)
   const ownSsh = forOwnSsh(hosts)
   const [first, second] = [
     startWatcher(hosts, 9464, ['watch', hosts.runbook]),

@@ -1,8 +1,9 @@
 // One migration through `finish` on its own hosts, judged by the nodes' blocks and not by evha.
 
 import type { Report } from '../../src/run/api.ts'
-import { type Hosts, migrate } from '../hosts/hosts.ts'
+import type { Hosts } from '../hosts/hosts.ts'
 import { type Chain, chainOf, heightOf } from '../site/blocks.ts'
+import { migrates } from '../site/operator.ts'
 import { until } from '../site/site.ts'
 
 export const nodes = 5
@@ -32,8 +33,7 @@ export async function windowOn(
   await until(`height ${headBefore}`, async () =>
     ((await heightOf(hosts, 'node-1')) ?? 0) >= headBefore ? true : undefined,
   )
-  const { report, stderr } = await migrate(hosts, 'cutover', 'commit', 'finish')
-  if (report.outcome !== 'migrated') throw new Error(stderr)
+  const { said: _, ...report } = await migrates(hosts)
   return { seen: await windowIn(hosts, report), report }
 }
 

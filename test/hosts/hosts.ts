@@ -2,14 +2,12 @@ import { spawn } from 'node:child_process'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join, resolve } from 'node:path'
-import type { Gate } from '../../src/base/names.ts'
 import { nodeRpc } from '../../src/evnode/rpc/rpc.ts'
-import type { Report } from '../../src/run/api.ts'
 import { loadRunbook } from '../../src/runbook/load.ts'
 import { heldToSchema } from '../json-held.ts'
 import { type Ended, outputOf } from '../output-of.ts'
 import { withLogs } from '../site/keep-logs.ts'
-import { confirm, did, type Site } from '../site/site.ts'
+import { did, type Site } from '../site/site.ts'
 import { foundEvmStack } from './compose-evm-stack.ts'
 import { foundStack } from './compose-stack.ts'
 import { connectOn } from './connect.ts'
@@ -276,13 +274,4 @@ window:
   soakSeconds: 3
 staging: true
 `
-}
-
-/** The migration, as `evha migrate --json` reports it. */
-export async function migrate(
-  hosts: Hosts,
-  ...gates: Gate[]
-): Promise<{ code: number | null; report: Report; stderr: string }> {
-  const ended = await hosts.evha('migrate', hosts.runbook, '--json', ...confirm(hosts, ...gates))
-  return { code: ended.code, report: JSON.parse(ended.stdout) as Report, stderr: ended.stderr }
 }

@@ -62,10 +62,3 @@ export async function committedBlocks(hosts: Sources): Promise<LoggedBlock[]> {
       counts.set(key, { block, logs: (counts.get(key)?.logs ?? 0) + 1 })
   return [...counts.values()].filter((one) => one.logs > logs.length / 2).map(({ block }) => block)
 }
-
-/** The heights that have more than one hash. */
-export function heightsWithTwoHashes(blocks: readonly LoggedBlock[]): number[] {
-  const first = new Map(blocks.map(({ height, hash }) => [height, hash]))
-  const twice = blocks.filter(({ height, hash }) => first.get(height) !== hash)
-  return [...new Set(twice.map(({ height }) => height))].sort((a, b) => a - b)
-}
