@@ -145,7 +145,7 @@ decide_candidacy() {
   find_doubt
   find_goal
   if [[ $role == leader || $hold == level ]]; then absent=${doubt:-held}
-  elif [[ $disk == bad || $client == bad ]] && ((!isCalm)); then absent=cannot-work
+  elif [[ $disk == bad || $client == bad ]] && ((!isCalm && idle < peerWait)); then absent=cannot-work
   elif ((isStateInDoubt)); then absent=state-in-doubt
   elif ((isCalm || logged == 0 && isCompared)); then return 0
   elif ((!hasAnswered)); then leads_first || absent=starts

@@ -112,7 +112,8 @@ observe_log() {
 observe_term() {
   isOwnTerm=0
   observe_log
-  ((isLogSteady)) && observe_store && ask_role && [ "$role" = leader ] && ask_raft "$raftHost/$raftPort" || return
+  # The log of a leader that passes the filter never rests.
+  ((isLogSteady || isLogRead && hasSigned)) && observe_store && ask_role && [ "$role" = leader ] && ask_raft "$raftHost/$raftPort" || return
   unpack "${lastTerm:-00}"
   ((number == itsTerm)) || return
   isOwnTerm=1 term=$itsTerm ledTerm=$itsTerm

@@ -21,7 +21,7 @@ keep_filter() {
 }
 
 keep_notes() {
-  note status "$now $((logged > 0 ? logged : stored)) ${absent:--}"
+  note status "$now $((logged > 0 && !isCalm ? logged : stored)) ${absent:--}"
   ((stored > noted)) || return 0
   note highest "$highest"
   # A wrong state ends the node at the next block that it takes.
@@ -76,7 +76,7 @@ watch() {
     fi
     decide_candidacy
     abstains=$((${#absent} > 0)) isUnfit=1
-    [[ -n $absent || $da != ok || $client == bad ]] || isUnfit=0
+    [[ -n $absent || $da != ok || $disk$client == *bad* ]] || isUnfit=0
     keep_filter
     ((!isNewSecond)) || keep_notes
     if [[ $role == leader && $hold != none ]]; then tick 0.1; else tick 0.2; fi

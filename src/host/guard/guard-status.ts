@@ -7,7 +7,7 @@ import { guardFiles } from './member-guard.ts'
 export interface GuardStatus {
   /** The time since its last round; null between two processes, and for the guard of an earlier evha. */
   readonly silentMs: number | null
-  /** The last block of the Raft log. It is current only while no block comes. */
+  /** The last block of the Raft log; while blocks come, that of the store. */
   readonly logged: number
   /** Why the member stays out of elections, as `decide_candidacy` names it; else ''. */
   readonly absent: string

@@ -155,6 +155,7 @@ table(
     ['DA is not read', 'isCompared=0 idle=9999', 'da-unread'],
     ['its state is in doubt', 'isStateInDoubt=1 isCalm=1', 'state-in-doubt'],
     ['its disk hangs', 'disk=bad', 'cannot-work'],
+    ['nobody else has been elected meanwhile', 'disk=bad idle=40', ''],
     ['its last process has stalled', 'stalls=1 age=5', 'has-failed'],
     ['it is behind the filter of one term', 'role=closed hold=level isCalm=1', 'held'],
   ],
