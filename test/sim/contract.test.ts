@@ -35,7 +35,7 @@ interface Did {
 
 /** Programs that do more than change files; the lab and the hosts run those scripts for real. */
 const beyondFiles =
-  /systemctl|systemd-|journalctl|\btar\b|\bawk\b|\/proc\/|setsid|testapp|date |runuser|useradd|ssh-keygen|\bssh\b|mkfifo|\bsed -n 's\/\^/
+  /systemctl|systemd-|journalctl|\btar\b|\bawk\b|\/proc\/|ip -o route|setsid|testapp|date |runuser|useradd|ssh-keygen|\bssh\b|mkfifo|\bsed -n 's\/\^/
 
 /** Each script of a migration and a rollback, on the first two states in which it runs. */
 async function scriptsMet(): Promise<Met[]> {

@@ -2,7 +2,7 @@ import { duration } from '../../base/time-words.ts'
 import { guardSilenceMaxMs } from '../../host/guard/guard-status.ts'
 import { guardFiles, installGuard } from '../../host/guard/member-guard.ts'
 import { restartUnit, startUnit } from '../../host/systemd/systemd.ts'
-import { blocks, everyNode, type Finding, warns } from '../../step/finding.ts'
+import { blocks, everyNode, type Finding, toldOf, warns, whereIdle } from '../../step/finding.ts'
 import { ifKnown, known } from '../measured.ts'
 import type { MemberSettings } from '../snapshot.ts'
 import { ofCluster, ofEachNode, type Rule } from './rule.ts'
@@ -16,7 +16,7 @@ export const guardRules: readonly Rule[] = [
     return [
       ...guardFindings(own),
       ...(is === 'in' ? [...stoppedGuard(own), ...frozenGuard(own)] : []),
-      ...leak(own),
+      ...leak(own, is === 'in'),
       ...(produces === true ? [] : doubts(own)),
     ]
   }),
@@ -102,25 +102,27 @@ function frozenGuard({ spec, guard: { silentMs }, guardDrift, isGuardStopped }: 
     spec.name,
     'its guard hangs',
     withoutGuard,
-    `on ${spec.name}: systemctl restart ${guard}`,
+    'evha check RUNBOOK --fix',
     `its last round was ${duration(silentMs)} ago`,
   )
   return [{ ...finding, fix: { commands: [restartUnit(guard).argv], undo: `systemctl stop ${guard}` } }]
 }
 
-function leak({ spec, guard }: MemberSettings): Finding[] {
+function leak({ spec, guard }: MemberSettings, votes: boolean): Finding[] {
   if (!guard.hasLeaked) return []
   const { kept, volatile } = guardFiles(spec)
-  return [
+  const finding = whereIdle(
+    `put the former build back, or stop what flushes iptables. Then on ${spec.name}: rm -f ${kept}/leaked ${volatile}/leaked`,
     blocks(
       'guard-leaked',
       spec.name,
       'it has signed a block while its guard forbade that, and the guard keeps it stopped',
       "the guard's filter does not hold this build, or something has removed its rules; a stale leader can fork the chain",
-      `put the former build back, or stop what flushes iptables. Then on ${spec.name}: rm -f ${kept}/leaked ${volatile}/leaked`,
+      `read on ${spec.name}: journalctl -u ${spec.unit} | grep evha:`,
       `${kept}/leaked has the block's height`,
     ),
-  ]
+  )
+  return [toldOf(finding, new Set(votes ? [] : [spec.name]))]
 }
 
 /** While blocks come, a member's doubt ends by itself. */

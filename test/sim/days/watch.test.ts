@@ -38,6 +38,8 @@ day(
     await today.migrated()
     const leader = today.writer
     const said = await watched(today, '', async () => {
+      // Simulated followers do not answer during an election, so it falls between two pulses of the watcher.
+      await today.wait(1_500)
       await stop(today, leader)
       await today.wait(minutes(4))
       expect(today.isUp(leader)).toBe(false)

@@ -10,13 +10,14 @@ const tickMs = 500
 const staleMaxMs = 2_000
 const shutdownMaxMs = 3_000
 
-/** The decisions of the guard's verb `watch` (src/evnode/guard/guard-watch.sh), beside one process of the member. */
+/** A model of the guard's filter, checkpoint and catch-up (src/evnode/guard), beside one process of the member. */
 export class Watch implements Running {
   readonly pid: number
   readonly #host: SimHost
   readonly #exited: (code: number | null) => void
   #gone = false
   #checked = 0
+  #ticks = 0
   #isAllowed = false
   #staleMs = 0
   #closedMs = 0
@@ -69,7 +70,8 @@ export class Watch implements Running {
 
   #compare(node: SimNode): void {
     const host = this.#host
-    const stored = this.#checkpoint(node)
+    // The real guard syncs once a second.
+    const stored = this.#ticks++ % 2 === 0 ? this.#checkpoint(node) : heightOf(node.store)
     const logged = node.raft?.height ?? 0
     if (!node.writes) this.#staleMs = 0
     if (!node.writes || this.#isAllowed) return
