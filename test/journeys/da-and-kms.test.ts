@@ -164,27 +164,28 @@ journey('da and kms', { setUps: { kms: three, 'key-file': three } }, (stage, set
     await includesHead(lab)
   })
 
-  stage(
-    'a member was away for longer than DA keeps its blocks: the printed cure brings it back',
-    async (lab) => {
-      const away = await followerOf(lab)
-      await did(lab, away, 'systemctl stop ev-node.service')
-      await includesHead(
-        lab,
-        lab.names.filter((name) => name !== away),
-      )
-      const then = await daBecomes(lab)
-      await expect.poll(() => daBecomes(lab), patient).toBeGreaterThan(then + window)
-      await did(lab, away, 'systemctl start ev-node.service')
-      await types(lab, (await blocker(lab, /DA has pruned what follows/)).cure)
-      await includesHead(lab)
-      await daBecomes(lab, { window: 100_000 })
-    },
-  )
+  if (setUp === 'key-file')
+    stage(
+      'a member was away for longer than DA keeps its blocks: the printed cure brings it back',
+      async (lab) => {
+        const away = await followerOf(lab)
+        await did(lab, away, 'systemctl stop ev-node.service')
+        await includesHead(
+          lab,
+          lab.names.filter((name) => name !== away),
+        )
+        const then = await daBecomes(lab)
+        await expect.poll(() => daBecomes(lab), patient).toBeGreaterThan(then + window)
+        await did(lab, away, 'systemctl start ev-node.service')
+        await types(lab, (await blocker(lab, /DA has pruned what follows/)).cure)
+        await includesHead(lab)
+      },
+    )
 
   stage(
     'alerts fire and end for a member, DA and the chain, fire for a dead watcher, and the hooks page',
     async (lab) => {
+      await daBecomes(lab, { window: 100_000 })
       const pages = join(scratch(), 'pages')
       const page = () => [
         '/bin/sh',

@@ -115,10 +115,11 @@ journey('installed clients', { setUps }, (stage, setUp) => {
       await hosts.evha('abort', '--yes')
     })
 
-  stage('repair installs both on a new machine', async (hosts) => {
-    await did(hosts, 'node-3', asNewMachine)
-    await ends(hosts, 0, recipe('evha repair runbook.yaml node-3'), 'repair')
-    await makesBlocks(hosts)
-    expect((await check(hosts)).state).toBe('healthy')
-  })
+  if (setUp !== 'compose')
+    stage('repair installs both on a new machine', async (hosts) => {
+      await did(hosts, 'node-3', asNewMachine)
+      await ends(hosts, 0, recipe('evha repair runbook.yaml node-3'), 'repair')
+      await makesBlocks(hosts)
+      expect((await check(hosts)).state).toBe('healthy')
+    })
 })

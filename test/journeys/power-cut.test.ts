@@ -106,7 +106,7 @@ journey('power cut', { setUps: { units: onHosts(3, { intake }), five: onHosts(5,
       await makesBlocks(hosts)
       await onAll(hosts, `systemctl kill -s CONT ${guardUnit} || :`)
       await did(hosts, second, 'until [ -e /var/lib/evha/guard/leaked ]; do sleep 0.5; done')
-    const { host, cure } = await blocker(hosts, /signed a block while its guard forbade/)
+      const { host, cure } = await blocker(hosts, /signed a block while its guard forbade/)
       expect([host, await heightOf(hosts, second)]).toEqual([second, undefined])
       await did(hosts, second, /rm -f .*/.exec(cure)?.[0] ?? 'false')
       await makesBlocks(hosts)

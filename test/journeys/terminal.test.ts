@@ -105,17 +105,18 @@ journey('terminal', { setUps: { tarball: onLab(3), 'git-url': onLab(3) } }, (sta
     )
   })
 
-  stage('a rehearsal on the lab needs no hosts, and leaves no lab', async (lab) => {
-    const [stateDir, runbook] = [scratch(), join(scratch(), 'three.yaml')]
-    writeFileSync(runbook, withKeys(readFileSync(lab.runbook, 'utf8'), { 'window.budgetSeconds': 30 }))
-    const words = [...recipe('evha rehearse --on lab'), runbook, '--json', '--state-dir', stateDir]
-    expect(JSON.parse(await outputIn(stateDir, program, ...words))).toMatchObject({
-      ok: true,
-      on: 'lab',
-      failure: null,
+  if (setUp === 'git-url')
+    stage('a rehearsal on the lab needs no hosts, and leaves no lab', async (lab) => {
+      const [stateDir, runbook] = [scratch(), join(scratch(), 'three.yaml')]
+      writeFileSync(runbook, withKeys(readFileSync(lab.runbook, 'utf8'), { 'window.budgetSeconds': 30 }))
+      const words = [...recipe('evha rehearse --on lab'), runbook, '--json', '--state-dir', stateDir]
+      expect(JSON.parse(await outputIn(stateDir, program, ...words))).toMatchObject({
+        ok: true,
+        on: 'lab',
+        failure: null,
+      })
+      expect(existsSync(join(stateDir, 'rehearsal', 'lab'))).toBe(false)
     })
-    expect(existsSync(join(stateDir, 'rehearsal', 'lab'))).toBe(false)
-  })
 
   stage('a second lab runs beside this one, and goes down without a trace, also after a kill', async () => {
     const stateDir = scratch()

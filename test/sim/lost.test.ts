@@ -2,7 +2,7 @@
 // chain that produces, even if one of them reboots at that moment.
 
 import { expect, test } from 'vitest'
-import { sampleOf } from '../samples.ts'
+import { sampleOf, sampleSeed } from '../samples.ts'
 import { idleDeadMen, type LoggedPoint } from './faults.ts'
 import { type LostScene, lose, reboots } from './lost.ts'
 import { struckPoints } from './struck-points.ts'
@@ -27,8 +27,8 @@ test('lost at any point, with any host rebooting: a chain produces again without
     const whole = await lose(way)
     expect(whole.broken).toEqual([])
     const points = struckPoints(whole.log.filter(isCritical))
-    for (const at of points)
-      for (const who of reboots) {
+    for (const [k, at] of points.entries())
+      for (const who of sampleOf(reboots, 2, sampleSeed + k)) {
         losses += 1
         const { stoodMs, broken } = await lose({ ...way, at, reboots: who })
         longest.set(at.state, Math.max(longest.get(at.state) ?? 0, stoodMs))

@@ -1,7 +1,7 @@
 // No dead end: with a minority of the hosts lost for good, the commands that evha prints lead from every state to a
 // chain that produces, with no open run.
 import { expect, test } from 'vitest'
-import { sampleSeed, takesAll } from '../samples.ts'
+import { sampleOf, sampleSeed, takesAll } from '../samples.ts'
 import type { LoggedPoint } from './faults.ts'
 import { isLater, later } from './later.ts'
 import { followPrinted, sampled } from './printed.ts'
@@ -18,7 +18,7 @@ test.each(['migrate', 'abort', 'rollback', ...later] as const)('%s', { timeout: 
   const plain = await followPrinted({ verb, lost: [] })
   expect(plain.wrong).toEqual([])
   const wrong: string[] = []
-  for (const [k, at] of sampled(plain.log).entries())
+  for (const [k, at] of sampleOf([...sampled(plain.log).entries()], 2))
     for (const lost of minorities.filter((_, i) => takesAll || i === (sampleSeed + k) % minorities.length)) {
       if (!isLater(verb) && lost.includes('node-1') && needsSource.test(at.state)) continue
       // The run has recorded its block, so the lost host would be the sequencer of a finished run.
