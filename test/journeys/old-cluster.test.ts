@@ -20,8 +20,8 @@ import { onHosts, onlyIf } from '../site/set-ups.ts'
 import { did, onAll } from '../site/site.ts'
 
 const madeBy = (commit: string) => onlyIf(hasReleased(commit), onHosts(3, { intake: '127.0.0.1:9090' }))
-// CI takes the release whose guard is replaced beside running members.
-const commits = [releases.fourth, releases.third, releases.second, releases.first]
+// CI takes the newest release whose clusters need both `--fix` and a restart.
+const commits = [releases.third, releases.fourth, releases.second, releases.first]
 
 const curesOf = async (hosts: Hosts) =>
   (await check(hosts)).findings.flatMap(
