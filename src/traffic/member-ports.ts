@@ -7,7 +7,7 @@ import { rethrowIfStopped } from '../base/errors.ts'
 import { isLoopback } from '../evnode/config/listeners.ts'
 import { guardFiles } from '../host/guard/member-guard.ts'
 import { type Finding, warns } from '../step/finding.ts'
-import { runOk, stuck } from '../step/run-command.ts'
+import { orNull, runOk, stuck } from '../step/run-command.ts'
 import type { Host, NodesContext } from '../step/step.ts'
 import { sceneOf } from './inspect-route.ts'
 import { proxiesOf } from './proxies.ts'
@@ -79,11 +79,12 @@ async function wantedLists(context: NodesContext): Promise<(readonly [Host, Admi
 async function besideConnections(context: NodesContext, host: Host, wanted: Admitted) {
   const [raftPort, forwarder] = wanted.keys()
   const outside = proxiesOf(context).filter((proxy) => !context.nodes.includes(proxy))
+  // A new host has no forwarder yet, and a new proxy is not admitted yet.
   const tunnels = await Promise.all(
     outside.map(({ remote }) =>
       forwarder === undefined
         ? null
-        : remote.tunnel({ host: host.spec.address, port: forwarder }).catch(() => null),
+        : orNull(context, () => remote.tunnel({ host: host.spec.address, port: forwarder })),
     ),
   )
   for (const tunnel of tunnels) tunnel?.on('error', () => undefined)

@@ -1,6 +1,7 @@
 import { reads, script } from '../../base/command.ts'
 import { runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
+import { labelledLines } from '../labelled-lines.ts'
 import { guardFiles } from './member-guard.ts'
 
 /** What a guard has noted in its files (docs/dev/files-on-hosts.md). */
@@ -27,6 +28,7 @@ export interface GuardStatus {
 
 /** No round of a guard takes this long. */
 export const guardSilenceMaxMs = 20_000
+const noteMax = 400
 
 export async function guardStatusOn(context: CommonContext, host: Host): Promise<GuardStatus> {
   const { kept, volatile } = guardFiles(host.spec)
@@ -39,8 +41,10 @@ if [ -e "$1/status" ]; then echo "uptime $(cat /proc/uptime)"; fi`,
     volatile,
     kept,
   )
-  const printed = await runOk(context, host, reads("read the notes of the member's guard", read))
-  const value = (name: string) => new RegExp(`^${name} (.{0,400})`, 'm').exec(printed)?.[1] ?? ''
+  const labelled = labelledLines(
+    await runOk(context, host, reads("read the notes of the member's guard", read)),
+  )
+  const value = (name: string) => labelled(name).slice(0, noteMax)
   const [atSeconds = '', logged, absent = '-'] = value('status').split(' ')
   const silentMs = 1_000 * (Number.parseInt(value('uptime'), 10) - Number.parseInt(atSeconds, 10))
   const onDa = Number(value('on-da')) || 0
