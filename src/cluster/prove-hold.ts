@@ -56,10 +56,11 @@ async function elect(context: NodesContext, { host, pace, leader }: Trial): Prom
   return withoutIntake(context, stopping, async () => {
     if (next === host) await runOk(context, host, askForProof(host, context.run))
     await runOk(context, leads, handOver(leads.spec, next.spec))
+    if (next !== host) return leader().then(() => '')
     const electedMs = context.now() + electedSeconds * 1_000
     const look = async () => {
       const { proof, absent } = await guardStatusOn(context, host)
-      if (next === host && proof !== '') return proof
+      if (proof !== '') return proof
       return absent !== 'held' && context.now() > electedMs ? '' : null
     }
     const timeoutMs = heldMs + 2 * (pace.lazyIntervalMs ?? pace.blockTimeMs)

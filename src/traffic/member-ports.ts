@@ -73,8 +73,8 @@ async function wantedLists(context: NodesContext): Promise<(readonly [Host, Admi
 }
 
 /**
- * Compares the list with the present connections. A proxy behind NAT shows by a connection of evha that arrives from another
- * address than its own; then everybody who is connected to a forwarder stays admitted.
+ * Compares the list with the present connections. A proxy may be behind NAT unless a connection arrives from its own address;
+ * then everybody who is connected to a forwarder stays admitted.
  */
 async function besideConnections(context: NodesContext, host: Host, wanted: Admitted) {
   const [raftPort, forwarder] = wanted.keys()
@@ -98,10 +98,8 @@ async function besideConnections(context: NodesContext, host: Host, wanted: Admi
     from,
   }))
   const ofProxies = wanted.get(forwarder ?? 0)?.slice(context.nodes.length) ?? []
-  const hasNat = ofProxies.some(
-    (own, k) => tunnels[k] !== null && !connected.some(({ from }) => from === own),
-  )
-  const more = connected.flatMap(({ port, from }) => (hasNat && port !== raftPort ? from : []))
+  const mayHaveNat = ofProxies.some((own) => !connected.some(({ from }) => from === own))
+  const more = connected.flatMap(({ port, from }) => (mayHaveNat && port !== raftPort ? from : []))
   const admitted: Admitted = new Map(
     [...wanted].map(([port, addresses]) => [
       port,

@@ -105,6 +105,8 @@ before() {
   [ ! -s "$raftDir/raft-log.db" ] || read_logged 2>/dev/null || isLogRead=0
   # evha itself has compared the stores of a new cluster.
   if ((isLogRead && logged == 0)); then abstains=0 && : > "$volatile/compared"; else isCutOff=1 && : > "$volatile/cut-off"; fi
+  # A new log uses the same indexes and terms again.
+  ((logged > 0)) || rm -f "$volatile/committed"
   if ! install_filter; then
     echo "evha refuses to start $unit: iptables did not take the guard's rule, so the node could sign a height twice." >&2
     return 1
