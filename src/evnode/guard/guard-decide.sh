@@ -73,7 +73,7 @@ as_leader() {
   if ((hasSuccessor)); then choose hand_over
   elif [ "$disk" = bad ] && ((idle > 3)); then
     if is_spare; then choose resign "This member leads, and its disk hangs or is full."; fi
-  elif [ "$client" = bad ] && ((idle > 3)); then
+  elif [ "$client" = bad ] && ((idle > 1)); then
     if is_spare && ((fitPeers > 0)); then choose resign "This member leads, and its execution client does not answer."; fi
   elif ((aloneWithoutDa > daLossMax)) && is_spare; then
     choose end_stalled "This member leads, and its DA node does not answer. Another member's does."
@@ -117,7 +117,7 @@ without_rpc() {
 # gives them that log. If it is stale, its next start takes the other way.
 leads_first() {
   find_doubt
-  [ -z "$doubt" ] && ((isPrimed && !isCutOff && !hadLeader && votesAge < 12 && failures % 2 && shorterPeers + 1 >= quorum && shorterPeers == voters))
+  [ -z "$doubt" ] && ((isPrimed && !isCutOff && !hadLeader && quorumAge < 12 && failures % 2 && shorterPeers + 1 >= quorum && shorterPeers == voters))
 }
 
 # RPC opens when the member has seen a leader (node.md: Start order).

@@ -28,6 +28,8 @@ initial_facts() {
   aloneWithoutDa=0 waitsForDa=0 waitsForKms=0 hasFollowerRpc=0
   # The peers that vote; those of them that could lead; and those of these whose logs are shorter than its own.
   voters=0 fitPeers=0 shorterPeers=0 isTurn=0
+  # For how long it has been connected with a quorum.
+  quorumAge=0
   # From the guard's files.
   wasHeld=0 isBehind=0 isCatchingUp=0 isStateInDoubt=0 isProving=0 hasSuccessor=0 stalls=0 failures=0
 }
@@ -142,7 +144,7 @@ observe_needs() {
   local need pause=10
   [ "$hold" != none ] || ((idle < 2)) || pause=2
   ((idle < 2)) && [ "$disk" != bad ] || every "$pause" probe_disk
-  [ "$state" = own ] || every "$pause" probe_client
+  [ "$state" = own ] || every $((idle == 1 || idle == 2 ? 1 : pause)) probe_client
   every 10 probe_da
   for need in disk client da; do { read -r "${need?}" < "$volatile/$need"; } 2>/dev/null; done
   if is_running probe_disk && ((now - ${jobAt[probe_disk]:-0} > 4)); then disk=bad; fi
@@ -151,7 +153,7 @@ observe_needs() {
 # Only a line of its log shows that the node listens to Raft. Without such lines a member that lacks blocks sits out its wait for peers.
 observe_listening() {
   ((isLogged)) || ! has_logged 'starting follower operations' all || isLogged=1
-  if ((!wasHeld || now - openedAt > (isLogged || stored < committed ? 33 : 5))) || has_logged 'syncer started' all; then listens=1 roseAt=$now; fi
+  if ((!wasHeld || now - openedAt > (isLogged ? 2 * peerWait : stored < committed ? peerWait : 5))) || has_logged 'syncer started' all; then listens=1 roseAt=$now; fi
 }
 
 observe_stall() {
@@ -221,6 +223,7 @@ observe() {
   if [[ $role == leader && $hold != none ]]; then observe_term; fi
   case $role in leader) lasts roleAge 1 ;; follower) lasts roleAge 0 ;; esac
   exists hasSuccessor successor
+  lasts quorumAge $((votes && !isCutOff && voters + 1 >= quorum))
   lasts ledAge "$hadLeader"
   age=$((now - beganAt)) idle=$((now - roseAt)) entryIdle=$((now - entryAt)) votesAge=$((now - votesAt))
 }

@@ -129,6 +129,16 @@ table('a member starts', `${started} votes=1 hasVoted=1`, action, [
     'votesAge=2 isPrimed=1 failures=2 voters=1 shorterPeers=1',
     'wake',
   ],
+  [
+    'only it can win, and it was alone for long',
+    'votesAge=99 quorumAge=1 isPrimed=1 failures=1 voters=1 shorterPeers=1',
+    'none',
+  ],
+  [
+    'only it can win, and it has not',
+    'votesAge=99 quorumAge=12 isPrimed=1 failures=1 voters=1 shorterPeers=1',
+    'wake',
+  ],
   ['it is alone', 'votesAge=999 voters=0', 'none'],
   ['it is alone, and behind its log', 'voters=0 isBehind=1 votesAge=6', 'wake'],
   ['it does not follow its leader', 'ledAge=41', 'end_stalled'],
