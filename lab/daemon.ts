@@ -91,9 +91,9 @@ function infoOf(): LabInfo {
     pid: process.pid,
     da: { address: `http://127.0.0.1:${plan.daPort}`, namespace: daNamespace },
     ...(evm === undefined ? {} : { evm }),
-    ...(plan.bare || plan.evm
+    ...(plan.bare || (plan.evm && plan.proxy === undefined)
       ? {}
-      : { txUrl: `http://${(plan.proxy ?? source)?.address}:${plan.txPort}/tx` }),
+      : { txUrl: `http://${(plan.proxy ?? source)?.address}:${plan.txPort}/${plan.evm ? '' : 'tx'}` }),
     ...(plan.proxy === undefined ? {} : { proxy: plan.proxy }),
     standIn: plan.nodeBinary === undefined,
   }

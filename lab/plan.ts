@@ -245,10 +245,10 @@ function machineText({ name, ssh, dir }: NonNullable<LabPlan['proxy']>): string 
 `
 }
 
-const trafficText = ({ proxy, txPort }: LabPlan) =>
+const trafficText = ({ proxy, txPort, evm }: LabPlan) =>
   proxy === undefined
     ? ''
-    : `traffic:\n  port: ${txPort}\n  listen: ${proxy.address}:${txPort}\n  proxies:\n${machineText(proxy)}`
+    : `traffic:\n  port: ${evm ? 8545 : txPort}\n  listen: ${proxy.address}:${txPort}\n  proxies:\n${machineText(proxy)}`
 
 const newChainText = ({ fast, daPort }: LabPlan) => `newChain:
   blockTimeMs: ${fast ? 100 : 1_000}
@@ -257,7 +257,8 @@ da:
   namespace: ${daNamespace}
 `
 
-const executionText = ({ ethUrl, engineUrl, jwtSecretFile }: LabExecution) => `    execution:
+const executionText = ({ ethUrl, engineUrl, jwtSecretFile, unit }: LabExecution) => `    execution:
+      unit: ${unit}
       ethUrl: ${ethUrl}
       engineUrl: ${engineUrl}
       jwtSecretFile: ${yaml(jwtSecretFile)}

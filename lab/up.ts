@@ -24,7 +24,7 @@ export interface LabOptions {
   readonly bare?: boolean
   /** A chain whose nodes drive execution clients, one on each host: stand-ins, or EVHA_EL_BIN. */
   readonly evm?: boolean
-  /** Users reach the test application through a proxy, which the runbook names. */
+  /** Users reach the chain through a proxy, which the runbook names. */
   readonly proxy?: boolean
 }
 
@@ -56,7 +56,7 @@ export async function labUp(wanted: LabOptions): Promise<LabInfo> {
     fast,
     evm,
     bare,
-    proxy: wanted.proxy === true && !bare && !evm,
+    proxy: wanted.proxy === true && !bare,
     rttMs,
     chain,
     built,

@@ -40,7 +40,7 @@ await build({
 })
 
 // src/base/shell-files.ts finds them by name.
-for (const path of readdirSync('src', { recursive: true }).filter((one) => /\.(sh|zsh|fish)$/.test(one)))
+for (const path of readdirSync('src', { recursive: true }).filter((one) => /\.(sh|zsh|fish|lua)$/.test(one)))
   cpSync(join('src', path), join('dist', 'shell', basename(path)))
 
 // src/run/version.ts adds it to the version. A copy without its history has no commit.

@@ -11,6 +11,8 @@ const differences = {
   /** Leaves a store that the old version cannot read. */
   converts: (usual: string) =>
     `rollback*) ${usual} "$@"; find "$3/data" -type f -exec truncate -s 0 {} +; exit 1 ;;`,
+  /** Only the stand-in knows this variable. */
+  otherState: () => '*) export EVHA_STANDIN_STATE_VERSION=2 ;;',
   crashes: () => `${starts} echo 'Error: this build does not start' >&2; exit 1 ;;`,
   /** Accepts transactions and answers, but makes no block. */
   stalls: () => `${starts} set -- "$@" --evnode.node.block_time=1h ;;`,

@@ -53,7 +53,9 @@ const rows: Readonly<Record<string, readonly [meaning: string, absent?: string |
   'raft.waiveSlowerBlocks': ['your name, to accept [fewer blocks](users.md#the-pace-of-blocks)'],
   'p2p.port': ['the P2P port of new nodes', asSource],
   'p2p.fullNodes': ['multiaddresses of full nodes to which the members connect'],
-  'traffic.port': ['where the application takes [transactions](users.md)'],
+  'traffic.port': [
+    'where the application takes [transactions](users.md); 8545 for [wallets](evm.md#one-address-for-wallets)',
+  ],
   'traffic.listen': ['where the proxies listen: a port, or `host:port`', '`traffic.port`'],
   'traffic.proxies': [
     "hosts for HAProxy: `name`, and `ssh` and `paths` unless it is a node's host; `retired: true` [removes one](operate.md#chores)",
@@ -68,7 +70,7 @@ const rows: Readonly<Record<string, readonly [meaning: string, absent?: string |
   'execution.engineUrl': ['its Engine API', asSource],
   'execution.jwtSecretFile': ['the secret of that API', asSource],
   'execution.dataDir': ["the client's data directory"],
-  'execution.warmUp': ['`follow`, or [`copy`](evm.md#copying-a-clients-data)', 'follow'],
+  'execution.warmUp': ['`follow`, or [`copy`](evm.md#copying-a-clients-data)', "by the chain's length"],
   'execution.unit': ["the client's unit"],
   'execution.copyFrom': ["a client's data at rest, on the source's host"],
   'copy.binary': ['copy the binary to hosts that lack it', defaults.copy.binary],

@@ -86,6 +86,9 @@ test('the machine has no clock and no random numbers', () => {
   expect(text.filter((one) => /Date\.now|new Date|Math\.random|setTimeout|process\./.test(one))).toEqual([])
 })
 
+/** `halt` is the second table of `restart`, and shares its folder and its file. */
+const owners = procedures.flatMap(({ name }) => (name === 'halt' ? [] : name))
+
 /** The folder below src/steps that a file belongs to. */
 const folderOfSteps = (file: string) => /^steps\/([^/]+)\//.exec(relative(src, file))?.[1]
 
@@ -97,9 +100,7 @@ test('src/steps holds only procedures, and none imports from another', () => {
     return target !== undefined && target !== folderOfSteps(file)
   })
   expect(borrowed.map(told)).toEqual([])
-  expect(readdirSync(join(src, 'steps')).sort()).toEqual(
-    ['init', ...procedures.map(({ name }) => name)].sort(),
-  )
+  expect(readdirSync(join(src, 'steps')).sort()).toEqual(['init', ...owners].sort())
 })
 
 test('the value of a procedure in src/run imports neither value nor steps of another one', () => {
@@ -107,7 +108,7 @@ test('the value of a procedure in src/run imports neither value nor steps of ano
   const ownerOf = (file: string) =>
     names.find((name) => file === join(src, 'run', 'procedures', `${name}.ts`))
   const values = imports.filter(({ file }) => ownerOf(file) !== undefined)
-  expect(new Set(values.map(({ file }) => file)).size).toBe(procedures.length)
+  expect(new Set(values.map(({ file }) => file)).size).toBe(owners.length)
   const borrowed = values.filter(({ file, from }) => {
     const target = join(file, '..', from)
     const owner = ownerOf(target) ?? folderOfSteps(target)

@@ -19,6 +19,7 @@ export const promised: { readonly [K in StandingName]: (committed: boolean) => r
   joining: () => [cluster],
   cluster: () => [cluster],
   oneAway: () => [cluster],
+  allStopped: () => [nobody, cluster],
   oneOut: () => [cluster],
   switching: () => [cluster],
   newWaiting: () => [cluster],

@@ -20,6 +20,7 @@ import { tokenProblem } from './token.ts'
 const [command = '', ...words] = process.argv.slice(2)
 try {
   if (command === 'genesis-hash') process.stdout.write(`${blockHash(genesisBlock(genesisIn(words[0])))}\n`)
+  else if (command === '--version') process.stdout.write('ev-reth stand-in\n')
   else if (command === 'node') await serve(words)
   else throw new Error('usage: ev-reth node --datadir DIR --chain GENESIS --authrpc.jwtsecret FILE [...]')
 } catch (thrown) {
@@ -62,6 +63,7 @@ async function serve(args: readonly string[]): Promise<void> {
     chain,
     pool,
     network,
+    config,
     chainId: Number(config['chainId'] ?? 1),
     version: values['client.version'],
     buildsBelowHead:

@@ -9,6 +9,7 @@ export interface Client {
   readonly pool: Pool
   readonly network: Network
   readonly chainId: number
+  readonly config: object
   readonly version: string
   readonly buildsBelowHead: boolean
   /** Started with the flag that lets ev-reth go back below its final block. */
@@ -54,8 +55,9 @@ export function ethMethods({ chain, pool, chainId, version }: Client): Methods {
 }
 
 /** Over HTTP only with `admin` in --http.api. */
-export function adminMethods({ network }: Client): Methods {
+export function adminMethods({ network, config }: Client): Methods {
   return {
+    debug_chainConfig: () => config,
     admin_nodeInfo: () => ({ enode: network.enode, ports: { listener: network.port } }),
     admin_peers: () => network.peers(),
     admin_addTrustedPeer: ([enode]) => network.trust(String(enode)),

@@ -12,6 +12,7 @@ export interface StandInConfig {
   readonly listen: HostPort
   readonly socket: string
   readonly digest: string
+  readonly forWallets: boolean
   readonly targets: readonly StandInTarget[]
 }
 
@@ -37,7 +38,8 @@ export function readProxyConfig(text: string): StandInConfig {
     listen: address(word(/^ {2}bind (\S+)/m)),
     socket: word(/^ {2}stats socket (\S+)/m),
     digest: word(/^ {2}set-var proc\.digest str\((\w*)\)/m),
-    targets: [...text.matchAll(/^ {2}server (\S+) (\S+) track /gm)].map(
+    forWallets: text.includes('lua.choose_client'),
+    targets: [...text.matchAll(/^ {2}server (\S+) (\S+) (?:track |weight 0 disabled)/gm)].map(
       ([, name = '', application = '']) => ({
         name,
         application: address(application),

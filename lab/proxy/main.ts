@@ -60,6 +60,7 @@ async function forward(request: IncomingMessage, response: ServerResponse): Prom
   if (answer === null) counting.count('refused', (now) => now + 1)
   if (isHeld) counting.count('held', (now) => now + 1)
   if (isHeld) counting.count('longest', (now) => Math.max(now, Date.now() - cameMs))
+  if (counting.config.forWallets) response.setHeader('content-type', 'application/json')
   response.writeHead(answer?.status ?? 503).end(answer?.body)
 }
 
@@ -82,7 +83,8 @@ async function untilAnswered({ method, url = '/' }: IncomingMessage, body: strin
       timeoutMs: answerMaxMs,
     })
     counting.underWay(target.name, -1)
-    if (isConnected) return answer.kind === 'answer' ? answer : null
+    if (answer.kind === 'answer') return answer
+    if (isConnected && !counting.config.forWallets) return null
   }
   return null
 }

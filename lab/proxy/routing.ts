@@ -1,4 +1,5 @@
 import { connect } from 'node:net'
+import { executionRpc } from '../../src/evnode/rpc/execution-rpc.ts'
 import { nodeRpc } from '../../src/evnode/rpc/rpc.ts'
 import { counters, holdMs, holdVariable, single } from '../../src/traffic/proxy-config.ts'
 import type { StandInConfig, StandInTarget } from './config.ts'
@@ -22,6 +23,7 @@ export class Routing {
 
   /** Asks every node for its role once. A known single sequencer is only asked whether it is alive. */
   async check(): Promise<void> {
+    if (this.config.forWallets) return this.#checkClients()
     const [first, ...members] = this.config.targets
     await Promise.all(
       members.map(async ({ name, rpc }) => {
@@ -57,6 +59,18 @@ export class Routing {
       ({ name }) => `chain,${name},${this.#underWay.get(name) ?? 0},${this.#isOpen(name) ? 'UP' : 'DOWN'}\n`,
     )
     return `# pxname,svname,scur,status\n${rows.join('')}chain,BACKEND,${this.requests},UP\n`
+  }
+
+  /** Takes any client near the head. Only the real proxy holds back an answer with an uncommitted block. */
+  async #checkClients(): Promise<void> {
+    const { targets } = this.config
+    const answers = await Promise.all(
+      targets.map(({ application: at }) =>
+        executionRpc(async () => connect(at), { ...at, path: '/', tls: false }, { timeoutMs: 1_000 }).head(),
+      ),
+    )
+    const heads = answers.map((one) => (one.kind === 'ok' ? one.value : Number.NEGATIVE_INFINITY))
+    for (const [k, { name }] of targets.entries()) this.#mark(name, (heads[k] ?? 0) > Math.max(...heads) - 5)
   }
 
   #isOpen(name: string): boolean {

@@ -12,6 +12,8 @@ export interface StandinEnvironment {
   readonly lenient: boolean
   /** A leader that loses the leadership never ends, as the real one now and then. */
   readonly hangs: boolean
+  /** Goes into the state root, as a build that computes another state. */
+  readonly stateVersion: string
   /** Connect to nothing and listen nowhere, as in a private network. */
   readonly privateNetwork: boolean
   /** The node's application in this process. */
@@ -39,6 +41,7 @@ export function standinEnvironment(env: NodeJS.ProcessEnv, app: App): StandinEnv
     speed,
     lenient: speed > 1 && env['EVHA_STANDIN_STRICT'] !== '1',
     hangs: env['EVHA_STANDIN_HANGS'] === '1',
+    stateVersion: env['EVHA_STANDIN_STATE_VERSION'] ?? '',
     privateNetwork: env['EVHA_STANDIN_PRIVATE_NETWORK'] === '1',
     db: env['EVHA_STANDIN_DB'] || databaseOf[app],
     replayMs: Number(env['EVHA_STANDIN_REPLAY_MS'] ?? replayMsPerBlock / speed) || 0,

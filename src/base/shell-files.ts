@@ -14,7 +14,7 @@ const programs = new Map<string, { readonly text: string; readonly params: reado
 export function shellFile(name: string): string {
   files ??= new Map(
     readdirSync(top, { recursive: true, encoding: 'utf8' })
-      .filter((path) => /\.(sh|zsh|fish)$/.test(path))
+      .filter((path) => /\.(sh|zsh|fish|lua)$/.test(path))
       .map((path) => [basename(path), readFileSync(join(top, path), 'utf8')]),
   )
   const text = files.get(name)

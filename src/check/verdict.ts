@@ -162,6 +162,8 @@ const order: readonly (Finding['id'] | 'any other')[] = [
   'members-unlisted',
   'da-token-expired',
   'da-unreachable',
+  'client-rules-differ',
+  'client-silent',
   'member-forked',
   'member-state-broken',
   'member-stopped',

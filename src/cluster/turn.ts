@@ -35,7 +35,7 @@ export async function turnOf(
 export async function gapSince(
   context: NodesContext,
   host: Host,
-  { noted }: Turn,
+  { noted }: { readonly noted: Pick<Head, 'height'> },
   head: number,
 ): Promise<number> {
   const blocks = await blocksOfAny(

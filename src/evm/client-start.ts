@@ -1,28 +1,18 @@
-import { reads, sh } from '../base/command.ts'
 import type { ExecutionClient } from '../evnode/execution.ts'
 import { networkFlags, networkSwitches, usualNetwork } from '../evnode/reth-network.ts'
-import { urlTarget } from '../evnode/rpc/json-rpc.ts'
+import {
+  backFlag,
+  type Engine,
+  findClients,
+  memoryFlags,
+  type Printed,
+  printedOf,
+  unwindFlag,
+} from '../host/client/process.ts'
 import { type Finding, notes, warns } from '../step/finding.ts'
 import { runOk } from '../step/run-command.ts'
 import type { CommonContext, Host } from '../step/step.ts'
 import { clientOn } from './execution.ts'
-
-/** ev-reth's default port for its node. */
-const usualEnginePort = 8551
-
-const memoryFlags = ['--engine.persistence-threshold', '--engine.memory-block-buffer-target'] as const
-export const backFlag = '--engine.always-process-payload-attributes-on-canonical-head'
-
-const bare = (flags: readonly string[]) => flags.map((flag) => flag.slice(2)).join(' ')
-
-export const findClients = () =>
-  reads(
-    'see how the execution clients were started',
-    sh('find-clients.sh', {
-      flags: bare(['--authrpc.addr', '--authrpc.port', ...memoryFlags, ...Object.values(networkFlags)]),
-      switches: bare([backFlag, ...Object.values(networkSwitches)]),
-    }),
-  )
 
 /** The flags of a client that matter after a crash of it or its node (node.md: ev-reth). */
 export interface ClientStart {
@@ -34,70 +24,6 @@ export interface ClientStart {
   readonly hearsAtOnce: boolean
   /** How to start it so that every transaction passes between it and its peers; absent when they do. */
   readonly poolChanges?: readonly string[]
-}
-
-type Engine = Pick<ExecutionClient, 'engineUrl'>
-
-type Printed = ReadonlyMap<string, string>
-
-/** The values of a repeated flag are joined by commas. */
-function valuesIn(lines: string): Printed {
-  const values = new Map<string, string>()
-  for (const line of lines.split('\n')) {
-    const [name, value] = [line.replace(/=.*/, ''), line.replace(/^[^=]*=/, '')]
-    values.set(name, values.has(name) ? `${values.get(name)},${value}` : value)
-  }
-  return values
-}
-
-/** The processes that may have this Engine API. */
-function candidates(printed: string, { engineUrl }: Engine): Printed[] {
-  const engine = urlTarget(engineUrl)
-  const all = printed
-    .split(/^client$/m)
-    .slice(1)
-    .map(valuesIn)
-  const portOf = (value: Printed) => Number(value.get('--authrpc.port') ?? usualEnginePort)
-  // The clients of several containers have the same flags.
-  const led = all.filter((value) =>
-    value
-      .get('leads')
-      ?.split(',')
-      .includes(`${engine?.port}:${portOf(value)}`),
-  )
-  if (led.length > 0) return led
-  const onPort = all.filter((value) => portOf(value) === engine?.port)
-  // Clients that share a machine may differ by their address alone.
-  const exact = onPort.filter((value) => value.get('--authrpc.addr') === engine?.host)
-  if (exact.length > 0) return exact
-  const isLocal = (address = '') => address.startsWith('127.')
-  return onPort.filter((value) => !(isLocal(engine?.host) && isLocal(value.get('--authrpc.addr'))))
-}
-
-const printedOf = (printed: string, client: Engine): Printed | undefined => candidates(printed, client)[0]
-
-export interface ClientProcess {
-  readonly pid: number
-  readonly flags: Printed
-}
-
-/** The port of the host that leads to this port of the client. */
-export function publishedPort(flags: Printed, port: number): number {
-  const lead = flags
-    .get('leads')
-    ?.split(',')
-    .find((one) => one.endsWith(`:${port}`))
-  return lead === undefined ? port : Number.parseInt(lead, 10)
-}
-
-/** They wait for the client, and have its command line in their own. */
-const starters = /^(docker|docker-init|podman|tini|dumb-init|sudo|runuser|su|sh|bash|dash)$/
-
-/** The client's own process; null when there is none, or several could be it. */
-export function clientProcess(printed: string, client: Engine): ClientProcess | null {
-  const [flags, other] = candidates(printed, client).filter((one) => !starters.test(one.get('program') ?? ''))
-  const pid = Number(flags?.get('pid'))
-  return flags === undefined || other !== undefined || !Number.isInteger(pid) ? null : { pid, flags }
 }
 
 /** When the client with this Engine API started at the latest; null when no such process was found. */
@@ -115,7 +41,7 @@ export function clientStart(printed: string, client: Engine): ClientStart | null
   return {
     ...(poolChanges.length === 0 ? {} : { poolChanges }),
     keepsHead: memoryFlags.every((flag) => value.get(flag) === '0'),
-    goesBack: value.has(backFlag),
+    goesBack: value.has(backFlag) && value.has(unwindFlag),
     hearsAtOnce: value.has(networkSwitches.hearsAtOnce),
   }
 }
@@ -169,7 +95,7 @@ export function startFindings(starts: Readonly<Record<string, ClientStart | null
           first,
           'if the execution client beside the leader is killed, the chain makes no block for about 15 s',
           'the transactions that waited in it are still in the pools of its peers; those that it had not passed on are lost',
-          "let users send to the clients of full nodes, not to a member's",
+          "let users send to evha's proxy or to full nodes, not to a member's client",
           `with ev-reth, whose node asks it again after 10 s${kept.length === 0 ? '' : `. Back at its newest block: the client of ${kept.join(', ')}, which writes each block to the disk at once`}`,
         ),
       ),
@@ -188,13 +114,13 @@ export function startFindings(starts: Readonly<Record<string, ClientStart | null
     ...stuck
       .slice(0, 1)
       .map((first) =>
-        notes(
+        warns(
           'client-cannot-go-back',
           first,
           `an execution client that is ahead of its node makes no next block (${stuck.join(', ')})`,
-          'that may be so after a crash or a way back; the node halts then, and at each start',
-          `start ev-reth with ${backFlag}`,
-          'the command line of the client lacks that flag',
+          'that is so when a leader fails within a block; its node then halts at each start, and the cluster has one member less',
+          `start ev-reth with ${backFlag} ${unwindFlag}. On a cluster: evha restart RUNBOOK --client-flag ${backFlag.slice(2)} --client-flag ${unwindFlag.slice(2)}`,
+          'the command line of the client lacks one of these flags; with the second, a node on a busy host pauses for 10 s now and then',
         ),
       ),
     ...deaf

@@ -134,3 +134,11 @@ function changesFor(options: readonly Option[], own: OwnClient) {
   ])
   return { always, ifGiven }
 }
+
+/** The values of these flags; 'set' for a switch. */
+export const flagsMatching = (words: readonly string[], pattern: RegExp): Record<string, string> =>
+  Object.fromEntries(
+    optionsIn(words).flatMap(({ name, values }) =>
+      pattern.test(name) ? [[name, values.join(' ') || 'set']] : [],
+    ),
+  )

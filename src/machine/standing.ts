@@ -85,6 +85,12 @@ export const standings = {
     source: whileQuorum,
     peer: whileQuorum,
   },
+  allStopped: {
+    runs: 'nobody produces: all members are stopped, or are being stopped or started',
+    workstation: `the chain is down ${untilResumed}, unless a quorum runs`,
+    source: 'evha starts the other members, and that one stays stopped until a repair',
+    peer: 'evha starts the other members, and that one stays stopped until a repair',
+  },
   oneOut: {
     runs: 'the cluster produces with one node less: that node is out until it is repaired',
     workstation: `the chain keeps running; that node stays out ${untilResumed}`,

@@ -9,7 +9,7 @@ import type { WrittenCluster } from './schema.ts'
 export function copiedClients(written: WrittenCluster, nodes: readonly NodeSpec[]): Problem[] {
   const source = nodes.find(({ name }) => name === written.source)
   const copied = nodes.filter((node) => node !== source && node.execution?.warmUp === 'copy')
-  if (source === undefined || copied.length === 0) return []
+  if (source?.execution?.copyFrom === undefined || copied.length === 0) return []
   return [
     ...fromWhere(source),
     ...unnamed(copied, 'dataDir', 'where the client keeps its data, such as /var/lib/ev-reth'),
@@ -25,14 +25,7 @@ const problem = (message: string, hint: string): Problem => ({
 })
 
 function fromWhere({ name, execution }: NodeSpec): Problem[] {
-  const { copyFrom, dataDir } = execution ?? {}
-  if (copyFrom === undefined)
-    return [
-      problem(
-        'execution.warmUp is copy, and execution.copyFrom does not say from where',
-        `write copyFrom under \`execution\`: a directory on ${name} that holds a client's data at rest, such as a mounted snapshot of its volume`,
-      ),
-    ]
+  const { copyFrom = '', dataDir } = execution ?? {}
   if (dataDir === undefined || !holds(copyFrom, dataDir)) return []
   return [
     problem(

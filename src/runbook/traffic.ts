@@ -18,6 +18,8 @@ export interface Traffic {
 export interface Route {
   /** The application's port on every node. */
   readonly port: number
+  /** That port is the JSON-RPC of the execution clients, so any client at the head can answer. */
+  readonly forWallets?: true
   /** Where each proxy listens; the host '' is every address. */
   readonly listen: HostPort
   /** Names of nodes, or of `Traffic.hosts`. */
@@ -27,7 +29,7 @@ export interface Route {
 type Written = NonNullable<WrittenCluster['traffic']>
 
 export function trafficOf(
-  { traffic = {} }: WrittenCluster,
+  { traffic = {}, nodes }: WrittenCluster,
   resolve: (host: WrittenNode) => NodeSpec,
 ): Traffic {
   const { proxies = [], fullNodes = [] } = traffic
@@ -37,11 +39,22 @@ export function trafficOf(
   const route = routeOf(traffic)
   return {
     isAsked: route !== null || fullNodes.length > 0,
-    route,
+    route:
+      route !== null && nodes.some((node) => isClientPort(resolve(node), route.port))
+        ? { ...route, forWallets: true }
+        : route,
     fullNodes: fullNodes.map(({ name }) => name),
     hosts: [...own, ...fullNodes].map(resolve),
   }
 }
+
+/** The usual port stands for the client wherever that listens. */
+const isClientPort = ({ db, execution }: NodeSpec, port: number) =>
+  (execution !== undefined || db === 'evm-single') &&
+  (port === 8545 || new RegExp(`:${port}/?$`).test(execution?.ethUrl ?? ''))
+
+/** A proxy holds requests while a node stops. Wallets need that only while a client stops. */
+export const holdsForNodes = ({ route }: Traffic): boolean => route !== null && route.forWallets !== true
 
 function routeOf({ port, listen = port, proxies = [] }: Written): Route | null {
   if (port === undefined || listen === undefined || proxies.length === 0) return null

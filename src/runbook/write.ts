@@ -162,8 +162,12 @@ function trafficText(traffic: RunbookDraft['traffic'], source: string): string {
       `#     - { name: full-${i + 1}, ssh: "root@${address.includes(':') ? `[${address}]` : address}", address: "${address}" }\n`,
   )
   return `# found: ${clientPeers.length === 0 ? 'nobody' : 'these addresses'} connected to the P2P port of the execution client of ${source}
+# Name a host for HAProxy: wallets get one address that outlives ${source}, and shows only committed blocks.
 # Name the hosts of your full nodes, so that their transactions reach whichever member leads:
 # traffic:
+#   port: 8545
+#   proxies:
+#     - { name: proxy-1, ssh: root@HOST }
 #   fullNodes:
 ${hosts.join('')}`
 }

@@ -43,7 +43,11 @@ const getHaproxy =
   'install the package haproxy, version 2.4 or later: apt-get install haproxy, or dnf install haproxy'
 
 /** What keeps that HAProxy from running evha's configuration. */
-export function haproxyFindings(host: string, { path, version, lacksLua, isSelinuxOn }: Haproxy): Finding[] {
+export function haproxyFindings(
+  host: string,
+  { path, version, lacksLua, isSelinuxOn }: Haproxy,
+  forWallets = false,
+): Finding[] {
   const why = 'the runbook names this host as a proxy'
   if (path === '')
     return [
@@ -54,11 +58,13 @@ export function haproxyFindings(host: string, { path, version, lacksLua, isSelin
   const found: Finding[] = []
   if (lacksLua)
     found.push(
-      warns(
+      (forWallets ? blocks : warns)(
         'haproxy-without-lua',
         host,
         'its HAProxy is built without Lua',
-        'requests that wait during a reload of the proxy are refused after two minutes',
+        forWallets
+          ? 'the proxy of an EVM chain is a Lua program'
+          : 'requests that wait during a reload of the proxy are refused after two minutes',
         getHaproxy,
         'haproxy -vv',
       ),

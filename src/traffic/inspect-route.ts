@@ -7,10 +7,17 @@ import { isUp, readUnit, showUnit } from '../host/systemd/systemd.ts'
 import type { Route } from '../runbook/traffic.ts'
 import { orNull, runOk } from '../step/run-command.ts'
 import type { Host, NodesContext } from '../step/step.ts'
+import { clientListeners } from './client-listeners.ts'
 import type { Haproxy } from './haproxy.ts'
 import { tellProxy } from './proxies.ts'
 import { askProxy } from './proxy-socket.ts'
-import { forwarderUnits, proxyUnit, type RouteScene, type RouteUnit } from './route-units.ts'
+import {
+  clientForwarders,
+  forwarderUnits,
+  proxyUnit,
+  type RouteScene,
+  type RouteUnit,
+} from './route-units.ts'
 import { openPortsOn } from './talkers/ports.ts'
 
 /** A unit of the route that is not as the runbook wants it. */
@@ -28,6 +35,7 @@ export async function sceneOf(
   route: Route,
 ): Promise<RouteScene & { readonly isSeen: boolean }> {
   const { runbook, source, nodes } = context
+  if (route.forWallets) return { runbook, route, loopback: null, isLazy: false, isSeen: true }
   for (const host of nodes.toSorted((a, b) => Number(b === source) - Number(a === source))) {
     const all = (await orNull(context, () => openPortsOn(context, host))) ?? []
     const own = all.filter(({ port }) => port === route.port).map((one) => one.host)
@@ -40,8 +48,10 @@ export async function sceneOf(
 }
 
 export async function forwarderDrift(context: NodesContext, scene: RouteScene, node: Host): Promise<Drift[]> {
+  const client = scene.route.forWallets ? await clientListeners(context, node) : null
+  const ofClient = client === null ? [] : clientForwarders(scene, node.spec, client.eth, client.socket)
   const found = await Promise.all(
-    forwarderUnits(scene, node.spec).map((one) => driftOf(context, node, one, '')),
+    [...forwarderUnits(scene, node.spec), ...ofClient].map((one) => driftOf(context, node, one, '')),
   )
   return found.flat()
 }

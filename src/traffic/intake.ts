@@ -2,6 +2,7 @@ import { duration } from '../base/time-words.ts'
 import { readBlock } from '../chain/blocks.ts'
 import { heightOf } from '../chain/head.ts'
 import { defaultScrapeIntervalMs } from '../evnode/config/config.ts'
+import { holdsForNodes } from '../runbook/traffic.ts'
 import type { SeenChain } from '../step/facts.ts'
 import { orNull, stuck, until } from '../step/run-command.ts'
 import type { Host, NodesContext } from '../step/step.ts'
@@ -21,6 +22,8 @@ export interface Stopping {
    * block without transactions, which shows that the queue is empty.
    */
   readonly until: 'next' | 'empty'
+  /** Their execution clients stop too. */
+  readonly withClients?: boolean
   /** The nodes must stop in any case, so a proxy that fails is only reported. */
   readonly insists?: boolean
   /** What must be true at the very moment of the stop. evha waits for it last, and stops after the time in any case. */
@@ -54,6 +57,9 @@ export const sealingMs = (pace: Pace): number =>
 export const unsealedMs = ({ scrapeIntervalMs = defaultScrapeIntervalMs, blockTimeMs }: Pace): number =>
   scrapeIntervalMs + blockTimeMs
 
+const holds = ({ runbook: { traffic } }: NodesContext, { withClients }: Stopping) =>
+  withClients === true ? traffic.route !== null : holdsForNodes(traffic)
+
 const namesOf = (who: Stopping['who']) => (who === single ? [single] : who.map(({ spec }) => spec.name))
 
 /**
@@ -63,19 +69,29 @@ const namesOf = (who: Stopping['who']) => (who === single ? [single] : who.map((
  */
 export async function holdAndSeal(context: NodesContext, stopping: Stopping): Promise<void> {
   const { lastly } = stopping
-  if (context.runbook.traffic.route === null) {
+  if (!holds(context, stopping)) {
+    // The sequencer may never store its last block, so its WebSockets are closed first.
+    if (context.runbook.traffic.route !== null && stopping.who === single)
+      await new Hold(context, stopping).begin()
     if (lastly !== undefined) await until(context, { timeoutMs: lastly.timeoutMs, everyMs: 20 }, lastly.look)
     return
   }
   const hold = new Hold(context, stopping)
   const producer = hold.producerIn(await hold.tell(countAnewAt))
   const head = producer === undefined ? null : await headOn(context, producer)
-  if (producer === undefined || head === null) await hold.begin()
-  else {
+  if (producer === undefined || head === null) {
+    await hold.begin()
+    // A client answers also without its node.
+    if (context.runbook.traffic.route?.forWallets && !context.dryRun)
+      await queued(context, hold, stopping.pace)
+  } else {
     await bestMoment(context, producer, head, stopping.pace)
     await hold.begin()
     await queued(context, hold, stopping.pace)
-    await sealed(context, hold, producer, stopping)
+    // The other clients have its transactions by now, and keep taking more.
+    const isShared =
+      context.runbook.traffic.route?.forWallets && stopping.who.length < context.runbook.nodes.length
+    if (!isShared) await sealed(context, hold, producer, stopping)
   }
   if (lastly !== undefined) await hold.wait(lastly.timeoutMs, lastly.look)
   await hold.keep()
@@ -83,7 +99,7 @@ export async function holdAndSeal(context: NodesContext, stopping: Stopping): Pr
 
 /** The same for the plan of a step; nothing without a route. */
 export const holdInWords = ({ traffic }: NodesContext['runbook']): string[] =>
-  traffic.route === null
+  traffic.route === null || traffic.route.forWallets
     ? []
     : [
         `hold new requests at the proxies (${traffic.route.proxies.join(', ')}), and wait until the accepted transactions are in a block`,
@@ -112,14 +128,23 @@ export async function withoutIntake<T>(
   }
 }
 
+/** Runs `work` after the wallets have left this member's execution client. */
+export const withWalletsAway = <T>(context: NodesContext, host: Host, work: () => Promise<T>): Promise<T> =>
+  context.runbook.traffic.route?.forWallets
+    ? withoutIntake(
+        context,
+        { who: [host], pace: { blockTimeMs: 1 }, until: 'next', withClients: true, insists: true },
+        work,
+      )
+    : work()
+
 /** Within `withoutIntake`, after the stop: renews the hold until the wait is over. */
 export async function holdUntil(
   context: NodesContext,
   stopping: Stopping,
   { timeoutMs, look }: LastWait,
 ): Promise<void> {
-  if (context.runbook.traffic.route !== null)
-    await new Hold(context, { ...stopping, insists: true }).wait(timeoutMs, look)
+  if (holds(context, stopping)) await new Hold(context, { ...stopping, insists: true }).wait(timeoutMs, look)
 }
 
 /** A producer whose host does not answer has nothing to seal that evha could wait for. */

@@ -14,7 +14,7 @@ import { release } from './intake.ts'
 import { proxiesOf, tellProxy } from './proxies.ts'
 import { pollMs, single, waitMaxMs } from './proxy-config.ts'
 import { askProxy, holdAt } from './proxy-socket.ts'
-import { flowFindings } from './route-findings.ts'
+import { flowFindings, noListener } from './route-findings.ts'
 import { proxyUnit, type RouteScene } from './route-units.ts'
 
 /** A new proxy is up within a second. */
@@ -25,6 +25,7 @@ async function installRoute(context: NodesContext): Promise<RouteScene | null> {
   const { route } = context.runbook.traffic
   if (route === null) return null
   const scene = await sceneOf(context, route)
+  if (!scene.isSeen && !context.dryRun) refuseBlocked([noListener(context, route.port, false)], true)
   // The forwarders come first, because a proxy that finds no producer lets users wait.
   await onEach(context.nodes, async (node) => {
     for (const { install } of await forwarderDrift(context, scene, node)) await runOk(context, node, install)
@@ -36,7 +37,7 @@ async function installRoute(context: NodesContext): Promise<RouteScene | null> {
 async function installProxy(context: NodesContext, scene: RouteScene, proxy: Host): Promise<void> {
   const { name } = proxy.spec
   const haproxy = await haproxyOn(context, proxy)
-  const unfit = haproxyFindings(name, haproxy).find(({ level }) => level === 'blocks')
+  const unfit = haproxyFindings(name, haproxy, scene.route.forWallets).find(({ level }) => level === 'blocks')
   if (unfit !== undefined)
     throw stuck(`${name}: ${unfit.what}`, `on ${name} ${unfit.cure}; then \`evha resume\``)
   const [drift] = await proxyDrift(context, scene, proxy, haproxy)
@@ -83,7 +84,7 @@ export async function routeAtEnd(context: NodesContext): Promise<Notes> {
 /** Shows at every proxy that a request waits in a hold, and is answered after it. Users wait with it, for under a second. */
 export async function tryHold(context: NodesContext): Promise<void> {
   const { route } = context.runbook.traffic
-  if (route === null || context.dryRun) return
+  if (route === null || route.forWallets || context.dryRun) return
   await onEach(proxiesOf(context), async (proxy) => {
     const refuse = (why: string) =>
       stuck(
@@ -140,6 +141,8 @@ export function routeNote(context: NodesContext): string[] {
 export function routeRows(context: NodesContext): GateEvidence['evidence'] {
   const { route } = context.runbook.traffic
   if (route === null) return []
+  if (route.forWallets)
+    return [['wallets', `${routeInWords(context, route)} answers while any client is at the head`]]
   const says = `requests to ${routeInWords(context, route)} wait, for ${duration(waitMaxMs)} at most; the producer seals what it has before it stops`
   return [['users', says]]
 }

@@ -30,6 +30,8 @@ export interface Target {
   readonly name: string
   readonly application: HostPort
   readonly rpc: HostPort
+  /** The WebSocket of an execution client. */
+  readonly socket?: HostPort
 }
 
 export interface ProxyPlan {
@@ -58,32 +60,19 @@ export const counters = ['since', 'held', 'longest', 'refused'] as const
 /** True while a time is less than `ms` away. A step of the host's clock ends that too, in either direction. */
 const within = (variable: string, ms: number) => `date(0,ms),sub(${variable}),div(${ms}),not`
 
-const address = ({ host, port }: HostPort) => hostPort(host, port)
+export const address = ({ host, port }: HostPort) => hostPort(host, port)
 
-/**
- * The whole configuration of a proxy. It finds the producer by itself, whether that is the single sequencer or a leader
- * that makes blocks, and lets requests wait while there is none. evha only begins a hold, through the socket.
- */
-export function proxyConfig({
-  chain,
-  listen,
-  socket,
-  states,
-  lua,
-  hasIpv6,
-  targets,
-  digest,
-  isLazy,
-}: ProxyPlan): string {
-  const newest = `unix@${newestSocket(socket)}`
-  const lines = (each: (target: Target) => string) => targets.map(each).join('\n')
-  return `# Written by evha for ${chain}, from the runbook. \`evha check --fix\` writes it again.
+/** What every proxy has, up to the rules of its frontend. */
+export const configHead = (
+  { chain, listen, socket, states, lua, hasIpv6, targets, digest }: ProxyPlan,
+  globals = '',
+): string => `# Written by evha for ${chain}, from the runbook. \`evha check --fix\` writes it again.
 global
   user haproxy
   group haproxy
   # The counters are variables, which threads would overwrite.
   nbthread 1
-  max-spread-checks 1
+${globals}  max-spread-checks 1
   hard-stop-after ${idleMs + waitMaxMs}
 .if feature(LUA)
   lua-load ${lua}
@@ -94,7 +83,7 @@ global
   set-var proc.single_before int(0)
   set-var proc.single_last int(0)
 ${counters.map((name) => `  set-var proc.${name} int(0)`).join('\n')}
-${lines(({ name }) => `  set-var ${holdVariable(name)} int(0)`)}
+${targets.map(({ name }) => `  set-var ${holdVariable(name)} int(0)`).join('\n')}
 
 defaults
   timeout connect ${connectMs}
@@ -112,14 +101,26 @@ frontend users
   option http-ignore-probes
 .if version_atleast(2.4.13)
   option idle-close-on-response
-.endif
+.endif`
+
+export const countsHeld = `  http-after-response set-var(proc.held) var(proc.held),add(1) if held
+  http-after-response set-var(proc.longest) date(0,ms),sub(txn.came) if held { date(0,ms),sub(txn.came),sub(proc.longest) gt 0 }`
+
+/**
+ * The whole configuration of a proxy. It finds the producer by itself, whether that is the single sequencer or a leader
+ * that makes blocks, and lets requests wait while there is none. evha only begins a hold, through the socket.
+ */
+export function proxyConfig(plan: ProxyPlan): string {
+  const { socket, targets, isLazy } = plan
+  const newest = `unix@${newestSocket(socket)}`
+  const lines = (each: (target: Target) => string) => targets.map(each).join('\n')
+  return `${configHead(plan)}
 ${lines(({ name }) => `  acl open srv_is_up(role-${name}/rpc)`)}
   http-request set-var(txn.came) date(0,ms) unless open
   http-response set-var(txn.answered) bool(true)
   acl held var(txn.came) -m found
   http-after-response set-var(proc.refused) var(proc.refused),add(1) unless { var(txn.answered) -m found } || { status lt 500 }
-  http-after-response set-var(proc.held) var(proc.held),add(1) if held
-  http-after-response set-var(proc.longest) date(0,ms),sub(txn.came) if held { date(0,ms),sub(txn.came),sub(proc.longest) gt 0 }
+${countsHeld}
   default_backend chain
 
 # After a reload the old process checks no node any more. It hands its requests to the newest one here.
@@ -151,7 +152,7 @@ ${lines(({ name }) => `  acl open srv_is_up(role-${name}/rpc)`)}
   server _newest ${newest} weight 0
 .endif
 
-${lines((target) => roleBackend(target, targets[0], isLazy))}`
+${lines((target) => roleBackend(target, targets[0], (isSingle) => leaderCheck(isSingle, isLazy)))}`
 }
 
 export const newestSocket = (socket: string): string => `${socket.replace(/\.sock$/, '')}.new`
@@ -178,7 +179,11 @@ end, 1)
 export const startStates = (targets: readonly Target[]): string =>
   `1\n${targets.map(({ name, rpc }) => `0 role-${name} 1 rpc ${rpc.host} 0 0 1 1 0 8 2 0 6 0 0 0 - ${rpc.port} -\n`).join('')}`
 
-function roleBackend({ name, rpc }: Target, first: Target | undefined, isLazy: boolean): string {
+export function roleBackend(
+  { name, rpc }: Target,
+  first: Target | undefined,
+  memberCheck: (isSingle: string) => readonly string[],
+): string {
   const isSingle = within('proc.single_before', singleMs)
   const isSource = first !== undefined && address(first.rpc) === address(rpc)
   const rules =
@@ -188,7 +193,7 @@ function roleBackend({ name, rpc }: Target, first: Target | undefined, isLazy: b
           'tcp-check set-var(proc.single_before) var(proc.single_last)',
           'tcp-check set-var(proc.single_last) date(0,ms)',
         ]
-      : leaderCheck(isSource ? isSingle : 'bool(false)', isLazy)
+      : memberCheck(isSource ? isSingle : 'bool(false)')
   return `backend role-${name}
   load-server-state-from-file global
   option tcp-check

@@ -92,7 +92,7 @@ export function readProxyStatus(printed: string): ProxyStatus | string {
   const count = (name: string) => Number(variable(name)) || 0
   return {
     digest: variable('digest'),
-    open: targets.filter(({ cell }) => cell('status').startsWith('UP')).map(({ name }) => name),
+    open: targets.filter(({ cell }) => /^(UP|no check)/.test(cell('status'))).map(({ name }) => name),
     underWay: Object.fromEntries(targets.map(({ name, now }) => [name, now])),
     waiting: all - targets.reduce((sum, { now }) => sum + now, 0),
     counters: {

@@ -5,6 +5,7 @@ import { answers, isLinked, linkTimeoutMs } from '../host/links.ts'
 import { blocks, type Finding, notes, tried, warns } from '../step/finding.ts'
 import { until } from '../step/run-command.ts'
 import type { Host, NodesContext } from '../step/step.ts'
+import { socketFindings } from './client-listeners.ts'
 import { haproxyFindings, haproxyOn } from './haproxy.ts'
 import { type Drift, forwarderDrift, proxyDrift, sceneOf } from './inspect-route.ts'
 import { proxiesOf, tellProxy } from './proxies.ts'
@@ -29,6 +30,7 @@ export async function trafficFindings(context: NodesContext, isDue: boolean): Pr
       const drifts = await tried([], node, () => forwarderDrift(context, scene, node))
       return (drifts ?? []).map((one) => driftFinding(one, isDue))
     }),
+    ...context.nodes.map((node) => tried([], node, () => socketFindings(context, node))),
     ...proxiesOf(context).map((proxy) =>
       tried(findings, proxy, () => proxyFindings(context, scene, proxy, isDue)),
     ),
@@ -69,7 +71,7 @@ async function proxyFindings(
   isDue: boolean,
 ): Promise<Finding[]> {
   const haproxy = await haproxyOn(context, proxy)
-  const own = haproxyFindings(proxy.spec.name, haproxy)
+  const own = haproxyFindings(proxy.spec.name, haproxy, scene.route.forWallets)
   if (own.some(({ level }) => level === 'blocks')) return own
   const drifts = await proxyDrift(context, scene, proxy, haproxy)
   if (drifts.length === 0) return [...own, ...(await flowFindings(context, scene, proxy, isDue))]
@@ -97,13 +99,13 @@ function driftFinding({ host, unit, what, install }: Drift, isDue: boolean): Fin
   }
 }
 
-const noListener = ({ source }: NodesContext, port: number, isDue: boolean): Finding =>
+export const noListener = ({ source }: NodesContext, port: number, isDue: boolean): Finding =>
   blocks(
     'traffic-port-closed',
     source.spec.name,
     `${isDue ? 'no member that runs listens' : 'the node does not listen'} on port ${port}`,
     'the proxies would send transactions there',
-    'write the port at which the application takes transactions into the runbook: traffic.port',
+    'write the port at which the application takes transactions into the runbook: traffic.port; for the wallets of an EVM chain write 8545',
     'the listening sockets of its process',
   )
 
@@ -129,13 +131,13 @@ export async function flowFindings(
   ])
   if (open !== null || links.length > 0) return links
   const rpc = context.nodes
-    .map(({ spec }) => targetOf(scene, spec).rpc)
+    .map(({ spec }) => targetOf(scene, spec)[scene.route.forWallets ? 'application' : 'rpc'])
     .map(({ host, port }) => hostPort(host, port))
   return [
     blocks(
       'proxy-without-leader',
       proxy.spec.name,
-      'its proxy finds no node that makes blocks',
+      `its proxy finds no ${scene.route.forWallets ? 'execution client at the head' : 'node that makes blocks'}`,
       "users' requests wait there, and are refused after two minutes",
       `if the chain makes blocks, open TCP from ${proxy.spec.name} to ${rpc.join(', ')} in the firewalls between them`,
       `its health checks, for ${findsMaxMs / 1_000} s`,

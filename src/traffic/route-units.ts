@@ -1,11 +1,13 @@
 import { hash } from 'node:crypto'
 import { hostPort } from '../base/host-port.ts'
+import { urlTarget } from '../evnode/rpc/json-rpc.ts'
 import type { LoadedRunbook } from '../runbook/load.ts'
 import type { NodeSpec } from '../runbook/node-spec.ts'
 import type { Route } from '../runbook/traffic.ts'
 import type { HostPort } from '../runbook/words.ts'
 import type { Haproxy } from './haproxy.ts'
 import { proxyConfig, single, startStates, type Target, waitProgram } from './proxy-config.ts'
+import { walletConfig, walletProgram } from './wallet-config.ts'
 
 /** A unit that the route needs on a host, with its files. */
 export interface RouteUnit {
@@ -44,8 +46,17 @@ function hidden({ route, loopback }: RouteScene, { rpc, address }: NodeSpec) {
   }
 }
 
-export const forwardedPorts = (scene: RouteScene, spec: NodeSpec): number[] =>
-  Object.values(hidden(scene, spec)).flatMap((to) => (to === null ? [] : forwarded(to.port)))
+/** A client's listeners differ by host, and a host may be down. So a proxy uses fixed forwarders, unless the runbook names the way. */
+function directClient({ address, execution }: NodeSpec): HostPort | null {
+  const eth = urlTarget(execution?.ethUrl ?? '')
+  return eth?.host === address ? { host: address, port: eth.port } : null
+}
+
+export function forwardedPorts(scene: RouteScene, spec: NodeSpec): number[] {
+  const { port, forWallets } = scene.route
+  const ofNode = Object.values(hidden(scene, spec)).flatMap((to) => to?.port ?? [])
+  return [...ofNode, ...(forWallets ? [port, port + 1] : [])].map(forwarded)
+}
 
 /** Where a proxy reaches a node. */
 export function targetOf(scene: RouteScene, spec: NodeSpec): Target {
@@ -54,11 +65,11 @@ export function targetOf(scene: RouteScene, spec: NodeSpec): Target {
     host: spec.address,
     port: isHidden ? forwarded(port) : port,
   })
-  return {
-    name: spec.name,
-    application: at(scene.route.port, application !== null),
-    rpc: at(spec.rpc.port, rpc !== null),
-  }
+  const { port, forWallets } = scene.route
+  const node = { name: spec.name, rpc: at(spec.rpc.port, rpc !== null) }
+  return forWallets
+    ? { ...node, application: directClient(spec) ?? at(port, true), socket: at(port + 1, true) }
+    : { ...node, application: at(port, application !== null) }
 }
 
 /** The proxy of one host. `digest` is what that proxy reports once it runs with this configuration. */
@@ -74,7 +85,7 @@ export function proxyUnit(
     ...nodes.map((node) => targetOf(scene, node)),
   ]
   const configWith = (digest: string) =>
-    proxyConfig({
+    (scene.route.forWallets ? walletConfig : proxyConfig)({
       chain,
       listen: scene.route.listen,
       socket,
@@ -85,7 +96,8 @@ export function proxyUnit(
       digest,
       isLazy: scene.isLazy,
     })
-  const digest = hash('sha256', configWith('')).slice(0, 16)
+  const program = scene.route.forWallets ? walletProgram(targets) : ''
+  const digest = hash('sha256', configWith('') + program).slice(0, 16)
   const text = `# Written by evha. This HAProxy runs beside any other, and reads only its own files.
 [Unit]
 Description=HAProxy that sends the transactions of ${chain} to its producer
@@ -106,7 +118,7 @@ WantedBy=multi-user.target
 `
   const files = [
     { path: states, text: startStates(targets) },
-    { path: lua, text: waitProgram },
+    { path: lua, text: program || waitProgram },
     { path: config, text: configWith(digest) },
     { path: `${spec.paths.units}/${unit}`, text },
   ]
@@ -117,12 +129,28 @@ WantedBy=multi-user.target
 export const forwarderUnits = (scene: RouteScene, spec: NodeSpec): RouteUnit[] =>
   Object.values(hidden(scene, spec)).flatMap((to) => (to === null ? [] : forwarder(scene, spec, to)))
 
-function forwarder({ runbook }: RouteScene, { address, paths }: NodeSpec, to: HostPort): RouteUnit {
-  const name = `evha-forward-${runbook.chain}-${to.port}`
+/** The same for its execution client; `socket` is null without a WebSocket. */
+export const clientForwarders = (
+  scene: RouteScene,
+  spec: NodeSpec,
+  eth: HostPort,
+  socket: HostPort | null,
+): RouteUnit[] => [
+  ...(directClient(spec) === null ? [forwarder(scene, spec, eth, scene.route.port)] : []),
+  ...(socket === null ? [] : [forwarder(scene, spec, socket, scene.route.port + 1)]),
+]
+
+function forwarder(
+  { runbook }: RouteScene,
+  { address, paths }: NodeSpec,
+  to: HostPort,
+  port = to.port,
+): RouteUnit {
+  const name = `evha-forward-${runbook.chain}-${port}`
   const head = `# Written by evha.\n[Unit]\nDescription=Lets the proxies of ${runbook.chain} reach port ${to.port}\n`
   const socket = `${head}
 [Socket]
-ListenStream=${hostPort(address, forwarded(to.port))}
+ListenStream=${hostPort(address, forwarded(port))}
 FreeBind=yes
 
 [Install]

@@ -54,6 +54,7 @@ const gates = [
   'rollback',
   'finish',
   'unseen',
+  'start',
   'bootstrap',
   'restart',
   'drill',

@@ -15,10 +15,12 @@ test('`evha prove --json` prints every machine and exits 0', async () => {
   expect(cluster).toMatchObject({ findings: [], ok: true })
   const proved = { ungated: [], deadEnds: [], unreachable: [], ok: true }
   expect(machines).toMatchObject(
-    ['migrate', 'bootstrap', 'restart', 'drill', 'repair', 'replace', 'recover', 'upgrade'].map((name) => ({
-      name,
-      ...proved,
-    })),
+    ['migrate', 'bootstrap', 'restart', 'drill', 'repair', 'replace', 'recover', 'upgrade', 'halt'].map(
+      (name) => ({
+        name,
+        ...proved,
+      }),
+    ),
   )
 })
 

@@ -1,13 +1,7 @@
 import { spawn } from 'node:child_process'
 import { expect, onTestFinished, test } from 'vitest'
-import {
-  clientProcess,
-  clientStart,
-  clientStartedMs,
-  findClients,
-  publishedPort,
-  startFindings,
-} from '../../src/evm/client-start.ts'
+import { clientStart, clientStartedMs, startFindings } from '../../src/evm/client-start.ts'
+import { clientProcess, findClients, publishedPort } from '../../src/host/client/process.ts'
 import { poolRows } from '../../src/steps/migrate/gates/join-pools.ts'
 import { locally } from '../host/locally.ts'
 
@@ -32,13 +26,14 @@ test('reports for each client whether a crash loses its newest blocks, and reads
     '--authrpc.port',
     '61001',
     back,
+    '--engine.allow-unwind-canonical-header',
     '--txpool.max-account-slots=100',
     '--debug.startup-sync-state-idle',
     ...memory('0'),
     '--p2p-secret-key-hex',
     'c0ffee',
   )
-  client('--authrpc.port=61002', ...memory('2'), '--txpool.minimum-priority-fee', '7')
+  client('--authrpc.port=61002', back, ...memory('2'), '--txpool.minimum-priority-fee', '7')
   client('--authrpc.port', '61003', '--p2p-secret-key-hex=c0ffee')
   const { stdout, stderr } = locally(findClients())
   expect(stderr).toBe('')
@@ -93,7 +88,7 @@ test('each client that lacks a setting gets one note, and an unseen client gets 
   })
   expect(found.slice(1).map(({ level, host, what }) => [level, host, what])).toEqual([
     ['notes', 'node-1', 'an execution client that is killed comes back some blocks short (node-1, node-2)'],
-    ['notes', 'node-2', 'an execution client that is ahead of its node makes no next block (node-2)'],
+    ['warns', 'node-2', 'an execution client that is ahead of its node makes no next block (node-2)'],
     ['notes', 'node-2', expect.stringMatching(/misses the transactions that wait at its peers \(node-2\)/)],
   ])
 })

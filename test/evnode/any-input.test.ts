@@ -16,7 +16,8 @@ import {
   libp2pPublicKey,
   verifySignature,
 } from '../../src/evnode/block.ts'
-import { clientNeeds, isolatedWords, ownClientWords } from '../../src/evnode/client-command.ts'
+import { clientNeeds, flagsMatching, isolatedWords, ownClientWords } from '../../src/evnode/client-command.ts'
+import { flattened, lastFork, queuedSenders, shown } from '../../src/evnode/client-rules.ts'
 import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
 import { durationMs } from '../../src/evnode/config/go-duration.ts'
 import { isKmsVariable, isSameKmsKey } from '../../src/evnode/config/kms.ts'
@@ -64,6 +65,7 @@ import { isTable, readOfflineHeight, storeAmong } from '../../src/evnode/store/s
 import { firstKeyIn } from '../../src/evnode/store/table.ts'
 import { readTableList } from '../../src/evnode/store/table-list.ts'
 import { daStartEnvironment, hasKeeper, withDaStart, withoutDaStart } from '../../src/evnode/unit/da-start.ts'
+import { isPlainValue, replaceFlag, withClientFlags, withService } from '../../src/evnode/unit/edit-flags.ts'
 import { environmentFiles, variablesOf } from '../../src/evnode/unit/environment.ts'
 import { readEnvironmentFile } from '../../src/evnode/unit/environment-file.ts'
 import { execWords, parseExecLine } from '../../src/evnode/unit/exec-start.ts'
@@ -171,6 +173,22 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
     'start --home ../b',
   ],
   ['isolatedWords', (text) => isolatedWords(text.split(' '), '127.0.0.41', 1), 'node --ws --port=2 -d'],
+  ['flagsMatching', (text) => flagsMatching(text.split(' '), /^--/), 'node --ws --port=2 -d'],
+  [
+    "a client's answers",
+    (text) => [shown(text), ...[flattened, lastFork, queuedSenders].map((read) => read(objectOr(text)))],
+    '{"last":{"forkId":"0x1"},"queued":{"0x1":{"1":""}}}',
+  ],
+  [
+    'edited flags',
+    (text) => [isPlainValue(text), replaceFlag(text, 'a', ''), withClientFlags(text, ['b=1'])],
+    'node --a "1" --authrpc.port 1',
+  ],
+  [
+    'withService',
+    (text) => withService(text, 'a', { flags: ['b=1'] }) ?? '',
+    'services:\n  a:\n    command: [node, --authrpc.port, "1"]\n',
+  ],
   ['cosmosProblem', cosmosProblem, '{"app_state":{}}'],
   ['passphraseIn', passphraseIn, ' a passphrase\n'],
   ['openKey', (text) => openKey(text, 'a'), sealKey(Buffer.alloc(64), 'a', Buffer.alloc(0))],
@@ -471,6 +489,7 @@ const inResult = (json: string) => `{"jsonrpc":"2.0","id":1,"result":${json}}`
 /** Functions of src/evnode whose text or bytes come from evha itself, and not from a host. */
 const makers = new Set([
   'leaderCheck',
+  'followerCheck',
   'memberDropIn',
   'singleCheck',
   'named',

@@ -132,7 +132,7 @@ test('a token is never shown in a diff', () => {
   expect(diff).toEqual(['da.auth_token: [redacted] -> [redacted]'])
 })
 
-test.each(['pruning.pruning_mode', 'signer.signer_type', 'db_path', 'p2p.blocked_peers', 'raft'])(
+test.each(['signer.kms.provider', 'signer.signer_type', 'db_path', 'p2p.blocked_peers', 'raft'])(
   'evha does not change %s',
   (key) => {
     expect(() => mergeConfig(recorded, { [key]: 'x' })).toThrow('evha does not touch')

@@ -1,6 +1,8 @@
 // A cluster of three is drilled, grows to five, loses its quorum for good, and is recovered.
 
+import { writeFileSync } from 'node:fs'
 import { expect } from 'vitest'
+import { buildText } from '../builds.ts'
 import { recipe } from '../documented.ts'
 import { writes } from '../fixes.ts'
 import { writeRunbook } from '../hosts/compose-stack.ts'
@@ -11,6 +13,7 @@ import { addressOf } from '../hosts/hosts.ts'
 import { followerOf, includesHead, leaderOf, makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
 import { check, ends, goesAlone, killedAfter, migrates, runs } from '../site/operator.ts'
+import { committedBlocks } from '../site/raft-logs.ts'
 import { onHosts } from '../site/set-ups.ts'
 import { did, onAll } from '../site/site.ts'
 import { withSomeNodes } from '../some-nodes.ts'
@@ -30,6 +33,7 @@ const setUps = {
   'new-chain': onHosts(5, { bare: true }),
   compose: onHosts(5, { compose: true }),
   evm: onHosts(5, { evm: true }),
+  'other-state': onHosts(3, {}),
 }
 
 journey('cluster life', { setUps }, (stage, setUp) => {
@@ -63,6 +67,36 @@ journey('cluster life', { setUps }, (stage, setUp) => {
       await migrates(threeOf(hosts))
     })
 
+  if (setUp === 'other-state') {
+    const buildOf = ({ stateDir }: Hosts) => process.env['EVHA_OTHER_NODE_BIN'] ?? `${stateDir}/other`
+
+    stage(
+      'a build that computes another state ends a rolling upgrade, and its member is repaired',
+      async (hosts) => {
+        // The real node is mounted at its place.
+        await onAll(hosts, 'cd /usr/local/bin; cp testapp usual; ! umount -l testapp || cp usual testapp')
+        writeFileSync(`${hosts.stateDir}/other`, buildText('otherState', '/usr/local/bin/usual'))
+        expect(
+          (await ends(hosts, 5, `restart RUNBOOK --binary ${buildOf(hosts)}`, 'restart')).said,
+        ).toContain('again with --together')
+        await makesBlocks(hosts)
+      },
+    )
+
+    stage('all members take that build at one height, also at blocks of 100 ms', async (hosts) => {
+      await ends(hosts, 0, 'restart RUNBOOK --config node.block_time=100ms', 'restart')
+      await ends(
+        hosts,
+        0,
+        recipe('evha restart RUNBOOK --binary ./new-build --together', { './new-build': buildOf(hosts) }),
+        'restart',
+      )
+      await onAll(hosts, '! cmp -s /usr/local/bin/testapp /usr/local/bin/usual')
+      await makesBlocks(hosts)
+    })
+    return
+  }
+
   stage("a drill cuts the leader's network, and all vote again", async (hosts) => {
     const line = recipe('evha drill runbook.yaml --rounds 20 --every 5m --by cut', { 20: '1' })
     expect((await runs(threeOf(hosts), 0, line, 'drill')).rounds).toMatchObject([{ ok: true, led: true }])
@@ -78,6 +112,29 @@ journey('cluster life', { setUps }, (stage, setUp) => {
       'restart',
     )
     expect(await leaderOf(threeOf(hosts))).toBe(next)
+  })
+
+  stage('all members stop at one height for another block time, and start after the halt', async (hosts) => {
+    const three = threeOf(hosts)
+    const { said } = await ends(
+      three,
+      4,
+      [
+        ...recipe('evha restart RUNBOOK --config node.block_time=2s', {
+          'node.block_time=2s': 'node.block_time=1200ms',
+        }),
+        '--halt',
+      ],
+      'restart',
+    )
+    const last = Math.max(...(await committedBlocks(three)).map(({ height }) => height))
+    expect(said).toContain(`halted after block ${last};`)
+    await ends(three, 0, 'resume', 'start')
+    await onAll(
+      three,
+      'grep -q 1200ms /var/lib/ev-node/config/evnode.yaml && systemctl -q is-enabled ev-node',
+    )
+    await makesBlocks(three)
   })
 
   stage(

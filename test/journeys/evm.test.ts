@@ -1,13 +1,14 @@
 // The operator's own execution clients: copied, proved in the window, connected, and repaired.
 
-import { readdirSync } from 'node:fs'
+import { readdirSync, writeFileSync } from 'node:fs'
 import { expect } from 'vitest'
+import { labGenesis } from '../../lab/genesis.ts'
 import { recipe } from '../documented.ts'
 import { goesAstray } from '../embedded/astray.ts'
 import { slowDown } from '../embedded/chain.ts'
 import { ask, clientAnswers, clientUnit, copyAtRest, wantCopy } from '../embedded/client-at-rest.ts'
 import { resumeWith } from '../embedded/drive-with.ts'
-import type { Lab } from '../embedded/lab.ts'
+import { type Lab, withProxy } from '../embedded/lab.ts'
 import { expectMesh } from '../embedded/mesh.ts'
 import { type RunningClient, startExecutionClient } from '../execution-client.ts'
 import { writes } from '../fixes.ts'
@@ -16,10 +17,11 @@ import { whileFlowing } from '../go-ethereum/traffic.ts'
 import { after } from '../sim/days/parts.ts'
 import { followerOf, makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
-import { ends, goesAlone, migrates, runs, toFinishGate } from '../site/operator.ts'
+import { blocker, ends, goesAlone, migrates, runs, toFinishGate } from '../site/operator.ts'
 import { onLab } from '../site/set-ups.ts'
 import { did, invocationOn, onAll } from '../site/site.ts'
 
+const withFork = JSON.stringify({ ...labGenesis, config: { ...labGenesis.config, osakaTime: 4e9 } })
 const warmUp = 'evha-warm-up-ev-node.service'
 /** Paths in a client's directory. */
 const [identity, database] = isGeth ? ['geth/nodekey', 'geth/chaindata'] : ['discovery-secret', 'db']
@@ -30,16 +32,16 @@ const identities = (lab: Lab) => onAll(lab, `cat var/lib/ev-reth/${identity}`)
 const noWarmUpIsLeft = (lab: Lab) =>
   onAll(lab, `test ! -e etc/systemd/system/${warmUp} && test ! -e var/lib/ev-node/warm-up`)
 
-/** Transfers go to the old sequencer's client alone, so they need the mesh. Clients of go-ethereum get none. */
+/** Transfers go through the proxy to one client, so they need the mesh. Clients of go-ethereum get none. */
 async function losesNoTransfer(lab: Lab, work: () => Promise<unknown>): Promise<void> {
-  const urls = (isGeth ? lab.names : ['node-1']).map((name) => clientOf(lab, name).ethUrl)
+  const urls = isGeth ? lab.names.map((name) => clientOf(lab, name).ethUrl) : [lab.txUrl ?? '']
   const { transfers } = await whileFlowing({ urls, chainId: lab.evm?.chainId ?? 0, everyMs: 700 }, work)
   const end = await transfers
   expect(end).toMatchObject({ missing: [], twice: [] })
   expect(end.taken).toBeGreaterThan(0)
 }
 
-journey('evm', { setUps: { three: onLab(3, '--evm') } }, (stage) => {
+journey('evm', { setUps: { three: onLab(3, '--evm', withProxy) } }, (stage) => {
   stage('check refuses a database in use as the source of a copy', async (lab) => {
     const atRest = await copyAtRest(lab)
     await slowDown(lab)
@@ -101,23 +103,65 @@ journey('evm', { setUps: { three: onLab(3, '--evm') } }, (stage) => {
     }),
   )
 
-  stage('a drill kills the leader, and transfers reach the next one', (lab) =>
-    losesNoTransfer(lab, () => ends(lab, 0, recipe('evha drill runbook.yaml --by kill'), 'drill')),
+  stage(
+    'a client that refuses a flag gets its old unit back, and check names one with another fork',
+    async (lab) => {
+      const units = () => onAll(lab, `cat etc/systemd/system/${clientUnit}`)
+      const before = await units()
+      expect(
+        (
+          await ends(
+            lab,
+            5,
+            recipe('evha restart RUNBOOK --client-flag txpool.max-account-slots=1000', {
+              'txpool.max-account-slots=1000': 'no-such-flag',
+            }),
+            'restart',
+          )
+        ).said,
+      ).toMatch(/client says: .*no-such-flag/)
+      expect(await units()).toEqual(before)
+      const node = await followerOf(lab)
+      writeFileSync(clientOf(lab, node).genesisFile, withFork)
+      await did(lab, node, `systemctl restart ${clientUnit}`)
+      expect(await blocker(lab, /other rules: osakaTime is 4000000000/)).toMatchObject({ host: node })
+      await makesBlocks(lab)
+    },
   )
 
-  stage('repair sets the data of a client with other blocks aside, and connects it again', async (lab) => {
-    const node = await followerOf(lab)
-    await goesAstray(lab, node)
-    const { repair, leftBehind } = await runs(lab, 0, `repair RUNBOOK ${node}`, 'repair')
-    expect(repair).toMatchObject({
-      done: 'client',
-      found: expect.stringMatching(/of its execution client is another one/),
-    })
-    const [, kept = ''] =
-      /the data that its execution client had, in ([^;]+);/.exec(leftBehind.join('\n')) ?? []
-    expect(readdirSync(kept)).not.toEqual([])
-    expectMesh((await ends(lab, 0, recipe('evha check RUNBOOK --json'))).stdout)
-  })
+  stage('every client gets that fork and a new build, and transfers reach the next leader', (lab) =>
+    losesNoTransfer(lab, async () => {
+      const spec = `${lab.stateDir}/spec.json`
+      writeFileSync(spec, withFork)
+      const build = `${lab.stateDir}/ev-reth`
+      writeFileSync(build, `${(await did(lab, 'node-1', 'cat bin/ev-reth')).stdout}# newer\n`)
+      const line = [
+        ...recipe('evha restart RUNBOOK --client-spec genesis.json', { 'genesis.json': spec }),
+        ...recipe('evha restart RUNBOOK --client-binary ./ev-reth', { './ev-reth': build }).slice(2),
+      ]
+      await ends(lab, 0, line, 'restart')
+      await onAll(lab, 'grep -q newer bin/ev-reth')
+    }),
+  )
+
+  stage(
+    'repair gives a client with other blocks the data of a follower, and connects it again',
+    async (lab) => {
+      const node = await followerOf(lab)
+      await goesAstray(lab, node)
+      await did(lab, 'node-1', 'rm -r srv/client-at-rest')
+      const { repair, leftBehind, said } = await runs(lab, 0, `repair RUNBOOK ${node}`, 'repair')
+      expect(said).toMatch(/the execution client of \S+ was paused for/)
+      expect(repair).toMatchObject({
+        done: 'client',
+        found: expect.stringMatching(/of its execution client is another one/),
+      })
+      const [, kept = ''] =
+        /the data that its execution client had, in ([^;]+);/.exec(leftBehind.join('\n')) ?? []
+      expect(readdirSync(kept)).not.toEqual([])
+      expectMesh((await ends(lab, 0, recipe('evha check RUNBOOK --json'))).stdout)
+    },
+  )
 
   stage('a rollback reports every client, and leaves no full node', (lab) =>
     losesNoTransfer(lab, async () => {

@@ -1,6 +1,8 @@
 // An EVM chain moves to hosts that have no execution client. In Compose it has the shape of ev-toolbox's stack.
 
+import { writeFileSync } from 'node:fs'
 import { expect } from 'vitest'
+import { labGenesis } from '../../lab/genesis.ts'
 import { nodeRpc } from '../../src/evnode/rpc/rpc.ts'
 import { recipe } from '../documented.ts'
 import { writes } from '../fixes.ts'
@@ -9,6 +11,7 @@ import { inProject, startTimes, writeRunbook } from '../hosts/compose-stack.ts'
 import { connectOn } from '../hosts/connect.ts'
 import { ethUrlOf, type Hosts } from '../hosts/hosts.ts'
 import { transfersTo } from '../hosts/transfers.ts'
+import { withRoute } from '../hosts/users.ts'
 import { home } from '../hosts/worlds.ts'
 import { makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
@@ -48,10 +51,14 @@ const fullNodeFollows = (hosts: Hosts) =>
     fullNode,
   )
 
-const setUps = { compose: onHosts(3, { compose: true, evm: true }), units: onHosts(3, { evm: true }) }
+const setUps = {
+  compose: onHosts(3, { compose: true, evm: true }),
+  units: onHosts(3, { evm: true }),
+  wallets: onHosts(3, { compose: true, evm: true }),
+}
 
 journey('installed clients', { setUps }, (stage, setUp) => {
-  if (setUp === 'compose')
+  if (setUp !== 'units')
     stage('init takes the stack without a restart of any container', async (hosts) => {
       await fullNodeFollows(hosts)
       const before = await startTimes(hosts)
@@ -69,6 +76,7 @@ journey('installed clients', { setUps }, (stage, setUp) => {
     'each new member gets a client with its own secret, and no transfer to the old address is lost',
     async (hosts) => {
       await writes({ 'window.budgetSeconds': 120 })(hosts, '')
+      if (setUp === 'wallets') await withRoute(hosts)
       const allIncluded = transfersTo([ethUrlOf('node-1')])
       const { clients } = await migrates(hosts)
       expect(clients?.map(({ why }) => why)).toEqual([null, null, null])
@@ -96,6 +104,43 @@ journey('installed clients', { setUps }, (stage, setUp) => {
       },
     )
 
+  if (setUp === 'wallets')
+    stage(
+      "clients in the project and in evha's units get an image, a flag and a fork, behind the proxy",
+      async (hosts) => {
+        const running = (format: string) =>
+          `docker inspect --format '${format}' $(docker ps -q -f 'name=ev-node-client|ev-reth.1')`
+        await onAll(hosts, `docker tag $(${running('{{.Image}}')}) example/ev-reth:v2`)
+        const spec = `${hosts.stateDir}/spec.json`
+        writeFileSync(
+          spec,
+          JSON.stringify({ ...labGenesis, config: { ...labGenesis.config, osakaTime: 4e9 } }),
+        )
+        const allIncluded = transfersTo([ethUrlOf('da')])
+        await ends(
+          hosts,
+          0,
+          `${recipe('evha restart RUNBOOK --client-image example/ev-reth:v2').join(' ')} --client-flag txpool.max-account-slots=999 --client-spec ${spec}`,
+          'restart',
+        )
+        for (const one of await onAll(hosts, running('{{.Config.Image}} {{.Args}}')))
+          expect(one).toMatch(/^example.ev-reth:v2 .*slots=999/s)
+        await allIncluded()
+        expect((await check(hosts)).blockers).toEqual([])
+      },
+    )
+
+  if (setUp === 'wallets')
+    stage('an emptied client gets the data of one in a container', async (hosts) => {
+      await writes({ 'execution.warmUp': 'copy' })(hosts, '')
+      await did(
+        hosts,
+        'node-3',
+        'systemctl stop ev-node ev-node-client; rm -r /var/lib/ev-node-client/datadir/*',
+      )
+      expect((await ends(hosts, 0, 'repair RUNBOOK node-3', 'repair')).said).toContain('was paused for')
+    })
+
   stage('a member and its client come back after a power cut', async (hosts) => {
     await hosts.fault('kill', 'node-3')
     await hosts.fault('boot', 'node-3')
@@ -115,7 +160,7 @@ journey('installed clients', { setUps }, (stage, setUp) => {
       await hosts.evha('abort', '--yes')
     })
 
-  if (setUp !== 'compose')
+  if (setUp === 'units')
     stage('repair installs both on a new machine', async (hosts) => {
       await did(hosts, 'node-3', asNewMachine)
       await ends(hosts, 0, recipe('evha repair runbook.yaml node-3'), 'repair')

@@ -15,6 +15,7 @@ const size = sizeOf(5)
 /** The others are standings of a running cluster, of a new chain, or of a recovery. */
 type OfMigration = Exclude<
   StandingName,
+  | 'allStopped'
   | 'upgrading'
   | 'oneAway'
   | 'oneOut'

@@ -136,7 +136,7 @@ test.each([
 test('an unknown state that resembles none or several gives a line or two, not all of them', () => {
   expect(() => explainState('nonsense')).toThrow('there is no state nonsense')
   expect(hintFor('nonsense')).toMatch(
-    /gate\.cutover, gate\.commit, gate\.finish, gate\.rollback, gate\.unseen, gate\.bootstrap, gate\.restart, gate\.drill, gate\.repair, gate\.replace, gate\.recover; `evha graph`/,
+    /gate\.cutover, gate\.commit, gate\.finish, gate\.rollback, gate\.unseen, gate\.bootstrap, gate\.restart, gate\.drill, gate\.repair, gate\.replace, gate\.recover, gate\.start; `evha graph`/,
   )
   expect(hintFor('window')).toMatch(/^name a state such as window\.arm, .*window\.returned; /)
   for (const { path } of stateFacts(migrateMachine)) expect(hintFor(`${path}x`)).toContain(path)

@@ -51,12 +51,6 @@ const wrong: readonly (readonly [name: string, text: string, message: string, hi
     helps,
   ],
   [
-    'a copy of clients without a word from where',
-    runbookText({ more: 'execution: { warmUp: copy, dataDir: /el, unit: el }' }),
-    'chain.yaml:17: execution.warmUp is copy, and execution.copyFrom does not say from where',
-    "write copyFrom under `execution`: a directory on node-1 that holds a client's data at rest, such as a mounted snapshot of its volume",
-  ],
-  [
     'a copy of clients from where one writes',
     runbookText({ more: 'execution: { warmUp: copy, dataDir: /el, unit: el, copyFrom: /el }' }),
     'chain.yaml:17: execution.copyFrom is /el, and the client of node-1 writes to /el: a copy of that is torn',

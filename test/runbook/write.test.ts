@@ -99,7 +99,7 @@ test('the traffic section works once its comment signs are gone', () => {
   }
   expect(completed({ port: 9090 }).route).toMatchObject({ port: 9090, proxies: ['proxy-1'] })
   const clientPeers = ['10.0.0.9', 'fd00::9']
-  expect(completed({ clientPeers }).hosts.map(({ address }) => address)).toEqual(clientPeers)
+  expect(completed({ clientPeers }).hosts.map(({ address }) => address)).toEqual(['HOST', ...clientPeers])
 })
 
 test.each([

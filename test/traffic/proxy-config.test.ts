@@ -1,70 +1,14 @@
 // evha's configuration in the real HAProxy, on loopback.
 
-import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { createServer as createHttp } from 'node:http'
-import { type AddressInfo, connect, createServer, type Server } from 'node:net'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { text } from 'node:stream/consumers'
+import { connect, createServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { exchange } from '../../src/evnode/rpc/exchange.ts'
-import type { HostPort } from '../../src/runbook/words.ts'
-import { proxyConfig, single, startStates, type Target, waitProgram } from '../../src/traffic/proxy-config.ts'
-import { freePorts, ownAddress } from '../lab/own-address.ts'
+import { single } from '../../src/traffic/proxy-config.ts'
 
-const haproxy = '/usr/sbin/haproxy'
-const host = ownAddress()
-
-async function served(server: Server): Promise<HostPort> {
-  server.on('connection', (socket) => socket.on('error', () => undefined))
-  await once(server.listen(0, host), 'listening')
-  onTestFinished(() => void server.close())
-  return { host, port: (server.address() as AddressInfo).port }
-}
-
-/** Starts a proxy, and returns what sends a request through it. */
-async function proxyFor(targets: readonly Target[], isLazy = false) {
-  const dir = mkdtempSync(join(tmpdir(), 'evha-proxy-'))
-  onTestFinished(() => rmSync(dir, { recursive: true, force: true }))
-  const [port = 0] = await freePorts(host, 1)
-  const [file, socket, states] = [join(dir, 'cfg'), join(dir, 'sock'), join(dir, 'states')]
-  const config = proxyConfig({
-    chain: 'c',
-    listen: { host, port },
-    socket,
-    states,
-    lua: join(dir, 'lua'),
-    hasIpv6: false,
-    targets,
-    isLazy,
-    digest: 'd',
-  })
-  writeFileSync(file, config.replaceAll(/^ {2}(user|group) haproxy\n/gm, ''))
-  writeFileSync(states, startStates(targets))
-  writeFileSync(join(dir, 'lua'), waitProgram)
-  const child = spawn(haproxy, ['-W', '-db', '-q', '-f', file], { stdio: 'ignore' })
-  onTestFinished(() => void child.kill('SIGTERM'))
-  const request = { method: 'POST', path: '/', body: 'a=b', timeoutMs: 20_000 } as const
-  const send = () => exchange(async () => connect({ host, port }), request)
-  const sendSoon = async () => {
-    let answer = await send()
-    // The proxy does not listen yet.
-    for (let tries = 0; tries < 500 && answer.kind === 'closed'; tries++) answer = await sleep(20).then(send)
-    return answer
-  }
-  const worker = async () =>
-    /^Pid: \d+/m.exec(await text(connect(socket).end('show info\n')))?.[0] ?? expect.fail('no answer')
-  const reload = async () => {
-    const old = await worker()
-    child.kill('SIGUSR2')
-    await expect.poll(worker).not.toBe(old)
-    await sleep(500)
-  }
-  return Object.assign(sendSoon, { reload, port })
-}
+import { haproxy, host, proxyFor, served } from './real-proxy.ts'
 
 describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 }, () => {
   test('a new proxy sends no request to a node that it has not checked', async () => {
@@ -134,7 +78,7 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
       const application = createHttp((_, response) => response.end(node.isReady ? 'ready' : 'not ready'))
       const off = { rpc: { host, port: 1 }, application: { host, port: 1 } }
       const leader = { name: 'node-2', rpc: await served(rpc), application: await served(application) }
-      const waiting = (await proxyFor([{ name: single, ...off }, leader], isLazy))()
+      const waiting = (await proxyFor([{ name: single, ...off }, leader], { isLazy }))()
       await expect.poll(() => node.checks, { timeout: 20_000 }).toBeGreaterThan(6)
       if (isLazy) await waiting
       node.isReady = true

@@ -15,9 +15,11 @@ export class KvState implements Executor {
   /** Each value under `/height/HEIGHT/KEY`, so nothing is ever written over. */
   readonly #values = new Map<string, string>()
   readonly #waiting: Buffer[] = []
+  readonly #version: string
   #root: string | undefined
 
-  constructor(dataDir: string, executesFirst: boolean) {
+  constructor(dataDir: string, executesFirst: boolean, version = '') {
+    this.#version = version
     this.executesFirst = executesFirst
     this.#database = new Database(join(dataDir, 'executor'))
     for (const key of this.#database.keys('kv/'))
@@ -26,12 +28,12 @@ export class KvState implements Executor {
 
   /** The state root, base64: the whole state as text, as in the real test application (node.md: Block hash). */
   root(): string {
-    if (this.#values.size === 0) return ''
     this.#root ??= Buffer.from(
-      [...this.#values]
-        .sort(([a], [b]) => (a < b ? -1 : 1))
-        .map(([key, value]) => `${key}:${value};`)
-        .join(''),
+      this.#version +
+        [...this.#values]
+          .sort(([a], [b]) => (a < b ? -1 : 1))
+          .map(([key, value]) => `${key}:${value};`)
+          .join(''),
     ).toString('base64')
     return this.#root
   }

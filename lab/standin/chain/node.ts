@@ -41,7 +41,10 @@ export function openNode(
   validate(settings)
   // The databases come first, and the executor's before the store, as in the real application. So the store's lock
   // keeps a second process from signing, but not from writing the executor's files again.
-  const kv = environment.app === 'testapp' ? new KvState(settings.dataDir, !environment.lenient) : undefined
+  const kv =
+    environment.app === 'testapp'
+      ? new KvState(settings.dataDir, !environment.lenient, environment.stateVersion)
+      : undefined
   const store = new ChainStore(join(settings.dataDir, environment.db))
   try {
     const executor = kv ?? new ClientExecutor(clientFlags(flags), store, log, environment)

@@ -1,11 +1,15 @@
 import { duration } from '../../base/time-words.ts'
 import { clientsOfCluster } from '../../cluster/clients.ts'
 import { clusterOf } from '../../cluster/found.ts'
+import { stoppedFullNodes, stuckSenders } from '../../evm/client-progress.ts'
+import { findClientPlace } from '../../evm/client-service.ts'
 import { clientStartOn, startFindings } from '../../evm/client-start.ts'
+import { compareClients } from '../../evm/compare-clients.ts'
 import { meshFindings } from '../../evm/mesh/findings.ts'
-import { replayMsPerBlock } from '../../evnode/execution.ts'
+import { type MeshClient, surveyClients } from '../../evm/mesh/survey.ts'
+import { type ExecutionClient, replayMsPerBlock } from '../../evnode/execution.ts'
 import { blocks, type Finding } from '../../step/finding.ts'
-import { onEach } from '../../step/run-command.ts'
+import { onEach, orNull } from '../../step/run-command.ts'
 import type { StepContext } from '../../step/step.ts'
 import type { Roster } from '../roster.ts'
 import type { MemberSettings } from '../snapshot.ts'
@@ -17,7 +21,7 @@ import type { MemberSettings } from '../snapshot.ts'
 export async function clientFindings(
   context: StepContext,
   settings: readonly MemberSettings[],
-  { seats, leader }: Roster,
+  { seats, leader, voting, quorum }: Roster,
 ): Promise<Finding[]> {
   const clients = Object.fromEntries(
     settings.flatMap(({ spec, execution }) => (execution === undefined ? [] : [[spec.name, execution]])),
@@ -29,8 +33,13 @@ export async function clientFindings(
   const at = members
     .filter(({ spec }) => clients[spec.name] !== undefined)
     .map((host) => ({ host, head: heights.get(host.spec.name) ?? null }))
+  const here = { ...context, nodes: at.map(({ host }) => host) }
+  const all = await surveyClients(here, client)
+  const compared = await compareClients(context, all, client)
   const known = at.flatMap(({ head }) => head ?? [])
-  if (known.length === 0) return []
+  // `repair` needs a quorum, and a client is only behind if its node runs.
+  if (voting.length < quorum || known.length === 0)
+    return [...compared, ...(await silentClients(context, all, client))]
   const head = Math.max(...known)
   const block = Math.max(1, Math.min(...known) - 1)
   const stands = await clientsOfCluster(context, at, { client, leader: leader ?? '', block })
@@ -52,6 +61,41 @@ export async function clientFindings(
     at.map(({ host }) => host),
     (host) => clientStartOn(context, host, client),
   )
-  const mesh = await meshFindings({ ...context, nodes: at.map(({ host }) => host) }, client)
-  return [...wrong, ...mesh, ...startFindings(starts)]
+  const [mesh, stopped] = await Promise.all([meshFindings(here, client), stoppedFullNodes(context, all)])
+  const atHead = all.filter(
+    ({ name, silent }) => silent === '' && ![...wrong, ...stopped].some(({ host }) => host === name),
+  )
+  return [
+    ...compared,
+    ...wrong,
+    ...mesh,
+    ...stopped,
+    ...(await stuckSenders(context, atHead)),
+    ...startFindings(starts),
+  ]
+}
+
+function silentClients(
+  context: StepContext,
+  all: readonly MeshClient[],
+  client: ExecutionClient,
+): Promise<Finding[]> {
+  const like = all.find(({ silent }) => silent === '')?.host
+  return Promise.all(
+    all
+      .filter(({ silent, isMember }) => isMember && silent !== '')
+      .map(async ({ host, name, silent }) => {
+        const unit =
+          host.spec.execution?.unit ??
+          (await orNull(context, () => findClientPlace(context, host, like ?? host, client)))?.unit
+        return blocks(
+          'client-silent',
+          name,
+          `its execution client ${silent}`,
+          'its node cannot start without it',
+          `on ${name}: ${unit === undefined ? 'start its execution client' : `systemctl start ${unit}`}`,
+          'asked over its JSON-RPC',
+        )
+      }),
+  )
 }

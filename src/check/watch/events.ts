@@ -1,3 +1,4 @@
+import { duration } from '../../base/time-words.ts'
 import type { Finding } from '../../step/finding.ts'
 import type { Absence } from '../roster.ts'
 import { absences } from '../verdict.ts'
@@ -38,6 +39,7 @@ const ofStanding: readonly Finding['id'][] = [...memberOut, 'chain-down', 'leade
 
 /** A failover is over by then, and wakes nobody. */
 const lastsMs = 10_000
+const pauseMinMs = 4_000
 
 /** A member that crashes in a loop is out for another reason at each inspection. */
 const keyOf = ({ id, level, host }: Finding) => `${memberOut.includes(id) ? 'out' : id} ${level} ${host}`
@@ -57,6 +59,7 @@ export class EventTracker {
   #leader: string | null = null
   #state: ClusterView['state'] | null = null
   #knownMs: number | null = null
+  #pauseMs = 0
   readonly #out = new Set<string>()
   readonly #guardActions = new Map<string, number>()
   readonly #findings = new Map<string, Tracked>()
@@ -65,6 +68,7 @@ export class EventTracker {
     return [
       ...this.#ofMembers(view),
       ...this.#ofGuards(view),
+      ...this.#ofPause(view),
       ...this.#ofLeader(view),
       ...this.#ofState(view),
       ...this.#found(view),
@@ -90,6 +94,14 @@ export class EventTracker {
       if (guard.actions === before || guard.said === '') return []
       return { event: 'note', node: name, says: `the guard of ${name}: ${guard.said}` } as const
     })
+  }
+
+  /** A pause may be over before any inspection calls the chain down. */
+  #ofPause({ produces, blockAgeMs }: ClusterView): WatchEvent[] {
+    const pauseMs = this.#pauseMs
+    this.#pauseMs = produces === true ? 0 : Math.max(pauseMs, blockAgeMs ?? 0)
+    if (produces !== true || pauseMs < (blockAgeMs ?? pauseMs) + pauseMinMs) return []
+    return [{ event: 'note', says: `blocks come again, after at least ${duration(pauseMs)} without one` }]
   }
 
   #ofLeader({ leader: node }: ClusterView): WatchEvent[] {

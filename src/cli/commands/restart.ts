@@ -1,19 +1,28 @@
 import { createHash } from 'node:crypto'
-import { createReadStream } from 'node:fs'
+import { createReadStream, readFileSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { type Command, Option } from 'commander'
 import { usage } from '../../base/errors.ts'
-import { mayDiffer, whyNotDiffer } from '../../evnode/config/may-differ.ts'
+import { specBytesMax } from '../../evm/compare-clients.ts'
+import { durationMs } from '../../evnode/config/go-duration.ts'
+import { changedTogether, mayDiffer, whyNotDiffer } from '../../evnode/config/may-differ.ts'
+import { isObject, objectOr } from '../../evnode/json.ts'
+import { isPlainValue } from '../../evnode/unit/edit-flags.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
+import type { DriveOptions, RunEnd } from '../../run/api.ts'
+import { startRun } from '../../run/drive/drive.ts'
 import type { Procedure } from '../../run/procedure.ts'
-import { restart } from '../../run/procedures/restart.ts'
+import { repair } from '../../run/procedures/repair.ts'
+import { halt, restart } from '../../run/procedures/restart.ts'
 import { upgrade } from '../../run/procedures/upgrade.ts'
+import { reportOf } from '../../run/report/report.ts'
 import { withoutRun } from '../../run/without-run.ts'
 import { loadRunbook } from '../../runbook/load.ts'
 import { unlessUnread } from '../../step/run-command.ts'
 import type { AskedRestart } from '../../steps/restart/facts.ts'
 import { isSingle } from '../../steps/upgrade/check.ts'
+import { driveCommand } from '../drive.ts'
 import { type DryRunOption, dryRunOption, startOrDryRun } from '../dry-run.ts'
 import { explain } from '../help.ts'
 import type { Act } from '../result.ts'
@@ -27,9 +36,17 @@ interface Options extends DryRunOption {
   readonly reboot?: true
   readonly node?: string
   readonly leader?: string
+  readonly clientBinary?: string
+  readonly clientImage?: string
+  readonly clientSpec?: string
+  readonly clientFlag?: readonly string[]
+  readonly together?: true
+  readonly halt?: true
 }
 
 const collect = (value: string, before: readonly string[] = []) => [...before, value]
+
+const ofAll = (flags: string, says: string) => new Option(flags, says).conflicts(['node', 'leader', 'reboot'])
 
 /** `evha restart RUNBOOK` */
 export function addRestart(program: Command, act: Act): void {
@@ -41,6 +58,7 @@ export function addRestart(program: Command, act: Act): void {
     ],
     ['evha restart runbook.yaml --image example/ev-node:v2', 'the same for nodes in containers'],
     ['evha restart runbook.yaml --config raft.election_timeout=3s', 'with a changed setting of evnode.yaml'],
+    ['evha restart runbook.yaml --client-spec genesis.json', 'give each execution client a hard fork'],
     ['evha restart runbook.yaml --reboot', 'reboot each host in turn'],
     ['evha restart runbook.yaml --node node-2', 'only this member; afterwards another one leads'],
   ])
@@ -49,6 +67,16 @@ export function addRestart(program: Command, act: Act): void {
     .option('--image <name>', 'the new image for nodes in containers; a host without it pulls it')
     .option('--config <key=value>', 'a setting of evnode.yaml; repeatable', collect)
     .option('--passphrase-file <file>', 'a file here with a new passphrase for the key')
+    .addOption(ofAll('--client-binary <file>', 'a new build of the execution client'))
+    .addOption(ofAll('--client-image <name>', 'the same for clients in containers'))
+    .addOption(ofAll('--client-spec <file>', "the clients' new chain spec"))
+    .addOption(
+      ofAll('--client-flag <name=value>', 'a flag of the clients; `name=` removes it; repeatable').argParser(
+        collect,
+      ),
+    )
+    .addOption(ofAll('--together', 'stop all members at one height, for a build that computes another state'))
+    .addOption(ofAll('--halt', 'the same, and leave the chain halted until `resume`'))
     .option('--reboot', 'reboot each host in its turn')
     .addOption(
       new Option('--node <name>', 'restart only this member, and move the lead away from it').conflicts([
@@ -69,42 +97,126 @@ export function addRestart(program: Command, act: Act): void {
         const named = written.node ?? written.leader
         if (named !== undefined) refuseUnknownNodes(runbook, [named])
         const asked = await askedIn(written)
-        return startOrDryRun((ask) => procedureFor(runbook, asked, ask), runbook, { dryRun, asked }, shared)
+        const chosen = (ask: PassphraseOf | undefined) => procedureFor(runbook, asked, ask)
+        if (dryRun) return startOrDryRun(chosen, runbook, { dryRun, asked }, shared)
+        return driveCommand(shared, async (options) =>
+          withRepair(
+            runbook,
+            options,
+            await startRun(await chosen(options.passphraseOf), runbook, { ...options, asked }),
+          ),
+        )
       }),
     )
+}
+
+/** The gate of the restart has announced this repair. */
+async function withRepair(runbook: string, options: DriveOptions, end: RunEnd): Promise<RunEnd> {
+  if (end.outcome !== 'putBack' || options.stopSoon()) return end
+  const { nodes, chain } = reportOf(options.stateDir, end.run)
+  const node = nodes?.find(({ needsRepair }) => needsRepair)?.node
+  if (node === undefined) return end
+  const confirms = new Map([['repair', chain]])
+  const repaired = await startRun(repair, runbook, { ...options, confirms, asked: { node, without: [] } })
+  return repaired.exitCode === 0 ? end : repaired
 }
 
 /** A source that cannot be read gets the restart, whose first step names the cause. */
 async function procedureFor(
   path: string,
-  { binary, image }: AskedRestart,
+  { binary, image, client, together }: AskedRestart,
   ask: PassphraseOf | undefined,
 ): Promise<Procedure> {
   const runbook = loadRunbook(path)
-  if ((binary ?? image) === undefined || runbook.newChain !== null) return restart
+  if (together) return halt
+  if ((binary ?? image) === undefined || client !== undefined || runbook.newChain !== null) return restart
   return (await withoutRun(runbook, { ask }, (context) => unlessUnread(() => isSingle(context))))
     ? upgrade
     : restart
 }
 
-async function askedIn({ binary, image, config, passphraseFile, ...rest }: Options): Promise<AskedRestart> {
+async function askedIn(options: Options): Promise<AskedRestart> {
+  const {
+    binary,
+    image,
+    config,
+    passphraseFile,
+    clientBinary,
+    clientImage,
+    clientSpec,
+    clientFlag,
+    ...rest
+  } = options
+  const settings = config?.map(settingIn)
+  const pace = settings?.find(([key]) => changedTogether.includes(key))?.[0]
+  if (pace !== undefined && (rest.node ?? rest.reboot) !== undefined)
+    throw usage(`all members change ${pace} at once`, 'leave --node and --reboot out')
   return {
     ...rest,
+    ...((pace ?? rest.halt) === undefined ? {} : { together: true }),
     ...(passphraseFile === undefined ? {} : { passphraseFile: resolve(passphraseFile) }),
-    ...(binary === undefined ? {} : { binary: { path: resolve(binary), sha256: await digestOf(binary) } }),
+    ...(binary === undefined ? {} : { binary: await fileIn('--binary', binary) }),
     ...(image === undefined ? {} : { image }),
-    ...(config === undefined ? {} : { config: Object.fromEntries(config.map(settingIn)) }),
+    ...(settings === undefined ? {} : { config: Object.fromEntries(settings) }),
+    ...((clientBinary ?? clientImage ?? clientSpec ?? clientFlag) === undefined
+      ? {}
+      : { client: await clientIn(options) }),
   }
 }
 
-async function digestOf(file: string): Promise<string> {
+async function clientIn({
+  clientBinary,
+  clientImage: image,
+  clientSpec,
+  clientFlag = [],
+}: Options): Promise<NonNullable<AskedRestart['client']>> {
+  const spec = clientSpec === undefined ? undefined : await fileIn('--client-spec', clientSpec)
+  if (
+    spec !== undefined &&
+    (statSync(spec.path).size > specBytesMax ||
+      !isObject(objectOr(readFileSync(spec.path, 'utf8'))?.['config']))
+  )
+    throw usage(
+      `--client-spec ${clientSpec} is no chain spec`,
+      'give the genesis file of the clients: JSON with `config`, in UTF-8 without a byte order mark, of 16 MiB at most',
+    )
+  if (image !== undefined && !(/^\w/.test(image) && isPlainValue(image)))
+    throw usage(`--client-image ${image} is no image`, 'write it as NAME:TAG')
+  return {
+    flags: clientFlag.map(clientFlagIn),
+    ...(clientBinary === undefined ? {} : { binary: await fileIn('--client-binary', clientBinary) }),
+    ...(image === undefined ? {} : { image }),
+    ...(spec === undefined ? {} : { spec }),
+  }
+}
+
+function clientFlagIn(written: string): string {
+  const flag = written.replace(/^--/, '')
+  const name = flag.replace(/=.*/s, '')
+  if (!/^[a-z][\w.-]*$/.test(name) || !isPlainValue(flag))
+    throw usage(
+      `--client-flag ${name} is no flag with a plain value`,
+      'write NAME, NAME=VALUE or NAME=, without spaces, quotes or wildcards',
+    )
+  if (/^(authrpc\.|datadir|chain$|http(\.addr|\.port)?$|p2p-secret)/.test(name))
+    throw usage(
+      `--${name} belongs to each host, or its node depends on it`,
+      "change it in the client's unit; a chain spec with --client-spec",
+    )
+  return flag
+}
+
+async function fileIn(option: string, file: string): Promise<{ path: string; sha256: string }> {
   const digest = createHash('sha256')
   try {
     await pipeline(createReadStream(file), digest)
   } catch (error) {
-    throw usage(`--binary ${file} cannot be read: ${(error as Error).message}`, 'give the path of a build')
+    throw usage(
+      `${option} ${file} cannot be read: ${(error as Error).message}`,
+      `give the path of a ${option.endsWith('spec') ? 'chain spec' : 'build'}`,
+    )
   }
-  return digest.digest('hex')
+  return { path: resolve(file), sha256: digest.digest('hex') }
 }
 
 function settingIn(written: string): readonly [string, string] {
@@ -115,11 +227,19 @@ function settingIn(written: string): readonly [string, string] {
       `--config ${written} is not a setting`,
       'write it as --config KEY=VALUE, such as log.level=warn',
     )
+  if (changedTogether.includes(key)) {
+    if (key.endsWith('mode') ? /^(true|false)$/.test(value) : (durationMs(value) ?? 0) > 0)
+      return [key, value]
+    throw usage(
+      `${key} cannot be ${value}`,
+      `write ${key.endsWith('mode') ? 'true or false' : 'a time, such as 500ms or 2s'}`,
+    )
+  }
   const why = whyNotDiffer(key)
   if (why !== null)
     throw usage(
       `${key} cannot be changed node by node: ${why}`,
-      `members may differ in ${mayDiffer.join(', ')}`,
+      `members may differ in ${mayDiffer.join(', ')}; all at once they change ${changedTogether.join(', ')}`,
     )
   return [key, value]
 }

@@ -54,7 +54,7 @@ export const lab = printed({
     .string()
     .optional()
     .describe(
-      'takes `POST key=value`: the proxy, or with `--no-proxy` the first node; absent with `--bare` and `--evm`',
+      'takes `POST key=value`: the proxy, or with `--no-proxy` the first node; with `--evm` the JSON-RPC of the proxy; absent with `--bare`',
     ),
   proxy: object(machine).optional().describe('the host of the proxy, which runs no node'),
   standIn: truth('false when EVHA_NODE_BIN gave a real node'),

@@ -10,6 +10,7 @@ import type { Host, StepContext } from '../../step/step.ts'
 import { tooFarBehind } from '../client-behind.ts'
 import { clientHeadOf } from '../client-head.ts'
 import { clientOf, executionOn } from '../execution.ts'
+import { choosePeers, chosenPeers } from './choose.ts'
 import {
   type CopyState,
   clientIsUp,
@@ -19,6 +20,8 @@ import {
   readCopyState,
   settle,
 } from './commands.ts'
+import { type Donor, donorInWords } from './donor.ts'
+import { copyFromDonor } from './from-donor.ts'
 import { type CopyPeer, copyPeers, growingTree, madePath, restingTree, workIn } from './place.ts'
 import { type DirectoryState, inspectRest, whyNotCopied } from './rest.ts'
 
@@ -31,9 +34,8 @@ const pollEveryMs = 500
 const timeoutMs = 3_000
 
 /**
- * The other way to warm a client: a copy of a directory on the source's host, which nothing writes to, replaces its
- * data before a full node leads it on. The source's client is not touched, and a peer's own runs until the copy is
- * complete. This is part of seeding, and does nothing unless the runbook asks for it.
+ * The other way to warm a client: a copy replaces its data before a full node leads it on. The copy is of `copyFrom`, or else
+ * of a running donor. The producer's client is not touched, and a peer's own runs until the copy is complete.
  */
 export const clientCopy = {
   plan: (context: StepContext): readonly string[] => {
@@ -45,15 +47,15 @@ export const clientCopy = {
     ]
   },
 
-  /** Makes the missing copies and puts them in place; undefined when there was nothing to do. */
-  begin: async (context: StepContext): Promise<CopiedClients | undefined> => {
-    const peers = copyPeers(context)
+  /** Makes the missing copies and puts them in place; undefined when there was nothing to do. `members` may be donors. */
+  begin: async (context: StepContext, members: readonly Host[] = []): Promise<CopiedClients | undefined> => {
+    const { peers, donor } = await choosePeers(context, members)
     if (peers.length === 0) return undefined
-    const states = await onEach(hostsOf(peers), (peer) => stateOf(context, peer))
+    const states = await onEachOf(peers, (one) => stateOf(context, one))
     const at = (...wanted: CopyState[]) =>
       peers.filter(({ peer }) => wanted.includes(states[peer.spec.name] ?? 'none'))
     const fresh = await farOnes(context, at('none'))
-    const bytes = fresh.length === 0 ? 0 : await copyTo(context, fresh)
+    const bytes = fresh.length === 0 ? 0 : await copyTo(context, fresh, donor)
     const inPlace = [...fresh, ...at('swapping')]
     await onEachOf(inPlace, (one) => swap(context, one))
     const heads = await onEachOf([...inPlace, ...at('swapped')], (one) => standsOnIt(context, one))
@@ -63,7 +65,7 @@ export const clientCopy = {
 
   /** Removes copies that are not in place. A client that works on its copy keeps it. */
   undo: async (context: StepContext): Promise<void> => {
-    await onEachOf(copyPeers(context), async ({ peer, client }) => {
+    await onEachOf(await chosenPeers(context), async ({ peer, client }) => {
       const said = await runOk(context, peer, endCopy(peer.spec, client))
       const before = /^before (.+)$/m.exec(said)?.[1]
       if (before === undefined) return
@@ -77,7 +79,6 @@ export const clientCopy = {
 
 const namesOf = (peers: readonly CopyPeer[]) => peers.map(({ peer }) => peer.spec.name).join(', ')
 const hostsOf = (peers: readonly CopyPeer[]) => peers.map(({ peer }) => peer)
-/** The runbook is refused without this key. */
 const fromOf = ({ source }: Pick<StepContext, 'source'>) => source.spec.execution?.copyFrom ?? ''
 
 function onEachOf<T>(
@@ -92,10 +93,8 @@ function onEachOf<T>(
   })
 }
 
-async function stateOf(context: StepContext, peer: Host): Promise<CopyState> {
-  const one = copyPeers(context).find((it) => it.peer === peer)
-  if (one === undefined) return 'made'
-  const said = await runOk(context, peer, readCopyState(one.client, madePath(context, peer.spec, one.client)))
+async function stateOf(context: StepContext, { peer, client }: CopyPeer): Promise<CopyState> {
+  const said = await runOk(context, peer, readCopyState(client, madePath(context, peer.spec, client)))
   return said === 'swapping' || said === 'swapped' || said === 'made' ? said : 'none'
 }
 
@@ -116,20 +115,29 @@ async function farOnes(context: StepContext, peers: readonly CopyPeer[]): Promis
  * Copies to the directories beside the clients' own data. Returns when every copy equals the original, and the original
  * did not change meanwhile.
  */
-async function copyTo(context: StepContext, peers: readonly CopyPeer[]): Promise<number> {
-  const before = await restNow(context)
+async function copyTo(
+  context: StepContext,
+  peers: readonly CopyPeer[],
+  donor: Donor | null,
+): Promise<number> {
+  if (donor === null && fromOf(context) === '')
+    throw stuck(
+      'no follower and no full node can give the data of its execution client now',
+      '`evha check RUNBOOK` says how they stand; then `evha resume`',
+    )
+  const before = donor === null ? await restNow(context) : { bytes: donor.bytes, seen: '' }
   const clients = new Map(peers.map(({ peer, client }) => [peer, client]))
   const owners = await onEach(hostsOf(peers), async (peer) => {
     const client = clients.get(peer)
     return client === undefined ? '' : runOk(context, peer, makeRoom(client))
   })
-  const options: StoreOptions = {
+  const options: Required<StoreOptions> = {
     source: 'resting',
     invocation: `at rest: ${fromOf(context)}`,
     tree: {
       on: (host) => {
         const client = clients.get(host)
-        return client === undefined ? restingTree(fromOf(context)) : growingTree(client)
+        return client === undefined ? restingTree(donor?.dataDir ?? fromOf(context)) : growingTree(client)
       },
       owner: ({ spec }) => owners[spec.name] ?? '',
       bytes: before.bytes,
@@ -137,6 +145,16 @@ async function copyTo(context: StepContext, peers: readonly CopyPeer[]): Promise
   }
   // A plan does not read terabytes to count the files.
   if (context.dryRun) return printed(context, peers, options)
+  if (donor !== null) {
+    context.tell(`${namesOf(peers)}: copying ${donorInWords(context, donor)}`)
+    const scene = {
+      ...context,
+      source: donor.host,
+      peers: hostsOf(peers),
+      nodes: [donor.host, ...hostsOf(peers)],
+    }
+    return copyFromDonor(scene, donor, options.tree)
+  }
   const bytes = await passes(
     { ...context, nodes: [context.source, ...hostsOf(peers)], peers: hostsOf(peers) },
     options,
@@ -224,12 +242,15 @@ async function standsOnIt(context: StepContext, one: CopyPeer): Promise<number> 
   if (!context.dryRun) {
     const [own, other] = await Promise.all([
       hashOf(context, peer, head),
-      hashOf(context, context.source, head),
+      // A follower may be behind the donor for a moment.
+      until(context, { timeoutMs: 2 * timeoutMs, everyMs: pollEveryMs }, () =>
+        hashOf(context, context.source, head),
+      ),
     ])
     if (own === null || own !== other)
       throw stuck(
         `${name}: on its copied data its execution client has another block ${head} (${own ?? 'none'}) than that of ${context.source.spec.name} (${other ?? 'none'})`,
-        `${fromOf(context)} is no copy of this chain's client; ${where}; \`evha abort\`, and fix execution.copyFrom`,
+        `${fromOf(context) || "the donor's data"} is no copy of this chain's client; ${where}; \`evha abort\`, and fix execution.copyFrom`,
       )
     context.tell(`${name}: its execution client stands on the copied data, at block ${head}`)
   }

@@ -11,9 +11,7 @@ export interface CopiedClient {
   readonly unit: string
 }
 
-/**
- * The client by the runbook; null for a node whose client is only led on. The runbook is refused without these keys.
- */
+/** The client by the runbook, if it gets the data of `copyFrom`. The runbook is refused without these keys. */
 export function copiedClientOf({ execution }: NodeSpec): CopiedClient | null {
   const { warmUp, dataDir, unit } = execution ?? {}
   return warmUp !== 'copy' || dataDir === undefined || unit === undefined ? null : { dataDir, unit }
@@ -25,9 +23,10 @@ export interface CopyPeer {
   readonly client: CopiedClient
 }
 
-/** The peers whose clients get a copy; empty on a chain without clients. */
+/** The peers whose clients get a copy of `copyFrom`; empty on a chain without clients. */
 export function copyPeers(context: Pick<StepContext, 'facts' | 'peers' | 'source'>): readonly CopyPeer[] {
-  if (clientOf(context, context.source) === null) return []
+  if (clientOf(context, context.source) === null || context.source.spec.execution?.copyFrom === undefined)
+    return []
   return context.peers.flatMap((peer) => {
     const client = copiedClientOf(peer.spec)
     return client === null ? [] : [{ peer, client }]
@@ -58,10 +57,14 @@ export const holdPath = ({ paths }: NodeSpec, { unit }: CopiedClient) =>
 export const madePath = ({ run }: Pick<StepContext, 'run'>, { paths }: NodeSpec, { unit }: CopiedClient) =>
   `${paths.evha}/runs/${run}/client-copied-${unit}`
 
+/** Unit and directory of a client that gets a donor's data; they cannot be found while that client is stopped. */
+export const chosenPath = ({ run }: Pick<StepContext, 'run'>, { paths }: NodeSpec) =>
+  `${paths.evha}/runs/${run}/client-chosen`
+
 const common = {
   what: "the execution client's data",
   dir: '.',
-  leftOut: [...ownOfClient, ...ofRunningClient, '.evha'],
+  leftOut: [...ownOfClient, ...ofRunningClient, '.evha', 'evha-old', 'logs'],
   marks: 'client-marks',
 }
 

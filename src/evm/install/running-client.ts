@@ -4,10 +4,10 @@ import { clientNeeds } from '../../evnode/client-command.ts'
 import type { ExecutionClient } from '../../evnode/execution.ts'
 import { rethFiles } from '../../evnode/reth-network.ts'
 import { ownVariables } from '../../evnode/unit/of-process.ts'
+import { clientProcess, findClients } from '../../host/client/process.ts'
 import { everyLabelled, labelledLines, processEntries } from '../../host/labelled-lines.ts'
 import { runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
-import { clientProcess, findClients } from '../client-start.ts'
 
 /** A running execution client, of which a new host gets a copy. Its words and variables may hold secrets. */
 export interface RunningClient {
@@ -20,6 +20,7 @@ export interface RunningClient {
   /** Absolute, as the client sees them; '' when it has none. */
   readonly genesisFile: string
   readonly settingsFile: string
+  readonly dataDir: string
   readonly p2pPort: number
   readonly dataBytes: number
   readonly runs: InContainer | OnHost
@@ -34,6 +35,9 @@ export interface InContainer {
   readonly ids: string
   /** Options of `docker run`. */
   readonly limits: readonly string[]
+  readonly mounts: readonly { readonly outside: string; readonly inside: string }[]
+  /** A label of Compose by its last words, such as `service`; '' when absent. */
+  compose(label: string): string
 }
 
 export interface OnHost {
@@ -76,6 +80,7 @@ export async function runningClient(
     ),
     genesisFile: absolute(needs.genesisFile),
     settingsFile: absolute(needs.settingsFile),
+    dataDir: text('data'),
     p2pPort: needs.p2pPort,
     dataBytes: 1024 * Number(value('kib')),
     runs:
@@ -88,6 +93,11 @@ export async function runningClient(
             image: value('reference'),
             ids: value('ids'),
             limits: everyLabelled(printed)('limit'),
+            mounts: everyLabelled(printed)('mount').map((line) => ({
+              outside: line.replace(/:[^:]*$/, ''),
+              inside: line.replace(/.*:/, ''),
+            })),
+            compose: (label) => String(JSON.parse(value(`label:com.docker.compose.${label}`) || '""')),
           },
   }
 }

@@ -18,9 +18,9 @@ import {
 import { type TrustedNodes, trustedNodesIn } from '../../evnode/reth-settings.ts'
 import type { ExecutionRpc } from '../../evnode/rpc/execution-rpc.ts'
 import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
+import { type ClientProcess, clientProcess, findClients, publishedPort } from '../../host/client/process.ts'
 import { orNull, runCommand, runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host, NodesContext } from '../../step/step.ts'
-import { type ClientProcess, clientProcess, findClients, publishedPort } from '../client-start.ts'
 import { silence } from '../client-state.ts'
 import { clientOn, executionOn } from '../execution.ts'
 import { overSocket, readClientFile, type Socket } from './commands.ts'
@@ -137,7 +137,7 @@ type AdminCalls = (
 
 export const askClientAdmin: AdminCalls = (context, client, calls) =>
   callAdmin(context, client, calls, (argv) =>
-    reads('ask the execution client for its peers', argv, { often: true }),
+    reads('ask the execution client over its socket', argv, { often: true }),
   )
 
 export const changePeers: AdminCalls = (context, client, calls) =>

@@ -10,6 +10,9 @@ const own = [
   'raft.snapshot_threshold',
   'raft.trailing_logs',
   'node.max_pending_headers_and_data',
+  'pruning.pruning_mode',
+  'pruning.pruning_keep_recent',
+  'pruning.pruning_interval',
   'log.level',
   'log.format',
   'log.trace',
@@ -39,3 +42,11 @@ export function whyNotDiffer(key: string): string | null {
 
 /** The choices for the sentence of an error. */
 export const mayDiffer: readonly string[] = own
+
+/** The pace of the chain, which all members change at once. */
+export const changedTogether: readonly string[] = [
+  'node.block_time',
+  'node.lazy_mode',
+  'node.lazy_block_interval',
+  'node.scrape_interval',
+]

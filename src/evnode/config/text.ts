@@ -67,7 +67,7 @@ function setAt(document: Document, key: string, value: ConfigValue | readonly st
 
 /** The keys that evha may change in a node's configuration; all others stay as the operator wrote them. */
 const ours =
-  /^(log\.\w+|instrumentation\.\w+|raft\.\w+|node\.\w+|da\.\w+|p2p\.listen_address|p2p\.peers|rpc\.address|signer\.signer_path)$/
+  /^(pruning\.\w+|log\.\w+|instrumentation\.\w+|raft\.\w+|node\.\w+|da\.\w+|p2p\.listen_address|p2p\.peers|rpc\.address|signer\.signer_path)$/
 
 export interface Merged {
   readonly text: string

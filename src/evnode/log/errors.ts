@@ -45,6 +45,9 @@ export const storeIsBroken = (error: string) => broken.test(error)
 export const tooFarBack = /Too deep reorg|close of closed channel/
 
 /** Seen on the real node, or read in its source (docs/dev/node.md). The first match counts. */
+/** The client has not replaced a block that Raft never committed (node.md: ev-reth). */
+export const notReplaced = /invalid payload status|returned nil PayloadID/
+
 export const knownErrors: readonly Entry[] = [
   entry(
     /Raft is off in its flags or in/,
@@ -157,6 +160,12 @@ export const knownErrors: readonly Entry[] = [
     /returned nil PayloadID/,
     'the execution client was one block ahead of the node and was taken back. It accepts the last block, but builds no new one on it, because it already has that one; the node stops at every start',
     "start this node's execution client with --engine.always-process-payload-attributes-on-canonical-head; the store and the client's data are good, keep both",
+    false,
+  ),
+  entry(
+    /invalid payload status/,
+    'the execution client refuses a block that it has built. After a lost lead ev-reth builds on the state of the block that Raft never committed; the node stops at every start',
+    "start this node's execution client with --engine.allow-unwind-canonical-header, or type `evha repair RUNBOOK NODE`",
     false,
   ),
   entry(

@@ -25,3 +25,9 @@ export const leaderCheck = (isSingle: string, isLazy: boolean): readonly string[
   'tcp-check expect rstring is_leader.:true',
   ...(isLazy ? [] : ['tcp-check expect ! string UNREADY']),
 ]
+
+/** Passes for a member that does not lead, also while nobody leads. */
+export const followerCheck = (isSingle: string): readonly string[] => [
+  `tcp-check send-lf ${escaped(get(roleUnless(isSingle), close))}`,
+  'tcp-check expect rstring is_leader.:false',
+]

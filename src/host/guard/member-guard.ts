@@ -142,6 +142,22 @@ rm -f "$0/successor"`),
     `${successor.address}/${successor.raftPort}`,
   ])
 
+/** For the leader's host. `id` tells this hold from an earlier one, whose time may end meanwhile. */
+export const holdBarriers =
+  ({ unit, address, raftPort, raftDir }: NodeSpec, id: number) =>
+  (task: 'begin' | 'end' | 'executed'): Command =>
+    changes(`keep the leader between two blocks (${task})`, [
+      'bash',
+      '-c',
+      withLibraries('. hold-barriers.sh'),
+      'bash',
+      task,
+      `${unit}-${id}`,
+      asRaftSendsIt(address),
+      String(raftPort),
+      raftDir,
+    ])
+
 /** systemd must read its units again afterwards. */
 export function removeGuard(spec: NodeSpec): Command {
   const { program, unitFile, dropIn, kept, volatile, values } = guardFiles(spec)

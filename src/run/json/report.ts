@@ -80,6 +80,7 @@ export const reportSchema = ({ procedure, outcome, gate }: Names) =>
           'from its restart until every node voted again; null: not measured, as another process restarted it',
         ),
         ok: truth('false: it did not come back with the new binary or setting, and got the old one again'),
+        needsRepair: truth('the new files had computed another state').exactOptional(),
       }),
     )
       .exactOptional()

@@ -5,7 +5,7 @@ import { migration } from './migrate.ts'
 import { recover } from './recover.ts'
 import { repair } from './repair.ts'
 import { replace } from './replace.ts'
-import { restart } from './restart.ts'
+import { halt, restart } from './restart.ts'
 import { upgrade } from './upgrade.ts'
 
 /** Every procedure of evha; a new one needs a line here. */
@@ -18,4 +18,5 @@ export const procedures: readonly Procedure[] = [
   replace,
   recover,
   upgrade,
+  halt,
 ]

@@ -1,10 +1,12 @@
+import { type HaltStep, haltMachine, haltVersion } from '../../machine/halt.ts'
 import { provable } from '../../machine/proof/prove.ts'
-import { restart as searched } from '../../machine/proof/restart.ts'
+import { halt as atOnce } from '../../machine/proof/restart/halt.ts'
+import { restart as searched } from '../../machine/proof/restart/rolling.ts'
 import { type RestartStep, restartMachine, restartVersion } from '../../machine/restart.ts'
 import type { StepContext } from '../../step/step.ts'
-import type { RestartedNode, RestartFacts } from '../../steps/restart/facts.ts'
-import { askedNodes, askedOf } from '../../steps/restart/install-files.ts'
-import { restartSteps } from '../../steps/restart/steps.ts'
+import { askedOf, type RestartedNode, type RestartFacts } from '../../steps/restart/facts.ts'
+import { askedNodes } from '../../steps/restart/install-files.ts'
+import { haltSteps, restartSteps } from '../../steps/restart/steps.ts'
 import type { EvidenceRow } from '../evidence-of.ts'
 import { procedure } from '../procedure.ts'
 import { clusterProducer, runsOn } from './cluster.ts'
@@ -48,7 +50,7 @@ export const restart = procedure<RestartFacts, RestartStep>({
   gates: ['restart'],
   steps: restartSteps,
   sees: { check: clusterProducer },
-  evidence: ({ layNew, seeBack }) => [
+  evidence: ({ layNew, startAll, seeBack = startAll }) => [
     ...(layNew?.isNew === true
       ? [
           {
@@ -66,9 +68,25 @@ export const restart = procedure<RestartFacts, RestartStep>({
       ...(seeBack?.nodes ?? []),
       ...(putOldBack === undefined
         ? []
-        : [{ node: putOldBack.node, led: false, gapMs: 0, allVotingMs: null, ok: false }]),
+        : [
+            {
+              node: putOldBack.node,
+              led: false,
+              gapMs: 0,
+              allVotingMs: null,
+              ok: false,
+              ...(putOldBack.needsRepair && { needsRepair: true }),
+            },
+          ]),
     ],
-    leftBehind: clearUp?.leftBehind ?? [],
+    leftBehind: [
+      ...(clearUp?.leftBehind ?? []),
+      ...(putOldBack?.needsRepair
+        ? [
+            `${putOldBack.node}: a state that the new files have computed, until \`evha repair RUNBOOK ${putOldBack.node}\` has run`,
+          ]
+        : []),
+    ],
   }),
   rank: 'upkeep',
   dryRun: {
@@ -77,4 +95,45 @@ export const restart = procedure<RestartFacts, RestartStep>({
     found,
   },
   proof: provable(searched),
+})
+
+const started = () =>
+  ({ by: 'cluster', node: null, height: null, says: 'the members are started again' }) as const
+
+/** `evha restart --together`: stops all members at one height, changes them, and starts them. */
+export const halt = procedure<RestartFacts, HaltStep>({
+  name: 'halt',
+  noun: 'restart',
+  version: haltVersion,
+  machine: haltMachine,
+  releasedGraphs: [],
+  worksOn: 'cluster',
+  isRehearsed: false,
+  abortDoes: 'starts the members, with their old files unless the chain has continued',
+  whenSignedTwice: runsOn,
+  gates: ['restart', 'start'],
+  steps: haltSteps,
+  sees: {
+    check: clusterProducer,
+    haltAll: ({ height }) => ({
+      by: 'nobody',
+      node: null,
+      height,
+      says: `nobody produces: all members are stopped after block ${height}`,
+    }),
+    startAll: started,
+    startOld: started,
+  },
+  evidence: restart.evidence,
+  figures: ({ startAll, startOld, clearUp }) => ({
+    nodes: startAll?.nodes ?? [],
+    leftBehind: [...(startOld?.leftBehind ?? []), ...(clearUp?.leftBehind ?? [])],
+  }),
+  rank: 'upkeep',
+  dryRun: {
+    inspected: new Set<HaltStep>(['check']),
+    readOnly: new Set<HaltStep>(['weighRestart', 'weighStart']),
+    found: (step, context) => (step === 'swapAll' ? { halts: askedOf(context).halt === true } : undefined),
+  },
+  proof: provable(atOnce),
 })

@@ -1,10 +1,12 @@
 import { heightOf } from '../../chain/head.ts'
+import { compareClients } from '../../evm/compare-clients.ts'
+import { surveyClients } from '../../evm/mesh/survey.ts'
 import { fileExists } from '../../host/files/swap.ts'
 import { permitDropInPath } from '../../host/systemd/unit-files.ts'
 import { boundDigest } from '../../step/approval-digest.ts'
 import type { GateEvidence } from '../../step/facts.ts'
 import { onEach, orNull } from '../../step/run-command.ts'
-import { done, fact, readsOnly, type Step } from '../../step/step.ts'
+import { done, fact, type Host, readsOnly, type Step } from '../../step/step.ts'
 import { refuseUnfit } from './check.ts'
 import type { RecoverFacts, Role, Survey } from './facts.ts'
 import { stillRunning, unlistedIn } from './lost.ts'
@@ -51,12 +53,33 @@ export const collectRecoverEvidence: Step<'weighRecover', RecoverFacts> = {
         ),
         ...published.signed.map(({ by, height }) => [by, `block ${height}`] as const),
         ...published.unseen.map(({ what }) => ['not seen', what] as const),
+        ...(await clientRows(context, reached)),
         ...unlistedRows(unlisted),
         ...lostRows(context, seen, running, mayForkAlone, unlisted.length),
         ...planRows(context, seen),
       ],
     })
   },
+}
+
+/** The chain continues under the rules of one client. */
+async function clientRows(context: RecoverContext, reached: readonly Host[]): Promise<Rows> {
+  const { execution } = fact(context, 'check')
+  if (execution === undefined) return []
+  const found = await orNull(context, async () =>
+    compareClients(context, await surveyClients({ ...context, nodes: reached }, execution), execution),
+  )
+  if (found === null) return [['not seen', 'the rules of the execution clients']]
+  const rows = found.flatMap(({ level, host, what }) => (level === 'notes' ? [] : [[host, what] as const]))
+  return rows.length === 0
+    ? []
+    : [
+        ...rows,
+        [
+          'clients',
+          "the chain continues under the rules of the new sequencer's client, and a full node with other rules stops",
+        ],
+      ]
 }
 
 const unlistedRows = (unlisted: readonly string[]): Rows =>

@@ -2,8 +2,8 @@ import { blocked } from '../../base/errors.ts'
 import { votersIn } from '../../check/rules/settings.ts'
 import { findCluster, pointless } from '../../cluster/found.ts'
 import { isIn, probeMember, probeMembers } from '../../cluster/members.ts'
+import { findClientPlace } from '../../evm/client-service.ts'
 import { executionFact } from '../../evm/execution.ts'
-import { installedClient } from '../../evm/install/plan.ts'
 import type { ExecutionClient } from '../../evnode/execution.ts'
 import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
 import { dataBytesOf } from '../../host/data-bytes.ts'
@@ -36,7 +36,10 @@ export const check: Step<'check', RepairFacts> = {
     const good = withoutMember(context)
     const cluster = await findCluster(good)
     await refuseOtherMembers(context, othersOf(context)[0])
-    const installed = cluster.execution === undefined ? null : await installedClient(context, member)
+    const installed =
+      cluster.execution === undefined
+        ? null
+        : await findClientPlace(context, member, good.source, client ?? cluster.execution)
     const found = {
       ...cluster,
       ...(installed === null ? {} : { installedClient: installed }),

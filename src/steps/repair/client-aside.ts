@@ -5,7 +5,7 @@ import { ownOfClient } from '../../evnode/execution-data.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import type { RepairFacts } from './facts.ts'
 
-/** The client's unit and directory, by the runbook or as evha has installed it. */
+/** The client's unit and directory, by the runbook or as evha has found it. */
 export const knownOfClient = (
   { execution }: NodeSpec,
   found: RepairFacts['check'] | undefined,

@@ -8,13 +8,17 @@ export interface ClientInspection {
   readonly height: number | null
   /** The first block that differs from a good member's client; null if absent. */
   readonly differsAt: number | null
+  /** The members have pruned the next block that it needs. */
+  readonly cannotReplay?: boolean
+  /** It does not answer, and its directory has no database. */
+  readonly isEmptied?: boolean
   /** Its host is a new machine, and gets a client with its node. */
   readonly isMissing?: true
 }
 
 /**
  * What a client needs before its node may start. `start`: a start. `lead`: a node without a key that leads it to the
- * head. `fromStart`: the same from an empty database. `copy`: the same from a copy of a resting client's data.
+ * head. `fromStart`: the same from an empty database. `copy`: the same from a copy of another client's data.
  */
 export type ClientNeed = 'start' | 'lead' | 'fromStart' | 'copy'
 
@@ -32,18 +36,24 @@ const replayMaxMs = 60_000
 /** How many of its newest blocks a client gives up when its node asks for it (node.md: ev-reth). */
 const takenBackMax = 2
 
-/** What is wrong with a client whose node starts at block `to`; null when its node can fix the rest. */
-export function ofClient(look: ClientInspection, to: number, msPerBlock: number): ClientDiagnosis | null {
+/** What is wrong with a client whose node starts at block `to`; null when its node can fix the rest, and has not tried that in vain. */
+export function ofClient(
+  look: ClientInspection,
+  to: number,
+  msPerBlock: number,
+  hasRefused: boolean,
+): ClientDiagnosis | null {
   const { silent, height, differsAt } = look
+  if (look.isEmptied) return { says: 'its execution client has lost its data', need: 'fromStart' }
   if (silent !== '' || height === null) return { says: `its execution client ${silent}`, need: 'start' }
   if (look.isMissing) return { says: 'it has no execution client, and evha installs one', need: 'lead' }
-  if (differsAt !== null && height - differsAt >= takenBackMax)
+  if (differsAt !== null && (hasRefused || height - differsAt >= takenBackMax))
     return {
       says: `block ${differsAt} of its execution client is another one than that of the other nodes`,
       need: 'fromStart',
     }
   const lacks = to - height
-  if (lacks * msPerBlock <= replayMaxMs) return null
+  if (lacks * msPerBlock <= replayMaxMs && !look.cannotReplay) return null
   return {
     says:
       height === 0

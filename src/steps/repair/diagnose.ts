@@ -2,6 +2,7 @@ import { duration } from '../../base/time-words.ts'
 import { type ConfigDamage, damageInWords } from '../../cluster/member/own-config.ts'
 import {
   memberNeverIn,
+  notReplaced,
   storeIsBroken,
   storeIsForked,
   storeIsOther,
@@ -57,7 +58,9 @@ export function diagnose(look: RepairInspection, others: Reach): Diagnosis | nul
   const node = withConfig(look, ofStore(look, others) ?? ofRaft(look) ?? ofUnit(look))
   if (look.client === null) return node
   const to = node?.cure === 'store' ? others.head : (look.height ?? others.head)
-  const client = ofClient(look.client, to, others.replayMsPerBlock) ?? (look.isHalfLed ? brokenOff : null)
+  const hasRefused = notReplaced.test(look.words) || storeIsOther(look.words)
+  const client =
+    ofClient(look.client, to, others.replayMsPerBlock, hasRefused) ?? (look.isHalfLed ? brokenOff : null)
   const replays = Math.max(0, to - (look.client.height ?? to))
   if (client === null) return node === null ? null : { ...node, replays }
   const { says } = client

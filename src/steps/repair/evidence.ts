@@ -11,7 +11,7 @@ import { clientKeptAt, clientPlace } from './client-aside.ts'
 import { type ClientNeed, replayText } from './client-diagnosis.ts'
 import { examine, replayMsIn } from './examine.ts'
 import type { Cure, Diagnosis, RepairFacts } from './facts.ts'
-import { copySource } from './led-client.ts'
+import { copySource, donorFor } from './led-client.ts'
 import { askedOf, memberOf, othersOf, type RepairContext, withoutMember } from './sides.ts'
 
 const does: Readonly<Record<Cure, string>> = {
@@ -29,7 +29,7 @@ const leads: Readonly<Record<ClientNeed, string>> = {
   lead: 'a full node without a key or a vote leads it to the head',
   fromStart:
     'set its data aside; a full node without a key or a vote leads it from the first block to the head',
-  copy: 'set its data aside, and copy that of a client at rest; a full node without a key or a vote leads it on from there',
+  copy: 'set its data aside, and copy that of another client; a full node without a key or a vote leads it on from there',
 }
 
 export const collectRepairEvidence: Step<'weighRepair', RepairFacts> = {
@@ -93,9 +93,9 @@ function notTried(context: RepairContext, diagnosis: Diagnosis): Diagnosis {
   throw stuck(`${name} was repaired and is still not healthy: ${said}`, `${cure}; then \`evha resume\``)
 }
 
-type Next = Diagnosis & { readonly copyOn?: string }
+type Next = Diagnosis & { readonly copyOn?: string; readonly donor?: string }
 
-/** If the runbook asks for copies of clients and one has data at rest, that way is shorter. */
+/** A copy is shorter than a long replay: the one that the runbook names, or a donor's. */
 async function withCopy(
   context: RepairContext,
   found: RepairFacts['check'],
@@ -103,11 +103,13 @@ async function withCopy(
 ): Promise<Next> {
   if (diagnosis.cure !== 'client') return diagnosis
   const from = await copySource(context, found)
-  return from === null ? diagnosis : { ...diagnosis, client: 'copy', copyOn: from.spec.name }
+  if (from !== null) return { ...diagnosis, client: 'copy', copyOn: from.spec.name }
+  const donor = await donorFor(context, found, diagnosis.client === 'fromStart' ? found.head : 0)
+  return donor === null ? diagnosis : { ...diagnosis, client: 'copy', donor }
 }
 
 function clientRows(
-  { client, copyOn, replays = 0 }: Next,
+  { client, copyOn, donor, replays = 0 }: Next,
   msPerBlock: number,
 ): (readonly [string, string])[] {
   if (replays === 0 && client === undefined) return []
@@ -115,7 +117,10 @@ function clientRows(
   const from = copyOn === undefined ? '' : ` (from ${copyOn})`
   // The end of a copy is unknown until it is in place.
   const long = client === 'copy' ? '' : `: ${replayText(replays, msPerBlock)}`
-  return [['its execution client', `${how}${from}${long}`]]
+  return [
+    ['its execution client', `${how}${from}${long}`],
+    ...(donor === undefined ? [] : [['donor', donor] as const]),
+  ]
 }
 
 function setAsideIn(context: RepairContext, { client }: Next): string {

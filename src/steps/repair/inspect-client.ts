@@ -1,12 +1,17 @@
+import { reads, script } from '../../base/command.ts'
 import { partingBelow } from '../../chain/first-other.ts'
+import { withDonor } from '../../check/preflight/clients/client-copy-findings.ts'
 import { missingClients } from '../../check/preflight/clients/missing-clients.ts'
 import { clusterOf } from '../../cluster/found.ts'
+import { isPruned } from '../../evm/client-copy/donor.ts'
 import { askClient, silence } from '../../evm/client-state.ts'
 import { clientOn, executionOn } from '../../evm/execution.ts'
 import type { ExecutionRpc } from '../../evnode/rpc/execution-rpc.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { refuseBlocked } from '../../step/finding.ts'
+import { succeeds } from '../../step/run-command.ts'
 import type { Host } from '../../step/step.ts'
+import { clientPlace } from './client-aside.ts'
 import type { ClientInspection } from './client-diagnosis.ts'
 import type { RepairFacts } from './facts.ts'
 import { othersOf, type RepairContext, withoutMember } from './sides.ts'
@@ -25,19 +30,44 @@ export async function inspectClient(
   const { latest } = await askClient(context, rpc, 0)
   if (latest.kind !== 'ok' && (await unitStateOn(context, host)).load === 'not-found') {
     const missing = await missingClients(withoutMember(context), [host], found.execution)
-    refuseBlocked(missing.findings, true)
+    refuseBlocked(
+      await withDonor(
+        withoutMember(context),
+        { peers: [host], members: othersOf(context) },
+        found.execution,
+        missing.findings,
+      ),
+      true,
+    )
     if (missing.names.size > 0) return { silent: '', height: 0, differsAt: null, isMissing: true }
   }
-  if (latest.kind !== 'ok') return { silent: silence(latest), height: null, differsAt: null }
+  if (latest.kind !== 'ok')
+    return {
+      silent: silence(latest),
+      height: null,
+      differsAt: null,
+      isEmptied: await isEmptied(context, host, found),
+    }
   const height = latest.value.number
   for (const other of othersOf(context)) {
     const good = clientIn(context, other, found)
     const said = await askClient(context, good, 0)
     if (said.latest.kind !== 'ok' || rpc === null || good === null) continue
     const top = Math.min(height, said.latest.value.number)
-    return { silent: '', height, differsAt: await partsAt(rpc, good, top) }
+    const cannotReplay = await isPruned(context, other, height, found.head - 1)
+    return { silent: '', height, cannotReplay, differsAt: await partsAt(rpc, good, top) }
   }
   return { silent: '', height, differsAt: null }
+}
+
+async function isEmptied(context: RepairContext, host: Host, found: RepairFacts['check']): Promise<boolean> {
+  const place = clientPlace(host.spec, found)
+  if (place === null) return false
+  const find = script(
+    '[ -d "$1" ] && [ -z "$(find -L "$1" -maxdepth 2 -name db -o -name chaindata)" ]',
+    place.dataDir,
+  )
+  return succeeds(context, host, reads("look for the execution client's database", find))
 }
 
 /** The first different block. A client has a single chain, so a common newest block means that all are common. */

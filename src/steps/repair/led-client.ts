@@ -1,18 +1,21 @@
+import { inspectPlace, placeFindings } from '../../check/preflight/clients/client-copy-findings.ts'
 import { clusterOf } from '../../cluster/found.ts'
 import { clientCopy } from '../../evm/client-copy/copy.ts'
+import { donorInWords, findDonor, wantsCopy } from '../../evm/client-copy/donor.ts'
 import { copiedClientOf } from '../../evm/client-copy/place.ts'
 import { inspectRest, whyNotCopied } from '../../evm/client-copy/rest.ts'
 import { endFullNode } from '../../evm/warm-up/commands.ts'
 import { warmUp } from '../../evm/warm-up/warm-up.ts'
 import { startAgain } from '../../host/systemd/systemd.ts'
 import type { SeenSingle } from '../../step/facts.ts'
+import { refuseBlocked } from '../../step/finding.ts'
 import { runOk, stuck, until } from '../../step/run-command.ts'
 import { fact, type Host, type StepContext } from '../../step/step.ts'
 import { clientPlace, knownOfClient, setClientAside } from './client-aside.ts'
 import type { ClientNeed } from './client-diagnosis.ts'
 import type { RepairFacts } from './facts.ts'
 import { clientIn } from './inspect-client.ts'
-import { memberOf, othersOf, type RepairContext } from './sides.ts'
+import { memberOf, othersOf, type RepairContext, withoutMember } from './sides.ts'
 
 /** A client opens a large database in well below that. */
 const upTimeoutMs = 10 * 60_000
@@ -42,6 +45,30 @@ export async function copySource(context: RepairContext, found: RepairFacts['che
   return null
 }
 
+const donorsIn = (context: RepairContext, found: RepairFacts['check']) =>
+  clusterOf({ nodes: othersOf(context), quorum: context.quorum }, found).members
+
+/** What the copy from a running client takes, in words; null when the member's client follows the chain instead. */
+export async function donorFor(
+  context: RepairContext,
+  found: RepairFacts['check'],
+  lacks: number,
+): Promise<string | null> {
+  const [member, good] = [memberOf(context), withoutMember(context)]
+  const { execution, head } = found
+  const own = await clientIn(context, member, found)?.head()
+  const height = own?.kind === 'ok' ? Math.max(0, Math.min(own.value, head - lacks)) : 0
+  if (execution === undefined || !(await wantsCopy(good, member, height, head))) return null
+  const place = clientPlace(member.spec, found)
+  const donor =
+    place === null && own?.kind === 'ok' ? null : await findDonor(good, donorsIn(context, found), execution)
+  if (donor !== null && place !== null) {
+    const one = { peer: member, client: place }
+    refuseBlocked(placeFindings(one, await inspectPlace(context, one), donor.bytes), true)
+  }
+  return donor === null ? null : donorInWords(context, donor)
+}
+
 /** Brings the member's client near the head of a good one while no member drives it; returns its newest block. */
 export async function leadClient(
   context: RepairContext,
@@ -55,8 +82,8 @@ export async function leadClient(
   if (need !== 'lead' && place !== null) {
     await runOk(context, member, setClientAside(spec, place, context.run))
     await clientAnswers(context, found)
-    if (need === 'copy') await clientCopy.begin(led)
   }
+  if (need === 'copy') await clientCopy.begin(led, donorsIn(context, found))
   await warmUp.begin(led)
   const { heads } = await warmUp.follow(led)
   await warmUp.undo(led)

@@ -70,7 +70,7 @@ export async function refuseLeaversUp(context: ReplaceContext, { leaves }: Chang
   const served = (await tellProxies(context, askProxy, () => undefined)).flatMap(({ open }) => open)
   const leader = up.find(({ name }) => served.includes(name))
   const first =
-    leader === undefined
+    leader === undefined || context.runbook.traffic.route?.forWallets
       ? ''
       : `${leader.name} leads and has users' transactions: \`evha restart --node ${leader.name}\` with the old runbook hands the lead over without a loss. When this message no longer says so, `
   throw blocked(

@@ -1,7 +1,8 @@
 import { copyRunning, goodFollower } from '../../cluster/copy-running.ts'
+import { clusterOf } from '../../cluster/found.ts'
 import { clientCopy } from '../../evm/client-copy/copy.ts'
 import { warmUp } from '../../evm/warm-up/warm-up.ts'
-import { done, notYet, type Step } from '../../step/step.ts'
+import { done, fact, notYet, type Step } from '../../step/step.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { warmUpScene } from './new-clients.ts'
 import { hostsThat } from './switch/sides.ts'
@@ -21,7 +22,10 @@ export const copyStore: Step<'copyStore', ReplaceFacts> = {
     if (coming.length === 0) return { bytes: 0 }
     const scene = warmUpScene(context)
     if (scene !== null) {
-      await clientCopy.begin(scene)
+      await clientCopy.begin(
+        scene,
+        clusterOf({ ...context, nodes: hostsThat(context, 'stays') }, fact(context, 'check')).members,
+      )
       // The clients follow while the store is copied, because on a long chain they need far longer.
       await warmUp.begin(scene)
     }

@@ -1,4 +1,4 @@
-import { clientCopyFindings } from '../../check/preflight/clients/client-copy-findings.ts'
+import { clientCopyFindings, withDonor } from '../../check/preflight/clients/client-copy-findings.ts'
 import { clientFindings } from '../../check/preflight/clients/client-findings.ts'
 import { copiedOver } from '../../check/preflight/clients/execution-findings.ts'
 import { inspectExecution } from '../../check/preflight/clients/inspect-execution.ts'
@@ -35,7 +35,10 @@ export async function newClientFindings(
     ...(await meshObstacles(context, execution)),
   ]
   const idle = new Set(coming.map(({ spec }) => spec.name))
-  return found.map((one) => toldOf(one, idle))
+  const members = context.nodes.filter((host) => !coming.includes(host))
+  return (await withDonor(context, { peers: coming, members }, execution, found)).map((one) =>
+    toldOf(one, idle),
+  )
 }
 
 /**

@@ -5,8 +5,8 @@ import { turnOf } from '../../cluster/turn.ts'
 import { bootId } from '../../host/systemd/systemd.ts'
 import { runOk, stuck } from '../../step/run-command.ts'
 import { done, notYet, readsOnly, type Step } from '../../step/step.ts'
-import type { RestartFacts } from './facts.ts'
-import { askedNodes, askedOf } from './install-files.ts'
+import { askedOf, type RestartFacts } from './facts.ts'
+import { askedNodes } from './install-files.ts'
 
 /** For a member that catches up, with the leader's P2P wait (node.md: P2P wait). */
 const wholeTimeoutMs = 150_000

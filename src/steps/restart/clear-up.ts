@@ -4,7 +4,7 @@ import { isIn, probeMember } from '../../cluster/members.ts'
 import { runOk, until } from '../../step/run-command.ts'
 import { done, type Host, type Step, type StepContext } from '../../step/step.ts'
 import type { RestartFacts } from './facts.ts'
-import { newFiles, removeOldKey, restartWithOld } from './new-files.ts'
+import { newFiles, removeOldKey, restartWith } from './new-files.ts'
 
 /** A node that cannot run with its new files ends within this time. */
 const failsMs = 10_000
@@ -33,7 +33,7 @@ async function clear(context: StepContext<RestartFacts>, host: Host): Promise<re
   try {
     if (await failsInItsTurn(context, host)) {
       context.tell(`${name} does not run with the new files, and gets its old files back`)
-      await runOk(context, host, restartWithOld(host.spec, context.facts))
+      await restartWith(context, host, 'old')
     }
     if (context.facts.check?.keyFiles !== undefined)
       await runOk(context, host, removeOldKey(host.spec, context.facts))

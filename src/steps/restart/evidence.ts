@@ -7,8 +7,9 @@ import { raftMembers } from '../../host/members.ts'
 import { boundDigest } from '../../step/approval-digest.ts'
 import { done, fact, type Step, type StepContext } from '../../step/step.ts'
 import { keepRoute, routeRows } from '../../traffic/keep-route.ts'
-import type { RestartFacts } from './facts.ts'
-import { askedNodes, askedOf } from './install-files.ts'
+import { clientRows } from './clients.ts'
+import { askedOf, type RestartFacts } from './facts.ts'
+import { askedNodes } from './install-files.ts'
 
 /** How long the gate waits for a cluster that was whole a moment ago. */
 const wholeTimeoutMs = 60_000
@@ -38,22 +39,39 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
       evidence: [
         ['cluster', `${voting.length} of ${names.length} nodes vote, ${leadsInWords(leader)}, block ${head}`],
         ...da.rows,
-        ['order', order.join(', ')],
+        ['order', askedOf(context).together ? 'all at once, at one height' : order.join(', ')],
         ...(successor === undefined ? [] : [['next leader', successor] as const]),
         ...rebootRows(context, order),
         ...whatIsNew(context),
         ...(await sharedBinaryRows(context, askedOf(context).binary === undefined ? [] : context.nodes)),
-        ['meanwhile', 'one node at a time is down; the next follows when all vote again'],
-        [
-          'the chain',
-          leader === '' || order.includes(leader)
-            ? 'pauses for one failover, when its leader restarts'
-            : 'keeps running',
-        ],
+        ...clientRows(context, head),
+        ...downtimeRows(context, leader === '' || order.includes(leader)),
         ...routeRows(context),
       ],
     })
   },
+}
+
+function downtimeRows(context: StepContext<RestartFacts>, hasLeader: boolean): (readonly [string, string])[] {
+  const { together, halt } = askedOf(context)
+  if (!together)
+    return [
+      ['meanwhile', 'one node at a time is down; the next follows when all vote again'],
+      ['the chain', hasLeader ? 'pauses for one failover, when its leader restarts' : 'keeps running'],
+    ]
+  return [
+    [
+      'the chain',
+      halt
+        ? 'stays down until you approve the next gate'
+        : 'is down for one stop and one start of all members',
+    ],
+    ['no way back', 'after the first block with the new files; until then a failure restores the old ones'],
+    [
+      'without evha',
+      'stopped members do not start by themselves; `evha resume` continues, `evha abort` starts them',
+    ],
+  ]
 }
 
 function rebootRows(
@@ -78,14 +96,17 @@ function whatIsNew(context: StepContext<RestartFacts>): (readonly [string, strin
       (path) => ['passphrase', `${path} gets the new one; the key stays the same`] as const,
     ),
     ...lines.map((line) => ['evnode.yaml', line] as const),
-    ...(binary === undefined && image === undefined
+    ...((binary ?? image) === undefined || askedOf(context).together
       ? []
       : ([
           [
             'guard',
             "the first member's guard shows that it holds the new build back; that costs two more failovers",
           ],
-          ['if it fails', 'a node that does not come back gets the old one again'],
+          [
+            'if it fails',
+            'a node that does not come back gets the old one again, and a repair if its state has changed',
+          ],
         ] as const)),
   ]
 }

@@ -1,6 +1,8 @@
 import type { FoundCluster } from '../../cluster/found.ts'
 import type { AskedVersion } from '../../cluster/member/version/install-binary.ts'
 import type { Turn } from '../../cluster/turn.ts'
+import type { NewClient } from '../../evm/upgrade/new-client.ts'
+import type { Settings } from '../../evnode/client-rules.ts'
 import type { GateEvidence } from '../../step/facts.ts'
 import type { SeenUsers } from '../../traffic/facts.ts'
 
@@ -16,7 +18,17 @@ export interface AskedRestart extends AskedVersion {
   readonly node?: string
   /** This member is elected, and only the former leader is restarted. */
   readonly leader?: string
+  /** Each execution client is restarted, with these changes. */
+  readonly client?: AskedVersion & {
+    readonly spec?: AskedVersion['binary']
+    readonly flags: readonly string[]
+  }
+  /** All members stop at one height; with `halt` they start only after another gate. */
+  readonly together?: true
+  readonly halt?: true
 }
+
+export const askedOf = ({ asked }: { readonly asked: unknown }) => (asked ?? {}) as AskedRestart
 
 export type KeyFiles = readonly [key: string, passphrase: string]
 
@@ -33,7 +45,7 @@ export interface RestartedNode {
   readonly ok: boolean
 }
 
-/** The results of a rolling restart's steps. Plain JSON without secrets, because it goes into the journal. */
+/** The results of a restart's steps. Plain JSON without secrets, because it goes into the journal. */
 export interface RestartFacts {
   /** `keyFiles`: by node, when the passphrase changes. */
   check: FoundCluster & { readonly keyFiles?: Readonly<Record<string, KeyFiles>> }
@@ -42,6 +54,11 @@ export interface RestartFacts {
     readonly isNew: boolean
     /** Changed lines of each node's evnode.yaml; absent when nothing changes. */
     readonly diff: Readonly<Record<string, readonly string[]>>
+    /** The nodes whose unit sets one of those settings by a flag. */
+    readonly units?: readonly string[]
+    readonly clients?: Readonly<Record<string, NewClient>>
+    /** The `config` of a new chain spec. */
+    readonly rules?: Settings
   }
   /** `daAnswerMs`: what an answer of the slowest DA node takes; absent in older journals. */
   weighRestart: GateEvidence & { readonly daAnswerMs?: number }
@@ -50,6 +67,12 @@ export interface RestartFacts {
   restartNode: { readonly node: string; readonly askedAtMs: number | null }
   /** `healthyAtMs` only goes from `apply` to `verify`. */
   seeBack: { readonly nodes: readonly RestartedNode[]; readonly healthyAtMs?: number } & SeenUsers
-  putOldBack: { readonly node: string }
+  /** `needsRepair`: the new files have computed another state, on which the old ones fail too. */
+  putOldBack: { readonly node: string; readonly needsRepair?: true }
+  haltAll: { readonly height: number; readonly leader: string }
+  swapAll: { readonly halts: boolean }
+  weighStart: GateEvidence
+  startAll: { readonly nodes: readonly RestartedNode[] } & SeenUsers
+  startOld: { readonly leftBehind: readonly string[] }
   clearUp: { readonly leftBehind: readonly string[] }
 }

@@ -8,22 +8,24 @@ import {
   refuseUnfit,
 } from '../../cluster/member/version/install-binary.ts'
 import { installImage } from '../../cluster/member/version/install-image.ts'
-import { forgetOld } from '../../cluster/member/version/swap.ts'
+import { beside, forgetOld } from '../../cluster/member/version/swap.ts'
 import { refuseFlags } from '../../cluster/refuse-flags.ts'
 import type { ConfigChanges } from '../../evnode/config/config.ts'
 import { mergeConfig, readConfig } from '../../evnode/config/config.ts'
+import { changedTogether } from '../../evnode/config/may-differ.ts'
+import { replaceFlag } from '../../evnode/unit/edit-flags.ts'
 import { flagOverrides, nodeCommand } from '../../evnode/unit/unit.ts'
 import { holdsContainer } from '../../host/container/contained.ts'
 import { installInOrder } from '../../host/files/install-file.ts'
-import { readNodeFiles } from '../../host/systemd/started-node.ts'
+import { type NodeFiles, readNodeFiles } from '../../host/systemd/started-node.ts'
+import { unitPath } from '../../host/systemd/unit-files.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host, Step, StepContext } from '../../step/step.ts'
 import { done } from '../../step/step.ts'
-import type { AskedRestart, RestartFacts } from './facts.ts'
+import { installClients } from './clients.ts'
+import { askedOf, type RestartFacts } from './facts.ts'
 import { newConfig, newFiles } from './new-files.ts'
 import { installPassphrase } from './new-passphrase.ts'
-
-export const askedOf = ({ asked }: Pick<StepContext, 'asked'>) => (asked ?? {}) as AskedRestart
 
 /** The nodes that this run restarts. */
 export function askedNodes(context: Pick<StepContext, 'asked' | 'nodes'>, leads?: string): Host[] {
@@ -40,7 +42,7 @@ export function askedNodes(context: Pick<StepContext, 'asked' | 'nodes'>, leads?
 export const installFiles: Step<'layNew', RestartFacts> = {
   name: 'layNew',
   plan: (context) => {
-    const { binary, image, config, passphraseFile } = askedOf(context)
+    const { binary, image, config, passphraseFile, client } = askedOf(context)
     const hasOwnDa = context.nodes.some(({ spec }) => spec.da !== undefined)
     return [
       ...(binary === undefined
@@ -61,36 +63,43 @@ export const installFiles: Step<'layNew', RestartFacts> = {
         : [
             `seal each node's key with the passphrase in ${passphraseFile}, and install both beside the present files`,
           ]),
+      ...(client === undefined
+        ? []
+        : ['install the new files of each execution client beside its present ones']),
       ...(hasOwnDa
         ? ["write the runbook's way to DA into a copy of evnode.yaml, where a node has another one"]
         : []),
-      ...((binary ?? image ?? config ?? passphraseFile) === undefined && !hasOwnDa
+      ...((binary ?? image ?? config ?? passphraseFile ?? client) === undefined && !hasOwnDa
         ? ['no new files: the nodes are only restarted']
         : []),
     ]
   },
   apply: async (context) => {
-    const { binary, image, config, passphraseFile } = askedOf(context)
-    const isAsked = (binary ?? image ?? config ?? passphraseFile) !== undefined
+    const { binary, image, config, passphraseFile, client } = askedOf(context)
+    const isAsked = (binary ?? image ?? config ?? passphraseFile ?? client) !== undefined
     const da = await onEach(askedNodes(context), (host) => changedDa(context, host))
     if (!isAsked && Object.values(da).every(isEmpty)) return { isNew: false, diff: {} }
     const content = binary === undefined ? null : await readAskedBinary(context, binary)
     const contained = await takersOfImage(context)
+    const units: string[] = []
     const diff = await onEach(askedNodes(context), async (host) => {
       await runOk(context, host, forgetOld(newFiles(host.spec, context.facts)))
       if (content !== null && !contained.includes(host)) await installBinary(context, host, content)
       const settings = { ...config, ...da[host.spec.name] }
-      return isEmpty(settings) ? [] : installConfig(context, host, settings)
+      if (isEmpty(settings)) return []
+      const { lines, hasUnit } = await installConfig(context, host, settings)
+      if (hasUnit) units.push(host.spec.name)
+      return lines
     })
     if (image !== undefined) await installImages(context, contained, image)
     if (passphraseFile !== undefined) await installPassphrase(context, passphraseFile)
-    return { isNew: true, diff }
+    return { isNew: true, diff, ...(units.length === 0 ? {} : { units }), ...(await installClients(context)) }
   },
   verify: (_context, measured) =>
     Promise.resolve(
       measured?.diff === undefined
         ? { done: false, why: 'evha did not see whether every host has the new files' }
-        : done({ isNew: measured.isNew === true, diff: measured.diff }),
+        : done({ ...measured, isNew: measured.isNew === true, diff: measured.diff }),
     ),
 }
 
@@ -158,9 +167,14 @@ async function installConfig(
   context: CommonContext,
   host: Host,
   config: ConfigChanges,
-): Promise<readonly string[]> {
+): Promise<{ readonly lines: readonly string[]; readonly hasUnit: boolean }> {
   const files = await readNodeFiles(context, host)
-  refuseFlags(host, files, Object.keys(config))
+  const moved = await moveFlags(context, host, files, config)
+  refuseFlags(
+    host,
+    files,
+    Object.keys(config).filter((key) => !moved.includes(key)),
+  )
   const { text, diff } = mergeConfig(files.configText, config)
   refuseTiming(host, readConfig(text, flagOverrides(nodeCommand(files.unit))).raft)
   if (diff.length > 0) {
@@ -169,7 +183,29 @@ async function installConfig(
       { path: newConfig(host.spec).next, text: secret, mode: 0o600, owner: '' },
     ])
   }
-  return diff
+  return {
+    lines: [...diff, ...moved.map((key) => `${key} is ${config[key]}; its flag leaves ${host.spec.unit}`)],
+    hasUnit: moved.length > 0,
+  }
+}
+
+/** Pace and pruning are often flags, which would override evnode.yaml. Installs the unit without them, and returns their keys. */
+async function moveFlags(
+  context: CommonContext,
+  host: Host,
+  { unitText, unitState }: NodeFiles,
+  config: ConfigChanges,
+): Promise<string[]> {
+  const without = (text: string, key: string) => replaceFlag(text, `(?:evnode|rollkit).${key}`, '')
+  const keys = Object.keys(config).filter(
+    (key) => (changedTogether.includes(key) || key.startsWith('pruning.')) && without(unitText, key) !== null,
+  )
+  if (keys.length === 0 || unitState.fragmentPath !== unitPath(host.spec)) return []
+  const unit = beside(unitPath(host.spec))
+  const text = new Secret(keys.reduce((edited, key) => without(edited, key) ?? edited, unitText))
+  await runOk(context, host, forgetOld([unit]))
+  await installInOrder(context, host, [{ path: unit.next, text, mode: 0o600, owner: '' }])
+  return keys
 }
 
 /** Refuses timeouts that the Raft library would refuse at the start (node.md: Raft timeouts). */

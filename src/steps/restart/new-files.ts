@@ -7,9 +7,13 @@ import {
   pathsOf,
   swapFiles,
 } from '../../cluster/member/version/swap.ts'
-import { configPath } from '../../host/systemd/unit-files.ts'
+import { configPath, unitPath } from '../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import type { RestartFacts } from './facts.ts'
+import { runOk } from '../../step/run-command.ts'
+import { fact, type Host, type StepContext } from '../../step/step.ts'
+import type { Stopping } from '../../traffic/intake.ts'
+import { restartClient } from './clients.ts'
+import { askedOf, type RestartFacts } from './facts.ts'
 
 export const newConfig = (spec: NodeSpec) => beside(configPath(spec))
 
@@ -22,24 +26,40 @@ export const newFiles = (spec: NodeSpec, facts: Facts): readonly NewFile[] => [
   newConfig(spec),
   newCompose(spec),
   ...newKeyFiles(spec, facts),
+  ...(facts.layNew?.units?.includes(spec.name) ? [beside(unitPath(spec))] : []),
+  ...(facts.layNew?.clients?.[spec.name]?.files.map(beside) ?? []),
 ]
 
-/** Puts the new files in place, keeps the old ones beside them, and restarts. Safe to repeat. */
-export const restartWithNew = (spec: NodeSpec, facts: Facts): Command =>
-  swapFiles(`restart ${spec.unit}`, spec, newFiles(spec, facts), 'new', 'restart')
+export const putInPlace = (spec: NodeSpec, facts: Facts, files: 'new' | 'old'): Command =>
+  swapFiles(`put the ${files} files in place`, spec, newFiles(spec, facts), files, 'stay')
+
+/** Restarts a member with its new files, which leave the old ones beside them, or with the old ones. Safe to repeat. */
+export async function restartWith(
+  context: StepContext<RestartFacts>,
+  host: Host,
+  files: 'new' | 'old',
+): Promise<void> {
+  const [{ spec }, { facts }] = [host, context]
+  const says =
+    files === 'new' ? `restart ${spec.unit}` : `give ${spec.unit} its old files back and restart it`
+  const hasClient = facts.layNew?.clients !== undefined
+  await runOk(
+    context,
+    host,
+    hasClient
+      ? putInPlace(spec, facts, files)
+      : swapFiles(says, spec, newFiles(spec, facts), files, 'restart'),
+  )
+  await restartClient(context, host, 'start')
+}
+
+export function stoppingOf(context: StepContext<RestartFacts>, who: readonly Host[]): Stopping {
+  const { client, reboot } = askedOf(context)
+  return { who, pace: fact(context, 'check'), until: 'empty', withClients: (client ?? reboot) !== undefined }
+}
 
 export const rebootWithNew = (spec: NodeSpec, facts: Facts): Command =>
   swapFiles(`stop ${spec.unit} and reboot the host`, spec, newFiles(spec, facts), 'new', 'reboot')
-
-/** Puts the old files back and restarts the node with them. */
-export const restartWithOld = (spec: NodeSpec, facts: Facts): Command =>
-  swapFiles(
-    `give ${spec.unit} its old files back and restart it`,
-    spec,
-    newFiles(spec, facts),
-    'old',
-    'restart',
-  )
 
 /** The old passphrase must open nothing afterwards. A swap that ended between the two files is taken back first. */
 export const removeOldKey = (spec: NodeSpec, facts: Facts): Command =>

@@ -1,11 +1,11 @@
 import { healthyWithin } from '../../cluster/healthy.ts'
 import { clusterIn, nodeAtTurn } from '../../cluster/in-turn.ts'
 import { backTimeoutMs } from '../../cluster/start.ts'
-import { runOk } from '../../step/run-command.ts'
-import { done, fact, notYet, type Step, waitFor } from '../../step/step.ts'
+import { done, notYet, type Step, waitFor } from '../../step/step.ts'
 import { withoutIntake } from '../../traffic/intake.ts'
 import type { RestartFacts } from './facts.ts'
-import { restartWithOld } from './new-files.ts'
+import { restartWith, stoppingOf } from './new-files.ts'
+import { hasOtherState } from './verify-rejoin.ts'
 
 export const putOldBack: Step<'putOldBack', RestartFacts> = {
   name: 'putOldBack',
@@ -13,16 +13,19 @@ export const putOldBack: Step<'putOldBack', RestartFacts> = {
   apply: async (context) => {
     const host = nodeAtTurn(context)
     context.tell(`${host.spec.name} gets its old files back`)
-    const stopping = { who: [host], pace: fact(context, 'check'), until: 'empty', insists: true } as const
-    await withoutIntake(context, stopping, () =>
-      runOk(context, host, restartWithOld(host.spec, context.facts)),
+    await withoutIntake(context, { ...stoppingOf(context, [host]), insists: true }, () =>
+      restartWith(context, host, 'old'),
     )
     return {}
   },
   verify: async (context, measured) => {
+    const host = nodeAtTurn(context)
+    const node = host.spec.name
+    if (measured !== undefined && (await hasOtherState(context, host)))
+      return done({ node, needsRepair: true })
     const timeoutMs = waitFor(measured, backTimeoutMs)
     const whole = await healthyWithin(context, clusterIn(context), { timeoutMs })
-    return typeof whole === 'string' ? notYet(whole) : done({ node: nodeAtTurn(context).spec.name })
+    return typeof whole === 'string' ? notYet(whole) : done({ node })
   },
   keepsJournal: 'first',
 }

@@ -2,14 +2,13 @@ import { beforeLeaderLeaves } from '../../cluster/da-turns.ts'
 import { nodeAtTurn } from '../../cluster/in-turn.ts'
 import { probeMembers } from '../../cluster/members.ts'
 import { markCutOff } from '../../cluster/raft-state.ts'
-import { handOver } from '../../host/guard/member-guard.ts'
+import { guardDrift, guardIfPossible, handOver } from '../../host/guard/member-guard.ts'
 import { isUnitUp, unitStateOn } from '../../host/systemd/unit-state.ts'
 import { orNull, runOk, stuck, whyIn } from '../../step/run-command.ts'
 import { done, fact, type Host, notYet, type Step, type StepContext } from '../../step/step.ts'
 import { holdInWords, withoutIntake } from '../../traffic/intake.ts'
-import type { RestartFacts } from './facts.ts'
-import { askedOf } from './install-files.ts'
-import { rebootWithNew, restartWithNew } from './new-files.ts'
+import { askedOf, type RestartFacts } from './facts.ts'
+import { rebootWithNew, restartWith, stoppingOf } from './new-files.ts'
 import { hasRebooted } from './reboot.ts'
 
 export const restartNode: Step<'restartNode', RestartFacts> = {
@@ -33,7 +32,11 @@ export const restartNode: Step<'restartNode', RestartFacts> = {
   },
   apply: async (context) => {
     const host = nodeAtTurn(context)
-    return withoutIntake(context, { who: [host], pace: fact(context, 'check'), until: 'empty' }, async () => {
+    const { binary, image } = askedOf(context)
+    // The guard of an earlier evha cannot try a build.
+    if ((binary ?? image) !== undefined && (await guardDrift(context, host)) !== null)
+      await guardIfPossible(context, host)
+    return withoutIntake(context, stoppingOf(context, [host]), async () => {
       const askedAtMs = context.now()
       await (fact(context, 'chooseNode').bootId === undefined ? restart : reboot)(context, host)
       return { askedAtMs }
@@ -63,7 +66,7 @@ async function restart(context: StepContext<RestartFacts>, host: Host): Promise<
     await context.sleep(electionMs)
   }
   context.tell(`restarting ${host.spec.name}`)
-  await runOk(context, host, restartWithNew(host.spec, context.facts))
+  await restartWith(context, host, 'new')
 }
 
 /** A host that goes down may end the command in any way, so only a node that still runs shows a failure. */

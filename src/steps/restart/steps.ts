@@ -1,16 +1,17 @@
 import { findVotingCluster } from '../../check/inspect/membership.ts'
 import { pointless } from '../../cluster/found.ts'
 import { onEach } from '../../step/run-command.ts'
-import { done, readsOnly, type Step, type StepsOf } from '../../step/step.ts'
+import { done, readsOnly, type Step } from '../../step/step.ts'
 import { chooseNode } from './choose-node.ts'
 import { clearUp } from './clear-up.ts'
 import { collectRestartEvidence } from './evidence.ts'
-import type { RestartFacts } from './facts.ts'
-import { askedNodes, askedOf, installFiles } from './install-files.ts'
+import { askedOf, type RestartFacts } from './facts.ts'
+import { askedNodes, installFiles } from './install-files.ts'
 import { findKeyFiles, readNewPassphrase } from './new-passphrase.ts'
 import { putOldBack } from './put-old-back.ts'
 import { refuseDisabled } from './reboot.ts'
 import { restartNode } from './restart-node.ts'
+import { haltAll, startAll, startOld, swapAll, weighStart } from './together.ts'
 import { seeBack } from './verify-rejoin.ts'
 
 const check: Step<'check', RestartFacts> = {
@@ -33,13 +34,7 @@ const check: Step<'check', RestartFacts> = {
   },
 }
 
-export const restartSteps: StepsOf<RestartFacts> = {
-  check,
-  layNew: installFiles,
-  weighRestart: collectRestartEvidence,
-  chooseNode,
-  restartNode,
-  seeBack,
-  putOldBack,
-  clearUp,
-}
+const shared = { check, layNew: installFiles, weighRestart: collectRestartEvidence, clearUp }
+
+export const restartSteps = { ...shared, chooseNode, restartNode, seeBack, putOldBack }
+export const haltSteps = { ...shared, haltAll, swapAll, weighStart, startAll, startOld }

@@ -7,11 +7,22 @@ import { type MemberStatus, readLastFatalError } from '../../cluster/members.ts'
 import { needsProof, proveHold } from '../../cluster/prove-hold.ts'
 import { backTimeoutMs, daWaitMs, failedStartsMax } from '../../cluster/start.ts'
 import { gapSince } from '../../cluster/turn.ts'
+import { refusedBlock } from '../../evnode/log/state-seen.ts'
+import { eventsOfUnit } from '../../host/systemd/log.ts'
 import { stuck } from '../../step/run-command.ts'
-import { done, fact, notYet, type Step, type StepContext, waitFor } from '../../step/step.ts'
+import {
+  type CommonContext,
+  done,
+  fact,
+  type Host,
+  notYet,
+  type Step,
+  type StepContext,
+  waitFor,
+} from '../../step/step.ts'
 import { seenUsers } from '../../traffic/users.ts'
-import type { RestartFacts } from './facts.ts'
-import { askedOf } from './install-files.ts'
+import { seeNewClient } from './clients.ts'
+import { askedOf, type RestartFacts } from './facts.ts'
 
 export const seeBack: Step<'seeBack', RestartFacts> = {
   name: 'seeBack',
@@ -19,7 +30,8 @@ export const seeBack: Step<'seeBack', RestartFacts> = {
     `wait until ${nodeAtTurn(context).spec.name} votes and has every block again; after a leader, until the next one submits to DA`,
   ],
   apply: async (context) => {
-    const tend = fact(context, 'layNew').isNew ? refusing(context) : healing(context)
+    await seeNewClient(context, nodeAtTurn(context))
+    const tend = fact(context, 'layNew').isNew ? refusing(context, nodeAtTurn(context)) : healing(context)
     const tellOfDa = tellingOfDa(context)
     await waitUntilHealthy(context, clusterIn(context), {
       timeoutMs: backTimeoutMs + daWaitMs(context.facts.weighRestart?.daAnswerMs),
@@ -34,7 +46,12 @@ export const seeBack: Step<'seeBack', RestartFacts> = {
         host: nodeAtTurn(context),
         pace: fact(context, 'check'),
         leader: async () =>
-          (await waitUntilHealthy(context, clusterIn(context), { timeoutMs: backTimeoutMs })).leader,
+          (
+            await waitUntilHealthy(context, clusterIn(context), {
+              timeoutMs: backTimeoutMs,
+              beside: refusing(context, nodeAtTurn(context)),
+            })
+          ).leader,
       })
     return { healthyAtMs }
   },
@@ -93,14 +110,24 @@ function healing(context: StepContext<RestartFacts>): (seen: readonly MemberStat
   return (seen) => healer.round(seen)
 }
 
+export const hasOtherState = async (context: CommonContext, host: Host): Promise<boolean> =>
+  refusedBlock(await eventsOfUnit(context, host)) !== null
+
 /** With new files a node is not restarted again and again; the run gives it the old ones back. */
-function refusing(context: StepContext<RestartFacts>): (seen: readonly MemberStatus[]) => Promise<void> {
-  const { name } = nodeAtTurn(context).spec
+export function refusing(
+  context: StepContext<RestartFacts>,
+  { spec: { name } }: Host,
+): (seen: readonly MemberStatus[]) => Promise<void> {
   const begun = new Set<string>()
   return async (seen) => {
     const one = seen.find(({ host }) => host.spec.name === name)
     if (one?.reason !== 'unitNotRunning' || one.unit === null) return
     const { unit } = one
+    if (!askedOf(context).together && (await hasOtherState(context, one.host)))
+      throw stuck(
+        `with the new files ${name} computes another state than the other members`,
+        'all members must make such a change at one height: type the command again with --together',
+      )
     begun.add(unit.invocation)
     if (unit.active !== 'failed' && begun.size < failedStartsMax) return
     const error = await readLastFatalError(context, one.host, begun)

@@ -9,7 +9,8 @@ import type { Route } from '../../runbook/traffic.ts'
 import { type Finding, notes, warns } from '../../step/finding.ts'
 import { onEach, runOk, unlessUnread } from '../../step/run-command.ts'
 import type { Host, NodesContext } from '../../step/step.ts'
-import { hasPort, openPortsOn } from './ports.ts'
+import { walletPorts } from '../client-listeners.ts'
+import { hasPort, type OpenPort, openPortsOn } from './ports.ts'
 import {
   intakesAmong,
   likeliestPort,
@@ -55,13 +56,12 @@ export async function talkerFindings(context: NodesContext, node: Intake): Promi
 export async function routeFindings(context: NodesContext, members: readonly Intake[]): Promise<Finding[]> {
   const first = members.find(({ host }) => host.spec.name === context.source.spec.name) ?? members[0]
   const found = await Promise.all(
-    members
-      .filter(({ hasClient }) => !hasClient)
-      .map(async (node) => {
-        const ports = await portsOf(context, node)
-        const isUsed = intakesAmong(ports ?? []).some(({ talkers }) => talkers.length > 0)
-        return node === first || isUsed ? warningsOf(context, node, ports) : []
-      }),
+    members.map(async (node) => {
+      if (node.hasClient) return directWallets(context, node.host)
+      const ports = await portsOf(context, node)
+      const isUsed = intakesAmong(ports ?? []).some(({ talkers }) => talkers.length > 0)
+      return node === first || isUsed ? warningsOf(context, node, ports) : []
+    }),
   )
   return found.flat()
 }
@@ -83,7 +83,7 @@ async function warningsOf(
   ports: Ports,
 ): Promise<Finding[]> {
   const { route } = context.runbook.traffic
-  if (hasClient) return []
+  if (hasClient) return directWallets(context, host)
   return route === null ? [withoutRoute(host, ports)] : bypassing(context, host, route, ports ?? [])
 }
 
@@ -106,6 +106,47 @@ function withoutRoute({ spec }: Host, ports: Ports): Finding {
   )
 }
 
+/** Who is connected to these ports, except the host itself and the proxies, in words; '' for nobody. */
+async function strangersAt(context: NodesContext, host: Host, intakes: readonly OpenPort[]): Promise<string> {
+  const isProxy = ({ name }: { readonly name: string }) =>
+    context.runbook.traffic.route?.proxies.includes(name)
+  const written = [host.spec, ...[...context.runbook.nodes, ...context.runbook.traffic.hosts].filter(isProxy)]
+  const strangers = [...new Set(intakes.flatMap(({ talkers }) => talkers))].filter(
+    (one) => !isLocalhost(one) && !written.some((spec) => spec.address === one),
+  )
+  if (strangers.length === 0) return ''
+  // A proxy may connect from another address than that of its login, and Docker forwards from one of its own.
+  const hosts = [host, ...[...context.nodes, ...context.others].filter(({ spec }) => isProxy(spec))]
+  const list = reads('list the addresses of the host', ['hostname', '-I'])
+  const theirs = await unlessUnread(() => onEach(hosts, (one) => runOk(context, one, list)))
+  const known = Object.values(theirs ?? {}).flatMap((text) => text.split(/\s+/))
+  const direct = strangers.filter((one) => !known.includes(one))
+  return `${someOf(direct)}${theirs === null ? "; the proxies' other addresses could not be read" : ''}`
+}
+
+async function directWallets(context: NodesContext, host: Host): Promise<Finding[]> {
+  const { name } = host.spec
+  const { route } = context.runbook.traffic
+  const direct = await strangersAt(
+    context,
+    host,
+    (await unlessUnread(() => walletPorts(context, host))) ?? [],
+  )
+  if (direct === '') return []
+  return [
+    warns(
+      'client-asked-directly',
+      name,
+      `the execution client of ${name} is asked directly, by ${direct}`,
+      `while ${name} leads a cluster they may get a receipt that is taken back, and they are down with its host`,
+      route?.forWallets
+        ? `point them at port ${route.listen.port} of ${route.proxies.join(' or ')}`
+        : 'point them at a proxy; write into the runbook: traffic: { port: 8545, proxies: [{ name: proxy-1, ssh: root@HOST }] }',
+      'the connections to its JSON-RPC and its WebSocket',
+    ),
+  ]
+}
+
 async function bypassing(
   context: NodesContext,
   host: Host,
@@ -114,19 +155,8 @@ async function bypassing(
 ): Promise<Finding[]> {
   const { name, address } = host.spec
   const intakes = ports.filter((one) => hasPort(one, route.port))
-  const isProxy = ({ name }: { readonly name: string }) => route.proxies.includes(name)
-  const written = [host.spec, ...[...context.runbook.nodes, ...context.runbook.traffic.hosts].filter(isProxy)]
-  const strangers = [...new Set(intakes.flatMap(({ talkers }) => talkers))].filter(
-    (one) => !isLocalhost(one) && !written.some((spec) => spec.address === one),
-  )
-  if (strangers.length === 0) return []
-  // A proxy may connect from another address than that of its login, and Docker forwards from one of its own.
-  const hosts = [host, ...[...context.nodes, ...context.others].filter(({ spec }) => isProxy(spec))]
-  const list = reads('list the addresses of the host', ['hostname', '-I'])
-  const theirs = await unlessUnread(() => onEach(hosts, (one) => runOk(context, one, list)))
-  const known = Object.values(theirs ?? {}).flatMap((text) => text.split(/\s+/))
-  const direct = strangers.filter((one) => !known.includes(one))
-  if (direct.length === 0) return []
+  const direct = await strangersAt(context, host, intakes)
+  if (direct === '') return []
   return [
     warns(
       'proxy-bypassed',
@@ -134,7 +164,7 @@ async function bypassing(
       `transactions sent to ${intakes.map((one) => placeOf(one, address)).join(' or ')} bypass the proxies, and are included only while ${name} leads`,
       `only a proxy holds requests and follows the leader; ${staysThere}`,
       `point these clients at port ${route.listen.port} of ${route.proxies.join(' or ')}`,
-      `connected to port ${route.port}: ${someOf(direct)}${theirs === null ? "; the proxies' other addresses could not be read" : ''}`,
+      `connected to port ${route.port}: ${direct}`,
     ),
   ]
 }

@@ -14,6 +14,7 @@ export interface ShownLab {
   readonly root: string
   readonly hosts: readonly ShownLabHost[]
   readonly standIn: boolean
+  readonly evm?: object
   readonly txUrl?: string
   /** Its hosts have no chain yet. */
   readonly bare?: true
@@ -35,7 +36,11 @@ export function labText(lab: ShownLab, stateDir: string | null): string {
       : [
           ...(lab.txUrl === undefined
             ? []
-            : [['send a transaction:', `curl -d key=value ${lab.txUrl}`] as const]),
+            : [
+                lab.evm === undefined
+                  ? (['send a transaction:', `curl -d key=value ${lab.txUrl}`] as const)
+                  : (['JSON-RPC for wallets:', lab.txUrl] as const),
+              ]),
           ['dry run:', on('plan')],
           ['migrate the chain:', on('migrate')],
           ['write a runbook yourself, as for your own hosts:', initOn(lab)],

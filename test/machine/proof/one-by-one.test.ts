@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { drill } from '../../../src/machine/proof/drill.ts'
 import type { OneByOne } from '../../../src/machine/proof/one-by-one.ts'
 import { proveMachine } from '../../../src/machine/proof/prove.ts'
-import { restart } from '../../../src/machine/proof/restart.ts'
+import { restart } from '../../../src/machine/proof/restart/rolling.ts'
 import type { Subject } from '../../../src/machine/proof/subject.ts'
 
 test.each([restart, drill])('no path of the $name is unsafe', (subject) => {

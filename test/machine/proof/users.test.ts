@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { migrate } from '../../../src/machine/proof/migrate.ts'
 import { proveMachine, searchUsers } from '../../../src/machine/proof/prove.ts'
 import { replace } from '../../../src/machine/proof/replace.ts'
-import { restart } from '../../../src/machine/proof/restart.ts'
+import { restart } from '../../../src/machine/proof/restart/rolling.ts'
 import type { Subject } from '../../../src/machine/proof/subject.ts'
 import { withUsers } from '../../../src/machine/users.ts'
 

@@ -76,7 +76,7 @@ day(
     await today.migrated()
     const follower = namesOf(today).find((name) => name !== today.writer)
     const before = invocations(today)
-    const drill = `drill RUNBOOK --by kill --node ${follower} ${confirm('drill')}`
+    const drill = `${recipe('evha drill runbook.yaml --by kill', { 'runbook.yaml': 'RUNBOOK' }).join(' ')} --node ${follower} ${confirm('drill')}`
     await today.ends(1, drill, { strikeNode: leaderStops(today) })
     expect(invocations(today)).toEqual(before)
   },
@@ -332,4 +332,61 @@ day('five become three, once the leaving members are down', { hosts: 5 }, async 
     await today.does(name, `systemctl disable ${unit}; systemctl stop ${unit}`)
   expect(await today.run(0, replace)).toMatchObject({ outcome: 'replaced', nodesVoting: 3, nodesTotal: 3 })
   expect(await today.nextBlock()).toBe('the cluster')
+})
+
+const slower = `${restart} --config node.block_time=1500ms`
+
+day(
+  'all members get another block time at one height, and stay halted until the next gate',
+  async (today) => {
+    await today.migrated()
+    await today.ends(0, 'restart RUNBOOK --halt --config node.block_time=1500ms --dry-run')
+    await today.ends(4, `${slower} --halt`)
+    await today.makesNoBlock(60_000)
+    for (const name of namesOf(today))
+      expect((await today.on(name, `systemctl show ${unit} --property=UnitFileState`)).stdout).toContain(
+        'disabled',
+      )
+    expect(await today.run(0, `resume ${confirm('start')}`)).toMatchObject({
+      outcome: 'restarted',
+      forks: [],
+    })
+    expect(withSetting(today, '1500ms')).toEqual(namesOf(today))
+    await today.check(0)
+  },
+)
+
+day('an interrupted restart of all goes back, until a block is made with the new files', async (today) => {
+  await today.migrated()
+  for (const [step, line, changed] of [
+    ['haltAll', 'resume', []],
+    ['swapAll', 'abort', []],
+    ['startAll', 'abort', namesOf(today)],
+  ] as const) {
+    await today.killed('after', step, slower)
+    await today.ends(5, line)
+    expect([step, withSetting(today, '1500ms'), await today.nextBlock()]).toEqual([
+      step,
+      changed,
+      'the cluster',
+    ])
+  }
+})
+
+day('a host is lost while the chain is halted, and the others start', async (today) => {
+  await today.migrated()
+  await today.ends(4, `${recipe('evha restart RUNBOOK --halt').join(' ')} ${confirm('restart')}`)
+  today.cutOff('node-3')
+  expect((await today.run(5, `resume ${confirm('start')}`)).leftBehind.join()).toContain(
+    'node-3 did not answer',
+  )
+  expect(await today.nextBlock(90_000)).toBe('the cluster')
+})
+
+day('no run starts members that another run has stopped since', async (today) => {
+  await today.migrated()
+  await today.ends(4, `${slower} --halt`)
+  await today.does('node-2', 'echo other > /var/lib/evha/halted-by')
+  await today.ends(5, `resume ${confirm('start')}`)
+  await today.makesNoBlock(10_000)
 })

@@ -90,6 +90,12 @@ const clients: readonly (readonly [Partial<RepairInspection>, Partial<Diagnosis>
     { cure: 'client', client: 'fromStart' },
     /^block 9000 of its execution client is another one/,
   ],
+  [
+    { ...out, words: 'invalid payload status', client: { ...good, differsAt: 9_990 } },
+    { client: 'fromStart' },
+    /^block 9990/,
+  ],
+  [{ ...out, client: { ...good, height: 9_900, cannotReplay: true } }, { cure: 'client' }, /90 behind/],
   // The node rolls that client back by itself.
   [{ ...out, client: { ...good, differsAt: 9_990 } }, { cure: 'start' }, /has failed$/],
   [

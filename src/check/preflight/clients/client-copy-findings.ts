@@ -1,10 +1,15 @@
 import { reads, script } from '../../../base/command.ts'
+import { heightOf } from '../../../chain/head.ts'
+import { donorInWords, findDonor, wantsCopy } from '../../../evm/client-copy/donor.ts'
 import { type CopyPeer, copiedClientOf } from '../../../evm/client-copy/place.ts'
 import { type DirectoryState, inspectRest, whyNotCopied } from '../../../evm/client-copy/rest.ts'
+import { findClientPlace } from '../../../evm/client-service.ts'
+import { clientOn, executionOn } from '../../../evm/execution.ts'
+import type { ExecutionClient } from '../../../evnode/execution.ts'
 import { labelledLines } from '../../../host/labelled-lines.ts'
-import { blocks, type RawFinding, whereIdle } from '../../../step/finding.ts'
-import { runOk } from '../../../step/run-command.ts'
-import type { CommonContext, Host, StepContext } from '../../../step/step.ts'
+import { blocks, type Finding, notes, type RawFinding, toldOf, whereIdle } from '../../../step/finding.ts'
+import { orNull, runOk } from '../../../step/run-command.ts'
+import type { CommonContext, Host, NodesContext, StepContext } from '../../../step/step.ts'
 
 /** The place where a client's data is to be replaced, from one inspection of its host. */
 export interface CopyPlace {
@@ -55,7 +60,7 @@ export async function clientCopyFindings(
   return [...(rest === null ? [] : restFindings(source, dir, rest)), ...places.flat()]
 }
 
-async function inspectPlace(context: CommonContext, one: CopyPeer): Promise<CopyPlace> {
+export async function inspectPlace(context: CommonContext, one: CopyPeer): Promise<CopyPlace> {
   const value = labelledLines(await runOk(context, one.peer, inspectPlaceCommand(one)))
   return { load: value('load'), freeBytes: Number(value('free')) || 0, apart: value('apart') }
 }
@@ -120,3 +125,60 @@ export function placeFindings({ peer, client }: CopyPeer, place: CopyPlace, byte
     )
   return found
 }
+
+/** The findings without those that a donor's data cures, and with what that copy takes. `members` may be donors. */
+export async function withDonor<F extends RawFinding>(
+  context: NodesContext,
+  { peers, members }: { readonly peers: readonly Host[]; readonly members: readonly Host[] },
+  flags: ExecutionClient,
+  findings: readonly F[],
+): Promise<(F | Finding)[]> {
+  const { source } = context
+  if (
+    source.spec.execution?.copyFrom !== undefined &&
+    peers.some(({ spec }) => copiedClientOf(spec) !== null)
+  )
+    return [...findings]
+  const [donor, head] = await Promise.all([findDonor(context, members, flags), heightOf(context, source)])
+  const ofPeer = async (peer: Host): Promise<Finding[]> => {
+    const { name, execution } = peer.spec
+    const own = await executionOn(context, peer, clientOn(peer, flags), 3_000)?.head()
+    if (!(await wantsCopy(context, peer, own?.kind === 'ok' ? own.value : 0, head ?? 0))) return []
+    if (donor === null) return execution?.warmUp === 'copy' ? [noDonor(name)] : []
+    const client = await findClientPlace(context, peer, source, flags)
+    // evha knows the place of a client that it installs.
+    if (client === null && own?.kind === 'ok') return []
+    const room =
+      client === null
+        ? []
+        : placeFindings({ peer, client }, await inspectPlace(context, { peer, client }), donor.bytes)
+    return [
+      notes(
+        'client-from-donor',
+        name,
+        `its execution client gets ${donorInWords(context, donor)}`,
+        'it would follow for long, or the blocks are pruned',
+        'to let it follow instead, write into the runbook: execution.warmUp: follow',
+        `${donor.dataDir} on ${donor.host.spec.name}`,
+      ),
+      ...room.map((one) => toldOf(one, new Set())),
+    ]
+  }
+  // A host that fails has a finding already.
+  const found = (await Promise.all(peers.map((peer) => orNull(context, () => ofPeer(peer))))).flatMap(
+    (one) => one ?? [],
+  )
+  const isCured = ({ id, host }: F) =>
+    ['client-blocks-pruned', 'client-behind'].includes(id) && found.some((one) => one.host === host)
+  return [...findings.filter((one) => !isCured(one)), ...found]
+}
+
+const noDonor = (name: string) =>
+  blocks(
+    'client-copy-unusable',
+    name,
+    'execution.warmUp is copy, and no follower or full node can give its data',
+    "the producer's client is never paused",
+    'name a full node in the runbook (traffic.fullNodes), or a snapshot (execution.copyFrom)',
+    'the execution clients that the runbook names',
+  )

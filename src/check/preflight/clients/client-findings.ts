@@ -185,7 +185,7 @@ export function lostFindings(
       host,
       `the store of ${source} no longer has block ${lost}, the first block that its execution client lacks`,
       'the node replays missing blocks from its own store, a copy of that one; it cannot replay a pruned block',
-      `let evha copy the data of a client there (execution.warmUp: copy in the runbook), or first let a full node follow the chain from DA there`,
+      `let evha copy the data of a client there: name a full node (traffic.fullNodes), or a snapshot (execution.copyFrom with execution.warmUp: copy); or first let a full node follow the chain from DA there`,
       `block ${lost} asked of ${source}: not found`,
     ),
   ]

@@ -1,15 +1,17 @@
 import { copiedClientOf } from '../../../evm/client-copy/place.ts'
 import { clientStartOn, startFindings } from '../../../evm/client-start.ts'
 import { silence } from '../../../evm/client-state.ts'
+import { compareClients } from '../../../evm/compare-clients.ts'
 import { clientOn } from '../../../evm/execution.ts'
 import { meshObstacles } from '../../../evm/mesh/findings.ts'
+import { surveyClients } from '../../../evm/mesh/survey.ts'
 import { type ExecutionClient, executionClientOf, executionFlagProblems } from '../../../evnode/execution.ts'
 import { withoutLogin } from '../../../evnode/rpc/json-rpc.ts'
 import { type NodeCommand, nodeCommand, type Unit } from '../../../evnode/unit/unit.ts'
 import { blocks, type Finding, warns } from '../../../step/finding.ts'
 import { onEach } from '../../../step/run-command.ts'
 import type { Host, StepContext } from '../../../step/step.ts'
-import { clientCopyFindings } from './client-copy-findings.ts'
+import { clientCopyFindings, withDonor } from './client-copy-findings.ts'
 import { clientFindings, unnamedDisks } from './client-findings.ts'
 import { placeFindings } from './client-place-findings.ts'
 import { fullNodeFindings } from './full-node-findings.ts'
@@ -51,7 +53,13 @@ export async function executionFindings(
   const starts = await onEach(nodes, (host) => tryOn(host, () => clientStartOn(context, host, client)))
   const seen = inspections.filter((look) => look !== null).map((look) => copiedOver(context, look))
   const here = seen.find(({ host }) => host === source.spec.name)
-  return [
+  const rules = await tryOn(source, async () =>
+    compareClients(context, await surveyClients(context, client), client),
+  )
+  return withDonor(context, { peers: context.peers, members: [] }, client, [
+    ...(rules ?? [])
+      .filter(({ id }) => id === 'client-rules-differ')
+      .map((one) => ({ ...one, cure: 'give each client the same chain spec, and restart it' })),
     ...executionFlagProblems(command).map(({ problem, why, cure }) =>
       blocks('client-flags', source.spec.name, problem, why, cure, `the flags of ${source.spec.unit}`),
     ),
@@ -67,7 +75,7 @@ export async function executionFindings(
       client,
     )),
     ...(await clientCopyFindings(context, tryOn)).filter(({ host }) => !missing.names.has(host)),
-  ]
+  ])
 }
 
 /** A client that gets a copy of another one's data needs no block from before the copy. */

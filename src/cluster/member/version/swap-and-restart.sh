@@ -5,9 +5,11 @@ unit=$1 files=$2 how=$3
 shift 3
 . atomic-write.sh
 . no-links.sh
+hasUnit=
 while [ "$#" -gt 0 ]; do
   pin "$1"
   live=$pinned next=${pinned%/*}/${2##*/} old=${pinned%/*}/${3##*/}
+  case $1 in *.service | *.conf) hasUnit=yes ;; esac
   shift 3
   case $files in
     new)
@@ -24,6 +26,7 @@ while [ "$#" -gt 0 ]; do
   esac
   sync "${live%/*}"
 done
+[ -z "$hasUnit" ] || systemctl daemon-reload
 systemctl reset-failed "$unit" 2>/dev/null || true
 # shellcheck disable=SC2016 # The inner shell expands it.
 case $how in

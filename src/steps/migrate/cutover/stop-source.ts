@@ -15,6 +15,7 @@ import {
 } from '../../../host/systemd/stop-record.ts'
 import { askToStop, readUnit, type UnitState } from '../../../host/systemd/systemd.ts'
 import { guardArgv } from '../../../host/transfer/store.ts'
+import { holdsForNodes } from '../../../runbook/traffic.ts'
 import type { Head } from '../../../step/facts.ts'
 import { runOk, until } from '../../../step/run-command.ts'
 import { done, fact, notYet } from '../../../step/step.ts'
@@ -59,12 +60,12 @@ async function freshHead(context: MigrationContext): Promise<Head | null> {
  */
 async function headBeforeStop(context: MigrationContext): Promise<Head | null> {
   const { runbook, attempt, source, dryRun } = context
-  if (runbook.traffic.route === null) return freshHead(context)
   await holdAndSeal(context, {
     who: single,
     pace: fact(context, 'check'),
     until: attempt === 1 ? 'next' : 'empty',
   })
+  if (!holdsForNodes(runbook.traffic)) return freshHead(context)
   return dryRun ? null : headOf(context, source)
 }
 

@@ -1,5 +1,6 @@
-import { clientStartedMs, findClients } from '../../../evm/client-start.ts'
+import { clientStartedMs } from '../../../evm/client-start.ts'
 import { clientOf, executionOf } from '../../../evm/execution.ts'
+import { findClients } from '../../../host/client/process.ts'
 import { onEach, runOk } from '../../../step/run-command.ts'
 import type { Host } from '../../../step/step.ts'
 import type { MigrationContext } from '../facts.ts'

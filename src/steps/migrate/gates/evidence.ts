@@ -8,6 +8,7 @@ import { distances, distancesInWords, replayLeft } from '../../../evm/warm-up/di
 import { hasClients, keepWarm } from '../../../evm/warm-up/warm-up.ts'
 import { neighbourRows } from '../../../host/container/neighbours.ts'
 import { inspectResources } from '../../../host/inspect.ts'
+import { holdsForNodes } from '../../../runbook/traffic.ts'
 import { boundDigest } from '../../../step/approval-digest.ts'
 import type { GateEvidence } from '../../../step/facts.ts'
 import { onEach, stuck, until } from '../../../step/run-command.ts'
@@ -100,7 +101,7 @@ export const collectCutoverEvidence: MigrationStep<'weighCutover'> = {
     ]
     const p95 = sumP95(parts)
     const budgetMs = runbook.window.budgetSeconds * 1_000
-    const sealMs = runbook.traffic.route === null ? 0 : sealingMs(fact(context, 'check'))
+    const sealMs = holdsForNodes(runbook.traffic) ? sealingMs(fact(context, 'check')) : 0
     if (p95 + sealMs > budgetMs) throw overBudget(parts, budgetMs, delays, sealMs)
     const notes = await routeNotes(context)
     const { warmedUp, tried } = measured ?? {}

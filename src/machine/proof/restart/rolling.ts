@@ -1,5 +1,5 @@
-import { restartMachine } from '../restart.ts'
-import { given, inspects, when } from './effect.ts'
+import { restartMachine } from '../../restart.ts'
+import { given, inspects, when } from '../effect.ts'
 import {
   acts,
   chooses,
@@ -9,8 +9,8 @@ import {
   type OneByOne,
   oneByOne,
   turnIsOver,
-} from './one-by-one.ts'
-import type { Subject } from './subject.ts'
+} from '../one-by-one.ts'
+import type { Subject } from '../subject.ts'
 
 /** The rolling restart as the search sees it. */
 export const restart: Subject<OneByOne> = {

@@ -1,0 +1,128 @@
+// Copies a running client's data: passes while it runs, and a last one while its process is paused (decision 0007).
+
+import { posix } from 'node:path'
+import { sizeInWords } from '../../base/byte-words.ts'
+import { changes, sh } from '../../base/command.ts'
+import { duration } from '../../base/time-words.ts'
+import { ChunkedFile } from '../../host/copy/changed-chunks.ts'
+import { closeWays, directWays } from '../../host/copy/direct-ways.ts'
+import { type CopyContext, type OtherTree, passTimeoutMs } from '../../host/copy/store-list.ts'
+import { copyPass, type PassOptions } from '../../host/copy/store-pass.ts'
+import { listFiles } from '../../host/listing/list-files.ts'
+import { type Listed, readListed } from '../../host/listing/manifest.ts'
+import { runOk, stuck } from '../../step/run-command.ts'
+import type { Host } from '../../step/step.ts'
+import { withWalletsAway } from '../../traffic/intake.ts'
+import { type Donor, isFollower } from './donor.ts'
+
+const passesMax = 4
+const renewMs = 2_000
+/** The donor's host ends a pause that nobody has renewed for this long, or twice that. */
+const pauseSeconds = 20
+const chunkedBytesMin = 16 * 1024 * 1024
+
+/** The names of the large files that change in place or grow. RocksDB's tables never change, and its logs come and go. */
+const busyNames = ({ manifest, seconds }: Listed): string[] =>
+  [...manifest].flatMap(([path, { size, touched }]) => {
+    const name = posix.basename(path)
+    const isBusy = size >= chunkedBytesMin && seconds - Number(touched) < 3_600 && /^[\w.-]+$/.test(name)
+    return name === 'mdbx.dat' || (isBusy && !/rocksdb\/|chaindata\/[^/]*$/.test(path)) ? name : []
+  })
+
+/** `context.source` is the donor's host. Returns the bytes that were moved. */
+export async function copyFromDonor(context: CopyContext, donor: Donor, tree: OtherTree): Promise<number> {
+  const { source } = context
+  const list = async () =>
+    readListed(await runOk(context, source, listFiles(tree.on(source), { running: true })))
+  const busy = busyNames(await list())
+  const without = (host: Host) => ({ ...tree.on(host), leftOut: [...tree.on(host).leftOut, ...busy] })
+  const ways = directWays(
+    context,
+    Math.ceil((passTimeoutMs(context, { source: 'hot', tree }) * passesMax) / 1_000),
+  )
+  const chunked = new Map<string, ChunkedFile>()
+  let total = 0
+
+  async function pass(state: 'hot' | 'still'): Promise<{ bytes: number; isEqual: boolean }> {
+    const options: PassOptions = {
+      source: state,
+      invocation: `donor ${donor.pid}`,
+      tree: { ...tree, on: without },
+      ways,
+    }
+    let { bytes, files } = await copyPass(context, options)
+    if (state === 'still' && files > 0) files = (await copyPass(context, options)).files
+    const { manifest } = await list()
+    let isEqual = files === 0 && [...chunked.keys()].every((path) => manifest.has(path))
+    for (const [path, { size }] of manifest) {
+      if (!busy.includes(posix.basename(path))) continue
+      const file = chunked.get(path) ?? new ChunkedFile(context, path)
+      chunked.set(path, file)
+      const moved = await file.pass(options, size)
+      bytes += moved.bytes
+      isEqual &&= moved.isEqual
+    }
+    total += bytes
+    return { bytes, isEqual }
+  }
+
+  try {
+    for (let number = 1, before = Number.POSITIVE_INFINITY; number <= passesMax; number++) {
+      const { bytes } = await pass('hot')
+      context.tell(`pass ${number}: ${sizeInWords(bytes)} from the execution client of ${source.spec.name}`)
+      if (bytes < 4 * chunkedBytesMin || bytes > before / 2) break
+      before = bytes
+    }
+    const last = () =>
+      whilePaused(context, donor, async () => (await pass('still')).isEqual || (await pass('still')).isEqual)
+    if (await (donor.isMember ? withWalletsAway(context, source, last) : last())) return total
+    throw stuck(
+      `the copy still differs from the paused client of ${source.spec.name}`,
+      '`evha resume` copies the difference',
+    )
+  } finally {
+    // An error of the copy matters more than one of this.
+    await closeWays(context).catch(() => undefined)
+  }
+}
+
+/** Throws unless the client was paused during all of `work`. */
+async function whilePaused<T>(
+  context: CopyContext,
+  { host, pid, isMember }: Donor,
+  work: () => Promise<T>,
+): Promise<T> {
+  const { name, paths } = host.spec
+  const beganMs = context.now()
+  const mark = `${paths.run}/client-paused-${beganMs}`
+  const pause = (task: 'begin' | 'keep' | 'end') =>
+    changes(
+      `${task} the pause of the execution client`,
+      sh('pause-client.sh', { task, pid, mark, seconds: pauseSeconds }),
+    )
+  const mayPause = async (task: 'begin' | 'keep') => {
+    if (isMember && !(await isFollower(context, host)))
+      throw stuck(
+        `${name} is no follower any more, so its execution client is not paused`,
+        '`evha resume` continues with another donor',
+      )
+    await runOk(context, host, pause(task))
+  }
+  let working: Promise<T> | undefined
+  try {
+    await mayPause('begin')
+    working = work()
+    const ended = working.then(
+      () => true,
+      () => true,
+    )
+    while (!(await Promise.race([ended, context.sleep(renewMs)]))) await mayPause('keep')
+    await runOk(context, host, pause('keep'))
+    context.tell(`the execution client of ${name} was paused for ${duration(context.now() - beganMs)}`)
+    return await working
+  } finally {
+    // Also after Ctrl-C.
+    await host.remote.run(pause('end'), AbortSignal.timeout(5_000)).catch(() => undefined)
+    await working?.catch(() => undefined)
+  }
+}

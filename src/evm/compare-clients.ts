@@ -1,0 +1,140 @@
+// Compares the execution clients of members and full nodes, as their processes have loaded them.
+
+import { reads } from '../base/command.ts'
+import { flagsMatching } from '../evnode/client-command.ts'
+import { changedKeys, flattened, lastFork, outliers, type Settings } from '../evnode/client-rules.ts'
+import type { ExecutionClient } from '../evnode/execution.ts'
+import { objectOr } from '../evnode/json.ts'
+import { blocks, type Finding, notes, warns } from '../step/finding.ts'
+import { orNull, runOk } from '../step/run-command.ts'
+import type { CommonContext, Host } from '../step/step.ts'
+import { clientOn } from './execution.ts'
+import { printClientFile, type RunningClient, runningClient } from './install/running-client.ts'
+import { askClientAdmin, type MeshClient } from './mesh/survey.ts'
+
+/** null is unknown. */
+export interface ClientRules {
+  readonly name: string
+  readonly version: Settings | null
+  /** The `config` of its chain spec in the process, and in the file. */
+  readonly loaded: Settings | null
+  readonly written: Settings | null
+  readonly fork: Settings | null
+  readonly flags: Settings | null
+}
+
+export const specBytesMax = 16 * 1024 * 1024
+/** They change a block, or what a client accepts of one. */
+const ofBlocks = /^--(builder\.|ev-reth\.|dev\b|override)/
+
+/** null for a built-in chain, and for a file that cannot be read. */
+export async function writtenSpec(context: CommonContext, host: Host, running: RunningClient | null) {
+  if (!running?.genesisFile) return null
+  const read = reads('read the chain spec', printClientFile(running, running.genesisFile), {
+    outputBytesMax: specBytesMax,
+    sensitive: true,
+  })
+  return objectOr((await orNull(context, () => runOk(context, host, read))) ?? '') ?? null
+}
+
+async function rulesOf(
+  context: CommonContext,
+  one: MeshClient,
+  client: ExecutionClient,
+): Promise<ClientRules> {
+  const { host, name } = one
+  const [[version, loaded, forks], running] = await Promise.all([
+    askClientAdmin(context, { ...one, admin: one.admin ?? 'http' }, [
+      ['web3_clientVersion'],
+      ['debug_chainConfig'],
+      ['eth_config'],
+    ]),
+    runningClient(context, host, clientOn(host, client)),
+  ])
+  return {
+    name,
+    // The rest names the platform.
+    version: typeof version === 'string' ? { version: version.split('/').slice(0, 2).join('/') } : null,
+    loaded: flattened(loaded),
+    written: flattened((await writtenSpec(context, host, running))?.['config']),
+    fork: lastFork(forks),
+    flags: running === null ? null : flagsMatching(running.words, ofBlocks),
+  }
+}
+
+export async function compareClients(
+  context: CommonContext,
+  all: readonly MeshClient[],
+  client: ExecutionClient,
+): Promise<Finding[]> {
+  const answering = all.filter(({ silent }) => silent === '')
+  return ruleFindings(await Promise.all(answering.map((one) => rulesOf(context, one, client))))
+}
+
+export function ruleFindings(all: readonly ClientRules[]): Finding[] {
+  const differing = (part: Exclude<keyof ClientRules, 'name'>) =>
+    outliers(all.map((one) => [one.name, one[part]]))
+  // Versions differ in the defaults that they print, so only forks and written keys count.
+  const counts = ([key]: readonly [string, string]) =>
+    /^evolve\.|(Time|Height)$/.test(key) || all.some(({ written }) => key in (written ?? {}))
+  const loaded = outliers(
+    all.map(({ name, loaded: own }) => [name, own && Object.fromEntries(Object.entries(own).filter(counts))]),
+  )
+  const rules = loaded.length > 0 ? loaded : differing('fork')
+  const upgrade = (command: string) => `${command}; a full node's client you restart yourself`
+  const unloaded = all.flatMap(({ name, loaded: own, written }) => {
+    const [key] = own && written ? changedKeys(own, written).filter((one) => /^evolve\.|Time$/.test(one)) : []
+    return key === undefined ? [] : { name, says: `the process has another ${key}` }
+  })
+  const files = [...new Map([...differing('written'), ...unloaded].map((one) => [one.name, one])).values()]
+  return [
+    ...rules.map(({ name, says }) =>
+      blocks(
+        'client-rules-differ',
+        name,
+        `its execution client has other rules: ${says}`,
+        'from that fork on it computes other blocks; as the leader it stops the chain',
+        `give each client the right chain spec, and restart it. While all members vote: ${upgrade('evha restart RUNBOOK --client-spec FILE')}`,
+        'debug_chainConfig and eth_config of each client',
+      ),
+    ),
+    ...files
+      .filter((one) => !rules.some(({ name }) => name === one.name))
+      .map(({ name, says }) =>
+        warns(
+          'client-spec-differs',
+          name,
+          `the file with its client's chain spec differs: ${says}`,
+          'the next restart of that client changes its rules',
+          upgrade('evha restart RUNBOOK --client-spec FILE'),
+          'the file that --chain names',
+        ),
+      ),
+    ...[...differing('version'), ...differing('flags')].map(({ name, says }) =>
+      warns(
+        'client-build-differs',
+        name,
+        `its execution client differs: ${says}`,
+        'it may compute other blocks',
+        upgrade(
+          says.startsWith('--')
+            ? 'evha restart RUNBOOK --client-flag FLAG=VALUE'
+            : 'evha restart RUNBOOK --client-binary FILE; for containers give --client-image NAME',
+        ),
+        'web3_clientVersion, and the command line of each client',
+      ),
+    ),
+    ...all
+      .filter((one) => one.loaded === null)
+      .map(({ name }) =>
+        notes(
+          'client-rules-unknown',
+          name,
+          'its execution client does not name the chain spec that it has loaded',
+          "evha compares only its file and its Ethereum forks, and not Evolve's own fork heights in the process",
+          'start it with its IPC socket, which is the default',
+          'debug_chainConfig gave no answer',
+        ),
+      ),
+  ]
+}

@@ -1,0 +1,239 @@
+// Installs the new files of an execution client beside the present ones: program, chain spec, and what starts it.
+
+import { posix } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { changes, reads, script } from '../../base/command.ts'
+import { EvhaError } from '../../base/errors.ts'
+import { Secret } from '../../base/secret.ts'
+import { flattened, type Settings } from '../../evnode/client-rules.ts'
+import type { ExecutionClient } from '../../evnode/execution.ts'
+import { objectOr } from '../../evnode/json.ts'
+import { withClientFlags, withService } from '../../evnode/unit/edit-flags.ts'
+import { readSecretFile } from '../../host/files/files.ts'
+import { installInOrder } from '../../host/files/install-file.ts'
+import { restartUnit } from '../../host/systemd/systemd.ts'
+import { runCommand, runExact, runOk, whyIn } from '../../step/run-command.ts'
+import type { CommonContext, Host } from '../../step/step.ts'
+import { clientUnit, commandFile, pathOnHost } from '../client-service.ts'
+import { writtenSpec } from '../compare-clients.ts'
+import { type InContainer, type RunningClient, runningClient } from '../install/running-client.ts'
+
+export interface ClientChange {
+  readonly binary?: Buffer | undefined
+  readonly spec?: Buffer | undefined
+  readonly image?: string | undefined
+  readonly flags: readonly string[]
+}
+
+/** Plain JSON, because it goes into the journal. */
+export interface NewClient {
+  /** '' for a service of Compose. */
+  readonly unit: string
+  /** The command that restarts it with its files. */
+  readonly restart: readonly string[]
+  /** Each has its new version beside it. */
+  readonly files: readonly string[]
+  /** The `config` of its present chain spec, if that changes. */
+  readonly rules?: Settings
+}
+
+interface TextFile {
+  readonly path: string
+  readonly text: string
+}
+
+const refusal = ({ spec }: Host, what: string, cure: string) =>
+  new EvhaError({
+    kind: 'blocked',
+    message: `${spec.name}: ${what}`,
+    changedAnything: 'no',
+    retryable: false,
+    hint: `no client was restarted; \`evha abort\` ends this restart. Then ${cure}`,
+  })
+
+export async function installNewClient(
+  context: CommonContext,
+  host: Host,
+  client: ExecutionClient,
+  change: ClientChange,
+): Promise<NewClient> {
+  const running = await runningClient(context, host, client)
+  if (running === null)
+    throw refusal(host, 'evha finds no process of ev-reth there', 'upgrade that client yourself')
+  const { runs } = running
+  const unit = await clientUnit(context, host, running)
+  const compose = unit === '' && runs.kind === 'container' && runs.compose('service') !== '' ? runs : null
+  if (unit === '' && compose === null)
+    throw refusal(
+      host,
+      'evha does not see what starts its execution client',
+      'name its unit in the runbook: nodes[].execution.unit',
+    )
+  const { binary, image } =
+    runs.kind === 'host' ? { ...change, image: undefined } : { ...change, binary: undefined }
+  if ((binary ?? image) === undefined && (change.binary ?? change.image) !== undefined)
+    throw refusal(
+      host,
+      `its execution client ${runs.kind === 'host' ? 'has no container' : 'runs in a container'}`,
+      'give --client-binary for programs of a host, and --client-image for containers',
+    )
+  const written = compose === null ? await commandFile(context, host, unit) : null
+  const started =
+    compose === null
+      ? editedUnit(running, written, { ...change, image })
+      : await editedCompose(context, host, compose, change)
+  if (started === null)
+    throw refusal(
+      host,
+      'a script or a variable has the command line of its execution client',
+      'change it there, and restart the clients with --client-spec and their present file',
+    )
+  const program = programOf(running, written)
+  const { spec, ...rules } = await newSpec(context, host, running, change.spec)
+  const files = [
+    ...started.map(({ path, text }) => ({ path, text: new Secret(text) })),
+    ...spec,
+    ...(binary === undefined ? [] : [{ path: program, text: binary }]),
+  ]
+  if (image !== undefined)
+    await runOk(
+      context,
+      host,
+      changes(
+        `get ${image}`,
+        script('docker image inspect "$1" > /dev/null 2>&1 || docker pull -q "$1"', image),
+        { timeoutMs: 1_800_000 },
+      ),
+    )
+  await installBeside(context, host, files)
+  if (binary !== undefined) await tryProgram(context, host, `${program}.evha-new`)
+  return {
+    unit,
+    restart: compose === null ? restartUnit(unit).argv : composeUp(compose),
+    files: files.map(({ path }) => path),
+    ...rules,
+  }
+}
+
+/** The swap gives each file the mode of the present one. An old version from an earlier restart must not come back. */
+async function installBeside(
+  context: CommonContext,
+  host: Host,
+  files: readonly { path: string; text: Buffer | Secret }[],
+): Promise<void> {
+  if (files.length === 0) return
+  await runOk(
+    context,
+    host,
+    changes('remove what an earlier restart kept', [
+      'rm',
+      '-f',
+      '--',
+      ...files.map(({ path }) => `${path}.evha-old`),
+    ]),
+  )
+  await installInOrder(
+    context,
+    host,
+    files.map(({ path, text }) => ({ path: `${path}.evha-new`, text, mode: 0o700, owner: '' })),
+  )
+}
+
+async function tryProgram(context: CommonContext, host: Host, path: string): Promise<void> {
+  if (context.dryRun) return
+  const { exitCode, stderr } = await runCommand(
+    context,
+    host,
+    reads('try the new client', [path, '--version']),
+  )
+  if (exitCode !== 0)
+    throw refusal(host, `the new client does not run there: ${whyIn(stderr)}`, 'give a build for that host')
+}
+
+/** The unit may name a link to the program, or a shell. */
+const programOf = ({ program }: RunningClient, unit: TextFile | null) =>
+  /^\s*ExecStart=(\/[\w./-]+)(?:\s|\\\n)+node\s/m.exec(unit?.text ?? '')?.[1] ?? program
+
+async function newSpec(
+  context: CommonContext,
+  host: Host,
+  running: RunningClient,
+  content: Buffer | undefined,
+) {
+  if (content === undefined) return { spec: [] }
+  const [path, present] = [
+    pathOnHost(running, running.genesisFile),
+    await writtenSpec(context, host, running),
+  ]
+  if (path === '' || present === null)
+    throw refusal(
+      host,
+      'its execution client reads its chain spec from no file of the host',
+      'let --chain name such a file',
+    )
+  const next = objectOr(content.toString('utf8')) ?? {}
+  const other = Object.keys({ ...present, ...next }).find(
+    (key) => key !== 'config' && !isDeepStrictEqual(present[key], next[key]),
+  )
+  if (other !== undefined)
+    throw refusal(
+      host,
+      `the new chain spec differs from ${path} in ${JSON.stringify(other)}, so it has another genesis block`,
+      'change only its `config`',
+    )
+  return { spec: [{ path, text: content }], rules: flattened(present['config']) ?? {} }
+}
+
+/** null when the unit's text lacks what is to change. */
+function editedUnit(
+  { runs }: RunningClient,
+  unit: TextFile | null,
+  { flags, image }: ClientChange,
+): TextFile[] | null {
+  if (flags.length === 0 && image === undefined) return []
+  if (unit === null) return null
+  const text = withClientFlags(unit.text, flags)
+  if (image === undefined || runs.kind === 'host') return [{ ...unit, text }]
+  const words = text.split(/(\s+)/)
+  return words.includes(runs.image)
+    ? [{ ...unit, text: words.map((word) => (word === runs.image ? image : word)).join('') }]
+    : null
+}
+
+const composeFiles = ({ compose }: InContainer) =>
+  compose('project.config_files')
+    .split(',')
+    .map((path) => posix.resolve(compose('project.working_dir'), path))
+
+function composeUp(runs: InContainer): string[] {
+  const { compose } = runs
+  const variables = compose('project.environment_file')
+    .split(',')
+    .flatMap((path) => (path === '' ? [] : ['--env-file', path]))
+  return [
+    ...(compose('version').startsWith('1.') ? ['docker-compose'] : ['docker', 'compose']),
+    ...['-p', compose('project'), '--project-directory', compose('project.working_dir'), ...variables],
+    ...composeFiles(runs).flatMap((path) => ['-f', path]),
+    ...['up', '-d', '--no-deps', '--force-recreate', '-t', '120', compose('service')],
+  ]
+}
+
+async function editedCompose(
+  context: CommonContext,
+  host: Host,
+  runs: InContainer,
+  change: ClientChange,
+): Promise<TextFile[] | null> {
+  if (change.flags.length === 0 && change.image === undefined) return []
+  const edited = await Promise.all(
+    composeFiles(runs).map(async (path) => {
+      const text = withService(
+        await runExact(context, host, readSecretFile(path)),
+        runs.compose('service'),
+        change,
+      )
+      return text === null ? [] : { path, text }
+    }),
+  )
+  return edited.flat().length === 0 ? null : edited.flat()
+}

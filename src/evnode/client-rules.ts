@@ -1,0 +1,77 @@
+// What makes two execution clients compute the same blocks.
+
+import { isObject } from './json.ts'
+
+/** Values by their dotted keys. */
+export type Settings = Readonly<Record<string, string>>
+
+const keysMax = 500
+const valueMax = 200
+
+/** null for anything but an object. */
+export function flattened(value: unknown): Settings | null {
+  const entries = (one: unknown, path: readonly string[]): [string, string][] => {
+    if (isObject(one) && path.length < 6)
+      return Object.entries(one).flatMap(([key, inner]) => entries(inner, [...path, key]))
+    return one === null || one === undefined
+      ? []
+      : [[path.join('.'), JSON.stringify(one).replaceAll('"', '').toLowerCase()]]
+  }
+  return isObject(value) ? Object.fromEntries(entries(value, []).slice(0, keysMax)) : null
+}
+
+/** The last fork in the answer to `eth_config`. Its id covers all earlier ones, and stays the same when a fork activates. */
+export function lastFork(answer: unknown): Settings | null {
+  const fork = isObject(answer) ? (answer['last'] ?? answer['next'] ?? answer['current']) : null
+  return isObject(fork) ? flattened({ forkId: fork['forkId'], activationTime: fork['activationTime'] }) : null
+}
+
+export const changedKeys = (one: Settings, other: Settings): string[] =>
+  Object.keys({ ...one, ...other }).filter((key) => one[key] !== other[key])
+
+export const shown = (value: string | undefined): string => value?.slice(0, valueMax) ?? 'not set'
+
+/** Each client that differs from most others, with the first differences in words. A client with null is unknown. */
+export function outliers(all: readonly (readonly [name: string, settings: Settings | null])[]) {
+  const known = all.flatMap(([name, settings]) => (settings === null ? [] : { name, settings }))
+  const [most = []] = known
+    .map((one) => known.filter(({ settings }) => changedKeys(one.settings, settings).length === 0))
+    .sort((a, b) => b.length - a.length)
+  const [usual, others] = [most[0]?.settings ?? {}, most.map(({ name }) => name).join(', ')]
+  return known.flatMap(({ name, settings }) => {
+    const each = changedKeys(settings, usual).map(
+      (key) => `${key} is ${shown(settings[key])}, and ${shown(usual[key])} on ${others}`,
+    )
+    return each.length === 0 ? [] : { name, says: each.slice(0, 3).join('; ') }
+  })
+}
+
+/** When the first changed rule of a chain spec applies, in epoch ms; 0 for one that has no time or height of its own. */
+export function firstEffectMs(
+  before: Settings,
+  after: Settings,
+  timeOfBlock: (height: number) => number,
+): number {
+  const keys = changedKeys(before, after)
+  const isMoment = (key: string) => /(Time|Height|Block)$/.test(key)
+  const moments = keys
+    .filter(isMoment)
+    .flatMap((key) =>
+      [before[key], after[key]].flatMap((at) =>
+        at === undefined ? [] : (key.endsWith('Time') ? 1_000 * Number(at) : timeOfBlock(Number(at))) || 0,
+      ),
+    )
+  // A new fork brings its parameters.
+  const isAtOnce = keys.some((key) => !isMoment(key) && (key in before || moments.length === 0))
+  return isAtOnce ? 0 : Math.min(Number.MAX_SAFE_INTEGER, ...moments)
+}
+
+/** The senders in an answer to `txpool_inspect` of whom nothing is pending, with the lowest nonce that waits. */
+export function queuedSenders(answer: unknown): (readonly [sender: string, nonce: number])[] {
+  const { queued, pending } = isObject(answer) ? answer : {}
+  return Object.entries(isObject(queued) ? queued : {}).flatMap(([sender, waiting]) =>
+    isObject(waiting) && /^0x[0-9a-f]{40}$/i.test(sender) && !(isObject(pending) && sender in pending)
+      ? [[sender, Math.min(...Object.keys(waiting).map(Number))] as const]
+      : [],
+  )
+}

@@ -1,0 +1,275 @@
+// A change that all members make at once: they stop at one height, get their files, and start.
+
+import { changes, reads, script } from '../../base/command.ts'
+import { beforeLeaderLeaves } from '../../cluster/da-turns.ts'
+import { healthyWithin, type RunningCluster, waitUntilHealthy } from '../../cluster/healthy.ts'
+import { clusterIn } from '../../cluster/in-turn.ts'
+import { highestHead, isIn, type MemberStatus, probeMembers } from '../../cluster/members.ts'
+import { stopAtOneHeight } from '../../cluster/one-height.ts'
+import { needsProof, proveHold } from '../../cluster/prove-hold.ts'
+import { backTimeoutMs, daWaitMs } from '../../cluster/start.ts'
+import { stopForGood } from '../../cluster/stop.ts'
+import { gapSince } from '../../cluster/turn.ts'
+import { highestInRaftLogOf } from '../../host/raft-heights.ts'
+import { configOn } from '../../host/systemd/started-node.ts'
+import { disableUnit, enableUnit, startAgain } from '../../host/systemd/systemd.ts'
+import { isUnitUp } from '../../host/systemd/unit-state.ts'
+import { boundDigest } from '../../step/approval-digest.ts'
+import { onEach, runOk, stuck } from '../../step/run-command.ts'
+import {
+  done,
+  fact,
+  type Host,
+  notYet,
+  onlyNodes,
+  readsOnly,
+  type Step,
+  type StepContext,
+} from '../../step/step.ts'
+import { holdInWords, withoutIntake } from '../../traffic/intake.ts'
+import { seenUsers } from '../../traffic/users.ts'
+import { restartClient, seeNewClient } from './clients.ts'
+import { askedOf, type RestartFacts } from './facts.ts'
+import { putInPlace, stoppingOf } from './new-files.ts'
+import { refusing } from './verify-rejoin.ts'
+
+type Context = StepContext<RestartFacts>
+
+/** The last block in any member's Raft log. */
+async function lastLogged(context: Context): Promise<number> {
+  const heights = await onEach(context.nodes, async (host) => {
+    const height = await highestInRaftLogOf(context, host)
+    if (height === null) throw stuck(`${host.spec.name}: its Raft log cannot be read`)
+    return height
+  })
+  return Math.max(...Object.values(heights))
+}
+
+/** The run that has stopped the members last. No other run changes their files, or starts them. */
+const ownerPath = ({ spec }: Host) => `${spec.paths.evha}/halted-by`
+
+async function isOwner(context: Context): Promise<boolean> {
+  const read = (host: Host) =>
+    reads(
+      'see which run has stopped the member',
+      script('if [ -e "$1" ]; then cat "$1"; fi', ownerPath(host)),
+    )
+  const owners = await onEach(context.nodes, (host) => runOk(context, host, read(host)))
+  return context.dryRun || Object.values(owners).every((run) => run === context.run)
+}
+
+async function mustOwn(context: Context): Promise<void> {
+  if (!(await isOwner(context)))
+    throw stuck('another run has stopped the members since', '`evha check RUNBOOK` says how they stand')
+}
+
+export const haltAll: Step<'haltAll', RestartFacts> = {
+  name: 'haltAll',
+  plan: ({ runbook }) => [...holdInWords(runbook), 'stop all members at one height; no reboot starts them'],
+  precheck: async (context) => {
+    if (context.dryRun) return
+    const { leader } = await waitUntilHealthy(context, clusterIn(context), { timeoutMs: backTimeoutMs })
+    await beforeLeaderLeaves(context, { members: context.nodes, leader })
+  },
+  apply: (context) =>
+    withoutIntake(context, stoppingOf(context, context.nodes), async () => {
+      const seen = await probeMembers(context, context.nodes)
+      const leader = seen.find(({ isLeader }) => isLeader)?.host
+      if (leader === undefined || !seen.every(isIn))
+        throw stuck(
+          'not every member runs, so evha cannot stop them at one height',
+          'type the command again when all vote',
+        )
+      await onEach(context.nodes, (host) =>
+        runOk(
+          context,
+          host,
+          changes(
+            'note which run stops the member',
+            script(
+              '. atomic-write.sh\nmkdir -p "${1%/*}"\nwrite_atomic "$1" "$2"',
+              ownerPath(host),
+              context.run,
+            ),
+          ),
+        ),
+      )
+      const height = await stopAtOneHeight(context, leader)
+      await onEach(context.nodes, (host) => runOk(context, host, disableUnit(host.spec.unit)))
+      return { height, leader: leader.spec.name }
+    }),
+  verify: async (context, { height, leader = '' } = {}) => {
+    if (height === undefined) return notYet('evha has not seen the members stop at one height')
+    const logged = context.dryRun ? height : await lastLogged(context)
+    const { binary, image, client } = askedOf(context)
+    if (logged > height && (binary ?? image ?? client) !== undefined)
+      throw stuck(
+        `the leader made block ${logged} while the members stopped at ${height}`,
+        '`evha check RUNBOOK --fix` installs the guards that hold it; then type the command again',
+      )
+    return done({ height: Math.max(height, logged), leader })
+  },
+  keepsJournal: 'first',
+}
+
+async function giveAll(context: Context, files: 'new' | 'old'): Promise<void> {
+  await onEach(context.nodes, (host) => runOk(context, host, putInPlace(host.spec, context.facts, files)))
+  if (askedOf(context).client === undefined) return
+  await withoutIntake(context, { ...stoppingOf(context, context.nodes), insists: true }, () =>
+    onEach(context.nodes, (host) => restartClient(context, host, 'stay')),
+  )
+}
+
+export const swapAll: Step<'swapAll', RestartFacts> = {
+  name: 'swapAll',
+  plan: () => ['put the new files in place on every member'],
+  precheck: async (context) => {
+    if (context.dryRun) return
+    await mustOwn(context)
+    for (const host of context.nodes)
+      if (await isUnitUp(context, host))
+        throw stuck(`somebody has started ${host.spec.name}`, 'type the command again when all vote')
+  },
+  apply: async (context) => {
+    await giveAll(context, 'new')
+    await onEach(context.nodes, (host) => seeNewClient(context, host))
+    return {}
+  },
+  verify: (context, measured) =>
+    Promise.resolve(
+      measured === undefined
+        ? notYet('not every member may have its new files')
+        : done({ halts: askedOf(context).halt === true }),
+    ),
+  keepsJournal: 'first',
+}
+
+export const weighStart: Step<'weighStart', RestartFacts> = {
+  name: 'weighStart',
+  plan: () => ['show the height at which the chain is halted'],
+  ...readsOnly,
+  verify: (context) => {
+    const { height } = fact(context, 'haltAll')
+    return Promise.resolve(
+      done({
+        digest: boundDigest({ run: context.run, height }),
+        evidence: [
+          ['the chain', `is halted after block ${height}; no member starts by itself, after a reboot either`],
+          ['to go back', '`evha abort` starts the members with their old files'],
+        ],
+      }),
+    )
+  },
+}
+
+const startEach = (context: Context) =>
+  onEach(context.nodes, async (host) => {
+    await runOk(context, host, enableUnit(host.spec.unit))
+    await runOk(context, host, startAgain(host.spec.unit))
+  })
+
+/** The cluster at the pace that its files have now, and the time that its start may take. */
+async function asStarted(context: Context): Promise<[RunningCluster, { timeoutMs: number }]> {
+  const cluster = clusterIn(context)
+  const { blockTimeMs, lazyMode, lazyIntervalMs } = await configOn(context, context.source)
+  return [
+    { ...cluster, chain: { ...cluster.chain, blockTimeMs, lazyIntervalMs: lazyMode ? lazyIntervalMs : 0 } },
+    { timeoutMs: backTimeoutMs + daWaitMs(context.facts.weighRestart?.daAnswerMs) },
+  ]
+}
+
+export const startAll: Step<'startAll', RestartFacts> = {
+  name: 'startAll',
+  plan: () => ['start all members, and wait until each votes'],
+  precheck: mustOwn,
+  apply: async (context) => {
+    await startEach(context)
+    if (context.dryRun) return { nodes: [] }
+    const startedMs = context.now()
+    const [cluster, waits] = await asStarted(context)
+    const tends = context.nodes.map((host) => refusing(context, host))
+    const healthy = () =>
+      waitUntilHealthy(context, cluster, {
+        ...waits,
+        beside: async (seen) => void (await Promise.all(tends.map((tend) => tend(seen)))),
+      })
+    const { head } = await healthy()
+    const allVotingMs = context.now() - startedMs
+    const gapMs = await gapSince(context, context.source, { noted: fact(context, 'haltAll') }, head)
+    const users = await seenUsers(context)
+    const { binary, image } = askedOf(context)
+    if ((binary ?? image) !== undefined && (await needsProof(context, context.source)))
+      await proveHold(context, {
+        host: context.source,
+        pace: cluster.chain,
+        leader: async () => (await healthy()).leader,
+      })
+    const { leader } = fact(context, 'haltAll')
+    return {
+      ...users,
+      nodes: context.nodes.map(({ spec: { name } }) => ({
+        node: name,
+        led: name === leader,
+        gapMs,
+        allVotingMs,
+        ok: true,
+      })),
+    }
+  },
+  verify: (_context, measured) =>
+    Promise.resolve(
+      measured?.nodes === undefined
+        ? notYet('evha has not seen every member vote')
+        : done({ ...measured, nodes: measured.nodes }),
+    ),
+}
+
+/** Returns why the members keep the files that they have; '' when they have the old ones. */
+async function goBack(context: Context, seen: readonly MemberStatus[]): Promise<string> {
+  const { haltAll: stopped, swapAll: swapped } = context.facts
+  if (stopped === undefined) return ''
+  // That host may have a block of the new files.
+  if (swapped !== undefined && context.nodes.length < context.runbook.nodes.length)
+    return 'a host does not answer'
+  if (highestHead(seen) > stopped.height) return 'the chain has continued'
+  await onEach(context.nodes, (host) => stopForGood(context, host))
+  if ((await lastLogged(context)) > stopped.height) return 'the chain has continued'
+  await giveAll(context, 'old')
+  return ''
+}
+
+/** After a block with the new files the old ones may compute another state, so then the new ones stay. */
+export const startOld: Step<'startOld', RestartFacts> = {
+  name: 'startOld',
+  withoutLost: 'any',
+  plan: () => ['give every member its old files, unless the chain has continued; start all'],
+  apply: async (context) => {
+    const seen = await probeMembers(context, context.nodes)
+    const answers = (name: string) => seen.some(({ host, unit }) => host.spec.name === name && unit !== null)
+    const lost = context.runbook.nodes.flatMap(({ name }) => (answers(name) ? [] : name))
+    const reached = onlyNodes(context, answers)
+    if (!(await isOwner(reached))) return { leftBehind: [] }
+    const why = await goBack(reached, seen)
+    await startEach(reached)
+    return {
+      leftBehind: [
+        ...(why === ''
+          ? []
+          : [`the members keep the new files, because ${why}; \`evha check RUNBOOK\` says how they stand`]),
+        ...lost.map(
+          (name) => `${name} did not answer, and may stay stopped: \`evha repair RUNBOOK ${name}\``,
+        ),
+      ],
+    }
+  },
+  verify: async (context, { leftBehind } = {}) => {
+    if (leftBehind === undefined) return notYet('not every member may be started')
+    // A member that stays out needs `repair`, and that needs this run to be over.
+    const healthy =
+      leftBehind.length === 0 ? await healthyWithin(context, ...(await asStarted(context))) : null
+    return done({
+      leftBehind: typeof healthy === 'string' ? [`${healthy}; type \`evha check RUNBOOK\``] : leftBehind,
+    })
+  },
+  keepsJournal: 'first',
+}

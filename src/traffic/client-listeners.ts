@@ -1,0 +1,89 @@
+// Where a member's execution client answers wallets.
+
+import { reads, script } from '../base/command.ts'
+import { executionClientOf, usualClient } from '../evnode/execution.ts'
+import { urlTarget } from '../evnode/rpc/json-rpc.ts'
+import { nodeCommand } from '../evnode/unit/unit.ts'
+import { type ClientProcess, clientProcess, findClients, publishedPort } from '../host/client/process.ts'
+import { readNodeFiles } from '../host/systemd/started-node.ts'
+import type { HostPort } from '../runbook/words.ts'
+import { type Finding, warns } from '../step/finding.ts'
+import { orNull, runOk, stuck } from '../step/run-command.ts'
+import type { Host, NodesContext } from '../step/step.ts'
+import { type OpenPort, readSockets } from './talkers/ports.ts'
+
+interface ClientListeners {
+  readonly eth: HostPort
+  /** null without a WebSocket that its host reaches. */
+  readonly socket: HostPort | null
+  readonly process: ClientProcess | null
+}
+
+const usualPorts = { '--http.port': 8545, '--ws.port': 8546, '--authrpc.port': 8551 } as const
+const portOf = ({ flags }: ClientProcess, flag: keyof typeof usualPorts) =>
+  Number(flags.get(flag) ?? usualPorts[flag])
+
+const flagsOn = (context: NodesContext, host: Host) =>
+  orNull(context, async () => executionClientOf(nodeCommand((await readNodeFiles(context, host)).unit)))
+
+/** A peer without a node's unit gets the flags of the source. */
+export async function clientListeners(context: NodesContext, host: Host): Promise<ClientListeners> {
+  const flags = (await flagsOn(context, host)) ?? (await flagsOn(context, context.source)) ?? usualClient
+  const client = { ...flags, ...host.spec.execution }
+  const url = urlTarget(client.ethUrl)
+  if (url === undefined || url.tls)
+    throw stuck(
+      `${host.spec.name}: the proxy needs plain HTTP to its execution client`,
+      'name that address in the runbook: nodes[].execution.ethUrl',
+    )
+  const eth = { host: url.host === 'localhost' ? '127.0.0.1' : url.host, port: url.port }
+  const process = clientProcess(await runOk(context, host, findClients()), client)
+  return {
+    eth,
+    process,
+    socket: process?.flags.has('--ws') && !hasAdminSocket(process) ? socketOf(process, eth) : null,
+  }
+}
+
+function socketOf(process: ClientProcess, eth: HostPort): HostPort {
+  const [port, host = '127.0.0.1'] = [portOf(process, '--ws.port'), process.flags.get('--ws.addr')]
+  if (port === portOf(process, '--http.port')) return eth
+  return {
+    host: ['0.0.0.0', '::'].includes(host) ? eth.host : host,
+    port: publishedPort(process.flags, port),
+  }
+}
+
+/** The client's JSON-RPC and WebSocket, with who is connected. */
+export async function walletPorts(context: NodesContext, host: Host): Promise<readonly OpenPort[]> {
+  const { process } = await clientListeners(context, host)
+  if (process === null) return []
+  const list = script('pid=$1\n. sockets-of.sh', String(process.pid))
+  const all = readSockets(await runOk(context, host, reads('see who asks the execution client', list)))
+  const at = (flag: keyof typeof usualPorts) => all.filter(({ port }) => port === portOf(process, flag))
+  // Its own node may connect from a container.
+  const nodes = at('--authrpc.port').flatMap(({ talkers }) => talkers)
+  return [...at('--http.port'), ...at('--ws.port')].map((one) => ({
+    ...one,
+    talkers: one.talkers.filter((from) => !nodes.includes(from)),
+  }))
+}
+
+const hasAdminSocket = ({ flags }: ClientProcess) =>
+  /\b(all|admin|debug|miner|testing)\b/i.test(flags.get('--ws.api') ?? '')
+
+export async function socketFindings(context: NodesContext, host: Host): Promise<Finding[]> {
+  if (context.runbook.traffic.route?.forWallets !== true) return []
+  const { process } = await clientListeners(context, host)
+  if (process === null || !hasAdminSocket(process)) return []
+  return [
+    warns(
+      'client-api-exposed',
+      host.spec.name,
+      'the WebSocket of its execution client takes admin calls, so evha installs no forwarder for it',
+      'the proxy cannot filter a WebSocket; a forwarder from before offers those calls to anybody',
+      'start it with --ws.api eth,net,web3; on a cluster: evha restart RUNBOOK --client-flag ws.api=eth,net,web3',
+      `--ws.api ${process.flags.get('--ws.api')}`,
+    ),
+  ]
+}

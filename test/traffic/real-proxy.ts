@@ -1,0 +1,65 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { type AddressInfo, connect, type Server } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { expect, onTestFinished } from 'vitest'
+import { exchange } from '../../src/evnode/rpc/exchange.ts'
+import type { HostPort } from '../../src/runbook/words.ts'
+import { proxyConfig, startStates, type Target, waitProgram } from '../../src/traffic/proxy-config.ts'
+import { walletConfig, walletProgram } from '../../src/traffic/wallet-config.ts'
+import { freePorts, ownAddress } from '../lab/own-address.ts'
+
+export const haproxy = '/usr/sbin/haproxy'
+export const host = ownAddress()
+
+export async function served(server: Server): Promise<HostPort> {
+  server.on('connection', (socket) => socket.on('error', () => undefined))
+  await once(server.listen(0, host), 'listening')
+  onTestFinished(() => void server.close())
+  return { host, port: (server.address() as AddressInfo).port }
+}
+
+/** Starts a proxy, and returns what sends a request through it. */
+export async function proxyFor(targets: readonly Target[], { isLazy = false, forWallets = false } = {}) {
+  const dir = mkdtempSync(join(tmpdir(), 'evha-proxy-'))
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }))
+  const [port = 0] = await freePorts(host, 1)
+  const [file, socket, states] = [join(dir, 'cfg'), join(dir, 'sock'), join(dir, 'states')]
+  const config = (forWallets ? walletConfig : proxyConfig)({
+    chain: 'c',
+    listen: { host, port },
+    socket,
+    states,
+    lua: join(dir, 'lua'),
+    hasIpv6: false,
+    targets,
+    isLazy,
+    digest: 'd',
+  })
+  writeFileSync(file, config.replaceAll(/^ {2}(user|group) haproxy\n/gm, ''))
+  writeFileSync(states, startStates(targets))
+  writeFileSync(join(dir, 'lua'), forWallets ? walletProgram(targets) : waitProgram)
+  const child = spawn(haproxy, ['-W', '-db', '-q', '-f', file], { stdio: ['ignore', 'ignore', 'inherit'] })
+  onTestFinished(() => void child.kill('SIGTERM'))
+  const request = { method: 'POST', path: '/', body: 'a=b', timeoutMs: 20_000 } as const
+  const send = () => exchange(async () => connect({ host, port }), request)
+  const sendSoon = async () => {
+    let answer = await send()
+    // The proxy does not listen yet.
+    for (let tries = 0; tries < 500 && answer.kind === 'closed'; tries++) answer = await sleep(20).then(send)
+    return answer
+  }
+  const worker = async () =>
+    /^Pid: \d+/m.exec(await text(connect(socket).end('show info\n')))?.[0] ?? expect.fail('no answer')
+  const reload = async () => {
+    const old = await worker()
+    child.kill('SIGUSR2')
+    await expect.poll(worker).not.toBe(old)
+    await sleep(500)
+  }
+  return Object.assign(sendSoon, { reload, port, socket })
+}
