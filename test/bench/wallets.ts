@@ -1,0 +1,23 @@
+// `script/bench wallets`: exits 1 when the proxy has shown a block that was taken back, or a height is signed twice.
+
+import { realEvm, withHosts } from '../hosts/hosts.ts'
+import { Witness } from '../site/witness.ts'
+import { prepare, stages, underWallets } from './wallet-stages.ts'
+
+if (!realEvm || !process.env['EVHA_EL_BIN'])
+  throw new Error('name the real evm in EVHA_NODE_BIN, and ev-reth in EVHA_EL_BIN')
+
+await withHosts(
+  3,
+  async (hosts) => {
+    await prepare(hosts)
+    const witness = new Witness(hosts)
+    for (const [name, work] of Object.entries(stages)) {
+      const [said, count] = await underWallets(hosts, work)
+      const twice = (await witness.signedTwice()).length
+      process.stdout.write(`${name}: ${said}; ${JSON.stringify({ ...count, twice })}\n`)
+      if (count.receipts[1] !== 0 || count.heads[1] !== 0 || twice > 0) process.exitCode = 1
+    }
+  },
+  { evm: true, evhaMs: 900_000 },
+)
