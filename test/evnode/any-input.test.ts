@@ -36,6 +36,7 @@ import { daClient, daTarget } from '../../src/evnode/da.ts'
 import { decodeHeaderBlob } from '../../src/evnode/da-blob.ts'
 import { executionClientOf, executionFlagProblems } from '../../src/evnode/execution.ts'
 import { cosmosProblem, readGenesis } from '../../src/evnode/genesis.ts'
+import { objectOr } from '../../src/evnode/json.ts'
 import {
   explainError,
   memberNeverIn,
