@@ -61,6 +61,8 @@ async function close(context: RecoverContext, host: Host): Promise<void> {
 async function choose(context: RecoverContext) {
   const { best, heights } = fact(context, 'rankStores')
   const highest = hostNamed(context, best)
+  if (heights[best] === 0)
+    return { host: highest, head: 0, mayMisfit: false, branches: [], astray: [], isContradicted: false }
   const stores = fencedIn(context).filter((host) => host !== highest && host.spec.name in heights)
   // A warm-up drives the client of its host, and may serve later blocks.
   const warm = await withWarmUp(context, stores)
@@ -110,7 +112,7 @@ async function forksAbove(context: RecoverContext, host: Host, head: number): Pr
   const height = (await heightOf(context, host)) ?? 0
   if (height <= head) return []
   const [own, next] = await Promise.all([hashAt(context, host, head), context.rpc(host).block(head + 1)])
-  if (own !== null && next.kind === 'ok' && next.value.header.lastHeaderHash !== own)
+  if (head > 0 && own !== null && next.kind === 'ok' && next.value.header.lastHeaderHash !== own)
     return [
       `the store of ${host.spec.name} ended at ${head} on another branch than the blocks that it has fetched, up to ${height}; it now has parts of both`,
     ]

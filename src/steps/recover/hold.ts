@@ -11,13 +11,14 @@ import { heldBy, installHold, releaseHolds } from '../../host/fence/hold.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
 import { askToStop, isUp } from '../../host/systemd/systemd.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
-import { onEach, runOk } from '../../step/run-command.ts'
+import { onEach, orNull, runOk } from '../../step/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../../step/step.ts'
 import { holdAndSeal, holdInWords } from '../../traffic/intake.ts'
 import { soundAmong } from './compare.ts'
 import type { RecoverFacts } from './facts.ts'
 import { dropCopy } from './recompute.ts'
 import { fencedIn, having, type RecoverContext } from './survey.ts'
+import { restoreTakenBack } from './taken-back.ts'
 
 /** Refuses every start of the node's unit, also after a reboot. */
 export async function hold(context: RecoverContext, host: Host): Promise<void> {
@@ -56,6 +57,7 @@ export const stopMembers: Step<'stopMembers', RecoverFacts> = {
     const hosts = fencedIn(context)
     const led = await letReadDa(context, hosts)
     const sound = led === null ? [] : await soundAmong(context, hosts)
+    if (led === null) await onEach(hosts, (host) => orNull(context, () => restoreTakenBack(context, host)))
     await onEach(hosts, (host) => hold(context, host))
     const heads = await onEach(hosts, (host) => heightOf(context, host))
     const running = hosts.filter(({ spec }) => heads[spec.name] !== null)

@@ -1,8 +1,10 @@
+import { changes, script } from '../../base/command.ts'
 import { heightOf } from '../../chain/head.ts'
 import { askStore } from '../../chain/offline-height.ts'
 import { dropBest, readWhole, stageBestStore, stageLocalStore } from '../../cluster/single/best-store.ts'
 import { type NodeAnswers, readStopped, storeUnread } from '../../cluster/single/ranking.ts'
 import { fullNodeOf } from '../../evm/warm-up/place.ts'
+import { homeFiles } from '../../evnode/home.ts'
 import { isUnitUp } from '../../host/systemd/unit-state.ts'
 import { onEach, runOk, stuck } from '../../step/run-command.ts'
 import { done, fact, type Host, notYet, type Step } from '../../step/step.ts'
@@ -54,7 +56,7 @@ async function assumeRanking(context: RecoverContext): Promise<Ranking> {
   return onlyStore(node, 0)
 }
 
-async function rank(context: RecoverContext): Promise<Ranking> {
+async function rank(context: RecoverContext, mayEmpty = true): Promise<Ranking> {
   const seen = fact(context, 'weighRecover')
   const stores = storesIn(context, seen)
   const read = [...new Set([...stores, ...having(context, seen, 'member')])]
@@ -75,7 +77,17 @@ async function rank(context: RecoverContext): Promise<Ranking> {
     unseen: mayLack ? [...published.unseen, ...lostSequencer(context, seen, all)] : [],
     caught,
   })
-  if (ranked === null) throw noStore(unread)
+  if (ranked === null) {
+    const torn = unread.find(({ host }) => seen.roles[host.spec.name] === 'copy')?.host
+    if (!mayEmpty || torn === undefined || published.signed.length === 0) throw noStore(unread)
+    await beginEmpty(context, torn)
+    return rank(context, false)
+  }
+  if (ranked.target === 0 && caught !== undefined)
+    throw stuck(
+      `${ranked.best}: its empty store gets no block from DA or a full node`,
+      'bring back a host whose store is intact, or a DA node that has all blocks; then `evha resume`',
+    )
   const highest = Math.max(0, ...published.signed.map(({ height }) => height))
   const source = context.source.spec.name
   // The store of another branch is not overwritten.
@@ -97,6 +109,18 @@ async function rank(context: RecoverContext): Promise<Ranking> {
     catchesUp: (mayFetch || mustReadDa || isUnproved) && canFollow && caught === undefined,
     unseen,
   }
+}
+
+/** A copy that was made while the chain ran may be torn. An empty store fetches the chain as any new full node does. */
+async function beginEmpty(context: RecoverContext, host: Host): Promise<void> {
+  const { name, home } = host.spec
+  context.tell(`no copy of the store opens, so ${name} fetches the chain from DA and the full nodes`)
+  await keepStore(context, host)
+  const empty = script(
+    'find -L "$1" -name evha-old -prune -o -type f -exec rm -f -- {} +',
+    homeFiles(home).data,
+  )
+  await runOk(context, host, changes('empty the torn copy', empty))
 }
 
 const caughtUp = ({ facts, epoch }: RecoverContext) =>

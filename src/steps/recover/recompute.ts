@@ -1,6 +1,7 @@
 // The application's state and the store are two databases, and a power cut or a leader's last block leaves them apart.
 // No command shows that, and a sequencer would sign the wrong state root. So a copy of the store goes back, and takes the
 // blocks again as a full node, which checks each root. The store itself serves them and stays as it is.
+
 import { type Command, changes, script, sh } from '../../base/command.ts'
 import { hostPort } from '../../base/host-port.ts'
 import { counterOf } from '../../chain/da/progress.ts'
@@ -26,7 +27,7 @@ import { asServiceUser, serviceUser } from '../../host/service-user.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
 import { configPath, genesisPath, unitPath } from '../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { runOk, stuck, succeeds } from '../../step/run-command.ts'
+import { runExact, runOk, stuck, succeeds } from '../../step/run-command.ts'
 import { fact, type Host } from '../../step/step.ts'
 import type { RecoverFacts } from './facts.ts'
 import { fetched, neverOnDa, openStore, servingAt } from './full-node.ts'
@@ -142,7 +143,7 @@ async function installCopy(
   const { spec } = node
   const [files, genesis, key] = await Promise.all([
     readNodeFiles(context, host),
-    runOk(context, host, readFencedGenesis(host.spec)),
+    runExact(context, host, readFencedGenesis(host.spec)),
     readNodeKeyPublic(context, host),
   ])
   const unit = fullNodeUnit(files.unit, {
@@ -161,7 +162,7 @@ async function installCopy(
   })
   const own = { mode: 0o600, owner: serviceUser(context, spec) }
   const installed = [
-    { path: genesisPath(spec), text: `${genesis}\n`, ...own },
+    { path: genesisPath(spec), text: genesis, ...own },
     { path: configPath(spec), text: mergeConfig(files.configText, withoutRaft).text, ...own },
     { path: unitPath(spec), text: unit, mode: unitMode(unit), owner: '' },
   ]

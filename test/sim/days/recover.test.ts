@@ -57,6 +57,21 @@ day('before the first copy only a backup helps, and the printed commands lead on
   await today.ends(0, `migrate RUNBOOK ${toTheEnd}`)
 })
 
+day('when every copy is torn, a peer fetches the chain from DA, and keeps its torn copy', async (today) => {
+  await today.ends(4, 'migrate RUNBOOK')
+  await today.does('node-1', `systemctl stop ${unit}`)
+  today.cutOff('node-1')
+  for (const { files, spec } of today.sim.hosts.slice(1))
+    files.write(`${spec.home}/data/testapp/000001.vlog`, 'torn')
+  const asked = await today.run(4, recover('recover'))
+  expect(asked.said).toContain('node-2 fetches the chain from DA')
+  expect(asked.state).toBe('gate.unseen')
+  const { files, spec } = today.host('node-2')
+  expect(files.read(`${spec.home}/evha-old/store-${asked.run}/testapp/000001.vlog`)).toBe('torn')
+  await today.ends(0, `resume --lost node-1 ${confirm('recover', 'unseen')}`)
+  expect(await today.nextBlock()).toBe('node-2 alone')
+})
+
 const others = ['node-1', 'node-2']
 const withoutOthers = `recover RUNBOOK --lost ${others.join()} ${confirm('recover')}`
 

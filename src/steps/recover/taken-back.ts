@@ -1,0 +1,45 @@
+// A guard rolls a store back when its state is in doubt, and leaves the last block to the next leader. Without a quorum none comes.
+
+import { changes, reads, script, sh } from '../../base/command.ts'
+import { heightOf } from '../../chain/head.ts'
+import { highestInRaftLogOf } from '../../host/raft-heights.ts'
+import { lastLogOf } from '../../host/systemd/systemd.ts'
+import { isUnitUp } from '../../host/systemd/unit-state.ts'
+import { runOk } from '../../step/run-command.ts'
+import type { Host } from '../../step/step.ts'
+import type { RecoverContext } from './survey.ts'
+
+/** guard-start.sh logs this, also in 0.3.0. */
+const wentBack = /Both went back from height (\d+) /g
+const linesMax = 20_000
+const timeoutMs = 600_000
+
+/** A block that a store has had is committed, so an abort may still start the cluster afterwards. The ranking names a block that stays missing. */
+export async function restoreTakenBack(context: RecoverContext, host: Host): Promise<void> {
+  const { name, unit, raftDir, address, raftPort, rpc } = host.spec
+  if (context.dryRun || !(await isUnitUp(context, host))) return
+  const find = script('"$@" | grep -F "Both went back" || :', ...lastLogOf(unit, linesMax).argv)
+  const logged = await runOk(context, host, reads("read the guard's lines in the log", find))
+  const had = Math.max(0, ...[...logged.matchAll(wentBack)].map(([, height]) => Number(height)))
+  if (had <= ((await heightOf(context, host)) ?? 0)) return
+  const goal = Math.min(had, (await highestInRaftLogOf(context, host)) ?? 0)
+  context.tell(
+    `${name}: its guard has rolled its store back; taking the blocks up to ${goal} from its Raft log`,
+  )
+  await runOk(
+    context,
+    host,
+    changes(
+      'apply the Raft log',
+      sh('take-logged.sh', {
+        raftDir,
+        raftHost: address,
+        raftPort,
+        rpcHost: rpc.host,
+        rpcPort: rpc.port,
+        goal,
+      }),
+      { timeoutMs },
+    ),
+  )
+}
