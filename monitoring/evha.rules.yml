@@ -71,12 +71,23 @@ groups:
 
       - alert: EvhaMemberAtRisk
         expr: |
-          (evha_finding{severity="warns", id=~"guard-missing|member-behind"})
+          (evha_finding{severity="warns", id=~"guard-missing|member-behind|da-inclusion-stuck"})
           * on (job, instance) group_left (runbook) evha_watch_info
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.chain }}, {{ $labels.node }}: {{ $labels.id }}'
+          command: 'evha check {{ $labels.runbook }}'
+
+      # A failover holds requests for seconds. A chain that is down has its own alert.
+      - alert: EvhaUsersWait
+        expr: |
+          (evha_proxy_requests_waiting > 0 and on (job, instance) evha_cluster_up == 1)
+          * on (job, instance) group_left (runbook) evha_watch_info
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: 'requests wait at the proxy {{ $labels.proxy }}, while {{ $labels.chain }} makes blocks'
           command: 'evha check {{ $labels.runbook }}'
 
       - alert: EvhaUsersRefused

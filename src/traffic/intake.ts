@@ -8,7 +8,7 @@ import { orNull, stuck, until } from '../step/run-command.ts'
 import type { Host, NodesContext } from '../step/step.ts'
 import { tellProxies } from './proxies.ts'
 import { holdMs, single } from './proxy-config.ts'
-import { askProxy, countAnewAt, holdAt, type ProxyStatus, releaseAt } from './proxy-socket.ts'
+import { askProxy, countFor, holdAt, type ProxyStatus, releaseAt } from './proxy-socket.ts'
 
 export type Pace = Pick<SeenChain, 'blockTimeMs' | 'scrapeIntervalMs'>
 
@@ -77,7 +77,7 @@ export async function holdAndSeal(context: NodesContext, stopping: Stopping): Pr
     return
   }
   const hold = new Hold(context, stopping)
-  const producer = hold.producerIn(await hold.tell(countAnewAt))
+  const producer = hold.producerIn(await hold.tell(countFor(context.run)))
   const head = producer === undefined ? null : await headOn(context, producer)
   if (producer === undefined || head === null) {
     await hold.begin()

@@ -1,4 +1,5 @@
 import { hostPort } from '../base/host-port.ts'
+import type { Rise } from '../evnode/rpc/role-check.ts'
 import { leaderCheck, singleCheck } from '../evnode/rpc/role-check.ts'
 import type { HostPort } from '../runbook/words.ts'
 
@@ -51,9 +52,20 @@ export interface ProxyPlan {
   readonly digest: string
 }
 
-/** The variable with the time at which the hold of a target began. Only letters, digits and `_` may be in it. */
-export const holdVariable = (name: string) =>
-  `proc.hold_${name.replaceAll(/[^A-Za-z0-9]/g, (sign) => `_${sign.charCodeAt(0)}_`)}`
+/** A leader without a block for this long may hang, and would lose what it accepts. */
+const blockWithinMs = 5_000
+
+/** Only letters, digits and `_` may be in a variable's name. */
+const variableOf = (kind: string, name: string) =>
+  `proc.${kind}_${name.replaceAll(/[^A-Za-z0-9]/g, (sign) => `_${sign.charCodeAt(0)}_`)}`
+
+/** The variable with the time at which the hold of a target began. */
+export const holdVariable = (name: string) => variableOf('hold', name)
+
+function riseOf({ name }: Target): Rise {
+  const rose = variableOf('rose', name)
+  return { led: variableOf('led', name), rose, hasRisen: within(rose, blockWithinMs) }
+}
 
 export const counters = ['since', 'held', 'longest', 'refused'] as const
 
@@ -114,7 +126,10 @@ export function proxyConfig(plan: ProxyPlan): string {
   const { socket, targets, isLazy } = plan
   const newest = `unix@${newestSocket(socket)}`
   const lines = (each: (target: Target) => string) => targets.map(each).join('\n')
-  return `${configHead(plan)}
+  const rises = targets
+    .map(riseOf)
+    .map(({ led, rose }) => `  set-var ${led} int(0)\n  set-var ${rose} int(0)\n`)
+  return `${configHead(plan, rises.join(''))}
 ${lines(({ name }) => `  acl open srv_is_up(role-${name}/rpc)`)}
   http-request set-var(txn.came) date(0,ms) unless open
   http-response set-var(txn.answered) bool(true)
@@ -152,7 +167,7 @@ ${lines(({ name }) => `  acl open srv_is_up(role-${name}/rpc)`)}
   server _newest ${newest} weight 0
 .endif
 
-${lines((target) => roleBackend(target, targets[0], (isSingle) => leaderCheck(isSingle, isLazy)))}`
+${lines((target) => roleBackend(target, targets[0], (isSingle) => leaderCheck(isSingle, isLazy, riseOf(target))))}`
 }
 
 export const newestSocket = (socket: string): string => `${socket.replace(/\.sock$/, '')}.new`

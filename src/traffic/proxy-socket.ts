@@ -20,15 +20,21 @@ export interface ProxyStatus {
 
 const timeoutMs = 5_000
 
-function words(spec: NodeSpec, chain: string, orders: readonly string[]): Command['argv'] {
-  const questions = [...['digest', ...counters].map((name) => `get var proc.${name}`), 'show stat -1 6 -1']
-  // HAProxy 2.4 has variables only in this mode. The path of a socket may have 107 bytes at most.
-  return script(
-    '. ask-socket.sh\ncd "${1%/*}"\nprintf \'%s\\n\' "$2" | ask_socket "${1##*/}"',
-    proxyPlace(spec, chain).socket,
-    ['experimental-mode on', ...orders, ...questions].join('; '),
-  )
-}
+/** HAProxy 2.4 has variables only in this mode. */
+const lineOf = (orders: readonly string[]) =>
+  [
+    'experimental-mode on',
+    ...orders,
+    ...['digest', ...counters].map((name) => `get var proc.${name}`),
+    'show stat -1 6 -1',
+  ].join('; ')
+
+/** The path of a socket may have 107 bytes at most. */
+const asking =
+  '. ask-socket.sh\ncd "${1%/*}"\nsocket=${1##*/}\nask() { printf \'%s\\n\' "$1" | ask_socket "$socket"; }'
+
+const words = (spec: NodeSpec, chain: string, orders: readonly string[]): Command['argv'] =>
+  script(`${asking}\nask "$2"`, proxyPlace(spec, chain).socket, lineOf(orders))
 
 /** Each of these commands prints the proxy's status. */
 export const askProxy = (spec: NodeSpec, chain: string): Command =>
@@ -60,16 +66,27 @@ export const releaseAt = (spec: NodeSpec, chain: string, names: readonly string[
     { timeoutMs },
   )
 
-export const countAnewAt = (spec: NodeSpec, chain: string): Command =>
-  changes(
-    'set the counters of the proxy to zero',
-    words(
-      spec,
-      chain,
-      counters.map((name) => `set var proc.${name} ${name === 'since' ? 'date(0,ms)' : 'int(0)'}`),
-    ),
-    { timeoutMs },
-  )
+/** A run counts from its first hold to its end. A file beside the socket names that run; a reload has lost the count. */
+export const countFor =
+  (run: string) =>
+  (spec: NodeSpec, chain: string): Command =>
+    changes(
+      'set the counters of the proxy to zero, unless they count for this run',
+      script(
+        `${asking}
+if [ -e "$1.run" ] && [ "$(cat "$1.run")" = "$4" ]; then
+  said=$(ask "$3")
+  case $said in *'proc.since: type=sint value=<0>'*) ;; *) printf '%s\\n' "$said"; exit 0 ;; esac
+fi
+ask "$2"
+printf %s "$4" > "$1.run"`,
+        proxyPlace(spec, chain).socket,
+        lineOf(counters.map((name) => `set var proc.${name} ${name === 'since' ? 'date(0,ms)' : 'int(0)'}`)),
+        lineOf([]),
+        run,
+      ),
+      { timeoutMs },
+    )
 
 /** The status in what a command printed; the first line of it when the proxy has refused an order. */
 export function readProxyStatus(printed: string): ProxyStatus | string {

@@ -2,7 +2,7 @@ import { until } from '../step/run-command.ts'
 import type { NodesContext } from '../step/step.ts'
 import { type SeenUsers, totalOf } from './facts.ts'
 import { tellProxies } from './proxies.ts'
-import { askProxy, countAnewAt } from './proxy-socket.ts'
+import { askProxy, countFor } from './proxy-socket.ts'
 
 /** A waiting request finds a new producer within two polls of the proxy. */
 const waitingMaxMs = 2_000
@@ -29,5 +29,5 @@ export async function seenUsers(context: NodesContext): Promise<SeenUsers> {
 
 /** Begins a count without a hold. Never fails. */
 export async function countAnew(context: NodesContext): Promise<void> {
-  await tellProxies(context, countAnewAt, (why) => context.tell(why))
+  await tellProxies(context, countFor(context.run), (why) => context.tell(why))
 }

@@ -86,6 +86,27 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
     },
   )
 
+  test('a leader that is never ready gets requests once its own height rises', async () => {
+    const node = { checks: 0, height: 7, leads: false }
+    const rpc = createHttp(({ url }, response) => {
+      if (url === '/health/ready') node.checks += 1
+      if (!node.leads) node.height += 1
+      const state = `{"state":{"chainId":"c-1", "lastBlockHeight":"${node.height}", "daHeight":"${node.checks}"}}`
+      response.end(
+        { '/health/ready': 'UNREADY\n', '/raft/node': `{"is_leader":${node.leads}}` }[url ?? ''] ?? state,
+      )
+    })
+    const application = await served(createHttp((_, response) => response.end(String(node.height))))
+    const off = { name: single, rpc: { host, port: 1 }, application }
+    const waiting = (await proxyFor([off, { name: 'node-2', rpc: await served(rpc), application }]))()
+    const checked = () => expect.poll(() => node.checks, { timeout: 20_000 }).toBeGreaterThan(node.checks + 5)
+    await checked()
+    node.leads = true
+    await checked()
+    node.height = 1_000
+    expect(await waiting).toMatchObject({ body: '1000' })
+  })
+
   test('a member that closes its RPC during one check gets no request, and a single sequencer does', async () => {
     const node = { checks: 0, closesAt: 0, isSingle: false, askedForRole: 0 }
     const rpc = createServer((socket) =>

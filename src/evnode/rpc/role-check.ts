@@ -16,15 +16,42 @@ export const singleCheck = (isSingle: string): readonly string[] => [
   'tcp-check expect ! string is_leader',
 ]
 
+const askState =
+  'POST /evnode.v1.StoreService/GetState HTTP/1.1\\r\\nHost: node\\r\\nContent-Type: application/json\\r\\nContent-Length: 2\\r\\n\\r\\n{}'
+
+/** A member's variables: its height at the last check if it led then, and when that last rose. `hasRisen` is true for a while after that. */
+export interface Rise {
+  readonly led: string
+  readonly rose: string
+  readonly hasRisen: string
+}
+
 /**
- * Passes for a leader that makes blocks. A lazy one is ready only after a block, and makes that for a request: so there its role
- * is enough. Both answers come over one connection, and so from one process.
+ * Passes for a leader that makes blocks. The node calls itself ready for five block times only, which a busy leader of a fast chain
+ * never meets: so a rise of its height counts too. A lazy one makes its block for a request, so there its role is enough. All
+ * answers come over one connection, and so from one process.
  */
-export const leaderCheck = (isSingle: string, isLazy: boolean): readonly string[] => [
-  `tcp-check send-lf ${escaped((isLazy ? '' : get('/health/ready')) + get(roleUnless(isSingle), close))}`,
-  'tcp-check expect rstring is_leader.:true',
-  ...(isLazy ? [] : ['tcp-check expect ! string UNREADY']),
-]
+export function leaderCheck(
+  isSingle: string,
+  isLazy: boolean,
+  { led, rose, hasRisen }: Rise,
+): readonly string[] {
+  const leads = (before: string) => [
+    `tcp-check send-lf ${escaped(before + get(roleUnless(isSingle), close))}`,
+    'tcp-check expect rstring is_leader.:true',
+  ]
+  if (isLazy) return leads('')
+  return [
+    `tcp-check set-var(check.before) var(${led})`,
+    `tcp-check set-var(${led}) int(0)`,
+    'tcp-check connect default',
+    ...leads(get('/health/ready') + askState),
+    `tcp-check set-var(${led}) res.payload(0,0),json,regsub(^.*lastBlockHeight[^0-9]*,),add(0)`,
+    `tcp-check set-var(check.rises) var(${led}),sub(check.before),mul(check.before),bool`,
+    `tcp-check set-var(${rose}) date(0,ms),sub(${rose}),mul(check.rises),add(${rose})`,
+    `tcp-check expect ! string-lf %[${hasRisen},iif(evha-saw-a-block,UNREADY)]`,
+  ]
+}
 
 /** Passes for a member that does not lead, also while nobody leads. */
 export const followerCheck = (isSingle: string): readonly string[] => [
