@@ -38,7 +38,7 @@ const packages: Readonly<Record<string, readonly string[]>> = {
   '@noble/hashes/argon2.js': ['evnode'],
   enquirer: ['ui'],
   commander: ['cli'],
-  yaml: ['evnode', 'runbook'],
+  yaml: ['evnode', 'runbook', 'ui'],
   zod: ['runbook', 'journal', 'run', 'cli'],
 }
 

@@ -17,3 +17,12 @@ export async function downtimeAfter(
   const [last, first] = (await blocksBetween(context, host, height, height + 1)) ?? []
   return last === undefined || first === undefined ? null : downtimeBetween(last, first)
 }
+
+/** Beside two block times (docs/benchmarks.md). */
+const usualMs = { handover: 1_000, failover: 4_000, restartOfAll: 8_000 }
+
+/** The usual downtime for a gate, where these hosts have shown none yet. */
+export const usualDowntime = (
+  kind: keyof typeof usualMs,
+  { blockTimeMs }: { readonly blockTimeMs: number },
+): string => `about ${Math.round((usualMs[kind] + 2 * blockTimeMs) / 1_000)} s`

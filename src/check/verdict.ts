@@ -81,10 +81,11 @@ function verdictOf<S extends ChainSnapshot>(
         if (!(thrown instanceof NotChecked)) throw thrown
         const owner = snapshot.nodes.find((node) => Object.values(node).includes(thrown.missing))
         const at = host === everyNode ? (owner?.spec.name ?? host) : host
-        const same = unchecked.find(
-          (one) => one.host === at && one.missing.unknown === thrown.missing.unknown,
-        )
-        if (same === undefined) unchecked.push({ host: at, missing: thrown.missing, rules: [rule] })
+        // A refused login is the reason for all that is unknown of its host.
+        const ofSeat = roster.seats.find(({ spec }) => spec.name === at)?.missing
+        const missing = ofSeat?.cure === undefined ? thrown.missing : ofSeat
+        const same = unchecked.find((one) => one.host === at && one.missing.unknown === missing.unknown)
+        if (same === undefined) unchecked.push({ host: at, missing, rules: [rule] })
         else if (!same.rules.includes(rule)) same.rules.push(rule)
       }
     }

@@ -1,12 +1,17 @@
 import { join } from 'node:path'
+import { findRun } from '../journal/runs.ts'
 import type { StateView } from '../machine/decider.ts'
-import type { DriveOptions, RunEnd } from '../run/api.ts'
+import { stateRows } from '../machine/graph.ts'
+import type { DriveOptions, Report, RunEnd } from '../run/api.ts'
 import { commandOn } from '../run/drive/command-on.ts'
 import { hasChangedIn } from '../run/drive/has-changed.ts'
 import type { Approver } from '../run/drive/observer.ts'
+import { readRun } from '../run/drive/rebuild.ts'
 import { reportOf } from '../run/report/report.ts'
+import { withRunbook } from '../run/with-runbook.ts'
 import { widthOf, wrap } from '../ui/columns.ts'
 import { Narrator } from '../ui/narrator.ts'
+import type { Palette } from '../ui/style.ts'
 import { paletteOf, wantsColour } from '../ui/style.ts'
 import { summaryText } from '../ui/summary.ts'
 import { TerminalApprover, whyNotAsked } from '../ui/terminal/approver.ts'
@@ -14,6 +19,7 @@ import { TerminalNarrator } from '../ui/terminal/narrator.ts'
 import { terminalPassphrase } from '../ui/terminal/passphrase.ts'
 import { type Press, pressLines } from '../ui/terminal/press-text.ts'
 import { endLines } from '../ui/text/end.ts'
+import { isOnlyTold } from '../ui/text/outcome.ts'
 import type { ExitCode } from './exit-codes.ts'
 import { failed } from './failed.ts'
 import { type Interrupts, watchInterrupts } from './interrupts.ts'
@@ -29,15 +35,17 @@ export async function driveCommand(
 ): Promise<Result> {
   const { stderr, stdin, env } = process
   const palette = paletteOf(wantsColour(stderr, env, shared.color))
-  const redraws = stderr.isTTY === true && env['TERM'] !== 'dumb' && !shared.json
-  const narrator = redraws ? new TerminalNarrator(stderr, palette) : new Narrator(stderr, palette)
+  const narrator = narratorFor(shared, palette)
   const confirms = new Map(shared.confirms)
-  const interrupts = watchInterrupts((press, signal) => {
-    // A closed terminal is no withdrawal: a window that was approved in advance is finished.
-    const isTakenBack = signal !== 'SIGHUP' && confirms.size > 0
-    if (isTakenBack) confirms.clear()
-    tellPress(press, signal, narrator, shared, isTakenBack)
-  })
+  const interrupts = watchInterrupts(
+    (press, signal) => {
+      // A closed terminal is no withdrawal: a window that was approved in advance is finished.
+      const isTakenBack = signal !== 'SIGHUP' && confirms.size > 0
+      if (isTakenBack) confirms.clear()
+      tellPress(press, signal, narrator, shared, isTakenBack)
+    },
+    () => needsAnswer(narrator, confirms),
+  )
   if (shared.yes) talk(['--yes approves no gate: type the chain id there, or give --confirm GATE=CHAIN_ID'])
   const terminal = { ...shared, stdin, stderr, env, closing: interrupts.closing }
   const asker = new TerminalApprover(terminal)
@@ -63,11 +71,13 @@ export async function driveCommand(
     const exitCode = codeOf(end, interrupts)
     const untouched = narrator.state === null && exitCode === 0
     const onStdout = paletteOf(wantsColour(process.stdout, env, shared.color))
-    const last = endLines(
-      { end, log, untouched, asks: whyNotAsked(terminal) === null, ...whereIn(narrator.state) },
-      palette,
-      widthOf(stderr),
-    )
+    const last =
+      (untouched ? null : towardsWatch(report, shared.stateDir)) ??
+      endLines(
+        { end, log, untouched, asks: whyNotAsked(terminal) === null, ...whereIn(narrator.state) },
+        palette,
+        widthOf(stderr),
+      )
     return {
       exitCode,
       json: jsonOf('report', report),
@@ -91,6 +101,29 @@ export async function driveCommand(
     narrator.end()
     interrupts.release()
   }
+}
+
+export function narratorFor({ json, verbose }: SharedOptions, palette: Palette): Narrator {
+  const { stderr, env } = process
+  const redraws = stderr.isTTY === true && env['TERM'] !== 'dumb' && !json && !verbose
+  return redraws ? new TerminalNarrator(stderr, palette) : new Narrator(stderr, palette)
+}
+
+/** A gate in the window is not approved in advance, so the chain would wait for somebody who has gone. */
+const needsAnswer = ({ run }: Narrator, confirms: ReadonlyMap<string, string>) =>
+  run?.machine !== undefined &&
+  stateRows(run.machine).some(({ asks }) => asks?.leadsTo !== undefined && !confirms.has(asks.leadsTo))
+
+/** A new cluster's next command. */
+function towardsWatch({ procedure, ok, run, next }: Report, stateDir: string): string[] | null {
+  if (!ok || !isOnlyTold(next ?? '') || !['migrate', 'bootstrap'].includes(procedure)) return null
+  const { path } = readRun(findRun(stateDir, run)).runbook
+  const says =
+    'Put the new unit and evnode.yaml into your configuration management; `evha report` has the rest. To be paged when the cluster needs you:'
+  return [
+    ...wrap(says, widthOf(process.stderr)),
+    `  ${withRunbook('evha watch RUNBOOK --set-up', path, stateDir)}`,
+  ]
 }
 
 function whereIn(state: StateView | null) {

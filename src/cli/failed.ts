@@ -1,4 +1,5 @@
 import { EvhaError, type Failure, failureOf } from '../base/errors.ts'
+import { widthOf } from '../ui/columns.ts'
 import { paletteOf, wantsColour } from '../ui/style.ts'
 import { failureLines } from '../ui/text/failure.ts'
 import { exitCodeOf } from './exit-codes.ts'
@@ -29,7 +30,7 @@ export function failed(thrown: unknown, { shared, run }: FailedIn): Result {
   const changedAnything = counts && own.changedAnything === 'no' ? 'yes' : own.changedAnything
   const failure: Failure = { ...own, changedAnything, hint }
   const palette = paletteOf(wantsColour(process.stderr, process.env, shared.color))
-  const [first = '', ...rest] = failureLines(failure, palette)
+  const [first = '', ...rest] = failureLines(failure, palette, widthOf(process.stderr) - 'evha: '.length)
   const lines = [`evha: ${first}`, ...rest]
   if (run !== undefined) lines.push(`  log: ${run.log}`)
   if (shared.verbose && thrown instanceof Error) lines.push(...stackLines(thrown))

@@ -1,3 +1,4 @@
+import { terminalClosed } from '../run/drive/ends.ts'
 import type { Press } from '../ui/terminal/press-text.ts'
 
 /** The effect of the operator's signals on a run. */
@@ -6,7 +7,7 @@ export interface Interrupts {
   readonly stopSoon: () => boolean
   /** Aborts on the first Ctrl-C and closes open questions. */
   readonly closing: AbortSignal
-  /** Aborts on the first Ctrl-C, but not when the terminal is closed. */
+  /** Aborts on the first Ctrl-C, and with `terminalClosed` when a gate in the window would need that terminal. */
   readonly turnBack: AbortSignal
   /** Aborts on the second Ctrl-C, or on SIGTERM. */
   readonly stopNow: AbortSignal
@@ -17,9 +18,12 @@ export interface Interrupts {
 
 /**
  * Listens for Ctrl-C and SIGTERM while a run is driven. SIGTERM counts as the second press, and a closed terminal as
- * the first, except that an open window is finished then. `leave` must not return.
+ * the first, except that it finishes a window unless that `needsAnswer`. `leave` must not return.
  */
-export function watchInterrupts(tell: (press: Press, signal: NodeJS.Signals) => void): Interrupts {
+export function watchInterrupts(
+  tell: (press: Press, signal: NodeJS.Signals) => void,
+  needsAnswer = () => false,
+): Interrupts {
   const closing = new AbortController()
   const stopNow = new AbortController()
   const turnBack = new AbortController()
@@ -32,6 +36,7 @@ export function watchInterrupts(tell: (press: Press, signal: NodeJS.Signals) => 
     closing.abort()
     if (presses >= 2) stopNow.abort()
     else if (signal === 'SIGINT') turnBack.abort()
+    else if (needsAnswer()) turnBack.abort(terminalClosed)
   }
   const onInt = () => press('SIGINT', 1)
   const onTerm = () => press('SIGTERM', 2)

@@ -24,3 +24,7 @@ export async function written(): Promise<void> {
   if (process.stdout.writableLength === 0 || process.stdout.destroyed) return
   await once(process.stdout, 'drain').catch(() => undefined)
 }
+
+/** A terminal gets one screen, and a file or `-v` gets everything. */
+export const isBrief = ({ verbose }: { readonly verbose: boolean }): boolean =>
+  process.stdout.isTTY === true && !verbose

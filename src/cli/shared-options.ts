@@ -42,7 +42,7 @@ export function addSharedOptions(program: Command): void {
       'approve a gate in advance, if every check passes there; repeatable',
       collect,
     )
-    .option('-v, --verbose', 'print the stack of an unexpected error')
+    .option('-v, --verbose', 'every line at a terminal too, and the stack of an unexpected error')
 }
 
 /** The values of the shared options. Throws EvhaError 'usage' for a wrong one. */

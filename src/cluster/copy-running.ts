@@ -1,3 +1,4 @@
+import { sizeInWords } from '../base/byte-words.ts'
 import { highest, progressOf } from '../chain/da/progress.ts'
 import { setStartHeight, startHeightFor } from '../chain/da/start-height.ts'
 import { closeWays, directWays } from '../host/copy/direct-ways.ts'
@@ -66,7 +67,8 @@ export async function copyRunning(context: CopyContext, good: Host, to: readonly
     for (let pass = 1; pass <= passesMax; pass++) {
       const moved = await snapshotPass(scene, good, { tree, ways })
       context.tell(
-        `pass ${pass}: ${moved.files} files, ${moved.bytes} bytes from ${good.spec.name} to ${names} in ${(moved.ms / 1_000).toFixed(1)} s`,
+        `pass ${pass}: ${moved.files} files, ${sizeInWords(moved.bytes)} from ${good.spec.name} to ${names} in ${(moved.ms / 1_000).toFixed(1)} s`,
+        'detail',
       )
       bytes += moved.bytes
       if (moved.ms <= shortPassMs) break

@@ -32,8 +32,8 @@ export interface MemberStatus {
   readonly isLeader: boolean
   /** null: the member is healthy. */
   readonly reason: Reason | null
-  /** Why its host did not answer. `isLost`: the login failed; otherwise the host may only be slow. */
-  readonly silence?: { readonly isLost: boolean; readonly why: string }
+  /** Why its host did not answer. `isLost`: the login failed; otherwise the host may only be slow. `cure`: the host is up, and the login is refused. */
+  readonly silence?: { readonly isLost: boolean; readonly why: string; readonly cure?: string }
   /** Set by `markCutOff`: why its Raft log could not be read. */
   readonly unreadRaftLog?: string
 }
@@ -55,7 +55,11 @@ async function probeOnce(context: CommonContext, host: Host): Promise<MemberStat
     return { host, unit, height, isLeader: role.value.isLeader, reason: height === null ? 'noHead' : null }
   } catch (thrown) {
     rethrowIfStopped(thrown, context.signal)
-    return silentHost(host, ['unreachable', 'refused', 'hostKey'].includes(thrown.kind), thrown.message)
+    const { kind, message: why, hint: cure } = thrown
+    const status = silentHost(host, kind === 'unreachable', why)
+    return kind === 'refused' || kind === 'hostKey'
+      ? { ...status, silence: { isLost: true, why, cure } }
+      : status
   }
 }
 
@@ -105,10 +109,11 @@ export function explainStatus(
     unit,
     height,
     reason,
-  }: Pick<MemberStatus, 'unit' | 'height' | 'reason'> & { readonly host: Pick<Host, 'spec'> },
+    silence,
+  }: Pick<MemberStatus, 'unit' | 'height' | 'reason' | 'silence'> & { readonly host: Pick<Host, 'spec'> },
   to: 'check' | 'wait' | 'heal',
 ): string {
-  if (unit === null) return 'its host does not answer'
+  if (unit === null) return silence?.cure === undefined ? 'its host does not answer' : silence.why
   if (reason === 'unitNotRunning') return `${host.spec.unit} is ${unit.active}`
   if (reason === 'cutOff') return "the leader's Raft does not reach it: its Raft log lacks the newest blocks"
   if (to === 'heal') return height === null ? 'its RPC does not answer' : `its head stays at ${height}`

@@ -31,7 +31,7 @@ export async function needsProof(context: CommonContext, host: Host): Promise<bo
 /** The member is elected, held back by its guard, and ended before it signs. Throws EvhaError unless the guard has held it. */
 export async function proveHold(context: NodesContext, trial: Trial): Promise<void> {
   const { name, unit } = trial.host.spec
-  context.tell(`${name} is elected once, to show that its guard can hold this build back`)
+  context.tell(`${name} is elected once, to show that its guard can hold this build back`, 'detail')
   let proof = ''
   for (let attempt = 0; attempt < attemptsMax && proof === ''; attempt++) proof = await elect(context, trial)
   if (proof !== 'held')
@@ -41,7 +41,7 @@ export async function proveHold(context: NodesContext, trial: Trial): Promise<vo
         : `the guard of ${name} has not shown in ${attemptsMax} elections that it holds this build back`,
       `keep the former build, and read on ${name}: journalctl -u ${unit} | grep evha:`,
     )
-  context.tell(`the guard of ${name} has held it back`)
+  context.tell(`the guard of ${name} has held it back`, 'detail')
   await trial.leader()
 }
 

@@ -1,3 +1,4 @@
+import { sizeInWords } from '../base/byte-words.ts'
 import { inspectResources } from '../host/inspect.ts'
 import { roomBytes } from '../host/resources.ts'
 import { orNull } from '../step/run-command.ts'
@@ -31,7 +32,7 @@ async function causeOn(context: CommonContext, { host, unit }: MemberStatus): Pr
   const { name } = host.spec
   const { free, readOnly } = (await inspectResources(context, host)).resources
   const [full, bytes] = Object.entries(free).find(([, left]) => left < roomBytes) ?? []
-  if (full !== undefined) return `the disk of ${name} is full: ${bytes} bytes are free at ${full}`
+  if (full !== undefined) return `the disk of ${name} is full: ${sizeInWords(bytes ?? 0)} are free at ${full}`
   if (readOnly[0] !== undefined) return `${readOnly[0]} cannot be written on ${name}`
   const error = await readLastFatalError(context, host, [unit?.invocation ?? ''])
   return error === '' ? '' : `${name} said: ${error.slice(0, 300)}`

@@ -19,7 +19,7 @@ export interface DaClient {
   /** Submits no blobs; `ok` when the DA node accepts a submission with this token. */
   maySubmit(): Promise<Answer<true>>
   /** True for a local DA before v1.0.0, from which a follower reads nothing (node.md: DA-included height). */
-  endsSubscriptions(): Promise<boolean>
+  endsSubscriptions(): Promise<boolean | null>
   /** The funds of an account, in its smallest unit; '' is the DA node's own account. */
   balance(account: string): Promise<Answer<number>>
   /**

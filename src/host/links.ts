@@ -1,8 +1,10 @@
 // Whether one host reaches a port of another, tried by a connection that the host's own sshd opens.
+
 import { blocked, rethrowUnless } from '../base/errors.ts'
 import { isLoopback } from '../evnode/config/listeners.ts'
 import type { Remote } from '../remote/remote.ts'
 import { hostPort } from '../runbook/address.ts'
+import type { HostPort } from '../runbook/words.ts'
 import { stretched } from '../step/run-command.ts'
 import type { CommonContext, Host } from '../step/step.ts'
 import type { Unmeasured } from './measured.ts'
@@ -15,14 +17,13 @@ type NoLink = string | Unmeasured | null
 
 export const isUnmeasured = (why: NoLink): why is Unmeasured => why !== null && typeof why !== 'string'
 
-/** `late` ends the wait. `refusal` is the result for a port that refuses. */
-export async function whyNoLink(
-  from: Pick<Host, 'remote'>,
-  to: { readonly host: string; readonly port: number },
-  late: Promise<unknown>,
-  refusal: string | null = null,
-): Promise<NoLink> {
-  const opened = from.remote.tunnel(to).then(
+const silence = 'no answer'
+/** Nothing listens there, so a host that is not overloaded refuses at once. */
+const control = { host: '127.0.0.1', port: 1 }
+const controls = 3
+
+const connect = (from: Remote, to: HostPort, refusal: string | null): Promise<NoLink> =>
+  from.tunnel(to).then(
     (stream) => {
       stream.destroy()
       return null
@@ -36,15 +37,36 @@ export async function whyNoLink(
       return { what: `the link to ${hostPort(to.host, to.port)}`, why: message }
     },
   )
-  return Promise.race([opened, late.then(() => 'no answer')])
+
+/**
+ * `late` ends the wait. `refusal` is the result for a port that refuses. Silence may be that of a busy host, so it counts
+ * only when connections that begin later get their answers.
+ */
+export async function whyNoLink(
+  { remote }: Pick<Host, 'remote'>,
+  to: HostPort,
+  late: Promise<unknown>,
+  refusal: string | null = null,
+): Promise<NoLink> {
+  const first = connect(remote, to, refusal)
+  const early = await Promise.race([first, late.then(() => undefined)])
+  if (early !== undefined && early !== silence) return early
+  const controlled = (async (): Promise<NoLink> => {
+    for (let k = 0; k < controls; k++)
+      if ((await connect(remote, control, null)) !== null)
+        return {
+          what: `the link to ${hostPort(to.host, to.port)}`,
+          why: `${remote.name} is too busy to try it`,
+        }
+    return silence
+  })()
+  const open = early === undefined ? first : connect(remote, to, refusal)
+  return Promise.race([open.then((why) => (why === silence ? controlled : why)), controlled])
 }
 
-/** Whether that port answers a host, open or closed. `late` ends the wait. */
-export const answers = async (
-  from: Remote,
-  to: { readonly host: string; readonly port: number },
-  late: Promise<unknown>,
-) => (await whyNoLink({ remote: from }, to, late)) === null
+/** Whether that port answers a host in time, open or closed. `late` ends the wait. */
+export const answers = async (from: Remote, to: HostPort, late: Promise<unknown>) =>
+  (await Promise.race([connect(from, to, null), late.then(() => silence)])) === null
 
 /** Whether something listens there, seen from a host. Throws EvhaError `blocked` when the try says nothing about it. */
 export async function isOpen(

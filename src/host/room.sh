@@ -3,10 +3,12 @@
 # because every host runs this during the downtime.
 room() (
   words=$#
+  # After an error ext4 refuses writes, and newer kernels still call it writable. Only a sync tells, which is too slow for every round.
+  broken=$(grep -s -E '[ ,](abort|emergency_ro|shutdown)[ ,]' /proc/mounts || :)
   for dir in "$@"; do
     at=$dir
     while [ ! -d "$at" ]; do at=${at%/*} at=${at:-/}; done
-    [ -w "$at" ] || echo "readonly $at"
+    if [ ! -w "$at" ] || { [ -n "$broken" ] && ! sync -- "$at" 2>/dev/null; }; then echo "readonly $at"; fi
     set -- "$@" "$at"
   done
   (shift "$words"; exec df -P -B 1 -- "$@") | {

@@ -138,3 +138,21 @@ export function graphText(machine: RunMachine): string {
     .sort()
     .join('\n')
 }
+
+/** How many steps may follow a state while nothing fails. A loop counts once. */
+export function stepsAfter(machine: RunMachine, path: string): number {
+  const rows = new Map(stateRows(machine).map((row) => [row.path, row]))
+  const onwards = edges(machine).filter(({ event }) => /^(xstate\.done|APPROVE)/.test(event))
+  const isWayBack = ({ within }: StateRow) =>
+    ['abort', 'rollback', 'end'].includes(within) && within !== rows.get(path)?.within
+  const after = (way: readonly string[]): number =>
+    Math.max(
+      0,
+      ...onwards.map(({ from, to }) => {
+        const row = from === way.at(-1) ? rows.get(to ?? '') : undefined
+        if (row === undefined || way.includes(row.path) || isWayBack(row)) return 0
+        return Number(row.work !== null && row.gate === null) + after([...way, row.path])
+      }),
+    )
+  return after([path])
+}

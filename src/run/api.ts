@@ -66,6 +66,7 @@ export type Figures = Pick<
   | 'ownOverheadMs'
   | 'operatorWaitMs'
   | 'predictedGapMs'
+  | 'pace'
   | 'nodesVoting'
   | 'hashContinuity'
   | 'clients'

@@ -209,7 +209,11 @@ const hooks = z.strictObject({
 export const runbookSchema = z.strictObject({
   version: z.literal(1, {
     error: (issue) =>
-      issue.input === undefined ? undefined : 'must be 1: this evha knows no other version of runbooks',
+      issue.input === undefined
+        ? undefined
+        : issue.input === '1'
+          ? 'must be a number: write 1 without quotes'
+          : 'must be 1: this evha knows no other version of runbooks',
   }),
   chain: chainId,
   node: section(nodeDefaults),

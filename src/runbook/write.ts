@@ -23,6 +23,13 @@ export interface DraftNode {
   readonly paths?: NodePaths
 }
 
+/** The proxies that the operator has chosen. One without `ssh` is on the node of that name. */
+export interface DraftRoute {
+  readonly port: number
+  readonly listen: number
+  readonly proxies: readonly { readonly name: string; readonly ssh?: SshLogin }[]
+}
+
 /** The content of a new runbook, the source first. `notes` name the source of each value. */
 export interface RunbookDraft {
   readonly chain: string
@@ -47,6 +54,7 @@ export interface RunbookDraft {
   readonly peers: { readonly own: readonly string[]; readonly others: readonly string[] }
   /** The application's port, null when none was found; on an EVM chain the addresses of its client's peers. */
   readonly traffic: { readonly port: number | null } | { readonly clientPeers: readonly string[] }
+  readonly route?: DraftRoute
   readonly da: { readonly address: string; readonly namespace: string }
   /** The reason for the Raft timing. */
   readonly timing: string
@@ -96,7 +104,7 @@ p2p:
   # found: the port of ${first}; full nodes out there know it
   port: ${draft.p2pPort}
 ${peersText(draft.peers, first)}
-${trafficText(draft.traffic, first)}
+${trafficText(draft, first)}
 # found: ${note(notes.blockTime)}; DA at ${note(draft.da.address)}, namespace ${note(draft.da.namespace || 'not written down')}
 # evha takes both from the live configuration; a node with a DA node of its own gets "da" under "nodes" (docs/da.md).
 # da:
@@ -143,9 +151,12 @@ function peersText({ own, others }: RunbookDraft['peers'], source: string): stri
     .join('')
 }
 
-/** As comments, because only the operator knows the logins. */
-function trafficText(traffic: RunbookDraft['traffic'], source: string): string {
+/** What the operator has not named stands as a comment. */
+function trafficText({ traffic, route }: RunbookDraft, source: string): string {
+  const chosen =
+    route && `# Users send to port ${route.listen} of the proxies.\n${plainRunbookText({ traffic: route })}`
   if ('port' in traffic) {
+    if (chosen !== undefined) return chosen
     const port = traffic.port ?? 'PORT'
     return `# ${traffic.port === null ? 'assumed: the application takes transactions at a port; evha saw none' : `found: the application listens on port ${port}`}
 # Without a proxy, transactions sent to ${source} are included only while ${source} leads. Name a host for HAProxy:
@@ -161,6 +172,8 @@ function trafficText(traffic: RunbookDraft['traffic'], source: string): string {
     (address, i) =>
       `#     - { name: full-${i + 1}, ssh: "root@${address.includes(':') ? `[${address}]` : address}", address: "${address}" }\n`,
   )
+  if (chosen !== undefined)
+    return `${chosen}# Name the hosts of your full nodes, so that their transactions reach whichever member leads:\n#   fullNodes:\n${hosts.join('')}`
   return `# found: ${clientPeers.length === 0 ? 'nobody' : 'these addresses'} connected to the P2P port of the execution client of ${source}
 # Name a host for HAProxy: wallets get one address that outlives ${source}, and shows only committed blocks.
 # Name the hosts of your full nodes, so that their transactions reach whichever member leads:

@@ -169,6 +169,8 @@ export interface Verified {
 
 /** The time between two blocks now, and as a cluster. */
 export interface PredictedPace {
+  /** Measured one link at a time; absent when the rough figure was enough. */
+  readonly rttMaxMs?: number
   readonly blockTimeMs: number
   /** null: unknown. */
   readonly everyMs: number | null

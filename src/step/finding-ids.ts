@@ -204,6 +204,7 @@ export const findingKinds = {
   'unit-running': 'a node runs where evha is to install one',
   'unit-sandbox': 'a setting of the unit keeps a member from its files or from the other members',
   'unit-secret-readable': 'everybody on a host can read a secret in a unit',
+  'unit-time-limit': "the sequencer's unit has RuntimeMaxSec, which the members do not get",
   'unit-unsupported': "evha cannot make a member of the sequencer's unit",
   'user-missing': "the node's user does not exist",
   'volume-unmounted': 'a volume of the node is not mounted',

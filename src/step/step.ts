@@ -28,7 +28,7 @@ export interface CommonContext {
   readonly signal: AbortSignal
   rpc(host: Host): NodeRpc
   /** One line for the operator. */
-  tell(text: string): void
+  tell(text: string, weight?: Detail): void
   /** How many times slower than idle hosts the hosts answer now; `until` waits so much longer. */
   slowness?(): number
   /** Notes what the step waits for, so that the operator learns it in a long wait. Returns the call that ends it. */
@@ -174,3 +174,6 @@ const soonMs = 2_000
 
 export const done = <T>(output: T): Verdict<T> => ({ done: true, output })
 export const notYet = (why: string): { readonly done: false; readonly why: string } => ({ done: false, why })
+
+/** A terminal shows such a line only while its step runs. The log keeps it. */
+export type Detail = 'detail'

@@ -8,6 +8,9 @@ export interface SeenWindows {
   readonly times: readonly WindowTimes[]
   /** The time to replay a block to an execution client, ms, for each run that measured it; absent when none did. */
   readonly replayMsPerBlock?: readonly number[]
+  /** The pace of the newest cluster, and the downtime of the newest rollback. */
+  readonly blockEveryMs?: number | undefined
+  readonly rollbackMs?: number | undefined
   readonly from: Source
 }
 

@@ -42,6 +42,10 @@ export const haproxyOn = async (context: CommonContext, host: Host): Promise<Hap
 const getHaproxy =
   'install the package haproxy, version 2.4 or later: apt-get install haproxy, or dnf install haproxy'
 
+const installHaproxy = script(`if ! command -v apt-get > /dev/null; then exec dnf install -y haproxy; fi
+apt-get update -q
+DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 apt-get install -y --no-install-recommends haproxy`)
+
 /** What keeps that HAProxy from running evha's configuration. */
 export function haproxyFindings(
   host: string,
@@ -51,7 +55,10 @@ export function haproxyFindings(
   const why = 'the runbook names this host as a proxy'
   if (path === '')
     return [
-      blocks('haproxy-missing', host, 'HAProxy is not installed', why, getHaproxy, 'command -v haproxy'),
+      {
+        ...blocks('haproxy-missing', host, 'HAProxy is not installed', why, getHaproxy, 'command -v haproxy'),
+        fix: { commands: [installHaproxy], undo: 'apt-get remove haproxy, or dnf remove haproxy' },
+      },
     ]
   if (/^(1\.|2\.[0-3]\b)/.test(version))
     return [blocks('haproxy-old', host, `its HAProxy is ${version}`, why, getHaproxy, 'haproxy -vv')]

@@ -29,22 +29,24 @@ export interface Drift {
   readonly install: Command
 }
 
-/** How the application listens, by the first node that runs it; `isSeen` is false when none has that port. */
+/** How the application listens, by the first node that runs it; `isSeen` is false when none has that port, and null when none shows its ports. */
 export async function sceneOf(
   context: NodesContext,
   route: Route,
-): Promise<RouteScene & { readonly isSeen: boolean }> {
+): Promise<RouteScene & { readonly isSeen: boolean | null }> {
   const { runbook, source, nodes } = context
   if (route.forWallets) return { runbook, route, loopback: null, isLazy: false, isSeen: true }
+  let isSeen: false | null = null
   for (const host of nodes.toSorted((a, b) => Number(b === source) - Number(a === source))) {
     const all = (await orNull(context, () => openPortsOn(context, host))) ?? []
+    if (all.length > 0) isSeen = false
     const own = all.filter(({ port }) => port === route.port).map((one) => one.host)
     if (own.length === 0) continue
     const isReached = own.some((at) => at === '*' || at === host.spec.address)
     const loopback = isReached ? null : (own.find(isLoopback) ?? null)
     return { runbook, route, loopback, isLazy: (await configOn(context, host)).lazyMode, isSeen: true }
   }
-  return { runbook, route, loopback: null, isLazy: false, isSeen: false }
+  return { runbook, route, loopback: null, isLazy: false, isSeen }
 }
 
 export async function forwarderDrift(context: NodesContext, scene: RouteScene, node: Host): Promise<Drift[]> {

@@ -25,7 +25,8 @@ async function installRoute(context: NodesContext): Promise<RouteScene | null> {
   const { route } = context.runbook.traffic
   if (route === null) return null
   const scene = await sceneOf(context, route)
-  if (!scene.isSeen && !context.dryRun) refuseBlocked([noListener(context, route.port, false)], true)
+  if (!scene.isSeen && !context.dryRun)
+    refuseBlocked([noListener(context, route.port, false, scene.isSeen)], true)
   // The forwarders come first, because a proxy that finds no producer lets users wait.
   await onEach(context.nodes, async (node) => {
     for (const { install } of await forwarderDrift(context, scene, node)) await runOk(context, node, install)
@@ -42,7 +43,7 @@ async function installProxy(context: NodesContext, scene: RouteScene, proxy: Hos
     throw stuck(`${name}: ${unfit.what}`, `on ${name} ${unfit.cure}; then \`evha resume\``)
   const [drift] = await proxyDrift(context, scene, proxy, haproxy)
   if (drift === undefined) return
-  context.tell(`${name}: ${drift.what}; installing it`)
+  context.tell(`${name}: ${drift.what}; installing it`, 'detail')
   await runOk(context, proxy, drift.install)
   const { digest } = proxyUnit(scene, proxy.spec, haproxy)
   const runs = await until(context, { timeoutMs: startMaxMs, everyMs: 200, dryRun: true }, async () => {
@@ -118,7 +119,7 @@ export async function tryHold(context: NodesContext): Promise<void> {
 }
 
 /** Where users send their transactions. */
-function routeInWords(context: NodesContext, { listen }: Route): string {
+export function routeInWords(context: NodesContext, { listen }: Route): string {
   const at = proxiesOf(context).map(({ spec }) =>
     listen.host === ''
       ? hostPort(spec.address, listen.port)

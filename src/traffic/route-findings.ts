@@ -2,7 +2,7 @@ import { sh } from '../base/command.ts'
 import { hostPort } from '../base/host-port.ts'
 import { fileExists } from '../host/files/swap.ts'
 import { answers, isLinked, linkTimeoutMs } from '../host/links.ts'
-import { blocks, type Finding, notes, tried, warns } from '../step/finding.ts'
+import { blocks, everyNode, type Finding, notes, tried, warns } from '../step/finding.ts'
 import { until } from '../step/run-command.ts'
 import type { Host, NodesContext } from '../step/step.ts'
 import { socketFindings } from './client-listeners.ts'
@@ -23,7 +23,7 @@ export async function trafficFindings(context: NodesContext, isDue: boolean): Pr
   const findings: Finding[] = []
   const scene = await sceneOf(context, route)
   const isNew = context.runbook.newChain !== null && !isDue
-  if (!scene.isSeen && !isNew) return [noListener(context, route.port, isDue)]
+  if (!scene.isSeen && !isNew) return [noListener(context, route.port, isDue, scene.isSeen)]
   const found = await Promise.all([
     ...context.nodes.map(async (node) => {
       // A node that does not answer has a finding already.
@@ -99,15 +99,29 @@ function driftFinding({ host, unit, what, install }: Drift, isDue: boolean): Fin
   }
 }
 
-export const noListener = ({ source }: NodesContext, port: number, isDue: boolean): Finding =>
-  blocks(
-    'traffic-port-closed',
-    source.spec.name,
-    `${isDue ? 'no member that runs listens' : 'the node does not listen'} on port ${port}`,
-    'the proxies would send transactions there',
-    'write the port at which the application takes transactions into the runbook: traffic.port; for the wallets of an EVM chain write 8545',
-    'the listening sockets of its process',
-  )
+export const noListener = (
+  { source }: NodesContext,
+  port: number,
+  isDue: boolean,
+  isSeen: false | null,
+): Finding =>
+  isSeen === null
+    ? (isDue ? warns : blocks)(
+        'not-checked',
+        everyNode,
+        'not checked: no node shows its ports',
+        'evha needs them to judge the proxies',
+        'evha check RUNBOOK',
+        'no node runs, or its sockets cannot be read',
+      )
+    : blocks(
+        'traffic-port-closed',
+        source.spec.name,
+        `${isDue ? 'no member that runs listens' : 'the node does not listen'} on port ${port}`,
+        'the proxies would send transactions there',
+        'write the port at which the application takes transactions into the runbook: traffic.port; for the wallets of an EVM chain write 8545',
+        'the listening sockets of its process',
+      )
 
 /** After an election a proxy needs one poll to find the leader. */
 const findsMaxMs = 5_000

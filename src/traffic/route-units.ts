@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
 import { hostPort } from '../base/host-port.ts'
 import { urlTarget } from '../evnode/rpc/json-rpc.ts'
 import type { LoadedRunbook } from '../runbook/load.ts'
@@ -141,12 +142,15 @@ export const clientForwarders = (
 ]
 
 function forwarder(
-  { runbook }: RouteScene,
-  { address, paths }: NodeSpec,
+  { runbook, route }: RouteScene,
+  { address, paths, rpc, ssh }: NodeSpec,
   to: HostPort,
   port = to.port,
 ): RouteUnit {
-  const name = `evha-forward-${runbook.chain}-${port}`
+  // The clients of one host have the same forwarded ports, each on its node's address.
+  const isShared = runbook.nodes.filter((node) => isDeepStrictEqual(node.ssh, ssh)).length > 1
+  const own = route.forWallets && isShared ? `-${rpc.port}` : ''
+  const name = `evha-forward-${runbook.chain}-${port}${own}`
   const head = `# Written by evha.\n[Unit]\nDescription=Lets the proxies of ${runbook.chain} reach port ${to.port}\n`
   const socket = `${head}
 [Socket]

@@ -29,7 +29,8 @@ export function twoColumns(
   })
 }
 
-const programs = 'systemctl|journalctl|ssh|scp|docker|apt-get|ufw|chmod|chown|cp|mv|rm|ss|df'
+const programs =
+  'systemctl|journalctl|ssh|scp|docker|apt-get|ufw|chmod|chown|cp|mv|rm|ss|df|mount|timedatectl|useradd|find|sudo|ssh-keygen|traffic:'
 const verbs =
   'init|attach|check|plan|rehearse|migrate|rollback|bootstrap|watch|restart|drill|repair|replace|recover|status|explain|resume|pause|abort|adopt|lock|put-away|report'
 /** A command stands between backticks, or begins a clause and lasts to its end. */
@@ -49,4 +50,11 @@ export function wrap(text: string, width: number): string[] {
     } else line = line === '' ? word : `${line} ${word}`
   }
   return [...lines, line].map((one) => one.replaceAll('\0', ' '))
+}
+
+/** As many leading clauses of a sentence as fit in one line; at worst, as many words. */
+export function shortened(text: string, width: number): string {
+  if (text.length <= width) return text
+  const head = text.slice(0, width + 1)
+  return /^(.*)[;:,](?: |$)/.exec(head)?.[1] ?? `${head.slice(0, width).replace(/ \S*$|.$/, '')}…`
 }

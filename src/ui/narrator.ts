@@ -1,6 +1,7 @@
 import type { Failure } from '../base/errors.ts'
 import type { StateView } from '../machine/decider.ts'
 import type { Observer, OpenWindow } from '../run/drive/observer.ts'
+import type { Detail } from '../step/step.ts'
 import { widthOf, wrap } from './columns.ts'
 import { duration } from './figures.ts'
 import { printable } from './printable.ts'
@@ -21,8 +22,12 @@ const indent = ' '.repeat(phaseWidth)
 export class Narrator implements Observer {
   readonly #out: TextSink
   readonly #palette: Palette
-  #run: OpenedRun | null = null
-  #state: StateView | null = null
+  /** The opened run; null before there is one. */
+  run: OpenedRun | null = null
+  /** The present state of the run. */
+  state: StateView | null = null
+  /** The title of the rehearsal's part that runs; '' outside of a rehearsal. */
+  protected part = ''
   #lastProgress = ''
   #passedMs = 0
 
@@ -31,32 +36,30 @@ export class Narrator implements Observer {
     this.#palette = palette
   }
 
-  /** The opened run; null before there is one. */
-  get run(): OpenedRun | null {
-    return this.#run
-  }
-
-  /** The present state of the run. */
-  get state(): StateView | null {
-    return this.#state
+  /** A part of a rehearsal begins; '' ends the last one. */
+  rehearses(part: string): void {
+    this.part = part
+    if (part !== '') this.#write(`\n${this.#palette.strong(part)}`)
   }
 
   opened(run: OpenedRun): void {
-    this.#run = run
+    this.run = run
     const verb = run.resumed ? 'resuming' : 'beginning'
     this.#write(`${verb} run ${this.#palette.strong(printable(run.id))}`)
     this.#write(`journal and log: ${run.dir}`)
   }
 
   entered(state: StateView, _window: OpenWindow | null): void {
-    this.#state = state
+    this.state = state
     this.#lastProgress = ''
     const [first = '', ...rest] = this.#wrapped(state.says)
-    this.#write(`${this.#phase(state)(state.phase.padEnd(phaseWidth))}${first}`)
+    this.#write(
+      `${this.#phase(state)((this.part === '' ? state.phase : 'rehearsal').padEnd(phaseWidth))}${first}`,
+    )
     for (const line of rest) this.#write(indent + line)
   }
 
-  progress(text: string): void {
+  progress(text: string, _weight?: Detail): void {
     if (text === this.#lastProgress) return
     this.#lastProgress = text
     for (const line of this.#wrapped(text)) this.#write(indent + this.#palette.dim(line))

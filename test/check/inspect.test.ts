@@ -1,13 +1,18 @@
 // How the snapshot's values come from the nodes' answers.
+
 import { expect, test } from 'vitest'
+import { EvhaError } from '../../src/base/errors.ts'
 import { compareChains, contradictedBy } from '../../src/check/inspect/chains.ts'
-import { staysUp, summaryOf } from '../../src/check/inspect/standing.ts'
+import { inspectStanding, staysUp, summaryOf } from '../../src/check/inspect/standing.ts'
 import { NotChecked } from '../../src/check/measured.ts'
+import { judge } from '../../src/check/verdict.ts'
 import type { MemberStatus } from '../../src/cluster/members.ts'
 import type { HeaderBlob } from '../../src/evnode/da-blob.ts'
 import type { LogEvent } from '../../src/evnode/log/logs.ts'
-import type { CommonContext, Host } from '../../src/step/step.ts'
+import type { CommonContext, Host, NodesContext } from '../../src/step/step.ts'
+import { nodeIn } from '../host/locally.ts'
 import { recording } from '../remote/recording.ts'
+import { is, on, snapshotWith } from './snapshot.ts'
 
 /** Three members at these heights. `hashOf` is null for a block that node-3 does not serve. */
 function compared(
@@ -113,4 +118,41 @@ test.each([
     value: hasStayedUp,
   })
   expect(nowMs).toBe(tookMs)
+})
+
+test('pruned blocks count neither as compared nor as skipped', async () => {
+  const block = (height: number) =>
+    height > 850 ? { kind: 'ok', value: { hash: 'h' } } : { kind: 'missing' }
+  const context = {
+    now: () => 0,
+    rpc: () => ({ blocks: async (all: number[]) => all.map(block) }),
+  } as unknown as CommonContext
+  const stores = ['a', 'b'].map((name) => ({ host: { spec: { name } } as Host, height: 1_004 }))
+  expect(await compareChains(context, stores, { from: 1 })).toMatchObject({
+    from: 851,
+    to: 1_004,
+    skipped: 0,
+  })
+})
+
+test('a changed host key is no lost host: its finding has the cure of the login', async () => {
+  const error = new EvhaError({
+    kind: 'hostKey',
+    message: 'its key has CHANGED',
+    hint: 'ssh-keygen -R a',
+    changedAnything: 'no',
+    retryable: false,
+  })
+  const host = { spec: nodeIn('/d'), remote: { ...recording('node-1'), run: () => Promise.reject(error) } }
+  const context = {
+    nodes: [host],
+    source: host,
+    now: () => 0,
+    signal: new AbortController().signal,
+  } as unknown as NodesContext
+  const [seen] = (await inspectStanding(context)).nodes
+  const { findings } = judge(snapshotWith(is(1, 'lost'), on(1, { status: seen?.status })))
+  expect(findings.filter((one) => one.host === 'node-1' && one.id !== 'no-proxy')).toMatchObject([
+    { level: 'blocks', what: 'not checked: its key has CHANGED', cure: 'ssh-keygen -R a' },
+  ])
 })

@@ -127,9 +127,18 @@ test.each<[string, readonly Changes[], readonly string[]]>([
     ['warns da-catching-up node-3'],
   ],
   [
-    'an included height stays',
+    "a follower's included height stays",
     [{ 'daHeights.included': [{ name: 'node-1', height: 5, waitedMs: 90e3, rises: false, isPruned: true }] }],
-    ['blocks da-inclusion-stuck node-1'],
+    ['warns da-inclusion-stuck node-1'],
+  ],
+  [
+    "the leader's included height stays",
+    [
+      {
+        'daHeights.included': [{ name: 'node-3', height: 5, waitedMs: 90e3, rises: false, isPruned: false }],
+      },
+    ],
+    ['blocks da-inclusion-stuck node-3'],
   ],
   [
     'a DA node is on another network',
@@ -247,7 +256,7 @@ test.each<[string, readonly Changes[], string, string, RegExp]>([
     [is('*', 'crashing')],
     'down',
     'member-restarts',
-    /^find out why.*explain-log.*evha recover RUNBOOK$/,
+    /^on node-1: journalctl .*evha recover RUNBOOK$/,
   ],
   [
     'no quorum has a good state',
@@ -373,4 +382,12 @@ test.each<[readonly Changes[], string, string]>([
   expect(
     producingIn(snapshotWith(on('*', { 'status.height': 53, 'later.height': 54 }), ...changes)),
   ).toMatchObject({ by, says })
+})
+
+test('a member that ends at each start has its error named, with the cure', () => {
+  const { cause } = judge(
+    snapshotWith(is('*', 'crashing'), on('*', { 'log.error': 'local bind address is not advertisable' })),
+  )
+  expect(cause?.what).toContain('raft.raft_addr is a wildcard')
+  expect(cause?.cure).toContain("set raft.raft_addr to the host's own address")
 })

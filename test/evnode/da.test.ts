@@ -4,6 +4,8 @@ import { expect, onTestFinished, test } from 'vitest'
 import { WebSocketServer } from 'ws'
 import { Secret } from '../../src/base/secret.ts'
 import { daClient, daTarget } from '../../src/evnode/da.ts'
+import { urlTarget } from '../../src/evnode/rpc/json-rpc.ts'
+import { endsSubscription } from '../../src/evnode/rpc/subscription.ts'
 import { fixture } from './fixture.ts'
 import { closedPort, dial, http, player } from './player.ts'
 
@@ -125,4 +127,9 @@ test.each([true, false])(
 
 test('a DA without WebSockets ends no subscription, because the node polls it', async () => {
   expect(await (await saying('{}')).da.endsSubscriptions()).toBe(false)
+})
+
+test('a failed tunnel says nothing of a subscription', async () => {
+  const target = urlTarget('http://127.0.0.1:1') ?? expect.fail()
+  expect(await endsSubscription(() => Promise.reject(new Error('no tunnel')), target, 'm', [])).toBeNull()
 })

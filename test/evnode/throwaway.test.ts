@@ -11,6 +11,8 @@ import {
   singleUnit,
 } from '../../src/evnode/config/throwaway.ts'
 import { executionClientOf } from '../../src/evnode/execution.ts'
+import { raftUnit } from '../../src/evnode/unit/raft.ts'
+import { likeProduction, rehearsable } from '../../src/evnode/unit/rehearsed.ts'
 import { nodeCommand, parseUnit } from '../../src/evnode/unit/unit.ts'
 
 const found = readFileSync(
@@ -68,4 +70,34 @@ test("the unit of an EVM chain names its client in check's form", () => {
 
 test('files to seed are outside the databases', () => {
   expect(ballastDir('/srv/stage')).toBe('/srv/stage/data/rehearsal-ballast')
+})
+
+const production = parseUnit(`[Service]
+User=seq
+LimitNOFILE=4096
+ProtectSystem=strict
+RuntimeMaxSec=2h
+Environment=GOGC=77
+Environment=OTEL_EXPORTER_OTLP_HEADERS=hidden
+ExecStartPre=/bin/hidden
+ExecStart=/bin/app start --home /hidden --kv-endpoint 10.0.0.1:9090 --evnode.node.block_time 100ms --cache 64 \\
+  --evnode.da.auth_token hidden --evnode.da.namespace hidden --evnode.p2p.peers hidden --upstream hidden --api-key 1234
+`)
+
+test("a rehearsal gets production's settings and flags, and nothing that may be a secret or lead there", () => {
+  const like = rehearsable(production)
+  const own = { binary: '/b', home: '/h', passphraseFile: '', address: '127.0.0.41' }
+  const text = likeProduction(singleUnit(own, like.user), like, own)
+  expect(text).not.toMatch(/hidden|1234|10\.0\.0\.1/)
+  expect(text).toMatch(/User=seq.*LimitNOFILE=4096.*GOGC=77\nReadWritePaths=\/h\n\[Install]/s)
+  expect(nodeCommand(parseUnit(text)).argv.slice(-3)).toEqual([
+    '--evnode.node.block_time=100ms',
+    '--cache=64',
+    '--kv-endpoint=127.0.0.41:9090',
+  ])
+  expect(like.leftOut).toEqual(['--upstream', '--api-key', 'Environment=', 'ExecStartPre='])
+})
+
+test('members get no time limit, which would end them together', () => {
+  expect(raftUnit(production, { home: '/h' }).text).not.toContain('RuntimeMaxSec')
 })

@@ -5,7 +5,7 @@ export const asProgram = `#!/opt/evha/node
 import('/opt/evha/dist/lab/standin/main.js')
 `
 
-const flags = '--evnode.node.aggregator=true --evnode.signer.passphrase_file'
+const flags = '--kv-endpoint 127.0.0.1:9090 --evnode.node.aggregator=true --evnode.signer.passphrase_file'
 const plain = `/usr/local/bin/testapp start --home /var/lib/ev-node ${flags} /etc/ev-node/passphrase`
 const systemUnit = (start: string) => `cat > /etc/systemd/system/seq.service <<'UNIT'
 [Service]

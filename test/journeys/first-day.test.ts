@@ -57,7 +57,12 @@ journey(
         rmSync(hosts.runbook)
       }
       sequencer = await nodeOn(hosts, 'node-1')
-      await writeRunbook(hosts, '--yes')
+      await writeRunbook(
+        hosts,
+        '--yes',
+        '--proxy',
+        starter === undefined ? 'none' : `root@${addressOf('node-2')}`,
+      )
       await writes({ staging: false, 'window.budgetSeconds': 45 })(hosts, '')
       expect((await ends(hosts, 0, recipe('evha check my-chain.yaml'))).said).not.toContain(
         'another command line',
@@ -82,9 +87,10 @@ journey(
 
     stage('a rehearsal on one spare host passes, leaves nothing, and prints the migration', async (hosts) => {
       const before = await stateOfSpare(hosts)
-      const { stderr } = await ends(hosts, 0, [...rehearsalOn(spare), '--data', '20MiB'])
+      const { stderr, said } = await ends(hosts, 0, [...rehearsalOn(spare), '--data', '20MiB'])
       expect(await stateOfSpare(hosts)).toEqual(before)
       expect(stderr).toContain('has held it back')
+      if (starter !== undefined) expect(said).toMatch(/transactions \d\d+ sent, 0 refused, 0 lost/)
       DIGEST = /--rehearsal (\w+)/.exec(stderr)?.[1] ?? ''
       expect(stderr).toContain(
         wordsFor(hosts, recipe('evha migrate RUNBOOK --rehearsal DIGEST', { DIGEST })).join(' '),

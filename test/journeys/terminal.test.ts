@@ -35,6 +35,12 @@ const tooWide = (screen: string, from: string, columns: number) =>
         line.length > columns && !/‣|^ {2}evha |--state-dir|journal and log|^ {2}directory/.test(line),
     )
 
+/** The rows of 80 columns from the last line with this text to the end. */
+const rowsFrom = (run: OnTerminal, text: string) =>
+  stripVTControlCharacters(run.screen().slice(run.screen().lastIndexOf(text)))
+    .split('\r\n')
+    .reduce((rows, line) => rows + Math.ceil(line.length / 80), 0)
+
 async function answers(run: OnTerminal, gate: string, keys: string): Promise<void> {
   await run.shows(gate)
   await run.shows('‣')
@@ -78,32 +84,45 @@ journey('terminal', { setUps: { tarball: onLab(3), 'git-url': onLab(3) } }, (sta
       expect(readFileSync(join(dir, 'share/man/man1/evha.1'), 'utf8')).toMatch(/^\.TH EVHA 1/)
   })
 
-  stage("init asks for the hosts and for the key's passphrase, which it never shows", async (lab) => {
-    const { ssh, raftPort } = lab.hosts[0] ?? expect.fail()
-    const [key, out, phrase] = [join(scratch(), 'key'), join(scratch(), 'asked.yaml'), 'the phrase of a key']
-    copyFileSync(ssh.identityFile, key)
-    execFileSync('ssh-keygen', ['-q', '-p', '-P', '', '-N', phrase, '-f', key])
-    const logins = lab.hosts.map(({ ssh: { user, host, port } }) => `${user}@${host}:${port}`)
-    const run = guided(
-      lab,
-      `init --identity ${key} --known-hosts ${ssh.knownHostsFile} --raft-port ${raftPort} --out ${out}`,
-    )
-    for (const [question, answer] of [
-      ['the sequencer', logins[0]],
-      ['a host for a new node', logins[1]],
-      ['another one (at least one more', logins[2]],
-      ['another one (enter', ''],
-      ['passphrase of', phrase],
-    ] as const) {
-      await run.shows(question)
-      run.type(`${answer}${enter}`)
-    }
-    await exits(run, 0)
-    expect(run.screen()).not.toContain(phrase)
-    expect(loadRunbook(out).nodes.map(({ home }) => home)).toEqual(
-      loadRunbook(lab.runbook).nodes.map(({ home }) => home),
-    )
-  })
+  stage(
+    'init asks for the hosts, their keys, a passphrase that it never shows, and the proxy',
+    async (lab) => {
+      const { ssh, raftPort } = lab.hosts[0] ?? expect.fail()
+      const [key, out, phrase] = [
+        join(scratch(), 'key'),
+        join(scratch(), 'asked.yaml'),
+        'the phrase of a key',
+      ]
+      copyFileSync(ssh.identityFile, key)
+      execFileSync('ssh-keygen', ['-q', '-p', '-P', '', '-N', phrase, '-f', key])
+      const known = join(scratch(), 'known_hosts')
+      const logins = lab.hosts.map(({ ssh: { user, host, port } }) => `${user}@${host}:${port}`)
+      const run = guided(
+        lab,
+        `init --identity ${key} --known-hosts ${known} --raft-port ${raftPort} --out ${out}`,
+      )
+      for (const [question, answer] of [
+        ['the sequencer', logins[0]],
+        ['a host for a new node', logins[1]],
+        ['another one (at least one more', logins[2]],
+        ['another one (enter', ''],
+        ['type yes if they are the same', 'yes'],
+        ['passphrase of', phrase],
+        ['where shall users send', ''],
+      ] as const) {
+        await run.shows(question)
+        run.type(`${answer}${enter}`)
+      }
+      await exits(run, 0)
+      expect(run.screen()).not.toContain(phrase)
+      expect(run.screen().match(/SHA256:/g)).toHaveLength(3)
+      expect(loadRunbook(out).traffic.route?.proxies).toEqual(lab.names)
+      expect(rowsFrom(run, 'found')).toBeLessThan(24)
+      expect(loadRunbook(out).nodes.map(({ home }) => home)).toEqual(
+        loadRunbook(lab.runbook).nodes.map(({ home }) => home),
+      )
+    },
+  )
 
   if (setUp === 'git-url')
     stage('a rehearsal on the lab needs no hosts, and leaves no lab', async (lab) => {
@@ -210,13 +229,16 @@ journey('terminal', { setUps: { tarball: onLab(3), 'git-url': onLab(3) } }, (sta
   })
 
   stage(
-    'the terminal closes at the commit gate, while another one watches: the sequencer returns',
+    'the terminal closes in the window, while another one watches: the run turns back before its gate',
     async (lab) => {
       const run = guided(lab, 'resume')
-      await toCommitGate(lab, run)
+      await answers(run, 'Ready to cut over', '')
       const watch = guided(lab, 'status --watch')
-      await watch.shows('at the gate commit')
+      await watch.shows('at the gate cutover')
+      run.type(`${lab.chain}${enter}`)
+      await run.shows('is down from here')
       await run.hangUp()
+      expect((await ends(lab, 0, 'status')).said).toContain('the terminal was closed')
       await exits(watch, 0)
       await hasReturned(lab)
     },
@@ -252,6 +274,7 @@ journey('terminal', { setUps: { tarball: onLab(3), 'git-url': onLab(3) } }, (sta
     expect(tooWide(run.screen(), 'Ready to cut over', 80)).toEqual([])
     run.type(`${lab.chain}${enter}`)
     await exits(run, 0)
+    expect(run.screen()).toContain(`evha watch ${lab.runbook} --set-up`)
     const { approvals } = await runs(lab, 0, 'report')
     expect(approvals.slice(-3)).toMatchObject(
       toTheEnd.map((gate) => ({ gate, by: 'operator at the terminal' })),

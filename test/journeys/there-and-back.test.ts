@@ -10,9 +10,9 @@ import { filesOf } from '../hosts/files.ts'
 import { addressOf, type Hosts, type Started } from '../hosts/hosts.ts'
 import { expectAborted, expectFinished, expectReturned, expectRolledBack } from '../hosts/promised.ts'
 import { unnoticed, withRoute } from '../hosts/users.ts'
-import { makesBlocks, submitsHead } from '../site/blocks.ts'
+import { leaderOf, makesBlocks, submitsHead } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
-import { ends, goesAlone, killedAfter, migrates, toFinishGate, wordsFor } from '../site/operator.ts'
+import { ends, goesAlone, killedAfter, migrates, runs, toFinishGate, wordsFor } from '../site/operator.ts'
 import { loggedBlocks } from '../site/raft-logs.ts'
 import { onHosts } from '../site/set-ups.ts'
 import { did, invocationOn } from '../site/site.ts'
@@ -34,11 +34,22 @@ async function cutAt(hosts: Hosts, step: StepName): Promise<Started> {
   return started
 }
 
+async function timeOf(hosts: Hosts, height: number, host = 'node-1'): Promise<number> {
+  const answer = await hosts.rpcOf(host).block(height)
+  return answer.kind === 'ok'
+    ? Number(answer.value.header.timeNs) / 1e6
+    : expect.fail(`${host} has no block ${height}`)
+}
+
 journey(
   'there and back',
   { setUps: { units: onHosts(3, { intake }), five: onHosts(5, { intake }) } },
   (stage) => {
     let files: ReadonlyMap<string, string>
+    let longestMs = 0
+    const witnessed: (...all: Parameters<typeof unnoticed>) => Promise<void> = async (hosts, work) => {
+      longestMs = Math.max(longestMs, (await unnoticed(hosts, work)).longestWaitMs)
+    }
 
     stage("check --fix installs the users' proxy beside the operator's own HAProxy", async (hosts) => {
       const config = 'defaults\n  mode http\nfrontend own\n  bind :8080\n  http-request return status 418\n'
@@ -66,7 +77,7 @@ journey(
     )
 
     stage('evha is killed before the commit: the sequencer returns by itself', (hosts) =>
-      unnoticed(hosts, async () => {
+      witnessed(hosts, async () => {
         await killedAfter(hosts, 'warmPeers', 'migrate RUNBOOK', ...toFinishGate)
         await makesBlocks(hosts, 'node-1')
         await expect.poll(async () => (await hosts.on('node-2', 'systemctl is-active ev-node')).code).toBe(3)
@@ -76,7 +87,7 @@ journey(
     )
 
     stage("the source's cable is pulled before the commit: it continues alone, and no peer signs", (hosts) =>
-      unnoticed(hosts, async () => {
+      witnessed(hosts, async () => {
         const { ended } = await cutAt(hosts, 'proveEqual')
         await makesBlocks(hosts, 'node-1')
         expect(decisionOn(hosts)).toMatch(/^returned /)
@@ -90,7 +101,7 @@ journey(
     stage(
       "the source's cable is pulled after the commit: the peers make blocks, and it joins them later",
       (hosts) =>
-        unnoticed(hosts, async () => {
+        witnessed(hosts, async () => {
           const { ended } = await cutAt(hosts, 'startQuorum')
           await makesBlocks(hosts, 'node-2')
           expect(decisionOn(hosts)).toMatch(/^committed /)
@@ -102,11 +113,15 @@ journey(
     )
 
     stage('a rollback leaves one sequencer, and a boot starts no member', async (hosts) => {
-      await unnoticed(hosts, async () => {
-        const { outcome, users } = await goesAlone(hosts, 'rollback', 'rollback')
-        expect(outcome).toBe('rolledBack')
-        expect(users?.held).toBeGreaterThan(0)
-      })
+      const before = (await runs(hosts, 0, 'report')).users ?? expect.fail()
+      await witnessed(hosts, () => goesAlone(hosts, 'rollback', 'rollback'))
+      const { outcome, users, pace } = await runs(hosts, 0, 'report')
+      expect(outcome).toBe('rolledBack')
+      expect(users?.held).toBeGreaterThan(before.held)
+      // A user's wait lasts until the block, and so is a little longer than the proxy's.
+      expect((users?.longestWaitMs ?? 0) / longestMs).toSatisfy((share: number) => share > 0.5 && share < 1.2)
+      const [from = 0, to = 0] = await Promise.all([2, 22].map((height) => timeOf(hosts, height)))
+      expect((pace?.beforeMs ?? 0) / ((to - from) / 20)).toBeCloseTo(1, 0)
       expectRolledBack(hosts, files)
       await hosts.fault('kill', 'node-2')
       await hosts.fault('boot', 'node-2')
@@ -115,7 +130,7 @@ journey(
     })
 
     stage('evha is killed after the commit: the hosts start the cluster by themselves', (hosts) =>
-      unnoticed(hosts, async () => {
+      witnessed(hosts, async () => {
         await killedAfter(hosts, 'decide', 'migrate RUNBOOK', ...toFinishGate)
         await makesBlocks(hosts, 'node-1', 'node-2')
       }),
@@ -126,5 +141,31 @@ journey(
       expectFinished(hosts, files)
       await submitsHead(hosts, 'node-1')
     })
+
+    stage(
+      'only the leader survives a power cut: recover keeps the block that its guard has rolled back',
+      async (hosts) => {
+        const leader = await leaderOf(hosts)
+        // The guard notes no more blocks, and DA gets none.
+        await did(
+          hosts,
+          leader,
+          `systemctl kill -s STOP evha-guard-ev-node; iptables -A OUTPUT -p tcp --dport 7980 -j REJECT; sleep 3
+        journalctl -u ev-node -n 0 -f | { grep -q -m 1 'produced block'; systemctl kill -s STOP ev-node; pkill -x -P $$ journalctl; }; sync -f /`,
+        )
+        await hosts.fault('kill', ...hosts.names)
+        await hosts.fault('boot', leader)
+        await did(hosts, leader, 'until systemctl is-active -q ev-node; do sleep 0.5; done')
+        const log = (await did(hosts, leader, 'journalctl -b -u ev-node -o cat')).stdout
+        const had = Number(/went back from height (\d+)/.exec(log)?.[1])
+        const cutMs = Date.now()
+        await goesAlone(
+          hosts,
+          `recover RUNBOOK --lost ${hosts.names.filter((host) => host !== leader).join()}`,
+          'recover',
+        )
+        expect(await timeOf(hosts, had, leader)).toBeLessThan(cutMs)
+      },
+    )
   },
 )

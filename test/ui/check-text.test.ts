@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest'
+import { warns } from '../../src/step/finding.ts'
+import { plain } from '../../src/ui/style.ts'
 import { checkText } from '../../src/ui/text/check.ts'
 
 test('findings are listed by host, the worst first, each with its reason and cure', () => {
@@ -91,4 +93,17 @@ test('a running cluster is reported as one: whether every node votes, and how ma
   expect(checkText({ ...report, ok: true, findings: [warned] }, 80)).toContain(
     '\nlab-chain runs as a cluster, and every node votes; 1 warning\n',
   )
+})
+
+test('a finding of several hosts stands once, and no word of its cure is broken', () => {
+  const findings = ['a', 'b', 'c'].map((host) =>
+    warns('no-ntp', host, 'no NTP', 'drift', 'some words '.repeat(9).trim(), 'seen'),
+  )
+  const text = checkText(
+    { version: 1, chain: 'c', ok: true, isCluster: false, facts: [], findings },
+    80,
+    plain,
+    true,
+  )
+  expect(text.match(/^a, b, c$|no NTP|drift|.{81}/gm)).toEqual(['a, b, c', 'no NTP'])
 })

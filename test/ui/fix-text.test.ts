@@ -1,12 +1,17 @@
 import { expect, test } from 'vitest'
-import { plannedFixLines } from '../../src/ui/text/fix.ts'
+import { doneFixLines, plannedFixLines } from '../../src/ui/text/fix.ts'
 
-test('the list of fixes says what each is for, and has one line for a shell program', () => {
-  const commands = ['chmod 600 /a', "sh -c 'set -eu\none\ntwo'"]
-  expect(plannedFixLines([{ host: 'a', what: 'it is open', commands, undo: 'rm /b' }]).slice(1)).toEqual([
-    '  a  it is open',
-    '     chmod 600 /a',
-    '     a shell program of 3 lines; `--fix --json` without `--yes` prints it',
-    '     undo with: rm /b',
+test('a fix for several hosts stands once, without its shell program', () => {
+  const fix = { what: 'it is open', commands: ['chmod 600 /a', "sh -c 'set -eu\none\ntwo'"], undo: 'rm /b' }
+  const planned = ['a', 'b'].map((host) => ({ ...fix, host }))
+  expect(plannedFixLines(planned).slice(1)).toEqual([
+    'a, b',
+    '  it is open',
+    '  chmod 600 /a',
+    '  undo with: rm /b',
+  ])
+  expect(doneFixLines(planned.map((one, k) => ({ ...one, failed: k === 0 ? null : 'no' })))).toEqual([
+    'fixed 1 of 2',
+    'not fixed  b: it is open: no',
   ])
 })

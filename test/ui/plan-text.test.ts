@@ -54,7 +54,7 @@ const plan: Plan = {
 test('the gates and a diff come first; the details have each command once with all its hosts', () => {
   expect(planText(plan, 80).split('\n').slice(1)).toEqual([
     '  cutover?  if you approve: the chain stops',
-    '            stop',
+    '            stopping node-1',
     'evnode.yaml of node-1',
     '  ~ raft.enable: false -> true',
     '  each peer has its own rpc.address',
@@ -77,4 +77,11 @@ test('a shared script is printed once, with its number; text that would move the
   expect(text).toContain('sh -c "$SCRIPT_1" evha b')
   expect(text).toContain('# read it (changes nothing)')
   expect(text).not.toContain('\u001b')
+})
+
+test('a long value is folded, and not cut', () => {
+  const line = `raft.peers: -> ${'node-1@192.0.2.1:5001,'.repeat(7)}end`
+  const text = planText({ ...plan, diff: { 'node-1': [line] } }, 80)
+  expect(text.replaceAll('\n    ', '')).toContain(line)
+  expect(text).not.toMatch(/.{81}/)
 })

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { migrateMachine } from '../../src/machine/migrate/table.ts'
 import { plain } from '../../src/ui/style.ts'
 import { TerminalNarrator } from '../../src/ui/terminal/narrator.ts'
 import { checkState, stoppedState } from './examples.ts'
@@ -7,22 +8,43 @@ import { Screen } from './screen.ts'
 beforeEach(() => vi.useFakeTimers({ now: 1_000_000 }))
 afterEach(() => vi.useRealTimers())
 
+const linesOf = (screen: Screen) => screen.text.replace(/ +/g, ' ').split('\n')
 const narrate = (screen: Screen) => new TerminalNarrator(screen, plain, () => Date.now())
 
 test('running work is below finished work, and disappears at its end', () => {
   const screen = new Screen()
   const narrator = narrate(screen)
+  narrator.opened({ id: 'r', chain: 'c', dir: '/d', resumed: false, machine: migrateMachine })
   narrator.entered(checkState, null)
-  narrator.passing('3 of 5 hosts')
+  narrator.progress('3 of 5 hosts', 'detail')
+  narrator.progress('node-3 is restarted')
   narrator.heights({ 'node-2': 6, 'node-1': 7 })
   vi.advanceTimersByTime(200)
-  expect(screen.text).toBe(`prepare   looking at every host; nothing is changed
-          now      3 of 5 hosts
-          heights  node-1 7  node-2 6`)
+  expect(linesOf(screen).slice(3)).toEqual([
+    '• looking at every host; nothing is changed 200 ms',
+    ' now 3 of 5 hosts',
+    ' steps left 16',
+    ' heights node-1 7 node-2 6',
+  ])
   narrator.left(checkState, 1_234)
-  expect(screen.text).toBe(`prepare   looking at every host; nothing is changed
-          ✓ 1.2 s`)
+  expect(linesOf(screen).slice(2)).toEqual([
+    ' node-3 is restarted',
+    '✓ looking at every host; nothing is changed 1.2 s',
+  ])
   narrator.end()
+})
+
+test('a rehearsal says at each step that it is one, and only its parts stay', () => {
+  const screen = new Screen()
+  const narrator = narrate(screen)
+  narrator.rehearses('part 1')
+  narrator.entered(stoppedState, null)
+  expect(screen.text).toContain('rehearsal: stopping node-1')
+  vi.advanceTimersByTime(2_000)
+  narrator.left(stoppedState, 1)
+  narrator.rehearses('')
+  narrator.end()
+  expect(linesOf(screen)).toEqual(['✓ part 1 2.0 s'])
 })
 
 test('in the window the seconds count: how long the chain has been down, and the rest of the budget', () => {
@@ -65,6 +87,7 @@ test('a narrow terminal that becomes narrower keeps its lines', () => {
   screen.columns = 48
   vi.advanceTimersByTime(200)
   for (const line of screen.text.split('\n').slice(1)) expect(line.length).toBeLessThanOrEqual(60)
+  narrator.left(checkState, 1)
   narrator.end()
-  expect(screen.text).toContain('looking at every host')
+  expect(screen.text).toContain('✓ looking at every host ')
 })

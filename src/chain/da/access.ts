@@ -62,6 +62,18 @@ export function ownFindings(answers: DaAnswers, change: Change): Finding[] {
     ...(submit.kind === 'ok' ? [] : [unwritten(spec, route, submit, change)]),
     ...token,
     ...(answers.endsSubscriptions === true ? [unfollowed(answers)] : []),
+    ...(answers.endsSubscriptions === null
+      ? [
+          notes(
+            'not-checked',
+            spec.name,
+            'not checked: whether its DA node keeps a subscription',
+            'a follower reads DA through one',
+            'evha check RUNBOOK',
+            'a WebSocket to its DA node got no answer',
+          ),
+        ]
+      : []),
     ...frozenFindings(answers),
     ...fundFindings(answers),
     ...keyFindings(answers),

@@ -31,7 +31,7 @@ export interface DaAnswers {
   readonly submit: Answer<true>
   readonly ownAccount: Answer<string>
   /** Asked only of a DA without accounts, which is ev-node's local DA. */
-  readonly endsSubscriptions?: boolean
+  readonly endsSubscriptions?: boolean | null
   /** By account; '' is the DA node's own. */
   readonly funds: readonly { readonly account: string; readonly balance: Answer<number> }[]
   /** null when the chain's pace is unknown, or another account pays. */

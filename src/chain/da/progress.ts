@@ -87,7 +87,7 @@ export async function untilSubmitted(
     if (submitted >= height) return true
     if (!isTold && context.now() - beganMs > tellsAfterMs) {
       isTold = true
-      context.tell(`waiting until block ${height} is on DA; the last one there is ${submitted}`)
+      context.tell(`waiting until block ${height} is on DA; the last one there is ${submitted}`, 'detail')
     }
     return submitted
   })
@@ -139,6 +139,7 @@ export async function untilFollowersRead(
       isTold = true
       context.tell(
         `waiting until ${followers.map(({ spec }) => spec.name).join(', ')} can lead: a node that has not read DA up to its head would stop including blocks`,
+        'detail',
       )
     }
     return lowest

@@ -59,7 +59,7 @@ export async function compareChains(
   // Each head is compared, however far behind it is.
   await read([...new Set([...stores.map(({ height }) => height), ...also])])
   let from = to + 1
-  while (from > lowest && (from > to || context.now() < endMs)) {
+  while (from > lowest && (from > to || (hashes.has(from) && context.now() < endMs))) {
     const count = Math.min(blocksAtOnce, from - lowest)
     from -= count
     await read(Array.from({ length: count }, (_, k) => from + k))
@@ -72,7 +72,10 @@ export async function compareChains(
   const differences = differing()
     .slice(0, differencesMax)
     .map(([height, each]) => ({ height, hashes: each }))
-  return { from, to, skipped: Math.max(0, from - first), differences, hashes }
+  const skipped = hashes.has(from) ? Math.max(0, from - first) : 0
+  // Every node has pruned these.
+  while (from < to && !hashes.has(from)) from += 1
+  return { from, to, skipped, differences, hashes }
 }
 
 const haveSame = (context: CommonContext, stores: readonly Store[]) => async (height: number) => {

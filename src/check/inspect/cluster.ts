@@ -170,7 +170,11 @@ export async function compareWithDa(
   // A chain that is lower than at the last check is another one, or was rolled back.
   const last = stores.some(({ height }) => height >= given.height) ? given : firstCheck
   const read = await measure('DA cannot be read', async () => {
-    if (through === undefined) throw new NotChecked({ unknown: 'no member reaches DA' })
+    if (through === undefined)
+      throw new NotChecked({
+        unknown:
+          stores.length === 0 ? 'no member answers with its blocks' : 'no member that votes reaches DA',
+      })
     return readDaHeaders(context, through.host, through.config, last.daHeight)
   })
   const headers = ifKnown(read)?.headers ?? []

@@ -75,6 +75,7 @@ export const notAsked = { unknown: 'its host does not answer' } as const
 
 function statusOf({ host: _, silence, ...status }: MemberStatus): Measured<Status> {
   if (silence === undefined) return { value: status }
+  if (silence.cure !== undefined) return { unknown: silence.why, cure: silence.cure }
   if (silence.isLost) return { value: { ...status, refusal: silence.why } }
   return { unknown: `its state cannot be read: ${silence.why}` }
 }

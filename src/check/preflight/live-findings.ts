@@ -1,10 +1,11 @@
 import { defaultP2pPort, type NodeConfig } from '../../evnode/config/config.ts'
+import { unitValue } from '../../evnode/unit/file.ts'
 import { takenFrom } from '../../evnode/unit/of-process.ts'
 import { unitProblems } from '../../evnode/unit/problems.ts'
 import { nodeCommand } from '../../evnode/unit/unit.ts'
 import { holdsContainer } from '../../host/container/contained.ts'
 import type { SourceFiles } from '../../host/source-files.ts'
-import { blocks, tried } from '../../step/finding.ts'
+import { blocks, tried, warns } from '../../step/finding.ts'
 import type { StepContext } from '../../step/step.ts'
 import { executionFindings } from './clients/execution-findings.ts'
 import { inspectEnvironment } from './environment-files.ts'
@@ -24,8 +25,21 @@ export async function liveFindings(
   const { source, runbook } = context
   const { spec } = source
   const environment = await inspectEnvironment(context, files.unit)
+  const limit = unitValue(files.unit, 'Service', 'RuntimeMaxSec') ?? 'infinity'
   const findings = [
     ...environment.findings,
+    ...(limit === 'infinity'
+      ? []
+      : [
+          warns(
+            'unit-time-limit',
+            spec.name,
+            `its unit has RuntimeMaxSec=${limit}, which the members do not get`,
+            'they start together, so they would end together',
+            'if the nodes need regular restarts, let a timer type: evha restart RUNBOOK',
+            `systemctl cat ${spec.unit}`,
+          ),
+        ]),
     ...unitProblems(files.unit, environment.names).map((one) =>
       blocks(
         'unit-unsupported',

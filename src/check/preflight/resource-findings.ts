@@ -1,3 +1,4 @@
+import { sizeInWords } from '../../base/byte-words.ts'
 import { unmeasuredFindings } from '../../host/measured.ts'
 import { type HostResources, roomBytes } from '../../host/resources.ts'
 import { hostPort } from '../../runbook/address.ts'
@@ -44,8 +45,8 @@ export function roomFindings(spec: NodeSpec, resources: HostResources): RawFindi
         spec.name,
         `${dir} cannot be written`,
         'the file system is read-only, or the login may not write there',
-        `mount -o remount,rw ${dir}; or name another directory in the runbook`,
-        `test -w ${dir} fails`,
+        `mount -o remount,rw ${dir}; or name another directory in the runbook. After a disk error in dmesg, run fsck first`,
+        `test -w ${dir} fails, or sync ${dir}`,
       ),
     ),
     ...Object.entries(resources.free)
@@ -54,9 +55,9 @@ export function roomFindings(spec: NodeSpec, resources: HostResources): RawFindi
         blocks(
           'disk-full',
           spec.name,
-          `only ${bytes} bytes are free at ${dir}`,
+          `only ${sizeInWords(bytes)} are free at ${dir}`,
           'a node that cannot write stops, and so does a step of evha',
-          `make room: at least ${roomBytes} bytes; df -h ${dir}`,
+          `make room: at least ${sizeInWords(roomBytes)}; df -h ${dir}`,
           `df -P ${dir}`,
         ),
       ),

@@ -28,7 +28,7 @@ export const daRules: readonly Rule[] = [
       ...(submitted === null || leads === undefined || (produces !== true && leader === null)
         ? []
         : [notSubmitted(submitted, leads)]),
-      ...notIncluded(included, snapshot, voting.length),
+      ...notIncluded(included, snapshot, voting.length, leader),
     ]
   }),
   ofEachNode('its way to DA', 'canBlock', (node) =>
@@ -87,7 +87,12 @@ function notSubmitted(submitted: Late, leader: NodeSnapshot): Finding {
   )
 }
 
-function notIncluded(late: DaHeights['included'], { nodes }: Snapshot, running: number): Finding[] {
+function notIncluded(
+  late: DaHeights['included'],
+  { nodes }: Snapshot,
+  running: number,
+  leader: string | null,
+): Finding[] {
   const why = 'its pruning and its final blocks stop there; as leader it would not catch up'
   const areAllLost = late.filter(({ isPruned }) => isPruned).length === running
   return late.flatMap((one) => {
@@ -104,8 +109,9 @@ function notIncluded(late: DaHeights['included'], { nodes }: Snapshot, running: 
         'wait, and check again',
         seen,
       )
+    // A follower's height holds up nothing of the chain.
     const found = (what: string, cure: string) =>
-      blocks(
+      (name === leader || areAllLost ? blocks : warns)(
         'da-inclusion-stuck',
         name,
         `its DA-included height stays at ${one.height}${what}`,

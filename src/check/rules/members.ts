@@ -1,5 +1,6 @@
 import { duration } from '../../base/time-words.ts'
 import { explainStatus, highestHead, lowestInTime } from '../../cluster/members.ts'
+import { explainError } from '../../evnode/log/errors.ts'
 import { blocks, everyNode, type Finding, warns } from '../../step/finding.ts'
 import { known, NotChecked } from '../measured.ts'
 import { closedLinkFindings } from '../preflight/links.ts'
@@ -11,7 +12,7 @@ import { ofCluster, ofEachNode, type Rule } from './rule.ts'
 
 const computeAgain = "evha recover RUNBOOK; it computes the application's state again"
 
-const readLog = (unit: string) => `journalctl -u ${unit} > FILE; evha explain-log FILE`
+const readLog = (unit: string) => `journalctl -u ${unit} -n 50`
 
 const among = ({ seats }: Roster, ...kinds: Seat['is'][]) => seats.filter(({ is }) => kinds.includes(is))
 
@@ -116,10 +117,21 @@ function absence(seat: Seat, roster: Roster): Finding {
       )
     }
     case 'restarts': {
-      const said = log?.error ? `; it said: ${log.error}` : ''
-      const alone = `find out why, on ${name}: ${readLog(unit)}. If no quorum can start again: evha recover RUNBOOK`
-      const evidence = `systemd has restarted ${unit} ${status?.unit?.restarts ?? 0} times${said}`
-      return out('member-restarts', repair ?? alone, evidence)
+      const error = explainError(log?.error ?? '')
+      const own = error?.cure.replace(/\bNODE\b/, name)
+      const said = log?.error
+        ? `it said: ${log.error}`
+        : `it logged no error, and systemd says: ${status?.unit?.result}`
+      const alone = `on ${name}: ${own ?? readLog(unit)}. If no quorum can start again: evha recover RUNBOOK`
+      const evidence = `systemd has restarted ${unit} ${status?.unit?.restarts ?? 0} times; ${said}`
+      if (error === undefined) return out('member-restarts', repair ?? alone, evidence)
+      const finding = out(
+        'member-restarts',
+        repair ?? alone,
+        evidence,
+        `it ends at every start: ${error.cause}`,
+      )
+      return repair === null ? finding : { ...finding, why: `${why}. The cure for this error: ${own}` }
     }
     case 'stopped':
       return out('member-stopped', repair ?? `on ${name}: systemctl start ${unit}`, seen)
@@ -183,7 +195,7 @@ export const leadersLast = ofCluster<ChainSnapshot>(
         everyNode,
         `the cluster has lost its leader ${losses.length} times in ${duration(lossesWithinMs)}`,
         'the chain pauses each time, and the transactions that the leader has just accepted are lost',
-        'look for lost packets or a busy host among the members: ping, uptime. `evha restart RUNBOOK --config` sets longer Raft timeouts',
+        'look for lost packets or a busy host among the members: ping, uptime. For longer Raft timeouts: evha restart RUNBOOK --config raft.heartbeat_timeout=5s --config raft.election_timeout=5s --config raft.leader_lease_timeout=5s',
         `the members' logs; the last time was ${duration(lastMs)} ago`,
       ),
     ]

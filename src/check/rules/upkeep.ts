@@ -1,3 +1,4 @@
+import { sizeInWords } from '../../base/byte-words.ts'
 import { dayMs } from '../../base/time-words.ts'
 import { damageInWords } from '../../cluster/member/own-config.ts'
 import { isSameKmsKey, kmsKeyOf } from '../../evnode/config/kms.ts'
@@ -202,7 +203,7 @@ function diskFindings(name: string, { dataBytes, freeBytes }: Upkeep, pace: Pace
       `its disk will be full about ${full}`,
       'a node that cannot write stops; if that happens on a quorum, the chain stops',
       'give the disk more room',
-      `${freeBytes} bytes are free, the data has grown by ${Math.round(bytesPerDay)} bytes a day`,
+      `${sizeInWords(freeBytes)} are free, the data has grown by ${sizeInWords(Math.round(bytesPerDay))} a day`,
     ),
   ]
 }

@@ -1,10 +1,9 @@
 import { type Command, Option } from 'commander'
-import { quote } from '../../base/quote.ts'
 import type { CheckReport } from '../../run/api.ts'
 import { checkRunbook, unitFileFor } from '../../run/check/check.ts'
 import { type Fixed, fixHosts, type PlannedFix } from '../../run/check/fix.ts'
-import { stateDirOption } from '../../run/drive/command-on.ts'
 import { withRunbook } from '../../run/with-runbook.ts'
+import { loadRunbook } from '../../runbook/load.ts'
 import { widthOf } from '../../ui/columns.ts'
 import { paletteOf, wantsColour } from '../../ui/style.ts'
 import { whyNotAsked } from '../../ui/terminal/approver.ts'
@@ -15,7 +14,7 @@ import { doneFixLines, plannedFixLines } from '../../ui/text/fix.ts'
 import { everyIn } from '../every.ts'
 import { explain } from '../help.ts'
 import { jsonOf } from '../json/schema.ts'
-import { talk } from '../output.ts'
+import { isBrief, talk } from '../output.ts'
 import type { Act, Result } from '../result.ts'
 import type { SharedOptions } from '../shared-options.ts'
 import { terminalOf } from '../typed-name.ts'
@@ -60,18 +59,23 @@ export function addCheck(program: Command, act: Act): void {
 
 async function check(runbook: string, shared: SharedOptions): Promise<Result> {
   const report = await checkRunbook(runbook, shared.stateDir, terminalPassphrase(terminalOf(shared)))
-  const curable = report.findings.filter((finding) => finding.fix !== undefined).length
-  const last =
-    curable === 0
-      ? []
-      : [
-          `evha can fix ${curable} of these: ${withRunbook('evha check RUNBOOK --fix', runbook, shared.stateDir)}`,
-        ]
-  if (report.ok && !report.isCluster)
-    last.push(
-      `continue with: evha ${report.isNew === true ? 'bootstrap' : 'plan'} ${quote(runbook)}${stateDirOption(shared.stateDir)}`,
-    )
-  return { ...told(report, shared), last }
+  return { ...told(report, shared), last: nextAfter(report, runbook, shared) }
+}
+
+/** A cluster's report ends with the cure of its cause. */
+function nextAfter(
+  { ok, isCluster, isNew, findings }: CheckReport,
+  runbook: string,
+  { stateDir }: SharedOptions,
+): string[] {
+  const command = (words: string) => `  ${withRunbook(`evha ${words}`, runbook, stateDir)}`
+  const curable = findings.filter(({ fix }) => fix !== undefined).length
+  if (curable > 0) return [`evha can fix ${curable} of these:`, command('check RUNBOOK --fix')]
+  if (isCluster) return []
+  const verb = isNew === true ? 'bootstrap' : loadRunbook(runbook).staging ? 'migrate' : 'rehearse'
+  return ok
+    ? ['continue with:', command(`${verb} RUNBOOK`)]
+    : ['after these fixes, continue with:', command('check RUNBOOK')]
 }
 
 async function watch(runbook: string, shared: SharedOptions, everyMs: number): Promise<Result> {
@@ -83,7 +87,7 @@ async function cure(runbook: string, shared: SharedOptions): Promise<Result> {
   const settings = terminalOf(shared)
   const palette = paletteOf(wantsColour(process.stderr, process.env, shared.color))
   const consent = async (planned: readonly PlannedFix[]) => {
-    talk([...plannedFixLines(planned, palette), ''])
+    talk([...plannedFixLines(planned, palette, widthOf(process.stderr)), ''])
     if (shared.yes) return true
     return (await askPlainly(settings, 'type yes to have them done')) === 'yes'
   }
@@ -91,22 +95,26 @@ async function cure(runbook: string, shared: SharedOptions): Promise<Result> {
   const result = told(fixed.report, shared)
   const json = jsonOf('fixed', { ...fixed.report, planned: fixed.planned, done: fixed.done })
   if (fixed.done !== null) {
+    talk([...doneFixLines(fixed.done, palette, widthOf(process.stderr)), ''])
     const failed = fixed.done.some((one) => one.failed !== null)
     const exitCode = failed && result.exitCode === 0 ? 1 : result.exitCode
-    return { ...result, exitCode, json, last: doneFixLines(fixed.done, palette) }
+    return { ...result, exitCode, json, last: nextAfter(fixed.report, runbook, shared) }
   }
   return { ...result, json, ...notDone(fixed, runbook, shared, result) }
 }
 
 /** Nothing was cured: there was no safe cure, nobody could be asked, or the operator declined. */
 function notDone(
-  { planned }: Fixed,
+  { planned, report }: Fixed,
   runbook: string,
   shared: SharedOptions,
   result: Result,
 ): Pick<Result, 'exitCode' | 'last'> {
   if (planned.length === 0)
-    return { exitCode: result.exitCode, last: ['evha can fix none of these; nothing was changed'] }
+    return {
+      exitCode: result.exitCode,
+      last: ['evha can fix none of these; nothing was changed', ...nextAfter(report, runbook, shared)],
+    }
   const refusal = whyNotAsked(terminalOf(shared))
   if (refusal === null) return { exitCode: 4, last: ['nothing was changed'] }
   return {
@@ -129,7 +137,7 @@ function told(report: CheckReport, shared: SharedOptions): Result {
   return {
     exitCode: exitOf(report),
     json: jsonOf('check', report),
-    text: checkText(report, widthOf(process.stdout), palette),
+    text: checkText(report, widthOf(process.stdout), palette, isBrief(shared)),
   }
 }
 

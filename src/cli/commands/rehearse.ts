@@ -2,25 +2,31 @@ import { devNull } from 'node:os'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { startDa } from '../../../lab/da/da.ts'
 import { usage } from '../../base/errors.ts'
-import { quote } from '../../base/quote.ts'
+import { quote, quoteAll } from '../../base/quote.ts'
+import { findRun } from '../../journal/runs.ts'
 import type { DriveOptions } from '../../run/api.ts'
 import { commandOn, stateDirOption } from '../../run/drive/command-on.ts'
 import { keepRecord } from '../../run/rehearse/rehearsal-record.ts'
 import { rehearse, type Stage } from '../../run/rehearse/rehearse.ts'
 import { cleanCommand, cleanOn, withStageOn } from '../../run/rehearse/rehearse-on.ts'
 import { cleanStaging, stagingStage } from '../../run/rehearse/rehearse-staging.ts'
+import { defaults } from '../../runbook/defaults.ts'
+import type { LoadedRunbook } from '../../runbook/load.ts'
 import { loadRunbook } from '../../runbook/load.ts'
-import { Narrator } from '../../ui/narrator.ts'
+import { widthOf, wrap } from '../../ui/columns.ts'
 import { paletteOf, wantsColour } from '../../ui/style.ts'
+import { askPlainly } from '../../ui/terminal/line.ts'
 import { terminalPassphrase } from '../../ui/terminal/passphrase.ts'
 import { rehearsalText } from '../../ui/text/rehearse.ts'
-import { tellPress } from '../drive.ts'
+import { narratorFor, tellPress } from '../drive.ts'
 import { explain } from '../help.ts'
+import { withHostKeys } from '../host-keys.ts'
 import { watchInterrupts } from '../interrupts.ts'
 import { jsonOf } from '../json/schema.ts'
-import { talk } from '../output.ts'
+import { isBrief, talk } from '../output.ts'
 import type { Act, Result } from '../result.ts'
 import type { SharedOptions } from '../shared-options.ts'
+import { terminalOf } from '../typed-name.ts'
 import { labStage } from './tools/lab-stage.ts'
 
 interface Options {
@@ -85,10 +91,32 @@ function times(text: string): number {
   throw new InvalidArgumentError('It must be a whole number from 1 to 20.')
 }
 
-async function run(runbook: string | undefined, options: Options, shared: SharedOptions): Promise<Result> {
+/** Production's runbook needs a spare host. */
+async function withSpareHost(
+  loaded: LoadedRunbook | null,
+  options: Options,
+  shared: SharedOptions,
+): Promise<Options> {
+  if (options.on !== undefined || loaded?.staging !== false) return options
+  const typed = await askPlainly(terminalOf(shared), 'a spare host for the rehearsal, [user@]host')
+  return typed ? { ...options, on: [typed] } : options
+}
+
+/** Beside budget and soak (docs/benchmarks.md). */
+const stepsSeconds = 150
+
+function announcement(loaded: LoadedRunbook | null, { times: count, data }: Options): string {
+  const { budgetSeconds, soakSeconds } = loaded?.window ?? defaults.window
+  const minutes = Math.ceil((count * (budgetSeconds + soakSeconds + stepsSeconds)) / 60)
+  return `This is a rehearsal on a throwaway chain; yours keeps running. It takes about ${minutes} minutes${data === undefined ? '' : ', and the time to copy --data'}.`
+}
+
+async function run(runbook: string | undefined, given: Options, shared: SharedOptions): Promise<Result> {
+  const loaded = runbook === undefined ? null : loadRunbook(runbook)
+  const options = await withSpareHost(loaded, given, shared)
   const { stderr, stdin, stdout, env } = process
   const palette = paletteOf(wantsColour(stderr, env, shared.color))
-  const narrator = new Narrator(stderr, palette)
+  const narrator = narratorFor(shared, palette)
   const interrupts = watchInterrupts((press, signal) => tellPress(press, signal, narrator, shared))
   const passphraseOf = terminalPassphrase({ ...shared, stdin, stderr, env, closing: interrupts.closing })
   const drive: DriveOptions = {
@@ -101,18 +129,26 @@ async function run(runbook: string | undefined, options: Options, shared: Shared
     stopSoon: interrupts.stopSoon,
   }
   try {
-    const tell = (title: string) => talk(['', palette.strong(title)])
-    const record = await withStage(runbook, options, drive, (stage) =>
-      rehearse(stage, drive, options.times, tell),
+    const record = await withHostKeys(terminalOf(shared), () =>
+      withStage(loaded, options, drive, (stage) => {
+        talk(wrap(announcement(loaded, options), widthOf(stderr)))
+        return rehearse(stage, drive, options.times, (part) => narrator.rehearses(part))
+      }),
     )
+    if (record.ok) narrator.rehearses('')
     const file = keepRecord(shared.stateDir, record)
     const ended = interrupts.exitCode()
     return {
       exitCode: record.ok ? 0 : (ended ?? (record.signedTwice.length > 0 ? 6 : 1)),
       json: jsonOf('rehearsal', { ...record, file }),
-      text: rehearsalText(record, paletteOf(wantsColour(stdout, env, shared.color))),
+      text: rehearsalText(
+        record,
+        paletteOf(wantsColour(stdout, env, shared.color)),
+        widthOf(stdout),
+        isBrief(shared),
+      ),
       last: [
-        `kept: ${file}`,
+        ...(isBrief(shared) ? [] : [`kept: ${file}`]),
         ...(options.keep && hostsOf(options).length > 0
           ? [
               `the throwaway chain stays, without its DA; to remove it: ${cleanCommand(runbook ?? '', hostsOf(options))}`,
@@ -124,6 +160,7 @@ async function run(runbook: string | undefined, options: Options, shared: Shared
       ],
     }
   } finally {
+    narrator.end()
     interrupts.release()
   }
 }
@@ -132,12 +169,11 @@ const isOnLab = ({ on }: Options) => on?.every((where) => where === 'lab') === t
 const hostsOf = (options: Options) => (isOnLab(options) ? [] : (options.on ?? []))
 
 function withStage<T>(
-  runbook: string | undefined,
+  loaded: LoadedRunbook | null,
   options: Options,
   { stateDir, passphraseOf, stopNow, observer }: DriveOptions,
   work: (stage: Stage) => Promise<T>,
 ): Promise<T> {
-  const loaded = runbook === undefined ? null : loadRunbook(runbook)
   if (isOnLab(options)) return work(labStage({ ...options, stateDir, like: loaded }))
   if (loaded === null) throw usage('no runbook is given', 'evha rehearse RUNBOOK --on USER@HOST')
   const { on, production, keep, data = 0 } = options
@@ -184,7 +220,13 @@ function nextAfterFailure(
   shared: SharedOptions,
 ): string[] {
   const why = run === undefined ? [] : ['what happened:', `  ${commandOn('report', run, shared.stateDir)}`]
-  if (on !== undefined || runbook === undefined) return why
+  if (runbook === undefined) return why
+  if (on !== undefined)
+    return [
+      ...(run === undefined ? [] : [`log: ${findRun(shared.stateDir, run).log}`]),
+      'the throwaway chain cannot be resumed; after your fix, rehearse again:',
+      `  ${quoteAll(['evha', 'rehearse', runbook, ...on.flatMap((host) => ['--on', host])])}${stateDirOption(shared.stateDir)}`,
+    ]
   return [
     ...why,
     'the hosts stay as they are, so that you can look; to end the run and clean up:',

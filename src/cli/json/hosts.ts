@@ -108,6 +108,17 @@ export const rehearsal = printed({
   replayMsPerBlock: number(
     'ms to replay a block to an execution client, the slowest that was seen; absent on a chain without clients',
   ).optional(),
+  users: object({
+    sent: number('transactions that evha sent through the proxy'),
+    refused: number('those that were not accepted'),
+    lost: number("those that were accepted, and are not in the application's state"),
+  })
+    .describe('absent when evha sent none')
+    .optional(),
+  leftOut: z
+    .array(z.string())
+    .describe('flags, settings and parts of production that the throwaway chain lacked; absent for none')
+    .optional(),
   seededBytes: number('bytes of the extra files that were seeded'),
   signedTwice: numbers('heights that were signed twice; there must be none'),
   failure: orNull(z.string(), 'why it is not ok'),

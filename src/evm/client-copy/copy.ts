@@ -1,3 +1,4 @@
+import { sizeInWords } from '../../base/byte-words.ts'
 import { heightOf } from '../../chain/head.ts'
 import { closeWays, directWays } from '../../host/copy/direct-ways.ts'
 import { passTimeoutMs, type StoreOptions } from '../../host/copy/store-list.ts'
@@ -186,7 +187,9 @@ async function passes(context: StepContext, options: StoreOptions): Promise<numb
       bytes += pass.bytes
       if (pass.files > 0) continue
       const seconds = ((context.now() - startedMs) / 1_000).toFixed(1)
-      context.tell(`the data of ${context.peers.length} execution clients: ${bytes} bytes in ${seconds} s`)
+      context.tell(
+        `the data of ${context.peers.length} execution clients: ${sizeInWords(bytes)} in ${seconds} s`,
+      )
       return bytes
     }
   } finally {

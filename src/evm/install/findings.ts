@@ -1,3 +1,4 @@
+import { sizeInWords } from '../../base/byte-words.ts'
 import { blocks, type Finding, notes, warns } from '../../step/finding.ts'
 import type { ClientPlan } from './plan.ts'
 
@@ -44,7 +45,7 @@ export function installFindings(plan: ClientPlan): Finding[] {
       warns(
         'client-disk-low',
         name,
-        `${freeBytes} bytes are free for ${dataDir}, and the client of ${from.spec.name} has ${dataBytes}`,
+        `${sizeInWords(freeBytes)} are free for ${dataDir}, and the client of ${from.spec.name} has ${sizeInWords(dataBytes)}`,
         'if its disk is full, the client stops, and its node too',
         'make room, or name another directory in the runbook: nodes[].execution.dataDir',
         `df -P ${dataDir}`,

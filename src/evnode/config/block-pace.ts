@@ -28,3 +28,12 @@ export function raftMsPerBlock(
 export const isSlower = (beforeMs: number, afterMs: number): boolean => beforeMs / afterMs < 0.9
 
 export const rateInWords = (everyMs: number): string => String(Number((1_000 / everyMs).toPrecision(2)))
+
+/** The usual time between two blocks of the sequencer, and of the cluster. */
+export interface MeasuredPace {
+  readonly beforeMs: number
+  readonly afterMs: number
+}
+
+export const ratesInWords = ({ beforeMs, afterMs }: MeasuredPace): string =>
+  `${rateInWords(beforeMs)} a second before, ${rateInWords(afterMs)} now${isSlower(beforeMs, afterMs) ? ': the cluster is slower than the sequencer was' : ''}`

@@ -104,7 +104,7 @@ const warnings: readonly Rule[] = [
     {
       problem: 'da.namespace looks like one picked at random by the node',
       why: 'it is fine if the running node writes there; evha compares the two',
-      cure: 'nothing, unless the comparison fails',
+      cure: 'keep this value in evnode.yaml',
     },
   ],
   [

@@ -7,29 +7,30 @@ import type { UrlTarget } from './json-rpc.ts'
 const afterAnswerMs = 200
 const answerMaxMs = 4_000
 
-/** True when a server of go-jsonrpc was seen to accept a subscription over a WebSocket, and to end it at once. */
+/** Whether a server of go-jsonrpc accepts a subscription over a WebSocket, and ends it at once; null without an answer. */
 export async function endsSubscription(
   open: Open,
   { host, port, path }: UrlTarget,
   method: string,
   params: readonly unknown[],
-): Promise<boolean> {
+): Promise<boolean | null> {
   const [{ WebSocket }, stream] = await Promise.all([import('ws'), open().catch(() => null)])
-  if (stream === null) return false
+  if (stream === null) return null
   const socket = new WebSocket(`ws://${hostPort(host, port)}${path}`, {
     createConnection: () => stream as Socket,
     maxPayload: 2 ** 20,
   })
   const timers: NodeJS.Timeout[] = []
   try {
-    return await new Promise<boolean>((resolve) => {
-      const giveUpIn = (ms: number) => timers.push(setTimeout(resolve, ms, false))
-      giveUpIn(answerMaxMs)
+    return await new Promise<boolean | null>((resolve) => {
+      const giveUpIn = (ms: number, result: false | null) => timers.push(setTimeout(resolve, ms, result))
+      giveUpIn(answerMaxMs, null)
       socket
         .on('open', () => socket.send(JSON.stringify({ jsonrpc: '2.0', id: 1, method, params })))
-        .once('message', () => giveUpIn(afterAnswerMs))
+        .once('message', () => giveUpIn(afterAnswerMs, false))
         .on('message', (text) => String(text).includes('"xrpc.ch.close"') && resolve(true))
-        .on('error', () => resolve(false))
+        .on('unexpected-response', () => resolve(false))
+        .on('error', () => resolve(null))
     })
   } finally {
     for (const timer of timers) clearTimeout(timer)

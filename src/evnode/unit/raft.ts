@@ -53,6 +53,7 @@ const replaced: Readonly<Record<string, readonly string[]>> = {
     'RestartSteps',
     'RestartMaxDelaySec',
     'RestartPreventExitStatus',
+    'RuntimeMaxSec',
     'SuccessExitStatus',
     'StartLimitInterval',
     'StartLimitBurst',

@@ -34,7 +34,7 @@ export async function bringImage(
   { image, content }: PinnedImage,
 ): Promise<void> {
   if ((await runCommand(context, to, contentOf(image))).stdout.trim() === content) return
-  context.tell(`${to.spec.name}: receiving the image ${image}`)
+  context.tell(`${to.spec.name}: receiving the image ${image}`, 'detail')
   const load = script(
     '. image-content.sh\ndocker load --quiet >/dev/null\n[ "$(image_content "$1")" = "$2" ]',
     image,

@@ -111,6 +111,7 @@ async function openWays(context: CopyContext, secondsMax: number): Promise<Map<H
   if (open.size > 0 && !dryRun)
     context.tell(
       `${source.spec.name} sends straight to ${[...open.keys()].map(({ spec }) => spec.name).join(', ')}`,
+      'detail',
     )
   return open
 }

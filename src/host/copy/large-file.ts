@@ -60,7 +60,7 @@ async function copyRanges(
   const lost: Lost[] = []
   let [to, bytes, passed, from] = [stream.to, 0, 0, first]
   let reading: Promise<unknown> = Promise.resolve()
-  if (first > 0) context.tell(`${path}: continues at ${Math.floor((100 * first) / entry.size)} %`)
+  if (first > 0) context.tell(`${path}: continues at ${Math.floor((100 * first) / entry.size)} %`, 'detail')
   while (from < entry.size && to.length > 0) {
     const next = Math.min(wholeParts(from + rangeBytes), entry.size)
     const within = rangesWithin(ranges, from, next)

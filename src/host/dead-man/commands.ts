@@ -51,7 +51,7 @@ export const beatAnswers = { putOff: 'ok', gone: 'gone' } as const
 /**
  * One heartbeat: puts the deadline off to this many seconds from now, by the host's own uptime. It works only while the
  * dead-man is armed under this key, so a late heartbeat or another run's has no effect. After a reboot the deadline
- * counts as expired.
+ * counts as expired. A step may send one beside the run's own, so each has its own new file.
  */
 export function extendDeadline(spec: NodeSpec, key: DecisionKey, seconds: number): Command {
   const { armed, deadline } = deadManFiles(spec)
@@ -62,8 +62,8 @@ export function extendDeadline(spec: NodeSpec, key: DecisionKey, seconds: number
 { read -r line < "$1"; } 2>/dev/null || true
 if [ "\${line% *}" != "$3" ]; then echo ${beatAnswers.gone}; exit 0; fi
 read -r up rest < /proc/uptime
-printf '%s\\n' "$((\${up%.*}\${up#*.} + $4))" > "$2.new"
-mv -f "$2.new" "$2"
+printf '%s\\n' "$((\${up%.*}\${up#*.} + $4))" > "$2.new.$$"
+mv -f "$2.new.$$" "$2"
 echo ${beatAnswers.putOff}`,
       armed,
       deadline,

@@ -1,4 +1,5 @@
 import { isAbsolute } from 'node:path'
+import type { Failure } from '../../base/errors.ts'
 import { EvhaError } from '../../base/errors.ts'
 import { quote, quoteAll } from '../../base/quote.ts'
 import type { HostKeyVerdict } from './known-hosts.ts'
@@ -88,7 +89,13 @@ export const isSudoRefusal = ({ kind, message }: EvhaError): boolean =>
 /** The host's key is not the known one. `fingerprint` is that of the key it showed. */
 export function hostKeyRefused(target: SshTarget, verdict: HostKeyVerdict, fingerprint: string): EvhaError {
   const { message, hint } = hostKeyWords(target, verdict, fingerprint)
-  return new EvhaError({ kind: 'hostKey', message, changedAnything: 'no', retryable: false, hint })
+  const failure = { kind: 'hostKey', message, changedAnything: 'no', retryable: false, hint } as const
+  const [file] = target.knownHostsFiles
+  return verdict.kind === 'unknown' && file !== undefined
+    ? new UnknownHostKeys(failure, [
+        { host: `${target.host}:${target.port}`, fingerprint, file, line: verdict.line },
+      ])
+    : new EvhaError(failure)
 }
 
 function hostKeyWords(
@@ -118,5 +125,23 @@ function hostKeyWords(
     }
     case 'matched':
       return { message: `the host key of ${who} is known`, hint: 'nothing to do' }
+  }
+}
+
+interface UnknownKey {
+  readonly host: string
+  readonly fingerprint: string
+  /** The known_hosts file, and the line that it lacks. */
+  readonly file: string
+  readonly line: string
+}
+
+/** Hosts that no known_hosts file names. A changed or revoked key is never one of these. */
+export class UnknownHostKeys extends EvhaError {
+  readonly keys: readonly UnknownKey[]
+
+  constructor(failure: Failure, keys: readonly UnknownKey[]) {
+    super(failure)
+    this.keys = keys
   }
 }

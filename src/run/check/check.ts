@@ -1,3 +1,4 @@
+import { sizeInWords } from '../../base/byte-words.ts'
 import { reads } from '../../base/command.ts'
 import { rethrowUnless } from '../../base/errors.ts'
 import { inspectCluster } from '../../check/inspect/cluster.ts'
@@ -17,6 +18,7 @@ import type { BootstrapFacts } from '../../steps/bootstrap/facts.ts'
 import { daOfNew, inspectBareHosts } from '../../steps/bootstrap/inspect.ts'
 import { checkHosts } from '../../steps/migrate/check.ts'
 import type { MigrationFacts } from '../../steps/migrate/facts.ts'
+import { routeInWords } from '../../traffic/keep-route.ts'
 import { trafficFindings } from '../../traffic/route-findings.ts'
 import type { CheckReport } from '../api.ts'
 import { unusableHooks } from '../hooks/hooks.ts'
@@ -80,8 +82,13 @@ export async function preflight(context: StepContext, stateDir?: string): Promis
   if (stateDir !== undefined && next !== undefined) keepLastCheck(stateDir, chain, next)
   const pasteable = (one: Finding) => ({ ...one, cure: withRunbook(one.cure, path, stateDir) })
   const { findings, cause } = seen.report
+  const { route } = context.runbook.traffic
   const report = {
     ...seen.report,
+    facts: [
+      ...seen.report.facts,
+      ...(route === null ? [] : [['users send to', routeInWords(context, route)] as const]),
+    ],
     findings: findings.map(pasteable),
     ...(cause === undefined ? {} : { cause: pasteable(cause) }),
   }
@@ -219,10 +226,13 @@ function told(facts: MigrationFacts['check']): CheckReport['facts'] {
     ['head', String(facts.head)],
     ['block time', `${facts.blockTimeMs} ms`],
     ...(facts.pace === undefined ? [] : [['blocks', paceInWords(facts.pace)] as const]),
-    ['data on disk', `${facts.dataBytes} bytes`],
+    ['data on disk', `${sizeInWords(facts.dataBytes)}`],
     ['proposer', facts.proposerAddress],
     ['DA', `${facts.daAddress}, namespace ${facts.daNamespace}`],
-    ['largest round trip', roundTripInWords(facts.rttMaxMs)],
+    [
+      'largest round trip',
+      roundTripInWords(facts.pace?.rttMaxMs === undefined ? facts.rttMaxMs : Math.round(facts.pace.rttMaxMs)),
+    ],
     ['binary', `${facts.binarySha256.slice(0, 12)}…${facts.standIn ? ' (stand-in)' : ''}`],
     ['version', versionInWords(facts.version ?? '')],
   ]

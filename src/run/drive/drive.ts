@@ -50,7 +50,6 @@ export async function startRun(
   refuseOtherChain(runbook, options)
   refuseUnusableHooks(runbook)
   const rehearsed = procedure.isRehearsed ? rehearsedFor(runbook, options) : null
-  if (!runbook.staging) options.observer.progress('searching this version of evha for an unsafe path')
   refuseUnproved(procedure, runbook)
   const run = beginRun(
     procedure,
@@ -228,8 +227,14 @@ async function withHosts(
     // Only the nodes keep the journal and the lease.
     others = opened.slice(run.runbook.nodes.length)
     hosts = opened.slice(0, run.runbook.nodes.length).map((host) => behindGuard(host, guard))
-    options.observer.opened({ id: run.files.run, chain: run.runbook.chain, dir: run.files.dir, resumed })
-    await refuseSuperseded(run, hosts)
+    options.observer.opened({
+      id: run.files.run,
+      chain: run.runbook.chain,
+      dir: run.files.dir,
+      resumed,
+      machine: run.procedure.machine,
+    })
+    await refuseSuperseded(run, hosts, world.clock.now())
     let known: ReadonlyMap<string, number> = new Map()
     if (resumed && touchesHosts(run)) ({ run, known } = await catchUp(run, hosts, tell, world.clock, isAbort))
     run = withBudget(run, options)

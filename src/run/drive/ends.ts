@@ -19,7 +19,19 @@ export function outcomeOf(view: StateView, failure: Failure | null, driven: bool
 export const lastFailure = (
   { failure, returnFailure }: StateView['context'],
   records: readonly JournalRecord[],
-): Failure | null => ofRun(failure ?? returnFailure, records)
+): Failure | null => ofRun(failure ?? returnFailure ?? closedTerminalIn(records), records)
+
+/** The reason of such an interruption, and its note in the journal. */
+export const terminalClosed = 'the terminal was closed before the commit was approved, so evha turned back'
+
+function closedTerminalIn(records: readonly JournalRecord[]): Failure | null {
+  const last = records.findLast(
+    (one) => one.type === 'resumed' || (one.type === 'note' && one.text === terminalClosed),
+  )
+  if (last?.type !== 'note') return null
+  const hint = 'type `evha resume` in a session that outlives its window, such as tmux'
+  return { kind: 'interrupted', message: terminalClosed, changedAnything: 'yes', retryable: true, hint }
+}
 
 /** Exit codes of the command line, by the state of the run. */
 export function exitCodeOf(view: StateView, stop: Stop): RunEnd['exitCode'] {

@@ -17,6 +17,7 @@ import { WindowBudget } from '../window/window-budget.ts'
 import { failureWithRunbook } from '../with-runbook.ts'
 import { realWorld } from '../world.ts'
 import { cleanLater } from './clean-later.ts'
+import { terminalClosed } from './ends.ts'
 import { type AtGate, Gates } from './gates.ts'
 import { leftOutIn, leftOutNote, silentAmong } from './lost-hosts.ts'
 import type { OpenRun } from './open-run.ts'
@@ -147,6 +148,8 @@ export class Engine {
         continue
       }
       if (this.#turnBack?.aborted === true) {
+        if (this.#turnBack.reason === terminalClosed)
+          this.#run.journal.append({ type: 'note', text: terminalClosed })
         this.state.give({ type: 'INTERRUPT' })
         continue
       }

@@ -1,6 +1,7 @@
 import type { Failure } from '../../base/errors.ts'
 import type { Question } from '../../machine/context.ts'
-import type { StateView } from '../../machine/decider.ts'
+import type { RunMachine, StateView } from '../../machine/decider.ts'
+import type { Detail } from '../../step/step.ts'
 
 /** Receives the events of a run: the terminal, plain lines, or a test. Must not throw or block. */
 export interface Observer {
@@ -10,10 +11,12 @@ export interface Observer {
     readonly chain: string
     readonly dir: string
     readonly resumed: boolean
+    /** Absent when this process does not drive the run. */
+    readonly machine?: RunMachine
   }): void
   entered(state: StateView, window: OpenWindow | null): void
   /** One line about an event inside the state, or why it waits. */
-  progress(text: string): void
+  progress(text: string, weight?: Detail): void
   /** Progress of something; the next line replaces it. */
   passing(text: string): void
   /** The last height of each node, whenever one changes. */

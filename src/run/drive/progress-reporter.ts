@@ -1,3 +1,4 @@
+import type { Detail } from '../../step/step.ts'
 import type { Clock } from '../clock.ts'
 import { Heights } from '../report/heights.ts'
 import { LiveFile } from '../report/live.ts'
@@ -65,9 +66,10 @@ export class ProgressReporter {
   }
 
   /** One line that is worth keeping. */
-  progress(text: string): void {
+  progress(text: string, weight?: Detail): void {
     this.#toldMs = this.#clock.now()
-    this.#observer.progress(text)
+    this.#run.log.note(text)
+    this.#observer.progress(text, weight)
     this.#live.progress(text)
   }
 
@@ -84,7 +86,8 @@ export class ProgressReporter {
     this.#toldMs = this.#clock.now()
     const end = this.#clock.every(silenceMaxMs / 2, () => {
       const what = waits.now()
-      if (what !== null && this.#clock.now() - this.#toldMs >= silenceMaxMs) this.progress(`waiting: ${what}`)
+      if (what !== null && this.#clock.now() - this.#toldMs >= silenceMaxMs)
+        this.progress(`waiting: ${what}`, 'detail')
     })
     return work((what, isReason) => waits.note(what, isReason)).finally(end)
   }

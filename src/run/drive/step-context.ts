@@ -30,7 +30,7 @@ interface ContextParts {
   readonly fresh?: object
   readonly chosen?: StepContext['chosen']
   readonly signal: AbortSignal
-  readonly tell: (text: string) => void
+  readonly tell: StepContext['tell']
   readonly passing: (text: string) => void
   /** Called with each height that a step reads. */
   readonly sawHeight: (node: string, height: number) => void
@@ -99,7 +99,7 @@ export function stepContext<F = object>({
     rpc: (host) =>
       heard(world.rpc(host, { timeoutMs: rpcTimeoutMs * slowness(), signal }), (height) => {
         sawHeight(host.spec.name, height)
-        waitsFor(`${host.spec.name}: its head is ${height}`)()
+        waitsFor(`for new blocks; ${host.spec.name} has block ${height}`)()
       }),
     slowness,
     waitsFor,

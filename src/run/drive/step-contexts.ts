@@ -62,7 +62,7 @@ export class StepContexts {
       chosen: chosenAhead(confirms, run.runbook.chain),
       signal,
       seen: () => this.#seen(),
-      tell: (text) => this.#reporter.progress(text),
+      tell: (text, weight) => this.#reporter.progress(text, weight),
       passing: (text) => this.#reporter.passing(text),
       sawHeight: (node, height) => this.#reporter.sawHeight(node, height),
     })

@@ -1,9 +1,12 @@
 // The end of an abort that can neither undo nor complete its run. Every state is safe to leave, as it is for a lost
 // workstation, so evha changes no node and puts the run away. The journal stays open for the clean-up.
+
+import { reads, script } from '../../base/command.ts'
 import { blocked, type Failure } from '../../base/errors.ts'
 import { whoDrives } from '../../host/who.ts'
 import { epochOf } from '../../journal/copies/choose.ts'
 import { markPutAway, putAwayMark } from '../../journal/put-away.ts'
+import { journalName } from '../../journal/read-journal.ts'
 import type { JournalRecord } from '../../journal/record.ts'
 import { listRuns } from '../../journal/runs.ts'
 import { viewOf } from '../../machine/decider.ts'
@@ -18,6 +21,7 @@ import { procedureIn } from '../procedure-in.ts'
 import { withRunbook } from '../with-runbook.ts'
 import { realWorld } from '../world.ts'
 import { readRunCopies, runsOn } from './catch-up.ts'
+import { runDirOn } from './run-lease.ts'
 
 /** A migration has its rollback, and the abort of an upkeep can leave out every host but one. */
 export const isSuspendable = ({ hasRollback, rank }: Procedure): boolean => !hasRollback && rank !== 'upkeep'
@@ -47,6 +51,7 @@ export async function suspend(
 export async function refuseSuperseded(
   { files, journal, runbook, stateDir }: OpenRun,
   hosts: readonly Host[],
+  nowMs: number,
 ): Promise<void> {
   const mark = putAwayMark(files)
   if (mark === null) return
@@ -69,12 +74,29 @@ export async function refuseSuperseded(
   const there = await Promise.all(hosts.map(runsOn))
   for (const run of new Set(there.flat().filter(isOther))) {
     const keepers = hosts.filter((_, k) => there[k]?.includes(run))
+    const ageMs = nowMs - Date.parse(journal.header.at)
+    const isYounger = (await Promise.all(keepers.map((host) => copyAgeMs(run, host)))).some(
+      (ms) => ms + ageErrorMs < ageMs,
+    )
     for (const copy of await readRunCopies(run, keepers)) {
       if (copy.kind !== 'whole') continue
       const { records } = copy.content
       // A run's id has the time of its workstation, which may be behind. The hosts count the epochs, but a recovery may
-      // have had only hosts that missed some.
-      if (run > files.run || (epoch > 0 && epochOf(records) > epoch)) refuseAfter(run, records)
+      // have had only hosts that missed some. Two ages need neither.
+      if (isYounger || run > files.run || (epoch > 0 && epochOf(records) > epoch)) refuseAfter(run, records)
     }
   }
+}
+
+/** A host tells whole seconds. */
+const ageErrorMs = 2_000
+
+/** The time since a host has last written its copy of a run, by its own clock; NaN when it does not say. */
+async function copyAgeMs(run: string, { spec, remote }: Host): Promise<number> {
+  const age = script(
+    'at=$(stat -c %Y "$1")\nnow=$(date +%s)\necho "$((now - at))"',
+    `${runDirOn(spec, run)}/${journalName}`,
+  )
+  const ended = await remote.run(reads('read the age of a journal', age))
+  return ended.kind === 'finished' ? 1_000 * Number.parseInt(ended.stdout, 10) : Number.NaN
 }

@@ -44,6 +44,20 @@ export function foundRows(
     ['execution client', found.ethUrl ?? 'none', flags],
     ...talkerRows(found, draft),
     [
+      'nodes',
+      draft.nodes.map(({ name, address }) => `${name} ${address}`).join(', '),
+      'their addresses for one another',
+    ],
+    ...(draft.route === undefined
+      ? []
+      : [
+          [
+            'users send to',
+            `port ${draft.route.listen} of ${draft.route.proxies.map(({ name, ssh }) => ssh?.host ?? name).join(', ')}`,
+            'you named it',
+          ] as const,
+        ]),
+    [
       'largest round trip',
       rttMaxMs === null ? 'not measured' : `${Number(rttMaxMs.toFixed(1))} ms`,
       `between ${draft.nodes.length} hosts, both ways`,

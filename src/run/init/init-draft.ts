@@ -87,7 +87,7 @@ export function draftAround(
     timing: timingFor(seen.rttMaxMs).because,
     notes: {
       chain: `genesis.json in ${homeFiles(found.home).configDir}${found.head === null ? '' : `; the chain was at height ${found.head}`}`,
-      node: `${found.unit.fragmentPath} (${found.unit.active})${found.unit.dropIns.length === 0 ? '' : `, with ${found.unit.dropIns.length} drop-ins`}`,
+      node: `${found.unit.fragmentPath} (${found.unit.active})${found.unit.dropIns.length === 0 ? '' : `, with ${found.unit.dropIns.length === 1 ? 'a drop-in' : 'drop-ins'}`}`,
       db: wishes.db === undefined ? `the only database below ${homeFiles(found.home).data}` : 'you named it',
       data: `${homeFiles(found.home).data}: ${found.node.dataSize}`,
       blockTime: `${found.config.blockTimeMs} ms a block${found.config.lazyMode ? ', lazily' : ''}`,
@@ -141,6 +141,8 @@ export interface InitOptions {
   /** `[user@]host[:port]`, followed by `=ADDRESS` when the nodes reach the host under another address. */
   readonly source: string
   readonly peers: readonly string[]
+  /** Where users shall send: a host's login, `nodes` or `none`. */
+  readonly proxy?: string
   readonly unit?: string
   readonly db?: string
   readonly raftPort?: number

@@ -1,11 +1,12 @@
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import { type Command, reads, script } from '../../base/command.ts'
-import { EvhaError, usage } from '../../base/errors.ts'
+import { EvhaError, failureOf, usage } from '../../base/errors.ts'
 import { dirsFor, listPermitUsers } from '../../host/fence/own-paths.ts'
 import { audited } from '../../remote/audit.ts'
 import type { FileToSend, Remote } from '../../remote/remote.ts'
 import { retrying } from '../../remote/retry.ts'
+import { UnknownHostKeys } from '../../remote/ssh/refusals.ts'
 import { sshRoute } from '../../remote/ssh/route.ts'
 import { openSsh } from '../../remote/ssh/ssh.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
@@ -147,3 +148,19 @@ export const undone = (message: string) =>
     retryable: true,
     hint: 'evha has undone its changes, and the sequencer keeps running; fix what the host reports, then type the same command again',
   })
+
+/** Logs in to all hosts at once, so that one error has every unknown host key. */
+export async function logInToAll(hosts: readonly NamedHost[]): Promise<void> {
+  const logins = await Promise.allSettled(hosts.map((host) => heard(host, reads('log in', ['true']))))
+  const errors = logins.flatMap((one): unknown[] => (one.status === 'rejected' ? [one.reason] : []))
+  const [first, ...rest] = errors.filter((error) => error instanceof UnknownHostKeys)
+  if (first !== undefined)
+    throw new UnknownHostKeys(
+      {
+        ...failureOf(first),
+        ...(rest.length === 0 ? {} : { also: rest.map(({ message, hint }) => `${message}; ${hint}`) }),
+      },
+      [first, ...rest].flatMap(({ keys }) => keys),
+    )
+  if (errors.length > 0) throw errors[0]
+}

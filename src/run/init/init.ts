@@ -3,6 +3,7 @@ import { largestOf, roundTrips } from '../../check/preflight/round-trips.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { defaults, runbookLimits } from '../../runbook/defaults.ts'
 import { runbookFromText } from '../../runbook/load.ts'
+import type { DraftRoute } from '../../runbook/write.ts'
 import { type RunbookDraft, runbookText } from '../../runbook/write.ts'
 import {
   findUnits,
@@ -24,7 +25,15 @@ import {
   refuseMissing,
 } from './init-cluster.ts'
 import { addressOf, draftOf, type FoundPeer, type InitFindings, type InitOptions } from './init-draft.ts'
-import { heard, type Keys, type NamedHost, openNamed, parseTarget, pathsOn } from './init-hosts.ts'
+import {
+  heard,
+  type Keys,
+  logInToAll,
+  type NamedHost,
+  openNamed,
+  parseTarget,
+  pathsOn,
+} from './init-hosts.ts'
 import { type ChooseUnit, type FoundSource, inspectSource } from './init-source.ts'
 
 export interface InitResult {
@@ -45,6 +54,7 @@ export async function initRunbook(
   wishes: InitOptions,
   choose: ChooseUnit,
   ask?: PassphraseOf,
+  askProxy: (port: number) => Promise<string> = () => Promise.resolve('none'),
 ): Promise<InitResult> {
   refuseCount(wishes.peers.length)
   const keys: Keys = {
@@ -59,6 +69,7 @@ export async function initRunbook(
   const [source, ...peers] = named
   if (source === undefined) throw new Error('there is a source')
   try {
+    await logInToAll(named)
     const found = await inspectSource(source, wishes.unit, choose)
     if (found.config.raft.enable)
       return await ofCluster(wishes, await inspectMembers(source, found, peers, choose))
@@ -71,10 +82,39 @@ export async function initRunbook(
       raftPort: wishes.raftPort ?? defaults.raft.port,
     }))
     const rttMaxMs = largestOf(await roundTrips(realClock, hosts))
-    return written({ wishes, source, found, peers: seen, rttMaxMs })
+    const findings = { wishes, source, found, peers: seen, rttMaxMs }
+    const draft = draftOf(findings)
+    const port = 'port' in draft.traffic ? draft.traffic.port : walletPort
+    if (port === null) return written(findings, draft)
+    const proxy = wishes.proxy ?? (await askProxy(port))
+    if (proxy === 'none') return written(findings, draft)
+    return written(findings, {
+      ...draft,
+      route: await routeFor(proxy, port, named, (typed) => openNamed('proxy-1', typed, keys, ask)),
+    })
   } finally {
     await Promise.all(named.map(({ remote }) => remote.close()))
   }
+}
+
+const walletPort = 8545
+
+/** A proxy beside a node cannot have the port of its application. */
+export const besideNode = (port: number): number => (port < 65_000 ? port + 100 : port - 100)
+
+/** `proxy` is `nodes`, or a host's login. */
+async function routeFor(
+  proxy: string,
+  port: number,
+  nodes: readonly NamedHost[],
+  open: (typed: string) => Promise<NamedHost>,
+): Promise<DraftRoute> {
+  const beside = nodes.filter(({ typed }) => proxy === 'nodes' || typed.split('=')[0] === proxy)
+  if (beside.length > 0)
+    return { port, listen: besideNode(port), proxies: beside.map(({ name }) => ({ name })) }
+  const host = await open(proxy)
+  await logInToAll([host]).finally(() => host.remote.close())
+  return { port, listen: port, proxies: [{ name: host.name, ssh: host.written }] }
 }
 
 function refuseCount(peers: number): void {
@@ -166,8 +206,7 @@ function checkedText(draft: RunbookDraft): string {
   return text
 }
 
-function written(seen: InitFindings): InitResult {
-  const draft = draftOf(seen)
+function written(seen: InitFindings, draft: RunbookDraft): InitResult {
   return {
     chain: draft.chain,
     isCluster: false,

@@ -52,6 +52,12 @@ export const reportSchema = ({ procedure, outcome, gate }: Names) =>
     ),
     operatorWaitMs: number('how long the commit gate waited for an answer; 0 when it was approved ahead'),
     predictedGapMs: ms('the gap as the cutover gate predicted it'),
+    pace: object({
+      beforeMs: number('the median time between two blocks of the sequencer'),
+      afterMs: number('the same for the cluster, at the finish gate'),
+    })
+      .describe('absent on a lazy chain, and when it was not measured')
+      .exactOptional(),
     nodesVoting: ms(
       'nodes that run, are listed as members and have the blocks since N + 1 with equal hashes',
     ),

@@ -1,3 +1,4 @@
+import { sizeInWords } from '../../base/byte-words.ts'
 import { provable } from '../../machine/proof/prove.ts'
 import { repair as searched } from '../../machine/proof/repair.ts'
 import { type RepairStep, repairMachine, repairVersion } from '../../machine/repair.ts'
@@ -17,7 +18,9 @@ const rows = ({
     : ([['what was wrong', collectRepairEvidence.says]] satisfies EvidenceRow[])),
   ...(copyStore === undefined
     ? []
-    : ([['store copied from', `${copyStore.from}, ${copyStore.bytes} bytes`]] satisfies EvidenceRow[])),
+    : ([
+        ['store copied from', `${copyStore.from}, ${sizeInWords(copyStore.bytes)}`],
+      ] satisfies EvidenceRow[])),
   ...(seeBack?.isBack === true
     ? ([['voting at the end', `${seeBack.voting.join(', ')}; block ${seeBack.head}`]] satisfies EvidenceRow[])
     : []),

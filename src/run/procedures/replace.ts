@@ -1,3 +1,4 @@
+import { sizeInWords } from '../../base/byte-words.ts'
 import { provable } from '../../machine/proof/prove.ts'
 import { replace as searched } from '../../machine/proof/replace.ts'
 import { type ReplaceStep, replaceMachine, replaceVersion } from '../../machine/replace.ts'
@@ -19,7 +20,7 @@ function rows({ check, copyStore, stopMembers, joinRest }: Partial<ReplaceFacts>
     ['left', listed(leaves)],
     ...(copyStore === undefined
       ? []
-      : ([['copied before the switch', `${copyStore.bytes} bytes`]] satisfies EvidenceRow[])),
+      : ([['copied before the switch', `${sizeInWords(copyStore.bytes)}`]] satisfies EvidenceRow[])),
     ...(stopMembers === undefined
       ? []
       : ([['last block of the old members', String(stopMembers.height)]] satisfies EvidenceRow[])),

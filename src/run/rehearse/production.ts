@@ -4,6 +4,8 @@ import { effectiveConfig, signerFile } from '../../evnode/config/effective.ts'
 import { type Settings, settingsOf } from '../../evnode/config/throwaway.ts'
 import { type ExecutionClient, executionClientOf } from '../../evnode/execution.ts'
 import { nodeCommand } from '../../evnode/unit/node-command.ts'
+import type { Rehearsable } from '../../evnode/unit/rehearsed.ts'
+import { rehearsable } from '../../evnode/unit/rehearsed.ts'
 import { readSourceFiles } from '../../host/source-files.ts'
 import { withKeyAt } from '../../host/transfer/key-place.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
@@ -21,6 +23,7 @@ import { withoutRun } from '../without-run.ts'
 export interface Production {
   readonly identity: Identity
   readonly settings: Settings
+  readonly like: Rehearsable
   readonly daAddress: string
   /** null when its node drives no client. */
   readonly client: ExecutionClient | null
@@ -47,6 +50,7 @@ export async function productionOf(
       identity: { ...readIdentity(text), chainId: chain.facts.chainId, daNamespace: chain.facts.daNamespace },
       settings: settingsOf(config),
       client: executionClientOf(nodeCommand(files.unit)),
+      like: rehearsable(files.unit),
       daAddress: config.daAddress,
     }
   })

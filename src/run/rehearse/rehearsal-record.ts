@@ -51,6 +51,10 @@ const record = z.object({
   rollback: spread.nullable(),
   /** The longest measured time to replay a block to an execution client, ms; absent on a chain without clients. */
   replayMsPerBlock: z.number().exactOptional(),
+  /** The transactions that evha sent; absent when it sent none. */
+  users: z.object({ sent: z.number(), refused: z.number(), lost: z.number() }).exactOptional(),
+  /** What production has, and the throwaway chain lacked. */
+  leftOut: z.array(z.string()).exactOptional(),
   seededBytes: z.number(),
   /** Heights that were signed twice; there must be none. */
   signedTwice: z.array(z.number()),

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { blocked, failureOf, usage } from '../../base/errors.ts'
 import { quoteAll } from '../../base/quote.ts'
 import { bootId } from '../../host/systemd/systemd.ts'
+import { UnknownHostKeys } from '../../remote/ssh/refusals.ts'
 import { type LoadedRunbook, runbookFromText } from '../../runbook/load.ts'
 import type { Host } from '../../step/step.ts'
 import { installPrograms, programsOf } from '../../steps/migrate/rehearse/like-production.ts'
@@ -12,13 +13,15 @@ import {
   stageIn,
   stageRoot,
 } from '../../steps/migrate/rehearse/stage-host.ts'
+import { inspectHaproxy, readHaproxy } from '../../traffic/haproxy.ts'
+import { keepRoute } from '../../traffic/keep-route.ts'
 import { closeHosts, openHosts, withOtherHosts } from '../hosts.ts'
 import { heard, type Keys, type NamedHost, openNamed } from '../init/init-hosts.ts'
 import { refuseOtherKind } from '../other-kind.ts'
 import { migration } from '../procedures/migrate.ts'
 import { withoutRun } from '../without-run.ts'
 import { refuseStaging } from './production.ts'
-import type { Stage } from './rehearse.ts'
+import type { Stage, Staged } from './rehearse.ts'
 import { installChain, type StagingOptions } from './rehearse-staging.ts'
 import { servePort } from './serve-port.ts'
 import { stagingRunbook } from './staging-runbook.ts'
@@ -54,17 +57,21 @@ export function withStageOn<T>(wishes: OnHosts, work: (stage: Stage) => Promise<
     const programs = await withoutRun(production, wishes, programsOf)
     const places = await Promise.all(hosts.map((host) => placeOn(host, wishes, programs.images.length > 0)))
     const undo: (() => Promise<unknown>)[] = []
-    const up = async () => {
+    const [first] = hosts as [NamedHost]
+    const hasHaproxy = readHaproxy(await heard(first, inspectHaproxy())).path !== ''
+    const up = async (): Promise<Staged> => {
       const derived = stagingRunbook(production, places, {
         chain: `rehearsal-${randomBytes(4).toString('hex')}`,
         isContained: programs.image !== null,
         hasClients: programs.client !== null,
+        like: programs.like,
+        hasHaproxy,
       })
       const runbook = runbookFromText(derived.text, 'the staging runbook')
       const da = await wishes.startDa()
       undo.push(() => da.close())
       for (const host of hosts) {
-        await heard(host, claimStage(programs.images))
+        await heard(host, claimStage(programs.images, runbook.source.user ?? ''))
         if (!wishes.keep) undo.push(() => heard(host, removeStage()))
         undo.push(await servePort(host.remote, da.port, { ...derived.da, dir: `${stageRoot}/da` }, tell))
       }
@@ -74,7 +81,11 @@ export function withStageOn<T>(wishes: OnHosts, work: (stage: Stage) => Promise<
           installPrograms({ ...stage, tell }, source, programs, derived.clientPorts),
         ),
       )
-      return installChain({ ...wishes, runbook })
+      const { like, leftOut, sendsTo: port } = derived
+      const path = await installChain({ ...wishes, runbook, like })
+      if (port === null) return { path, leftOut }
+      await withoutRun(runbook, wishes, keepRoute)
+      return { path, leftOut, toProxy: () => first.remote.tunnel({ host: '127.0.0.1', port }) }
     }
     const down = async () => {
       if (!wishes.keep && undo.length > 0) tell('removing the throwaway chain')
@@ -111,7 +122,10 @@ async function withNamed<T>(wishes: Named, work: (hosts: readonly NamedHost[]) =
         await logIn(typed, wishes.production.source.ssh).catch((thrown: unknown) => {
           // The runbook's key files may be those of production alone.
           const isOfKeys = ['refused', 'hostKey'].includes(failureOf(thrown).kind)
-          if (isOfKeys && (identityFile ?? knownHostsFile) !== undefined) return logIn(typed, {})
+          if (isOfKeys && (identityFile ?? knownHostsFile) !== undefined)
+            return logIn(typed, {}).catch((second: unknown) =>
+              Promise.reject(second instanceof UnknownHostKeys ? thrown : second),
+            )
           throw thrown
         }),
       )

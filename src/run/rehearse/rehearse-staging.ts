@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { sizeInWords } from '../../base/byte-words.ts'
 import { type Command, changes, script } from '../../base/command.ts'
 import { blocked, usage } from '../../base/errors.ts'
 import { quote } from '../../base/quote.ts'
@@ -11,6 +12,8 @@ import { plainSettings, type Settings, singleConfig, singleUnit } from '../../ev
 import { namespaceHexOf } from '../../evnode/da-namespace.ts'
 import { drivesClient } from '../../evnode/execution.ts'
 import { withoutRaftWord } from '../../evnode/unit/full-node.ts'
+import type { Rehearsable } from '../../evnode/unit/rehearsed.ts'
+import { likeProduction } from '../../evnode/unit/rehearsed.ts'
 import { killsClientLast } from '../../host/container/contained.ts'
 import { launcherVerbs } from '../../host/container/launcher.ts'
 import { readSecretFile } from '../../host/files/files.ts'
@@ -43,6 +46,8 @@ export interface StagingOptions {
   readonly runbook: LoadedRunbook
   readonly production: LoadedRunbook | null
   readonly stateDir: string
+  /** Absent: production's unit without its listeners, whose ports may be taken. */
+  readonly like?: Rehearsable
   readonly ballastBytes: number
   readonly keep: boolean
   readonly ask: PassphraseOf | undefined
@@ -67,7 +72,7 @@ export function stagingStage(wishes: StagingOptions): Stage {
   return {
     on: 'staging',
     staysAfterFailure: true,
-    up: () => installChain(wishes),
+    up: async () => ({ path: await installChain(wishes) }),
     down: async () => {
       if (wishes.keep) return
       wishes.tell('removing the throwaway chain')
@@ -128,11 +133,13 @@ export async function installChain(wishes: StagingOptions): Promise<string> {
       ...(await ownDaSettings(context, source)),
     })
     await runOk(context, source, overwrite('write its evnode.yaml', configPath(source.spec), text))
-    const unit = singleUnit({ ...place, ...(execution === null ? {} : { execution }) }, user)
+    const plain = singleUnit({ ...place, ...(execution === null ? {} : { execution }) }, user)
+    const like = wishes.like ?? (known && { ...known.like, listeners: {} })
+    const unit = like === null ? plain : likeProduction(plain, like, source.spec)
     const held = source.spec.runs === 'compose' ? inContainer(unit, source.spec) : unit
     await runOk(context, source, overwrite('install its unit', unitPath(source.spec), held))
     if (wishes.ballastBytes > 0) {
-      tell(`writing ${wishes.ballastBytes} bytes to copy; no node opens them`)
+      tell(`writing ${sizeInWords(wishes.ballastBytes)} to copy; no node opens them`)
       await runOk(context, source, installBallast(source.spec, wishes.ballastBytes, user))
     }
     // Checks the new chain once more: only a copy could give it production's key, and such a key must not sign.

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { EvhaError, failureOf } from '../../base/errors.ts'
 import type { Gate, WindowPart } from '../../base/names.ts'
 import type { Failover } from '../../cluster/failover.ts'
+import type { Open } from '../../evnode/rpc/exchange.ts'
 import { whoDrives } from '../../host/who.ts'
 import { markPutAway } from '../../journal/put-away.ts'
 import type { JournalRecord } from '../../journal/record.ts'
@@ -25,14 +26,25 @@ import { evhaRelease } from '../version.ts'
 import { replayPacesIn, windowsIn } from '../window/seen-windows.ts'
 import { type RehearsalRecord, type Subject, spreadOf, subjectDigest } from './rehearsal-record.ts'
 import { subjectOf } from './subject.ts'
+import type { Sent } from './users.ts'
+import { underUsers } from './users.ts'
+
+/** A throwaway chain that runs. */
+export interface Staged {
+  /** Its runbook. */
+  readonly path: string
+  /** What production has, and this chain lacks. */
+  readonly leftOut?: readonly string[]
+  /** Present when evha can send transactions. */
+  readonly toProxy?: Open
+}
 
 /** The place of a rehearsal. */
 export interface Stage {
   readonly on: 'lab' | 'staging'
   /** The hosts of a staging runbook stay for the operator to inspect. */
   readonly staysAfterFailure: boolean
-  /** Starts a throwaway chain; returns the runbook for it. */
-  up(): Promise<string>
+  up(): Promise<Staged>
   /** Removes everything that `up` made. */
   down(): Promise<void>
 }
@@ -54,6 +66,8 @@ interface RehearsalMeasurements {
   rollbackMs: number | null
   seededBytes: number
   signedTwice: readonly number[]
+  leftOut: readonly string[]
+  users: Sent
 }
 
 /**
@@ -69,13 +83,15 @@ export async function rehearse(
   const seen: RehearsalMeasurements[] = []
   let failure: string | null = null
   for (let time = 1; time <= times && failure === null; time++) {
-    const one = nothingSeen()
+    const one = nothingSeen(seen[0]?.users)
     seen.push(one)
     try {
-      tell(
-        `${times === 1 ? '' : `${time} of ${times}: `}a throwaway chain on ${stage.on === 'lab' ? 'an embedded lab' : 'the staging hosts'}`,
-      )
-      await once(await stage.up(), options, one, tell)
+      let part = 0
+      const begins = (title: string) =>
+        tell(`rehearsal${times === 1 ? '' : ` ${time} of ${times}`}, part ${++part} of 6: ${title}`)
+      begins(`a throwaway chain on ${stage.on === 'lab' ? 'an embedded lab' : 'the staging hosts'}`)
+      await once(await stage.up(), options, one, begins)
+      begins('the clean-up')
       await stage.down()
     } catch (thrown) {
       failure = failureOf(thrown).message
@@ -96,7 +112,7 @@ function putAway(chain: string, stateDir: string): void {
     if (files.chain === chain && unfinished(files) !== null) markPutAway(files, mark)
 }
 
-const nothingSeen = (): RehearsalMeasurements => ({
+const nothingSeen = (users: Sent = { sent: 0, refused: 0, lost: 0 }): RehearsalMeasurements => ({
   run: '',
   subject: null,
   standIn: false,
@@ -109,10 +125,12 @@ const nothingSeen = (): RehearsalMeasurements => ({
   rollbackMs: null,
   seededBytes: 0,
   signedTwice: [],
+  leftOut: [],
+  users,
 })
 
 async function once(
-  runbookPath: string,
+  { path: runbookPath, leftOut = [], toProxy }: Staged,
   options: DriveOptions,
   seen: RehearsalMeasurements,
   tell: OnSection,
@@ -121,31 +139,36 @@ async function once(
   if (!runbook.staging) throw new Error('a stage gives a runbook that is marked staging')
   seen.chain = runbook.chain
   seen.runbook = runbookPath
+  seen.leftOut = leftOut
+  const runs = (outcome: RunEnd['outcome'], sentence: string, drive: () => Promise<RunEnd>) => {
+    const work = async () => {
+      const end = await drive()
+      seen.run = end.run
+      read(seen, options.stateDir)
+      mustEnd(end, outcome, sentence)
+    }
+    return toProxy === undefined ? work() : underUsers(toProxy, seen.users, options.stopNow, work)
+  }
   const confirmed = (...gates: Gate[]): DriveOptions => ({
     ...options,
     confirms: new Map(gates.map((gate) => [gate, runbook.chain])),
     approver: { ask: () => Promise.resolve('later') },
   })
 
-  tell('a cutover with an overrun: the window stays open until its budget is spent')
-  const first = await startRun(migration, runbookPath, confirmed('cutover', 'commit'), overrunning)
-  seen.run = first.run
-  read(seen, options.stateDir)
-  mustEnd(first, 'returned', 'the cutover with an overrun did not end as planned')
+  tell('a cutover that overruns, and turns back')
+  await runs('returned', 'the cutover with an overrun did not end as planned', () =>
+    startRun(migration, runbookPath, confirmed('cutover', 'commit'), overrunning),
+  )
   seen.overrunMs = returnedAfter(seen.records, runbook.window.budgetSeconds)
-
-  tell('the migration again, complete')
-  const second = await resumeRun(first.run, confirmed('cutover', 'commit'))
-  read(seen, options.stateDir)
-  mustEnd(second, 'migrated', 'the migration did not finish')
-
+  tell('the migration')
+  await runs('migrated', 'the migration did not finish', () =>
+    resumeRun(seen.run, confirmed('cutover', 'commit')),
+  )
+  // A killed leader loses its last transactions, so nobody sends here.
   tell('a failover: the leader is killed')
-  seen.failover = await failOver(runbook, first.run, options)
-
+  seen.failover = await failOver(runbook, seen.run, options)
   tell('the rollback to the single sequencer')
-  const back = await rollbackRun(first.run, confirmed('rollback'))
-  read(seen, options.stateDir)
-  mustEnd(back, 'rolledBack', 'the rollback did not finish')
+  await runs('rolledBack', 'the rollback did not finish', () => rollbackRun(seen.run, confirmed('rollback')))
   seen.rollbackMs = rolledBackAfter(seen.records)
   if (seen.signedTwice.length > 0) throw failed(`heights were signed twice: ${seen.signedTwice.join(', ')}`)
 }
@@ -271,6 +294,8 @@ function recordOf(
     ...(paces.length === 0 ? {} : { replayMsPerBlock: Math.round(Math.max(...paces)) }),
     seededBytes: Math.max(0, ...seen.map(({ seededBytes }) => seededBytes)),
     signedTwice: [...new Set(seen.flatMap(({ signedTwice }) => signedTwice))],
+    ...(first.users.sent === 0 ? {} : { users: first.users }),
+    ...(first.leftOut.length === 0 ? {} : { leftOut: [...first.leftOut] }),
     failure,
   }
 }

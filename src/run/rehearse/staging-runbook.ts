@@ -2,6 +2,7 @@ import { posix } from 'node:path'
 import { away } from '../../evm/warm-up/place.ts'
 import { defaultP2pPort } from '../../evnode/config/config.ts'
 import { usualNetwork } from '../../evnode/reth-network.ts'
+import type { Rehearsable } from '../../evnode/unit/rehearsed.ts'
 import { defaults } from '../../runbook/defaults.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { SshLogin } from '../../runbook/ssh-login.ts'
@@ -18,14 +19,22 @@ export interface StagingHost {
   readonly busy: readonly number[]
 }
 
+interface Derived {
+  readonly chain: string
+  readonly isContained: boolean
+  readonly hasClients: boolean
+  readonly like: Rehearsable
+  readonly hasHaproxy: boolean
+}
+
 /**
  * A staging runbook like `production`, with its nodes dealt to the hosts in turn. It has none of production's hooks,
- * proxies, full nodes and ways to DA. Ports are production's where they are free, because a firewall may know those.
+ * full nodes and ways to DA, and one proxy on the first node's loopback. Ports are production's where they are free, because a firewall may know those.
  */
 export function stagingRunbook(
   production: LoadedRunbook,
   hosts: readonly StagingHost[],
-  { chain, isContained, hasClients }: { chain: string; isContained: boolean; hasClients: boolean },
+  { chain, isContained, hasClients, like, hasHaproxy }: Derived,
 ) {
   const taken = hosts.map(({ busy }) => new Set(busy))
   const da = { port: takePort(taken, daPortsFrom), inlet: takePort(taken, daPortsFrom) }
@@ -56,11 +65,24 @@ export function stagingRunbook(
     }
     return { node, clientPort: port(usualNetwork.port) }
   })
+  // Nodes with one address cannot share a port.
+  const hasAddresses = hosts.length === 1 || hosts.length === placed.length
+  const moved = Object.entries(hasAddresses ? like.listeners : {}).map(([flag, was]) => ({
+    flag,
+    was,
+    port: takePort(taken, was),
+  }))
+  const { route } = production.traffic
+  const intake = moved.find(({ was }) => was === route?.port)
+  const forWallets = route?.forWallets === true && hasAddresses
+  const port = forWallets ? 8545 : intake?.port
+  const proxy = hasHaproxy && port !== undefined ? takePort(taken, port + 100) : null
+  const user = /^\d+$/.test(like.user) ? stageUser : like.user
   const written = {
     version: 1,
     chain,
     staging: true,
-    node: { db: source.db, ...(isContained ? { runs: 'compose' } : { user: stageUser }) },
+    node: { db: source.db, ...(isContained ? { runs: 'compose' } : user === '' ? {} : { user }) },
     nodes: placed.map(({ node }) => node),
     source: 'stage-1',
     // The pace of these hosts says nothing of production's.
@@ -68,10 +90,23 @@ export function stagingRunbook(
     da: { address: `http://127.0.0.1:${da.port}` },
     copy: { ...copy, binary: true },
     window,
+    ...(proxy === null
+      ? {}
+      : { traffic: { port, listen: `127.0.0.1:${proxy}`, proxies: [{ name: 'stage-1' }] } }),
   }
   return {
     text: plainRunbookText(written),
     da,
+    like: { ...like, listeners: Object.fromEntries(moved.map(({ flag, port: at }) => [flag, at])) },
+    leftOut: [
+      ...like.leftOut,
+      ...(hasAddresses ? [] : Object.keys(like.listeners).map((flag) => `--${flag}`)),
+      ...(route === null || proxy !== null
+        ? []
+        : [hasHaproxy ? 'the proxy' : 'the proxy (the spare host has no HAProxy)']),
+    ],
+    /** The proxy's port, if evha can write transactions of this application. */
+    sendsTo: intake?.flag === 'kv-endpoint' ? proxy : null,
     /** The P2P port of each node's execution client. */
     clientPorts: placed.map(({ clientPort }) => clientPort),
   }

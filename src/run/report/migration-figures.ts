@@ -18,6 +18,7 @@ export function figuresOf(
     ownOverheadMs: gapMs === null ? null : ownOverhead(records, facts, operatorWaitMs),
     operatorWaitMs,
     predictedGapMs: facts.weighCutover?.predictedMs ?? null,
+    ...(facts.weighFinish?.pace === undefined ? {} : { pace: facts.weighFinish.pace }),
     nodesVoting: (facts.weighFinish?.voting ?? seen?.voting)?.length ?? null,
     hashContinuity: seen?.hashContinuity ?? null,
     ...clientsIn(facts),

@@ -33,6 +33,10 @@ export function seenWindows(stateDir: string, run: string, records: readonly Jou
   const of = (runs: readonly (readonly JournalRecord[])[], from: SeenWindows['from']): SeenWindows => ({
     times: runs.flatMap(windowsIn),
     replayMsPerBlock: runs.flatMap(replayPacesIn),
+    blockEveryMs: runs.flatMap((one) => outputIn(one, 'weighFinish')?.pace?.afterMs ?? [])[0],
+    rollbackMs: runs
+      .flatMap((one) => outputIn(one, 'seeSingleBlock')?.standstill ?? [])
+      .map((one) => one.firstBlockTimeMs - one.lastBlockTimeMs)[0],
     from,
   })
   const seen = [
@@ -40,7 +44,10 @@ export function seenWindows(stateDir: string, run: string, records: readonly Jou
     of(earlier.map(recordsOf), 'earlier run'),
     of(staged.map(recordsOf), 'rehearsal'),
   ]
-  return seen.filter(({ times, replayMsPerBlock = [] }) => times.length > 0 || replayMsPerBlock.length > 0)
+  return seen.filter(
+    ({ times, replayMsPerBlock = [], blockEveryMs }) =>
+      blockEveryMs !== undefined || times.length > 0 || replayMsPerBlock.length > 0,
+  )
 }
 
 const recordsOf = (stored: StoredRun) => stored.records

@@ -1,5 +1,6 @@
 import { blocked } from '../../base/errors.ts'
 import { duration } from '../../base/time-words.ts'
+import { usualDowntime } from '../../chain/downtime.ts'
 import { findVotingCluster } from '../../check/inspect/membership.ts'
 import { beforeLeaderLeaves, daEvidence, mustSubmit, tellingOfDa } from '../../cluster/da-turns.ts'
 import { waitUntilHealthy } from '../../cluster/healthy.ts'
@@ -75,7 +76,10 @@ const collectDrillEvidence: Step<'weighDrill', DrillFacts> = {
         ['rounds', `${rounds}, one every ${everyMs / 1_000} s at most`],
         ['fails', node ?? 'the leader of that moment'],
         ['how', ways[by]],
-        ['users notice', `if the leader fails, no block comes until another node leads; ${cost}`],
+        [
+          'users notice',
+          `if the leader fails, no block comes for ${usualDowntime('failover', fact(context, 'check'))}; ${cost}`,
+        ],
         ['it ends', 'after the last round, or after a round in which a node does not come back'],
       ],
     })

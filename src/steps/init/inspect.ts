@@ -1,3 +1,4 @@
+import { sizeInWords } from '../../base/byte-words.ts'
 import { reads, script, sh } from '../../base/command.ts'
 import type { HostProcess } from '../../check/preflight/starters/starters.ts'
 import { homeFiles } from '../../evnode/home.ts'
@@ -158,7 +159,7 @@ export function readNode(text: string): InitNodeInspection {
   const all = (key: string) => lines.filter(([name]) => name === key).map(([, ...rest]) => rest.join(' '))
   const [why] = all('unsized')
   return {
-    dataSize: why === undefined ? `${all('bytes')[0] ?? 0} bytes` : `could not be measured: ${why}`,
+    dataSize: why === undefined ? sizeInWords(Number(all('bytes')[0] ?? 0)) : `could not be measured: ${why}`,
     databases: all('database'),
     binarySha256: all('binary')[0] ?? '',
     passphraseThere: all('passphrase').length > 0,

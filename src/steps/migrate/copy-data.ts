@@ -1,3 +1,4 @@
+import { sizeInWords } from '../../base/byte-words.ts'
 import { clientCopy } from '../../evm/client-copy/copy.ts'
 import { hasClients, warmUp } from '../../evm/warm-up/warm-up.ts'
 import { closeWays, type DirectWays, directWays } from '../../host/copy/direct-ways.ts'
@@ -147,7 +148,7 @@ async function hotPass(context: MigrationContext, named: string, ways: DirectWay
     invocation,
     ways,
   })
-  context.tell(`${named}: ${files} files, ${bytes} bytes in ${(ms / 1000).toFixed(1)} s`)
+  context.tell(`${named}: ${files} files, ${sizeInWords(bytes)} in ${(ms / 1000).toFixed(1)} s`, 'detail')
   return {
     lastPassBytes: bytes,
     lastPassMs: copyMs,

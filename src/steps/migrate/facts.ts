@@ -1,5 +1,6 @@
 import type { Decision } from '../../base/names.ts'
 import type { PoolsFact } from '../../evm/mesh/facts.ts'
+import type { MeasuredPace } from '../../evnode/config/block-pace.ts'
 import type {
   ClientStands,
   ClientsBack,
@@ -129,7 +130,9 @@ export interface MigrationFacts {
     readonly onlyEmpty?: OnlyEmpty
   }
   /** `voting` is absent in journals of earlier releases. */
-  weighFinish: GateEvidence & Notes & { readonly voting?: readonly string[] }
+  weighFinish: GateEvidence &
+    Notes &
+    SeenUsers & { readonly voting?: readonly string[]; readonly pace?: MeasuredPace }
   finish: { readonly leftBehind: readonly string[] }
   stopWriters: { readonly unreached: readonly string[] }
   killCopies: Record<string, never>

@@ -56,7 +56,7 @@ export const finish: MigrationStep<'finish'> = {
     await endClaim(context)
     for (const left of service) context.tell(left)
     for (const note of onlyEmptyNotes(context.facts.soak)) context.tell(note)
-    for (const line of finalFiles(context)) context.tell(line)
+    for (const line of finalFiles(context)) context.tell(line, 'detail')
     return undefined
   },
   verify: async (context) => {

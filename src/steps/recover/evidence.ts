@@ -1,3 +1,4 @@
+import { usualDowntime } from '../../chain/downtime.ts'
 import { heightOf } from '../../chain/head.ts'
 import { compareClients } from '../../evm/compare-clients.ts'
 import { surveyClients } from '../../evm/mesh/survey.ts'
@@ -57,6 +58,14 @@ export const collectRecoverEvidence: Step<'weighRecover', RecoverFacts> = {
         ...unlistedRows(unlisted),
         ...lostRows(context, seen, running, mayForkAlone, unlisted.length),
         ...planRows(context, seen),
+        ...(Object.values(heads).filter((head) => head !== null).length < context.quorum
+          ? []
+          : [
+              [
+                'the chain',
+                `is down for ${usualDowntime('restartOfAll', fact(context, 'check'))}, or longer if a store must catch up`,
+              ] as const,
+            ]),
       ],
     })
   },

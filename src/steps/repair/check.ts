@@ -68,7 +68,9 @@ interface OwnUnit {
 async function ownUnit(context: RepairContext): Promise<OwnUnit> {
   const member = memberOf(context)
   const { name, unit } = member.spec
-  if ((await probeMember(context, member)).reason === 'hostUnreachable')
+  const { silence } = await probeMember(context, member)
+  if (silence?.cure !== undefined) throw blocked(silence.why, silence.cure)
+  if (silence !== undefined)
     throw blocked(
       `${name}: its host does not answer`,
       'bring the host up, or a new one at its address that takes the same login; then type the command again',

@@ -89,7 +89,7 @@ function notTried(context: RepairContext, diagnosis: Diagnosis): Diagnosis {
   const said = why || diagnosis.says
   const cure =
     explainError(said)?.cure ??
-    `read why: \`journalctl -u ${unit} > FILE\` on ${name}, then \`evha explain-log FILE\`; fix that`
+    `evha knows no cure for this; read more on ${name}: \`journalctl -u ${unit} -n 50\``
   throw stuck(`${name} was repaired and is still not healthy: ${said}`, `${cure}; then \`evha resume\``)
 }
 

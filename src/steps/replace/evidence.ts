@@ -1,4 +1,5 @@
 import { duration } from '../../base/time-words.ts'
+import { usualDowntime } from '../../chain/downtime.ts'
 import { clusterOf } from '../../cluster/found.ts'
 import { waitUntilHealthy } from '../../cluster/healthy.ts'
 import { leadsInWords } from '../../cluster/who-leads.ts'
@@ -48,7 +49,10 @@ export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
         ['stay', `${stays.join(', ')}; ${leadsInWords(leader)}, block ${head}`],
         ['come', comes.length === 0 ? 'none' : comes.join(', ')],
         ['leave', leaves.length === 0 ? 'none' : leaves.join(', ')],
-        ['the chain', 'stops for some seconds, while the members that stay are started with the new list'],
+        [
+          'the chain',
+          `stops for ${usualDowntime('restartOfAll', fact(context, 'check'))}, while the members that stay are started with the new list`,
+        ],
         ...daRows(fact(context, 'check').daAnswerMs),
         ...routeRows(context),
         ['if it fails', 'the members start again as they were, also without this workstation'],

@@ -1,3 +1,4 @@
+import { usualDowntime } from '../../chain/downtime.ts'
 import { daEvidence } from '../../cluster/da-turns.ts'
 import { waitUntilHealthy } from '../../cluster/healthy.ts'
 import { clusterIn } from '../../cluster/in-turn.ts'
@@ -57,14 +58,19 @@ function downtimeRows(context: StepContext<RestartFacts>, hasLeader: boolean): (
   if (!together)
     return [
       ['meanwhile', 'one node at a time is down; the next follows when all vote again'],
-      ['the chain', hasLeader ? 'pauses for one failover, when its leader restarts' : 'keeps running'],
+      [
+        'the chain',
+        hasLeader
+          ? `pauses for ${usualDowntime('handover', fact(context, 'check'))}, when its leader restarts`
+          : 'keeps running',
+      ],
     ]
   return [
     [
       'the chain',
       halt
         ? 'stays down until you approve the next gate'
-        : 'is down for one stop and one start of all members',
+        : `is down for ${usualDowntime('restartOfAll', fact(context, 'check'))}: one stop and one start of all members`,
     ],
     ['no way back', 'after the first block with the new files; until then a failure restores the old ones'],
     [

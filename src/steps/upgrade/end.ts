@@ -1,10 +1,12 @@
 import { blocksBetween, longestGapMs } from '../../chain/blocks.ts'
+import { untilSubmitted } from '../../chain/da/progress.ts'
 import { hashAt, heightOf } from '../../chain/head.ts'
 import { seeImageRuns } from '../../cluster/member/version/install-image.ts'
 import { removeUnused, swapFiles } from '../../cluster/member/version/swap.ts'
 import { oldFullNodes } from '../../evnode/version.ts'
 import { containerDir } from '../../host/container/compose-file.ts'
 import { memberContainer } from '../../host/container/launcher.ts'
+import { configOn } from '../../host/systemd/started-node.ts'
 import { contradiction, onEach, runOk, stuck } from '../../step/run-command.ts'
 import { done, fact, notYet, type Step } from '../../step/step.ts'
 import { routeNote } from '../../traffic/keep-route.ts'
@@ -36,7 +38,11 @@ export const endUpgrade: Step<'endUpgrade', UpgradeFacts> = {
       ...(result.runs === 'new' ? containerNote(context) : []),
       ...(facts.collectEvidence === undefined ? [] : routeNote(context)),
     ]
-    return { ...result, leftBehind, notes: result.runs === 'new' ? [oldFullNodes] : [] }
+    return {
+      ...result,
+      leftBehind,
+      notes: result.runs === 'new' ? [...(result.notes ?? []), oldFullNodes] : [],
+    }
   },
   verify: (_context, measured) =>
     Promise.resolve(
@@ -55,7 +61,17 @@ async function endOnSource(context: UpgradeContext): Promise<Result> {
   if (runs === 'untouched') return { runs: context.dryRun ? 'new' : runs }
   const { image } = askedOf(context)
   if (runs === 'new' && image !== undefined) await seeImageRuns(context, source, image)
-  return { runs, ...(await gapOf(context, seen)), ...(await seenUsers(context)) }
+  const notes = runs === 'new' ? await notOnDa(context, seen.after) : []
+  return { runs, notes, ...(await gapOf(context, seen)), ...(await seenUsers(context)) }
+}
+
+/** A new version may make blocks, and yet fail to submit them. The run ends all the same, so that another can go back. */
+async function notOnDa(context: UpgradeContext, height: number): Promise<string[]> {
+  const { source } = context
+  const missing = await untilSubmitted(context, [source], height, await configOn(context, source))
+  return missing === ''
+    ? []
+    : [`WARNING: the new version makes blocks, but ${missing}. Type: evha check RUNBOOK`]
 }
 
 /** Throws unless the blocks around the restart are one chain. */

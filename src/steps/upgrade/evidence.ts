@@ -11,7 +11,7 @@ import { done, fact, type Step } from '../../step/step.ts'
 import { unsealedMs } from '../../traffic/intake.ts'
 import { keepRoute, routeRows } from '../../traffic/keep-route.ts'
 import { askedOf, takersIn, type UpgradeContext, type UpgradeFacts } from './facts.ts'
-import { blockWithinMs } from './switch-unit.ts'
+import { blockWithinMs, switchTakesMs } from './switch-unit.ts'
 
 type Rows = GateEvidence['evidence']
 
@@ -28,6 +28,7 @@ export const collectEvidence: Step<'collectEvidence', UpgradeFacts> = {
       evidence: [
         ...(await (binary === undefined ? imageRows(context, image) : binaryRows(context, binary))),
         ['trial', `it knows the unit's flags; both versions read a copy of the store, at block ${height}`],
+        ['the chain', `is down for about ${duration(switchTakesMs(context))}`],
         [
           'if it fails',
           `without a block in ${duration(blockWithinMs(context))}, ${context.source.spec.name} restores the old version by itself`,

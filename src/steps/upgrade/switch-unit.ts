@@ -1,4 +1,5 @@
 // The unit on the sequencer's host that runs switch-version.sh.
+
 import { type Command, changes, reads, script } from '../../base/command.ts'
 import { quoteAll } from '../../base/quote.ts'
 import { shellProgram } from '../../base/shell-files.ts'
@@ -7,7 +8,7 @@ import { execQuote } from '../../evnode/unit/exec-start.ts'
 import { containerDir } from '../../host/container/compose-file.ts'
 import { memberContainer } from '../../host/container/launcher.ts'
 import { installInOrder } from '../../host/files/install-file.ts'
-import { runOk } from '../../step/run-command.ts'
+import { runOk, stuck } from '../../step/run-command.ts'
 import { fact } from '../../step/step.ts'
 import { askedOf, type UpgradeContext, versionFile } from './facts.ts'
 
@@ -22,8 +23,12 @@ export interface Switch {
   readonly tried: string
 }
 
-/** A node starts within seconds; the rest is for an entrypoint and a busy host. */
-const startMaxMs = 30_000
+/** A node may wait 30 s for its peers (node.md: P2P wait); the rest is for an entrypoint and a busy host. */
+const startMaxMs = 60_000
+
+/** The usual downtime: the stop, the start and the first block. */
+export const switchTakesMs = (context: UpgradeContext): number =>
+  2_000 + 2 * fact(context, 'check').blockTimeMs + (context.facts.tryVersion?.openMs ?? 0)
 
 export function blockWithinMs(context: UpgradeContext): number {
   const { blockTimeMs, lazyIntervalMs = 0 } = fact(context, 'check')
@@ -108,15 +113,27 @@ export function beginSwitch(context: UpgradeContext, height: number): Command {
 }
 
 export async function readSwitch(context: UpgradeContext): Promise<Switch> {
-  const read = script('[ ! -e "$1" ] || cat "$1"', placeOf(context).state)
+  const read = script('if [ -e "$1" ]; then cat "$1"; else echo untouched 0 0; fi', placeOf(context).state)
   const said = await runOk(
     context,
     context.source,
     reads('read how far the switch is', read, { often: true }),
   )
-  const [word, before, after, tried = ''] = said.split(' ')
-  const stage = stages.find((one) => one === word) ?? 'untouched'
-  return { stage, before: Number(before), after: Number(after), tried }
+  const seen = switchIn(context.dryRun ? 'untouched 0 0' : said)
+  if (seen !== null) return seen
+  const { name } = context.source.spec
+  const { state } = placeOf(context)
+  throw stuck(
+    `${name}: ${state} is damaged, so evha does not know which version runs`,
+    `to restore the old version, on ${name}: \`echo returning ${fact(context, 'check').head.height} 0 > ${state}\`; then \`evha resume\``,
+  )
+}
+
+/** null for a text that switch-version.sh has not written. */
+export function switchIn(text: string): Switch | null {
+  const [, word, before, after, tried = ''] = /^(\w+) (\d+) (\d+) ?(\S*)$/.exec(text) ?? []
+  const stage = ([...stages, 'untouched'] as const).find((one) => one === word)
+  return stage === undefined ? null : { stage, before: Number(before), after: Number(after), tried }
 }
 
 export function removeSwitch(context: UpgradeContext): Command {

@@ -1,7 +1,7 @@
 import type { HeightPoint } from '../../journal/record.ts'
 import type { FullReport, NodeHeights, Window } from '../../run/report/full-report.ts'
 import { duration } from '../figures.ts'
-import { type Html, html, nothing } from './html.ts'
+import { type Html, html } from './html.ts'
 
 /** The chart shows the window with this much time around it, in ms. */
 const aroundMs = 15_000
@@ -26,7 +26,8 @@ export function heightChart(full: Drawn): Html {
   const nodes = withBlocks(full)
   const all = nodes.flatMap(({ points }) => points)
   if (all.length < 2) return html`<p>No heights were recorded in this run.</p>`
-  const span = spanOf(full.window, nodes)
+  const gaps = gapsOf(full)
+  const span = widened(spanOf(full.window, nodes), gaps)
   const within = nodes.map((one) => clipped(one, span))
   const heights = within.flatMap(({ points }) => points.map(([, height]) => height))
   const [least, most] = [Math.min(...heights), Math.max(...heights)]
@@ -36,14 +37,35 @@ export function heightChart(full: Drawn): Html {
   }
   const zeroMs = full.window?.lastBlockTimeMs ?? span.fromMs
   return html`<figure class="chart">
-<figcaption>${caption(full)} Heights ${least} to ${most}.</figcaption>
-${within.map((one) => lane(one, scale, full.window))}
+<figcaption>${caption(full, gaps)} Heights ${least} to ${most}.</figcaption>
+${within.map((one) => lane(one, scale, gaps))}
 <div class="axis">${ticks(span, zeroMs).map((tick) => tickOf(tick, scale, zeroMs))}</div>
 <p class="note">Seconds ${full.window?.lastBlockTimeMs === null || full.window === null ? 'since the first point' : 'from the last block of the single sequencer'}. The gap is drawn from the times in the blocks, heights from when this workstation read them; for a node that it did not read, from the first block of the cluster.</p>
 </figure>`
 }
 
-function caption({ window, report }: Drawn): string {
+/** Every downtime of the run whose two blocks are known. */
+function gapsOf({ report, window }: Drawn): Span[] {
+  const all = [
+    { fromMs: window?.lastBlockTimeMs ?? Number.NaN, toMs: window?.firstBlockTimeMs ?? Number.NaN },
+    ...report.standstills.map((one) => ({
+      fromMs: Date.parse(one.lastBlockAt ?? ''),
+      toMs: Date.parse(one.firstBlockAt ?? ''),
+    })),
+  ]
+  return all.filter(
+    ({ fromMs, toMs }, k) =>
+      fromMs < toMs && !all.slice(0, k).some((one) => one.fromMs < toMs && fromMs < one.toMs),
+  )
+}
+
+const widened = (span: Span, gaps: readonly Span[]): Span => ({
+  fromMs: Math.min(span.fromMs, ...gaps.map(({ fromMs }) => fromMs)),
+  toMs: Math.max(span.toMs, ...gaps.map(({ toMs }) => toMs)),
+})
+
+function caption({ window, report }: Drawn, gaps: readonly Span[]): string {
+  if (gaps.length > 1) return `The chain was down ${gaps.length} times (marked).`
   if (report.gapMs !== null && window !== null)
     return `The chain was down for ${duration(report.gapMs)} (marked).`
   return 'Each step is a block that was seen.'
@@ -92,20 +114,19 @@ function clipped({ node, points }: NodeHeights, { fromMs, toMs }: Span): NodeHei
   return { node, points: before === undefined ? inside : [[fromMs, before[1]], ...inside] }
 }
 
-function lane({ node, points }: NodeHeights, { x, y }: Scale, window: Window | null): Html {
-  const line = lineOf(points, { x, y }, window)
+function lane({ node, points }: NodeHeights, { x, y }: Scale, gaps: readonly Span[]): Html {
+  const line = lineOf(points, { x, y }, gaps)
   const last = points.at(-1)
   const said = last === undefined ? 'not seen in this span' : `to ${last[1]}`
   return html`<div class="lane"><span class="who">${node} <small>${said}</small></span>
-<svg viewBox="0 0 ${wide} ${high}" preserveAspectRatio="none" role="img" aria-label="${node}: block height by time, ${said}">${gapOf(window, x)}<path class="line" d="${line}"/></svg></div>`
+<svg viewBox="0 0 ${wide} ${high}" preserveAspectRatio="none" role="img" aria-label="${node}: block height by time, ${said}">${gaps.map((gap) => gapOf(gap, x))}<path class="line" d="${line}"/></svg></div>`
 }
 
 /**
  * A step for each block. Several blocks between two looks become a straight line, except across the gap, which had
  * none.
  */
-function lineOf(points: NodeHeights['points'], { x, y }: Scale, window: Window | null): string {
-  const gapMs = window?.firstBlockTimeMs ?? Number.POSITIVE_INFINITY
+function lineOf(points: NodeHeights['points'], { x, y }: Scale, gaps: readonly Span[]): string {
   const [only, ...others] = points
   // A single point would draw nothing.
   if (only !== undefined && others.length === 0) return `M${x(only[0])} ${y(only[1])}H${wide}`
@@ -113,16 +134,15 @@ function lineOf(points: NodeHeights['points'], { x, y }: Scale, window: Window |
     .map(([atMs, height], i) => {
       const before = points[i - 1]
       if (before === undefined) return `M${x(atMs)} ${y(height)}`
-      const unseen = height - before[1] > 1 && (atMs < gapMs || before[0] >= gapMs)
+      const unseen = height - before[1] > 1 && gaps.every(({ toMs }) => atMs < toMs || before[0] >= toMs)
       return unseen ? `L${x(atMs)} ${y(height)}` : `H${x(atMs)}V${y(height)}`
     })
     .join('')
 }
 
-function gapOf(window: Window | null, x: Scale['x']): Html {
-  if (window === null || window.lastBlockTimeMs === null || window.firstBlockTimeMs === null) return nothing
-  const left = x(window.lastBlockTimeMs)
-  const width = round(x(window.firstBlockTimeMs) - left)
+function gapOf({ fromMs, toMs }: Span, x: Scale['x']): Html {
+  const left = x(fromMs)
+  const width = Math.max(1, round(x(toMs) - left))
   return html`<rect class="gap" x="${left}" y="0" width="${width}" height="${high}"/>`
 }
 

@@ -64,7 +64,7 @@ ${seen.length === 0 ? nothing : html`<p>${seen.join(' ')}</p>`}
 ${report.standIn ? html`<p class="banner">${standInNote}</p>` : nothing}
 ${unfinished(full)}
 ${failure(full)}
-<dl class="tiles">${resultRows(report).map(([label, value]) => tile(label, value))}</dl>`
+<dl class="tiles">${resultRows(report).map(([label, value]) => tile(label || 'note', value))}</dl>`
 }
 
 function tile(label: string, value: string): Html {

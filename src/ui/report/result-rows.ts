@@ -1,3 +1,4 @@
+import { ratesInWords } from '../../evnode/config/block-pace.ts'
 import type { Report } from '../../run/api.ts'
 import { procedureNamed } from '../../run/procedure-in.ts'
 import { incidentRows } from '../../run/window/incidents.ts'
@@ -53,6 +54,7 @@ const gapRows = (report: Report): Row[] => [
     ? []
     : ([['waited for you', `${duration(report.operatorWaitMs)} at the commit gate`]] satisfies Row[])),
   ['gap predicted', span(report.predictedGapMs)],
+  ...(report.pace === undefined ? [] : [['blocks', ratesInWords(report.pace)] satisfies Row]),
 ]
 
 /** A rolling restart, node by node. */
@@ -138,7 +140,7 @@ function rollbackRows(report: Report): Row[] {
 const enders = {
   cluster: 'then the cluster produced',
   return: 'then the single sequencer produced again',
-  rollback: 'then the sequencer produced that a rollback left',
+  rollback: 'then one sequencer continued alone',
 } as const
 
 /** Every downtime of the chain, whatever the result of its attempt. */

@@ -61,7 +61,7 @@ export function processLines({
     `  program    ${program}`,
     `  home       ${home}`,
     ...(variables.length === 0 ? [] : [`  variables  ${variables.join(', ')}`]),
-    '  starts     from now on systemd starts the node itself. What a script did before that, it does not do',
+    '  starts     systemd runs this command from now on, and no wrapper script if there was one',
     ...(isOwn
       ? [`  flags      change them in that drop-in from now on: it overrides ExecStart of ${unit}`]
       : []),

@@ -1,62 +1,108 @@
 import type { CheckReport, Finding } from '../../run/api.ts'
-import { twoColumns } from '../columns.ts'
+import { twoColumns, wrap } from '../columns.ts'
 import { counted } from '../figures.ts'
 import { printable } from '../printable.ts'
 import { type Palette, plain } from '../style.ts'
 
 const levels = ['blocks', 'warns', 'notes'] as const satisfies readonly Finding['level'][]
 
-/** The result of `check`: the facts, then each host's findings, the worst first, each with its reason and its cure. */
-export function checkText(report: CheckReport, width: number, palette: Palette = plain): string {
+/** What an operator reads first; `-v` shows the others. */
+const mainFacts = [
+  'head',
+  'blocks',
+  'data on disk',
+  'leader',
+  'nodes in',
+  'more may fail',
+  'users send to',
+  'passphrase',
+]
+
+/**
+ * The result of `check`: the facts, then the findings by their hosts, the worst first. `isBrief`: only a blocker has its
+ * evidence and its reason.
+ */
+export function checkText(
+  report: CheckReport,
+  width: number,
+  palette: Palette = plain,
+  isBrief = false,
+): string {
   const lines: string[] = []
-  if (report.facts.length > 0) {
-    const facts = report.facts.map(([label, value]) => [printable(label), printable(value)] as const)
-    lines.push(...twoColumns(facts, width, '  ', palette.dim), '')
+  const facts = report.facts
+    .filter(([label]) => !isBrief || mainFacts.includes(label))
+    .map(([label, value]) => [printable(label), printable(value)] as const)
+  if (facts.length > 0) lines.push(...twoColumns(facts, width, '  ', palette.dim), '')
+  const follow = report.findings.filter((one) => followsCause(one, report))
+  const own = report.findings.filter((one) => !follow.includes(one))
+  for (const [hosts, findings] of byHosts(own)) {
+    lines.push(palette.strong(printable(hosts)))
+    for (const finding of findings) {
+      const isCause = report.cause !== undefined && wordsOf(finding) === wordsOf(report.cause)
+      lines.push(...findingLines(finding, isCause ? follow : [], { width, palette, isBrief }))
+    }
+    if (!isBrief) lines.push('')
   }
-  for (const [host, findings] of byHost(report.findings)) {
-    lines.push(palette.strong(printable(host)))
-    for (const finding of findings) lines.push(...findingLines(finding, width, palette))
-    lines.push('')
-  }
-  lines.push(verdict(report, palette), ...causeLines(report, palette))
+  if (isBrief && own.length > 0) lines.push(palette.dim('(-v shows all facts, evidence and reasons)'))
+  lines.push(...wrap(verdict(report, palette), width), ...causeLines(report, width, palette))
   return `${lines.join('\n')}\n`
 }
 
-/** The one thing to begin with. Its command is never wrapped. */
-function causeLines({ cause }: CheckReport, palette: Palette): string[] {
+/** While the chain is down these only follow from its cause. */
+const consequences: readonly Finding['id'][] = ['member-waits', 'not-checked', 'proxy-without-leader']
+
+function followsCause({ id, host }: Finding, { cause, state }: CheckReport): boolean {
+  if (cause === undefined || consequences.includes(cause.id)) return false
+  return consequences.includes(id) && (state === 'down' || host === cause.host)
+}
+
+/** The one thing to begin with. */
+function causeLines({ cause }: CheckReport, width: number, palette: Palette): string[] {
   if (cause === undefined) return []
   const rows = [
     ['cause', printable(`${cause.host}: ${cause.what}`)],
     ['first', printable(cause.cure)],
   ] as const
-  return twoColumns(rows, Number.POSITIVE_INFINITY, '  ', palette.dim)
+  return twoColumns(rows, width, '  ', palette.dim)
 }
 
 function findingLines(
   { level, id, what, evidence, why, cure }: Finding,
-  width: number,
-  palette: Palette,
+  follow: readonly Finding[],
+  {
+    width,
+    palette,
+    isBrief,
+  }: { readonly width: number; readonly palette: Palette; readonly isBrief: boolean },
 ): string[] {
   const paint = { blocks: palette.bad, warns: palette.warn, notes: palette.dim }[level]
-  const row = (label: string, text: string, columns = width) =>
-    twoColumns([[label.padEnd(4), printable(text)]], columns, ' '.repeat(10), palette.dim)
+  const row = (label: string, text: string) =>
+    text === '' ? [] : twoColumns([[label.padEnd(4), printable(text)]], width, ' '.repeat(10), palette.dim)
   return [
     ...twoColumns([[level.padEnd(6), `${printable(what)} [${id}]`]], width, '  ', paint).map((line) =>
       line.replace(`[${id}]`, (found) => palette.dim(found)),
     ),
-    ...(evidence === '' ? [] : row('seen', evidence)),
-    ...row('why', why),
-    // A cure is often a command to copy, so it is never wrapped.
-    ...row('fix', cure, Number.POSITIVE_INFINITY),
+    ...(isBrief && level !== 'blocks' ? [] : [...row('seen', evidence), ...row('why', why)]),
+    ...(isBrief && level === 'notes' ? [] : row('fix', cure)),
+    ...byHosts(follow).flatMap(([hosts, all]) =>
+      all.flatMap((one) => row('so', `${hosts}: ${one.what} [${one.id}]`)),
+    ),
   ]
 }
 
-/** Hosts with their findings, both the worst first; equal ones stay in runbook order. */
-function byHost(findings: readonly Finding[]): [host: string, findings: Finding[]][] {
-  const hosts = new Map<string, Finding[]>()
-  for (const finding of findings.toSorted(worstFirst))
-    hosts.set(finding.host, [...(hosts.get(finding.host) ?? []), finding])
-  return [...hosts]
+const wordsOf = ({ level, id, what, why, cure }: Finding) => JSON.stringify([level, id, what, why, cure])
+
+/** Each finding once, under all hosts that have it; the worst first, and equal ones in runbook order. */
+function byHosts(findings: readonly Finding[]): [hosts: string, findings: Finding[]][] {
+  const groups = new Map<string, Finding[]>()
+  for (const finding of findings.toSorted(worstFirst)) {
+    const same = findings.filter((other) => wordsOf(other) === wordsOf(finding))
+    if (same[0] !== finding) continue
+    const all = (key: 'host' | 'evidence') => [...new Set(same.map((one) => one[key]))]
+    const hosts = all('host').join(', ')
+    groups.set(hosts, [...(groups.get(hosts) ?? []), { ...finding, evidence: all('evidence').join('; ') }])
+  }
+  return [...groups]
 }
 
 function worstFirst(left: Finding, right: Finding): number {

@@ -28,7 +28,7 @@ export function endLines(
   const { end, log, untouched } = facts
   const lines: string[] = []
   if (untouched) lines.push('this run is finished already')
-  if (end.failure !== null && !untouched) lines.push('', ...failureLines(end.failure, palette))
+  if (end.failure !== null && !untouched) lines.push('', ...failureLines(end.failure, palette, width))
   if (end.failure !== null && log !== null) lines.push(`log: ${log}`)
   if (end.next === null || (!untouched && isPointless(end.failure))) return lines
   // On its own line and never wrapped, so that it can be copied.

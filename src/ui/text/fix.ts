@@ -1,33 +1,54 @@
 import type { DoneFix, PlannedFix } from '../../run/check/fix.ts'
+import type { Row } from '../columns.ts'
+import { twoColumns, wrap } from '../columns.ts'
 import { counted } from '../figures.ts'
 import { printable } from '../printable.ts'
 import { type Palette, plain } from '../style.ts'
 
-/** The changes that `check --fix` plans, by host, for the question. */
-export function plannedFixLines(planned: readonly PlannedFix[], palette: Palette = plain): string[] {
+/** Equal changes once, with all their hosts. */
+function merged<T extends PlannedFix>(all: readonly T[], words: (one: T) => string[]): Row[] {
+  const hosts = new Map<string, string[]>()
+  for (const one of all) {
+    const key = words(one).map(printable).join('\n')
+    hosts.set(key, [...(hosts.get(key) ?? []), printable(one.host)])
+  }
+  return [...hosts].map(([key, names]) => [names.join(', '), key])
+}
+
+/** The changes that `check --fix` plans, for the question. `--json` has the commands that are too long for a screen. */
+export function plannedFixLines(
+  planned: readonly PlannedFix[],
+  palette: Palette = plain,
+  width = Number.POSITIVE_INFINITY,
+): string[] {
+  const rows = merged(planned, ({ what, commands, undo }) => [
+    what,
+    ...commands.filter((command) => !command.includes('\n')),
+    `undo with: ${undo}`,
+  ])
   return [
-    `evha can fix ${counted(planned.length, 'problem')}; each change can be undone, and none touches a running node:`,
-    ...planned.flatMap(({ host, what, commands, undo }) => [
-      `  ${palette.strong(printable(host))}  ${printable(what)}`,
-      ...commands.map((command) => `  ${' '.repeat(host.length)}  ${printable(briefly(command))}`),
-      `  ${' '.repeat(host.length)}  ${palette.dim(`undo with: ${printable(undo)}`)}`,
+    ...wrap(
+      `evha can fix ${counted(planned.length, 'problem')}; each change can be undone, and none touches a running node:`,
+      width,
+    ),
+    ...rows.flatMap(([hosts, text]) => [
+      palette.strong(hosts),
+      ...text.split('\n').flatMap((line) => wrap(line, width - 2).map((part) => `  ${part}`)),
     ]),
   ]
 }
 
-/** A shell program would push the other changes off the screen. */
-function briefly(command: string): string {
-  const lines = command.split('\n').length
-  return lines === 1
-    ? command
-    : `a shell program of ${lines} lines; \`--fix --json\` without \`--yes\` prints it`
-}
-
 /** The results of these changes. */
-export function doneFixLines(done: readonly DoneFix[], palette: Palette = plain): string[] {
-  return done.map(({ host, what, failed }) =>
-    failed === null
-      ? `${palette.good('fixed')}  ${printable(host)}: ${printable(what)}`
-      : `${palette.bad('not fixed')}  ${printable(host)}: ${printable(what)}: ${printable(failed)}`,
-  )
+export function doneFixLines(
+  done: readonly DoneFix[],
+  palette: Palette = plain,
+  width = Number.POSITIVE_INFINITY,
+): string[] {
+  const failures = done.filter(({ failed }) => failed !== null)
+  return [
+    palette.good(`fixed ${done.length - failures.length} of ${done.length}`),
+    ...merged(failures, ({ what, failed }) => [`${what}: ${failed}`]).flatMap(([hosts, text]) =>
+      twoColumns([['not fixed', `${hosts}: ${text}`]], width, '', palette.bad),
+    ),
+  ]
 }

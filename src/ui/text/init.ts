@@ -3,16 +3,25 @@ import { twoColumns } from '../columns.ts'
 import { printable } from '../printable.ts'
 import { type Palette, plain } from '../style.ts'
 
+/** On a terminal. The runbook's comments have the others, with the evidence and all assumptions. */
+const mainFacts = ['chain', 'head', 'unit', 'home', 'data', 'block time', 'DA', 'nodes', 'users send to']
+
 /** The facts, assumptions and warnings of `init`. */
 export function initText(
   { found, assumed, warnings, isCluster }: InitResult,
   width: number,
   palette: Palette = plain,
+  isBrief = false,
 ): string {
-  const rows = found.map(
-    ([label, value, evidence]) =>
-      [printable(label), `${printable(value)}  ${palette.dim(`(${printable(evidence)})`)}`] as const,
-  )
+  const rows = found
+    .filter(([label]) => !isBrief || mainFacts.includes(label))
+    .map(
+      ([label, value, evidence]) =>
+        [
+          printable(label),
+          isBrief ? printable(value) : `${printable(value)}  ${palette.dim(`(${printable(evidence)})`)}`,
+        ] as const,
+    )
   const list = (title: string, sentences: readonly string[]) =>
     sentences.length === 0
       ? []
@@ -20,7 +29,9 @@ export function initText(
   return [
     palette.strong('found'),
     ...twoColumns(rows, width),
-    ...list(palette.strong('assumed: please check'), assumed),
+    ...(isBrief
+      ? [palette.dim('(the runbook has the evidence, and marks what is assumed)')]
+      : list(palette.strong('assumed: please check'), assumed)),
     ...list(palette.warn(isCluster ? 'warnings' : 'blocks a migration'), warnings),
     '',
   ].join('\n')

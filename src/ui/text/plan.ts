@@ -11,10 +11,10 @@ import { type Palette, plain } from '../style.ts'
 /** The plan on one screen: the steps between the gates, what each gate decides, and the settings that change. */
 export function planText(plan: Plan, width: number, palette: Palette = plain): string {
   const rows: [label: string, text: string][] = []
-  for (const [k, { state, gate, irreversible, says }] of plan.states.entries()) {
-    const [last, name] = [rows.at(-1), state.replace(/^\w+\./, '')]
+  for (const [k, { gate, irreversible, says }] of plan.states.entries()) {
+    const [last, name] = [rows.at(-1), says.replace(/[;:] .*/, '')]
     if (gate !== null) rows.push([`${gate}?`, `if you approve: ${irreversible ?? says}`])
-    else if (last !== undefined && plan.states[k - 1]?.gate === null) last[1] += `, ${name}`
+    else if (last !== undefined && plan.states[k - 1]?.gate === null) last[1] += `; ${name}`
     else rows.push(['', name])
   }
   const lines = [
@@ -33,9 +33,13 @@ function diffLines({ diff, source }: Plan, width: number, palette: Palette): str
   const shown = diff[source] ?? []
   const others = Object.values(diff).flatMap((lines) => lines.filter((line) => !shown.includes(line)))
   const own = [...new Set(others.map((line) => printable(line.replace(/: .*/s, ''))))]
-  const cut = (line: string) => (line.length > width - 4 ? `${line.slice(0, width - 5)}…` : line)
+  // A list of peers is one word, and breaks after its commas.
+  const folded = (line: string) =>
+    wrap(line.replaceAll(',', ', '), width - 4).map((one) => one.replaceAll(', ', ','))
   return [
-    ...shown.map((line) => `  ${palette.warn('~')} ${cut(printable(line))}`),
+    ...shown.flatMap((line) =>
+      folded(printable(line)).map((one, k) => `  ${k === 0 ? palette.warn('~') : ' '} ${one}`),
+    ),
     ...(own.length === 0
       ? []
       : wrap(`each peer has its own ${own.join(', ')}`, width - 2).map((line) => `  ${line}`)),

@@ -1,13 +1,24 @@
+import { sizeInWords } from '../../base/byte-words.ts'
 import type { RehearsalRecord, Spread } from '../../run/rehearse/rehearsal-record.ts'
 import { windowParts } from '../../steps/migrate/gates/prediction.ts'
-import { type Row, twoColumns } from '../columns.ts'
+import { type Row, twoColumns, wrap } from '../columns.ts'
 import { printable } from '../printable.ts'
 import { type Palette, plain } from '../style.ts'
 
 const words: Readonly<Record<string, string>> = windowParts
 
 /** The measurements of a rehearsal, and what it covers. */
-export function rehearsalText(record: RehearsalRecord, palette: Palette = plain): string {
+export function rehearsalText(
+  record: RehearsalRecord,
+  palette: Palette = plain,
+  width = Number.POSITIVE_INFINITY,
+  isBrief = false,
+): string {
+  const { users, leftOut, ok } = record
+  if (!ok)
+    return `${wrap(`the rehearsal failed: ${printable(record.failure ?? '')}`, width)
+      .map((line) => palette.bad(line))
+      .join('\n')}\n`
   const rows: Row[] = [
     [
       'on',
@@ -16,9 +27,11 @@ export function rehearsalText(record: RehearsalRecord, palette: Palette = plain)
         : 'staging hosts',
     ],
     ['nodes', String(record.subject.nodes)],
-    ['seeded', `${record.seededBytes} bytes`],
+    ['copied', `${sizeInWords(record.seededBytes)}`],
     ...measured('gap', record.gap),
-    ...Object.entries(record.parts).flatMap(([name, spread]) => measured(`  ${words[name] ?? name}`, spread)),
+    ...Object.entries(isBrief ? {} : record.parts).flatMap(([name, spread]) =>
+      measured(`  ${words[name] ?? name}`, spread),
+    ),
     ...measured('back after overrun', record.overrun),
     ...measured('failover gap', record.failover),
     ...measured('all voting again', record.allVoting),
@@ -27,13 +40,23 @@ export function rehearsalText(record: RehearsalRecord, palette: Palette = plain)
       ? []
       : [['replay to a client', `${record.replayMsPerBlock} ms a block`] satisfies Row]),
     ['signed twice', record.signedTwice.length === 0 ? 'none' : record.signedTwice.join(', ')],
-    ['runs', record.runs.join(', ')],
-    ['digest', record.digest],
+    [
+      'transactions',
+      users === undefined ? 'none sent' : `${users.sent} sent, ${users.refused} refused, ${users.lost} lost`,
+    ],
+    ...(leftOut === undefined ? [] : [['ran without', printable(leftOut.join(', '))] satisfies Row]),
+    ...(isBrief
+      ? []
+      : ([
+          ['runs', record.runs.join(', ')],
+          ['digest', record.digest],
+        ] satisfies Row[])),
   ]
-  const verdict = record.ok
-    ? palette.good('the rehearsal was successful')
-    : palette.bad(`the rehearsal failed: ${printable(record.failure ?? '')}`)
-  return `${[verdict, ...twoColumns(rows, Number.POSITIVE_INFINITY, '  ', palette.dim)].join('\n')}\n`
+  const verdict =
+    users !== undefined && users.lost + users.refused > 0
+      ? palette.warn('the rehearsal passed, but not every transaction came through')
+      : palette.good('the rehearsal was successful')
+  return `${[verdict, ...twoColumns(rows, width, '  ', palette.dim)].join('\n')}\n`
 }
 
 function measured(label: string, spread: Spread | null): Row[] {

@@ -128,3 +128,10 @@ test('an unknown error proves no link, no firewall and no closed port', async ()
   })
   expect(await isLinked(from, { host: '192.0.2.3', port: 5001 }, never)).toBe(true)
 })
+
+test('a host that is too busy for its own loopback shows no firewall, and no stopped member', async () => {
+  const busy = { 'node-1>192.0.2.3:5001': 'silence', 'node-1>127.0.0.1:1': 'no answer in time' }
+  expect(await look(busy)).toMatchObject([{ id: 'not-checked', host: 'node-1' }])
+  const context = contextWith(busy)
+  await expect(isOpen(context, context.source, { host: '192.0.2.3', port: 5001 })).rejects.toThrow('too busy')
+})

@@ -390,3 +390,12 @@ day('no run starts members that another run has stopped since', async (today) =>
   await today.ends(5, `resume ${confirm('start')}`)
   await today.makesNoBlock(10_000)
 })
+
+day('stopped members are the only cause, and what follows from them stands under it', async (today) => {
+  await today.migrated()
+  today.set('traffic', { port: 9090, listen: 9190, proxies: [{ name: 'node-1' }] })
+  for (const { name } of today.sim.hosts) await today.does(name, `systemctl stop ${unit}`)
+  const { said } = await today.ends(6, 'check RUNBOOK')
+  expect(said).not.toMatch(/traffic-port-closed|reaches DA/)
+  expect(said).toContain('so every node: not checked')
+})

@@ -101,7 +101,11 @@ export class Day {
   }
 
   pressCtrlC(): void {
-    this.#terminal.pressCtrlC()
+    this.#terminal.send('SIGINT')
+  }
+
+  closesTerminal(): void {
+    this.#terminal.send('SIGHUP')
   }
 
   /** The operator continues at a workstation that has only the runbook. Returns the one that was left. */

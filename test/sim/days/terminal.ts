@@ -36,8 +36,8 @@ export class Terminal {
     }
   }
 
-  pressCtrlC(): void {
-    for (const listener of this.#own('SIGINT')) listener('SIGINT')
+  send(signal: NodeJS.Signals): void {
+    for (const listener of this.#own(signal)) listener(signal)
   }
 
   #own(signal: NodeJS.Signals): NodeJS.SignalsListener[] {

@@ -181,3 +181,15 @@ for (const hosts of [3, 5] as const)
       await goesOnAlone(today, rollback)
     },
   )
+
+day(
+  'a terminal that closes in the window finishes it if the commit was approved, and the rollback has a prediction',
+  async (today) => {
+    const { pace } = await today.run(130, `migrate RUNBOOK ${toFinishGate}`, {
+      stopSource: after(() => today.closesTerminal()),
+    })
+    expect([pace, await today.nextBlock()]).toEqual([undefined, 'the cluster'])
+    expect((await today.ends(4, 'resume')).stdout).toMatch(/blocks +[\d.]+ a second before, [\d.]+ now/)
+    expect((await today.ends(4, 'rollback')).said).toMatch(/the chain is down for about [\d.]+ s/)
+  },
+)

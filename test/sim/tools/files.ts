@@ -123,10 +123,12 @@ export const fileTools: Tools = {
       call.io.out.write('1\n')
       return 0
     }
-    const file = args[1] === '%s' ? call.host.files.at(args[2] ?? '') : undefined
+    const file = args[1] === '%s' || args[1] === '%Y' ? call.host.files.at(args[2] ?? '') : undefined
     if (file?.kind !== 'file')
       return complain(call, `stat: cannot statx '${args[2]}': No such file or directory`)
-    call.io.out.write(`${bytesOf(file)}\n`)
+    call.io.out.write(
+      `${args[1] === '%s' ? bytesOf(file) : Math.floor((call.host.now - call.host.sim.timeline.now + file.writtenMs) / 1_000)}\n`,
+    )
     return 0
   },
   sync: (call, args) => {

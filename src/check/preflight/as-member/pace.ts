@@ -49,7 +49,13 @@ export async function predictPace(
       ? `not measured: the disk of ${unknown.join(', ')}`
       : `syncs of up to ${Math.max(...Object.values(syncMs)).toFixed(1)} ms`
   const everyMs = Math.max(blockTimeMs, raftMsPerBlock(links, syncMs))
-  return { blockTimeMs, everyMs, isClose: true, seen: `${tripsInWords(links)}, ${disks}` }
+  return {
+    blockTimeMs,
+    everyMs,
+    isClose: true,
+    rttMaxMs: Math.max(0, largestOf(links) ?? 0),
+    seen: `${tripsInWords(links)}, ${disks}`,
+  }
 }
 
 const unmeasured = 'a round trip between two nodes cannot be measured'

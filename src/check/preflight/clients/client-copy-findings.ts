@@ -1,3 +1,4 @@
+import { sizeInWords } from '../../../base/byte-words.ts'
 import { reads, script } from '../../../base/command.ts'
 import { heightOf } from '../../../chain/head.ts'
 import { donorInWords, findDonor, wantsCopy } from '../../../evm/client-copy/donor.ts'
@@ -105,7 +106,7 @@ export function placeFindings({ peer, client }: CopyPeer, place: CopyPlace, byte
         blocks(
           'client-copy-no-room',
           name,
-          `${place.freeBytes} bytes are free at ${dataDir}; the copy of the execution client's data needs ${Math.ceil(bytes * roomShare)}`,
+          `${sizeInWords(place.freeBytes)} are free at ${dataDir}; the copy of the execution client's data needs ${sizeInWords(Math.ceil(bytes * roomShare))}`,
           "evha puts the copy beside the client's present data, and replaces that only when the copy is complete",
           `make room: df -h ${dataDir}`,
           `df -P ${dataDir}`,

@@ -1,3 +1,4 @@
+import { sizeInWords } from '../../../base/byte-words.ts'
 import { silence } from '../../../evm/client-state.ts'
 import { clientFlags, replayMsPerBlock } from '../../../evnode/execution.ts'
 import { urlTarget, withoutLogin } from '../../../evnode/rpc/json-rpc.ts'
@@ -213,7 +214,7 @@ function diskFindings({ host, disk }: ExecutionInspection): RawFinding[] {
     (disk.freeBytes < roomBlocksBytes ? blocks : warns)(
       'client-disk-low',
       host,
-      `only ${disk.freeBytes} bytes are free at ${disk.dir}, where its execution client keeps its data`,
+      `only ${sizeInWords(disk.freeBytes)} are free at ${disk.dir}, where its execution client keeps its data`,
       'if its disk is full, the client stops, and its node too',
       `make room: df -h ${disk.dir}`,
       `df -P ${disk.dir}`,

@@ -7,6 +7,7 @@ import type { InitOptions } from '../../../run/init/init-draft.ts'
 import { InContainer, StartedOtherwise } from '../../../run/init/init-source.ts'
 import type { TerminalSettings } from '../../../ui/terminal/approver.ts'
 import { askPlainly } from '../../../ui/terminal/line.ts'
+import { withHostKeys } from '../../host-keys.ts'
 import { talk } from '../../output.ts'
 
 /**
@@ -25,7 +26,7 @@ export async function inspectedHosts(
   const attached = new Set<string>()
   for (;;) {
     try {
-      return await look(asked)
+      return await withHostKeys(terminal, () => look(asked))
     } catch (thrown) {
       rethrowUnless(thrown)
       const host = thrown instanceof StartedOtherwise ? thrown.host : asked.source
@@ -71,6 +72,7 @@ export function commandOf(wishes: InitOptions, out: string): string {
     ...given('--source', source),
     ...peers.flatMap((peer) => given('--peer', peer)),
     ...given('--out', out),
+    ...given('--proxy', wishes.proxy),
     ...given('--unit', unit),
     ...given('--db', db),
     ...given('--raft-port', raftPort),

@@ -5,11 +5,11 @@ import { EvhaError, usage } from '../../../base/errors.ts'
 import { quote } from '../../../base/quote.ts'
 import { attachProcess } from '../../../run/attach/process.ts'
 import { stateDirOption } from '../../../run/drive/command-on.ts'
-import { initRunbook } from '../../../run/init/init.ts'
+import { besideNode, initRunbook } from '../../../run/init/init.ts'
 import type { InitOptions } from '../../../run/init/init-draft.ts'
 import type { ChooseUnit } from '../../../run/init/init-source.ts'
 import { StartedOtherwise } from '../../../run/init/init-source.ts'
-import { widthOf } from '../../../ui/columns.ts'
+import { widthOf, wrap } from '../../../ui/columns.ts'
 import { paletteOf, wantsColour } from '../../../ui/style.ts'
 import { type TerminalSettings, whyNotAsked } from '../../../ui/terminal/approver.ts'
 import { askPlainly } from '../../../ui/terminal/line.ts'
@@ -18,7 +18,7 @@ import { processLines } from '../../../ui/text/attach.ts'
 import { initText } from '../../../ui/text/init.ts'
 import { explain } from '../../help.ts'
 import { jsonOf } from '../../json/schema.ts'
-import { talk } from '../../output.ts'
+import { isBrief, talk } from '../../output.ts'
 import type { Act, Result } from '../../result.ts'
 import type { SharedOptions } from '../../shared-options.ts'
 import { attachAsked, consentTo, usualName } from '../attach.ts'
@@ -31,6 +31,7 @@ interface Options {
   readonly source?: string
   readonly peer?: readonly string[]
   readonly out?: string
+  readonly proxy?: string
   readonly unit?: string
   readonly db?: string
   readonly raftPort?: number
@@ -69,6 +70,12 @@ export function addInit(program: Command, act: Act): void {
       collect,
     )
     .option('--out <file>', 'the runbook to write; never overwrites a file')
+    .addOption(
+      new Option(
+        '--proxy <ssh>',
+        'where users shall send after a migration: a host for HAProxy, or nodes, or none',
+      ).conflicts(['new', 'example']),
+    )
     .option('--unit <name>', 'the unit of the sequencer, if several units start a node')
     .option('--db <name>', 'the database directory that holds the store, if there are several')
     .addOption(
@@ -137,11 +144,16 @@ async function init(options: Options, shared: SharedOptions): Promise<Result> {
   const path = newFile(file)
   const passphraseOf = terminalPassphrase(terminal)
   const changed: string[] = []
+  let proxy: string | undefined
+  const askOnce = async (port: number) => {
+    proxy ??= await askProxy(terminal, port)
+    return proxy
+  }
   const result = await inspectedHosts(
     wishes,
     file,
     terminal,
-    (asked) => initRunbook(asked, chooseOn(terminal), passphraseOf),
+    (asked) => initRunbook(asked, chooseOn(terminal), passphraseOf, askOnce),
     async ({ source, unit = usualName, ...keys }, why) => {
       const host = why instanceof StartedOtherwise ? why.host : source
       const asked = { ...keys, host, name: unit.replace(/\.service$/, '') }
@@ -168,13 +180,21 @@ async function init(options: Options, shared: SharedOptions): Promise<Result> {
       assumed: result.assumed,
       warnings: result.warnings,
     }),
-    text: initText(result, widthOf(stdout), paletteOf(wantsColour(stdout, env, shared.color))),
+    text: initText(
+      result,
+      widthOf(stdout),
+      paletteOf(wantsColour(stdout, env, shared.color)),
+      isBrief(shared),
+    ),
     last: [
-      `written: ${path}; ${changed.join('; ') || 'nothing was changed on any host'}`,
+      ...wrap(
+        `written: ${path}; ${changed.join('; ') || 'nothing was changed on any host'}`,
+        widthOf(process.stderr),
+      ),
       result.isCluster
         ? 'the hosts are a cluster already, so there is nothing to migrate. Read the runbook, then see how the cluster stands:'
-        : 'read it, then continue with:',
-      `  evha check ${quote(path)}${stateDirOption(shared.stateDir)}`,
+        : 'continue with:',
+      `  evha check ${quote(file.startsWith('-') ? path : file)}${stateDirOption(shared.stateDir)}`,
     ],
   }
 }
@@ -186,6 +206,7 @@ async function optionsOf(options: Options, terminal: Terminal): Promise<InitOpti
   return {
     source,
     peers,
+    ...(options.proxy === undefined ? {} : { proxy: options.proxy }),
     ...(options.unit === undefined ? {} : { unit: options.unit }),
     ...(options.db === undefined ? {} : { db: options.db }),
     ...(options.raftPort === undefined ? {} : { raftPort: options.raftPort }),
@@ -225,6 +246,16 @@ async function askPeers(terminal: Terminal, beside = 1): Promise<string[]> {
     if (answer !== '') peers.push(answer)
   }
   return peers
+}
+
+async function askProxy(terminal: Terminal, port: number): Promise<string> {
+  if (whyNotAsked(terminal) !== null) return 'none'
+  talk([
+    `Users send to port ${port} now. A cluster needs a proxy that follows its leader.`,
+    `Name a host for it, or type none. Enter puts one on each node, at port ${besideNode(port)}.`,
+    'A proxy listens on every address of its host.',
+  ])
+  return asked(terminal, '--proxy', 'where shall users send', 'nodes')
 }
 
 async function askOut(terminal: Terminal): Promise<string> {

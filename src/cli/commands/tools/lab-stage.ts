@@ -40,13 +40,13 @@ export function labStage({ stateDir, fast, evm, like }: LabRehearsalOptions): St
       })
       // Blocks of 100 ms are for tests, which measure nothing.
       if (hasClients && !fast) await blocksToReplay(runbook)
-      if (like === null) return runbook
+      if (like === null) return { path: runbook }
       const text = readFileSync(runbook, 'utf8').replace(
         /budgetSeconds: \d+/,
         `budgetSeconds: ${like.window.budgetSeconds}`,
       )
       writeFileSync(runbook, text)
-      return runbook
+      return { path: runbook }
     },
     down: () => labDown(own),
   }

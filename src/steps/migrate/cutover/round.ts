@@ -44,7 +44,7 @@ export async function measureAll(context: MigrationContext): Promise<number> {
     message: `the last round over all hosts took ${tookMs} ms, more than ${roundMaxMs} ms, so its results may be out of date`,
     changedAnything: 'no',
     retryable: true,
-    hint: 'find the slow host with `time ssh HOST true`; its login shell may run slow start-up files',
+    hint: 'see which host is slow: `time ssh HOST uptime`; then `evha resume`',
   })
 }
 

@@ -1,4 +1,6 @@
+import { sizeInWords } from '../../../base/byte-words.ts'
 import { blocked, type EvhaError } from '../../../base/errors.ts'
+import { duration } from '../../../base/time-words.ts'
 import { headOf } from '../../../chain/head.ts'
 import { lazyMs, lazyWords } from '../../../chain/lazy.ts'
 import { kmsInWords } from '../../../cluster/member/trial/signing.ts'
@@ -18,7 +20,7 @@ import { sealingMs } from '../../../traffic/intake.ts'
 import { keepRoute, routeNote, routeRows, tryHold } from '../../../traffic/keep-route.ts'
 import { routeNotes } from '../../../traffic/talkers/route.ts'
 import { freshOf } from '../cutover/fresh.ts'
-import { isRecent, measureAll, roundAtGateMaxMs, roundMaxMs } from '../cutover/round.ts'
+import { isRecent, measureAll, roundAtGateMaxMs } from '../cutover/round.ts'
 import { notedBefore } from '../cutover/stop-source.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { coldClients, coldInWords } from './cold-clients.ts'
@@ -123,7 +125,7 @@ export const collectCutoverEvidence: MigrationStep<'weighCutover'> = {
         ['head', `${head.height}  ${shortHash(head.hash)}  by ${source.spec.name}`],
         [
           'seeded',
-          `${peers.length}/${peers.length}, ${ago(context.now() - Date.parse(pass.at))}; the last pass moved ${pass.lastPassBytes} bytes`,
+          `${peers.length}/${peers.length}, ${ago(context.now() - Date.parse(pass.at))}; the last pass moved ${sizeInWords(pass.lastPassBytes)}`,
         ],
         ...delays,
         ...(clients === null ? [] : [['clients', distancesInWords(clients)] as const]),
@@ -189,7 +191,7 @@ async function roundOf(context: MigrationContext): Promise<number> {
 
 const tooSlow = (ms: number, host: string): EvhaError =>
   blocked(
-    `the window would go back: its decision needs a round over all hosts within ${seconds(roundMaxMs)} while the nodes start, and the fastest of ${roundsMax} rounds takes ${seconds(ms)} already now; ${host} answers last`,
+    `the hosts are too slow for the window: a round over all of them may take ${seconds(roundAtGateMaxMs)}, and the fastest of ${roundsMax} rounds takes ${duration(ms)}; ${host} answers last`,
     `see what keeps ${host} busy: \`uptime\` and \`top\` there. When a round takes ${seconds(roundAtGateMaxMs)} at most: \`evha resume\``,
   )
 
@@ -202,7 +204,7 @@ function overBudget(
   const slowest = parts.reduce((one, other) => (other.p95Ms > one.p95Ms ? other : one))
   const why = delays.map(([label, words]) => `; ${label}: ${words}`).join('')
   return blocked(
-    `the chain would be down for up to ${seconds(sumP95(parts))} (p95)${sealMs === 0 ? '' : `, after ${seconds(sealMs)} in which it seals its last transactions`}, longer than the budget of ${seconds(budgetMs)}; the slowest part is "${windowParts[slowest.name]}" with ${seconds(slowest.p95Ms)}${why}`,
+    `the chain would be down for up to ${seconds(sumP95(parts))} (p95)${sealMs === 0 ? '' : `, after ${seconds(sealMs)} in which it seals its last transactions`}, longer than the budget of ${seconds(budgetMs)} (window.budgetSeconds); the slowest part is "${windowParts[slowest.name]}" with ${seconds(slowest.p95Ms)}${why}`,
     'make the slow part faster, then `evha resume`, which copies the latest changes and predicts the window again; or allow a longer downtime: `evha resume --budget SECONDS`',
   )
 }

@@ -12,10 +12,11 @@ import type { ClientStands, GateEvidence } from '../../../step/facts.ts'
 import type { Finding } from '../../../step/finding.ts'
 import { until } from '../../../step/run-command.ts'
 import { done, fact, readsOnly } from '../../../step/step.ts'
+import { seenUsers } from '../../../traffic/users.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { membersOf } from '../members.ts'
 import { onlyEmptyNotes } from './only-empty.ts'
-import { measuredPaceRows } from './pace.ts'
+import { measuredPace } from './pace.ts'
 import { planFields } from './plan-fields.ts'
 
 /** A leader that loses its lease ends by design, and is back within this time. */
@@ -52,7 +53,10 @@ export const collectFinishEvidence: MigrationStep<'weighFinish'> = {
       firstClusterHeight: soak.firstClusterHeight,
       ...(out.length === 0 ? {} : { voting }),
     })
+    const paced = await measuredPace(context, members[0])
     return done({
+      ...paced,
+      ...(await seenUsers(context)),
       voting,
       ...(lost.length === 0 ? {} : { lost }),
       notes: onlyEmptyNotes(soak),
@@ -80,7 +84,7 @@ export const collectFinishEvidence: MigrationStep<'weighFinish'> = {
             ? `unbroken from ${soak.firstClusterHeight - 1} to ${soak.firstClusterHeight}`
             : 'broken',
         ],
-        ...(await measuredPaceRows(context, members[0])),
+        ...paced.evidence,
         ...clientRows(clients),
         ...onlyEmptyNotes(soak).map((note) => ['empty blocks', note] as const),
         ...(isSound ? daRows(unsubmitted, soak.firstClusterHeight) : []),

@@ -25,7 +25,7 @@ export async function keepCopiesFresh(
   // A restarted node has written into files that were equal.
   const isFresh = ageMs(last) <= copyFreshMs && last.invocation === (await invocationOf(context))
   if (isFresh && !isToOpen(last)) return { pass: last, ...kept }
-  context.tell('copying the latest changes once more; the chain runs')
+  context.tell('copying the latest changes once more; the chain runs', 'detail')
   const pass = await catchUp(context)
   if (!isToOpen(pass)) return { pass, ...kept }
   const opened = await openCopies(context, pass.tables ?? 0)
@@ -50,7 +50,10 @@ const openingMaxMs = 600_000
  * because a database deletes the tables that a half-copied MANIFEST lacks. Another must follow, because opening rewrites files.
  */
 async function openCopies(context: MigrationContext, tables: number): Promise<Opening> {
-  context.tell(`opening the ${tables} tables of each copy, to see how long the node takes; the chain runs`)
+  context.tell(
+    `opening the ${tables} tables of each copy, to see how long the node takes; the chain runs`,
+    'detail',
+  )
   const took = await onEach(context.peers, (peer) => openingMs(context, peer))
   const measured = Object.values(took).flatMap((ms) => ms ?? [])
   const at = new Date(context.now()).toISOString()

@@ -3,40 +3,45 @@ import { timeMsOf } from '../../../chain/blocks.ts'
 import { heightOf } from '../../../chain/head.ts'
 import { lazyMs } from '../../../chain/lazy.ts'
 import { paceFindings, paceInWords, predictPace } from '../../../check/preflight/as-member/pace.ts'
-import { isSlower, rateInWords } from '../../../evnode/config/block-pace.ts'
+import { ratesInWords } from '../../../evnode/config/block-pace.ts'
 import type { GateEvidence } from '../../../step/facts.ts'
 import { refuseBlocked } from '../../../step/finding.ts'
 import { orNull } from '../../../step/run-command.ts'
 import { fact, type Host } from '../../../step/step.ts'
-import type { MigrationContext } from '../facts.ts'
+import type { MigrationContext, MigrationFacts } from '../facts.ts'
 
 /** For the cutover gate; no row for a chain with time to spare. Throws when the cluster would be too slow. */
 export async function predictedPaceRows(context: MigrationContext): Promise<GateEvidence['evidence']> {
   const before = fact(context, 'check').pace
+  const measuredMs = context.seen.find(
+    ({ from, blockEveryMs }) => from !== 'rehearsal' && blockEveryMs !== undefined,
+  )?.blockEveryMs
   if (before?.isClose !== true) return []
   const pace = context.dryRun ? before : await predictPace(context, before.blockTimeMs)
   const again = '. A run keeps its runbook, so after an edit: `evha abort`, and begin again'
   refuseBlocked(paceFindings(context.runbook, pace).map((one) => ({ ...one, cure: one.cure + again })))
-  return [['blocks', paceInWords(pace)]]
+  const earlier = measuredMs === undefined ? {} : { everyMs: measuredMs, seen: 'measured in an earlier run' }
+  return [['blocks', paceInWords({ ...pace, ...earlier })]]
 }
 
 const blocksRead = 30
 
 /** For the finish gate. A lazy chain's rate shows only its users. */
-export async function measuredPaceRows(
+export async function measuredPace(
   context: MigrationContext,
   member: Host | undefined,
-): Promise<GateEvidence['evidence']> {
-  if (member === undefined || context.dryRun || lazyMs(context) > 0) return []
+): Promise<Pick<MigrationFacts['weighFinish'], 'evidence' | 'pace'>> {
+  if (member === undefined || context.dryRun || lazyMs(context) > 0) return { evidence: [] }
   const first = fact(context, 'soak').firstClusterHeight
   // The first block of a chain has the time of its genesis.
   const [beforeMs, afterMs] = await Promise.all([
     orNull(context, () => usualGapMs(context, member, 2, first - 1)),
     orNull(context, async () => usualGapMs(context, member, first, (await heightOf(context, member)) ?? 0)),
   ])
-  if (beforeMs === null || afterMs === null) return [['blocks', 'their rate could not be measured']]
-  const slower = isSlower(beforeMs, afterMs) ? ': the cluster is slower than the sequencer was' : ''
-  return [['blocks', `${rateInWords(beforeMs)} a second before, ${rateInWords(afterMs)} now${slower}`]]
+  if (beforeMs === null || afterMs === null)
+    return { evidence: [['blocks', 'their rate could not be measured']] }
+  const pace = { beforeMs, afterMs }
+  return { pace, evidence: [['blocks', ratesInWords(pace)]] }
 }
 
 async function usualGapMs(

@@ -19,7 +19,7 @@ export async function keepTried(context: MigrationContext): Promise<UnitTrial> {
   const changed = context.nodes.filter(({ spec }) => !isFresh || last.units[spec.name] !== units[spec.name])
   if (isFresh && changed.length === 0) return last
   const names = changed.map(({ spec }) => spec.name).join(', ')
-  context.tell(`testing the units of ${names} once more; the chain still runs`)
+  context.tell(`testing the units of ${names} once more; the chain still runs`, 'detail')
   await onEach(changed, (host) => tryKept(context, host))
   return { at: isFresh ? last.at : new Date(nowMs).toISOString(), units }
 }

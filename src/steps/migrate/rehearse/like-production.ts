@@ -8,6 +8,7 @@ import { runningClient } from '../../../evm/install/running-client.ts'
 import { isolatedWords } from '../../../evnode/client-command.ts'
 import { executionClientOf } from '../../../evnode/execution.ts'
 import { nodeCommand } from '../../../evnode/unit/node-command.ts'
+import { isHarmlessVariable, rehearsable } from '../../../evnode/unit/rehearsed.ts'
 import { composeFile, containerDir } from '../../../host/container/compose-file.ts'
 import { holdsContainer } from '../../../host/container/contained.ts'
 import { bringImage, pinnedImage } from '../../../host/container/image.ts'
@@ -35,6 +36,7 @@ export async function programsOf(production: StepContext) {
   return {
     client,
     image,
+    like: rehearsable(unit),
     images: [image, ofClient].flatMap((one) => one?.image ?? []),
     binarySha256: await runOk(
       production,
@@ -74,6 +76,8 @@ export async function installPrograms(
     const running = {
       ...plan.running,
       words: isolatedWords(words, host.spec.address, clientPorts[k] ?? 0),
+      // Others, such as those of OpenTelemetry, may hold a token.
+      variables: plan.running.variables.filter(isHarmlessVariable),
       // It names production's clients as trusted peers.
       settingsFile: '',
     }

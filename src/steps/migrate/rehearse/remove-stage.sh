@@ -6,6 +6,13 @@ root=$1 name=$2 units=$3
 [ -e "$root/images-before" ] || exit 0
 # A dead-man switch would start a node again.
 for pattern in "evha-dead-man-$name-*" "evha-warm-up-$name-*" "evha-smoke-stage-[1-7].*" "evha-frame-stage-[1-7].*" "$name-*"; do systemctl stop "$pattern"; done
+# The route's units have the name of the chain.
+chain='rehearsal-????????'
+for pattern in "evha-proxy-$chain.*" "evha-forward-$chain-*"; do
+  systemctl stop "$pattern"
+  find "$units" -maxdepth 2 -name "$pattern" -delete
+  systemctl reset-failed "$pattern"
+done
 for k in 1 2 3 4 5 6 7; do
   rm -rf -- "$units/$name-$k.service.d/"*.conf
   end_guard "$units/evha-guard-$name-$k.service" ''
@@ -18,5 +25,6 @@ if timeout 10 docker info >/dev/null 2>&1; then
   docker images --format '{{.Repository}}:{{.Tag}}' | grep -F -x -f "$root/images" | grep -v -F -x -f "$root/images-before" |
     xargs -r docker rmi >/dev/null
 fi
-rm -rf -- "/opt/$name-"[1-7] "/run/$name-"[1-7] "/run/$name-"[1-7].* "${root:?}/"[1-7]
+rm -rf -- "/opt/$name-"[1-7] "/run/$name-"[1-7] "/run/$name-"[1-7][.-]* "${root:?}/"[1-7]
+[ ! -e "$root/user" ] || userdel "$(cat "$root/user")" || :
 rm -rf -- "$root"

@@ -7,7 +7,7 @@ import { defaults } from '../../../runbook/defaults.ts'
 export const stageName = 'evha-rehearsal'
 export const stageRoot = `/var/lib/${stageName}`
 
-/** Every host has this user, so a rehearsal makes none. */
+/** Every host has this user. It runs the execution clients. */
 export const stageUser = 'nobody'
 
 export const inspectStage = () =>
@@ -29,17 +29,22 @@ export const stageIn = (printed: string) => ({
   busy: [...everyLabelled(printed)('port').map((hex) => Number.parseInt(hex, 16)), ...declaredIn(printed)],
 })
 
-/** Fails when another rehearsal was first. `images` are those that this one may bring. */
-export const claimStage = (images: readonly string[]) =>
+/** Fails when another rehearsal was first. `images` are those that this one may bring, and `user` runs its nodes. */
+export const claimStage = (images: readonly string[], user: string) =>
   changes(
     'claim the staging host',
     script(
       `mkdir -m 755 "$1"
 cd "$1"
-shift
+user=$2
+shift 2
 printf '%s\\n' "$@" > images
-timeout 10 docker images --format '{{.Repository}}:{{.Tag}}' > images-before 2>/dev/null || :`,
+timeout 10 docker images --format '{{.Repository}}:{{.Tag}}' > images-before 2>/dev/null || :
+if [ -z "$user" ] || id -u "$user" >/dev/null 2>&1; then exit 0; fi
+echo "$user" > user
+useradd --system --no-create-home --shell /usr/sbin/nologin "$user"`,
       stageRoot,
+      user,
       ...images,
     ),
   )

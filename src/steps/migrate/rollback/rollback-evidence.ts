@@ -1,4 +1,5 @@
 import { EvhaError } from '../../../base/errors.ts'
+import { duration } from '../../../base/time-words.ts'
 import { heightOf } from '../../../chain/head.ts'
 import { isAttached, updateLauncher } from '../../../cluster/single/container.ts'
 import { orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
@@ -25,7 +26,9 @@ export const collectRollbackEvidence: MigrationStep<'weighRollback'> = {
   },
   verify: async (context, measured) => {
     if (measured === undefined) return notYet('the hosts were not inspected yet')
+    const beganMs = context.now()
     const ready = await inspectAhead(context, measured.muteStores ?? {})
+    const inspectedMs = context.now() - beganMs
     refuseUnready(context, ready)
     const { da, inTheWay, unseen } = ready
     const { name } = context.source.spec
@@ -52,6 +55,7 @@ export const collectRollbackEvidence: MigrationStep<'weighRollback'> = {
                 `the DA-included height of ${name} does not catch up, and may stay there on the single sequencer`,
               ] as const,
             ]),
+        ['the chain', `is down for about ${predictedDowntime(context, inspectedMs)}`],
         ...routeRows(context),
         ['goes on', `${name} alone, from the store with the highest height that may have been signed`],
         ...(ready.needsSpare ? [['container', spareInWords] as const] : []),
@@ -59,6 +63,15 @@ export const collectRollbackEvidence: MigrationStep<'weighRollback'> = {
       ],
     })
   },
+}
+
+/** A rollback stops and starts as the cutover did, and in between reads what the gate has just read. */
+function predictedDowntime(context: MigrationContext, inspectedMs: number): string {
+  const seen = context.seen.find(({ rollbackMs }) => rollbackMs !== undefined)
+  const hereMs = (context.facts.weighCutover?.predictedMs ?? 0) + inspectedMs
+  return seen?.rollbackMs !== undefined && seen.rollbackMs > hereMs
+    ? `${duration(seen.rollbackMs)} (${seen.from})`
+    : `${duration(hereMs)} (by the cutover, and the hosts' answers now)`
 }
 
 const spareInWords =

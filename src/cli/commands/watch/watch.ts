@@ -1,48 +1,55 @@
 import { userInfo } from 'node:os'
 import { join, resolve } from 'node:path'
 import { type Command, InvalidArgumentError } from 'commander'
-import { usage } from '../../base/errors.ts'
-import { hostPort } from '../../base/host-port.ts'
-import { quote } from '../../base/quote.ts'
-import { stateDirOption } from '../../run/drive/command-on.ts'
-import { refuseOtherChain } from '../../run/drive/drive.ts'
-import { refuseUnusableHooks } from '../../run/hooks/hooks.ts'
-import { installedIn } from '../../run/installed.ts'
-import { evhaVersion } from '../../run/version.ts'
-import { type TimedEvent, Watcher, type WatchOptions } from '../../run/watch/watcher.ts'
-import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
-import type { HostPort } from '../../runbook/words.ts'
-import { widthOf } from '../../ui/columns.ts'
-import { printable } from '../../ui/printable.ts'
-import { paletteOf, wantsColour } from '../../ui/style.ts'
-import { LiveRegion } from '../../ui/terminal/live-region.ts'
-import { terminalPassphrase } from '../../ui/terminal/passphrase.ts'
-import { serveMetrics } from '../../ui/watch/metrics-server.ts'
-import { eventsShown, screenLines } from '../../ui/watch/screen.ts'
-import { watchUnit } from '../../ui/watch/unit.ts'
-import { explain } from '../help.ts'
-import { untilSignal } from '../interrupts.ts'
-import { jsonOf } from '../json/schema.ts'
-import { talk, writeData } from '../output.ts'
-import type { Act, Result } from '../result.ts'
-import type { SharedOptions } from '../shared-options.ts'
-import { terminalOf } from '../typed-name.ts'
+import { usage } from '../../../base/errors.ts'
+import { hostPort } from '../../../base/host-port.ts'
+import { quote } from '../../../base/quote.ts'
+import { stateDirOption } from '../../../run/drive/command-on.ts'
+import { refuseOtherChain } from '../../../run/drive/drive.ts'
+import { refuseUnusableHooks } from '../../../run/hooks/hooks.ts'
+import { installedIn } from '../../../run/installed.ts'
+import { evhaVersion } from '../../../run/version.ts'
+import { type TimedEvent, Watcher, type WatchOptions } from '../../../run/watch/watcher.ts'
+import { type LoadedRunbook, loadRunbook } from '../../../runbook/load.ts'
+import type { HostPort } from '../../../runbook/words.ts'
+import { widthOf } from '../../../ui/columns.ts'
+import { printable } from '../../../ui/printable.ts'
+import { paletteOf, wantsColour } from '../../../ui/style.ts'
+import { LiveRegion } from '../../../ui/terminal/live-region.ts'
+import { terminalPassphrase } from '../../../ui/terminal/passphrase.ts'
+import { serveMetrics } from '../../../ui/watch/metrics-server.ts'
+import { eventsShown, screenLines } from '../../../ui/watch/screen.ts'
+import { watchUnit } from '../../../ui/watch/unit.ts'
+import { explain } from '../../help.ts'
+import { untilSignal } from '../../interrupts.ts'
+import { jsonOf } from '../../json/schema.ts'
+import { talk, writeData } from '../../output.ts'
+import type { Act, Result } from '../../result.ts'
+import type { SharedOptions } from '../../shared-options.ts'
+import { terminalOf } from '../../typed-name.ts'
+import { writePaging } from './set-up.ts'
 
 interface Options {
   readonly metrics?: HostPort
   readonly printUnit?: boolean
+  readonly setUp?: string | true
 }
 
 /** `evha watch RUNBOOK` */
 export function addWatch(program: Command, act: Act): void {
   explain(program.command('watch'), 'watch a cluster: one screen, metrics, hooks, repairs if allowed', [
     ['evha watch runbook.yaml', 'until Ctrl-C; changes nothing'],
+    ['evha watch runbook.yaml --set-up', 'prints the one command that leads to a page'],
     ['evha watch runbook.yaml --metrics 9464', 'also serve /metrics for Prometheus, on loopback'],
     ['evha watch runbook.yaml --confirm repair=my-chain', 'also repair a member that stays out'],
     ['evha watch runbook.yaml --metrics 9464 --print-unit', 'a systemd unit that runs this command'],
   ])
     .argument('<runbook>', 'the runbook file')
     .option('--metrics <host:port>', 'serve /metrics there; a port alone means 127.0.0.1', addressIn)
+    .option(
+      '--set-up [url]',
+      "write a unit and the files of Prometheus and Alertmanager for a pager's webhook, and end",
+    )
     .option('--print-unit', 'print a systemd unit for this command, and end')
     .action((path: string, options: Options) =>
       act((shared) => {
@@ -55,7 +62,11 @@ export function addWatch(program: Command, act: Act): void {
           )
         refuseOtherChain(runbook, shared)
         refuseUnusableHooks(runbook)
-        return (options.printUnit === true ? printUnit : watch)(runbook, options, shared)
+        return (options.printUnit === true || options.setUp !== undefined ? printUnit : watch)(
+          runbook,
+          options,
+          shared,
+        )
       }),
     )
 }
@@ -120,11 +131,14 @@ function onScreen(chain: string, mayRepair: boolean, { color }: SharedOptions, e
   }
 }
 
-function printUnit(
+const usualMetrics = { host: '127.0.0.1', port: 9464 }
+
+async function printUnit(
   { path, chain }: LoadedRunbook,
-  { metrics }: Options,
-  { stateDir, confirms }: SharedOptions,
-): Result {
+  { setUp, metrics = setUp === undefined ? undefined : usualMetrics }: Options,
+  shared: SharedOptions,
+): Promise<Result> {
+  const { stateDir, confirms } = shared
   const name = `evha-watch-${chain}.service`
   const text = watchUnit(chain, userInfo().username, [
     process.execPath,
@@ -133,10 +147,13 @@ function printUnit(
     ...(metrics === undefined ? [] : ['--metrics', hostPort(metrics.host, metrics.port)]),
     ...(confirms.has('repair') ? ['--confirm', `repair=${chain}`] : []),
   ])
+  const json = jsonOf('watchUnit', { name, text })
+  if (setUp !== undefined && metrics !== undefined)
+    return { exitCode: 0, json, text: '', last: await writePaging({ name, text }, metrics, setUp, shared) }
   const last = [
     `save it as /etc/systemd/system/${name}, then: systemctl enable --now ${name}`,
     'a unit has no ssh-agent and no terminal, so its key and its sudo must ask for nothing',
     `alert rules and dashboard: ${join(installedIn, 'monitoring')}`,
   ]
-  return { exitCode: 0, json: jsonOf('watchUnit', { name, text }), text, last }
+  return { exitCode: 0, json, text, last }
 }

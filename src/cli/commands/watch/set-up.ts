@@ -1,0 +1,60 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { usage } from '../../../base/errors.ts'
+import { hostPort } from '../../../base/host-port.ts'
+import { quote } from '../../../base/quote.ts'
+import { shellFile } from '../../../base/shell-files.ts'
+import { isWildcard } from '../../../evnode/config/listeners.ts'
+import { makePrivateDirectory } from '../../../journal/private-directory.ts'
+import { installedIn } from '../../../run/installed.ts'
+import type { HostPort } from '../../../runbook/words.ts'
+import { widthOf, wrap } from '../../../ui/columns.ts'
+import { askPlainly } from '../../../ui/terminal/line.ts'
+import { alertmanagerConfig, prometheusConfig, prometheusDir } from '../../../ui/watch/paging.ts'
+import type { SharedOptions } from '../../shared-options.ts'
+import { terminalOf } from '../../typed-name.ts'
+
+const examplePager = 'https://pager.example/hook'
+
+/** `watch --set-up`: writes the unit and the files of Prometheus and Alertmanager. Returns the last lines. */
+export async function writePaging(
+  unit: { readonly name: string; readonly text: string },
+  metrics: HostPort,
+  given: string | true,
+  shared: SharedOptions,
+): Promise<string[]> {
+  const url =
+    given === true ? await askPlainly(terminalOf(shared), "your pager's webhook for Alertmanager") : given
+  if (url === null || !/^https?:\/\/\S+$/.test(url) || !URL.canParse(url))
+    throw usage('no URL of a pager is given', `type the command again with yours: --set-up ${examplePager}`)
+  const listens = hostPort(metrics.host, metrics.port)
+  const files = {
+    [unit.name]: unit.text,
+    'prometheus.yml': prometheusConfig(
+      existing('prometheus.yml'),
+      isWildcard(listens) ? `localhost:${metrics.port}` : listens,
+    ),
+    'alertmanager.yml': alertmanagerConfig(existing('alertmanager.yml'), url),
+    'evha.rules.yml': readFileSync(join(installedIn, 'monitoring', 'evha.rules.yml'), 'utf8'),
+    'install.sh': shellFile('install-paging.sh'),
+  }
+  const dir = join(shared.stateDir, unit.name.replace(/^evha-|\.service$/g, ''))
+  makePrivateDirectory(dir)
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), text, { mode: 0o600 })
+  const says = `evha has written the watcher's unit, and this machine's files for Prometheus and Alertmanager with its own entries added. The watcher needs a machine that stays on, and a key without a passphrase. To install them here and get a test page:`
+  return [...wrap(says, widthOf(process.stderr)), `  sudo sh ${quote(join(dir, 'install.sh'))}`]
+}
+
+function existing(name: string): string {
+  const path = join(prometheusDir, name)
+  try {
+    return readFileSync(path, 'utf8')
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return ''
+    throw usage(
+      `${path} cannot be read, and evha would lose what it has`,
+      `join its group, and log in again: sudo usermod -aG prometheus "$USER"`,
+      { cause },
+    )
+  }
+}
