@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs'
-import { join, relative, sep } from 'node:path'
+import { dirname, join, relative, sep } from 'node:path'
 import { expect, test } from 'vitest'
 import { procedures } from '../src/run/procedures/all.ts'
 import { describing } from './rooms.ts'
@@ -22,9 +22,10 @@ const rooms: Readonly<Record<string, readonly string[]>> = {
   remote: [],
   journal: ['remote'],
   run: belowRun,
+  operate: [...belowRun, 'run'],
   lab: ['remote', ...known, 'host', 'traffic'],
-  ui: [...belowRun, 'run', 'lab'],
-  cli: [...belowRun, 'run', 'lab', 'ui'],
+  ui: [...belowRun, 'run', 'operate', 'lab'],
+  cli: [...belowRun, 'run', 'operate', 'lab', 'ui'],
 }
 
 /** Outside packages that only some rooms may import. */
@@ -39,7 +40,7 @@ const packages: Readonly<Record<string, readonly string[]>> = {
   enquirer: ['ui'],
   commander: ['cli'],
   yaml: ['evnode', 'runbook', 'ui'],
-  zod: ['runbook', 'journal', 'run', 'cli'],
+  zod: ['runbook', 'journal', 'run', 'operate', 'cli'],
 }
 
 interface Import {
@@ -57,6 +58,17 @@ test('there is something to test', () => {
 
 test('a room imports only the rooms its ring allows', () => {
   expect(imports.filter(looksOutwards).map(told)).toEqual([])
+})
+
+/** The folders of the engine, from the bottom up; `.` is src/run itself. */
+const engine = ['json', '.', 'procedures', 'state', 'hooks', 'window', 'report', 'hold', 'drive']
+
+test('no import inside the engine runs upwards', () => {
+  const floorOf = (file: string) => engine.indexOf(dirname(relative(join(src, 'run'), file)))
+  const upwards = imports.filter(
+    ({ room, file, from }) => room === 'run' && floorOf(join(dirname(file), from)) > floorOf(file),
+  )
+  expect(upwards.map(told)).toEqual([])
 })
 
 test('an outside package is imported only where it belongs', () => {

@@ -5,7 +5,7 @@ import { CommanderError } from 'commander'
 import { expect, test } from 'vitest'
 import { everyCommand, treeOf } from '../src/cli/command-tree.ts'
 import { buildProgram } from '../src/cli/program.ts'
-import { commandOn, verbs } from '../src/run/drive/command-on.ts'
+import { commandOn, verbs } from '../src/run/command-on.ts'
 import { toldOf, warns, whereIdle } from '../src/step/finding.ts'
 import { allTexts, type Told, toldAs, value } from './texts.ts'
 

@@ -1,4 +1,4 @@
-import { terminalClosed } from '../run/drive/ends.ts'
+import { terminalClosed } from '../run/state/ends.ts'
 import type { Press } from '../ui/terminal/press-text.ts'
 
 /** The effect of the operator's signals on a run. */

@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import { usage } from '../base/errors.ts'
 import { runEndingWith } from '../journal/run-ending.ts'
 import { listRuns } from '../journal/runs.ts'
-import { commandOn, verbs } from '../run/drive/command-on.ts'
+import { commandOn, verbs } from '../run/command-on.ts'
 import { loadRunbook } from '../runbook/load.ts'
 import { sharedOf } from './shared-options.ts'
 

@@ -1,10 +1,10 @@
 import type { Failure } from '../base/errors.ts'
 import type { PassphraseOf } from '../remote/ssh/target.ts'
-import type { Approver, Observer } from './drive/observer.ts'
 import type { checkSchema } from './json/check.ts'
 import type { Described } from './json/fields.ts'
 import type { reportSchema } from './json/report.ts'
 import type { statusSchema } from './json/status.ts'
+import type { Approver, Observer } from './observer.ts'
 import type { World } from './world.ts'
 
 export type { Producing } from '../check/producing.ts'

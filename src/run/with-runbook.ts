@@ -1,7 +1,7 @@
 import { resolve } from 'node:path'
 import type { Failure } from '../base/errors.ts'
 import { quote } from '../base/quote.ts'
-import { stateDirOption } from './drive/command-on.ts'
+import { stateDirOption } from './command-on.ts'
 
 /**
  * A sentence of a step with the runbook's path in place of `RUNBOOK`, so that its command can be pasted. The runbook of

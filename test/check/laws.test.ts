@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { producingIn } from '../../src/check/producing.ts'
 import type { Snapshot } from '../../src/check/snapshot.ts'
 import { judge, judgeChain } from '../../src/check/verdict.ts'
-import { clusterReport } from '../../src/run/check/cluster-report.ts'
+import { clusterReport } from '../../src/operate/check/cluster-report.ts'
 import { type Changes, everyCondition, is, noBlock, snapshotWith } from './snapshot.ts'
 
 /** The path of every measured value, so that a new one is covered without a change here. */

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { producingIn } from '../../src/check/producing.ts'
 import { judge, lastCheckAfter } from '../../src/check/verdict.ts'
-import { clusterReport } from '../../src/run/check/cluster-report.ts'
+import { clusterReport } from '../../src/operate/check/cluster-report.ts'
 import { type Changes, foundWith, is, noBlock, on, snapshotWith } from './snapshot.ts'
 
 const { atMs } = snapshotWith()

@@ -1,7 +1,7 @@
 // The operator at a workstation: the next command, by the journal there.
 import { listRuns, type RunFiles } from '../../src/journal/runs.ts'
 import { viewOf } from '../../src/machine/decider.ts'
-import { readRun, snapshotOf } from '../../src/run/drive/rebuild.ts'
+import { readRun, snapshotOf } from '../../src/run/state/rebuild.ts'
 import { isLater } from '../sim/later.ts'
 import type { Verb } from '../sim/operator.ts'
 import type { Cell, Goal } from './cells.ts'

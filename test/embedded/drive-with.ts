@@ -1,6 +1,6 @@
 import type { RunEnd } from '../../src/run/api.ts'
 import { resumeRun } from '../../src/run/drive/drive.ts'
-import { silentObserver } from '../../src/run/drive/observer.ts'
+import { silentObserver } from '../../src/run/observer.ts'
 import { install, type Parts } from '../sim/days/parts.ts'
 import { toFinishGate } from '../site/operator.ts'
 import type { Lab } from './lab.ts'

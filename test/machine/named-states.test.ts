@@ -8,7 +8,7 @@ import { states } from '../../src/machine/graph.ts'
 import { migrateMachine } from '../../src/machine/migrate/table.ts'
 
 const src = join(import.meta.dirname, '..', '..', 'src')
-const files = ['run', 'ui', 'cli'].flatMap((room) =>
+const files = ['run', 'operate', 'ui', 'cli'].flatMap((room) =>
   readdirSync(join(src, room), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ts'))
     .map((name) => ({ name: `${room}/${name}`, text: readFileSync(join(src, room, name), 'utf8') })),

@@ -1,8 +1,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import type { Command } from '../../src/base/command.ts'
+import { readAttached } from '../../src/operate/attach/attached.ts'
 import type { Remote } from '../../src/remote/remote.ts'
-import { readAttached } from '../../src/run/attach/attached.ts'
 import { locally, scratch } from '../host/locally.ts'
 
 const noted = {

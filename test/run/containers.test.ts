@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { declaredIn } from '../../src/host/container/inspect.ts'
-import { containersIn, sequencerAmong } from '../../src/run/attach/containers.ts'
+import { containersIn, sequencerAmong } from '../../src/operate/attach/containers.ts'
 
 const words = (...argv: string[]) => Buffer.from(argv.map((word) => `${word}\0`).join('')).toString('base64')
 

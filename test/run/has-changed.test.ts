@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { Changed, Failure } from '../../src/base/errors.ts'
 import type { StepName } from '../../src/base/names.ts'
 import type { JournalRecord } from '../../src/journal/record.ts'
-import { ofRun } from '../../src/run/drive/has-changed.ts'
+import { ofRun } from '../../src/run/state/has-changed.ts'
 
 const failure = (changedAnything: Changed): Failure => ({
   kind: 'unreachable',

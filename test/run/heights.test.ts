@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Heights } from '../../src/run/report/heights.ts'
+import { Heights } from '../../src/run/state/heights.ts'
 
 test('a height is kept once, when it is first seen', () => {
   const heights = new Heights()

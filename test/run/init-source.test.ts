@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import type { Command } from '../../src/base/command.ts'
-import { addressBehind, type NamedHost, parseTarget } from '../../src/run/init/init-hosts.ts'
-import { withoutUnit } from '../../src/run/init/init-source.ts'
+import { addressBehind, type NamedHost, parseTarget } from '../../src/operate/init/init-hosts.ts'
+import { withoutUnit } from '../../src/operate/init/init-source.ts'
 import { locally, scratch } from '../host/locally.ts'
 
 const node = {

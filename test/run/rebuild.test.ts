@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import type { JournalRecord } from '../../src/journal/record.ts'
 import { viewOf } from '../../src/machine/decider.ts'
-import { snapshotOf } from '../../src/run/drive/rebuild.ts'
+import { snapshotOf } from '../../src/run/state/rebuild.ts'
 import { runbookOf } from '../sim/sim.ts'
 
 const runbook = runbookOf(3)

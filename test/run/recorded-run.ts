@@ -5,7 +5,7 @@ import type { JournalRecord } from '../../src/journal/record.ts'
 import { runFiles } from '../../src/journal/runs.ts'
 import { type Snapshot, viewOf } from '../../src/machine/decider.ts'
 import { machineVersion } from '../../src/machine/migrate/table.ts'
-import { readRun, type StoredRun, snapshotOf } from '../../src/run/drive/rebuild.ts'
+import { readRun, type StoredRun, snapshotOf } from '../../src/run/state/rebuild.ts'
 import { scratch } from '../journal/scratch.ts'
 
 /** Journals that real versions of evha wrote, recorded from the lab: VERSION-MACHINE/OUTCOME. */

@@ -8,9 +8,9 @@ import {
   type RehearsalRecord,
   spreadOf,
   subjectDigest,
-} from '../../src/run/rehearse/rehearsal-record.ts'
-import { heldToRehearsal, rehearsedFor } from '../../src/run/rehearse/rehearsed.ts'
-import { subjectOf } from '../../src/run/rehearse/subject.ts'
+} from '../../src/run/state/rehearsal-record.ts'
+import { heldToRehearsal, rehearsedFor } from '../../src/run/state/rehearsed.ts'
+import { subjectOf } from '../../src/run/state/subject.ts'
 import { runbookFromText } from '../../src/runbook/load.ts'
 import type { StepContext } from '../../src/step/step.ts'
 import type { MigrationSteps } from '../../src/steps/migrate/facts.ts'

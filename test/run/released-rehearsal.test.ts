@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { heldToRehearsal } from '../../src/run/rehearse/rehearsed.ts'
-import { subjectOf } from '../../src/run/rehearse/subject.ts'
+import { heldToRehearsal } from '../../src/run/state/rehearsed.ts'
+import { subjectOf } from '../../src/run/state/subject.ts'
 import type { LoadedRunbook } from '../../src/runbook/load.ts'
 import { done, type Steps } from '../../src/step/step.ts'
 

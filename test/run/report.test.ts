@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { JournalRecord } from '../../src/journal/record.ts'
-import { clientsIn, ownOverhead } from '../../src/run/report/migration-figures.ts'
+import { clientsIn, ownOverhead } from '../../src/run/procedures/migration-figures.ts'
 import type { MigrationFacts } from '../../src/steps/migrate/facts.ts'
 
 const outcome = (step: string) => ({ type: 'outcome', step, ok: true }) as unknown as JournalRecord

@@ -2,10 +2,10 @@
 import { appendFileSync, copyFileSync, readFileSync, rmSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { expect, test } from 'vitest'
-import { beginRun, closeRun, reopenRun } from '../../src/run/drive/open-run.ts'
-import { readRun } from '../../src/run/drive/rebuild.ts'
 import { migration } from '../../src/run/procedures/migrate.ts'
 import { rewriteRunbook } from '../../src/run/rewrite-runbook.ts'
+import { beginRun, closeRun, reopenRun } from '../../src/run/state/open-run.ts'
+import { readRun } from '../../src/run/state/rebuild.ts'
 import { loadRunbook } from '../../src/runbook/load.ts'
 import { scratch } from '../journal/scratch.ts'
 

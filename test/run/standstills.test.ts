@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { StepName } from '../../src/base/names.ts'
 import type { JournalRecord } from '../../src/journal/record.ts'
-import { standstillsIn } from '../../src/run/report/downtimes.ts'
+import { standstillsIn } from '../../src/run/state/downtimes.ts'
 import { storedRun } from './recorded-run.ts'
 
 const ended = (step: StepName, attempt: number, output: unknown) =>

@@ -2,10 +2,10 @@
 import { expect, test } from 'vitest'
 import { stateRow } from '../../src/machine/graph.ts'
 import type { DriveOptions } from '../../src/run/api.ts'
-import { silentObserver } from '../../src/run/drive/observer.ts'
-import type { OpenRun } from '../../src/run/drive/open-run.ts'
 import { mayConfirm, tellUnanswered } from '../../src/run/drive/unanswered.ts'
+import { silentObserver } from '../../src/run/observer.ts'
 import { migration } from '../../src/run/procedures/migrate.ts'
+import type { OpenRun } from '../../src/run/state/open-run.ts'
 
 const chain = 'demo'
 const asks = stateRow(migration.machine, 'gate.cutover')?.asks ?? null

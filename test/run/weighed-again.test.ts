@@ -2,9 +2,9 @@ import { expect, test } from 'vitest'
 import type { DriveOptions } from '../../src/run/api.ts'
 import { realClock } from '../../src/run/clock.ts'
 import { type AtGate, Gates } from '../../src/run/drive/gates.ts'
-import type { OpenRun } from '../../src/run/drive/open-run.ts'
 import type { OperatorRequests } from '../../src/run/drive/operator-requests.ts'
 import type { Hooks } from '../../src/run/hooks/hooks.ts'
+import type { OpenRun } from '../../src/run/state/open-run.ts'
 
 interface Asked {
   readonly hooks?: Readonly<Record<string, readonly string[]>>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { viewOf } from '../../src/machine/decider.ts'
-import type { OpenRun } from '../../src/run/drive/open-run.ts'
+import type { OpenRun } from '../../src/run/state/open-run.ts'
 import { WindowBudget } from '../../src/run/window/window-budget.ts'
 import { pathsWhere, recordedRun } from './recorded-run.ts'
 

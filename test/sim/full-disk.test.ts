@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest'
 import { exitCodeOf } from '../../src/cli/exit-codes.ts'
-import { beginRun, closeRun, reopenRun } from '../../src/run/drive/open-run.ts'
 import { migration } from '../../src/run/procedures/migrate.ts'
+import { beginRun, closeRun, reopenRun } from '../../src/run/state/open-run.ts'
 import { refusedBy } from '../journal/scratch.ts'
 import { Disk, installDisks, mount } from './disk.ts'
 import { runbookOf } from './sim.ts'

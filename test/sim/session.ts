@@ -1,5 +1,5 @@
 import type { Gate } from '../../src/base/names.ts'
-import { leftOutIn } from '../../src/run/drive/lost-hosts.ts'
+import { leftOutIn } from '../../src/run/state/lost-hosts.ts'
 import type { Workstation } from './evha.ts'
 import { type Faults, type WorldKind, worldKinds } from './faults.ts'
 import { followed } from './followed.ts'

@@ -1,5 +1,5 @@
 import { proposerAddressOf } from '../../src/evnode/signer.ts'
-import type { GateQuestion } from '../../src/run/drive/observer.ts'
+import type { GateQuestion } from '../../src/run/observer.ts'
 import { type LoadedRunbook, runbookFromText } from '../../src/runbook/load.ts'
 import { Chain, heightOf, type Store } from './chain.ts'
 import { Cluster } from './cluster.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Plan } from '../../src/run/plan/plan.ts'
+import type { Plan } from '../../src/operate/plan/plan.ts'
 import { commandsText, planDetails, planText } from '../../src/ui/text/plan.ts'
 
 const long = `sh -c '${'echo a long script; '.repeat(10)}' evha`

@@ -23,7 +23,7 @@ test('running work is below finished work, and disappears at its end', () => {
   expect(linesOf(screen).slice(3)).toEqual([
     '• looking at every host; nothing is changed 200 ms',
     ' now 3 of 5 hosts',
-    ' steps left 16',
+    ' steps left 17',
     ' heights node-1 7 node-2 6',
   ])
   narrator.left(checkState, 1_234)

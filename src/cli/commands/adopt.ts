@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { adoptRun } from '../../run/hold/adopt.ts'
+import { adoptRun } from '../../run/drive/adopt.ts'
 import { driveCommand } from '../drive.ts'
 import { explain } from '../help.ts'
 import type { Act } from '../result.ts'

@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander'
 import { type EvhaError, usage } from '../../base/errors.ts'
+import { askHostsOf } from '../../operate/check/of-run.ts'
 import { explainRun, explainState } from '../../run/report/explain.ts'
-import { askHostsOf } from '../../run/report/who-produces.ts'
 import { widthOf } from '../../ui/columns.ts'
 import { paletteOf, wantsColour } from '../../ui/style.ts'
 import { explainText } from '../../ui/text/explain.ts'

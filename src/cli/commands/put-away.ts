@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { EvhaError } from '../../base/errors.ts'
-import { commandOn } from '../../run/drive/command-on.ts'
+import { commandOn } from '../../run/command-on.ts'
 import { type HeldThere, type PutAwayReport, putAwayRun } from '../../run/hold/put-away.ts'
 import { time } from '../../ui/figures.ts'
 import { printable } from '../../ui/printable.ts'

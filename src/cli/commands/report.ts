@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { commandOn } from '../../run/drive/command-on.ts'
+import { commandOn } from '../../run/command-on.ts'
 import { type FullReport, fullReportOf } from '../../run/report/full-report.ts'
 import { widthOf } from '../../ui/columns.ts'
 import { fitted } from '../../ui/report/fitted.ts'

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
+import { planRollback } from '../../operate/plan/plan-rollback.ts'
 import { rollbackRun } from '../../run/drive/drive.ts'
-import { planRollback } from '../../run/plan/plan-rollback.ts'
 import { driveCommand } from '../drive.ts'
 import { type DryRunOption, dryRunOption, printDryRun } from '../dry-run.ts'
 import { explain } from '../help.ts'

@@ -1,6 +1,6 @@
+import { preflight } from '../../operate/check/check.ts'
+import { repeat, withKeptHosts } from '../../operate/watch/session.ts'
 import type { CheckReport, Finding } from '../../run/api.ts'
-import { preflight } from '../../run/check/check.ts'
-import { repeat, withKeptHosts } from '../../run/watch/session.ts'
 import { counted } from '../../ui/figures.ts'
 import { printable } from '../../ui/printable.ts'
 import { terminalPassphrase } from '../../ui/terminal/passphrase.ts'

@@ -3,8 +3,8 @@ import { endClaim } from '../../host/fence/claim.ts'
 import { leaseDir } from '../../journal/lease/commands.ts'
 import { readLeases } from '../../journal/lease/standing.ts'
 import { type AnyStep, type Host, onlyNodes, type StepContext, sourceIfThere } from '../../step/step.ts'
-import { leftOutIn, leftOutNote } from './lost-hosts.ts'
-import type { OpenRun } from './open-run.ts'
+import { leftOutIn, leftOutNote } from '../state/lost-hosts.ts'
+import type { OpenRun } from '../state/open-run.ts'
 import { tryStep } from './try-step.ts'
 
 /** Removes what an ended run has left on its hosts. */

@@ -2,7 +2,7 @@ import { type Control, clearControl, readControl } from '../../journal/control.t
 import type { StateView } from '../../machine/decider.ts'
 import type { DriveOptions } from '../api.ts'
 import type { Clock } from '../clock.ts'
-import type { Stop } from './stop.ts'
+import type { Stop } from '../state/stop.ts'
 
 const pollEveryMs = 200
 

@@ -1,9 +1,9 @@
 import type { Detail } from '../../step/step.ts'
 import type { Clock } from '../clock.ts'
-import { Heights } from '../report/heights.ts'
+import type { Observer } from '../observer.ts'
 import { LiveFile } from '../report/live.ts'
-import type { Observer } from './observer.ts'
-import type { OpenRun } from './open-run.ts'
+import { Heights } from '../state/heights.ts'
+import type { OpenRun } from '../state/open-run.ts'
 
 const silenceMaxMs = 10_000
 /** A step that polls has asked again by then. */

@@ -8,7 +8,7 @@ import {
   type StateView,
   viewOf,
 } from '../../machine/decider.ts'
-import { unsettled } from './rebuild.ts'
+import { unsettled } from '../state/rebuild.ts'
 
 /**
  * The state of a run. The journal gets each event and each end of a step before the machine, so a replay of the journal

@@ -1,8 +1,8 @@
 import type { Failure } from '../../base/errors.ts'
 import type { StateView } from '../../machine/decider.ts'
 import type { Host } from '../../step/step.ts'
+import { silentAmong } from '../state/lost-hosts.ts'
 import { budgetCounts } from '../window/window-budget.ts'
-import { silentAmong } from './lost-hosts.ts'
 
 /** A state that insists repeats a failed step this many times, with this pause. */
 const triesMax = 5

@@ -1,7 +1,7 @@
 import type { Question } from '../../machine/context.ts'
 import { stateRows } from '../../machine/graph.ts'
 import type { DriveOptions } from '../api.ts'
-import type { OpenRun } from './open-run.ts'
+import type { OpenRun } from '../state/open-run.ts'
 
 type ApprovalOptions = Pick<DriveOptions, 'confirms' | 'approver' | 'observer'>
 

@@ -5,8 +5,8 @@ import type { BootstrapFacts } from '../../steps/bootstrap/facts.ts'
 import { bootstrapSteps } from '../../steps/bootstrap/steps.ts'
 import type { Evidence, EvidenceRow } from '../evidence-of.ts'
 import { procedure } from '../procedure.ts'
-import { clientsIn } from '../report/migration-figures.ts'
 import { clusterProducer, runsOn } from './cluster.ts'
+import { clientsIn } from './migration-figures.ts'
 
 function evidence({
   initChain,

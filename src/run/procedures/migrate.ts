@@ -8,7 +8,7 @@ import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 import { steps } from '../../steps/migrate/steps.ts'
 import { evidenceOf } from '../evidence-of.ts'
 import { type ProducerStatus, procedure } from '../procedure.ts'
-import { figuresOf } from '../report/migration-figures.ts'
+import { figuresOf } from './migration-figures.ts'
 
 const single = (source: string, height: number): ProducerStatus => ({
   by: 'single',

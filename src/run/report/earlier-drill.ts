@@ -2,8 +2,8 @@ import { rethrowUnless } from '../../base/errors.ts'
 import { listRuns } from '../../journal/runs.ts'
 import type { AskedDrill, DrillRound } from '../../steps/drill/facts.ts'
 import type { Report } from '../api.ts'
-import { readRun, type StoredRun, snapshotOf } from '../drive/rebuild.ts'
-import { spreadOf } from '../rehearse/rehearsal-record.ts'
+import { readRun, type StoredRun, snapshotOf } from '../state/rebuild.ts'
+import { spreadOf } from '../state/rehearsal-record.ts'
 
 /** The figures of a drill's rounds. */
 export const drillFigures = (rounds: readonly DrillRound[]) => ({

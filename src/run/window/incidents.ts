@@ -9,7 +9,7 @@ import { orNull } from '../../step/run-command.ts'
 import type { SingleContext } from '../../step/step.ts'
 import type { Downtime } from '../../step/window-figures.ts'
 import type { Report } from '../api.ts'
-import { standstillsIn } from '../report/downtimes.ts'
+import { standstillsIn } from '../state/downtimes.ts'
 
 /** A node's process, as last seen running. */
 interface Process {

@@ -4,7 +4,7 @@ import { listRuns } from '../../journal/runs.ts'
 import type { WarmedUp } from '../../step/facts.ts'
 import type { SeenWindows, WindowTimes } from '../../step/window-figures.ts'
 import type { MigrationFacts } from '../../steps/migrate/facts.ts'
-import { readRun, type StoredRun } from '../drive/rebuild.ts'
+import { readRun, type StoredRun } from '../state/rebuild.ts'
 
 /** How many earlier runs to read. */
 const runsMax = 10

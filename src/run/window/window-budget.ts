@@ -3,9 +3,9 @@ import type { StateView } from '../../machine/decider.ts'
 import type { MigrationFacts } from '../../steps/migrate/facts.ts'
 import type { Clock } from '../clock.ts'
 import { type Deadline, untilDeadline } from '../deadline.ts'
-import type { OpenWindow } from '../drive/observer.ts'
-import type { OpenRun } from '../drive/open-run.ts'
-import { windowDeadline } from '../drive/rebuild.ts'
+import type { OpenWindow } from '../observer.ts'
+import type { OpenRun } from '../state/open-run.ts'
+import { windowDeadline } from '../state/rebuild.ts'
 
 /**
  * The budget of a run's cutover window. It begins with the approval at the first gate and counts up to the decision.

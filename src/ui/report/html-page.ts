@@ -1,4 +1,4 @@
-import { procedureNamed } from '../../run/procedure-in.ts'
+import { procedureNamed } from '../../run/procedures/procedure-in.ts'
 import type { FullReport } from '../../run/report/full-report.ts'
 import { bytes, duration, time } from '../figures.ts'
 import { putAwaySentences, seenAtEnd } from '../text/outcome.ts'

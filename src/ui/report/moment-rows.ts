@@ -1,4 +1,4 @@
-import type { OpenWindow } from '../../run/drive/observer.ts'
+import type { OpenWindow } from '../../run/observer.ts'
 import type { Row } from '../columns.ts'
 import { duration } from '../figures.ts'
 import { printable } from '../printable.ts'

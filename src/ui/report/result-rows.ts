@@ -1,6 +1,6 @@
 import { ratesInWords } from '../../evnode/config/block-pace.ts'
 import type { Report } from '../../run/api.ts'
-import { procedureNamed } from '../../run/procedure-in.ts'
+import { procedureNamed } from '../../run/procedures/procedure-in.ts'
 import { incidentRows } from '../../run/window/incidents.ts'
 import type { Row } from '../columns.ts'
 import { duration, time } from '../figures.ts'

@@ -1,6 +1,6 @@
 import type { Meaning } from '../../machine/meaning.ts'
 import type { Report, StepReport } from '../../run/api.ts'
-import { rowOf } from '../../run/procedure-in.ts'
+import { rowOf } from '../../run/procedures/procedure-in.ts'
 import type { FullReport } from '../../run/report/full-report.ts'
 import { duration } from '../figures.ts'
 import { type Html, html, nothing } from './html.ts'

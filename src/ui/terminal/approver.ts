@@ -1,5 +1,5 @@
 import type { ReadStream } from 'node:tty'
-import type { Answer, Approver, GateQuestion } from '../../run/drive/observer.ts'
+import type { Answer, Approver, GateQuestion } from '../../run/observer.ts'
 import { widthOf } from '../columns.ts'
 import { printable } from '../printable.ts'
 import { type Palette, paletteOf, type TextSink, wantsColour } from '../style.ts'

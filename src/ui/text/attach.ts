@@ -1,6 +1,6 @@
-import type { Attachment } from '../../run/attach/attach.ts'
-import type { ProcessAttachment } from '../../run/attach/process.ts'
-import type { HomeSaving } from '../../run/attach/save-home.ts'
+import type { Attachment } from '../../operate/attach/attach.ts'
+import type { ProcessAttachment } from '../../operate/attach/process.ts'
+import type { HomeSaving } from '../../operate/attach/save-home.ts'
 import { bytes } from '../figures.ts'
 import { printable } from '../printable.ts'
 

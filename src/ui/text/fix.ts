@@ -1,4 +1,4 @@
-import type { DoneFix, PlannedFix } from '../../run/check/fix.ts'
+import type { DoneFix, PlannedFix } from '../../operate/check/fix.ts'
 import type { Row } from '../columns.ts'
 import { twoColumns, wrap } from '../columns.ts'
 import { counted } from '../figures.ts'

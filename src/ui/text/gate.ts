@@ -1,5 +1,5 @@
 import type { Question } from '../../machine/context.ts'
-import type { GateQuestion } from '../../run/drive/observer.ts'
+import type { GateQuestion } from '../../run/observer.ts'
 import { type Row, twoColumns, wrap } from '../columns.ts'
 import { printable } from '../printable.ts'
 import { type Palette, plain } from '../style.ts'

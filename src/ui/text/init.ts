@@ -1,4 +1,4 @@
-import type { InitResult } from '../../run/init/init.ts'
+import type { InitResult } from '../../operate/init/init.ts'
 import { twoColumns } from '../columns.ts'
 import { printable } from '../printable.ts'
 import { type Palette, plain } from '../style.ts'

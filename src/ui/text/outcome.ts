@@ -4,7 +4,7 @@ import type { Outcome } from '../../machine/context.ts'
 import { stateRows } from '../../machine/graph.ts'
 import { standingIn } from '../../machine/standing.ts'
 import type { Producing, Report, Status } from '../../run/api.ts'
-import { procedureNamed, rowOf } from '../../run/procedure-in.ts'
+import { procedureNamed, rowOf } from '../../run/procedures/procedure-in.ts'
 import { time } from '../figures.ts'
 
 /** The result of a run; null if absent. */

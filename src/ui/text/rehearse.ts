@@ -1,5 +1,5 @@
 import { sizeInWords } from '../../base/byte-words.ts'
-import type { RehearsalRecord, Spread } from '../../run/rehearse/rehearsal-record.ts'
+import type { RehearsalRecord, Spread } from '../../run/state/rehearsal-record.ts'
 import { windowParts } from '../../steps/migrate/gates/prediction.ts'
 import { type Row, twoColumns, wrap } from '../columns.ts'
 import { printable } from '../printable.ts'

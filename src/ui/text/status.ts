@@ -1,5 +1,5 @@
 import type { Status } from '../../run/api.ts'
-import { rowOf } from '../../run/procedure-in.ts'
+import { rowOf } from '../../run/procedures/procedure-in.ts'
 import { type Row, twoColumns, wrap } from '../columns.ts'
 import { printable } from '../printable.ts'
 import { type Palette, plain } from '../style.ts'

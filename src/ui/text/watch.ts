@@ -1,4 +1,4 @@
-import { commandOn } from '../../run/drive/command-on.ts'
+import { commandOn } from '../../run/command-on.ts'
 import type { WatchedStatus } from '../../run/report/watched.ts'
 import { type Row, twoColumns, usualWidth, wrap } from '../columns.ts'
 import { duration } from '../figures.ts'

@@ -1,6 +1,6 @@
 import { dayMs } from '../../base/time-words.ts'
 import type { ClusterView, MemberView } from '../../check/watch/view.ts'
-import type { WatchStatus } from '../../run/watch/watcher.ts'
+import type { WatchStatus } from '../../operate/watch/watcher.ts'
 import type { ProxyStatus } from '../../traffic/proxy-socket.ts'
 
 /** What a scrape reads. `runbook` is the path with the options that a command needs beside it. */

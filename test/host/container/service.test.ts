@@ -4,7 +4,7 @@ import { parse } from 'yaml'
 import { type KeptSettings, keptIn } from '../../../src/evnode/container.ts'
 import { composeFile, composeMode } from '../../../src/host/container/compose-file.ts'
 import { neighboursIn } from '../../../src/host/container/neighbours.ts'
-import { settingsIn } from '../../../src/run/attach/settings.ts'
+import { settingsIn } from '../../../src/operate/attach/settings.ts'
 import { nodeIn } from '../locally.ts'
 
 const unset = {

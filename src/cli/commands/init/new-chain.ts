@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { quote, quoteAll } from '../../../base/quote.ts'
-import { type NewChainRequest, newChainRunbook } from '../../../run/init/init-new.ts'
+import { type NewChainRequest, newChainRunbook } from '../../../operate/init/init-new.ts'
 import { jsonOf } from '../../json/schema.ts'
 import type { Result } from '../../result.ts'
 import { given, withCommand } from './again.ts'

@@ -6,7 +6,7 @@ import { labUp } from '../../../../lab/up.ts'
 import { EvhaError } from '../../../base/errors.ts'
 import { drivesClient } from '../../../evnode/execution.ts'
 import { nodeRpc } from '../../../evnode/rpc/rpc.ts'
-import type { Stage } from '../../../run/rehearse/rehearse.ts'
+import type { Stage } from '../../../operate/rehearse/rehearse.ts'
 import { type LoadedRunbook, loadRunbook } from '../../../runbook/load.ts'
 
 export interface LabRehearsalOptions {

@@ -5,8 +5,8 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from
 import { expect, onTestFinished, test, vi } from 'vitest'
 import type { Command } from '../../../../src/base/command.ts'
 import { refuseWithoutUnit, unitForProcess } from '../../../../src/check/preflight/starters/no-unit.ts'
-import { attachmentOf } from '../../../../src/run/attach/process.ts'
-import type { NamedHost } from '../../../../src/run/init/init-hosts.ts'
+import { attachmentOf } from '../../../../src/operate/attach/process.ts'
+import type { NamedHost } from '../../../../src/operate/init/init-hosts.ts'
 import type { StepContext } from '../../../../src/step/step.ts'
 import { locally, nodeIn, scratch } from '../../../host/locally.ts'
 

@@ -1,0 +1,79 @@
+import { changes } from '../../base/command.ts'
+import { rethrowUnless } from '../../base/errors.ts'
+import { renderRedacted } from '../../remote/render.ts'
+import type { PassphraseOf } from '../../remote/ssh/target.ts'
+import type { CheckReport } from '../../run/api.ts'
+import { loadRunbook } from '../../runbook/load.ts'
+import type { Finding, Fix } from '../../step/finding.ts'
+import type { Host } from '../../step/step.ts'
+import { afterCheck, checkRunbook } from './check.ts'
+import { type Change, runbookChanges } from './fix-runbook.ts'
+
+/** One change by `check --fix`, listed before it is made. */
+export type PlannedFix = Omit<Change, 'apply'>
+
+/** The same change afterwards; `failed` is the host's error, null when it succeeded. */
+export interface DoneFix extends PlannedFix {
+  readonly failed: string | null
+}
+
+export interface Fixed {
+  /** The findings afterwards; unchanged when nothing was done. */
+  readonly report: CheckReport
+  readonly planned: readonly PlannedFix[]
+  /** null when consent was refused and nothing was done. */
+  readonly done: readonly DoneFix[] | null
+}
+
+/** Checks the hosts, lists the safe cures, applies them after `consent`, and checks again. */
+export async function fixHosts(
+  runbookPath: string,
+  stateDir: string,
+  consent: (planned: readonly PlannedFix[]) => Promise<boolean>,
+  ask?: PassphraseOf,
+): Promise<Fixed> {
+  const runbook = loadRunbook(runbookPath)
+  const first = await afterCheck(
+    runbook,
+    ask,
+    async ({ report, reached, seen }) => {
+      const all = [
+        ...report.findings.flatMap((finding) => changeFor(finding, reached)),
+        ...(seen === null ? [] : await runbookChanges(seen.context, stateDir)),
+      ]
+      const planned = all.map(({ apply: _, ...listed }) => listed)
+      if (planned.length === 0 || !(await consent(planned))) return { report, planned, done: null }
+      const done: DoneFix[] = []
+      for (const { apply, ...listed } of all) done.push({ ...listed, failed: await apply() })
+      return { report, planned, done }
+    },
+    stateDir,
+  )
+  return first.done === null ? first : { ...first, report: await checkRunbook(runbookPath, stateDir, ask) }
+}
+
+/** `reached` has the members, and the hosts of proxies and full nodes. */
+function changeFor({ host, what, fix }: Finding, reached: readonly Host[]): Change[] {
+  if (fix === undefined) return []
+  const on = reached.find(({ spec }) => spec.name === host)
+  const commands = fix.commands.map((argv) => renderRedacted(changes('', argv)))
+  const apply = async () => (on === undefined ? `evha is not logged in to ${host}` : whyNotDone(on, fix))
+  return [{ host, what, commands, undo: fix.undo, apply }]
+}
+
+/** Runs one fix up to its first failure; null when all of it succeeded. */
+async function whyNotDone({ remote }: Host, { commands, stdin }: Fix): Promise<string | null> {
+  // A fix may install a package.
+  const options = { timeoutMs: 180_000, ...(stdin === undefined ? {} : { stdin }) }
+  for (const argv of commands) {
+    try {
+      const ended = await remote.run(changes(`fix: ${argv.join(' ')}`, argv, options))
+      if (ended.kind === 'unknown') return `not known whether this worked: ${ended.message}`
+      if (ended.exitCode !== 0) return ended.stderr.trim() || `exit ${ended.exitCode ?? ended.signal}`
+    } catch (thrown) {
+      rethrowUnless(thrown)
+      return thrown.message
+    }
+  }
+  return null
+}

@@ -1,0 +1,218 @@
+import { usage } from '../../base/errors.ts'
+import { largestOf, roundTrips } from '../../check/preflight/round-trips.ts'
+import type { PassphraseOf } from '../../remote/ssh/target.ts'
+import { realClock } from '../../run/clock.ts'
+import { defaults, runbookLimits } from '../../runbook/defaults.ts'
+import { runbookFromText } from '../../runbook/load.ts'
+import type { DraftRoute } from '../../runbook/write.ts'
+import { type RunbookDraft, runbookText } from '../../runbook/write.ts'
+import {
+  findUnits,
+  type InitHostInspection,
+  inspectHostForInit,
+  inspectNode,
+  nodeUnits,
+  pathOn,
+  readHost,
+  readNode,
+} from '../../steps/init/inspect.ts'
+import { assumptions, type FoundRow, foundRows, warningsIn } from './init-account.ts'
+import {
+  clusterDraft,
+  clusterWarnings,
+  type FoundMembers,
+  inspectMembers,
+  refuseMissing,
+} from './init-cluster.ts'
+import { addressOf, draftOf, type FoundPeer, type InitFindings, type InitOptions } from './init-draft.ts'
+import {
+  heard,
+  type Keys,
+  logInToAll,
+  type NamedHost,
+  openNamed,
+  parseTarget,
+  pathsOn,
+} from './init-hosts.ts'
+import { type ChooseUnit, type FoundSource, inspectSource } from './init-source.ts'
+
+export interface InitResult {
+  readonly chain: string
+  /** The hosts are a cluster already, so there is nothing to migrate. */
+  readonly isCluster: boolean
+  /** The runbook's text, which the schema has accepted. */
+  readonly text: string
+  readonly found: readonly FoundRow[]
+  /** Assumptions without evidence, as sentences. */
+  readonly assumed: readonly string[]
+  /** Known obstacles, as sentences. */
+  readonly warnings: readonly string[]
+}
+
+/** Inspects the live sequencer and its future peers, or the members of a cluster; changes nothing anywhere. Throws EvhaError with one sentence. */
+export async function initRunbook(
+  wishes: InitOptions,
+  choose: ChooseUnit,
+  ask?: PassphraseOf,
+  askProxy: (port: number) => Promise<string> = () => Promise.resolve('none'),
+): Promise<InitResult> {
+  refuseCount(wishes.peers.length)
+  const keys: Keys = {
+    ...(wishes.identityFile === undefined ? {} : { identityFile: wishes.identityFile }),
+    ...(wishes.knownHostsFile === undefined ? {} : { knownHostsFile: wishes.knownHostsFile }),
+  }
+  // Parses all of them before evha connects to any.
+  for (const typed of [wishes.source, ...wishes.peers]) parseTarget(typed, keys)
+  const named = await Promise.all(
+    [wishes.source, ...wishes.peers].map((typed, i) => openNamed(`node-${i + 1}`, typed, keys, ask)),
+  )
+  const [source, ...peers] = named
+  if (source === undefined) throw new Error('there is a source')
+  try {
+    await logInToAll(named)
+    const found = await inspectSource(source, wishes.unit, choose)
+    if (found.config.raft.enable)
+      return await ofCluster(wishes, await inspectMembers(source, found, peers, choose))
+    const seen = await Promise.all(peers.map((peer) => inspectPeer(peer, found)))
+    refuseSameHost([{ at: source, host: found.host }, ...seen])
+    const hosts = named.map((host) => ({
+      name: host.name,
+      remote: host.remote,
+      address: addressOf(host).ip,
+      raftPort: wishes.raftPort ?? defaults.raft.port,
+    }))
+    const rttMaxMs = largestOf(await roundTrips(realClock, hosts))
+    const findings = { wishes, source, found, peers: seen, rttMaxMs }
+    const draft = draftOf(findings)
+    const port = 'port' in draft.traffic ? draft.traffic.port : walletPort
+    if (port === null) return written(findings, draft)
+    const proxy = wishes.proxy ?? (await askProxy(port))
+    if (proxy === 'none') return written(findings, draft)
+    return written(findings, {
+      ...draft,
+      route: await routeFor(proxy, port, named, (typed) => openNamed('proxy-1', typed, keys, ask)),
+    })
+  } finally {
+    await Promise.all(named.map(({ remote }) => remote.close()))
+  }
+}
+
+const walletPort = 8545
+
+/** A proxy beside a node cannot have the port of its application. */
+export const besideNode = (port: number): number => (port < 65_000 ? port + 100 : port - 100)
+
+/** `proxy` is `nodes`, or a host's login. */
+async function routeFor(
+  proxy: string,
+  port: number,
+  nodes: readonly NamedHost[],
+  open: (typed: string) => Promise<NamedHost>,
+): Promise<DraftRoute> {
+  const beside = nodes.filter(({ typed }) => proxy === 'nodes' || typed.split('=')[0] === proxy)
+  if (beside.length > 0)
+    return { port, listen: besideNode(port), proxies: beside.map(({ name }) => ({ name })) }
+  const host = await open(proxy)
+  await logInToAll([host]).finally(() => host.remote.close())
+  return { port, listen: port, proxies: [{ name: host.name, ssh: host.written }] }
+}
+
+function refuseCount(peers: number): void {
+  const nodes = 1 + peers
+  if (runbookLimits.nodeCounts.some((count) => count === nodes)) return
+  throw usage(
+    peers === 0
+      ? 'no peer is given: a cluster of 3 needs two peers, a cluster of 5 needs four'
+      : `the sequencer and ${peers} ${peers === 1 ? 'peer' : 'peers'} make ${nodes} nodes; a cluster has 3, 5 or 7, and an even number survives no more failures than one node fewer`,
+    'repeat --peer SSH for 2, 4 or 6 hosts',
+  )
+}
+
+async function inspectPeer(at: NamedHost, source: FoundSource): Promise<FoundPeer> {
+  const host = readHost(await heard(at, inspectHostForInit()))
+  const on = (path: string) => pathOn(path, source.host, host)
+  const binary = on(source.command.binary)
+  const node = readNode(
+    await heard(
+      at,
+      inspectNode({ home: on(source.home), binary, passphraseFile: on(source.passphraseFile) }),
+    ),
+  )
+  return {
+    at,
+    host,
+    paths: await pathsOn(
+      at,
+      source.unit.name,
+      source.isShared || nodeUnits(await heard(at, findUnits())).length > 0,
+      host.root,
+    ),
+    binary,
+    binarySha256: node.binarySha256,
+    passphraseThere: node.passphraseThere,
+    dataThere: node.databases.length > 0,
+  }
+}
+
+function refuseSameHost(all: readonly { readonly at: NamedHost; readonly host: InitHostInspection }[]): void {
+  const seen = new Map<string, string>()
+  for (const { at, host } of all) {
+    const key = `${host.bootId} ${host.root}`
+    const other = seen.get(key)
+    if (other !== undefined)
+      throw usage(
+        `${at.name} is the same host as ${other}: ${host.hostname}, boot id ${host.bootId}`,
+        'name another host; if nodes must share a host, fill in the runbook that `evha init --example` writes',
+      )
+    seen.set(key, at.name)
+  }
+}
+
+async function ofCluster(wishes: InitOptions, members: FoundMembers): Promise<InitResult> {
+  refuseSameHost(members.map(({ at, found }) => ({ at: { ...at, name: at.typed }, host: found.host })))
+  refuseMissing(members)
+  const hosts = members.map(({ at: { name, remote }, address, raftPort }) => ({
+    name,
+    remote,
+    address,
+    raftPort,
+  }))
+  const rttMaxMs = largestOf(await roundTrips(realClock, hosts))
+  const draft = clusterDraft(wishes, members, rttMaxMs)
+  const [{ at: source, found }] = members
+  return {
+    chain: draft.chain,
+    isCluster: true,
+    text: checkedText(draft),
+    found: [
+      ...foundRows({ wishes, source, found, rttMaxMs }, draft),
+      ...members.map(
+        ({ at, found: { config, unit }, raftDir }): FoundRow => [
+          'member',
+          `${at.name}@${config.raft.address}, Raft directory ${raftDir}`,
+          `evnode.yaml and the flags of ${unit.name} on ${at.written.host}`,
+        ],
+      ),
+    ],
+    assumed: [],
+    warnings: clusterWarnings(members),
+  }
+}
+
+function checkedText(draft: RunbookDraft): string {
+  const text = runbookText(draft)
+  // The runbook must pass the same schema as one written by hand.
+  runbookFromText(text, 'the new runbook')
+  return text
+}
+
+function written(seen: InitFindings, draft: RunbookDraft): InitResult {
+  return {
+    chain: draft.chain,
+    isCluster: false,
+    text: checkedText(draft),
+    found: foundRows(seen, draft),
+    assumed: assumptions(seen, draft),
+    warnings: warningsIn(seen),
+  }
+}

@@ -1,0 +1,177 @@
+import { randomBytes } from 'node:crypto'
+import { blocked, failureOf, usage } from '../../base/errors.ts'
+import { quoteAll } from '../../base/quote.ts'
+import { bootId } from '../../host/systemd/systemd.ts'
+import { UnknownHostKeys } from '../../remote/ssh/refusals.ts'
+import { closeHosts, openHosts, withOtherHosts } from '../../run/hosts.ts'
+import { refuseOtherKind } from '../../run/other-kind.ts'
+import { migration } from '../../run/procedures/migrate.ts'
+import { withoutRun } from '../../run/state/without-run.ts'
+import { type LoadedRunbook, runbookFromText } from '../../runbook/load.ts'
+import type { Host } from '../../step/step.ts'
+import { installPrograms, programsOf } from '../../steps/migrate/rehearse/like-production.ts'
+import {
+  claimStage,
+  inspectStage,
+  removeStage,
+  stageIn,
+  stageRoot,
+} from '../../steps/migrate/rehearse/stage-host.ts'
+import { inspectHaproxy, readHaproxy } from '../../traffic/haproxy.ts'
+import { keepRoute } from '../../traffic/keep-route.ts'
+import { heard, type Keys, type NamedHost, openNamed } from '../init/init-hosts.ts'
+import { refuseStaging } from './production.ts'
+import type { Stage, Staged } from './rehearse.ts'
+import { installChain, type StagingOptions } from './rehearse-staging.ts'
+import { servePort } from './serve-port.ts'
+import { stagingRunbook } from './staging-runbook.ts'
+
+interface Named extends Pick<StagingOptions, 'ask'> {
+  readonly production: LoadedRunbook
+  /** `[user@]host[:port][=ADDRESS]` */
+  readonly on: readonly string[]
+}
+
+export interface OnHosts extends Named, Omit<StagingOptions, 'runbook' | 'production'> {
+  /** A DA on the workstation's loopback. Production's would cost its funds, and its token would leave its host. */
+  startDa(): Promise<{ readonly port: number; close(): Promise<void> }>
+}
+
+export const cleanCommand = (runbook: string, on: readonly string[]) =>
+  quoteAll(['evha', 'rehearse', runbook, ...on.flatMap((host) => ['--on', host]), '--clean'])
+
+/** Gives `work` a stage on the named hosts that is derived from production. Refusals come before any change there. */
+export function withStageOn<T>(wishes: OnHosts, work: (stage: Stage) => Promise<T>): Promise<T> {
+  const { production, on, tell } = wishes
+  refuseOtherKind(migration, production)
+  refuseStaging(production)
+  if (on.length > production.nodes.length)
+    throw usage(`${on.length} hosts are given for ${production.nodes.length} nodes`, 'name fewer hosts')
+  return withNamed(wishes, async (hosts) => {
+    const used = await openHosts(withOtherHosts(production), () => undefined, wishes.ask)
+    try {
+      await refuseProduction(production, used, hosts)
+    } finally {
+      await closeHosts(used)
+    }
+    const programs = await withoutRun(production, wishes, programsOf)
+    const places = await Promise.all(hosts.map((host) => placeOn(host, wishes, programs.images.length > 0)))
+    const undo: (() => Promise<unknown>)[] = []
+    const [first] = hosts as [NamedHost]
+    const hasHaproxy = readHaproxy(await heard(first, inspectHaproxy())).path !== ''
+    const up = async (): Promise<Staged> => {
+      const derived = stagingRunbook(production, places, {
+        chain: `rehearsal-${randomBytes(4).toString('hex')}`,
+        isContained: programs.image !== null,
+        hasClients: programs.client !== null,
+        like: programs.like,
+        hasHaproxy,
+      })
+      const runbook = runbookFromText(derived.text, 'the staging runbook')
+      const da = await wishes.startDa()
+      undo.push(() => da.close())
+      for (const host of hosts) {
+        await heard(host, claimStage(programs.images, runbook.source.user ?? ''))
+        if (!wishes.keep) undo.push(() => heard(host, removeStage()))
+        undo.push(await servePort(host.remote, da.port, { ...derived.da, dir: `${stageRoot}/da` }, tell))
+      }
+      tell(`copying the node from ${production.source.name}`)
+      await withoutRun(production, wishes, ({ source }) =>
+        withoutRun(runbook, wishes, (stage) =>
+          installPrograms({ ...stage, tell }, source, programs, derived.clientPorts),
+        ),
+      )
+      const { like, leftOut, sendsTo: port } = derived
+      const path = await installChain({ ...wishes, runbook, like })
+      if (port === null) return { path, leftOut }
+      await withoutRun(runbook, wishes, keepRoute)
+      return { path, leftOut, toProxy: () => first.remote.tunnel({ host: '127.0.0.1', port }) }
+    }
+    const down = async () => {
+      if (!wishes.keep && undo.length > 0) tell('removing the throwaway chain')
+      const failures: string[] = []
+      for (const one of undo.splice(0).reverse())
+        await one().catch((thrown: unknown) => failures.push(failureOf(thrown).message))
+      const clean = cleanCommand(production.path, on)
+      if (failures.length > 0) throw blocked(`${failures.join('; ')}; to remove the rest: ${clean}`, clean)
+    }
+    return work({ on: 'staging', staysAfterFailure: false, up, down })
+  })
+}
+
+/** Removes what a killed rehearsal, or one with `--keep`, has left. */
+export const cleanOn = (wishes: Named): Promise<string[]> =>
+  withNamed(wishes, async (hosts) => {
+    for (const host of hosts) await heard(host, removeStage())
+    return hosts.map(({ name }) => name)
+  })
+
+async function withNamed<T>(wishes: Named, work: (hosts: readonly NamedHost[]) => Promise<T>): Promise<T> {
+  const { identityFile, knownHostsFile } = wishes.production.source.ssh
+  const opened: NamedHost[] = []
+  const logIn = async (typed: string, keys: Keys) => {
+    const host = await openNamed(typed.split('=')[0] ?? typed, typed, keys, wishes.ask)
+    opened.push(host)
+    await heard(host, bootId())
+    return host
+  }
+  try {
+    const hosts: NamedHost[] = []
+    for (const typed of wishes.on)
+      hosts.push(
+        await logIn(typed, wishes.production.source.ssh).catch((thrown: unknown) => {
+          // The runbook's key files may be those of production alone.
+          const isOfKeys = ['refused', 'hostKey'].includes(failureOf(thrown).kind)
+          if (isOfKeys && (identityFile ?? knownHostsFile) !== undefined)
+            return logIn(typed, {}).catch((second: unknown) =>
+              Promise.reject(second instanceof UnknownHostKeys ? thrown : second),
+            )
+          throw thrown
+        }),
+      )
+    return await work(hosts)
+  } finally {
+    await Promise.all(opened.map(({ remote }) => remote.close()))
+  }
+}
+
+/** A host of production that does not answer may be a staging host under another name, so it ends the rehearsal too. */
+async function refuseProduction(
+  production: LoadedRunbook,
+  hosts: readonly Host[],
+  staging: readonly NamedHost[],
+): Promise<void> {
+  // Cloned hosts often share their machine-id, and never their boot id.
+  const idOf = async ({ remote }: Pick<NamedHost, 'remote'>) => heard({ name: remote.name, remote }, bootId())
+  const ofProduction = await Promise.all(hosts.map(idOf))
+  const ids = await Promise.all(staging.map(idOf))
+  for (const [k, id] of ids.entries()) {
+    const same = hosts[ofProduction.indexOf(id)]
+    if (same !== undefined)
+      throw blocked(
+        `${staging[k]?.name} is ${same.spec.name} of ${production.chain}, and a rehearsal stays off production's hosts`,
+        'name a host that the runbook does not use',
+      )
+    if (ids.indexOf(id) < k) throw usage(`${staging[k]?.name} is given twice`, 'name each host once')
+  }
+}
+
+async function placeOn(host: NamedHost, { production, on }: Named, needsDocker: boolean) {
+  const { isTaken, hasDocker, busy } = stageIn(await heard(host, inspectStage()))
+  if (isTaken)
+    throw blocked(
+      `${host.name} has another rehearsal in ${stageRoot}`,
+      `if that one has ended: ${cleanCommand(production.path, on)}`,
+    )
+  if (needsDocker && !hasDocker)
+    throw blocked(
+      `${host.name}: Docker does not answer, and ${production.chain} runs in containers`,
+      'install Docker with its Compose plugin there: https://docs.docker.com/engine/install/',
+    )
+  if (host.address === null && on.length > 1)
+    throw usage(
+      `${host.name} has no known address`,
+      `write ${host.name}=10.0.0.12, as the other hosts reach it`,
+    )
+  return { ssh: host.written, address: host.address?.ip ?? '', busy }
+}

@@ -1,0 +1,163 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { EvhaError, usage } from '../../base/errors.ts'
+import { whoDrives } from '../../host/who.ts'
+import type { Journal } from '../../journal/journal.ts'
+import { openJournal } from '../../journal/journal.ts'
+import { type HeldLock, releaseLock, takeLock } from '../../journal/lock.ts'
+import { openLog, type RunLog } from '../../journal/log.ts'
+import { isSuspended, putAwayMark } from '../../journal/put-away.ts'
+import type { RecordOf } from '../../journal/record.ts'
+import { createRun, newRunId, type RunFiles } from '../../journal/runs.ts'
+import { type LoadedRunbook, runbookFromText } from '../../runbook/load.ts'
+import { commandOn } from '../command-on.ts'
+import { goesOnFrom, graphHash } from '../graph-hash.ts'
+import type { Procedure } from '../procedure.ts'
+import { procedureIn } from '../procedures/procedure-in.ts'
+import { evhaVersion } from '../version.ts'
+import { realWorld, type World } from '../world.ts'
+import { currentRun, refuseBehindNewer, refuseBesideOpen } from './other-runs.ts'
+import { runbookOf } from './rebuild.ts'
+
+/** An open run: its files, its journal for writing, its lock. */
+export interface OpenRun {
+  readonly files: RunFiles
+  readonly journal: Journal
+  readonly log: RunLog
+  readonly lock: HeldLock
+  readonly runbook: LoadedRunbook
+  readonly stateDir: string
+  readonly procedure: Procedure
+}
+
+/** Begins a run: takes the lock, then writes the header to the disk. It connects to no host. */
+export function beginRun(
+  procedure: Procedure,
+  runbook: LoadedRunbook,
+  stateDir: string,
+  command: readonly string[],
+  { clock, random }: Pick<World, 'clock' | 'random'> = realWorld,
+  asked?: unknown,
+): OpenRun {
+  const run = newRunId(runbook.chain, clock.now(), random())
+  const lock = takeLock(stateDir, { chain: runbook.chain, run, now: clock.now })
+  try {
+    refuseBesideOpen(stateDir, { chain: runbook.chain, run }, procedure)
+    const header = {
+      run,
+      chain: runbook.chain,
+      runbookDigest: runbook.digest,
+      runbookPath: resolve(runbook.path),
+      procedure: procedure.name,
+      machineVersion: procedure.version,
+      graphHash: graphHash(procedure),
+      evhaVersion,
+      by: whoDrives(),
+      command: [...command],
+      ...(asked === undefined ? {} : { asked }),
+    }
+    const { files, journal } = createRun(stateDir, header, runbook.text, { now: clock.now })
+    return { files, journal, log: openLog(files.log), lock, runbook, stateDir, procedure }
+  } catch (error) {
+    releaseLock(stateDir, lock)
+    throw error
+  }
+}
+
+/** Opens an existing run to continue it. */
+export function reopenRun(
+  stateDir: string,
+  run: string | undefined,
+  { clock }: Pick<World, 'clock'> = realWorld,
+): OpenRun {
+  const files = currentRun(stateDir, run)
+  refusePutAway(files, stateDir, run)
+  const lock = takeLock(stateDir, { chain: files.chain, run: files.run, now: clock.now })
+  try {
+    const journal = openJournal(files.dir, { now: clock.now })
+    try {
+      const runbook = reachedFromHere(runbookOf(files, journal.records), files)
+      refuseForeignJournal(files, journal.header, runbook)
+      const procedure = procedureIn(journal.records)
+      return {
+        files,
+        journal,
+        log: openLog(files.log),
+        lock,
+        runbook,
+        stateDir,
+        procedure,
+      }
+    } catch (error) {
+      journal.close()
+      throw error
+    }
+  } catch (error) {
+    releaseLock(stateDir, lock)
+    throw error
+  }
+}
+
+export function closeRun({ journal, log, lock, stateDir }: OpenRun): void {
+  journal.close()
+  log.close()
+  releaseLock(stateDir, lock)
+}
+
+/** A run that the operator put away continues only by its name, and only without another unfinished run. */
+function refusePutAway(files: RunFiles, stateDir: string, wanted: string | undefined): void {
+  const mark = putAwayMark(files)
+  if (mark === null) return
+  if (isSuspended(files)) {
+    refuseBehindNewer(stateDir, files)
+    return
+  }
+  if (wanted !== undefined) {
+    refuseBesideOpen(stateDir, files)
+    return
+  }
+  throw usage(
+    `the newest run, ${files.run}, was put away at ${mark.at} by ${mark.by}`,
+    `begin a new run with \`evha migrate RUNBOOK\`. If its hosts are back, \`${commandOn('resume', files.run, stateDir)}\` continues it`,
+  )
+}
+
+/** Throws unless the journal belongs to this run and runbook, and this evha's machine can continue it. */
+export function refuseForeignJournal(
+  files: RunFiles,
+  header: RecordOf<'header'>,
+  runbook: LoadedRunbook,
+): void {
+  if (header.run !== files.run || header.chain !== files.chain)
+    throw notThisRun(`the journal ${files.journal} belongs to the run ${header.run}, not to ${files.run}`)
+  if (header.runbookDigest !== runbook.digest)
+    throw notThisRun(`${files.runbook} is not the runbook with which the run ${header.run} began`)
+  const procedure = procedureIn([header])
+  if (header.machineVersion === procedure.version && goesOnFrom(procedure, header.graphHash)) return
+  throw usage(
+    `the run ${header.run} was begun by evha ${header.evhaVersion} with another state machine (version ${header.machineVersion}, graph ${header.graphHash.slice(0, 12)})`,
+    `use evha ${header.evhaVersion}, the version that began it`,
+  )
+}
+
+function notThisRun(message: string): EvhaError {
+  return new EvhaError({
+    kind: 'contradiction',
+    message,
+    changedAnything: 'no',
+    retryable: false,
+    hint: 'restore the right file; the hosts keep copies of journal and runbook, and `evha adopt RUNBOOK RUN --state-dir DIR` reads them into a new directory',
+  })
+}
+
+/** An adopted run uses the logins and hooks of this workstation; all else stays as it began. */
+export function reachedFromHere(runbook: LoadedRunbook, { reach }: RunFiles): LoadedRunbook {
+  if (!existsSync(reach)) return runbook
+  const here = runbookFromText(readFileSync(reach, 'utf8'), reach)
+  const nodes = runbook.nodes.map((node) => ({
+    ...node,
+    ssh: here.nodes.find(({ name }) => name === node.name)?.ssh ?? node.ssh,
+  }))
+  const source = nodes.find(({ name }) => name === runbook.source.name) ?? runbook.source
+  return { ...runbook, nodes, source, peers: nodes.filter((node) => node !== source), hooks: here.hooks }
+}
