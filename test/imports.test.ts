@@ -37,6 +37,7 @@ const packages: Readonly<Record<string, readonly string[]>> = {
   pino: ['journal'],
   'prom-client': ['ui'],
   '@noble/hashes/argon2.js': ['evnode'],
+  '@noble/hashes/sha3.js': ['lab'],
   enquirer: ['ui'],
   commander: ['cli'],
   yaml: ['evnode', 'runbook', 'ui'],
