@@ -1,5 +1,5 @@
-import { freshOf } from '../src/steps/migrate/cutover/fresh.ts'
 import { guardDir } from '../src/steps/migrate/cutover/guard.ts'
+import { handed } from '../src/steps/migrate/cutover/handovers.ts'
 import type { MigrationContext, MigrationSteps } from '../src/steps/migrate/facts.ts'
 import { steps } from '../src/steps/migrate/steps.ts'
 
@@ -24,7 +24,7 @@ export const withoutFence: { readonly [K in keyof MigrationSteps]?: Partial<Migr
   stopSource: {
     apply: fencedFor(async (context) => {
       const stopped = await steps.stopSource.apply(context)
-      await freshOf(context).fence?.refusal
+      await handed.refusal.peek(context)
       return stopped
     }),
   },

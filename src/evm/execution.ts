@@ -4,7 +4,7 @@ import { type UrlTarget, urlTarget, withoutLogin } from '../evnode/rpc/json-rpc.
 import type { Open } from '../evnode/rpc/rpc.ts'
 import type { NodeCommand } from '../evnode/unit/unit.ts'
 import type { SeenChain } from '../step/facts.ts'
-import type { CommonContext, Host, SingleContext } from '../step/step.ts'
+import type { ClientContext, CommonContext, Host } from '../step/step.ts'
 
 /** A node's client, by its own entry in the runbook, or the flags of the sequencer's unit. */
 export const clientOn = ({ spec }: Host, client: ExecutionClient): ExecutionClient => ({
@@ -13,13 +13,13 @@ export const clientOn = ({ spec }: Host, client: ExecutionClient): ExecutionClie
 })
 
 /** The same from check's facts, without asking a host; null on a chain without clients. */
-export function clientOf({ facts }: Pick<SingleContext, 'facts'>, host: Host): ExecutionClient | null {
+export function clientOf({ facts }: Pick<ClientContext, 'facts'>, host: Host): ExecutionClient | null {
   const seen = facts.check?.execution
   return seen === undefined ? null : clientOn(host, seen)
 }
 
 /** The same, ready for questions; `timeoutMs` is for one question. */
-export function executionOf(context: SingleContext, host: Host, timeoutMs: number): ExecutionRpc | null {
+export function executionOf(context: ClientContext, host: Host, timeoutMs: number): ExecutionRpc | null {
   const client = clientOf(context, host)
   return client === null ? null : executionOn(context, host, client, timeoutMs)
 }

@@ -3,7 +3,8 @@ import type { NodeRpc } from '../evnode/rpc/rpc.ts'
 import type { Remote } from '../remote/remote.ts'
 import type { LoadedRunbook } from '../runbook/load.ts'
 import type { NodeSpec } from '../runbook/node-spec.ts'
-import type { SeenSingle } from './facts.ts'
+import type { SeenChain, SeenSingle } from './facts.ts'
+import type { Handovers } from './handover.ts'
 import type { RemoteOps } from './remote-ops.ts'
 import type { SeenWindows } from './window-figures.ts'
 
@@ -49,8 +50,8 @@ export interface NodesContext extends CommonContext {
 }
 
 /**
- * Everything that a step may look at or use. Steps keep nothing between two calls, because their facts come from the
- * journal. `F` has the facts of the procedure by step name; without it the context has none.
+ * Everything that a step may look at or use. A step's facts come from the journal, and only a `Handover` passes
+ * beside it. `F` has the facts of the procedure by step name; without it the context has none.
  */
 export interface StepContext<F = object> extends NodesContext {
   readonly attempt: number
@@ -71,8 +72,7 @@ export interface StepContext<F = object> extends NodesContext {
   journalKept(): Promise<void>
   /** Returns when the run's watch has looked at all nodes and at DA once more. */
   watched(): Promise<WatchResult>
-  /** What a step leaves for the next one outside of the journal. It belongs to this process alone and starts empty. */
-  readonly fresh: object
+  readonly handovers: Handovers
   /**
    * The operator's choice in advance for a rollback that cannot see everything: to continue without it, or to return to
    * the cluster.
@@ -84,6 +84,11 @@ export interface StepContext<F = object> extends NodesContext {
 
 /** For work that begins with a single sequencer. */
 export type SingleContext = StepContext<{ check: SeenSingle }>
+
+/** What the work on execution clients reads. A sequencer and a cluster both have it. */
+export type ClientContext = StepContext<{
+  check: SeenChain & Pick<SeenSingle, 'user' | 'passphraseFile' | 'binarySha256' | 'dataBytes'>
+}>
 
 /** The result of `verify`, which alone decides whether the step is done. */
 export type Verdict<T> =

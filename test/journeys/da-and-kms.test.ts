@@ -5,7 +5,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
 import { labFiles } from '../../lab/layout.ts'
-import { freshOf } from '../../src/steps/migrate/cutover/fresh.ts'
+import { handed } from '../../src/steps/migrate/cutover/handovers.ts'
 import { recipe } from '../documented.ts'
 import { slowDown } from '../embedded/chain.ts'
 import { configFile, daBecomes, sequencerWith } from '../embedded/da.ts'
@@ -16,7 +16,6 @@ import { hasPrometheus, monitoring, startPrometheus } from '../embedded/promethe
 import { types, withKeys, writes } from '../fixes.ts'
 import { scratch } from '../journal/scratch.ts'
 import { freePort } from '../openssh/openssh.ts'
-import { ofMigration } from '../sim/days/mutants.ts'
 import { after } from '../sim/days/parts.ts'
 import { followerOf, includesHead, leaderOf, makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
@@ -123,7 +122,7 @@ journey('da and kms', { setUps: { kms: three, 'key-file': three } }, (stage, set
     if (setUp === 'key-file') await ends(lab, 4, 'migrate RUNBOOK')
     const end = await resumeWith(lab, {
       stopSource: after((context) => {
-        freshOf(ofMigration(context)).queued = { attempt: context.attempt, count: Promise.resolve(7) }
+        handed.queued.give(context, Promise.resolve(7))
       }),
     })
     expect([end.outcome, end.failure?.message]).toEqual([

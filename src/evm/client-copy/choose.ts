@@ -1,7 +1,7 @@
 import { changes, reads, script } from '../../base/command.ts'
 import { heightOf } from '../../chain/head.ts'
 import { runOk } from '../../step/run-command.ts'
-import type { Host, SingleContext } from '../../step/step.ts'
+import type { ClientContext, Host } from '../../step/step.ts'
 import { clientHeadOf } from '../client-head.ts'
 import { findClientPlace } from '../client-service.ts'
 import { type Donor, findDonor, wantsCopy } from './donor.ts'
@@ -9,7 +9,7 @@ import { type CopyPeer, chosenPath, copyPeers } from './place.ts'
 import { inspectRest, whyNotCopied } from './rest.ts'
 
 /** The peers that get a copy by the runbook, or by an earlier choice of this run. */
-export async function chosenPeers(context: SingleContext): Promise<readonly CopyPeer[]> {
+export async function chosenPeers(context: ClientContext): Promise<readonly CopyPeer[]> {
   const named = copyPeers(context)
   if (named.length > 0 || context.facts.check?.execution === undefined) return named
   const noted = context.peers.map(async (peer) => {
@@ -24,7 +24,7 @@ export async function chosenPeers(context: SingleContext): Promise<readonly Copy
 
 /** The same with those that would follow for long, or cannot, if there is a donor. */
 export async function choosePeers(
-  context: SingleContext,
+  context: ClientContext,
   members: readonly Host[],
 ): Promise<{ readonly peers: readonly CopyPeer[]; readonly donor: Donor | null }> {
   const flags = context.facts.check?.execution

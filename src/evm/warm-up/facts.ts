@@ -1,9 +1,9 @@
-import type { SeenSingle, WarmedUp } from '../../step/facts.ts'
-import type { StepContext } from '../../step/step.ts'
+import type { WarmedUp } from '../../step/facts.ts'
+import type { ClientContext, StepContext } from '../../step/step.ts'
 
 /** The facts that a warm-up reads. A procedure without these steps has no earlier warm-up. */
 interface WarmUpFacts {
-  check: SeenSingle
+  check: NonNullable<ClientContext['facts']['check']>
   seedData: { readonly warmedUp?: WarmedUp }
   weighCutover: { readonly warmedUp?: WarmedUp }
 }

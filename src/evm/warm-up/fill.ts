@@ -7,7 +7,7 @@ import { storeTree, type Tree } from '../../host/files/tree.ts'
 import { dropSnapshot, snapshotTree } from '../../host/listing/snapshot.ts'
 import { serviceUser } from '../../host/service-user.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
-import { fact, type Host, type SingleContext } from '../../step/step.ts'
+import { type ClientContext, fact, type Host } from '../../step/step.ts'
 import { clientHeadOf } from '../client-head.ts'
 import { inspectStore, installFromSeed, markStoreComplete } from './commands.ts'
 import { stopFullNode } from './end.ts'
@@ -17,7 +17,7 @@ import { fullNodeOf } from './place.ts'
  * Peers whose full node has no complete store although their client has blocks. On an empty store the node would begin
  * with block 0, and ev-reth does not go back that far (node.md: ev-reth).
  */
-export async function withoutStore(context: SingleContext): Promise<readonly Host[]> {
+export async function withoutStore(context: ClientContext): Promise<readonly Host[]> {
   if (context.dryRun) return []
   const lacks = await onEach(context.peers, async (peer) => {
     const [said, head] = await Promise.all([
@@ -34,7 +34,7 @@ export async function withoutStore(context: SingleContext): Promise<readonly Hos
  * differences from a snapshot. The seed alone would not open, because the node wrote while it was copied. Each full
  * node is ended before.
  */
-export async function fillStores(context: SingleContext, peers: readonly Host[]): Promise<void> {
+export async function fillStores(context: ClientContext, peers: readonly Host[]): Promise<void> {
   if (peers.length === 0) return
   const { source } = context
   context.tell(
@@ -61,7 +61,7 @@ export async function fillStores(context: SingleContext, peers: readonly Host[])
 const pollEveryMs = 1_000
 
 /** Copies the seeds on their own hosts, which takes an hour where there are hundreds of gigabytes, and tells how far that is. */
-export async function installSeeds(context: SingleContext, peers: readonly Host[]): Promise<void> {
+export async function installSeeds(context: ClientContext, peers: readonly Host[]): Promise<void> {
   const { dataBytes } = fact(context, 'check')
   const progress = new PassProgress(
     context,
@@ -85,7 +85,7 @@ export async function installSeeds(context: SingleContext, peers: readonly Host[
 }
 
 /** Removes what an interrupted fill left on the source; safe when there is nothing. */
-export const dropHalfFilled = (context: SingleContext) =>
+export const dropHalfFilled = (context: ClientContext) =>
   runOk(context, context.source, dropSnapshot(context.source.spec))
 
 /** With its own file of digests, because the window needs the seed's. */

@@ -1,4 +1,5 @@
 import type { StateView } from '../../machine/decider.ts'
+import type { Handovers } from '../../step/handover.ts'
 import type { Host, StepContext, WatchResult } from '../../step/step.ts'
 import type { SeenWindows } from '../../step/window-figures.ts'
 import type { DriveOptions } from '../api.ts'
@@ -26,7 +27,7 @@ export class StepContexts {
   readonly #options: DriveOptions
   readonly #window: WindowBudget
   readonly #reporter: ProgressReporter
-  readonly #fresh = {}
+  readonly #handovers: Handovers = new Map()
   #windows: readonly SeenWindows[] | null = null
 
   constructor(driven: Driven, options: DriveOptions, window: WindowBudget, reporter: ProgressReporter) {
@@ -58,7 +59,7 @@ export class StepContexts {
       journalKept: () => runLease.kept(signal),
       watched,
       waitsFor,
-      fresh: this.#fresh,
+      handovers: this.#handovers,
       chosen: chosenAhead(confirms, run.runbook.chain),
       signal,
       seen: () => this.#seen(),

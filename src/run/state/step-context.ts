@@ -2,6 +2,7 @@ import { withKeyAt, withKms } from '../../host/transfer/key-place.ts'
 import type { RunContext } from '../../machine/context.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { SeenSingle } from '../../step/facts.ts'
+import type { Handovers } from '../../step/handover.ts'
 import type { Host, StepContext, WatchResult } from '../../step/step.ts'
 import type { SeenWindows } from '../../step/window-figures.ts'
 import { realWorld, type World } from '../world.ts'
@@ -27,7 +28,7 @@ interface ContextParts {
   /** Returns when a majority of the hosts has the whole journal. */
   readonly journalKept: () => Promise<void>
   readonly watched: () => Promise<WatchResult>
-  readonly fresh?: object
+  readonly handovers?: Handovers
   readonly chosen?: StepContext['chosen']
   readonly signal: AbortSignal
   readonly tell: StepContext['tell']
@@ -57,7 +58,7 @@ export function stepContext<F = object>({
   epoch,
   journalKept,
   watched,
-  fresh = {},
+  handovers = new Map(),
   chosen = null,
   signal,
   tell,
@@ -91,7 +92,7 @@ export function stepContext<F = object>({
     epoch,
     journalKept,
     watched,
-    fresh,
+    handovers,
     chosen,
     dryRun: false,
     signal,

@@ -7,10 +7,10 @@ import { inspectRest, whyNotCopied } from '../../evm/client-copy/rest.ts'
 import { endFullNode } from '../../evm/warm-up/commands.ts'
 import { warmUp } from '../../evm/warm-up/warm-up.ts'
 import { startAgain } from '../../host/systemd/systemd.ts'
-import type { SeenSingle } from '../../step/facts.ts'
 import { refuseBlocked } from '../../step/finding.ts'
 import { runOk, stuck, until } from '../../step/run-command.ts'
-import { fact, type Host, type StepContext } from '../../step/step.ts'
+import type { ClientContext } from '../../step/step.ts'
+import { fact, type Host } from '../../step/step.ts'
 import { clientPlace, knownOfClient, setClientAside } from './client-aside.ts'
 import type { ClientNeed } from './client-diagnosis.ts'
 import type { RepairFacts } from './facts.ts'
@@ -21,11 +21,10 @@ import { memberOf, othersOf, type RepairContext, withoutMember } from './sides.t
 const upTimeoutMs = 10 * 60_000
 
 /** The warm-up of a migration, with the member as the peer and a good one as the sequencer that it follows. */
-function scene(context: RepairContext, found: RepairFacts['check'], good: Host): StepContext {
+function scene(context: RepairContext, found: RepairFacts['check'], good: Host): ClientContext {
   const { members } = clusterOf({ nodes: [good, memberOf(context)], quorum: context.quorum }, found)
   const [source = good, ...peers] = members
-  // The warm-up reads only facts that every procedure has.
-  return { ...context, source, peers, nodes: members, facts: { check: found as unknown as SeenSingle } }
+  return { ...context, source, peers, nodes: members, facts: { check: found } }
 }
 
 /**

@@ -6,9 +6,9 @@ import { missingClients } from '../../check/preflight/clients/missing-clients.ts
 import type { FoundCluster } from '../../cluster/found.ts'
 import { clientOn } from '../../evm/execution.ts'
 import { meshObstacles } from '../../evm/mesh/findings.ts'
-import type { SeenSingle } from '../../step/facts.ts'
 import { type Finding, toldOf } from '../../step/finding.ts'
-import { fact, type Host, type StepContext } from '../../step/step.ts'
+import type { ClientContext } from '../../step/step.ts'
+import { fact, type Host } from '../../step/step.ts'
 import { hostsThat, type ReplaceContext } from './switch/sides.ts'
 
 /** Problems of the new nodes' execution clients: each node needs its own client of this chain. */
@@ -45,12 +45,10 @@ export async function newClientFindings(
  * The new nodes as the peers of a migration's warm-up: a full node leads each client to the head while the chain runs,
  * and keeps it there until the member starts. null on a chain without clients.
  */
-export function warmUpScene(context: ReplaceContext): StepContext | null {
+export function warmUpScene(context: ReplaceContext): ClientContext | null {
   const { source } = context
   const peers = hostsThat(context, 'comes')
   const check = fact(context, 'check')
   if (check.execution === undefined || peers.length === 0) return null
-  // The warm-up only reads facts that a cluster has too: the client, the service user, block time and size.
-  const facts = { check: check as unknown as SeenSingle }
-  return { ...context, peers, nodes: [source, ...peers], facts }
+  return { ...context, peers, nodes: [source, ...peers], facts: { check } }
 }

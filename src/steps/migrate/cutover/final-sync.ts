@@ -2,7 +2,7 @@ import { endFullNodes } from '../../../evm/warm-up/end.ts'
 import { hasClients } from '../../../evm/warm-up/warm-up.ts'
 import { done, notYet } from '../../../step/step.ts'
 import type { MigrationStep } from '../facts.ts'
-import { freshOf } from './fresh.ts'
+import { handed } from './handovers.ts'
 import { lastPass } from './last-pass.ts'
 import { withPeersListed } from './listed-ahead.ts'
 
@@ -18,24 +18,20 @@ export const finalSync: MigrationStep<'finalSync'> = {
       : []),
   ],
   apply: async (context) => {
-    const { attempt } = context
-    const fresh = freshOf(context)
-    const { listed } = fresh
-    delete fresh.listed
-    const ahead =
-      listed?.attempt === attempt ? await withPeersListed(context, listed.before, listed.ahead) : null
+    const listed = handed.listing.take(context)
+    const ahead = listed === undefined ? null : await withPeersListed(context, listed.before, listed.ahead)
     // Nothing is copied to their stores. If something went wrong there, evha says so once the copy has ended.
     const ended = hasClients(context) ? endFullNodes(context) : Promise.resolve()
     const [pass, full] = await Promise.allSettled([
       lastPass(context, ahead),
       ended,
       // This try began when the guard took the lock. The next step judges it, and it must have ended by then.
-      fresh.fence?.refusal,
+      handed.refusal.peek(context),
     ])
     if (pass.status === 'rejected') throw pass.reason
     if (full.status === 'rejected') throw full.reason
     const { bytes, files, stores } = pass.value
-    fresh.stores = { attempt, stores }
+    handed.stores.give(context, stores)
     return { bytes, files }
   },
   // The next step compares the content. A pass whose end was not seen is made again.

@@ -10,7 +10,7 @@ import type { ClientStands } from '../../../step/facts.ts'
 import { onEach, runOk, stuck } from '../../../step/run-command.ts'
 import { done, fact, type Host, notYet } from '../../../step/step.ts'
 import type { MigrationContext, MigrationFacts, MigrationStep } from '../facts.ts'
-import { freshOf } from './fresh.ts'
+import { handed } from './handovers.ts'
 import { stillOf } from './listed-ahead.ts'
 import { peersNeeded, proveClients } from './prove-clients.ts'
 import { openIn, sha256Of, storesOf } from './stores.ts'
@@ -85,9 +85,7 @@ export function withClients<T extends Pick<MigrationFacts['proveEqual'], 'equal'
 
 /** The result of the try that ran beside the last pass. If this process made none, it makes one now. */
 function refusalOf(context: MigrationContext): Promise<string> {
-  const { fence } = freshOf(context)
-  delete freshOf(context).fence
-  return fence?.attempt === context.attempt ? fence.refusal : tryTheFence(context)
+  return handed.refusal.take(context) ?? tryTheFence(context)
 }
 
 /** Which peers have the same content as the source, and what differs on the others. */
@@ -115,16 +113,15 @@ async function compareStores(
  * once, and only if all are equal; otherwise evha lists the stores again.
  */
 function asThePassLeftThem(context: MigrationContext): Stores | null {
-  const { stores } = freshOf(context)
-  delete freshOf(context).stores
-  if (stores === undefined || stores.attempt !== context.attempt) return null
-  const here = openIn(stores.stores, context.source.spec.name)
+  const stores = handed.stores.take(context)
+  if (stores === undefined) return null
+  const here = openIn(stores, context.source.spec.name)
   const isEqual = ({ spec }: Host) => {
-    if (stores.stores.changes[spec.name] === undefined) return false
-    const { toCopy, toRemove } = difference(here, openIn(stores.stores, spec.name))
+    if (stores.changes[spec.name] === undefined) return false
+    const { toCopy, toRemove } = difference(here, openIn(stores, spec.name))
     return toCopy.length + toRemove.length === 0
   }
-  return here.size > 0 && context.peers.every(isEqual) ? stores.stores : null
+  return here.size > 0 && context.peers.every(isEqual) ? stores : null
 }
 
 /** Manifests of all nodes. If they differ only in the holes of files, evha makes the holes equal first. */

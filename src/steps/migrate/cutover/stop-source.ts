@@ -5,6 +5,7 @@ import { queuedTransactions, surveyStore } from '../../../chain/queue.ts'
 import { readLog } from '../../../evnode/log/logs.ts'
 import { keyOf, whileArmed } from '../../../host/dead-man/commands.ts'
 import { parts } from '../../../host/inspect.ts'
+import type { Stores } from '../../../host/listing/listed-stores.ts'
 import { eventsIn } from '../../../host/systemd/log.ts'
 import {
   inspectStopped,
@@ -22,8 +23,8 @@ import { done, fact, notYet } from '../../../step/step.ts'
 import { holdAndSeal, holdInWords } from '../../../traffic/intake.ts'
 import { single } from '../../../traffic/proxy-config.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
-import { freshOf } from './fresh.ts'
 import { guardDir } from './guard.ts'
+import { handed } from './handovers.ts'
 import { lastBlock, type Witnesses } from './last-block.ts'
 import { listAhead, listAll } from './listed-ahead.ts'
 import { tryTheFence } from './try-the-fence.ts'
@@ -43,7 +44,6 @@ const freshWaitMaxMs = 3_000
  */
 async function freshHead(context: MigrationContext): Promise<Head | null> {
   const { source } = context
-  if (context.dryRun) return null
   const first = await heightOf(context, source)
   if (first === null) return null
   const waitMs = Math.min(freshWaitMaxMs, 2 * fact(context, 'check').blockTimeMs)
@@ -65,8 +65,8 @@ async function headBeforeStop(context: MigrationContext): Promise<Head | null> {
     pace: fact(context, 'check'),
     until: attempt === 1 ? 'next' : 'empty',
   })
-  if (!holdsForNodes(runbook.traffic)) return freshHead(context)
-  return dryRun ? null : headOf(context, source)
+  if (dryRun) return null
+  return holdsForNodes(runbook.traffic) ? headOf(context, source) : freshHead(context)
 }
 
 /**
@@ -83,6 +83,19 @@ async function questionForStore(context: MigrationContext): Promise<readonly str
     if (lastProduced(events) !== null) return []
   }
   return heightQuestion(context, source.spec)
+}
+
+/** The store is locked, so evha lists it and tries the fence while `verify` inspects how the node ended. */
+function beginBesideVerify(
+  context: MigrationContext,
+  before: Stores | null,
+  survey: Awaited<ReturnType<typeof surveyStore>>,
+): void {
+  if (before !== null) handed.listing.give(context, { before, ahead: listAhead(context, before) })
+  handed.queued.give(context, queuedTransactions(context, context.source, survey))
+  const refusal = tryTheFence(context)
+  refusal.catch(() => undefined)
+  handed.refusal.give(context, refusal)
 }
 
 /** The last lines may reach the systemd journal a moment after the process has ended. */
@@ -118,14 +131,7 @@ export const stopSource: MigrationStep<'stopSource'> = {
       argv: guardArgv(source.spec),
       says: `hold the store of ${source.spec.name}`,
     })
-    // The guard has locked the store, so evha lists it and tries the fence while it inspects how the node ended.
-    const fresh = freshOf(context)
-    if (before !== null) fresh.listed = { attempt, before, ahead: listAhead(context, before) }
-    if (!context.dryRun) {
-      fresh.queued = { attempt, count: queuedTransactions(context, source, survey) }
-      fresh.fence = { attempt, refusal: tryTheFence(context) }
-      fresh.fence.refusal.catch(() => undefined)
-    }
+    if (!context.dryRun) beginBesideVerify(context, before, survey)
     return noted === null ? {} : { noted }
   },
   verify: async (context, measured) => {

@@ -9,7 +9,7 @@ import type { NodeStart } from '../../../step/facts.ts'
 import { onEach, runOk, stuck } from '../../../step/run-command.ts'
 import { done, fact, type Host, notYet } from '../../../step/step.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
-import { freshOf } from './fresh.ts'
+import { handed } from './handovers.ts'
 import { measureOnce } from './round.ts'
 import { startingOf } from './start-peer.ts'
 
@@ -33,12 +33,10 @@ export const warmPeers: MigrationStep<'warmPeers'> = {
     'disarm the dead-man switches of the other peers for good: no node runs there before the decision, and none may be stopped after it',
   ],
   apply: async (context) => {
-    const { attempt, dryRun } = context
-    const fresh = freshOf(context)
+    const { dryRun } = context
     const { stamp } = fact(context, 'smoke')
-    delete fresh.warm
-    const queued =
-      fresh.queued?.attempt === attempt ? fresh.queued.count : queuedTransactions(context, context.source)
+    handed.roundAtMs.take(context)
+    const queued = handed.queued.peek(context) ?? queuedTransactions(context, context.source)
     const up: Record<string, NodeStart> = {}
     const how = (peer: Host) => startingOf(context, peer, { permit: 'volatile', stamp })
     const begun = await onEach(warmSet(context), (peer) => begin(context, peer, how(peer)))
@@ -57,7 +55,7 @@ export const warmPeers: MigrationStep<'warmPeers'> = {
       rounds?.end(),
     )
     const roundAtMs = rounds?.lastAtMs() ?? null
-    if (roundAtMs !== null) fresh.warm = { attempt, roundAtMs }
+    if (roundAtMs !== null) handed.roundAtMs.give(context, roundAtMs)
     return { started: up, queued: refusingQueue(context, await queued) }
   },
   verify: async (context, measured) => {

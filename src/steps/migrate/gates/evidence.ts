@@ -19,7 +19,7 @@ import type { PredictedPart } from '../../../step/window-figures.ts'
 import { sealingMs } from '../../../traffic/intake.ts'
 import { keepRoute, routeNote, routeRows, tryHold } from '../../../traffic/keep-route.ts'
 import { routeNotes } from '../../../traffic/talkers/route.ts'
-import { freshOf } from '../cutover/fresh.ts'
+import { handed } from '../cutover/handovers.ts'
 import { isRecent, measureAll, roundAtGateMaxMs } from '../cutover/round.ts'
 import { notedBefore } from '../cutover/stop-source.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
@@ -252,10 +252,8 @@ export const collectCommitEvidence: MigrationStep<'weighCommit'> = {
 
 /** When the round beside the warm start began; null when it is too old for the gate, or there was none. */
 function roundWhenWarm(context: MigrationContext): number | null {
-  const { attempt, now } = context
-  const fresh = freshOf(context)
-  if (fresh.warm?.attempt !== attempt) return null
-  return isRecent(fresh.warm.roundAtMs, now()) ? fresh.warm.roundAtMs : null
+  const roundAtMs = handed.roundAtMs.peek(context)
+  return roundAtMs !== undefined && isRecent(roundAtMs, context.now()) ? roundAtMs : null
 }
 
 const shortHash = (base64: string) => {

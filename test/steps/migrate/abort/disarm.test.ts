@@ -33,7 +33,7 @@ function onTheWayBack(
     peers: nodes.slice(1),
     quorum: 3,
     facts,
-    fresh: {},
+    handovers: new Map(),
     signal: new AbortController().signal,
     now: () => 0,
     sleep: () => Promise.resolve(),

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { handed } from '../../../../src/steps/migrate/cutover/handovers.ts'
 import { proveClients } from '../../../../src/steps/migrate/cutover/prove-clients.ts'
 import { proveEqual, withClients } from '../../../../src/steps/migrate/cutover/prove-equal.ts'
 import type { MigrationFacts } from '../../../../src/steps/migrate/facts.ts'
@@ -91,11 +92,9 @@ async function stepOver(facts: Partial<MigrationFacts>, ...clients: TestClient[]
   const manifest = new Map([['000001.sst', { size: 1, digest: 'd', dataBytes: 1, touched: '1.5' }]])
   const changes = Object.fromEntries(context.nodes.map(({ spec }) => [spec.name, manifest]))
   const stores = { before: {}, otherFiles: 0, open: new Set(manifest.keys()), sha256: '', changes }
-  const fresh = {
-    fence: { attempt: 1, refusal: Promise.resolve('refused') },
-    stores: { attempt: 1, stores },
-  }
-  const inStep = { ...context, attempt: 1, fresh }
+  const inStep = { ...context, attempt: 1, handovers: new Map() }
+  handed.refusal.give(inStep, Promise.resolve('refused'))
+  handed.stores.give(inStep, stores)
   return { verdict: await proveEqual.verify(inStep, await proveEqual.apply(inStep)), opened }
 }
 

@@ -2,6 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import type { Command } from '../../../../src/base/command.ts'
 import type { StepContext } from '../../../../src/step/step.ts'
+import { handed } from '../../../../src/steps/migrate/cutover/handovers.ts'
 import { proveEqual } from '../../../../src/steps/migrate/cutover/prove-equal.ts'
 import { locally, nodeIn, scratch } from '../../../host/locally.ts'
 
@@ -26,7 +27,7 @@ function proof(content: string | null, lose: object = {}) {
     run: 'one',
     attempt: 1,
     facts: { check: { dataBytes: 1 }, fence: { invocation: 'one' } },
-    fresh: { fence: { attempt: 1, refusal: Promise.resolve('refused') } },
+    handovers: new Map([[handed.refusal, { attempt: 1, value: Promise.resolve('refused') }]]),
     now: Date.now,
   }
   return proveEqual.apply(context as unknown as StepContext)
