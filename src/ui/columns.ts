@@ -30,7 +30,7 @@ export function twoColumns(
 }
 
 const programs =
-  'systemctl|journalctl|ssh|scp|docker|apt-get|ufw|chmod|chown|cp|mv|rm|ss|df|mount|timedatectl|useradd|find|sudo|ssh-keygen|traffic:'
+  'systemctl|journalctl|ssh|scp|docker|apt-get|ufw|chmod|chown|cp|mv|rm|ss|df|mount|timedatectl|useradd|sudo|ssh-keygen|traffic:'
 const verbs =
   'init|attach|check|plan|rehearse|migrate|rollback|bootstrap|watch|restart|drill|repair|replace|recover|status|explain|resume|pause|abort|adopt|lock|put-away|report'
 /** A command stands between backticks, or begins a clause and lasts to its end. */
@@ -58,3 +58,12 @@ export function shortened(text: string, width: number): string {
   const head = text.slice(0, width + 1)
   return /^(.*)[;:,](?: |$)/.exec(head)?.[1] ?? `${head.slice(0, width).replace(/ \S*$|.$/, '')}…`
 }
+
+/** Lines that were written with their own columns. A long one continues below its last column. */
+export const refolded = (lines: readonly string[], width: number): string[] =>
+  lines.flatMap((line) => {
+    const head = /^ +(\S.{0,14}? {2,})?/.exec(line)?.[0] ?? ''
+    return wrap(line.slice(head.length), width - head.length).map(
+      (part, k) => (k === 0 ? head : ' '.repeat(head.length)) + part,
+    )
+  })

@@ -89,6 +89,7 @@ import {
 import { isOwnDropIn, requiresPermit } from '../../src/evnode/unit/permit.ts'
 import { unitProblems } from '../../src/evnode/unit/problems.ts'
 import { raftUnit, withoutReplaced } from '../../src/evnode/unit/raft.ts'
+import { isHarmlessVariable, likeProduction, rehearsable } from '../../src/evnode/unit/rehearsed.ts'
 import { sandboxProblems } from '../../src/evnode/unit/sandbox.ts'
 import { refusedSignatureIn, signingUnit } from '../../src/evnode/unit/signing-trial.ts'
 import { specifiersOf, withSpecifiers } from '../../src/evnode/unit/surroundings.ts'
@@ -174,6 +175,14 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
     'start --home ../b',
   ],
   ['isolatedWords', (text) => isolatedWords(text.split(' '), '127.0.0.41', 1), 'node --ws --port=2 -d'],
+  [
+    'likeProduction',
+    (text) => [
+      isHarmlessVariable(text),
+      likeProduction(text, rehearsable(parseUnit(text)), { address: '::1', home: '/h' }),
+    ],
+    '[Service]\nEnvironment=GOGC=1\nExecStart=/a start --home /b --kv-endpoint :1\nRestart=no\n',
+  ],
   ['flagsMatching', (text) => flagsMatching(text.split(' '), /^--/), 'node --ws --port=2 -d'],
   [
     "a client's answers",

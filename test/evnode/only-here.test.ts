@@ -50,6 +50,7 @@ const told: readonly string[] = [
   'a key of evnode.yaml: runbook/write.ts',
   'a dotted key of evnode.yaml: runbook/schema.ts',
   'a database of an application: runbook/check-together.ts',
+  'a database of an application: runbook/traffic.ts',
   'a database of an application: runbook/words.ts',
   'a default port: runbook/defaults.ts',
   'a default port: runbook/schema.ts',

@@ -1,7 +1,9 @@
+import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
+import { script } from '../../src/base/command.ts'
 import { parts, readUnitInspection, showUnitAndLog } from '../../src/host/inspect.ts'
 import { listenerText } from '../../src/host/sockets.ts'
 import { locally, scratch } from './locally.ts'
@@ -81,3 +83,21 @@ test('an empty last part counts, with and without a newline at the end', () => {
   expect(parts('a\n--\nb\n--\nc -- d\n--\n', 3)).toEqual(['a\n', 'b\n', 'c -- d\n--\n'])
   expect(parts('a\n--force\n', 2)).toEqual(['a\n--force\n', ''])
 })
+
+test.skipIf(!process.env['EVHA_HOSTS'])(
+  'an ext4 that has given up after an error is read-only',
+  { timeout: 60_000 },
+  () => {
+    const program = script(
+      `. room.sh
+cd "$1"
+truncate -s 20M image && mkfs.ext4 -q image && mkdir disk && mount -o loop image disk
+room "$1/disk"
+mount -o remount,abort disk || :
+room "$1/disk" "$1"`,
+      scratch(),
+    )
+    const printed = execFileSync('unshare', ['--mount', ...program], { encoding: 'utf8' })
+    expect(printed.match(/^readonly .*/gm)).toEqual([expect.stringMatching(/\/disk$/)])
+  },
+)

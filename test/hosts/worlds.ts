@@ -37,7 +37,7 @@ const ground: readonly World[] = [
     breaks: full('/var/lib/evha'),
     mends: gone('/var/lib/evha'),
     level: 'blocks',
-    says: /^only \d+ bytes are free at \/var\/lib\/evha$/,
+    says: /^only [\d.]+ \w+ are free at \/var\/lib\/evha$/,
     cure: /^make room: .*; df -h \/var\/lib\/evha$/,
   },
   {
@@ -46,7 +46,7 @@ const ground: readonly World[] = [
     breaks: 'mount -t tmpfs -o size=1m full /var/lib',
     mends: 'umount /var/lib',
     level: 'blocks',
-    says: /^only \d+ bytes are free at \/var\/lib\/ev-node$/,
+    says: /^only [\d.]+ \w+ are free at \/var\/lib\/ev-node$/,
     cure: /^make room: .*; df -h \/var\/lib\/ev-node$/,
   },
   {
@@ -55,7 +55,7 @@ const ground: readonly World[] = [
     breaks: full(`${home}/raft`),
     mends: `${gone(`${home}/raft`)} && rmdir ${home}`,
     level: 'blocks',
-    says: /^only \d+ bytes are free at \/var\/lib\/ev-node\/raft$/,
+    says: /^only [\d.]+ \w+ are free at \/var\/lib\/ev-node\/raft$/,
     cure: /df -h \/var\/lib\/ev-node\/raft/,
   },
   {

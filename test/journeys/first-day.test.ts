@@ -1,6 +1,6 @@
-// The README's four commands, on a sequencer that no plain unit starts. The host of DA is the spare one.
+// The README's five commands, on a sequencer that no plain unit starts. The host of DA is the spare one.
 
-import { rmSync } from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
 import { expect } from 'vitest'
 import { recipe } from '../documented.ts'
 import { writes } from '../fixes.ts'
@@ -107,6 +107,20 @@ journey(
       expect(
         (await did(hosts, 'node-2', `cat /proc/${await nodeOn(hosts, 'node-2')}/environ`)).stdout,
       ).toContain('GOGC=77')
+    })
+
+    stage('watch writes the files for a page, and prints the command that installs them', async (hosts) => {
+      const { stderr } = await ends(
+        hosts,
+        0,
+        recipe('evha watch my-chain.yaml --set-up https://pager.example/hook'),
+      )
+      const dir = /^ {2}sudo sh (\S+)\/install.sh$/m.exec(stderr)?.[1] ?? expect.fail(stderr)
+      const target = /--metrics (\S+)/.exec(
+        readFileSync(`${dir}/evha-watch-${hosts.chain}.service`, 'utf8'),
+      )?.[1]
+      expect(readFileSync(`${dir}/prometheus.yml`, 'utf8')).toContain(`- ${target}`)
+      expect(readFileSync(`${dir}/alertmanager.yml`, 'utf8')).toContain('url: https://pager.example/hook')
     })
   },
 )

@@ -17,7 +17,7 @@ import { hostsOf } from '../hosts/hosts.ts'
 import { peakMbIn, tellsPeak } from '../peak-memory.ts'
 import { followerOf, heightOf, leaderOf, makesBlocks, submitsHead } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
-import { blocker, check, ends, runs, toTheEnd, wordsFor } from '../site/operator.ts'
+import { blocker, check, ends, killedAfter, runs, toTheEnd, wordsFor } from '../site/operator.ts'
 import { committedBlocks } from '../site/raft-logs.ts'
 import { onHosts } from '../site/set-ups.ts'
 import { did, onAll, until } from '../site/site.ts'
@@ -32,6 +32,10 @@ const intake = '127.0.0.1:9090'
 const highest = async (hosts: Hosts) =>
   Math.max(...(await committedBlocks(hosts)).map(({ height }) => height))
 const journals = async (hosts: Hosts) => (await onAll(hosts, 'journalctl -b -u ev-node -o cat')).join('')
+
+/** The real node is mounted at its place. */
+const keepUsual = (hosts: Hosts) =>
+  onAll(hosts, `cp ${binary} ${usual}; ! umount -l ${binary} || cp ${usual} ${binary}; sync -f /`)
 
 function upgradeTo(hosts: Hosts, build: Build): string[] {
   const file = join(hosts.stateDir, build)
@@ -54,154 +58,177 @@ async function cutPower(hosts: Hosts): Promise<void> {
   await hosts.fault('boot', ...hosts.names)
 }
 
-journey('power cut', { setUps: { units: onHosts(3, { intake }), five: onHosts(5, { intake }) } }, (stage) => {
-  stage(
-    'the sequencer loses its power while it tries a build that stalls: the old build returns',
-    async (hosts) => {
-      // The real node is mounted at its place.
-      await onAll(hosts, `cp ${binary} ${usual}; ! umount -l ${binary} || cp ${usual} ${binary}; sync -f /`)
-      const started = hosts.start(...wordsFor(hosts, upgradeTo(hosts, 'stalls'), 'restart'))
-      await did(hosts, 'node-1', 'until grep -qs trying /var/lib/evha/runs/*/switch; do sleep 0.2; done')
-      started.kill('SIGKILL')
-      await hosts.fault('kill', 'node-1')
-      await hosts.fault('boot', 'node-1')
-      await makesBlocks(hosts, 'node-1')
-      await did(hosts, 'node-1', `cmp ${binary} ${usual}`)
-      expect(await runs(hosts, 5, 'resume')).toMatchObject({ outcome: 'putBack', hashContinuity: true })
-    },
-  )
-
-  stage(
-    "after the migration, a playbook's old files start no second signer, and the printed repair helps",
-    async (hosts) => {
-      await did(hosts, 'node-1', `tar -cf /root/git.tar ${unit} ${config}`)
-      const measured = hostsOf(hosts.names.length, hosts.stateDir, { env: tellsPeak, evhaMs: 600_000 })
-      expect(peakMbIn((await ends(measured, 0, 'migrate RUNBOOK', ...toTheEnd)).stderr)).toBeLessThan(
-        memoryMaxMb,
+journey(
+  'power cut',
+  { setUps: { units: onHosts(3, { intake }), five: onHosts(5, { intake }), upgrade: onHosts(3) } },
+  (stage, setUp) => {
+    if (setUp === 'upgrade')
+      return stage(
+        "evha is killed after each step of a sequencer's upgrade, which restarts the node once",
+        async (hosts) => {
+          await keepUsual(hosts)
+          const starts = async () => (await journals(hosts)).match(/^Started /gm)?.length ?? 0
+          const before = await starts()
+          await killedAfter(hosts, 'installVersion', upgradeTo(hosts, 'good'), 'restart')
+          for (const step of ['tryVersion', 'collectEvidence', 'switchVersion', 'awaitBlock', 'endUpgrade'])
+            await killedAfter(hosts, step, 'resume', 'restart')
+          const { ok, hashContinuity, notes } = await runs(hosts, 0, 'resume')
+          expect([ok, hashContinuity, await starts()]).toEqual([true, true, before + 1])
+          expect(notes?.join()).not.toContain('not on DA')
+          await did(hosts, 'node-1', `grep -q 'exec ${usual}' ${binary}`)
+        },
       )
-      await did(hosts, 'node-1', 'tar -xmf /root/git.tar -C /; systemctl daemon-reload')
-      const { blockers } = await check(hosts)
-      expect(blockers).toMatchObject([{ host: 'node-1', why: 'the fence refuses its next start' }])
-      expect((await hosts.on('node-1', 'systemctl restart ev-node')).code).toBe(1)
-      const log = async () => (await did(hosts, 'node-1', 'journalctl -u ev-node -n 40')).stdout
-      await expect.poll(log).toContain('it would sign blocks beside its cluster')
-      advises('`evha repair RUNBOOK NODE` restores it', await log())
-      await types(hosts, blockers[0]?.cure ?? '')
-    },
-  )
 
-  stage(
-    'a new leader cannot sign while its guard does nothing, and is stopped when it passes the filter',
-    async (hosts) => {
+    stage(
+      'the sequencer loses its power while it tries a build that stalls: the old build returns',
+      async (hosts) => {
+        await keepUsual(hosts)
+        const started = hosts.start(...wordsFor(hosts, upgradeTo(hosts, 'stalls'), 'restart'))
+        await did(hosts, 'node-1', 'until grep -qs trying /var/lib/evha/runs/*/switch; do sleep 0.2; done')
+        started.kill('SIGKILL')
+        await hosts.fault('kill', 'node-1')
+        await hosts.fault('boot', 'node-1')
+        await makesBlocks(hosts, 'node-1')
+        await did(hosts, 'node-1', `cmp ${binary} ${usual}`)
+        expect(await runs(hosts, 5, 'resume')).toMatchObject({ outcome: 'putBack', hashContinuity: true })
+      },
+    )
+
+    stage(
+      "after the migration, a playbook's old files start no second signer, and the printed repair helps",
+      async (hosts) => {
+        await did(hosts, 'node-1', `tar -cf /root/git.tar ${unit} ${config}`)
+        const measured = hostsOf(hosts.names.length, hosts.stateDir, { env: tellsPeak, evhaMs: 600_000 })
+        expect(peakMbIn((await ends(measured, 0, 'migrate RUNBOOK', ...toTheEnd)).stderr)).toBeLessThan(
+          memoryMaxMb,
+        )
+        await did(hosts, 'node-1', 'tar -xmf /root/git.tar -C /; systemctl daemon-reload')
+        const { blockers } = await check(hosts)
+        expect(blockers).toMatchObject([{ host: 'node-1', why: 'the fence refuses its next start' }])
+        expect((await hosts.on('node-1', 'systemctl restart ev-node')).code).toBe(1)
+        const log = async () => (await did(hosts, 'node-1', 'journalctl -u ev-node -n 40')).stdout
+        await expect.poll(log).toContain('it would sign blocks beside its cluster')
+        advises('`evha repair RUNBOOK NODE` restores it', await log())
+        await types(hosts, blockers[0]?.cure ?? '')
+      },
+    )
+
+    stage(
+      'a new leader cannot sign while its guard does nothing, and is stopped when it passes the filter',
+      async (hosts) => {
+        await allMayLead(hosts)
+        const first = await leaderOf(hosts)
+        await onAll(hosts, `systemctl kill -s STOP ${guardUnit}`)
+        await did(hosts, first, 'systemctl stop ev-node')
+        const second = await leaderOf(hosts)
+        const last = await highest(hosts)
+        await sleep(4_000)
+        expect(await highest(hosts)).toBe(last)
+        await did(hosts, first, 'systemctl start ev-node')
+        await did(hosts, second, 'iptables-legacy -t raw -F; ip6tables-legacy -t raw -F')
+        await makesBlocks(hosts)
+        await onAll(hosts, `systemctl kill -s CONT ${guardUnit} || :`)
+        await did(hosts, second, 'until [ -e /var/lib/evha/guard/leaked ]; do sleep 0.5; done')
+        const { host, cure } = await blocker(hosts, /signed a block while its guard forbade/)
+        expect([host, await heightOf(hosts, second)]).toEqual([second, undefined])
+        await did(hosts, second, /rm -f .*/.exec(cure)?.[0] ?? 'false')
+        await makesBlocks(hosts)
+      },
+    )
+
+    stage('the guard restarts a member that hangs', async (hosts) => {
+      const frozen = await followerOf(hosts)
+      await did(hosts, frozen, 'systemctl kill --kill-who=main -s STOP ev-node')
+      await makesBlocks(hosts, frozen)
+      expect(await journals(hosts)).toMatch(/evha: This member has not answered for \d+ s/)
+    })
+
+    stage("the leader's disk hangs, and another member takes over", async (hosts) => {
       await allMayLead(hosts)
-      const first = await leaderOf(hosts)
-      await onAll(hosts, `systemctl kill -s STOP ${guardUnit}`)
-      await did(hosts, first, 'systemctl stop ev-node')
-      const second = await leaderOf(hosts)
-      const last = await highest(hosts)
-      await sleep(4_000)
-      expect(await highest(hosts)).toBe(last)
-      await did(hosts, first, 'systemctl start ev-node')
-      await did(hosts, second, 'iptables-legacy -t raw -F; ip6tables-legacy -t raw -F')
-      await makesBlocks(hosts)
-      await onAll(hosts, `systemctl kill -s CONT ${guardUnit} || :`)
-      await did(hosts, second, 'until [ -e /var/lib/evha/guard/leaked ]; do sleep 0.5; done')
-      const { host, cure } = await blocker(hosts, /signed a block while its guard forbade/)
-      expect([host, await heightOf(hosts, second)]).toEqual([second, undefined])
-      await did(hosts, second, /rm -f .*/.exec(cure)?.[0] ?? 'false')
-      await makesBlocks(hosts)
-    },
-  )
-
-  stage('the guard restarts a member that hangs', async (hosts) => {
-    const frozen = await followerOf(hosts)
-    await did(hosts, frozen, 'systemctl kill --kill-who=main -s STOP ev-node')
-    await makesBlocks(hosts, frozen)
-    expect(await journals(hosts)).toMatch(/evha: This member has not answered for \d+ s/)
-  })
-
-  stage("the leader's disk hangs, and another member takes over", async (hosts) => {
-    await allMayLead(hosts)
-    const leader = await leaderOf(hosts)
-    const others = { ...hosts, names: hosts.names.filter((host) => host !== leader) }
-    const disk = (flag: string) => execFileSync('fsfreeze', [flag, join(hosts.dir, 'm', leader)])
-    disk('--freeze')
-    await leaderOf(others)
-      .then(() => makesBlocks(others))
-      .finally(() => disk('--unfreeze'))
-    await makesBlocks(hosts)
-  })
-
-  stage('all members lose their power, and come back with every block', async (hosts) => {
-    // From this start on the members take snapshots, as every cluster does after half an hour.
-    await onAll(
-      hosts,
-      "sed -i 's/snapshot_threshold:.*/snapshot_threshold: 20/' /var/lib/*/config/evnode.yaml",
-    )
-    // A guard that lags, as on a slow disk, leaves the last blocks in the Raft logs alone.
-    await onAll(hosts, `systemctl kill -s STOP ${guardUnit}`)
-    await cutPower(hosts)
-    await makesBlocks(hosts)
-    expect(await journals(hosts)).toContain('It takes the blocks between from that log')
-  })
-
-  stage(
-    'a minority of an old cluster is lost, and one more follower stops for a while: the quorum continues',
-    async (hosts) => {
-      // The real node looks every two to four minutes whether a snapshot is due.
-      for (const host of hosts.names) {
-        const hasSnapshot = async () =>
-          (await hosts.on(host, 'ls /var/lib/*/raft/snapshots/*/state.bin')).code === 0
-        await expect.poll(hasSnapshot, { timeout: 300_000, interval: 3_000 }).toBe(true)
-      }
       const leader = await leaderOf(hosts)
-      const [needed = '', ...others] = hosts.names.filter((host) => host !== leader)
-      const lost = others.slice(0, (hosts.names.length - 1) / 2)
-      await hosts.fault('kill', ...lost)
-      await did(hosts, needed, 'systemctl stop ev-node; sleep 10; systemctl start ev-node')
-      await makesBlocks(hosts, leader, needed)
-      await hosts.fault('boot', ...lost)
+      const others = { ...hosts, names: hosts.names.filter((host) => host !== leader) }
+      const disk = (flag: string) => execFileSync('fsfreeze', [flag, join(hosts.dir, 'm', leader)])
+      disk('--freeze')
+      await leaderOf(others)
+        .then(() => makesBlocks(others))
+        .finally(() => disk('--unfreeze'))
       await makesBlocks(hosts)
-    },
-  )
+    })
 
-  stage('all members are restored from backups, with or without their guards: none signs', async (hosts) => {
-    await backUp(hosts, 'old')
-    await onAll(hosts, 'systemctl start ev-node')
-    await makesBlocks(hosts)
-    await submitsHead(hosts, await leaderOf(hosts))
-    await backUp(hosts, 'new')
-    await restore(hosts, 'old', 'homes')
-    await onAll(hosts, 'until grep -qs gone-back /run/evha/guard/status; do sleep 0.5; done')
-    await restore(hosts, 'old', 'machines')
-    expect((await blocker(hosts, /gone back in time, and DA is \d+ blocks ahead/)).cure).toMatch(
-      /^evha recover/,
-    )
-    // With a backup that has lost nothing the cluster starts by itself.
-    await restore(hosts, 'new', 'homes')
-    await makesBlocks(hosts)
-  })
-
-  stage('check --fix brings back a guard that is missing or stopped', async (hosts) => {
-    await did(hosts, 'node-2', removeGuard)
-    expect((await did(hosts, 'node-2', 'iptables-legacy-save')).stdout).not.toContain('evha')
-    await did(hosts, 'node-3', `systemctl stop ${guardUnit}`)
-    const unguarded = (await check(hosts)).findings.filter(({ id }) => id.startsWith('guard-'))
-    expect(unguarded.map(({ id, host }) => `${host} ${id}`).sort()).toEqual([
-      'node-2 guard-missing',
-      'node-3 guard-stopped',
-    ])
-    await hosts.evha('check', hosts.runbook, '--fix', '--yes')
-    await onAll(hosts, `systemctl is-active ${guardUnit}`)
-    await makesBlocks(hosts)
-  })
-
-  stage(
-    'without the guards the same power cut forks the chain, and the witness sees that',
-    async (hosts) => {
-      await onAll(hosts, removeGuard)
+    stage('all members lose their power, and come back with every block', async (hosts) => {
+      // From this start on the members take snapshots, as every cluster does after half an hour.
+      await onAll(
+        hosts,
+        "sed -i 's/snapshot_threshold:.*/snapshot_threshold: 20/' /var/lib/*/config/evnode.yaml",
+      )
+      // A guard that lags, as on a slow disk, leaves the last blocks in the Raft logs alone.
+      await onAll(hosts, `systemctl kill -s STOP ${guardUnit}`)
       await cutPower(hosts)
-    },
-    'a fork',
-  )
-})
+      await makesBlocks(hosts)
+      expect(await journals(hosts)).toContain('It takes the blocks between from that log')
+    })
+
+    stage(
+      'a minority of an old cluster is lost, and one more follower stops for a while: the quorum continues',
+      async (hosts) => {
+        // The real node looks every two to four minutes whether a snapshot is due.
+        for (const host of hosts.names) {
+          const hasSnapshot = async () =>
+            (await hosts.on(host, 'ls /var/lib/*/raft/snapshots/*/state.bin')).code === 0
+          await expect.poll(hasSnapshot, { timeout: 300_000, interval: 3_000 }).toBe(true)
+        }
+        const leader = await leaderOf(hosts)
+        const [needed = '', ...others] = hosts.names.filter((host) => host !== leader)
+        const lost = others.slice(0, (hosts.names.length - 1) / 2)
+        await hosts.fault('kill', ...lost)
+        await did(hosts, needed, 'systemctl stop ev-node; sleep 10; systemctl start ev-node')
+        await makesBlocks(hosts, leader, needed)
+        await hosts.fault('boot', ...lost)
+        await makesBlocks(hosts)
+      },
+    )
+
+    stage(
+      'all members are restored from backups, with or without their guards: none signs',
+      async (hosts) => {
+        await backUp(hosts, 'old')
+        await onAll(hosts, 'systemctl start ev-node')
+        await makesBlocks(hosts)
+        await submitsHead(hosts, await leaderOf(hosts))
+        await backUp(hosts, 'new')
+        await restore(hosts, 'old', 'homes')
+        await onAll(hosts, 'until grep -qs gone-back /run/evha/guard/status; do sleep 0.5; done')
+        await restore(hosts, 'old', 'machines')
+        expect((await blocker(hosts, /gone back in time, and DA is \d+ blocks ahead/)).cure).toMatch(
+          /^evha recover/,
+        )
+        // With a backup that has lost nothing the cluster starts by itself.
+        await restore(hosts, 'new', 'homes')
+        await makesBlocks(hosts)
+      },
+    )
+
+    stage('check --fix brings back a guard that is missing or stopped', async (hosts) => {
+      await did(hosts, 'node-2', removeGuard)
+      expect((await did(hosts, 'node-2', 'iptables-legacy-save')).stdout).not.toContain('evha')
+      await did(hosts, 'node-3', `systemctl stop ${guardUnit}`)
+      const unguarded = (await check(hosts)).findings.filter(({ id }) => id.startsWith('guard-'))
+      expect(unguarded.map(({ id, host }) => `${host} ${id}`).sort()).toEqual([
+        'node-2 guard-missing',
+        'node-3 guard-stopped',
+      ])
+      await hosts.evha('check', hosts.runbook, '--fix', '--yes')
+      await onAll(hosts, `systemctl is-active ${guardUnit}`)
+      await makesBlocks(hosts)
+    })
+
+    stage(
+      'without the guards the same power cut forks the chain, and the witness sees that',
+      async (hosts) => {
+        await onAll(hosts, removeGuard)
+        await cutPower(hosts)
+      },
+      'a fork',
+    )
+  },
+)

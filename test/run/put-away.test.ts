@@ -1,12 +1,15 @@
-import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { hourMs } from '../../src/base/time-words.ts'
 import { markPutAway } from '../../src/journal/put-away.ts'
 import { readJournal } from '../../src/journal/read-journal.ts'
 import { runFiles } from '../../src/journal/runs.ts'
 import { putAwayRun } from '../../src/run/hold/put-away.ts'
+import { refuseSuperseded } from '../../src/run/hold/suspend.ts'
 import { migration } from '../../src/run/procedures/migrate.ts'
 import { explainRun } from '../../src/run/report/explain.ts'
 import { reportOf, statusOf } from '../../src/run/report/report.ts'
+import type { OpenRun } from '../../src/run/state/open-run.ts'
 import { beginRun, closeRun, reopenRun } from '../../src/run/state/open-run.ts'
 import { realWorld } from '../../src/run/world.ts'
 import type { Host } from '../../src/step/step.ts'
@@ -29,7 +32,7 @@ function waitingRun() {
       named: () => Promise.resolve(named),
     })
   const begin = () => beginRun(migration, stored.runbook, stateDir, ['migrate'])
-  return { stateDir, stored, run, chain, locals, putAway, begin }
+  return { stateDir, stored, run, chain, locals, hosts, putAway, begin }
 }
 
 test('an unfinished run whose hosts know nothing of it is put away, and a new one may begin', async () => {
@@ -113,4 +116,21 @@ test('a suspended run opens without its name, but not behind a later migration',
   closeRun(reopenRun(stateDir, undefined))
   cpSync(stored.files.dir, later.dir, { recursive: true, filter: (path) => !path.endsWith('/put-away') })
   expect(() => reopenRun(stateDir, run)).toThrow(`the run ${later.run} of this chain is not finished`)
+})
+
+test('a run that was put away stays ended after one that a host has written later, whatever its id and its epoch', async () => {
+  const { stateDir, stored, run, locals, hosts, putAway } = waitingRun()
+  await putAway(run)
+  const other = storedRun('0.1.0-machine-4', 'migrated').stored
+  const dir = `${locals[0]?.evha}/runs/${other.header.run}`
+  cpSync(other.files.dir, dir, { recursive: true })
+  const files = { ...stored.files, run: run.replace(/-\d{4}(?=\d{4}T)/, '-9999') }
+  const journal = { header: stored.header, records: [] }
+  const open = { files, journal, runbook: stored.runbook, stateDir } as unknown as OpenRun
+  const anHourLater = () => refuseSuperseded(open, hosts, Date.parse(stored.header.at) + hourMs)
+  const written = (agoMs: number) => utimesSync(`${dir}/journal.jsonl`, 0, new Date(Date.now() - agoMs))
+  written(2 * hourMs)
+  await anHourLater()
+  written(0)
+  await expect(anHourLater()).rejects.toThrow('has taken the chain over')
 })

@@ -95,6 +95,12 @@ const wrong: readonly (readonly [name: string, text: string, message: string, hi
     'chain.yaml:1: version must be 1: this evha knows no other version of runbooks',
     helps,
   ],
+  [
+    'a quoted version',
+    runbookText().replace('version: 1', 'version: "1"'),
+    'chain.yaml:1: version must be a number: write 1 without quotes',
+    helps,
+  ],
   ['no version', runbookText().replace('version: 1\n', ''), 'chain.yaml:1: version is missing', helps],
   ['no nodes', runbookText({ nodes: 0 }), 'chain.yaml:6: nodes is missing', helps],
   [

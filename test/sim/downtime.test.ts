@@ -51,7 +51,7 @@ test('the cutover gate stays shut while a host is too slow for the window, and t
       expect(await type('resume')).toMatchObject({
         end: {
           exitCode: 3,
-          failure: { message: expect.stringMatching(/^the window would go back.*node-3 answers last/) },
+          failure: { message: expect.stringMatching(/^the hosts are too slow.*node-3 answers last/) },
         },
       })
       expect(unitOf(sim.source)).toMatchObject({ active: 'active', invocation: before })

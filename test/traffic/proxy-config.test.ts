@@ -1,12 +1,17 @@
 // evha's configuration in the real HAProxy, on loopback.
 
+import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync } from 'node:fs'
+import { existsSync, symlinkSync } from 'node:fs'
 import { createServer as createHttp } from 'node:http'
 import { connect, createServer } from 'node:net'
+import { dirname } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { single } from '../../src/traffic/proxy-config.ts'
+import { countFor, readProxyStatus } from '../../src/traffic/proxy-socket.ts'
+import { proxyPlace } from '../../src/traffic/route-units.ts'
+import { nodeIn } from '../host/locally.ts'
 
 import { haproxy, host, proxyFor, served } from './real-proxy.ts'
 
@@ -105,6 +110,24 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
     await checked()
     node.height = 1_000
     expect(await waiting).toMatchObject({ body: '1000' })
+  })
+
+  test('a second hold of a run keeps its count; another run, or a reload, begins a new one', async () => {
+    const leader = await served(createHttp((_, response) => response.end('{"is_leader":true}')))
+    const send = await proxyFor(
+      [single, 'node-1'].map((name) => ({ name, rpc: leader, application: leader })),
+    )
+    await send()
+    const spec = nodeIn(dirname(send.socket))
+    symlinkSync(send.socket, proxyPlace(spec, 'c').socket)
+    const since = (run: string) => {
+      const [program, ...args] = countFor(run)(spec, 'c').argv
+      const status = readProxyStatus(execFileSync(program, args, { encoding: 'utf8' }))
+      return typeof status === 'string' ? expect.fail(status) : status.counters.since
+    }
+    const [first, again, other] = [since('a'), since('a'), since('b')]
+    await send.reload()
+    expect([again === first, other > first, since('b') > other]).toEqual([true, true, true])
   })
 
   test('a member that closes its RPC during one check gets no request, and a single sequencer does', async () => {

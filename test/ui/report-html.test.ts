@@ -185,3 +185,16 @@ test('a failure has its fix under the label that the terminal uses', () => {
   } as const
   expect(reportPage({ ...full, report: { ...waiting, failure } })).toContain('<dt>fix</dt><dd>make room</dd>')
 })
+
+test('every downtime is marked, and every tile has a label', () => {
+  const at = (ms: number) => new Date((full.window?.lastBlockTimeMs ?? 0) + ms).toISOString()
+  const one = migrated.standstills[0] ?? expect.fail()
+  const standstills = [-90_000, 0, 90_000].map((ms) => ({
+    ...one,
+    lastBlockAt: at(ms),
+    firstBlockAt: at(ms + 5_000),
+  }))
+  const page = reportPage({ ...full, report: { ...full.report, standstills, notes: ['a', 'b'] } })
+  expect(page.split('<div class="lane">')[1]?.match(/class="gap" x="\d{1,3}[."]/g)).toHaveLength(3)
+  expect(page).not.toContain('<dt></dt>')
+})

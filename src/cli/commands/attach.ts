@@ -5,6 +5,7 @@ import { quote } from '../../base/quote.ts'
 import { notYetUp } from '../../evnode/container.ts'
 import { type Attachment, type AttachOptions, attach, detach } from '../../operate/attach/attach.ts'
 import type { HomeSaving } from '../../operate/attach/save-home.ts'
+import { refolded, widthOf } from '../../ui/columns.ts'
 import { whyNotAsked } from '../../ui/terminal/approver.ts'
 import { askPlainly } from '../../ui/terminal/line.ts'
 import { terminalPassphrase } from '../../ui/terminal/passphrase.ts'
@@ -81,7 +82,7 @@ async function consentToPause(shown: HomeSaving, shared: SharedOptions): Promise
       retryable: true,
       hint: `${notYetUp}. Type the same command at a terminal, or add --confirm save=CHAIN_ID`,
     })
-  talk([...savingLines(shown), ''])
+  talk([...refolded(savingLines(shown), widthOf(process.stderr)), ''])
   const given =
     shared.confirms.get('save') ??
     (await typedName(shared, { what: `type ${chain} to save the home`, says: [], notNamed: waiting }))
@@ -90,7 +91,7 @@ async function consentToPause(shown: HomeSaving, shared: SharedOptions): Promise
 }
 
 export async function consentTo(plan: readonly string[], shared: SharedOptions): Promise<boolean> {
-  talk([...plan, ''])
+  talk([...refolded(plan, widthOf(process.stderr)), ''])
   return shared.yes || (await askPlainly(terminalOf(shared), 'type yes to do it')) === 'yes'
 }
 

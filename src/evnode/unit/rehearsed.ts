@@ -80,3 +80,10 @@ export function likeProduction(
     .replace('\nRestart=', () => `${words}\nRestart=`)
     .replace('\n[Install]', () => `${lines.join('\n')}\n[Install]`)
 }
+
+/** The one application whose transactions evha can write: its listener's flag, and its requests. */
+export const testApplication = {
+  listener: 'kv-endpoint',
+  write: (key: string) => ({ method: 'POST', path: '/tx', body: `${key}=1` }) as const,
+  read: (key: string) => ({ method: 'GET', path: `/kv?key=${key}` }) as const,
+}

@@ -3,6 +3,7 @@ import { away } from '../../evm/warm-up/place.ts'
 import { defaultP2pPort } from '../../evnode/config/config.ts'
 import { usualNetwork } from '../../evnode/reth-network.ts'
 import type { Rehearsable } from '../../evnode/unit/rehearsed.ts'
+import { testApplication } from '../../evnode/unit/rehearsed.ts'
 import { defaults } from '../../runbook/defaults.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { SshLogin } from '../../runbook/ssh-login.ts'
@@ -106,7 +107,7 @@ export function stagingRunbook(
         : [hasHaproxy ? 'the proxy' : 'the proxy (the spare host has no HAProxy)']),
     ],
     /** The proxy's port, if evha can write transactions of this application. */
-    sendsTo: intake?.flag === 'kv-endpoint' ? proxy : null,
+    sendsTo: intake?.flag === testApplication.listener ? proxy : null,
     /** The P2P port of each node's execution client. */
     clientPorts: placed.map(({ clientPort }) => clientPort),
   }

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { HttpRequest, Open } from '../../evnode/rpc/exchange.ts'
 import { exchange } from '../../evnode/rpc/exchange.ts'
+import { testApplication } from '../../evnode/unit/rehearsed.ts'
 import { waitMaxMs } from '../../traffic/proxy-config.ts'
 
 /** What became of the transactions that a rehearsal has sent. */
@@ -34,7 +35,7 @@ export async function underUsers<T>(
     while (!isOver) {
       const key = `evha-${randomBytes(6).toString('hex')}`
       count.sent += 1
-      if (await isOk({ method: 'POST', path: '/tx', body: `${key}=1` })) accepted.push(key)
+      if (await isOk(testApplication.write(key))) accepted.push(key)
       else count.refused += 1
       await sleep(everyMs, undefined, limits)
     }
@@ -47,7 +48,7 @@ export async function underUsers<T>(
     await sending
     const endMs = Date.now() + includedWithinMs
     for (const key of accepted)
-      while (!(await isOk({ method: 'GET', path: `/kv?key=${key}` }))) {
+      while (!(await isOk(testApplication.read(key)))) {
         if (Date.now() > endMs) {
           count.lost += 1
           break

@@ -1,4 +1,5 @@
 import { changes, script } from '../../base/command.ts'
+import { hourMs } from '../../base/time-words.ts'
 import { heightOf } from '../../chain/head.ts'
 import { askStore } from '../../chain/offline-height.ts'
 import { dropBest, readWhole, stageBestStore, stageLocalStore } from '../../cluster/single/best-store.ts'
@@ -114,13 +115,22 @@ async function rank(context: RecoverContext, mayEmpty = true): Promise<Ranking> 
 /** A copy that was made while the chain ran may be torn. An empty store fetches the chain as any new full node does. */
 async function beginEmpty(context: RecoverContext, host: Host): Promise<void> {
   const { name, home } = host.spec
-  context.tell(`no copy of the store opens, so ${name} fetches the chain from DA and the full nodes`)
-  await keepStore(context, host)
-  const empty = script(
-    'find -L "$1" -name evha-old -prune -o -type f -exec rm -f -- {} +',
-    homeFiles(home).data,
+  const place = `${home}/evha-old/torn-${context.run}`
+  context.tell(
+    `no copy of the store opens, so ${name} fetches the chain from DA and the full nodes; its copy goes to ${place}`,
   )
-  await runOk(context, host, changes('empty the torn copy', empty))
+  // A database's directory may be a mount or a link, so only its files move.
+  const empty = script(
+    `for file in "$1"/*/*; do
+  [ -f "$file" ] || continue
+  dir=\${file%/*}
+  mkdir -p "$2/\${dir##*/}"
+  mv -- "$file" "$2/\${dir##*/}/\${file##*/}"
+done`,
+    homeFiles(home).data,
+    place,
+  )
+  await runOk(context, host, changes('set the torn copy aside', empty, { timeoutMs: hourMs }))
 }
 
 const caughtUp = ({ facts, epoch }: RecoverContext) =>

@@ -10,6 +10,7 @@ import { type Finding, notes, warns } from '../../step/finding.ts'
 import { onEach, runOk, unlessUnread } from '../../step/run-command.ts'
 import type { Host, NodesContext } from '../../step/step.ts'
 import { walletPorts } from '../client-listeners.ts'
+import { proxiesOf } from '../proxies.ts'
 import { hasPort, type OpenPort, openPortsOn } from './ports.ts'
 import {
   intakesAmong,
@@ -39,7 +40,12 @@ const portsOf = (context: NodesContext, { host, config }: Intake): Promise<Ports
 export async function talkerFindings(context: NodesContext, node: Intake): Promise<Finding[]> {
   const ports = await portsOf(context, node)
   const members = context.runbook.nodes.map(({ address }) => address)
-  const talkers = talkersInWords(ports ?? [], members)
+  const proxies = proxiesOf(context).map(({ spec }) => spec.address)
+  const direct = (ports ?? []).map((one) => ({
+    ...one,
+    talkers: one.talkers.filter((at) => !proxies.includes(at)),
+  }))
+  const talkers = talkersInWords(direct, members)
   const { name } = node.host.spec
   const listed = notes(
     'others-connected',

@@ -110,7 +110,8 @@ function worstFirst(left: Finding, right: Finding): number {
 }
 
 function verdict({ chain, findings, ok, isCluster, isNew, state }: CheckReport, palette: Palette): string {
-  const count = (level: Finding['level']) => findings.filter((finding) => finding.level === level).length
+  const count = (level: Finding['level']) =>
+    new Set(findings.filter((finding) => finding.level === level).map(wordsOf)).size
   const warnings = count('warns') === 0 ? '' : `; ${counted(count('warns'), 'warning')}`
   if (state === 'down')
     return palette.bad(

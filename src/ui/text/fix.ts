@@ -31,8 +31,8 @@ export function plannedFixLines(
       `evha can fix ${counted(planned.length, 'problem')}; each change can be undone, and none touches a running node:`,
       width,
     ),
-    ...rows.flatMap(([hosts, text]) => [
-      palette.strong(hosts),
+    ...rows.flatMap(([hosts, text], k) => [
+      ...(rows[k - 1]?.[0] === hosts ? [] : [palette.strong(hosts)]),
       ...text.split('\n').flatMap((line) => wrap(line, width - 2).map((part) => `  ${part}`)),
     ]),
   ]

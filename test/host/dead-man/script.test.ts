@@ -1,7 +1,9 @@
 // The dead-man's script as a host runs it, in dash and bash, with a systemctl that only notes its calls.
+
 import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
+import { script } from '../../../src/base/command.ts'
 import {
   armDeadMan,
   disarmDeadMan,
@@ -181,4 +183,12 @@ test('the next attempt replaces the whole dead-man of an earlier one', async () 
   writeFileSync(deadManFiles(ground.spec).watch, old)
   expect((await ground.watch()).code).toBe(0)
   expect(ground.file('decision')).toMatch(/^open/)
+})
+
+test('heartbeats at the same time all count', () => {
+  const ground = new Ground()
+  ground.arm('source', 1)
+  const beat = extendDeadline(ground.spec, key, 600)
+  const many = script('for _ in $(seq 40); do "$@" & done\nwait', ...beat.argv)
+  expect(ground.run({ ...beat, argv: many }).stdout).toBe('ok\n'.repeat(40))
 })

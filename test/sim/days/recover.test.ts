@@ -67,7 +67,7 @@ day('when every copy is torn, a peer fetches the chain from DA, and keeps its to
   expect(asked.said).toContain('node-2 fetches the chain from DA')
   expect(asked.state).toBe('gate.unseen')
   const { files, spec } = today.host('node-2')
-  expect(files.read(`${spec.home}/evha-old/store-${asked.run}/testapp/000001.vlog`)).toBe('torn')
+  expect(files.read(`${spec.home}/evha-old/torn-${asked.run}/testapp/000001.vlog`)).toBe('torn')
   await today.ends(0, `resume --lost node-1 ${confirm('recover', 'unseen')}`)
   expect(await today.nextBlock()).toBe('node-2 alone')
 })

@@ -1,5 +1,7 @@
 // An abort and a rollback on a bad day.
+
 import { expect } from 'vitest'
+import { rateInWords } from '../../../src/evnode/config/block-pace.ts'
 import { confirm, type Day, toFinishGate, unit } from './day.ts'
 import { day } from './days.ts'
 import { after, atStart, fail, type Parts } from './parts.ts'
@@ -193,3 +195,12 @@ day(
     expect((await today.ends(4, 'rollback')).said).toMatch(/the chain is down for about [\d.]+ s/)
   },
 )
+
+day('after a rollback the next gates predict by what these hosts have shown', async (today) => {
+  const { pace } = await today.migrated('at the finish gate')
+  await today.ends(5, `rollback ${confirm('rollback')}`)
+  const { said } = await today.ends(4, 'migrate RUNBOOK')
+  expect(said).toContain(
+    `predicted ${rateInWords(pace?.afterMs ?? 0)} as a cluster (measured in an earlier run)`,
+  )
+})

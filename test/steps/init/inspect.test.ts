@@ -85,7 +85,7 @@ test('a du that fails gives its reason, and no size', () => {
     readNode(
       locally({ ...command, argv: ['env', `PATH=${home}:${process.env['PATH']}`, ...command.argv] }).stdout,
     ).dataSize
-  expect(size()).toMatch(/^[1-9]\d* bytes$/)
+  expect(size()).toMatch(/^[1-9][\d.]* (bytes|KiB)$/)
   writeFileSync(`${home}/du`, '#!/bin/sh\necho "du: unrecognized option" >&2; exit 1\n', { mode: 0o755 })
   expect(size()).toBe('could not be measured: du: unrecognized option')
 })

@@ -53,14 +53,14 @@ export async function predictPace(
     blockTimeMs,
     everyMs,
     isClose: true,
-    rttMaxMs: Math.max(0, largestOf(links) ?? 0),
+    rttMaxMs: Math.max(1, largestOf(links) ?? 0),
     seen: `${tripsInWords(links)}, ${disks}`,
   }
 }
 
 const unmeasured = 'a round trip between two nodes cannot be measured'
 const tripsInWords = (links: readonly MeasuredLink[]) =>
-  `round trips of up to ${duration(Math.max(0, largestOf(links) ?? 0))}`
+  `round trips of up to ${duration(Math.max(1, largestOf(links) ?? 0))}`
 
 export const paceInWords = ({ blockTimeMs, everyMs, seen }: PredictedPace): string =>
   `${rateInWords(blockTimeMs)} a second now, ${everyMs === null ? 'not known' : `predicted ${rateInWords(everyMs)}`} as a cluster (${seen})`

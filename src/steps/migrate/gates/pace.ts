@@ -16,8 +16,8 @@ export async function predictedPaceRows(context: MigrationContext): Promise<Gate
   const measuredMs = context.seen.find(
     ({ from, blockEveryMs }) => from !== 'rehearsal' && blockEveryMs !== undefined,
   )?.blockEveryMs
-  if (before?.isClose !== true) return []
-  const pace = context.dryRun ? before : await predictPace(context, before.blockTimeMs)
+  if (before === undefined || (!before.isClose && measuredMs === undefined)) return []
+  const pace = context.dryRun || !before.isClose ? before : await predictPace(context, before.blockTimeMs)
   const again = '. A run keeps its runbook, so after an edit: `evha abort`, and begin again'
   refuseBlocked(paceFindings(context.runbook, pace).map((one) => ({ ...one, cure: one.cure + again })))
   const earlier = measuredMs === undefined ? {} : { everyMs: measuredMs, seen: 'measured in an earlier run' }

@@ -32,7 +32,7 @@ test.each<[string, Partial<DirectoryState>, RegExp | null]>([
 test.each<[string, Partial<typeof place>, RegExp | null]>([
   ['nothing', {}, null],
   ['a unit that is none', { load: 'not-found' }, /^the runbook says that el\.service runs/],
-  ['too little room', { freeBytes: 1_099 }, /^1099 bytes are free at \/el; .* needs 1100$/],
+  ['too little room', { freeBytes: 1_099 }, /^1.1 KiB are free at \/el; .* needs 1.1 KiB$/],
   ['a mount below it', { apart: 'db' }, /^\/el\/db is a link or a separate mount$/],
 ])('findings on the target of a copy: %s', (_, seen, what) => {
   const found = placeFindings({ peer, client }, { ...place, ...seen }, 1_000)

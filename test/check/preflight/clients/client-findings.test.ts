@@ -128,12 +128,12 @@ test.each<[string, Partial<ExecutionInspection>, string]>([
   [
     'has a disk that is nearly full',
     { disk: { kind: 'seen', dir: '/reth', freeBytes: 5_000_000_000 } },
-    'warns: only 5000000000 bytes are free at /reth, where its execution client keeps its data',
+    'warns: only 4.7 GiB are free at /reth, where its execution client keeps its data',
   ],
   [
     'has a full disk',
     { disk: { kind: 'seen', dir: '/reth', freeBytes: 4_096 } },
-    'blocks: only 4096 bytes are free at /reth, where its execution client keeps its data',
+    'blocks: only 4.0 KiB are free at /reth, where its execution client keeps its data',
   ],
   ['has no JWT file', { jwt: { kind: 'missing' } }, 'blocks: there is no JWT file /etc/jwt'],
   [

@@ -48,7 +48,7 @@ test('a client that has ended and a member that has forked since the soak are na
       blocks: (heights: readonly number[]) => Promise.all(heights.map(block)),
     }
   }
-  const runbook = { nodes: nodes.map(({ spec }) => spec), window: {} }
+  const runbook = { nodes: nodes.map(({ spec }) => spec), window: {}, traffic: { route: null } }
   const [source, ...peers] = nodes
   const seen = await collectFinishEvidence.verify({
     ...context,

@@ -30,7 +30,7 @@ test('before the chain stops every peer needs room and free ports', () => {
   expect(() => stop(room, room)).not.toThrow()
   expect(() => stop(room, noRoom)).toThrow(
     expect.objectContaining({
-      message: 'node-3: only 4096 bytes are free at /d/home',
+      message: 'node-3: only 4.0 KiB are free at /d/home',
       hint: expect.stringMatching(/^make room: .*; then `evha resume`$/),
     }),
   )
@@ -44,12 +44,12 @@ test('before the commit one peer beside the warm ones is enough, and the warm on
     refuseWithoutQuorum(context, seen, ['node-2', 'node-3'])
   }
   expect(() => quorum(portTaken, portTaken, noRoom, room)).not.toThrow()
-  expect(() => quorum(room, room, noRoom, portTaken)).toThrow(/^node-4: only 4096 bytes/)
-  expect(() => quorum(room, noRoom, room, room)).toThrow(/^node-3: only 4096 bytes/)
+  expect(() => quorum(room, room, noRoom, portTaken)).toThrow(/^node-4: only 4.0 KiB/)
+  expect(() => quorum(room, noRoom, room, room)).toThrow(/^node-3: only 4.0 KiB/)
 })
 
 test('a full disk on the source stops the cutover and the decision, but not the later start', () => {
   const { context, seen } = hostsWith(noRoom, room, room, room, room)
-  expect(() => refuseUnstartable(context, seen)).toThrow(/^node-1: only 4096 bytes/)
-  expect(() => refuseWithoutQuorum(context, seen, ['node-2', 'node-3'])).toThrow(/^node-1: only 4096 bytes/)
+  expect(() => refuseUnstartable(context, seen)).toThrow(/^node-1: only 4.0 KiB/)
+  expect(() => refuseWithoutQuorum(context, seen, ['node-2', 'node-3'])).toThrow(/^node-1: only 4.0 KiB/)
 })
