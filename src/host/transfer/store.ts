@@ -8,7 +8,8 @@ export const withoutLinks = (argv: Command['argv']): Command['argv'] => sh('with
 
 /**
  * Reads the named files of a tree as a tar stream without holes. While the chain runs a file may change during that, and tar exits
- * with 1: the next pass copies that file again. At a downtime nothing may change.
+ * with 1: the next pass copies that file again. At a downtime nothing may change. A new file may get the inode of one that tar has
+ * just read, and tar would make the two one file on the peer.
  */
 export function packStore(tree: Tree, paths: readonly string[], still: boolean, timeoutMs: number): Command {
   return reads(
@@ -18,7 +19,7 @@ export function packStore(tree: Tree, paths: readonly string[], still: boolean, 
         `. gently.sh
 cd "$1"
 if [ "$2" = hot ]; then gently; fi
-tar --format=gnu --dereference --sparse --warning=no-file-changed --ignore-failed-read -cf - --null --verbatim-files-from -T - || [ "$? $2" = '1 hot' ]`,
+tar --format=gnu --dereference --hard-dereference --sparse --warning=no-file-changed --ignore-failed-read -cf - --null --verbatim-files-from -T - || [ "$? $2" = '1 hot' ]`,
         tree.root,
         still ? 'still' : 'hot',
       ),

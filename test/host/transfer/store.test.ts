@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import {
   closeSync,
   ftruncateSync,
+  linkSync,
   mkdirSync,
   openSync,
   readFileSync,
@@ -178,4 +179,11 @@ test('a large file that is more complete on this host than on others continues f
   expect(locally({ ...range, stdin: 'here' }).code).toBe(0)
   expect(locally(putPartInPlace(tree, path, entry, { owner: '', mode: '600' })).code).toBe(0)
   expect(readFileSync(`${spec.home}/${path}`, 'utf8')).toBe('blockshere')
+})
+
+test('two names of one inode become two files, so that a later pass writes only one', async () => {
+  const [from, to] = [storeIn(scratch()), storeIn(scratch())]
+  linkSync(`${lockDir(from)}/000001.sst`, `${lockDir(from)}/000002.sst`)
+  expect(await copy(from, to, ['data/testapp/000001.sst', 'data/testapp/000002.sst'])).toBe(0)
+  expect(statSync(`${lockDir(to)}/000002.sst`)).toMatchObject({ nlink: 1, size: 6 })
 })
