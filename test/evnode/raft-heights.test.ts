@@ -8,6 +8,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { ReadRanges } from '../../src/evnode/store/bolt.ts'
 import { highestInRaftLog } from '../../src/evnode/store/raft-heights.ts'
+import { joiningNear } from '../../src/host/raft-heights.ts'
 
 const real = gunzipSync(
   readFileSync(join(import.meta.dirname, '..', 'fixtures', 'evnode', 'raft/raft-log.db.gz')),
@@ -146,4 +147,15 @@ test('a root page that the running node has reused for entries makes the log unk
   expect((await highestIn(file)).height).toBeNull()
   const read: ReadRanges = async (ranges) => ranges.map(({ at, length }) => file.subarray(at, at + length))
   expect(await highestInRaftLog(read, file.length, 1, 0)).toBe(0)
+})
+
+test('ranges that lie close together are read as one, and each gets its own bytes', async () => {
+  const file = Buffer.from(Array.from({ length: 2_000_000 }, (_, k) => k % 251))
+  const piece = ({ at, length }: { at: number; length: number }) => file.subarray(at, at + length)
+  const ranges = [40_960, 0, 100, 8_192, 1_999_000, 2_000_100].map((at) => ({ at, length: 4_096 }))
+  const read = joiningNear(async (spans) => {
+    expect(spans).toHaveLength(2)
+    return spans.map(piece)
+  })
+  expect(await read(ranges)).toEqual(ranges.map(piece))
 })
