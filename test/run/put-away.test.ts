@@ -120,7 +120,7 @@ test('a suspended run opens without its name, but not behind a later migration',
 
 test('a run that was put away stays ended after one that a host has written later, whatever its id and its epoch', async () => {
   const { stateDir, stored, run, locals, hosts, putAway } = waitingRun()
-  await putAway(run)
+  await putAway(stored.header.chain)
   const other = storedRun('0.1.0-machine-4', 'migrated').stored
   const dir = `${locals[0]?.evha}/runs/${other.header.run}`
   cpSync(other.files.dir, dir, { recursive: true })

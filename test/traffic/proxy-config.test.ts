@@ -91,12 +91,12 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
     },
   )
 
-  test('a leader that is never ready gets requests once its own height rises', async () => {
+  test('a leader that is never ready gets requests once its own height rises, with a state root of any size', async () => {
     const node = { checks: 0, height: 7, leads: false }
     const rpc = createHttp(({ url }, response) => {
       if (url === '/health/ready') node.checks += 1
       if (!node.leads) node.height += 1
-      const state = `{"state":{"chainId":"c-1", "lastBlockHeight":"${node.height}", "daHeight":"${node.checks}"}}`
+      const state = `{"state":{"chainId":"c-1", "lastBlockHeight":"${node.height}", "daHeight":"${node.checks}", "appHash":"${'a'.repeat(100_000)}"}}`
       response.end(
         { '/health/ready': 'UNREADY\n', '/raft/node': `{"is_leader":${node.leads}}` }[url ?? ''] ?? state,
       )

@@ -17,7 +17,11 @@ export const singleCheck = (isSingle: string): readonly string[] => [
 ]
 
 const askState =
-  'POST /evnode.v1.StoreService/GetState HTTP/1.1\\r\\nHost: node\\r\\nContent-Type: application/json\\r\\nContent-Length: 2\\r\\n\\r\\n{}'
+  'POST /evnode.v1.StoreService/GetState HTTP/1.1\\r\\nHost: node\\r\\nContent-Type: application/json\\r\\nConnection: close\\r\\nContent-Length: 2\\r\\n\\r\\n{}'
+
+/** The number with which the answer begins after this substitution; else 0. */
+const numberBy = (substitution: string) =>
+  `res.payload(0,0),bytes(0,1000),json,regsub(${substitution}),add(0)`
 
 /** A member's variables: its height at the last check if it led then, and when that last rose. `hasRisen` is true for a while after that. */
 export interface Rise {
@@ -28,8 +32,8 @@ export interface Rise {
 
 /**
  * Passes for a leader that makes blocks. The node calls itself ready for five block times only, which a busy leader of a fast chain
- * never meets: so a rise of its height counts too. A lazy one makes its block for a request, so there its role is enough. All
- * answers come over one connection, and so from one process.
+ * never meets: so a rise of its height counts too. A lazy one makes its block for a request, so there its role is enough. Role and
+ * readiness come over one connection, and so from one process.
  */
 export function leaderCheck(
   isSingle: string,
@@ -45,11 +49,16 @@ export function leaderCheck(
     `tcp-check set-var(check.before) var(${led})`,
     `tcp-check set-var(${led}) int(0)`,
     'tcp-check connect default',
-    ...leads(get('/health/ready') + askState),
-    `tcp-check set-var(${led}) res.payload(0,0),json,regsub(^.*lastBlockHeight[^0-9]*,),add(0)`,
+    ...leads(get('/health/ready')),
+    `tcp-check set-var(check.unready) ${numberBy('^.*UNREADY.*,1')}`,
+    'tcp-check connect default',
+    `tcp-check send ${escaped(askState)}`,
+    // This reads until the answer ends or the buffer is full: the test application's state root has no limit.
+    'tcp-check expect ! string evha-reads-on',
+    `tcp-check set-var(${led}) ${numberBy('^.*lastBlockHeight[^0-9]*,')}`,
     `tcp-check set-var(check.rises) var(${led}),sub(check.before),mul(check.before),bool`,
     `tcp-check set-var(${rose}) date(0,ms),sub(${rose}),mul(check.rises),add(${rose})`,
-    `tcp-check expect ! string-lf %[${hasRisen},iif(evha-saw-a-block,UNREADY)]`,
+    `tcp-check expect string-lf %[${hasRisen},not,mul(check.unready),iif(evha-saw-no-block,HTTP)]`,
   ]
 }
 
