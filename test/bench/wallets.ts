@@ -1,5 +1,6 @@
 // `script/bench wallets`: exits 1 when the proxy has shown a block that was taken back, or a height is signed twice.
 
+import { makesBlocks } from '../site/blocks.ts'
 import { realEvm, withHosts } from '../hosts/hosts.ts'
 import { Witness } from '../site/witness.ts'
 import { prepare, stages, underWallets } from './wallet-stages.ts'
@@ -13,6 +14,8 @@ await withHosts(
     await prepare(hosts)
     const witness = new Witness(hosts)
     for (const [name, work] of Object.entries(stages)) {
+      // On two cores the followers fall behind under the wallets, and `restart` refuses such a cluster.
+      if (name !== 'migration') await makesBlocks(hosts)
       const [said, count] = await underWallets(hosts, work)
       const twice = (await witness.signedTwice()).length
       process.stdout.write(`${name}: ${said}; ${JSON.stringify({ ...count, twice })}\n`)

@@ -102,7 +102,7 @@ async function withSpareHost(
   return typed ? { ...options, on: [typed] } : options
 }
 
-/** Beside budget and soak (docs/benchmarks.md). */
+/** What the steps take beside budget and soak, on two cores. */
 const stepsSeconds = 150
 
 function announcement(loaded: LoadedRunbook | null, { times: count, data }: Options): string {
