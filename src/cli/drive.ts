@@ -158,7 +158,11 @@ export function tellPress(
       wrap(line, widthOf(process.stderr)),
     ),
     ...(isTakenBack ? ['approvals given in advance no longer count: every gate asks again'] : []),
-    ...(press === 'leave' ? goOn : []),
+    ...(press !== 'leave'
+      ? []
+      : narrator.part === ''
+        ? goOn
+        : ['the same command with --clean removes the throwaway chain']),
   ])
   if (press === 'leave') process.exit(130)
 }

@@ -27,7 +27,7 @@ export class Narrator implements Observer {
   /** The present state of the run. */
   state: StateView | null = null
   /** The title of the rehearsal's part that runs; '' outside of a rehearsal. */
-  protected part = ''
+  part = ''
   #lastProgress = ''
   #passedMs = 0
 
