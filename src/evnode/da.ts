@@ -37,6 +37,8 @@ export interface DaTip {
 }
 
 export interface DaOptions {
+  /** For a host whose link to DA is known to work. */
+  readonly connectMs?: number
   /** `da.address` of the node's configuration: a URL, or host:port. */
   readonly address: string
   readonly timeoutMs: number
@@ -46,7 +48,7 @@ export interface DaOptions {
 }
 
 /** A dropped packet gets no answer, but even a slow DA node accepts a connection at once. */
-const connectMs = 4_000
+const usualConnectMs = 4_000
 /** A new header is verified before it is stored. */
 const behindMax = 3
 
@@ -103,7 +105,7 @@ export function daTarget(address: string): UrlTarget {
 /** A client for DA's JSON-RPC. `open` opens a stream to host and port of `daTarget` (node.md: DA). */
 export function daClient(open: Open, options: DaOptions): DaClient {
   const target = daTarget(options.address)
-  const { timeoutMs, authToken: bearer, authorities, signal } = options
+  const { timeoutMs, connectMs = usualConnectMs, authToken: bearer, authorities, signal } = options
   const call = (method: string, params: readonly unknown[]) =>
     jsonRpc(open, target, { timeoutMs, connectMs, bearer, authorities, signal }, method, params)
   const heightBy = async (method: string) => {

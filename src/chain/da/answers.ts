@@ -2,7 +2,9 @@ import { type SubmitPace, tokenEndsMs } from '../../evnode/celestia.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import type { DaRoute } from '../../evnode/config/da-route.ts'
 import type { DaTip } from '../../evnode/da.ts'
+import { urlTarget } from '../../evnode/rpc/json-rpc.ts'
 import type { Answer } from '../../evnode/rpc/rpc.ts'
+import { whyNoLink } from '../../host/links.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import type { Host } from '../../step/step.ts'
 import { type DaContext, daBy } from './route.ts'
@@ -44,8 +46,27 @@ const quickMs = 300
 
 /** Asks a host's DA node from that host whether it is synced, lets this token submit, and has funds. */
 export async function askDa(context: DaContext, host: Host, route: Submitter): Promise<DaAnswers> {
+  const first = await askOnce(context, host, route, false)
+  const to = urlTarget(route.daAddress)
+  const isUnconnected = [first.head, first.submit].some(
+    (one) => one.kind === 'timeout' && one.afterMs < route.daTimeoutMs,
+  )
+  if (!isUnconnected || !to) return first
+  // A busy host opens its tunnels late, and that is no firewall.
+  const why = await whyNoLink(host, to, context.sleep(linkAgainMs))
+  return typeof why === 'string' ? first : askOnce(context, host, route, true)
+}
+
+const linkAgainMs = 1_000
+
+async function askOnce(
+  context: DaContext,
+  host: Host,
+  route: Submitter,
+  isPatient: boolean,
+): Promise<DaAnswers> {
   const { daAddress, daAuthToken, daSigningAddresses, daTimeoutMs, daHasFeeGranter = false } = route
-  const da = daBy(context, host, route)
+  const da = daBy(context, host, route, isPatient)
   const timed = async () => {
     const beganMs = context.now()
     return { head: await da.head(), ms: context.now() - beganMs }

@@ -10,10 +10,11 @@ import type { CommonContext, Host, StepContext } from '../../step/step.ts'
 export type DaContext = CommonContext & Pick<StepContext, 'da'>
 
 /** DA through a host. The client waits as long as the node does, and only it has the token. */
-export const daBy = ({ da, signal }: DaContext, host: Host, route: DaRoute): DaClient =>
+export const daBy = ({ da, signal }: DaContext, host: Host, route: DaRoute, isPatient = false): DaClient =>
   da(host, {
     address: route.daAddress,
     timeoutMs: route.daTimeoutMs,
+    ...(isPatient ? { connectMs: route.daTimeoutMs } : {}),
     signal,
     ...(route.daAuthToken === undefined ? {} : { authToken: route.daAuthToken }),
   })

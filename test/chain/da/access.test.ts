@@ -1,3 +1,4 @@
+import { PassThrough } from 'node:stream'
 import { expect, test } from 'vitest'
 import { inspectRoutes } from '../../../src/chain/da/access.ts'
 import { catchUpMs } from '../../../src/chain/da/forced.ts'
@@ -19,17 +20,26 @@ const healthy: DaClient = {
   headerBlobs: () => ok([]),
 }
 
+/** A firewall drops the packets to this port. */
+const dropped = 26_658
+
 /** The findings for three hosts at 192.0.2.1 to .3, with these addresses of DA. `faults` are those of the last one. */
 async function findings(addresses: readonly string[], faults: Partial<DaClient> = {}, yaml = '') {
   const hosts = [1, 2, 3].map(
     (k): Host => ({
       spec: { ...nodeIn('/d'), name: `node-${k}`, address: `192.0.2.${k}` },
-      remote: recording(`node-${k}`),
+      remote: {
+        ...recording(`node-${k}`),
+        tunnel: ({ port }) =>
+          port === dropped ? new Promise(() => undefined) : Promise.resolve(new PassThrough()),
+      },
     }),
   )
   const context: Partial<DaContext> = {
     now: () => 0,
-    da: (host) => (host === hosts[2] ? { ...healthy, ...faults } : healthy),
+    sleep: () => Promise.resolve(),
+    da: (host, { connectMs }) =>
+      host === hosts[2] && connectMs === undefined ? { ...healthy, ...faults } : healthy,
   }
   const route = (host: Host) =>
     readConfig(yaml, { 'da.address': addresses[hosts.indexOf(host)] ?? addresses[0] ?? '' })
@@ -133,4 +143,10 @@ test('the catch-up of forced inclusion takes 4.8 hours a day at blocks of 1 s an
   const chain = { forcedInclusionNamespace: 'forced', blockTimeMs: 1_000, daBlockTimeMs: 6_000 }
   expect(catchUpMs(14_400, chain) / 3_600_000).toBeCloseTo(4.8)
   expect(catchUpMs(1, { ...chain, blockTimeMs: 6_000 })).toBe(Number.POSITIVE_INFINITY)
+})
+
+test('a host that was too busy to connect in time is asked again, and shows no firewall', async () => {
+  expect(
+    await findings(['http://127.0.0.1:7980'], { head: async () => ({ kind: 'timeout', afterMs: 4_000 }) }),
+  ).toEqual([])
 })
