@@ -1,6 +1,6 @@
 import { limits } from './limits.ts'
 import type { Secret } from './secret.ts'
-import { shellProgram, withLibraries } from './shell-files.ts'
+import { shellFile, shellProgram, withLibraries } from './shell-files.ts'
 
 /**
  * A command for a host as a value: steps build it, a Remote renders and runs it, a dry run prints it. `argv` never
@@ -57,5 +57,7 @@ export function sh(
     if (values[param] === undefined) throw new Error(`${name} got no ${param}`)
     return String(values[param])
   })
+  // Bash's arithmetic and tests fail as a matter of course, so such a file sets its own options.
+  if (shellFile(name).startsWith('#!/bin/bash')) return ['bash', '-c', text, 'evha', ...args, ...rest]
   return script(text, ...args, ...rest)
 }
