@@ -106,8 +106,8 @@ journey('terminal', { setUps: { tarball: onLab(3), 'git-url': onLab(3) } }, (sta
         ['a host for a new node', logins[1]],
         ['another one (at least one more', logins[2]],
         ['another one (enter', ''],
-        ['type yes if they are the same', 'yes'],
         ['passphrase of', phrase],
+        ['type yes if they are the same', 'yes'],
         ['where shall users send', ''],
       ] as const) {
         await run.shows(question)

@@ -12,7 +12,11 @@ const triesMax = 3
 export function terminalPassphrase(settings: TerminalSettings): PassphraseOf {
   const { stdin, stderr } = settings
   const colour = wantsColour(stderr, settings.env, settings.color)
+  // `init` logs in again after it has asked for host keys.
+  const known = new Map<string, Secret>()
   return async (question, fits) => {
+    const before = known.get(question)
+    if (before !== undefined && (await fits(before))) return before
     if (whyNotAsked(settings) !== null) return null
     try {
       if (!(await discardTypeAhead(stdin))) return null
@@ -27,7 +31,10 @@ export function terminalPassphrase(settings: TerminalSettings): PassphraseOf {
         })
         if (line.kind !== 'typed' || line.text === '') return null
         const passphrase = new Secret(line.text)
-        if (await fits(passphrase)) return passphrase
+        if (await fits(passphrase)) {
+          known.set(question, passphrase)
+          return passphrase
+        }
         stderr.write(
           `  ${paletteOf(colour).bad(`that is not its ${/pass\w+/.exec(question)?.[0]}`)} (${triesMax - tries} tries left)\n`,
         )
