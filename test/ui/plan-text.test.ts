@@ -53,10 +53,10 @@ const plan: Plan = {
 
 test('the gates and a diff come first; the details have each command once with all its hosts', () => {
   expect(planText(plan, 80).split('\n').slice(1)).toEqual([
-    '  cutover?  if you approve: the chain stops',
-    '            stopping node-1',
-    'evnode.yaml of node-1',
-    '  ~ raft.enable: false -> true',
+    'cutover?  if you approve: the chain stops',
+    '  stopping node-1',
+    'new in evnode.yaml of node-1',
+    '  raft.enable=true',
     '  each peer has its own rpc.address',
     '',
   ])
@@ -82,6 +82,6 @@ test('a shared script is printed once, with its number; text that would move the
 test('a long value is folded, and not cut', () => {
   const line = `raft.peers: -> ${'node-1@192.0.2.1:5001,'.repeat(7)}end`
   const text = planText({ ...plan, diff: { 'node-1': [line] } }, 80)
-  expect(text.replaceAll('\n    ', '')).toContain(line)
+  expect(text.replaceAll('\n  ', '')).toContain(line.replace(': -> ', '='))
   expect(text).not.toMatch(/.{81}/)
 })

@@ -11,6 +11,7 @@ import { checkText } from '../../ui/text/check.ts'
 import { commandsText, planDetails, planText } from '../../ui/text/plan.ts'
 import { explain } from '../help.ts'
 import { jsonOf } from '../json/schema.ts'
+import { isBrief } from '../output.ts'
 import type { Act, Result } from '../result.ts'
 import type { SharedOptions } from '../shared-options.ts'
 import { writeOwn } from '../write-own.ts'
@@ -52,11 +53,12 @@ export async function dryRun(
     return {
       exitCode: 3,
       json: jsonOf('plan', { chain, ok, findings, plan, file: null }),
-      text: checkText(check, width, palette),
+      text: checkText(check, width, palette, isBrief(shared)),
       last: ['no plan was made: fix the blockers first'],
     }
   const file = out === undefined ? null : writeOwn(out, planFileText(plan), planMark)
-  const found = findings.length === 0 ? [] : ['', checkText({ ...check, facts: [] }, width, palette)]
+  const found =
+    findings.length === 0 ? [] : [checkText({ ...check, facts: [] }, width, palette, isBrief(shared))]
   return {
     exitCode: 0,
     json: jsonOf('plan', { chain, ok, findings, plan, file }),

@@ -21,25 +21,26 @@ export function planText(plan: Plan, width: number, palette: Palette = plain): s
     palette.strong(
       `Plan: ${printable(plan.chain)}, from ${plan.source} alone to a Raft cluster of ${plan.nodes.length}`,
     ),
-    ...twoColumns(rows, width, '  ', palette.warn),
-    palette.strong(`evnode.yaml of ${plan.source}`),
-    ...diffLines(plan, width, palette),
+    ...rows.flatMap((row) => twoColumns([row], width, '', palette.warn)),
+    palette.strong(`new in evnode.yaml of ${plan.source}`),
+    ...diffLines(plan, width),
   ]
   return `${lines.join('\n')}\n`
 }
 
-/** The peers get the source's settings, and differ in their places. */
-function diffLines({ diff, source }: Plan, width: number, palette: Palette): string[] {
+/** The peers get the source's settings, and differ in their places. The details have the old values. */
+function diffLines({ diff, source }: Plan, width: number): string[] {
   const shown = diff[source] ?? []
   const others = Object.values(diff).flatMap((lines) => lines.filter((line) => !shown.includes(line)))
   const own = [...new Set(others.map((line) => printable(line.replace(/: .*/s, ''))))]
   // A list of peers is one word, and breaks after its commas.
-  const folded = (line: string) =>
-    wrap(line.replaceAll(',', ', '), width - 4).map((one) => one.replaceAll(', ', ','))
+  const values = shown.map((line) =>
+    printable(line)
+      .replace(/: .*?-> /, '=')
+      .replaceAll(',', ', '),
+  )
   return [
-    ...shown.flatMap((line) =>
-      folded(printable(line)).map((one, k) => `  ${k === 0 ? palette.warn('~') : ' '} ${one}`),
-    ),
+    ...wrap(values.join('  '), width - 2).map((line) => `  ${line.trim().replaceAll(', ', ',')}`),
     ...(own.length === 0
       ? []
       : wrap(`each peer has its own ${own.join(', ')}`, width - 2).map((line) => `  ${line}`)),
