@@ -28,9 +28,11 @@ async function stateOfSpare(hosts: Hosts) {
   const { stdout } = await hosts.on(
     'da',
     `systemctl list-units --all --plain --no-legend '*evha*'; find /run /var/lib /opt /etc/systemd/system -maxdepth 1 -name '*evha-r*'
-    iptables-save | grep -i evha; ss -Hltn | awk '{ print $4 }' | sort; docker ps -aq; docker images -q; pgrep -af '[.]down'`,
+    iptables-save | grep -i evha; ss -Hltn | awk '{ print $4 }' | sort; cat /etc/passwd /etc/group; docker ps -aq; docker images -q; pgrep -af '[.]down'`,
   )
-  return [stdout, contentsOf({ ...hosts, names: ['da'] })]
+  // userdel writes these again, and keeps backups. The accounts themselves are compared above.
+  const files = Object.entries(contentsOf({ ...hosts, names: ['da'] }))
+  return [stdout, files.filter(([path]) => !/\/etc\/(passwd|group|g?shadow|sub[ug]id)-?$/.test(path))]
 }
 
 const three = onHosts(3, { evhaMs: 850_000 })
