@@ -212,7 +212,7 @@ export const runbookSchema = z.strictObject({
       issue.input === undefined
         ? undefined
         : issue.input === '1'
-          ? 'must be a number: write 1 without quotes'
+          ? 'must be a number, not a text'
           : 'must be 1: this evha knows no other version of runbooks',
   }),
   chain: chainId,

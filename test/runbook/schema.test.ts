@@ -98,8 +98,8 @@ const wrong: readonly (readonly [name: string, text: string, message: string, hi
   [
     'a quoted version',
     runbookText().replace('version: 1', 'version: "1"'),
-    'chain.yaml:1: version must be a number: write 1 without quotes',
-    helps,
+    'chain.yaml:1: version must be a number, not a text',
+    'write 1, without quotes',
   ],
   ['no version', runbookText().replace('version: 1\n', ''), 'chain.yaml:1: version is missing', helps],
   ['no nodes', runbookText({ nodes: 0 }), 'chain.yaml:6: nodes is missing', helps],
