@@ -4,7 +4,8 @@
 room() (
   words=$#
   # After an error ext4 refuses writes, and newer kernels still call it writable. Only a sync tells, which is too slow for every round.
-  broken=$(grep -s -E '[ ,](abort|emergency_ro|shutdown)[ ,]' /proc/mounts || :)
+  broken=
+  if grep -q -s -E '[ ,](abort|emergency_ro|shutdown)[ ,]' /proc/mounts; then broken=yes; fi
   for dir in "$@"; do
     at=$dir
     while [ ! -d "$at" ]; do at=${at%/*} at=${at:-/}; done
