@@ -51,3 +51,9 @@ test('the first look reports a silent host at once, and the window waits for non
   expect(await new Tries().next(viewOf(start()), failure, [up, down], 0)).toBeNull()
   expect(await new Tries().next(viewOf(play(warm)), failure, [up, down], 0)).toBeNull()
 })
+
+test('a host that comes back right after a try gets another one, however long it was away', async () => {
+  const tries = new Tries()
+  for (let times = 0; times < 9; times++) await tries.next(starting, failure, [up, down], 0)
+  expect(await tries.next(starting, failure, [up], minute)).toEqual({ pauseMs: 1_000, away: null })
+})

@@ -21,6 +21,8 @@ export interface NextTry {
 /** The tries of one state, and the time a host was away. */
 export class Tries {
   #count = 0
+  /** Tries after which the host was back already. Those while it was away do not count here. */
+  #returns = 0
   #awaySinceMs: number | null = null
 
   /** The next try after a failure that did not move the run; null when the drive ends. */
@@ -40,7 +42,7 @@ export class Tries {
     const [away = null] = await silentAmong(hosts)
     // The host is back already, so the step continues at once.
     if (away === null)
-      return failure.kind === 'unreachable' && this.#count < triesMax ? { pauseMs, away } : null
+      return failure.kind === 'unreachable' && ++this.#returns < triesMax ? { pauseMs, away } : null
     return { pauseMs: view.tags.has('chain-stopped') ? pauseMs : awayPauseMs, away }
   }
 }
