@@ -76,6 +76,7 @@ journey(
           expect([ok, hashContinuity, await starts()]).toEqual([true, true, before + 1])
           expect(notes?.join()).not.toContain('not on DA')
           await did(hosts, 'node-1', `grep -q 'exec ${usual}' ${binary}`)
+          await ends(hosts, 0, 'migrate RUNBOOK', ...toTheEnd)
         },
       )
 
