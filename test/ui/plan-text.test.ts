@@ -55,9 +55,8 @@ test('the gates and a diff come first; the details have each command once with a
   expect(planText(plan, 80).split('\n').slice(1)).toEqual([
     'cutover?  if you approve: the chain stops',
     '  stopping node-1',
-    'new in evnode.yaml of node-1',
+    'new in evnode.yaml of node-1; each peer gets its own addresses and paths',
     '  raft.enable=true',
-    '  each peer has its own rpc.address',
     '',
   ])
   expect(planText(plan, 80)).not.toContain('read the head')

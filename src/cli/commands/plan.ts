@@ -66,7 +66,7 @@ export async function dryRun(
       planText(plan, width, palette),
       ...(commands ? [planDetails(plan, width, palette), commandsText(plan, palette)] : []),
       ...found,
-    ].join('\n'),
+    ].join(commands ? '\n' : ''),
     last: [
       'nothing was changed',
       ...(commands ? [] : [`with all details: evha plan ${quote(runbook)} --commands`]),

@@ -22,29 +22,22 @@ export function planText(plan: Plan, width: number, palette: Palette = plain): s
       `Plan: ${printable(plan.chain)}, from ${plan.source} alone to a Raft cluster of ${plan.nodes.length}`,
     ),
     ...rows.flatMap((row) => twoColumns([row], width, '', palette.warn)),
-    palette.strong(`new in evnode.yaml of ${plan.source}`),
+    palette.strong(`new in evnode.yaml of ${plan.source}; each peer gets its own addresses and paths`),
     ...diffLines(plan, width),
   ]
   return `${lines.join('\n')}\n`
 }
 
-/** The peers get the source's settings, and differ in their places. The details have the old values. */
+/** The details have the old values, and each peer's own. */
 function diffLines({ diff, source }: Plan, width: number): string[] {
   const shown = diff[source] ?? []
-  const others = Object.values(diff).flatMap((lines) => lines.filter((line) => !shown.includes(line)))
-  const own = [...new Set(others.map((line) => printable(line.replace(/: .*/s, ''))))]
   // A list of peers is one word, and breaks after its commas.
   const values = shown.map((line) =>
     printable(line)
       .replace(/: .*?-> /, '=')
       .replaceAll(',', ', '),
   )
-  return [
-    ...wrap(values.join('  '), width - 2).map((line) => `  ${line.trim().replaceAll(', ', ',')}`),
-    ...(own.length === 0
-      ? []
-      : wrap(`each peer has its own ${own.join(', ')}`, width - 2).map((line) => `  ${line}`)),
-  ]
+  return wrap(values.join('  '), width - 2).map((line) => `  ${line.trim().replaceAll(', ', ',')}`)
 }
 
 /** Each step in words, and every changed line in the configs. */
