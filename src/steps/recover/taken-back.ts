@@ -38,6 +38,7 @@ export async function restoreTakenBack(context: RecoverContext, host: Host): Pro
         rpcHost: rpc.host,
         rpcPort: rpc.port,
         goal,
+        unit,
       }),
       { timeoutMs },
     ),
