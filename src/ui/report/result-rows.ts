@@ -3,7 +3,7 @@ import type { Report } from '../../run/api.ts'
 import { procedureNamed } from '../../run/procedures/procedure-in.ts'
 import { incidentRows } from '../../run/window/incidents.ts'
 import type { Row } from '../columns.ts'
-import { duration, time } from '../figures.ts'
+import { counted, duration, time } from '../figures.ts'
 
 const unknown = 'not measured'
 
@@ -21,7 +21,7 @@ export function userRows({ users, notes = [] }: Report): Row[] {
   const met =
     users === undefined
       ? []
-      : `${users.held} requests held, the longest for ${duration(users.longestWaitMs)}; ${users.refused} refused`
+      : `${counted(users.held, 'request')} held, the longest for ${duration(users.longestWaitMs)}; ${users.refused} refused`
   return [met, notes].flat().map((says, i) => [i === 0 ? 'users' : '', says])
 }
 
