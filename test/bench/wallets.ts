@@ -1,7 +1,7 @@
 // `script/bench wallets`: exits 1 when the proxy has shown a block that was taken back, or a height is signed twice.
 
-import { makesBlocks } from '../site/blocks.ts'
 import { realEvm, withHosts } from '../hosts/hosts.ts'
+import { makesBlocks } from '../site/blocks.ts'
 import { Witness } from '../site/witness.ts'
 import { prepare, stages, underWallets } from './wallet-stages.ts'
 
