@@ -1,6 +1,6 @@
 import { sizeInWords } from '../../base/byte-words.ts'
 import { heightOf } from '../../chain/head.ts'
-import { closeWays, directWays } from '../../host/copy/direct-ways.ts'
+import { withWays } from '../../host/copy/direct-ways.ts'
 import { passTimeoutMs, type StoreOptions } from '../../host/copy/store-list.ts'
 import { copyPass } from '../../host/copy/store-pass.ts'
 import { clientIsDriven } from '../../host/files/beside.ts'
@@ -179,8 +179,7 @@ async function printed(
 
 async function passes(context: StepContext, options: StoreOptions): Promise<number> {
   const startedMs = context.now()
-  const ways = directWays(context, Math.ceil((passTimeoutMs(context, options) * passesMax) / 1_000))
-  try {
+  return withWays(context, passTimeoutMs(context, options) * passesMax, async (ways) => {
     let bytes = 0
     for (let passed = 0; passed < passesMax; passed++) {
       const pass = await copyPass(context, { ...options, ways })
@@ -192,11 +191,8 @@ async function passes(context: StepContext, options: StoreOptions): Promise<numb
       )
       return bytes
     }
-  } finally {
-    // An error of the copy matters more than one of this.
-    await closeWays(context).catch(() => undefined)
-  }
-  throw torn(context, `after ${passesMax} passes the copies of ${fromOf(context)} still differ from it`)
+    throw torn(context, `after ${passesMax} passes the copies of ${fromOf(context)} still differ from it`)
+  })
 }
 
 async function restNow(context: StepContext): Promise<DirectoryState> {

@@ -5,7 +5,8 @@ import { sizeInWords } from '../../base/byte-words.ts'
 import { changes, sh } from '../../base/command.ts'
 import { duration } from '../../base/time-words.ts'
 import { ChunkedFile } from '../../host/copy/changed-chunks.ts'
-import { closeWays, directWays } from '../../host/copy/direct-ways.ts'
+import type { DirectWays } from '../../host/copy/direct-ways.ts'
+import { withWays } from '../../host/copy/direct-ways.ts'
 import { type CopyContext, type OtherTree, passTimeoutMs } from '../../host/copy/store-list.ts'
 import { copyPass, type PassOptions } from '../../host/copy/store-pass.ts'
 import { listFiles } from '../../host/listing/list-files.ts'
@@ -36,14 +37,13 @@ export async function copyFromDonor(context: CopyContext, donor: Donor, tree: Ot
     readListed(await runOk(context, source, listFiles(tree.on(source), { running: true })))
   const busy = busyNames(await list())
   const without = (host: Host) => ({ ...tree.on(host), leftOut: [...tree.on(host).leftOut, ...busy] })
-  const ways = directWays(
-    context,
-    Math.ceil((passTimeoutMs(context, { source: 'hot', tree }) * passesMax) / 1_000),
-  )
   const chunked = new Map<string, ChunkedFile>()
   let total = 0
 
-  async function pass(state: 'hot' | 'still'): Promise<{ bytes: number; isEqual: boolean }> {
+  async function pass(
+    state: 'hot' | 'still',
+    ways: DirectWays,
+  ): Promise<{ bytes: number; isEqual: boolean }> {
     const options: PassOptions = {
       source: state,
       invocation: `donor ${donor.pid}`,
@@ -66,24 +66,25 @@ export async function copyFromDonor(context: CopyContext, donor: Donor, tree: Ot
     return { bytes, isEqual }
   }
 
-  try {
+  return withWays(context, passTimeoutMs(context, { source: 'hot', tree }) * passesMax, async (ways) => {
     for (let number = 1, before = Number.POSITIVE_INFINITY; number <= passesMax; number++) {
-      const { bytes } = await pass('hot')
+      const { bytes } = await pass('hot', ways)
       context.tell(`pass ${number}: ${sizeInWords(bytes)} from the execution client of ${source.spec.name}`)
       if (bytes < 4 * chunkedBytesMin || bytes > before / 2) break
       before = bytes
     }
     const last = () =>
-      whilePaused(context, donor, async () => (await pass('still')).isEqual || (await pass('still')).isEqual)
+      whilePaused(
+        context,
+        donor,
+        async () => (await pass('still', ways)).isEqual || (await pass('still', ways)).isEqual,
+      )
     if (await (donor.isMember ? withWalletsAway(context, source, last) : last())) return total
     throw stuck(
       `the copy still differs from the paused client of ${source.spec.name}`,
       '`evha resume` copies the difference',
     )
-  } finally {
-    // An error of the copy matters more than one of this.
-    await closeWays(context).catch(() => undefined)
-  }
+  })
 }
 
 /** Throws unless the client was paused during all of `work`. */

@@ -1,4 +1,4 @@
-import { closeWays, directWays } from '../../host/copy/direct-ways.ts'
+import { withWays } from '../../host/copy/direct-ways.ts'
 import { PassProgress } from '../../host/copy/pass-progress.ts'
 import { snapshotPass } from '../../host/copy/snapshot-pass.ts'
 import { passTimeoutMs } from '../../host/copy/store-list.ts'
@@ -48,13 +48,13 @@ export async function fillStores(context: ClientContext, peers: readonly Host[])
     owner: (host: Host) => serviceUser(context, host.spec),
     bytes: fact(context, 'check').dataBytes,
   }
-  const ways = directWays(scene, Math.ceil(passTimeoutMs(scene, { source: 'resting', tree }) / 1_000))
-  try {
-    await snapshotPass(scene, source, { tree, ways })
-  } finally {
-    await dropHalfFilled(context)
-    await closeWays(scene)
-  }
+  await withWays(scene, passTimeoutMs(scene, { source: 'resting', tree }), async (ways) => {
+    try {
+      await snapshotPass(scene, source, { tree, ways })
+    } finally {
+      await dropHalfFilled(context)
+    }
+  })
   await onEach(peers, (peer) => runOk(context, peer, markStoreComplete(peer.spec)))
 }
 

@@ -1,7 +1,7 @@
 import { sizeInWords } from '../../base/byte-words.ts'
 import { clientCopy } from '../../evm/client-copy/copy.ts'
 import { hasClients, warmUp } from '../../evm/warm-up/warm-up.ts'
-import { closeWays, type DirectWays, directWays } from '../../host/copy/direct-ways.ts'
+import { closeWays, type DirectWays, withWays } from '../../host/copy/direct-ways.ts'
 import { digestCacheOf, passTimeoutMs } from '../../host/copy/store-list.ts'
 import { copyPass } from '../../host/copy/store-pass.ts'
 import { endDeadMan } from '../../host/dead-man/commands.ts'
@@ -53,7 +53,7 @@ export const seedData: MigrationStep<'seedData'> = {
     const copiedClients = copied === undefined ? {} : { copiedClients: copied }
     // The clients follow while the data is copied: on a long chain they need far longer.
     if (hasClients(context)) await warmUp.begin(context)
-    const measured = await withWays(context, (ways) => copyPasses(context, ways))
+    const measured = await withWays(context, passesMaxMs(context), (ways) => copyPasses(context, ways))
     return hasClients(context)
       ? { ...measured, ...copiedClients, warmedUp: await warmUp.follow(context) }
       : measured
@@ -96,17 +96,7 @@ export async function endSeeding(context: MigrationContext): Promise<void> {
   await clientCopy.undo(context)
 }
 
-/** Does work with ways from the source straight to the peers. Afterwards their key is gone from all hosts, or the run says so. */
-async function withWays<T>(context: MigrationContext, work: (ways: DirectWays) => Promise<T>): Promise<T> {
-  const secondsMax = Math.ceil((passTimeoutMs(context, { source: 'hot' }) * passesMax) / 1_000)
-  const result = await work(directWays(context, secondsMax)).catch(async (thrown: unknown) => {
-    // The operator needs the error of the copy, not one of tidying up.
-    await closeWays(context).catch(() => undefined)
-    throw thrown
-  })
-  await closeWays(context)
-  return result
-}
+const passesMaxMs = (context: MigrationContext) => passTimeoutMs(context, { source: 'hot' }) * passesMax
 
 /** Passes until the next one would fit into the window. */
 async function untilShort(
@@ -138,7 +128,9 @@ async function copyPasses(context: MigrationContext, ways: DirectWays): Promise<
 
 /** Copies what has changed since the last pass. */
 export const catchUp = (context: MigrationContext): Promise<LastPass> =>
-  withWays(context, (ways) => untilShort(context, 1, () => hotPass(context, 'pass', ways)))
+  withWays(context, passesMaxMs(context), (ways) =>
+    untilShort(context, 1, () => hotPass(context, 'pass', ways)),
+  )
 
 /** One pass while the chain runs, reported in one line. */
 async function hotPass(context: MigrationContext, named: string, ways: DirectWays): Promise<LastPass> {

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest'
-import { closeWays, directWays, worthBytes } from '../../../src/host/copy/direct-ways.ts'
+import { closeWays, directWays, withWays, worthBytes } from '../../../src/host/copy/direct-ways.ts'
 import type { Host, StepContext } from '../../../src/step/step.ts'
 import { recording } from '../../remote/recording.ts'
 import { nodeIn } from '../locally.ts'
 
-function hosts(via: 'auto' | 'direct' | 'relay') {
+function hosts(via: 'auto' | 'direct' | 'relay', peerExitCode = 0) {
   const told: string[] = []
   // The source has no ssh client, but the test only counts whether evha asks for one.
   const source = recording('node-1', ({ says }) => ({ exitCode: says.startsWith('make the run') ? 69 : 0 }))
-  const peer = recording('node-2')
+  const peer = recording('node-2', () => ({ exitCode: peerExitCode }))
   const host = (remote: Host['remote']): Host => ({ spec: { ...nodeIn('/d'), name: remote.name }, remote })
   const context = {
     run: 'demo-1',
@@ -55,4 +55,12 @@ test('lines and key are removed even if another process made them, but only wher
   const { context, asked } = hosts('relay')
   await closeWays(context)
   expect(asked()).toEqual([])
+})
+
+test('a key that stays on a host fails a good copy, and does not hide the error of a bad one', async () => {
+  expect(await withWays(hosts('auto').context, 1, async () => 7)).toBe(7)
+  const { context, asked } = hosts('auto', 1)
+  await expect(withWays(context, 1, async () => 7)).rejects.toThrow("node-2: take the run's key out")
+  await expect(withWays(context, 1, () => Promise.reject(new Error('torn')))).rejects.toThrow('torn')
+  expect(asked()).toHaveLength(2)
 })
