@@ -40,7 +40,7 @@ function filesOn(context: CommonContext, host: Host): StoreFiles {
  * Never rejects: without a survey the count reads that part itself.
  */
 export async function surveyStore(context: CommonContext, host: Host): Promise<TableSurvey | undefined> {
-  return context.dryRun ? undefined : surveyTables(filesOn(context, host)).catch(() => undefined)
+  return surveyTables(filesOn(context, host)).catch(() => undefined)
 }
 
 /** Counts the transactions in the queue of a cleanly stopped store. It only reads files, and never rejects. */

@@ -16,7 +16,7 @@ export async function clientsBack(
   hosts: readonly Host[],
   height: number,
 ): Promise<ClientsBack> {
-  if (context.dryRun || clientOf(context, context.source) === null) return {}
+  if (clientOf(context, context.source) === null) return {}
   const [stands, events] = await Promise.all([
     Promise.all(hosts.map((host) => standNow(context, host, height))),
     eventsSinceStart(context, context.source),

@@ -24,7 +24,10 @@ export interface WatchResult {
 export interface CommonContext {
   /** '' outside of a run. */
   readonly run: string
-  /** True in a dry run: commands that only read run; commands that change something are printed and count as done. */
+  /**
+   * True in a dry run: commands that only read run; commands that change something are printed and count as done.
+   * Never true in `precheck` and `verify` (src/operate/plan/dry-run.ts).
+   */
   readonly dryRun: boolean
   readonly signal: AbortSignal
   rpc(host: Host): NodeRpc
@@ -109,6 +112,8 @@ interface StepParts<K extends string, Fact, F> {
   precheck?(context: StepContext<F>): Promise<void>
   /** Changes the hosts. Safe to repeat, because a resumed run may call it a second time. Returns what it measured. */
   apply(context: StepContext<F>): Promise<Partial<Fact> | undefined>
+  /** The changes of `apply` without its measurements. A dry run calls it instead. */
+  changesOnly?(context: StepContext<F>): Promise<undefined>
   /** Reads only. Settles an unknown outcome after a crash; `measured` exists only right after an `apply`. */
   verify(context: StepContext<F>, measured?: Partial<Fact>): Promise<Verdict<Fact>>
 }

@@ -9,7 +9,7 @@ const waitingMaxMs = 2_000
 
 /** Reads the proxies' counters, once no request waits any more. Never fails. */
 export async function seenUsers(context: NodesContext): Promise<SeenUsers> {
-  if (context.runbook.traffic.route === null || context.dryRun) return {}
+  if (context.runbook.traffic.route === null) return {}
   let isPartial = false
   const ask = () =>
     tellProxies(context, askProxy, (why) => {

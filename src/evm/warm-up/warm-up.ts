@@ -86,7 +86,6 @@ export const warmUp = {
    */
   verify: async (context: WarmUpContext, measured?: WarmedUp): Promise<Verdict<WarmedUp>> => {
     if (measured === undefined) return notYet('the execution clients were not seen at the head yet')
-    if (context.dryRun) return done(measured)
     const following = followingAll(context)
     let far: Host | undefined
     const near = await until(context, { timeoutMs: verifyTimeoutMs, everyMs: pollEveryMs }, async () => {

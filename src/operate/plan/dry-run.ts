@@ -81,7 +81,7 @@ async function verified(step: AnyStep, context: StepContext): Promise<object> {
 
 async function applied(step: AnyStep, context: StepContext): Promise<object | undefined> {
   try {
-    return await step.apply(context)
+    return await (step.changesOnly ?? step.apply)(context)
   } catch (thrown) {
     const { message, hint } = failureOf(thrown)
     // There is no run to resume.

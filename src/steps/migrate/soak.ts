@@ -48,7 +48,7 @@ export const soak: MigrationStep<'soak'> = {
     const { clients } = cluster
     const before = fact(context, 'verifyElection').clients
     const reader = members(context).find(({ spec }) => spec.name === cluster.leader) ?? context.source
-    const empty = context.dryRun ? null : await onlyEmpty(context, reader, cluster)
+    const empty = await onlyEmpty(context, reader, cluster)
     return done({
       ...cluster,
       ...(clients === undefined ? {} : { clients: sinceThen(clients, before ?? {}) }),

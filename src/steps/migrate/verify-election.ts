@@ -99,7 +99,7 @@ async function withReplay(
   seen: Verified,
 ): Promise<MigrationFacts['verifyElection']> {
   const leader = context.nodes.find(({ spec }) => spec.name === seen.leader)
-  if (context.dryRun || leader === undefined || clientOf(context, leader) === null) return seen
+  if (leader === undefined || clientOf(context, leader) === null) return seen
   const replayed = replayedIn(await eventsSinceStart(context, leader))
   return replayed === null ? seen : { ...seen, replayed }
 }

@@ -35,7 +35,7 @@ export const copyStore: Step<'copyStore', RepairFacts> = {
     const member = memberOf(context)
     const printed = await runOk(context, member, readMark(member.spec, context.run))
     const { lacks, keptAt } = markIn(printed, 'store', context.run)
-    if (lacks !== '' && !context.dryRun) return notYet(`${member.spec.name}: ${lacks}`)
+    if (lacks !== '') return notYet(`${member.spec.name}: ${lacks}`)
     return done({ from: measured?.from ?? '', bytes: measured?.bytes ?? 0, keptAt })
   },
   keepsJournal: 'first',

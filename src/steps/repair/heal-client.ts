@@ -40,7 +40,7 @@ export const healClient: Step<'healClient', RepairFacts> = {
     const member = memberOf(context)
     const printed = await runOk(context, member, readMark(member.spec, context.run))
     const { lacks } = markIn(printed, 'client', context.run)
-    if (lacks !== '' && !context.dryRun) return notYet(`${member.spec.name}: ${lacks}`)
+    if (lacks !== '') return notYet(`${member.spec.name}: ${lacks}`)
     return done({ head: measured?.head ?? 0, bytes: measured?.bytes ?? 0, keptAt: keptAt(context) })
   },
   keepsJournal: 'first',

@@ -42,8 +42,7 @@ export const holdMember: Step<'holdMember', RepairFacts> = {
     const member = memberOf(context)
     const { name, unit } = member.spec
     const lacks = lacksIn(await runOk(context, member, findFiles(member.spec)))
-    if (!context.dryRun && (await toRestore(context)) !== null)
-      return notYet(`${name}: its configuration is not a member's yet`)
+    if ((await toRestore(context)) !== null) return notYet(`${name}: its configuration is not a member's yet`)
     if (!(await isHeldOrHasTo(context))) return done({ isHeld: false, lacks })
     await mustHold(context)
     const state = await unitStateOn(context, member, unit)
@@ -87,7 +86,7 @@ export const holderOf = (context: CommonContext, member: Host) => heldBy(context
 export async function mustHold(context: RepairContext): Promise<void> {
   const member = memberOf(context)
   const holder = await holderOf(context, member)
-  if (!context.dryRun && holder !== context.run) throw heldByOther(member, holder)
+  if (holder !== context.run) throw heldByOther(member, holder)
 }
 
 const heldByOther = ({ spec: { name } }: Host, holder: string) =>

@@ -40,7 +40,7 @@ const stayMs = 4_000
 async function whyNotStaying(context: RepairContext): Promise<string> {
   const member = memberOf(context)
   const { unit } = await probeMember(context, member)
-  if (context.dryRun || unit === null) return ''
+  if (unit === null) return ''
   await context.sleep(stayMs)
   const after = await probeMember(context, member)
   if (after.unit?.active === 'active' && after.unit.invocation === unit.invocation) return ''

@@ -49,8 +49,7 @@ export const restartNode: Step<'restartNode', RestartFacts> = {
       bootId === undefined
         ? (await unitStateOn(context, host)).invocation !== invocation
         : await hasRebooted(context, host, bootId, measured !== undefined)
-    if (!context.dryRun && !isRestarted)
-      return notYet(`${host.spec.name}: ${host.spec.unit} still runs as before`)
+    if (!isRestarted) return notYet(`${host.spec.name}: ${host.spec.unit} still runs as before`)
     return done({ node: host.spec.name, askedAtMs: measured?.askedAtMs ?? null })
   },
   keepsJournal: 'first',

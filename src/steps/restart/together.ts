@@ -67,7 +67,6 @@ export const haltAll: Step<'haltAll', RestartFacts> = {
   name: 'haltAll',
   plan: ({ runbook }) => [...holdInWords(runbook), 'stop all members at one height; no reboot starts them'],
   precheck: async (context) => {
-    if (context.dryRun) return
     const { leader } = await waitUntilHealthy(context, clusterIn(context), { timeoutMs: backTimeoutMs })
     await beforeLeaderLeaves(context, { members: context.nodes, leader })
   },
@@ -100,7 +99,7 @@ export const haltAll: Step<'haltAll', RestartFacts> = {
     }),
   verify: async (context, { height, leader = '' } = {}) => {
     if (height === undefined) return notYet('evha has not seen the members stop at one height')
-    const logged = context.dryRun ? height : await lastLogged(context)
+    const logged = await lastLogged(context)
     const { binary, image, client } = askedOf(context)
     if (logged > height && (binary ?? image ?? client) !== undefined)
       throw stuck(
@@ -124,7 +123,6 @@ export const swapAll: Step<'swapAll', RestartFacts> = {
   name: 'swapAll',
   plan: () => ['put the new files in place on every member'],
   precheck: async (context) => {
-    if (context.dryRun) return
     await mustOwn(context)
     for (const host of context.nodes)
       if (await isUnitUp(context, host))

@@ -65,7 +65,7 @@ export const seeBack: Step<'seeBack', RestartFacts> = {
       return notYet(`the guard of ${host.spec.name} has not held the new build back yet`)
     const { head, leader } = healthy
     const { image } = askedOf(context)
-    if (image !== undefined && !context.dryRun) await seeImageRuns(context, host, image)
+    if (image !== undefined) await seeImageRuns(context, host, image)
     const { askedAtMs } = fact(context, 'restartNode')
     const allVotingMs = askedAtMs === null ? null : (measured?.healthyAtMs ?? context.now()) - askedAtMs
     // The old files of this node would not cure the next leader, so the next step stops the run.

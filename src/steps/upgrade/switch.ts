@@ -26,7 +26,7 @@ export const switchVersion: Step<'switchVersion', UpgradeFacts> = {
   ],
   // The run may have waited at its gate for days.
   precheck: async (context) => {
-    if (context.dryRun || (await readSwitch(context)).stage !== 'untouched') return
+    if ((await readSwitch(context)).stage !== 'untouched') return
     refuseBlocked((await whoServes(context)).findings)
     const { source } = context
     const { live, next } = versionFile(context, source)
@@ -67,9 +67,7 @@ export const switchVersion: Step<'switchVersion', UpgradeFacts> = {
     return {}
   },
   verify: async (context) =>
-    context.dryRun || (await readSwitch(context)).stage !== 'untouched'
-      ? done({})
-      : notYet('the switch has not begun'),
+    (await readSwitch(context)).stage !== 'untouched' ? done({}) : notYet('the switch has not begun'),
   keepsJournal: 'first',
 }
 

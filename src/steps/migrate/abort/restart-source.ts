@@ -128,7 +128,7 @@ export const seeBlock: MigrationStep<'seeBlock'> = {
       return notYet(`${source.spec.name}: its dead-man switch is still armed`)
     const height = measured?.height
     if (height === undefined) return notYet(`${source.spec.name}: no new block was seen yet`)
-    const standstill = context.dryRun ? null : await downtimeOfReturn(context, height)
+    const standstill = await downtimeOfReturn(context, height)
     return done({
       height,
       ...(standstill === null ? {} : { standstill }),

@@ -73,7 +73,7 @@ const timeoutMs = 3_000
  * take them back. Reads only and never fails. Empty on a chain without such clients.
  */
 export async function clientsLeft(context: MigrationContext): Promise<readonly string[]> {
-  if (context.dryRun || clientOf(context, context.source) === null) return []
+  if (clientOf(context, context.source) === null) return []
   const told = await Promise.all(
     context.peers.map(async (peer) => {
       // A client that this run has installed is gone, and its secret too.

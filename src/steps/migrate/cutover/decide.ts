@@ -19,19 +19,22 @@ export const decide: MigrationStep<'decide'> = {
     const { source } = context
     // These run at once, so that the chain waits for one round trip, not three.
     const [roundAtMs] = await Promise.all([
-      context.dryRun ? null : measuredLately(context),
+      measuredLately(context),
       context.journalKept(),
-      disarmWarm(context),
+      disarmWarm(context).then(refuseActed),
     ])
     // A slow host made the round too old.
-    if (roundAtMs !== null && context.now() - roundAtMs > roundMaxMs) await measureAll(context)
-    const bootId = fact(context, 'arm').bootIds[source.spec.name] ?? ''
-    const asked = await runCommand(context, source, commitDecision(source.spec, bootId, keyOf(context)))
+    if (context.now() - roundAtMs > roundMaxMs) await measureAll(context)
+    const asked = await commit(context)
     if (asked.exitCode === sourceChanged) throw stuck(`${source.spec.name}: ${asked.stdout.trim()}`)
     // The file right after the change, still under its lock. If it was not changed, `verify` reads whose decision
     // stands.
     const decision = asked.exitCode === 0 ? parseDecision(asked.stdout)?.decision : undefined
     return decision === undefined ? undefined : { decision }
+  },
+  changesOnly: async (context) => {
+    await disarmWarm(context)
+    await commit(context)
   },
   verify: (context, measured) =>
     measured?.decision === undefined
@@ -49,6 +52,12 @@ export const readDecision: MigrationStep<'readDecision'> = {
   verify: (context) => readIt(context),
 }
 
+function commit(context: MigrationContext) {
+  const { source } = context
+  const bootId = fact(context, 'arm').bootIds[source.spec.name] ?? ''
+  return runCommand(context, source, commitDecision(source.spec, bootId, keyOf(context)))
+}
+
 async function readIt(context: MigrationContext): ReturnType<MigrationStep<'decide'>['verify']> {
   const stands = parseDecision(await runOk(context, context.source, readDecisionFile(context.source.spec)))
   const key = keyOf(context)
@@ -63,12 +72,12 @@ async function readIt(context: MigrationContext): ReturnType<MigrationStep<'deci
  * that the members return after a reboot without evha. If evha dies before the decision, the source's dead-man brings
  * the chain back, and the warm nodes keep waiting, fewer than a quorum.
  */
-async function disarmWarm(context: MigrationContext): Promise<void> {
+function disarmWarm(context: MigrationContext): Promise<Record<string, string>> {
   const warm = hostsNamed(context, fact(context, 'warmPeers').warm)
-  const said = await onEach(warm, (peer) =>
-    runOk(context, peer, disarmDeadMan(peer.spec, keyOf(context), 'member')),
-  )
-  if (context.dryRun) return
+  return onEach(warm, (peer) => runOk(context, peer, disarmDeadMan(peer.spec, keyOf(context), 'member')))
+}
+
+function refuseActed(said: Readonly<Record<string, string>>): void {
   const acted = Object.keys(said).filter((name) => said[name] !== 'armed')
   if (acted.length > 0) throw stuck(`${acted.join(', ')}: its dead-man switch has stopped the waiting node`)
 }

@@ -18,7 +18,7 @@ const nearBlocks = 8
  */
 export async function proveClients(context: MigrationContext): Promise<ClientStands | null> {
   const { source } = context
-  if (context.dryRun || clientOf(context, source) === null) return null
+  if (clientOf(context, source) === null) return null
   const { height } = fact(context, 'stopSource')
   const near = Array.from({ length: Math.min(nearBlocks, height) }, (_, i) => height - 1 - i)
   const [said, hashes] = await Promise.all([

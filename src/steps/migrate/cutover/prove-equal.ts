@@ -2,6 +2,7 @@ import { replayAt } from '../../../evm/client-behind.ts'
 import { clientOf } from '../../../evm/execution.ts'
 import { wholly } from '../../../host/copy/store-digests.ts'
 import { listStores, passTimeoutMs } from '../../../host/copy/store-list.ts'
+import { tryFence } from '../../../host/fence/try-fence.ts'
 import { storeTree } from '../../../host/files/tree.ts'
 import type { Stores } from '../../../host/listing/listed-stores.ts'
 import { difference, type Listed } from '../../../host/listing/manifest.ts'
@@ -39,6 +40,10 @@ export const proveEqual: MigrationStep<'proveEqual'> = {
     const { height: last } = fact(context, 'stopSource')
     const replay = replayAt(context, { stands: clients, names: proved.equal, last })
     return { refusal, ...proved, clients, replay }
+  },
+  changesOnly: async (context) => {
+    await runOk(context, context.source, tryFence(context.source.spec))
+    if (asThePassLeftThem(context) === null) await equalise(context)
   },
   verify: (context, measured) => {
     const { refusal, equal, different, manifestSha256 } = measured ?? {}
@@ -95,7 +100,7 @@ async function compareStores(
   const { source, peers } = context
   const stores = asThePassLeftThem(context) ?? storesOf(source, await equalise(context))
   const here = openIn(stores, source.spec.name)
-  if (here.size + (stores.before[source.spec.name]?.manifest.size ?? 0) === 0 && !context.dryRun)
+  if (here.size + (stores.before[source.spec.name]?.manifest.size ?? 0) === 0)
     throw stuck(`${source.spec.name}: its store is empty, so evha cannot compare it`)
   const different: Record<string, string> = {}
   for (const { spec } of peers) {

@@ -35,69 +35,6 @@ const commandsAtOnce = 5
 /** The node needs at most 13 s to stop, 28 s at the worst (node.md: Stop). */
 const stopTimeoutMs = 45_000
 
-/** evha waits no longer than this for a block: the chain may make one only when it has transactions. */
-const freshWaitMaxMs = 3_000
-
-/**
- * The head right after a block, or null when no block comes. The stop follows at once, so little of the next block time is lost,
- * and the hash noted here is most often that of N itself.
- */
-async function freshHead(context: MigrationContext): Promise<Head | null> {
-  const { source } = context
-  const first = await heightOf(context, source)
-  if (first === null) return null
-  const waitMs = Math.min(freshWaitMaxMs, 2 * fact(context, 'check').blockTimeMs)
-  const risen = await until(context, { timeoutMs: waitMs, everyMs: 20 }, async () => {
-    const height = await heightOf(context, source)
-    return height !== null && height > first ? true : null
-  })
-  return risen === null ? null : headOf(context, source)
-}
-
-/**
- * The same with a route: that block has the last transaction which the source accepted. The first attempt saves users a
- * block time, and sees in the store whether that was enough.
- */
-async function headBeforeStop(context: MigrationContext): Promise<Head | null> {
-  const { runbook, attempt, source, dryRun } = context
-  await holdAndSeal(context, {
-    who: single,
-    pace: fact(context, 'check'),
-    until: attempt === 1 ? 'next' : 'empty',
-  })
-  if (dryRun) return null
-  return holdsForNodes(runbook.traffic) ? headOf(context, source) : freshHead(context)
-}
-
-/**
- * The question for the height of the stopped store. It is asked only if the log will not name N, because opening the database
- * costs the window a tenth of a second: the log names no block, or an earlier attempt was given up. A copy of the store is asked
- * in any case before the decision.
- */
-async function questionForStore(context: MigrationContext): Promise<readonly string[]> {
-  const { source, attempt, dryRun } = context
-  if (dryRun) return []
-  if (attempt === 1) {
-    // Few lines, because the stop must follow right after a block.
-    const events = await eventsIn(context, source, fact(context, 'fence').invocation, stopLinesMax)
-    if (lastProduced(events) !== null) return []
-  }
-  return heightQuestion(context, source.spec)
-}
-
-/** The store is locked, so evha lists it and tries the fence while `verify` inspects how the node ended. */
-function beginBesideVerify(
-  context: MigrationContext,
-  before: Stores | null,
-  survey: Awaited<ReturnType<typeof surveyStore>>,
-): void {
-  if (before !== null) handed.listing.give(context, { before, ahead: listAhead(context, before) })
-  handed.queued.give(context, queuedTransactions(context, context.source, survey))
-  const refusal = tryTheFence(context)
-  refusal.catch(() => undefined)
-  handed.refusal.give(context, refusal)
-}
-
 /** The last lines may reach the systemd journal a moment after the process has ended. */
 const logComesMs = 1_000
 
@@ -110,37 +47,28 @@ export const stopSource: MigrationStep<'stopSource'> = {
     `hold the store's lock on ${source.spec.name} until the decision`,
   ],
   apply: async (context) => {
-    const { source, run, attempt } = context
-    const hosts = context.dryRun ? [] : context.nodes
     const [before, survey] = await Promise.all([
       // The chain still runs now: after its stop evha lists only what has changed since.
-      context.dryRun ? null : listAll(context, 'hot').catch(() => null),
-      surveyStore(context, source),
-      ...hosts.map(({ remote }) => remote.ready(commandsAtOnce)),
+      listAll(context, 'hot').catch(() => null),
+      surveyStore(context, context.source),
+      ...context.nodes.map(({ remote }) => remote.ready(commandsAtOnce)),
     ])
-    const asksToStop = whileArmed(source.spec, keyOf(context), askToStop(source.spec.unit))
-    const asks = context.ops.shellText(asksToStop.argv)
     const [noted, question] = await Promise.all([headBeforeStop(context), questionForStore(context)])
-    await context.ops.startDetached(source.remote, {
-      first: {
-        argv: stopAndRecordArgv(source.spec, run, attempt, asks, question),
-        says: `stop ${source.spec.unit}`,
-        timeoutMs: stopTimeoutMs,
-      },
-      dir: guardDir(context),
-      argv: guardArgv(source.spec),
-      says: `hold the store of ${source.spec.name}`,
-    })
-    if (!context.dryRun) beginBesideVerify(context, before, survey)
+    await stopAndLock(context, question)
+    beginBesideVerify(context, before, survey)
     return noted === null ? {} : { noted }
+  },
+  changesOnly: async (context) => {
+    await holdUsers(context)
+    await stopAndLock(context, [])
   },
   verify: async (context, measured) => {
     const { source, run, attempt } = context
     const { invocation, noted: fenced } = fact(context, 'fence')
     const askedMs = context.now()
-    const [{ looked: inspected, answeredMs }, guard] = await Promise.all([
+    const [{ inspected, answeredMs }, guard] = await Promise.all([
       runOk(context, source, inspectStopped(source.spec, run, attempt, invocation)).then((text) => ({
-        looked: text,
+        inspected: text,
         answeredMs: context.now(),
       })),
       context.ops.statusOfDetached(source.remote, guardDir(context)),
@@ -166,6 +94,83 @@ export const stopSource: MigrationStep<'stopSource'> = {
     const exitHereMs = Math.round(exitAtMs - aheadMs)
     return done({ height, stopAtMs, exitAtMs, exitHereMs, ...(noted === undefined ? {} : { noted }) })
   },
+}
+
+/** evha waits no longer than this for a block: the chain may make one only when it has transactions. */
+const freshWaitMaxMs = 3_000
+
+/**
+ * The head right after a block, or null when no block comes. The stop follows at once, so little of the next block time is lost,
+ * and the hash noted here is most often that of N itself.
+ */
+async function freshHead(context: MigrationContext): Promise<Head | null> {
+  const { source } = context
+  const first = await heightOf(context, source)
+  if (first === null) return null
+  const waitMs = Math.min(freshWaitMaxMs, 2 * fact(context, 'check').blockTimeMs)
+  const risen = await until(context, { timeoutMs: waitMs, everyMs: 20 }, async () => {
+    const height = await heightOf(context, source)
+    return height !== null && height > first ? true : null
+  })
+  return risen === null ? null : headOf(context, source)
+}
+
+/** The same with a route: that block has the last transaction which the source accepted. */
+async function headBeforeStop(context: MigrationContext): Promise<Head | null> {
+  await holdUsers(context)
+  return holdsForNodes(context.runbook.traffic) ? headOf(context, context.source) : freshHead(context)
+}
+
+/** The first attempt saves users a block time, and sees in the store whether that was enough. */
+const holdUsers = (context: MigrationContext) =>
+  holdAndSeal(context, {
+    who: single,
+    pace: fact(context, 'check'),
+    until: context.attempt === 1 ? 'next' : 'empty',
+  })
+
+/** One job on the host stops the node, and then holds the lock of its store. */
+function stopAndLock(context: MigrationContext, question: readonly string[]): Promise<void> {
+  const { source, run, attempt, ops } = context
+  const asks = ops.shellText(whileArmed(source.spec, keyOf(context), askToStop(source.spec.unit)).argv)
+  return ops.startDetached(source.remote, {
+    first: {
+      argv: stopAndRecordArgv(source.spec, run, attempt, asks, question),
+      says: `stop ${source.spec.unit}`,
+      timeoutMs: stopTimeoutMs,
+    },
+    dir: guardDir(context),
+    argv: guardArgv(source.spec),
+    says: `hold the store of ${source.spec.name}`,
+  })
+}
+
+/**
+ * The question for the height of the stopped store. It is asked only if the log will not name N, because opening the database
+ * costs the window a tenth of a second: the log names no block, or an earlier attempt was given up. A copy of the store is asked
+ * in any case before the decision.
+ */
+async function questionForStore(context: MigrationContext): Promise<readonly string[]> {
+  const { source, attempt } = context
+  if (attempt === 1) {
+    // Few lines, because the stop must follow right after a block.
+    const events = await eventsIn(context, source, fact(context, 'fence').invocation, stopLinesMax)
+    if (lastProduced(events) !== null) return []
+  }
+  return heightQuestion(context, source.spec)
+}
+
+/** The store is locked, so evha lists it and tries the fence while `verify` inspects how the node ended. */
+function beginBesideVerify(
+  context: MigrationContext,
+  before: Stores | null,
+  survey: Awaited<ReturnType<typeof surveyStore>>,
+): void {
+  if (before !== null) handed.listing.give(context, { before, ahead: listAhead(context, before) })
+  handed.queued.give(context, queuedTransactions(context, context.source, survey))
+  const refusal = tryTheFence(context)
+  refusal.catch(() => undefined)
+  handed.refusal.give(context, refusal)
 }
 
 /**

@@ -14,7 +14,6 @@ export async function tryTheFence(context: MigrationContext): Promise<string> {
   const { source } = context
   const { invocation } = fact(context, 'fence')
   const said = await runOk(context, source, tryFence(source.spec))
-  if (context.dryRun) return ''
   const { look, start } = readFenceTried(said)
   const open = notFencedIn(source, look)
   if (open !== null) throw stuck(open)

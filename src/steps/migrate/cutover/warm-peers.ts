@@ -33,30 +33,23 @@ export const warmPeers: MigrationStep<'warmPeers'> = {
     'disarm the dead-man switches of the other peers for good: no node runs there before the decision, and none may be stopped after it',
   ],
   apply: async (context) => {
-    const { dryRun } = context
-    const { stamp } = fact(context, 'smoke')
     handed.roundAtMs.take(context)
     const queued = handed.queued.peek(context) ?? queuedTransactions(context, context.source)
+    const begun = await beginAll(context)
     const up: Record<string, NodeStart> = {}
-    const how = (peer: Host) => startingOf(context, peer, { permit: 'volatile', stamp })
-    const begun = await onEach(warmSet(context), (peer) => begin(context, peer, how(peer)))
-    const rounds = dryRun ? null : roundsMeanwhile(context, up)
+    const rounds = roundsMeanwhile(context, up)
     const seeUp = onEach(warmSet(context), async (peer) => {
-      up[peer.spec.name] = await seenUp(context, peer, begun[peer.spec.name], how(peer))
+      up[peer.spec.name] = await seenUp(context, peer, begun[peer.spec.name], warmStart(context, peer))
     })
-    // Every store must be on the disk by the decision; a clean stop leaves the application's state of the source unsynced.
     // The nodes were started first, because that takes longest.
-    const bringToDisk = onEach(context.nodes, (host) => runOk(context, host, syncStore(storeTree(host.spec))))
-    // Nothing runs on the others before the decision, and one of them starts right after it.
-    const letBe = onEach(resting(context), (peer) =>
-      runOk(context, peer, disarmDeadMan(peer.spec, keyOf(context), 'nothing')),
-    )
-    await Promise.all([seeUp, bringToDisk, letBe, seeHeight(context, resting(context))]).finally(() =>
-      rounds?.end(),
-    )
-    const roundAtMs = rounds?.lastAtMs() ?? null
+    await Promise.all([seeUp, prepareDecision(context)]).finally(() => rounds.end())
+    const roundAtMs = rounds.lastAtMs()
     if (roundAtMs !== null) handed.roundAtMs.give(context, roundAtMs)
     return { started: up, queued: refusingQueue(context, await queued) }
+  },
+  changesOnly: async (context) => {
+    await beginAll(context)
+    await prepareDecision(context)
   },
   verify: async (context, measured) => {
     const warm = warmSet(context)
@@ -72,6 +65,23 @@ export const warmPeers: MigrationStep<'warmPeers'> = {
     )
   },
 }
+
+const warmStart = (context: MigrationContext, peer: Host) =>
+  startingOf(context, peer, { permit: 'volatile', stamp: fact(context, 'smoke').stamp })
+
+const beginAll = (context: MigrationContext) =>
+  onEach(warmSet(context), (peer) => begin(context, peer, warmStart(context, peer)))
+
+const prepareDecision = (context: MigrationContext) =>
+  Promise.all([
+    // Every store must be on the disk by the decision; a clean stop leaves the application's state of the source unsynced.
+    onEach(context.nodes, (host) => runOk(context, host, syncStore(storeTree(host.spec)))),
+    // Nothing runs on the others before the decision, and one of them starts right after it.
+    onEach(resting(context), (peer) =>
+      runOk(context, peer, disarmDeadMan(peer.spec, keyOf(context), 'nothing')),
+    ),
+    seeHeight(context, resting(context)),
+  ])
 
 /**
  * With a route a second attempt can seal the queue, because it waits for an empty block. What is left after that came past

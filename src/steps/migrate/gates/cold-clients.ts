@@ -13,7 +13,6 @@ const timeoutMs = 3_000
  * (node.md: ev-reth). The warm-up leaves such a client only if it was just restarted, or if the chain is lazy.
  */
 export async function coldClients(context: MigrationContext): Promise<readonly string[]> {
-  if (context.dryRun) return []
   const cold = await onEach(context.peers, (peer) => isCold(context, peer))
   return context.peers.map(({ spec }) => spec.name).filter((name) => cold[name])
 }

@@ -25,8 +25,7 @@ const noticedMs = 250
  * `roundMs` is a round over SSH, which a member does not have in its way.
  */
 export async function inspectDa(context: MigrationContext, roundMs: number): Promise<DaAtGate> {
-  const { source, nodes, dryRun } = context
-  if (dryRun) return { height: null, answerMs: 0 }
+  const { source, nodes } = context
   const change: Change = (spec) =>
     `write it under \`da\` into ${spec.name === source.spec.name ? staged(spec).config : configPath(spec)} on ${spec.name}`
   const inspect = async (host: Host): Promise<DaAccess> => {

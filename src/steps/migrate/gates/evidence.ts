@@ -64,8 +64,6 @@ export const collectCutoverEvidence: MigrationStep<'weighCutover'> = {
     // Users notice the trial, so it is made once.
     if (context.facts.weighCutover === undefined) await tryHold(context)
     const warmedUp = hasClients(context) ? { warmedUp: await keepWarm(context) } : {}
-    // A dry run has no trial and no pass that could be old.
-    if (context.dryRun) return { pass: lastPassOf(context), ...warmedUp }
     const mesh = await joinPools(context, context.facts.weighCutover?.mesh)
     const fresh = { tried: await keepTried(context), ...(await keepCopiesFresh(context)) }
     return { ...warmedUp, ...mesh, ...fresh }

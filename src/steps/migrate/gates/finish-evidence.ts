@@ -30,9 +30,7 @@ export const collectFinishEvidence: MigrationStep<'weighFinish'> = {
   ...readsOnly,
   verify: async (context) => {
     const soak = fact(context, 'soak')
-    const { voting, leader, out, clients, others } = context.dryRun
-      ? { ...soak, out: [], others: [] }
-      : await membersNow(context)
+    const { voting, leader, out, clients, others } = await membersNow(context)
     const notVoting = {
       ...Object.fromEntries(out.map(({ host, evidence }) => [host, evidence])),
       ...Object.fromEntries(Object.entries(soak.notVoting).filter(([name]) => !voting.includes(name))),
@@ -41,10 +39,9 @@ export const collectFinishEvidence: MigrationStep<'weighFinish'> = {
     const hasQuorum = voting.length >= context.quorum
     const isSound = hasQuorum && !others.some(({ level, id }) => level === 'blocks' || id === 'not-checked')
     const members = membersOf(context).filter(({ spec }) => voting.includes(spec.name))
-    const unsubmitted =
-      isSound && !context.dryRun
-        ? await whyNotSubmitted(context, { members, leader }, soak.firstClusterHeight)
-        : null
+    const unsubmitted = isSound
+      ? await whyNotSubmitted(context, { members, leader }, soak.firstClusterHeight)
+      : null
     const refusal = hasQuorum ? null : withoutQuorum
     const lost = out.filter(({ id }) => id === 'host-lost').map(({ host }) => host)
     const digest = boundDigest({

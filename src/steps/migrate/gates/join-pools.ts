@@ -15,9 +15,9 @@ export async function joinPools(
   context: MigrationContext,
   before?: PoolsFact,
 ): Promise<{ readonly mesh?: PoolsFact }> {
-  const { source, runbook, facts, dryRun } = context
+  const { source, runbook, facts } = context
   const client = facts.check?.execution
-  if (client === undefined || dryRun) return {}
+  if (client === undefined) return {}
   // A gate that is refreshed does not wait again for what it has waited for.
   const nodes = [source, ...context.nodes.filter((host) => host !== source)]
   const waits = before?.isComplete === false ? 'short' : 'long'

@@ -17,7 +17,7 @@ export async function predictedPaceRows(context: MigrationContext): Promise<Gate
     ({ from, blockEveryMs }) => from !== 'rehearsal' && blockEveryMs !== undefined,
   )?.blockEveryMs
   if (before === undefined || (!before.isClose && measuredMs === undefined)) return []
-  const pace = context.dryRun || !before.isClose ? before : await predictPace(context, before.blockTimeMs)
+  const pace = before.isClose ? await predictPace(context, before.blockTimeMs) : before
   const again = '. A run keeps its runbook, so after an edit: `evha abort`, and begin again'
   refuseBlocked(paceFindings(context.runbook, pace).map((one) => ({ ...one, cure: one.cure + again })))
   const earlier = measuredMs === undefined ? {} : { everyMs: measuredMs, seen: 'measured in an earlier run' }
@@ -31,7 +31,7 @@ export async function measuredPace(
   context: MigrationContext,
   member: Host | undefined,
 ): Promise<Pick<MigrationFacts['weighFinish'], 'evidence' | 'pace'>> {
-  if (member === undefined || context.dryRun || lazyMs(context) > 0) return { evidence: [] }
+  if (member === undefined || lazyMs(context) > 0) return { evidence: [] }
   const first = fact(context, 'soak').firstClusterHeight
   // The first block of a chain has the time of its genesis.
   const [beforeMs, afterMs] = await Promise.all([

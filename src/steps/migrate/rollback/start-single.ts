@@ -102,7 +102,7 @@ export const seeSingleBlock: MigrationStep<'seeSingleBlock'> = {
     const before = fact(context, 'startSingle').heightBefore
     const height = measured?.height
     if (height === undefined) return notYet(`${context.source.spec.name}: no new block was seen yet`)
-    const standstill = context.dryRun ? null : await downtimeAfter(context, context.source, before)
+    const standstill = await downtimeAfter(context, context.source, before)
     return done({
       height,
       helpers: await helpersLeft(context, context.nodes),

@@ -129,7 +129,6 @@ test('harm: without the clients in the proof all stores are equal, and the quoru
 test('on a chain without clients none is asked, and no question is repeated when all are near N', async () => {
   const { context, opened } = await hosts({}, {}, { head: () => 97 })
   expect(await proveClients({ ...context, facts: { stopSource } })).toBeNull()
-  expect(await proveClients({ ...context, dryRun: true })).toBeNull()
   expect(opened).toEqual([])
   await proveClients(context)
   // Two questions to each client, and the eight blocks below N from the source's.
