@@ -95,3 +95,6 @@ export const watchHookNames = ['leaderChanged', 'blockerFound', 'blockerGone'] a
 export type WatchHookName = (typeof watchHookNames)[number]
 export const allHookNames = [...hookNames, ...watchHookNames] as const
 export type AnyHookName = (typeof allHookNames)[number]
+
+/** The key of the predicted downtime in a gate's evidence. Its parts follow it. Journals store it, so it stays. */
+export const windowRow = 'window'

@@ -110,20 +110,22 @@ export function ruleFindings(all: readonly ClientRules[]): Finding[] {
           'the file that --chain names',
         ),
       ),
-    ...[...differing('version'), ...differing('flags')].map(({ name, says }) =>
-      warns(
-        'client-build-differs',
-        name,
-        `its execution client differs: ${says}`,
-        'it may compute other blocks',
-        upgrade(
-          says.startsWith('--')
-            ? 'evha restart RUNBOOK --client-flag FLAG=VALUE'
-            : 'evha restart RUNBOOK --client-binary FILE; for containers give --client-image NAME',
+    ...(['version', 'flags'] as const)
+      .flatMap((part) => differing(part).map((one) => ({ ...one, part })))
+      .map(({ name, says, part }) =>
+        warns(
+          'client-build-differs',
+          name,
+          `its execution client differs: ${says}`,
+          'it may compute other blocks',
+          upgrade(
+            part === 'flags'
+              ? 'evha restart RUNBOOK --client-flag FLAG=VALUE'
+              : 'evha restart RUNBOOK --client-binary FILE; for containers give --client-image NAME',
+          ),
+          'web3_clientVersion, and the command line of each client',
         ),
-        'web3_clientVersion, and the command line of each client',
       ),
-    ),
     ...all
       .filter((one) => one.loaded === null)
       .map(({ name }) =>

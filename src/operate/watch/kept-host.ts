@@ -2,7 +2,7 @@ import { type Command, reads, script } from '../../base/command.ts'
 import { blocked, type EvhaError, rethrowUnless } from '../../base/errors.ts'
 import { hourMs } from '../../base/time-words.ts'
 import type { Outcome, Remote } from '../../remote/remote.ts'
-import { isSudoRefusal } from '../../remote/ssh/refusals.ts'
+import { SudoRefusal } from '../../remote/ssh/refusals.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import type { Host } from '../../step/step.ts'
 
@@ -81,7 +81,7 @@ export class KeptHost {
     if (Math.abs(this.#logins.now() - this.#triedMs) < dueMs[this.access]) return
     const isSameLogin = this.access === 'root' || this.#lost?.kind === 'unreachable'
     let error = await this.#logIn(isSameLogin ? null : 'with sudo', signal)
-    if (error !== null && isSudoRefusal(error) && !this.#logins.needsSudo && this.access !== 'without sudo')
+    if (error instanceof SudoRefusal && !this.#logins.needsSudo && this.access !== 'without sudo')
       error = await this.#logIn('without sudo', signal)
     // A connection without sudo that still works outlives a login that has expired.
     if (error === null || this.access !== 'without sudo') this.#lost = error

@@ -1,9 +1,9 @@
 import { EvhaError, failureOf } from '../../base/errors.ts'
 import type { Secret } from '../../base/secret.ts'
-import { dial, slowAgent } from './dial.ts'
+import { dial } from './dial.ts'
 import { ChannelRefused, type Link } from './link.ts'
 import { dialOwn, type OwnLogin } from './own/own-ssh.ts'
-import { commandRefused, refused, unreachable } from './refusals.ts'
+import { commandRefused, NoCommonAlgorithm, refused, SlowAgent, unreachable } from './refusals.ts'
 import { type AsRoot, outputOf } from './session.ts'
 import { severalLinks } from './several-links.ts'
 import { sudoPassword } from './sudo.ts'
@@ -66,12 +66,12 @@ async function logIn(
   } catch (error) {
     const isRefusal = error instanceof EvhaError && ['refused', 'hostKey'].includes(error.kind)
     if (!isRefusal || target.own === undefined || before !== undefined) throw error
-    return withOwn(error.message.includes(slowAgent)).catch((second: unknown) => {
+    return withOwn(error instanceof SlowAgent).catch((second: unknown) => {
       // ssh2's error names each key and the line for known_hosts, so it stays unless ssh got further.
       const gotFurther =
         second instanceof EvhaError &&
         second.kind !== 'unreachable' &&
-        (second.kind !== error.kind || /no common algorithm/.test(error.message))
+        (second.kind !== error.kind || error instanceof NoCommonAlgorithm)
       throw gotFurther ? second : error
     })
   }

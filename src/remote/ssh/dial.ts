@@ -7,7 +7,14 @@ import { duration } from '../../base/time-words.ts'
 import { fingerprint, type HostKeyVerdict, type KnownHosts, keyText, readKnownHosts } from './known-hosts.ts'
 import { type Link, linkOf } from './link.ts'
 import { expandHome, type Login, loginFor } from './login.ts'
-import { hostKeyRefused, loginRefused, refused, unreachable } from './refusals.ts'
+import {
+  hostKeyRefused,
+  loginRefused,
+  NoCommonAlgorithm,
+  refused,
+  SlowAgent,
+  unreachable,
+} from './refusals.ts'
 import { watchSilence } from './silence.ts'
 import type { HostLimits, SshTarget } from './target.ts'
 
@@ -20,7 +27,7 @@ const algorithmsOfType: Readonly<Record<string, readonly ServerHostKeyAlgorithm[
   'ssh-rsa': ['rsa-sha2-512', 'rsa-sha2-256', 'ssh-rsa'],
 }
 
-export const slowAgent = 'ssh-agent did not sign in time'
+const slowAgent = 'ssh-agent did not sign in time'
 
 /** What happened during the connection, which decides the kind of failure. */
 interface DialProgress {
@@ -69,7 +76,10 @@ async function logIn(
       course.handshaken = true
       // The host has answered, so the time may go to an agent that waits for a touch.
       if (target.agent !== undefined)
-        allow(connectTimeoutMs, () => loginRefused(target, [...login.tried, { what: slowAgent }]))
+        allow(
+          connectTimeoutMs,
+          () => new SlowAgent(loginRefused(target, [...login.tried, { what: slowAgent }])),
+        )
       else if (!pace.isUrgent) within(patienceMs(), 'its sshd does not finish the login')
     })
     client.once('ready', resolve)
@@ -157,7 +167,9 @@ function failureOfDial(
     })
   }
   if (error.level === 'handshake') {
-    return refused(target, `no common algorithm (${error.message})`, algorithmHint, error)
+    return new NoCommonAlgorithm(refused(target, `no common algorithm (${error.message})`, algorithmHint), {
+      cause: error,
+    })
   }
   // A numeric code without a level is the server's own goodbye, for example after too many failed keys.
   const goodbye = error.level === undefined && typeof error.code === 'number'

@@ -46,6 +46,12 @@ export function refused(target: SshTarget, why: string, hint: string, cause?: un
   )
 }
 
+/** The login itself works. */
+export class SudoRefusal extends EvhaError {}
+/** The agent may wait for a touch of its key. */
+export class SlowAgent extends EvhaError {}
+export class NoCommonAlgorithm extends EvhaError {}
+
 /** One attempted login in words, e.g. `key /home/me/.ssh/id_ed25519`. */
 export interface LoginAttempt {
   readonly what: string
@@ -70,10 +76,12 @@ export function commandRefused(target: SshTarget, asRoot: boolean, said: string)
   const words = said.trim().split('\n').slice(-1)[0] ?? ''
   const quoted = words === '' ? 'no reason given' : words
   return asRoot
-    ? refused(
-        target,
-        `sudo does not run commands for ${target.user} without a password (${quoted})`,
-        `type the command at a terminal, or with SUDO_ASKPASS=PROGRAM, to give the password; or on the host, as root: echo '${target.user} ALL=(root) NOPASSWD: ALL' > /etc/sudoers.d/evha && chmod 440 /etc/sudoers.d/evha`,
+    ? new SudoRefusal(
+        refused(
+          target,
+          `sudo does not run commands for ${target.user} without a password (${quoted})`,
+          `type the command at a terminal, or with SUDO_ASKPASS=PROGRAM, to give the password; or on the host, as root: echo '${target.user} ALL=(root) NOPASSWD: ALL' > /etc/sudoers.d/evha && chmod 440 /etc/sudoers.d/evha`,
+        ),
       )
     : refused(
         target,
@@ -81,10 +89,6 @@ export function commandRefused(target: SshTarget, asRoot: boolean, said: string)
         `give ${target.user} a login shell such as /bin/sh; try: ${trial(target)}`,
       )
 }
-
-/** The login itself works. */
-export const isSudoRefusal = ({ kind, message }: EvhaError): boolean =>
-  kind === 'refused' && message.includes(' refuses: sudo ')
 
 /** The host's key is not the known one. `fingerprint` is that of the key it showed. */
 export function hostKeyRefused(target: SshTarget, verdict: HostKeyVerdict, fingerprint: string): EvhaError {

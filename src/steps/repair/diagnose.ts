@@ -145,9 +145,10 @@ const stands: Readonly<Record<string, string>> = {
 
 function ofUnit({ unit, words, isIn }: RepairInspection): Diagnosis | null {
   const start = (says: string): Diagnosis => ({ says, cure: 'start' })
-  const said = words === '' ? '' : `; it said: ${words}`
-  if (unit.active !== 'active') return start(`its unit ${stands[unit.active] ?? `is ${unit.active}`}${said}`)
-  if (!isIn) return start(`its unit runs, and it does not become healthy${said}`)
+  const out = (says: string): Diagnosis =>
+    words === '' ? start(says) : { ...start(`${says}; it said: ${words}`), hasError: true }
+  if (unit.active !== 'active') return out(`its unit ${stands[unit.active] ?? `is ${unit.active}`}`)
+  if (!isIn) return out('its unit runs, and it does not become healthy')
   if (unit.unitFileState === 'disabled') return start('its unit is disabled: a reboot would not start it')
   return null
 }

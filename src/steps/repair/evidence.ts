@@ -82,7 +82,7 @@ function notTried(context: RepairContext, diagnosis: Diagnosis): Diagnosis {
   if (
     diagnosis.cure === 'start' &&
     diagnosis.client === undefined &&
-    !diagnosis.says.includes('it said: ') &&
+    diagnosis.hasError === undefined &&
     !tried.includes('raft')
   )
     return { ...diagnosis, cure: 'raft' }

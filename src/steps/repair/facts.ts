@@ -23,6 +23,8 @@ export interface Diagnosis {
   /** A clause: `its Raft directory is gone`. */
   readonly says: string
   readonly cure: Cure
+  /** Its node has logged an error, so a start that fails needs a human, not a stronger cure. */
+  readonly hasError?: true
   /** Its unit and evnode.yaml are made a member's again, before the cure. */
   readonly restores?: true
   /** What its execution client needs; absent when it needs nothing. */

@@ -10,7 +10,7 @@ import { hookRow } from './hook-row.ts'
 import { Html, html, nothing } from './html.ts'
 import { resultSentence, runRows } from './html-head.ts'
 import { reportStyle } from './html-style.ts'
-import { downtimeRows, isOfCluster, resultRows, standInNote } from './result-rows.ts'
+import { downtimeRows, harmedRows, isOfCluster, resultRows, standInNote } from './result-rows.ts'
 import { stepTimeline } from './step-timeline.ts'
 
 /** The first line of every page from evha; only a file that begins with it is overwritten. */
@@ -64,12 +64,11 @@ ${seen.length === 0 ? nothing : html`<p>${seen.join(' ')}</p>`}
 ${report.standIn ? html`<p class="banner">${standInNote}</p>` : nothing}
 ${unfinished(full)}
 ${failure(full)}
-<dl class="tiles">${resultRows(report).map(([label, value]) => tile(label || 'note', value))}</dl>`
+<dl class="tiles">${resultRows(report).map(([label, value]) => tile(label || 'note', value, harmedRows(report).includes(label)))}</dl>`
 }
 
-function tile(label: string, value: string): Html {
-  const bad = value === 'BROKEN' || (label === 'heights signed twice' && /\d/.test(value))
-  return html`<div><dt>${label}</dt><dd class="${bad ? 'bad' : 'plain'}">${value}</dd></div>`
+function tile(label: string, value: string, isBad: boolean): Html {
+  return html`<div><dt>${label}</dt><dd class="${isBad ? 'bad' : 'plain'}">${value}</dd></div>`
 }
 
 function unfinished(full: FullReport): Html {

@@ -32,15 +32,15 @@ function chainRows(report: Report): Row[] {
   if (report.procedure === 'upgrade')
     return [
       ['gap', span(report.gapMs)],
-      ['hash link', link(report.hashContinuity)],
+      [linkLabel, link(report.hashContinuity)],
     ]
   if (isAloneAgain(report)) return rollbackRows(report)
   return [
     // A chain that begins as a cluster has no old blocks, so there is no gap.
     ...(procedureNamed(report.procedure).worksOn === 'nothing' ? [] : gapRows(report)),
     ['voting', report.nodesVoting === null ? unknown : `${report.nodesVoting} of ${report.nodesTotal}`],
-    ['hash link', link(report.hashContinuity)],
-    ['heights signed twice', forks(report)],
+    [linkLabel, link(report.hashContinuity)],
+    [forksLabel, forks(report)],
     ...clients(report),
   ]
 }
@@ -69,7 +69,7 @@ function nodeRows(report: Report, nodes: NonNullable<Report['nodes']>): Row[] {
           : 'did not come back with the new files; it runs with the old ones again',
       ],
     ),
-    ['heights signed twice', report.forks.length === 0 ? 'none' : report.forks.join(', ')],
+    [forksLabel, report.forks.length === 0 ? 'none' : report.forks.join(', ')],
   ]
 }
 
@@ -96,7 +96,7 @@ function roundRows(report: Report, rounds: NonNullable<Report['rounds']>): Row[]
           : `${by}: not every node came back`,
       ],
     ),
-    ['heights signed twice', report.forks.length === 0 ? 'none' : report.forks.join(', ')],
+    [forksLabel, report.forks.length === 0 ? 'none' : report.forks.join(', ')],
   ]
 }
 
@@ -115,7 +115,7 @@ function repairRows(report: Report, { found, done }: NonNullable<Report['repair'
       done === null ? 'nothing yet' : report.ok ? repairs[done] : 'not all of it: the node is not back',
     ],
     ['voting', report.nodesVoting === null ? unknown : `${report.nodesVoting} of ${report.nodesTotal}`],
-    ['heights signed twice', report.forks.length === 0 ? 'none' : report.forks.join(', ')],
+    [forksLabel, report.forks.length === 0 ? 'none' : report.forks.join(', ')],
   ]
 }
 
@@ -132,7 +132,7 @@ function rollbackRows(report: Report): Row[] {
     ['next height, alone', number(height === null ? null : height + 1)],
     [report.outcome === 'recovered' ? 'downtime' : 'gap of the rollback', span(last?.durationMs ?? null)],
     // A recovery does not watch the hosts that it cannot reach.
-    ...(report.outcome === 'recovered' ? [] : [['heights signed twice', forks(report)] satisfies Row]),
+    ...(report.outcome === 'recovered' ? [] : [[forksLabel, forks(report)] satisfies Row]),
     ...clients(report),
   ]
 }
@@ -171,6 +171,14 @@ export function hasResult(report: Report): boolean {
 
 const number = (value: number | null) => (value === null ? unknown : String(value))
 const span = (ms: number | null) => (ms === null ? unknown : duration(ms))
+
+const [linkLabel, forksLabel] = ['hash link', 'heights signed twice']
+
+/** The labels of the rows that show harm to the chain. */
+export const harmedRows = (report: Report): string[] => [
+  ...(report.hashContinuity === false ? [linkLabel] : []),
+  ...(report.forks.length > 0 ? [forksLabel] : []),
+]
 
 function link(continuity: boolean | null): string {
   if (continuity === null) return unknown

@@ -1,3 +1,4 @@
+import { windowRow } from '../../base/names.ts'
 import type { Question } from '../../machine/context.ts'
 import type { GateQuestion } from '../../run/observer.ts'
 import { type Row, twoColumns, wrap } from '../columns.ts'
@@ -64,10 +65,10 @@ export const unfoldKey = '?'
 /** The same question without the parts of the predicted window, which are the rows without a label below it. */
 export function folded(question: GateQuestion): GateQuestion {
   const { evidence } = question
-  const at = evidence.findIndex(([label]) => label === 'window')
+  const at = evidence.findIndex(([label]) => label === windowRow)
   const end = evidence.findIndex(([label], k) => k > at && label !== '')
   if (at === -1 || end <= at + 1) return question
-  const window = ['window', `${evidence[at]?.[1]}; ${unfoldKey} shows its parts`] as const
+  const window = [windowRow, `${evidence[at]?.[1]}; ${unfoldKey} shows its parts`] as const
   return { ...question, evidence: [...evidence.slice(0, at), window, ...evidence.slice(end)] }
 }
 

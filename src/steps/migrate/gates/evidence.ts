@@ -1,5 +1,6 @@
 import { sizeInWords } from '../../../base/byte-words.ts'
 import { blocked, type EvhaError } from '../../../base/errors.ts'
+import { windowRow } from '../../../base/names.ts'
 import { duration } from '../../../base/time-words.ts'
 import { headOf } from '../../../chain/head.ts'
 import { lazyMs, lazyWords } from '../../../chain/lazy.ts'
@@ -127,7 +128,7 @@ export const collectCutoverEvidence: MigrationStep<'weighCutover'> = {
         ],
         ...delays,
         ...(clients === null ? [] : [['clients', distancesInWords(clients)] as const]),
-        ['window', `predicted ${seconds(sumP50(parts))} (p95 ${seconds(p95)}), budget ${seconds(budgetMs)}`],
+        [windowRow, `predicted ${seconds(sumP50(parts))} (p95 ${seconds(p95)}), budget ${seconds(budgetMs)}`],
         ...parts.map(
           ({ name, p50Ms, p95Ms, source: from }) =>
             ['', `${windowParts[name]} ${seconds(p50Ms)}, p95 ${seconds(p95Ms)} (${from})`] as const,
