@@ -10,20 +10,22 @@ import { nodeKeyPath } from './systemd/unit-files.ts'
 const copyTimeoutMs = 600_000
 
 /** Copies the source's binary to a peer that lacks it (copy.binary), checks its digest and renames it into place. */
-export async function installBinary(context: StepContext<MemberFacts>, peer: Host): Promise<void> {
-  const wanted = fact(context, 'check').binarySha256
+export async function installBinary(
+  context: StepContext,
+  from: Host,
+  peer: Host,
+  wanted: string,
+): Promise<void> {
   const { binary } = peer.spec
   const found = readDigests(await runOk(context, peer, digests([binary]))).get(binary)
   if (found === wanted) return
   if (found !== undefined) throw stuck(`${peer.spec.name}: ${binary} is another binary than on the source`)
   const relayed = await context.ops.relay(
     {
-      remote: context.source.remote,
-      command: reads(
-        'read the binary',
-        script('. program-bytes.sh\nprogram_bytes "$1"', context.source.spec.binary),
-        { timeoutMs: copyTimeoutMs },
-      ),
+      remote: from.remote,
+      command: reads('read the binary', script('. program-bytes.sh\nprogram_bytes "$1"', from.spec.binary), {
+        timeoutMs: copyTimeoutMs,
+      }),
     },
     [
       {

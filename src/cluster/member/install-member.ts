@@ -12,6 +12,7 @@ import { reloadUnits } from '../../host/systemd/systemd.ts'
 import { unitPath } from '../../host/systemd/unit-files.ts'
 import { runOk } from '../../step/run-command.ts'
 import type { Host, StepContext } from '../../step/step.ts'
+import { fact } from '../../step/step.ts'
 import { copyEnvironment, copyPassphrase } from './copy-environment.ts'
 import { installBase } from './install-base.ts'
 import { installContainer, makeContainer } from './install-container.ts'
@@ -30,7 +31,9 @@ export async function installMember(context: Context, good: Host, host: Host): P
   const { unit } = files
   const { spec } = host
   await installBase(scene, host)
-  await (isContained(spec, unit) ? installContainer(scene, host, unit) : installBinary(scene, host))
+  await (isContained(spec, unit)
+    ? installContainer(scene, host, unit)
+    : installBinary(scene, scene.source, host, fact(scene, 'check').binarySha256))
   await installClient(scene, good, host, unit)
   await copyEnvironment(scene, unit)
   await copyPassphrase(scene)

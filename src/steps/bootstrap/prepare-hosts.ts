@@ -32,7 +32,7 @@ export const prepareHosts: Step<'layGround', BootstrapFacts> = {
     await onEach(context.nodes, async (host) => {
       await runOk(context, host, noteAbsent(host.spec, serviceUser(context, host.spec)))
       await installBase(context, host)
-      await installBinary(context, host)
+      await installBinary(context, context.source, host, fact(context, 'check').binarySha256)
     })
     return undefined
   },

@@ -71,7 +71,7 @@ export const preparePeers: MigrationStep<'preparePeers'> = {
       await installBase(context, peer)
       await (isContained(peer.spec, unit)
         ? installContainer(context, peer, unit)
-        : installBinary(context, peer))
+        : installBinary(context, context.source, peer, fact(context, 'check').binarySha256))
       await installClient(context, source, peer, unit)
     })
     await copyPassphrase(context)

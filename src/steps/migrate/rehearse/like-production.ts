@@ -57,8 +57,7 @@ export async function installPrograms(
 ): Promise<void> {
   const { source } = stage
   const { spec } = source
-  const context = { ...stage, source: from, facts: { check: { user: '', passphraseFile: '', binarySha256 } } }
-  if (image === null) await installBinary(context, source)
+  if (image === null) await installBinary(stage, from, source, binarySha256)
   else {
     await bringImage(stage, from, source, image)
     // Production's variables and its way of logging may hold credentials.
