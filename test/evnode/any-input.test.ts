@@ -53,7 +53,7 @@ import { counterIn, namespacesIn, netInfoIn, peerAddressesIn, stateIn } from '..
 import { jwtSecretIn } from '../../src/evnode/rpc/engine-token.ts'
 import { askEngine, executionRpc } from '../../src/evnode/rpc/execution-rpc.ts'
 import { urlTarget, withoutLogin } from '../../src/evnode/rpc/json-rpc.ts'
-import { replyIn } from '../../src/evnode/rpc/pipelined.ts'
+import { replyReader } from '../../src/evnode/rpc/pipelined.ts'
 import { nodeRpc, type Open } from '../../src/evnode/rpc/rpc.ts'
 import { seenFromHost } from '../../src/evnode/rpc/seen-from-host.ts'
 import { readSigner } from '../../src/evnode/signer.ts'
@@ -281,8 +281,8 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
   ],
   ['transactionsIn', (text) => transactionsIn(Buffer.from(text)) ?? [], '\n\x03a=b'],
   [
-    'replyIn',
-    (text) => replyIn(Buffer.from(text)) ?? 'incomplete',
+    'replyReader',
+    (text) => replyReader(() => undefined)(Buffer.from(text)),
     'HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n',
   ],
   ['unsnap', inTable(unsnap), '\x03\x08abc'],

@@ -1,6 +1,8 @@
 // Many questions over one stream, without a wait between them. Node.js's own client cannot do that, and a tunnel for
 // each block costs two round trips.
+
 import type { Duplex } from 'node:stream'
+import { HTTPParser } from 'http-parser-js'
 
 export interface Reply {
   readonly status: number
@@ -10,25 +12,32 @@ export interface Reply {
 /** A block may contain megabytes of transactions in base64. */
 const replyBytesMax = 32 * 1024 * 1024
 
-/** The first reply in these bytes, and its length; undefined while it is incomplete. */
-export function replyIn(bytes: Buffer): (Reply & { readonly length: number }) | undefined {
-  const headEnd = bytes.indexOf('\r\n\r\n')
-  if (headEnd === -1) return undefined
-  const head = bytes.toString('latin1', 0, headEnd)
-  const status = Number(/^HTTP\/1\.\d (\d{3})/.exec(head)?.[1] ?? 0)
-  let at = headEnd + 4
-  if (!/^transfer-encoding: *chunked/im.test(head)) {
-    const length = at + Number(/^content-length: *(\d+)/im.exec(head)?.[1] ?? 0)
-    return length > bytes.length ? undefined : { status, body: bytes.toString('utf8', at, length), length }
+/** Gives `take` each complete reply. The returned function takes the next bytes; it is false once they are no HTTP, or too many. */
+export function replyReader(take: (reply: Reply) => void): (bytes: Buffer) => boolean {
+  const parser = new HTTPParser(HTTPParser.RESPONSE)
+  const [chunks, complete]: [Buffer[], Reply[]] = [[], []]
+  let [status, size] = [0, 0]
+  parser[HTTPParser.kOnHeadersComplete] = ({ statusCode }) => {
+    status = statusCode
   }
-  const chunks: Buffer[] = []
-  for (;;) {
-    const lineEnd = bytes.indexOf('\r\n', at)
-    const size = lineEnd === -1 ? Number.NaN : Number.parseInt(bytes.toString('latin1', at, lineEnd), 16)
-    at = lineEnd + 2 + size + 2
-    if (!(size >= 0 && at <= bytes.length)) return undefined
-    if (size === 0) return { status, body: Buffer.concat(chunks).toString('utf8'), length: at }
-    chunks.push(bytes.subarray(lineEnd + 2, at - 2))
+  parser[HTTPParser.kOnBody] = (chunk, _start, length) => {
+    // The parser would go backwards with a negative length.
+    if (!(length >= 0)) throw new RangeError('no length')
+    chunks.push(chunk)
+  }
+  parser[HTTPParser.kOnMessageComplete] = () => {
+    complete.push({ status, body: Buffer.concat(chunks.splice(0)).toString() })
+    size = 0
+  }
+  return (bytes) => {
+    size += bytes.length
+    try {
+      return typeof parser.execute(bytes) === 'number' && size <= replyBytesMax
+    } catch {
+      return false
+    } finally {
+      for (const reply of complete.splice(0)) take(reply)
+    }
   }
 }
 
@@ -46,7 +55,7 @@ export function postAll<T>(
   read: (reply: Reply) => T,
 ): Promise<T[]> {
   const answers: T[] = []
-  let unread: Buffer = Buffer.alloc(0)
+  const feed = replyReader((reply) => void answers.push(read(reply)))
   return new Promise((resolve) => {
     const end = () => {
       clearTimeout(timer)
@@ -57,12 +66,7 @@ export function postAll<T>(
     stream.on('error', end).on('end', end).on('close', end)
     stream.on('data', (bytes: Buffer) => {
       timer.refresh()
-      unread = Buffer.concat([unread, bytes])
-      for (let reply = replyIn(unread); reply !== undefined; reply = replyIn(unread)) {
-        unread = unread.subarray(reply.length)
-        answers.push(read(reply))
-      }
-      if (answers.length >= bodies.length || unread.length > replyBytesMax) end()
+      if (!feed(bytes) || answers.length >= bodies.length) end()
     })
     const request = (body: string) =>
       `POST ${path} HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`

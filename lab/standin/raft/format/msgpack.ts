@@ -1,4 +1,5 @@
-/** The part of msgpack that the Raft library writes. Text and bytes are both its old strings. */
+// The part of msgpack that the Raft library writes. Text and bytes are both its old strings. @msgpack/msgpack writes
+// bin 8 and str 8 instead, and the guard reads these bytes on the wire and in the log.
 
 /** A value to write; a map's keys go out in the order in which they are given. */
 export type Packable =
