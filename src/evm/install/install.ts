@@ -19,8 +19,6 @@ import { clientUnitText } from './client-unit.ts'
 import { type ClientPlan, clientFiles, planClient } from './plan.ts'
 import { printClientFile } from './running-client.ts'
 
-type Context = StepContext<MemberFacts>
-
 /** A program or a genesis has some 100 MB at most. */
 const copyTimeoutMs = 600_000
 /** A client first writes the accounts of its genesis into its database. */
@@ -33,23 +31,29 @@ const restartsMax = 3
  * Gives a host without an execution client one like that of `from`, whose node has `unit`: the same program, flags and
  * genesis, with its own JWT secret and identity. Safe to repeat.
  */
-export async function installClient(context: Context, from: Host, host: Host, unit: Unit): Promise<void> {
+export async function installClient(
+  context: StepContext<MemberFacts>,
+  from: Host,
+  host: Host,
+  unit: Unit,
+): Promise<void> {
   const flags = executionClientOf(nodeCommand(unit))
   const plan = flags === null ? null : await planClient(context, { from, host }, flags)
-  if (plan !== null) await installPlanned(context, plan)
+  if (plan !== null) await installPlanned(context, plan, serviceUser(context, host.spec))
 }
 
 /** `runs` says how the new client runs, where that differs from the one that is copied. */
 export async function installPlanned(
-  context: Context,
+  context: StepContext,
   given: ClientPlan,
+  nodeUser: string,
   runs = given.running.runs,
 ): Promise<void> {
   const { from, host, running, files, dataDir } = given
   const plan = { ...given, running: { ...running, runs } }
   const { spec } = host
   context.tell(`${spec.name}: installing the execution client as ${plan.unit}`)
-  await runOk(context, host, prepareHost(context, plan))
+  await runOk(context, host, prepareHost(context, plan, nodeUser))
   const image = runs.kind === 'host' ? null : await pinnedImage(context, from, runs.imageId, runs.image)
   if (image !== null) await bringImage(context, from, host, image)
   const program = image === null ? await bringProgram(context, plan) : running.program
@@ -86,7 +90,11 @@ export async function installPlanned(
   await untilItAnswers(context, plan)
 }
 
-function prepareHost(context: Context, { host, running, files, unit, dataDir, client }: ClientPlan): Command {
+function prepareHost(
+  context: StepContext,
+  { running, files, unit, dataDir, client }: ClientPlan,
+  owner: string,
+): Command {
   const { runs } = running
   return changes(
     'make the directories and the JWT secret of the execution client',
@@ -99,13 +107,13 @@ function prepareHost(context: Context, { host, running, files, unit, dataDir, cl
       ids: runs.kind === 'host' ? '' : runs.ids,
       copy: files.jwt,
       secret: client.jwtSecretFile,
-      owner: serviceUser(context, host.spec),
+      owner,
     }),
   )
 }
 
 /** Returns its path. The host's own file is taken when it is the same program. */
-async function bringProgram(context: Context, plan: ClientPlan): Promise<string> {
+async function bringProgram(context: StepContext, plan: ClientPlan): Promise<string> {
   const { program, pid } = plan.running
   // The file may have been replaced since the client started.
   const read = ['cat', `/proc/${pid}/exe`] as const
@@ -119,7 +127,7 @@ async function bringProgram(context: Context, plan: ClientPlan): Promise<string>
 }
 
 /** A pipe would hide the failure of `read`. */
-const digestOf = async (context: Context, host: Host, read: Command['argv']) =>
+const digestOf = async (context: StepContext, host: Host, read: Command['argv']) =>
   runOk(
     context,
     host,
@@ -134,7 +142,11 @@ interface Copied extends Record<'name' | 'path' | 'sha256' | 'owner' | 'mode', s
   readonly read: Command['argv']
 }
 
-const copy = (context: Context, { from, host, files }: ClientPlan, { name, sha256, read, ...to }: Copied) =>
+const copy = (
+  context: StepContext,
+  { from, host, files }: ClientPlan,
+  { name, sha256, read, ...to }: Copied,
+) =>
   sendFile(context, from, [host], {
     name,
     sha256,
@@ -143,7 +155,10 @@ const copy = (context: Context, { from, host, files }: ClientPlan, { name, sha25
     to: () => ({ ...to, mark: `${files.dir}/received` }),
   })
 
-async function untilItAnswers(context: Context, { host, client, unit, files }: ClientPlan): Promise<void> {
+async function untilItAnswers(
+  context: StepContext,
+  { host, client, unit, files }: ClientPlan,
+): Promise<void> {
   const { name } = host.spec
   const rpc = executionOn(context, host, client, askTimeoutMs)
   const starts = new Set<string>()

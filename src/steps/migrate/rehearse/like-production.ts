@@ -81,8 +81,9 @@ export async function installPrograms(
       settingsFile: '',
     }
     await installPlanned(
-      context,
+      stage,
       { ...plan, running },
+      host.spec.user ?? '',
       runs.kind === 'host' ? { ...runs, user: stageUser } : runs,
     )
   }
