@@ -3,22 +3,19 @@
 //                   size, or one for all)
 //   --sizes A,B     how many times the data (1,20)
 //   --results FILE  keeps each round in FILE when it ends, and does not repeat the rounds in it
-//   --write FILE    writes the page (docs/dev/measurements.md) and keeps the sections of `script/bench ssh --write` and
-//                   `evm --write`
 // It runs to its end without a person: a failed round is reported, and the next one begins.
 
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { type Hosts, run } from '../hosts/hosts.ts'
 import { realNode } from '../site/site.ts'
 import { dataBytes, freshChain, settledHead, withArena } from './arena.ts'
+import { machine, tableOf } from './figures.ts'
 import { judge, outcomeOf } from './judge.ts'
 import { keepReport } from './kept-reports.ts'
 import { keepRounds, keptRounds } from './kept-rounds.ts'
-import { machine, pageOf } from './page.ts'
 import type { Round } from './round.ts'
+import { cameOver } from './round.ts'
 import { type Planned, roundsLeft, roundsWanted } from './rounds.ts'
-import { withOldSections } from './section.ts'
 import { type Way, ways } from './ways.ts'
 
 const { values } = parseArgs({
@@ -26,7 +23,6 @@ const { values } = parseArgs({
     rounds: { type: 'string', default: '2' },
     sizes: { type: 'string', default: '1,20' },
     results: { type: 'string' },
-    write: { type: 'string' },
   },
 })
 /** Blocks of a chain of size 1. */
@@ -101,13 +97,6 @@ const wanted = roundsWanted(
 function keep(one: Round): void {
   rounds.push(one)
   keepRounds(values.results, rounds)
-  writePage()
-}
-
-function writePage(): void {
-  if (values.write === undefined || rounds.length === 0) return
-  const before = existsSync(values.write) ? readFileSync(values.write, 'utf8') : ''
-  writeFileSync(values.write, withOldSections(pageOf(rounds), before))
 }
 
 say(`${machine()}; ${realNode ? 'real node' : 'stand-in'}`)
@@ -135,6 +124,13 @@ while (left.length > 0 && failures.length < failuresMax) {
     failures.push(messageOf(thrown))
   }
 }
-writePage()
-process.stdout.write(rounds.length === 0 ? '' : pageOf(rounds))
+const nameOf = ({ way, size, verdict }: Round) =>
+  `${way}, ${size} x: ${verdict ? outcomeOf(verdict) : 'failed'}`
+process.stdout.write(
+  tableOf(rounds, nameOf, {
+    'gap, ms': (one) => (cameOver(one) ? one.verdict?.gapMs : null),
+    'own part, ms': ({ verdict }) => verdict?.ownMs,
+    restarts: ({ verdict }) => verdict?.restarts,
+  }),
+)
 process.exit(left.length > 0 ? 1 : 0)

@@ -1,14 +1,13 @@
 // Compares the window of an EVM chain with that of a chain without clients, and evha's prediction of the replay with its
-// real time: `script/bench evm [ROUNDS] [--behind BLOCKS,...] [--results FILE] [--write FILE]`.
+// real time: `script/bench evm [ROUNDS] [--behind BLOCKS,...] [--results FILE]`.
 //   ROUNDS          pairs: the chain without clients, then the EVM chain with clients at the head (3)
 //   --behind 5,10,20  one more round for each number, on three hosts: the client of one peer loses this many blocks after
 //                   its full node has ended in the window, like a client that crashed; the peers take turns
 //   --results FILE  keeps each round in FILE; ROUNDS more are made, and the figures cover all rounds in it
-//   --write FILE    writes the figures into a section of that page
 // With the real application EVHA_NODE_BIN is its `evm`, EVHA_EL_BIN its client, EVHA_DA_BIN its DA, and EVHA_PLAIN_NODE_BIN
 // its `testapp`, for the rounds without clients.
 
-import { readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { replayedIn } from '../../src/evm/client-log.ts'
 import { readLog } from '../../src/evnode/log/logs.ts'
@@ -16,10 +15,12 @@ import type { JournalRecord } from '../../src/journal/record.ts'
 import { listRuns } from '../../src/journal/runs.ts'
 import { readRun } from '../../src/run/state/rebuild.ts'
 import type { Replayed } from '../../src/step/facts.ts'
+import { replayMs } from '../../src/steps/migrate/gates/prediction.ts'
 import { type Hosts, withHosts } from '../hosts/hosts.ts'
 import { did, realNode } from '../site/site.ts'
 import {
   type EvmRound,
+  farthestOf,
   hostsOf,
   leaderIn,
   plannedRounds,
@@ -27,11 +28,9 @@ import {
   type ReplayRound,
   timesIn,
 } from './evm-rounds.ts'
-import { evmSection } from './evm-section.ts'
+import { machine, tableOf } from './figures.ts'
 import { keepRounds, keptRounds } from './kept-rounds.ts'
 import { takeBlocks } from './lost-blocks.ts'
-import { machine } from './page.ts'
-import { withSection } from './section.ts'
 import { windowOn } from './window-round.ts'
 
 const headBefore = 20
@@ -44,7 +43,6 @@ const { values, positionals } = parseArgs({
   options: {
     behind: { type: 'string', default: '' },
     results: { type: 'string' },
-    write: { type: 'string' },
   },
 })
 const say = (text: string) => process.stderr.write(`${new Date().toISOString().slice(11, 19)} ${text}\n`)
@@ -140,8 +138,13 @@ for (const [k, planned] of plannedRounds(Number(positionals[0] ?? '3'), behind).
   rounds.push(one)
   keepRounds(values.results, rounds)
 }
-const section = evmSection(rounds)
-process.stdout.write(`${section}\n`)
-if (values.write !== undefined)
-  writeFileSync(values.write, withSection(readFileSync(values.write, 'utf8'), section))
+process.stdout.write(
+  tableOf(rounds, ({ kind, lost }) => `${kind} ${lost ?? ''}`, {
+    'gap, ms': ({ window }) => window?.gapMs,
+    'predicted replay, ms': ({ replay }) => replay && replayMs(replay.predicted),
+    'replay, ms': ({ replay }) => replay && farthestOf(replay)?.tookMs,
+    voting: ({ window }) => window?.voting,
+    forks: ({ window }) => window?.forks,
+  }),
+)
 process.exit(rounds.some(({ failed }) => failed !== undefined) ? 1 : 0)

@@ -15,8 +15,7 @@ import { did, realNode } from '../site/site.ts'
 import type { ClusterJob, Struck } from './faults-cluster.ts'
 import { type FaultKind, faultWords, rpcForwarded } from './faults-kinds.ts'
 import { benchSequences } from './faults-sequences.ts'
-import { counted } from './figures.ts'
-import { machine } from './page.ts'
+import { counted, machine } from './figures.ts'
 
 const { values } = parseArgs({
   options: {

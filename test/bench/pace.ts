@@ -7,7 +7,7 @@ import { type Hosts, withHosts } from '../hosts/hosts.ts'
 import { chainOf, heightOf, makesBlocks } from '../site/blocks.ts'
 import { migrates, toFinishGate } from '../site/operator.ts'
 import { did } from '../site/site.ts'
-import { machine } from './page.ts'
+import { machine } from './figures.ts'
 
 const measuredMs = 20_000
 /** A round trip passes two cables twice. */

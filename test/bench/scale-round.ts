@@ -8,7 +8,8 @@ import { confirm, did, realNode } from '../site/site.ts'
 import { keepReport } from './kept-reports.ts'
 import { killDuringCopy } from './killed-copy.ts'
 import { noteRemaining, worstError } from './remaining.ts'
-import type { ScaleRound } from './scale-section.ts'
+import type { SizeName } from './store-sizes.ts'
+import type { WholeRound } from './window-round.ts'
 import { windowIn } from './window-round.ts'
 
 /** Runs evha, and throws unless the run has this outcome afterwards. */
@@ -62,4 +63,25 @@ export async function atTheGate(
       remainingError: worstError(noted(), seededMs, seededMs + seedMs),
     }
   }
+}
+
+/** Migrations after a rollback; `restarted`: the sequencer restarts while the cutover gate waits. */
+export const laterKinds = ['again', 'restarted'] as const
+export type Kind = 'first' | (typeof laterKinds)[number]
+
+/** These stores are held against the first of them. */
+export const comparedSizes = ['4M', '20000', 'others', '10G'] as const
+
+export interface ScaleRound extends WholeRound {
+  readonly size: SizeName
+  readonly kind: Kind
+  /** Rounds of one turn and kind had their windows one right after the other. */
+  readonly turn: number
+  readonly real: boolean
+  readonly seedMs: number
+  readonly memoryMb: number
+  /** The worst error of the remaining time, as a part of it; null for a copy of less than a minute. */
+  readonly remainingError: number | null
+  /** What a peer received after evha was killed, as a part of the file; null if it was not killed. */
+  readonly sentAfterKill: number | null
 }

@@ -1,14 +1,13 @@
 // Measures a migration as the store grows, see `script/bench`. Each store has three hosts of its own on the disk of this machine.
 
-import { readFileSync, writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { type Hosts, withHosts } from '../hosts/hosts.ts'
 import { tellsPeak } from '../peak-memory.ts'
 import { did, realNode } from '../site/site.ts'
+import { tableOf } from './figures.ts'
 import { keepRounds, keptRounds } from './kept-rounds.ts'
-import { atTheGate, type Migrate } from './scale-round.ts'
-import { comparedSizes, type Kind, laterKinds, type ScaleRound, scaleSection } from './scale-section.ts'
-import { withSection } from './section.ts'
+import type { Kind, ScaleRound } from './scale-round.ts'
+import { atTheGate, comparedSizes, laterKinds, type Migrate } from './scale-round.ts'
 import { type SizeName, sizeNames, sizes } from './store-sizes.ts'
 
 interface Store {
@@ -29,7 +28,6 @@ const { values } = parseArgs({
     sizes: { type: 'string', default: possible.join(',') },
     turns: { type: 'string', default: '1' },
     results: { type: 'string' },
-    write: { type: 'string' },
   },
 })
 const wished = values.sizes.split(',').map(sizeOf)
@@ -86,10 +84,13 @@ async function inTurns(stores: readonly Store[]): Promise<void> {
 const compared: readonly SizeName[] = comparedSizes.filter((size) => wished.includes(size))
 for (const size of wished) if (!compared.includes(size)) await withStores([size], migrateFirst)
 await withStores(compared, inTurns)
-process.stdout.write(`${scaleSection(rounds)}\n`)
-// The first migrations stand in the manual.
-if (values.write !== undefined)
-  writeFileSync(
-    values.write,
-    withSection(readFileSync(values.write, 'utf8'), scaleSection(rounds, laterKinds)),
-  )
+process.stdout.write(
+  tableOf(rounds, ({ size, kind }) => `${sizes[size].says}, ${kind}`, {
+    'gap, ms': (one) => one.gapMs,
+    'own part, ms': (one) => one.ownMs,
+    'copy, ms': (one) => one.seedMs,
+    'memory, MB': (one) => one.memoryMb,
+    voting: (one) => one.voting,
+    forks: (one) => one.forks,
+  }),
+)

@@ -1,17 +1,14 @@
-// Measures a short command on a host: `script/bench ssh [ROUNDS] [--write FILE]`. All rounds run on the same host, one
-// after the other. With --write the figures become a section of that page.
+// Measures a short command on a host: `script/bench ssh [ROUNDS]`. All rounds run on the same host, one
+// after the other.
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { parseArgs } from 'node:util'
 import { reads } from '../../src/base/command.ts'
 import { openSsh } from '../../src/remote/ssh/ssh.ts'
 import { addressOf, hostsDir, run, script } from '../hosts/hosts.ts'
 import { quantile } from './figures.ts'
-import { machine } from './page.ts'
-import { sshHeading, withSection } from './section.ts'
 
 const host = addressOf('node-2')
 const key = join(hostsDir, 'operator_key')
@@ -125,19 +122,7 @@ async function ansible(rounds: number): Promise<number[]> {
   }
 }
 
-/** The section of docs/dev/measurements.md. */
-const sectionWith = (figures: string) => `${sshHeading}
-
-Written by \`script/bench ssh --write\`, with nothing else on the machine: ${machine()}. The command is \`true\`, on one of three hosts
-([test hosts](host-tier.md)). evha's warm figure is a command in a shell that waits there; ssh and Ansible start a program here each time.
-
-${figures.trim()}`
-
-const { values, positionals } = parseArgs({
-  allowPositionals: true,
-  options: { write: { type: 'string' } },
-})
-const [rounds = '200', where] = positionals
+const [rounds = '200', where] = process.argv.slice(2)
 if (where === 'inside') await inside(Number(rounds))
 else {
   const up = await run(script, ['up', '3']).ended
@@ -146,8 +131,6 @@ else {
   const seen = await run(script, ['within', tsx, 'test/bench/ssh.ts', rounds, 'inside']).ended
   process.stdout.write(seen.stdout)
   process.stderr.write(seen.stderr)
-  if (values.write !== undefined && seen.code === 0)
-    writeFileSync(values.write, withSection(readFileSync(values.write, 'utf8'), sectionWith(seen.stdout)))
   await run(script, ['down']).ended
   process.exitCode = seen.code ?? 1
 }

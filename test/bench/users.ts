@@ -10,10 +10,9 @@ import type { Hosts } from '../hosts/hosts.ts'
 import { usersThrough, withRoute } from '../hosts/users.ts'
 import { confirm, realNode } from '../site/site.ts'
 import { freshChain, runbookOf, settledHead, withArena } from './arena.ts'
-import { counted, medianOf } from './figures.ts'
+import { counted, machine, medianOf } from './figures.ts'
 import { layFullNode } from './full-node.ts'
 import { judge } from './judge.ts'
-import { machine } from './page.ts'
 import { handTuned } from './ways.ts'
 
 const { values, positionals } = parseArgs({

@@ -9,8 +9,7 @@ import { withRoute } from '../hosts/users.ts'
 import { startWatcher } from '../hosts/watching.ts'
 import { migrates } from '../site/operator.ts'
 import { did } from '../site/site.ts'
-import { counted } from './figures.ts'
-import { machine } from './page.ts'
+import { counted, machine } from './figures.ts'
 
 const minuteMs = 60_000
 const minutes = Number(process.argv[2] ?? 60)
