@@ -174,7 +174,7 @@ describe.skipIf(noSshd !== undefined).each(['ssh2', 'ssh'])(
       const streamed = vi.spyOn(door, 'stream')
       const kept = new KeptHost(
         { spec: nodeIn('/d'), remote: door },
-        { open: async () => door, needsSudo: true, now: Date.now },
+        { open: async () => door, needsSudo: true, now: Date.now, tell: expect.fail },
       )
       for (let k = 0; k < 3; k++) await kept.tend(new AbortController().signal)
       await expect.poll(() => streamed.mock.settledResults.map(({ type }) => type)).toEqual(['fulfilled'])

@@ -1,9 +1,11 @@
 import { type Command, reads, script } from '../../base/command.ts'
-import { blocked, type EvhaError, rethrowUnless } from '../../base/errors.ts'
+import { blocked, type EvhaError, failureOf, rethrowUnless } from '../../base/errors.ts'
 import { hourMs } from '../../base/time-words.ts'
+import { ageMs } from '../../check/watch/readings.ts'
 import type { Outcome, Remote } from '../../remote/remote.ts'
 import { SudoRefusal } from '../../remote/ssh/refusals.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { whyIn } from '../../step/run-command.ts'
 import type { Host } from '../../step/step.ts'
 
 /** A host may ban an address that is refused often, so the pause after a refusal doubles. */
@@ -14,6 +16,8 @@ const worksWithoutSudo = ({ argv: [program, verb] }: Command) =>
   program === 'true' || (program === 'systemctl' && verb === 'show')
 
 const beatMs = 10_000
+/** A lost host ends a heartbeat too, but the next question reports that host. */
+const failedBeatsMax = 3
 
 /** An sshd that sends nothing keeps the processes of a lost connection for two hours. */
 const heartbeat = reads(
@@ -30,6 +34,7 @@ interface Logins {
   open(spec: NodeSpec): Promise<Remote>
   readonly needsSudo: boolean
   now(): number
+  tell(text: string): void
 }
 
 /**
@@ -46,6 +51,7 @@ export class KeptHost {
   #triedMs = 0
   /** When the last heartbeat ended; null while one runs. */
   #beatEndedMs: number | null = 0
+  #failedBeats = 0
 
   constructor({ spec, remote }: Host, logins: Logins) {
     this.#remote = remote
@@ -78,7 +84,7 @@ export class KeptHost {
   async tend(signal: AbortSignal): Promise<void> {
     if (this.#triedMs !== 0 && this.#lost === null) void this.#beat()
     const dueMs = { lost: this.#pauseMs, 'without sudo': hourMs, root: this.#triedMs === 0 ? 0 : Infinity }
-    if (Math.abs(this.#logins.now() - this.#triedMs) < dueMs[this.access]) return
+    if (ageMs(this.#triedMs, this.#logins.now()) < dueMs[this.access]) return
     const isSameLogin = this.access === 'root' || this.#lost?.kind === 'unreachable'
     let error = await this.#logIn(isSameLogin ? null : 'with sudo', signal)
     if (error instanceof SudoRefusal && !this.#logins.needsSudo && this.access !== 'without sudo')
@@ -93,14 +99,23 @@ export class KeptHost {
   async #beat(): Promise<void> {
     const { now } = this.#logins
     if (this.#remote.login === undefined || this.#beatEndedMs === null) return
-    if (Math.abs(now() - this.#beatEndedMs) < beatMs) return
+    if (ageMs(this.#beatEndedMs, now()) < beatMs) return
     this.#beatEndedMs = null
-    // The next question reports a lost host.
-    await this.#remote
+    const why = await this.#remote
       .stream(heartbeat)
-      .then(({ stdout, done }) => stdout.resume() && done)
-      .catch(() => undefined)
+      .then(async ({ stdout, done }) => {
+        stdout.on('data', () => {
+          this.#failedBeats = 0
+        })
+        const end = await done
+        return end.kind === 'finished' ? whyIn(end.stderr) || `exit ${end.exitCode}` : end.message
+      })
+      .catch((thrown: unknown) => failureOf(thrown).message)
     this.#beatEndedMs = now()
+    if (++this.#failedBeats === failedBeatsMax)
+      this.#logins.tell(
+        `${this.host.spec.name}: the watcher's heartbeat does not start (${why}); after a lost connection its processes stay there for two hours`,
+      )
   }
 
   /** With `fresh` a new connection takes the place of the old one, if it works. */

@@ -98,10 +98,13 @@ function sameChain(edited: LoadedRunbook, { chain }: LoadedRunbook): LoadedRunbo
   )
 }
 
-async function keptHosts(runbook: LoadedRunbook, { ask, needsSudo }: SessionOptions): Promise<KeptHost[]> {
+async function keptHosts(
+  runbook: LoadedRunbook,
+  { ask, needsSudo, tell }: SessionOptions,
+): Promise<KeptHost[]> {
   const openAll = (nodes: readonly NodeSpec[]) =>
     realWorld.openHosts({ ...runbook, nodes }, () => undefined, ask)
   const open = async (spec: NodeSpec) => ((await openAll([spec]))[0] as Host).remote
   const hosts = await openAll(withOtherHosts(runbook).nodes)
-  return hosts.map((host) => new KeptHost(host, { open, needsSudo, now: realWorld.clock.now }))
+  return hosts.map((host) => new KeptHost(host, { open, needsSudo, tell, now: realWorld.clock.now }))
 }

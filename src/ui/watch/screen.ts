@@ -1,6 +1,7 @@
 import { duration } from '../../base/time-words.ts'
 import { daysInWords } from '../../chain/da/outlook.ts'
 import { absenceInWords } from '../../check/watch/events.ts'
+import { ageMs } from '../../check/watch/readings.ts'
 import type { ClusterView, MemberView } from '../../check/watch/view.ts'
 import type { TimedEvent } from '../../operate/watch/watcher.ts'
 import { type Row, twoColumns, wrap } from '../columns.ts'
@@ -65,7 +66,7 @@ function memberTable(members: readonly MemberView[]): string[] {
   return rows.map((row) => `  ${row.map((cell, k) => cell.padEnd(widthOf(k))).join('  ')}`.trimEnd())
 }
 
-function factRows({ members, blockAgeMs, daLag, proxies, findings, inspectedMs }: ClusterView): Row[] {
+function factRows({ members, blockAgeMs, daLag, proxies, findings, inspectedMs, atMs }: ClusterView): Row[] {
   const least = (what: string, key: 'fundsLeftMs' | 'tokenLeftMs') => {
     const ms = Math.min(...members.map((member) => member[key] ?? Infinity))
     return ms === Infinity ? [] : [`${what} for ${daysInWords(Math.max(0, ms))}`]
@@ -85,7 +86,7 @@ function factRows({ members, blockAgeMs, daLag, proxies, findings, inspectedMs }
       'findings',
       inspectedMs.snapshot === 0
         ? 'inspecting'
-        : `${counted(count('blocks'), 'blocker')}, ${counted(count('warns'), 'warning')}`,
+        : `${counted(count('blocks'), 'blocker')}, ${counted(count('warns'), 'warning')}; inspected ${duration(ageMs(inspectedMs.snapshot, atMs))} ago`,
     ],
   ]
 }

@@ -65,6 +65,7 @@ test.each(ills)('%o needs %s', (look, cure, says) => {
   const found = diagnose({ ...healthy, ...look }, others)
   expect(found?.cure).toBe(cure)
   expect(found?.says).toMatch(says)
+  expect(found?.hasError ?? false).toBe(cure === 'start' && look.words !== undefined)
 })
 
 const good = { silent: '', height: 9_990, differsAt: null }
