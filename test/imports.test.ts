@@ -35,6 +35,8 @@ const packages: Readonly<Record<string, readonly string[]>> = {
   'zx/core': ['remote'],
   ws: ['evnode', 'lab'],
   pino: ['journal'],
+  leven: ['runbook'],
+  'http-parser-js': ['evnode'],
   'prom-client': ['ui'],
   '@noble/hashes/argon2.js': ['evnode'],
   '@noble/hashes/sha3.js': ['lab'],
