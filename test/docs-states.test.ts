@@ -1,24 +1,16 @@
-// docs/dev/states.md is made from the state machine; `EVHA_WRITE_DOCS=1 npx vitest run test/docs-states.test.ts` writes it.
-
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { edges, stateFacts, states } from '../src/machine/graph.ts'
 import { migrateMachine } from '../src/machine/migrate/table.ts'
 import { graphPage } from '../src/ui/text/graph.ts'
 
-const page = join(import.meta.dirname, '..', 'docs', 'dev', 'states.md')
 const text = graphPage({ states: stateFacts(migrateMachine), edges: edges(migrateMachine) })
 
-test('the page on states matches the machine', () => {
-  if (process.env['EVHA_WRITE_DOCS'] === '1') writeFileSync(page, text)
-  expect(readFileSync(page, 'utf8')).toBe(text)
-})
-
-test.each(['README.md', 'ARCHITECTURE.md'])('%s has the overview of that page', (name) => {
+test.each(['README.md', 'ARCHITECTURE.md'])('%s has the overview of `evha graph`', (name) => {
   const firstDiagram = (markdown: string) => /```mermaid\n[^`]*```/.exec(markdown)?.[0]
   expect(firstDiagram(text)).toContain('gate_commit ==> commit')
-  expect(firstDiagram(readFileSync(join(page, '../../..', name), 'utf8'))).toBe(firstDiagram(text))
+  expect(firstDiagram(readFileSync(join(import.meta.dirname, '..', name), 'utf8'))).toBe(firstDiagram(text))
 })
 
 const id = (path: string) => `s_${path.replaceAll('.', '_')}`

@@ -36,33 +36,33 @@ function kindOf(node: Node): string {
   return typeof node.type === 'object' ? node.type.join(' or ') : (node.type ?? 'anything')
 }
 
-/** The fields inside a field, each with its full name; `[]` means an element of a list. */
-function rowsOf(name: string, node: Node, needed: boolean): string[] {
-  const row = `| \`${name}\`${needed ? '' : ' (may be absent)'} | ${kindOf(node)} | ${node.description ?? ''} |`
-  return [row, ...inner(name, node)]
+/** Where the page has described each object's fields. */
+const described = new Map<string, string>()
+
+const objectsIn = (node: Node): Node[] =>
+  node.anyOf?.flatMap(objectsIn) ??
+  (node.items ? objectsIn(node.items) : node.properties && !isFailure(node) ? [node] : [])
+
+/** A nested list. An object that came before is named, not repeated. */
+function fieldsOf(node: Node, command: string, path: readonly string[] = []): string[] {
+  const indent = '  '.repeat(path.length)
+  const earlier = described.get(propertiesOf(node))
+  if (earlier !== undefined && path.length > 0) return [`${indent}- as ${earlier}`]
+  described.set(propertiesOf(node), path.length > 0 ? `\`${path.join('.')}\` of ${command}` : command)
+  return Object.entries(node.properties ?? {})
+    .filter(([name]) => name !== 'version' || path.length > 0)
+    .flatMap(([name, field]) => [
+      `${indent}- \`${name}${node.required?.includes(name) ? '' : '?'}\` (${kindOf(field)})${field.description ? `: ${field.description}` : ''}`,
+      ...objectsIn(field).flatMap((one) => fieldsOf(one, command, [...path, name])),
+    ])
 }
-
-function inner(name: string, node: Node): string[] {
-  if (node.anyOf !== undefined) return node.anyOf.flatMap((one) => inner(name, one))
-  if (node.items) return inner(`${name}[]`, node.items)
-  if (isFailure(node)) return []
-  return fieldsOf(node, `${name}.`)
-}
-
-const fieldsOf = (node: Node, prefix = ''): string[] =>
-  Object.entries(node.properties ?? {}).flatMap(([name, field]) =>
-    rowsOf(`${prefix}${name}`, field, node.required?.includes(name) ?? false),
-  )
-
-const table = (rows: readonly string[]) =>
-  ['| field | holds | meaning |', '|---|---|---|', ...rows].join('\n')
 
 function section(name: JsonName): string {
   const typed = jsonForms
     .filter(({ prints }) => prints.includes(name))
     .map((form) => `\`evha ${form.typed}\``)
-  const rows = fieldsOf(schemaOf(jsonSchemas[name])).filter((row) => !row.startsWith('| `version` |'))
-  return `## ${typed.join(', ')}${name === 'noLab' ? ', when none is up' : ''}\n\n${table(rows)}`
+  const rows = fieldsOf(schemaOf(jsonSchemas[name]), typed[0] ?? name)
+  return `## ${typed.join(', ')}${name === 'noLab' ? ', when none is up' : ''}\n\n${rows.join('\n')}`
 }
 
 const names = (Object.keys(jsonSchemas) as JsonName[]).filter((name) => name !== 'error')
@@ -76,7 +76,7 @@ same as without it ([exit codes](../automation.md#exit-codes)). \`evha status --
 - Every object begins with \`version\`, now ${jsonVersion}. It rises when a field is removed, renamed or gets another meaning. New fields do not
   raise it, so ignore fields that you do not know.
 - Names that end in \`Ms\` are milliseconds, in \`Seconds\` seconds, in \`Bytes\` bytes. Those that end in \`At\` are ISO 8601 in UTC.
-  Heights are numbers.
+  Heights are numbers. A field with \`?\` may be absent.
 
 This page is made from the schemas in \`src/cli/json\` and \`src/run/json\`, and the tests compare every printed object with them.
 
@@ -84,11 +84,9 @@ This page is made from the schemas in \`src/cli/json\` and \`src/run/json\`, and
 
 If a command could not do what you asked:
 
-${table([
-  '| `error` | object | why there is no other answer |',
-  ...fieldsOf(schemaOf(failure), 'error.'),
-  '| `run` (may be absent) | string | id of the run it happened in, when there was one |',
-])}
+- \`error\` (object): why there is no other answer
+${fieldsOf(schemaOf(failure), 'every command', ['error']).join('\n')}
+- \`run?\` (string): id of the run it happened in, when there was one
 
 A migration that failed still prints its report: look at \`outcome\` and \`failure\`.
 

@@ -69,7 +69,7 @@ export async function runCluster(node: Node, stop: AbortSignal): Promise<void> {
 }
 
 /**
- * The real node waits without a limit for Raft's threads, and one that sends entries may be stuck (docs/dev/stand-in.md).
+ * The real node waits without a limit for Raft's threads, and one that sends entries may be stuck (docs/dev/node.md).
  * It has no RPC then and keeps its store. Only a signal starts the time limit of a shutdown.
  */
 async function hang({ log }: Node, member: Member): Promise<never> {

@@ -1,6 +1,6 @@
 // The lab's DA gives evha the answers of celestia-node. celestia.json has those of the real one. With EVHA_CELESTIA set to a
 // JSON file that names the port and token of a private network for each set-up, this asks the real one and writes that
-// file anew (docs/dev/real-node.md).
+// file anew (docs/dev/tests.md).
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'

@@ -13,7 +13,7 @@ export const hookVariables = {
   EVHA_RUN_DIR: 'the directory of the run: journal, log, runbook; also the working directory of the hook',
   EVHA_STATE_DIR: 'the state directory, for `evha status --state-dir`',
   EVHA_ATTEMPT: 'the number of the attempt at the window, from 1',
-  EVHA_STATE: 'the state of the run, as in docs/dev/states.md',
+  EVHA_STATE: 'the state of the run, as in `evha graph`',
   EVHA_PHASE: 'its phase: prepare, gate, window, commit, after, abort, rollback or end',
   EVHA_SAYS: 'the sentence of the state',
   EVHA_CHAIN_STOPPED: '`yes` while no sequencer produces, else `no`',

@@ -20,7 +20,7 @@ export const phases: Readonly<Record<Phase, string>> = {
   end: 'Where a run ends',
 }
 
-/** All phases as Markdown, each with a Mermaid diagram: the output of `evha graph`, and docs/dev/states.md. */
+/** All phases as Markdown, each with a Mermaid diagram: the output of `evha graph`. */
 export function graphPage(graph: Graph): string {
   const all = (Object.keys(phases) as Phase[]).filter((phase) =>
     graph.states.some((state) => state.phase === phase),
