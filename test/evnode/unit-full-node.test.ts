@@ -80,3 +80,12 @@ test('it starts only with its permit, and never by itself', () => {
   expect(unitValue(unit, 'Service', 'MemoryMax')).toBe('8G')
   expect(unitValue(unit, 'Unit', 'After')).toBe('reth.service')
 })
+
+test("only a warm-up's full node never tells its client what DA has included", () => {
+  const live = parseUnit('[Service]\nExecStart=/bin/evm start --home /h --rollkit.da.block_time 2s\n')
+  const timesOf = (isWarmUp: boolean) =>
+    nodeCommand(parseUnit(fullNodeUnit(live, { ...input, isWarmUp }))).flags.flatMap(({ key, value }) =>
+      key === 'da.block_time' ? value : [],
+    )
+  expect([timesOf(true), timesOf(false)]).toEqual([['480h'], ['2s']])
+})

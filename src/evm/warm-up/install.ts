@@ -58,6 +58,7 @@ export async function planFullNodes(context: StepContext): Promise<readonly Full
       rpcAddress: hostPort(spec.rpc.host, spec.rpc.port),
       permit: warmUpPermit(spec),
       besideRaft: config.raft.enable,
+      isWarmUp: true,
       ...(spec.execution === undefined ? {} : { execution: spec.execution }),
     })
     return {

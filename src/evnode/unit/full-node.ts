@@ -27,7 +27,15 @@ export interface FullNodeInput {
   readonly daStart?: number
   /** Its store was rolled back, so it must forget which blocks it has seen. */
   readonly isRolledBack?: boolean
+  /** It only brings an execution client to the head, and its store is thrown away. */
+  readonly isWarmUp?: boolean
 }
+
+/**
+ * Once in each DA block time a second thread tells the client what is final, with a head that may be old. A client that
+ * unwinds then loses or refuses a good block (node.md: ev-reth). With this time that thread stays idle.
+ */
+const withoutFinality = { 'evnode.da.block_time': '480h' }
 
 /** Parts of the sequencer's command line that a full node must not have: it signs nothing, and needs its own ports. */
 const dropped =
@@ -83,17 +91,17 @@ export const followDropIn = (
 
 function fullNodeCommand(source: Unit, input: Omit<FullNodeInput, 'permit'>): string {
   const { exec, verb, flags } = nodeCommand(source)
-  const execution = executionFlags(input.execution ?? {})
+  const replaced = { ...executionFlags(input.execution ?? {}), ...(input.isWarmUp ? withoutFinality : {}) }
   const words = [
     `${exec.prefixes.replaceAll('-', '').replaceAll('@', '')}${execQuote(input.binary)}`,
     verb,
     '--home',
     execQuote(input.home),
-    ...writtenWords(flags.filter((flag) => flag.isSplit || isKept(flag, execution))),
+    ...writtenWords(flags.filter((flag) => flag.isSplit || isKept(flag, replaced))),
     ...(flags.some(({ name, isSplit }) => isSplit && name === 'home')
       ? ['--home', execQuote(input.home)]
       : []),
-    ...Object.entries({ ...execution, ...ownFlags(input) }).map(([name, value]) =>
+    ...Object.entries({ ...replaced, ...ownFlags(input) }).map(([name, value]) =>
       execQuote(`--${name}=${value}`),
     ),
     ...(input.daStart === undefined ? [] : [`${daStartFlag}=${input.daStart}`]),
@@ -124,8 +132,10 @@ const ownFlags = ({
   'evnode.rpc.address': rpcAddress,
 })
 
-const isKept = ({ name, key }: NodeFlag, execution: Readonly<Record<string, string>>) =>
-  !droppedFlags.includes(name) && execution[name] === undefined && (key === undefined || !dropped.test(key))
+const isKept = ({ name, key }: NodeFlag, replaced: Readonly<Record<string, string>>) =>
+  !droppedFlags.includes(name) &&
+  replaced[key === undefined ? name : `evnode.${key}`] === undefined &&
+  (key === undefined || !dropped.test(key))
 
 function withoutOthers(text: string): string {
   return unitEntries(withoutReplaced(text))
