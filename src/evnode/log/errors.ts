@@ -44,10 +44,11 @@ export const storeIsBroken = (error: string) => broken.test(error)
  */
 export const tooFarBack = /Too deep reorg|close of closed channel/
 
-/** Seen on the real node, or read in its source (docs/dev/node.md). The first match counts. */
 /** The client has not replaced a block that Raft never committed (node.md: ev-reth). */
 export const notReplaced = /invalid payload status|returned nil PayloadID/
+export const payloadRefused = /invalid payload status/
 
+/** Seen on the real node, or read in its source (docs/dev/node.md). The first match counts. */
 export const knownErrors: readonly Entry[] = [
   entry(
     /Raft is off in its flags or in/,
@@ -163,9 +164,9 @@ export const knownErrors: readonly Entry[] = [
     false,
   ),
   entry(
-    /invalid payload status/,
+    payloadRefused,
     'the execution client refuses a block that it has built. After a lost lead ev-reth builds on the state of the block that Raft never committed; the node stops at every start',
-    "start this node's execution client with --engine.allow-unwind-canonical-header, or type `evha repair RUNBOOK NODE`",
+    "restart this node's execution client, with --engine.allow-unwind-canonical-header; for a member type `evha repair RUNBOOK NODE`",
     false,
   ),
   entry(

@@ -3,6 +3,7 @@ import { type ConfigDamage, damageInWords } from '../../cluster/member/own-confi
 import {
   memberNeverIn,
   notReplaced,
+  payloadRefused,
   storeIsBroken,
   storeIsForked,
   storeIsOther,
@@ -60,7 +61,8 @@ export function diagnose(look: RepairInspection, others: Reach): Diagnosis | nul
   const to = node?.cure === 'store' ? others.head : (look.height ?? others.head)
   const hasRefused = notReplaced.test(look.words) || storeIsOther(look.words)
   const client =
-    ofClient(look.client, to, others.replayMsPerBlock, hasRefused) ?? (look.isHalfLed ? brokenOff : null)
+    ofClient(look.client, to, others.replayMsPerBlock, hasRefused) ??
+    (look.isHalfLed ? brokenOff : payloadRefused.test(look.words) ? rejecting : null)
   const replays = Math.max(0, to - (look.client.height ?? to))
   if (client === null) return node === null ? null : { ...node, replays }
   const { says } = client
@@ -91,6 +93,9 @@ function withConfig({ damage }: RepairInspection, other: Diagnosis | null): Diag
     ? { says, cure: 'start', restores: true }
     : { ...other, says: `${says}; ${other.says}`, restores: true }
 }
+
+/** ev-reth remembers a rejected block until its process ends (node.md: ev-reth). */
+const rejecting: ClientDiagnosis = { says: 'its execution client rejects the next block', need: 'start' }
 
 const brokenOff: ClientDiagnosis = {
   says: 'its execution client was not brought to the head',

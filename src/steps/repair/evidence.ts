@@ -25,7 +25,7 @@ const does: Readonly<Record<Cure, string>> = {
 
 /** What happens to its execution client, unless that stays as it is. */
 const leads: Readonly<Record<ClientNeed, string>> = {
-  start: 'start it before the node',
+  start: 'start or restart it before the node',
   lead: 'a full node without a key or a vote leads it to the head',
   fromStart:
     'set its data aside; a full node without a key or a vote leads it from the first block to the head',

@@ -59,7 +59,7 @@ function refuseUnhealable({ spec }: Host, { says, client }: Diagnosis, found: Re
   if (client === 'start' && execution.unit === undefined)
     throw blocked(
       `${name}: ${says}; the runbook does not say how to start it`,
-      `on ${name}: systemctl start ${own}; then type the command again. With execution.unit in the runbook evha starts it`,
+      `on ${name}: systemctl restart ${own}; then type the command again. With execution.unit in the runbook evha starts it`,
     )
   if (client === 'fromStart' && clientPlace(spec, found) === null)
     throw blocked(

@@ -6,7 +6,7 @@ import { copiedClientOf } from '../../evm/client-copy/place.ts'
 import { inspectRest, whyNotCopied } from '../../evm/client-copy/rest.ts'
 import { endFullNode } from '../../evm/warm-up/commands.ts'
 import { warmUp } from '../../evm/warm-up/warm-up.ts'
-import { startAgain } from '../../host/systemd/systemd.ts'
+import { restartUnit, startAgain } from '../../host/systemd/systemd.ts'
 import { refuseBlocked } from '../../step/finding.ts'
 import { runOk, stuck, until } from '../../step/run-command.ts'
 import type { ClientContext } from '../../step/step.ts'
@@ -105,12 +105,13 @@ export async function endFullNodeOf(context: RepairContext): Promise<void> {
   await runOk(context, member, endFullNode(member.spec, 'stop'))
 }
 
-/** Starts the client through its unit and waits until it answers. */
+/** Starts the client through its unit, or restarts one that runs, and waits until it answers. */
 export async function startClient(context: RepairContext, found: RepairFacts['check']): Promise<void> {
   const member = memberOf(context)
   const { unit } = knownOfClient(member.spec, found)
   if (unit === undefined) return
-  await runOk(context, member, startAgain(unit))
+  const runs = (await clientIn(context, member, found)?.head())?.kind === 'ok'
+  await runOk(context, member, runs ? restartUnit(unit) : startAgain(unit))
   await clientAnswers(context, found)
 }
 

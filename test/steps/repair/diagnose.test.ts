@@ -97,6 +97,11 @@ const clients: readonly (readonly [Partial<RepairInspection>, Partial<Diagnosis>
     /^block 9990/,
   ],
   [{ ...out, client: { ...good, height: 9_900, cannotReplay: true } }, { cure: 'client' }, /90 behind/],
+  [
+    { ...out, words: 'invalid payload status', client: good },
+    { cure: 'start', client: 'start' },
+    /rejects the next block/,
+  ],
   // The node rolls that client back by itself.
   [{ ...out, client: { ...good, differsAt: 9_990 } }, { cure: 'start' }, /has failed$/],
   [
