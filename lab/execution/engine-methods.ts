@@ -110,7 +110,7 @@ function build(
 }
 
 /** Executes a block on its parent and compares the result with the block's own values. */
-function newPayload({ chain }: Client, payload: unknown): unknown {
+function newPayload({ chain, rejects }: Client, payload: unknown): unknown {
   if (!isObject(payload)) throw new RpcError(invalidParams, 'Invalid params')
   const parent = chain.block(String(payload['parentHash']))
   if (parent === undefined) return { status: 'SYNCING', latestValidHash: null, validationError: null }
@@ -123,7 +123,7 @@ function newPayload({ chain }: Client, payload: unknown): unknown {
     gasLimit: String(payload['gasLimit']),
     transactions: Array.isArray(transactions) ? transactions.map(String) : [],
   })
-  if (blockHash(block) !== payload['blockHash'])
+  if (rejects || blockHash(block) !== payload['blockHash'])
     return {
       status: 'INVALID',
       latestValidHash: blockHash(parent),

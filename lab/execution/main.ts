@@ -1,6 +1,4 @@
 #!/usr/bin/env node
-// The stand-in execution client of evha's lab: the parts of ev-reth that an ev-node uses, with ev-reth's flags. It
-// executes nothing.
 import { readFileSync } from 'node:fs'
 import type { Server } from 'node:http'
 import { parseArgs } from 'node:util'
@@ -11,6 +9,9 @@ import { blockHash, genesisBlock } from './block.ts'
 import { Chain } from './chain.ts'
 import { clientOptions, flag } from './command-line.ts'
 import { engineMethods } from './engine-methods.ts'
+// The stand-in execution client of evha's lab: the parts of ev-reth that an ev-node uses, with ev-reth's flags. It
+// executes nothing.
+import type { Client } from './methods.ts'
 import { adminMethods, ethMethods } from './methods.ts'
 import { Network } from './network.ts'
 import { Pool } from './pool.ts'
@@ -59,7 +60,7 @@ async function serve(args: readonly string[]): Promise<void> {
     gossips: !values['disable-tx-gossip'],
   })
   network.hears = values['debug.startup-sync-state-idle']
-  const client = {
+  const client: Client = {
     chain,
     pool,
     network,
@@ -88,6 +89,9 @@ async function serve(args: readonly string[]): Promise<void> {
   process.stderr.write(
     `a stand-in for an execution client, made for the lab of evha: head ${Number(client.chain.head.number)}\n`,
   )
+  process.on('SIGUSR2', () => {
+    client.rejects = true
+  })
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => process.exit(0))
 }
 

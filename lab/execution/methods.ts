@@ -11,6 +11,8 @@ export interface Client {
   readonly chainId: number
   readonly config: object
   readonly version: string
+  /** SIGUSR2 sets it: the client rejects every block until it is restarted (node.md: ev-reth). */
+  rejects?: boolean
   readonly buildsBelowHead: boolean
   /** Started with the flag that lets ev-reth go back below its final block. */
   readonly goesBackFar: boolean

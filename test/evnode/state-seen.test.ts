@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { LogEvent } from '../../src/evnode/log/logs.ts'
-import { hasUsedItsState, refusedBlock } from '../../src/evnode/log/state-seen.ts'
+import { hasUsedItsState, refusedBlock, rejectedByClient } from '../../src/evnode/log/state-seen.ts'
 
 const opens = (height: number): LogEvent => ({ kind: 'initialized', height })
 const takes = (height: number): LogEvent => ({ kind: 'syncing', height, source: 'raft' })
@@ -27,4 +27,18 @@ test('it no longer counts once the store has that block', () => {
 test('one block since the start does not show that the state fits', () => {
   expect(hasUsedItsState([takes(9), takes(10), opens(10), takes(11)])).toBe(false)
   expect(hasUsedItsState([opens(10), takes(11), takes(12)])).toBe(true)
+})
+
+test("a client's rejection counts until the node is past that block", () => {
+  const again: LogEvent[] = [
+    takes(12),
+    { kind: 'fatal', error: 'invalid payload status' },
+    opens(11),
+    takes(12),
+  ]
+  expect([again, [...again, takes(13)], ended].map(rejectedByClient)).toEqual([
+    'invalid payload status',
+    null,
+    null,
+  ])
 })

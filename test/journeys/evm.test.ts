@@ -163,6 +163,20 @@ journey('evm', { setUps: { three: onLab(3, '--evm', withProxy) } }, (stage) => {
     },
   )
 
+  if (!process.env['EVHA_EL_BIN'])
+    stage('repair restarts a client that rejects the next block, and keeps its data', async (lab) => {
+      const node = await followerOf(lab)
+      const before = await invocationOn(lab, node)
+      await did(lab, node, `kill -USR2 "$(systemctl show -p MainPID --value ${clientUnit})"`)
+      await expect.poll(() => invocationOn(lab, node)).not.toBe(before)
+      const { repair } = await runs(lab, 0, `repair RUNBOOK ${node}`, 'repair')
+      expect(repair).toMatchObject({
+        done: 'start',
+        found: expect.stringContaining('rejects the next block'),
+      })
+      await makesBlocks(lab)
+    })
+
   stage('a rollback reports every client, and leaves no full node', (lab) =>
     losesNoTransfer(lab, async () => {
       const { clients } = await goesAlone(lab, 'rollback', 'rollback')

@@ -1,6 +1,6 @@
 // What a node's log says of its application's state. A header has the state root before its block, so a node finds a
 // wrong state only at the second block that it takes (types/state.go:152).
-import { storeIsOther } from './errors.ts'
+import { payloadRefused, storeIsOther } from './errors.ts'
 import type { LogEvent } from './logs.ts'
 
 /** A block that ends the node at every start, because it does not continue the node's state or its last block. */
@@ -28,6 +28,19 @@ export function refusedBlock(events: readonly LogEvent[]): RefusedBlock | null {
     if (refused !== null && storedBy(event) >= refused.height) refused = null
   }
   return refused
+}
+
+/** The error of a node whose execution client has rejected the block that it still tries; null without one. */
+export function rejectedByClient(events: readonly LogEvent[]): string | null {
+  const at = events.findLastIndex(({ kind }) => kind === 'fatal')
+  const last = events[at]
+  if (last?.kind !== 'fatal' || !payloadRefused.test(last.error)) return null
+  const stored =
+    events
+      .slice(0, at)
+      .map(storedBy)
+      .findLast((height) => height > 0) ?? 0
+  return events.slice(at).some((event) => storedBy(event) > stored) ? null : last.error
 }
 
 /** The height that the store has for certain at this event. */

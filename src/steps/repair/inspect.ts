@@ -15,7 +15,7 @@ import { probeMember } from '../../cluster/members.ts'
 import { membersInRaftState } from '../../cluster/raft-state.ts'
 import { fileNames } from '../../evnode/home.ts'
 import { type LogEvent, lastFatalError } from '../../evnode/log/logs.ts'
-import { refusedBlock } from '../../evnode/log/state-seen.ts'
+import { refusedBlock, rejectedByClient } from '../../evnode/log/state-seen.ts'
 import { raftLogName } from '../../evnode/store/raft-heights.ts'
 import { memberFenceFiles } from '../../host/fence/member-fence.ts'
 import { lockDir } from '../../host/files/tree.ts'
@@ -81,7 +81,7 @@ export async function inspectDamage(
     .filter(Boolean)
   const logged = await eventsOfUnit(context, host)
   const events = sinceWorking(logged)
-  const words = refusedBlock(logged)?.error ?? lastFatalError(events)
+  const words = refusedBlock(logged)?.error ?? rejectedByClient(logged) ?? lastFatalError(events)
   const damage = (await damagedConfig(context, host))?.damage ?? null
   const ranAlone = await hasRunAlone(context, host, damage)
   // A running node has logged its members before its first block.
