@@ -24,6 +24,8 @@ const forbidden = String.raw`"(admin_|miner_|personal_|testing_|engine_|debug_(?
 const noMethod = String.raw`(?:[^\\{}m]++|ms")*+`
 /** One call that only sends a transaction. Its answer shows no block. */
 const onlySends = String.raw`^\s*\{${noMethod}method"\s*:\s*"eth_sendRawTransaction"${noMethod}\}\s*$`
+/** A long run of braces would keep Lua's patterns busy. */
+const braces = (count: number) => `^(?:[^{]*+[{]){${count}}`
 /** The status of a request that has waited in vain. Any other failure is sent again. */
 const waitedInVain = 504
 
@@ -70,14 +72,16 @@ ${countsHeld}
 backend chain
 ${chooses('call')}
   http-request set-var(txn.safe) bool(true) if { req.body -m reg '${onlySends}' }
-  # A long run of braces would keep Lua's patterns busy.
-  http-request set-var(txn.sends) req.body if { req.body -m sub eth_sendRawTransaction } !{ req.body -m reg '^(?:[^{]*+[{]){500}' }
+  http-request set-var(txn.sends) req.body if { req.body -m sub eth_sendRawTransaction } !{ req.body -m reg '${braces(500)}' }
   acl sends var(txn.sends) -m found
   http-request del-header Accept-Encoding if sends
   http-response wait-for-body time 10s if sends
   http-response lua.await_commit unless { var(txn.safe) -m found }
   http-response deny deny_status 502 unless { var(txn.safe) -m found }
-  http-response lua.accept_known if sends { res.body_len lt ${bytesMax.body} } { res.body -m reg 'already known|nonce too low' }
+  acl large res.body_len ge ${bytesMax.body}
+  acl large res.body -m reg '${braces(1_000)}'
+  http-response lua.share_sends if sends !large
+  http-response lua.accept_known if sends !large { res.body -m reg 'already known|nonce too low' }
   http-after-response set-var(txn.doubted) lua.doubt_client if { status ge 502 }
 ${lines(members, uses)}
 ${lines(members, ({ name, application }) => `  server ${name} ${address(application)} weight 0 disabled`)}

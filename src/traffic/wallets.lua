@@ -5,7 +5,7 @@
 local tickMs, restMs = 10, 250
 -- A client is out after this long without an answer, or with a block that nobody else has. It is behind after twice that at most.
 local patienceMs = 2000
-local walletsMax, answerBytesMax, knownMax = 20000, 4194304, 100
+local walletsMax, answerBytesMax, knownMax, outboxBytesMax = 20000, 4194304, 100, 1048576
 
 local named, wallets, earlier, walletCount = {}, {}, {}, 0
 -- The highest committed block, and what that was one and two periods ago.
@@ -228,6 +228,64 @@ end)
 
 local function id_of(object) return object:match('"id"%s*:%s*("[^"]*")') or object:match('"id"%s*:%s*(%d+)') or "" end
 
+-- The transactions of a request, by the ids of their calls.
+local function sent_in(txn)
+  local sent = {}
+  for call in txn:get_var("txn.sends"):gmatch("%b{}") do
+    sent[id_of(call)] = call:find('"eth_sendRawTransaction"', 1, true) and call:match('"params"%s*:%s*%[%s*"(0x%x+)"')
+  end
+  return sent
+end
+
+local function is_accepted(answer) return answer:find('"result": *"0x') or answer:find("already known", 1, true) end
+
+-- Sends a client what the others have accepted, one batch at a time.
+local function deliver(client)
+  local peer = { host = client.host, port = client.port }
+  while not isOver do
+    local batch = client.outbox
+    if #batch == 0 then
+      hang_up(peer)
+      core.msleep(tickMs)
+    else
+      client.outbox = { bytes = 0 }
+      batch.isAccepted = is_accepted(ask(peer, "/", "[" .. table.concat(batch, ",") .. "]"))
+      batch.isDone = true
+    end
+  end
+  hang_up(peer)
+end
+
+for _, client in ipairs(clients) do
+  client.outbox = { bytes = 0 }
+  core.register_task(function() deliver(client) end)
+end
+
+local function is_delivered(batches)
+  local areDone = true
+  for batch in pairs(batches) do
+    if batch.isAccepted then return true end
+    areDone = areDone and batch.isDone
+  end
+  return areDone
+end
+
+-- A pool is in memory, and gossip pauses after a client's restart. So a wallet gets its hash when a second client has the transaction.
+core.register_action("share_sends", { "http-res" }, function(txn)
+  local sent, batches, cameMs = sent_in(txn), {}, now()
+  for one in txn.sf:res_body():gmatch("%b{}") do
+    local raw = is_accepted(one) and sent[id_of(one)]
+    for _, other in ipairs(raw and clients or {}) do
+      local batch = other.outbox
+      if other.name ~= txn:get_var("txn.client") and other.isOpen and batch.bytes < outboxBytesMax then
+        batch[#batch + 1] = '{"jsonrpc":"2.0","id":' .. #batch .. ',"method":"eth_sendRawTransaction","params":["' .. raw .. '"]}'
+        batch.bytes, batches[batch] = batch.bytes + #raw, true
+      end
+    end
+  end
+  while not is_delivered(batches) and age(cameMs) < patienceMs do core.msleep(2) end
+end)
+
 -- The hash of a transaction that the client has, in its pool or in a block.
 local function known_hash(peer, raw)
   local function call(method, param) return ask(peer, "/", '{"jsonrpc":"2.0","id":1,"method":"' .. method .. '","params":["' .. param .. '"]}') end
@@ -238,10 +296,7 @@ end
 -- A second attempt meets the transaction of the first. The wallet gets the answer that the first attempt has lost.
 core.register_action("accept_known", { "http-res" }, function(txn)
   local client, answer = named[txn:get_var("txn.client")], txn.sf:res_body()
-  local peer, sent, hashes, left = { host = client.host, port = client.port }, {}, {}, knownMax
-  for call in txn:get_var("txn.sends"):gmatch("%b{}") do
-    sent[id_of(call)] = call:find('"eth_sendRawTransaction"', 1, true) and call:match('"params"%s*:%s*%[%s*"(0x%x+)"')
-  end
+  local peer, sent, hashes, left = { host = client.host, port = client.port }, sent_in(txn), {}, knownMax
   for one in answer:gmatch("%b{}") do
     local raw = left > 0 and one:find('"error"', 1, true) and sent[id_of(one)]
     if raw then hashes[one], left = known_hash(peer, raw), left - 1 end

@@ -9,7 +9,7 @@ import { labGenesis } from '../../lab/genesis.ts'
 
 export interface WalletCount {
   readonly sent: number
-  /** Accepted, and without a receipt until the wallet sent them again. */
+  /** Accepted, and without a receipt until the wallet sent them again; and those that still wait behind one. */
   readonly lost: number
   readonly calls: number
   readonly failed: readonly string[]

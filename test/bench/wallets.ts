@@ -1,4 +1,4 @@
-// `script/bench wallets`: exits 1 when the proxy has shown a block that was taken back, or a height is signed twice.
+// `script/bench wallets`: exits 1 when the proxy has shown a block that was taken back, a transfer is lost, or a height is signed twice.
 
 import { realEvm, withHosts } from '../hosts/hosts.ts'
 import { makesBlocks } from '../site/blocks.ts'
@@ -19,7 +19,7 @@ await withHosts(
       const [said, count] = await underWallets(hosts, work)
       const twice = (await witness.signedTwice()).length
       process.stdout.write(`${name}: ${said}; ${JSON.stringify({ ...count, twice })}\n`)
-      if (count.receipts[1] !== 0 || count.heads[1] !== 0 || twice > 0) process.exitCode = 1
+      if (count.receipts[1] !== 0 || count.heads[1] !== 0 || count.lost > 0 || twice > 0) process.exitCode = 1
     }
   },
   { evm: true, evhaMs: 900_000 },

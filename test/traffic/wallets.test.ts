@@ -22,9 +22,28 @@ const fixedAnswers = [
 ] as const
 
 async function member(name: string) {
-  const state = { name, blocks: ['0xa0', '0xa1'], role: 'follower', hangs: false, calls: 0, stored: 1 }
+  const state = {
+    name,
+    blocks: ['0xa0', '0xa1'],
+    role: 'follower',
+    hangs: false,
+    calls: 0,
+    stored: 1,
+    pool: [] as string[],
+    admits: Promise.resolve() as Promise<unknown>,
+  }
   const client = createServer(async (request, response) => {
     const body = await text(request)
+    if (body.includes('0xcafe')) {
+      await state.admits
+      state.pool.push(...JSON.parse(body).flatMap(({ params }: { params: string[] }) => params))
+      return void response.end(
+        JSON.stringify([
+          { id: 0, result: '0xf3' },
+          { id: 1, error: { message: 'no funds' } },
+        ]),
+      )
+    }
     const [, fixed] = fixedAnswers.find(([pattern]) => pattern.test(body)) ?? []
     if (fixed !== undefined) return void response.end(fixed)
     const tag = /eth_getBlockByNumber","params":\["(\w+)/.exec(body)?.[1]
@@ -142,6 +161,25 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
       refusal(2),
       { jsonrpc: '2.0', id: 1, result: '0xf1' },
     ])
+  })
+
+  test('a wallet gets its hash when a second client has the transaction; a refused one goes to no other', async () => {
+    const { ask, home, second, third } = await cluster()
+    const gate = new EventTarget()
+    second.admits = once(gate, 'second')
+    third.admits = once(gate, 'third')
+    const sends = ['0xcafe', '0xdead'].map((raw, id) => ({
+      method: 'eth_sendRawTransaction',
+      params: [raw],
+      id,
+    }))
+    const answer = ask(JSON.stringify(sends))
+    expect(await early(answer)).toBe('waits')
+    gate.dispatchEvent(new Event('second'))
+    expect(await answer).toContain('0xf3')
+    expect([home.pool, second.pool]).toEqual([['0xcafe', '0xdead'], ['0xcafe']])
+    gate.dispatchEvent(new Event('third'))
+    await expect.poll(() => third.pool).toEqual(['0xcafe'])
   })
 
   test('no admin call reaches a client, however it is written', async () => {
