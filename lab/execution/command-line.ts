@@ -25,8 +25,6 @@ export const clientOptions = {
   'debug.startup-sync-state-idle': { type: 'boolean', default: false },
   // The stand-in takes every transaction of its peers, whatever this option is.
   'txpool.max-account-slots': flag(''),
-  // The stand-in has no state to unwind.
-  'engine.allow-unwind-canonical-header': { type: 'boolean' },
   ipcpath: flag(usualNetwork.ipcPath),
   ipcdisable: { type: 'boolean' },
   // The stand-in discovers nobody, whatever these options are.

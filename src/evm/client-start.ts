@@ -20,6 +20,8 @@ export interface ClientStart {
   readonly keepsHead: boolean
   /** It lets its node take it back and makes the next block from there. */
   readonly goesBack: boolean
+  /** It erases blocks when its node names an older head. */
+  readonly unwinds?: true
   /** After its start it takes the transactions that wait at its peers. */
   readonly hearsAtOnce: boolean
   /** How to start it so that every transaction passes between it and its peers; absent when they do. */
@@ -41,7 +43,8 @@ export function clientStart(printed: string, client: Engine): ClientStart | null
   return {
     ...(poolChanges.length === 0 ? {} : { poolChanges }),
     keepsHead: memoryFlags.every((flag) => value.get(flag) === '0'),
-    goesBack: value.has(backFlag) && value.has(unwindFlag),
+    goesBack: value.has(backFlag),
+    ...(value.has(unwindFlag) ? { unwinds: true } : {}),
     hearsAtOnce: value.has(networkSwitches.hearsAtOnce),
   }
 }
@@ -119,8 +122,20 @@ export function startFindings(starts: Readonly<Record<string, ClientStart | null
           first,
           `an execution client that is ahead of its node makes no next block (${stuck.join(', ')})`,
           'that is so when a leader fails within a block; its node then halts at each start, and the cluster has one member less',
-          `start ev-reth with ${backFlag} ${unwindFlag}. On a cluster: evha restart RUNBOOK --client-flag ${backFlag.slice(2)} --client-flag ${unwindFlag.slice(2)}`,
-          'the command line of the client lacks one of these flags; with the second, a node on a busy host pauses for 10 s now and then',
+          `start ev-reth with ${backFlag}. On a cluster: evha restart RUNBOOK --client-flag ${backFlag.slice(2)}`,
+          'the command line of the client lacks that flag',
+        ),
+      ),
+    ...Object.keys(starts)
+      .filter((name) => starts[name]?.unwinds)
+      .map((name) =>
+        warns(
+          'client-unwinds',
+          name,
+          'a restart of its node can erase all blocks of its execution client',
+          'a node names block 0 as its head until it has executed a block, and this client goes back to it',
+          `start ev-reth without ${unwindFlag}. On a cluster: evha restart RUNBOOK --client-flag ${unwindFlag.slice(2)}=`,
+          'the command line of the client has that flag',
         ),
       ),
     ...deaf

@@ -46,6 +46,7 @@ export const findingKinds = {
   'client-to-install': 'evha will install an execution client',
   'client-unit-missing': 'the unit of an execution client does not exist',
   'client-unused': 'the runbook names an execution client, and the sequencer has none',
+  'client-unwinds': 'an execution client has a flag with which its node can erase its blocks',
   'client-version': 'an execution client has another version',
   'clock-off': "a host's clock differs from the others'",
   'cluster-already': 'a migration was asked for a chain that is a cluster',

@@ -18,7 +18,10 @@ import type { WalletCount } from './wallet-main.ts'
 const proxy = ethUrlOf('da')
 const program = '/usr/local/bin/client'
 
-/** Blocks of 250 ms, clients with the manual's flags and a program that can be replaced, and the proxy. */
+/**
+ * Blocks of 250 ms, clients with a program that can be replaced, and the proxy. Against the manual's advice the clients
+ * unwind, because a struck leader would otherwise need a repair.
+ */
 export async function prepare(hosts: Hosts): Promise<void> {
   const flags =
     '--ws --engine.allow-unwind-canonical-header --engine.always-process-payload-attributes-on-canonical-head --debug.startup-sync-state-idle --engine.persistence-threshold 0 --engine.memory-block-buffer-target 0 --engine.cross-block-cache-size 16 --engine.disable-prewarming --log.file.max-files 0'

@@ -39,10 +39,10 @@ test('reports for each client whether a crash loses its newest blocks, and reads
   expect(stderr).toBe('')
   expect(stdout).not.toContain('c0ffee')
   expect([61001, 61002, 61003, 61004].map((port) => clientStart(stdout, at(port)))).toEqual([
-    { keepsHead: true, goesBack: true, hearsAtOnce: true },
+    { keepsHead: true, goesBack: true, hearsAtOnce: true, unwinds: true },
     {
       keepsHead: false,
-      goesBack: false,
+      goesBack: true,
       hearsAtOnce: false,
       poolChanges: [slots, 'without --txpool.minimum-priority-fee'],
     },
@@ -90,6 +90,19 @@ test('each client that lacks a setting gets one note, and an unseen client gets 
     ['notes', 'node-1', 'an execution client that is killed comes back some blocks short (node-1, node-2)'],
     ['warns', 'node-2', 'an execution client that is ahead of its node makes no next block (node-2)'],
     ['notes', 'node-2', expect.stringMatching(/misses the transactions that wait at its peers \(node-2\)/)],
+  ])
+})
+
+test('a client that unwinds gets a warning, and no fix asks for that flag', () => {
+  const start = { keepsHead: true, goesBack: false, hearsAtOnce: true }
+  const found = startFindings({ 'node-1': start, 'node-2': { ...start, unwinds: true } })
+  expect(found.filter(({ cure }) => cure.includes('unwind'))).toMatchObject([
+    {
+      id: 'client-unwinds',
+      level: 'warns',
+      host: 'node-2',
+      cure: expect.stringMatching(/canonical-header=$/),
+    },
   ])
 })
 

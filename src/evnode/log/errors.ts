@@ -166,7 +166,7 @@ export const knownErrors: readonly Entry[] = [
   entry(
     payloadRefused,
     'the execution client refuses a block that it has built. After a lost lead ev-reth builds on the state of the block that Raft never committed; the node stops at every start',
-    "restart this node's execution client, with --engine.allow-unwind-canonical-header; for a member type `evha repair RUNBOOK NODE`",
+    'for a member type `evha repair RUNBOOK NODE`; else restart its execution client, without --engine.allow-unwind-canonical-header',
     false,
   ),
   entry(

@@ -8,7 +8,7 @@ const usualEnginePort = 8551
 
 export const memoryFlags = ['--engine.persistence-threshold', '--engine.memory-block-buffer-target'] as const
 export const backFlag = '--engine.always-process-payload-attributes-on-canonical-head'
-/** Without it ev-reth builds the replacement of a block on that block's own state (node.md: ev-reth). */
+/** With it ev-reth erases its blocks down to any head that its node names (node.md: ev-reth). */
 export const unwindFlag = '--engine.allow-unwind-canonical-header'
 
 const rpcFlags = ['--http.api', '--http.port', '--ws.api', '--ws.addr', '--ws.port']
