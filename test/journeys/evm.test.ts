@@ -167,7 +167,11 @@ journey('evm', { setUps: { three: onLab(3, '--evm', withProxy) } }, (stage) => {
     stage('repair restarts a client that rejects the next block, and keeps its data', async (lab) => {
       const node = await followerOf(lab)
       const before = await invocationOn(lab, node)
-      await did(lab, node, `kill -USR2 "$(systemctl show -p MainPID --value ${clientUnit})"`)
+      await did(
+        lab,
+        node,
+        `kill -USR2 "$(systemctl show --property=MainPID ${clientUnit} | sed -n s/^MainPID=//p)"`,
+      )
       await expect.poll(() => invocationOn(lab, node)).not.toBe(before)
       const { repair } = await runs(lab, 0, `repair RUNBOOK ${node}`, 'repair')
       expect(repair).toMatchObject({
