@@ -5,6 +5,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { changes, reads, script } from '../../src/base/command.ts'
 import { Secret } from '../../src/base/secret.ts'
 import type { Remote } from '../../src/remote/remote.ts'
+import { SudoRefusal } from '../../src/remote/ssh/refusals.ts'
 import type { SshTarget } from '../../src/remote/ssh/target.ts'
 import { echo, host, sleepers, withoutSudoAnswer } from './ssh-host.ts'
 import type { TestServer } from './ssh-server.ts'
@@ -41,6 +42,7 @@ test('a sudo that asks for a password is refused with the line for sudoers', asy
     hint: expect.stringContaining('deploy ALL=(root) NOPASSWD: ALL'),
   })
   await expect(remote.stream(echo)).rejects.toMatchObject({ kind: 'refused' })
+  await expect(remote.run(echo)).rejects.toBeInstanceOf(SudoRefusal)
 })
 
 test('an exit code 1 of the command itself does not count as a refusal by sudo', async () => {
@@ -91,6 +93,8 @@ test('a wrong password is refused, and a sudo that wants none causes no question
     kind: 'refused',
     message: expect.stringContaining('that password'),
   })
+  // By this type the watcher continues without sudo.
+  await expect(wrong.remote.run(echo)).rejects.toBeInstanceOf(SudoRefusal)
   const free = await sudoHost('while [ "$1" != -- ]; do shift; done; shift; exec "$@"', answering(asked))
   expect(await free.remote.run(echo)).toMatchObject({ stdout: 'hello\n' })
   expect(asked).toEqual([])

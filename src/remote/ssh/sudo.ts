@@ -4,7 +4,7 @@ import { runLocal } from '../local.ts'
 import { loginText } from '../process-group.ts'
 import { askedOnce } from './asked-once.ts'
 import type { Link } from './link.ts'
-import { refused } from './refusals.ts'
+import { refused, SudoRefusal } from './refusals.ts'
 import { execAs, outputOf } from './session.ts'
 import type { PassphraseOf, SshTarget } from './target.ts'
 
@@ -48,9 +48,11 @@ export async function sudoPassword(target: SshTarget, link: Link, timeoutMs: num
     if (await fits(password)) return password
   }
   if (wrong.length === 0) return true
-  throw refused(
-    target,
-    `sudo runs no command for ${target.user} with that password`,
-    `try on the host: sudo -k true; then type the command again`,
+  throw new SudoRefusal(
+    refused(
+      target,
+      `sudo runs no command for ${target.user} with that password`,
+      `try on the host: sudo -k true; then type the command again`,
+    ),
   )
 }
