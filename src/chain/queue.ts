@@ -49,7 +49,6 @@ export async function queuedTransactions(
   host: Host,
   survey?: TableSurvey,
 ): Promise<Queued> {
-  if (context.dryRun) return { unknown: 'a dry run stops no node' }
   return countQueue(filesOn(context, host), survey).catch((thrown: unknown) => ({
     unknown: thrown instanceof Error ? thrown.message : String(thrown),
   }))

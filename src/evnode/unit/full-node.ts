@@ -133,9 +133,7 @@ const ownFlags = ({
 })
 
 const isKept = ({ name, key }: NodeFlag, replaced: Readonly<Record<string, string>>) =>
-  !droppedFlags.includes(name) &&
-  replaced[key === undefined ? name : `evnode.${key}`] === undefined &&
-  (key === undefined || !dropped.test(key))
+  !droppedFlags.includes(name) && replaced[name] === undefined && (key === undefined || !dropped.test(key))
 
 function withoutOthers(text: string): string {
   return unitEntries(withoutReplaced(text))
