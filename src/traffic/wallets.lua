@@ -248,42 +248,43 @@ local function deliver(client)
       hang_up(peer)
       core.msleep(tickMs)
     else
-      client.outbox = { bytes = 0 }
-      batch.isAccepted = is_accepted(ask(peer, "/", "[" .. table.concat(batch, ",") .. "]"))
-      batch.isDone = true
+      client.outbox = { bytes = 0, sends = {} }
+      for one in ask(peer, "/", "[" .. table.concat(batch, ",") .. "]"):gmatch("%b{}") do
+        local send = batch.sends[id_of(one)]
+        if send and is_accepted(one) then send.isShared = true end
+      end
+      for _, send in pairs(batch.sends) do send.unanswered = send.unanswered - 1 end
     end
   end
   hang_up(peer)
 end
 
 for _, client in ipairs(clients) do
-  client.outbox = { bytes = 0 }
+  client.outbox = { bytes = 0, sends = {} }
   core.register_task(function() deliver(client) end)
 end
 
-local function is_delivered(batches)
-  local areDone = true
-  for batch in pairs(batches) do
-    if batch.isAccepted then return true end
-    areDone = areDone and batch.isDone
-  end
-  return areDone
+local function are_delivered(sends)
+  for _, send in ipairs(sends) do if not send.isShared and send.unanswered > 0 then return false end end
+  return true
 end
 
 -- A pool is in memory, and gossip pauses after a client's restart. So a wallet gets its hash when a second client has the transaction.
 core.register_action("share_sends", { "http-res" }, function(txn)
-  local sent, batches, cameMs = sent_in(txn), {}, now()
+  local sent, sends, cameMs = sent_in(txn), {}, now()
   for one in txn.sf:res_body():gmatch("%b{}") do
-    local raw = is_accepted(one) and sent[id_of(one)]
+    local raw, send = is_accepted(one) and sent[id_of(one)], { unanswered = 0 }
+    sends[#sends + 1] = send
     for _, other in ipairs(raw and clients or {}) do
       local batch = other.outbox
       if other.name ~= txn:get_var("txn.client") and other.isOpen and batch.bytes < outboxBytesMax then
+        batch.sends[tostring(#batch)] = send
         batch[#batch + 1] = '{"jsonrpc":"2.0","id":' .. #batch .. ',"method":"eth_sendRawTransaction","params":["' .. raw .. '"]}'
-        batch.bytes, batches[batch] = batch.bytes + #raw, true
+        batch.bytes, send.unanswered = batch.bytes + #raw, send.unanswered + 1
       end
     end
   end
-  while not is_delivered(batches) and age(cameMs) < patienceMs do core.msleep(2) end
+  while not are_delivered(sends) and age(cameMs) < patienceMs do core.msleep(2) end
 end)
 
 -- The hash of a transaction that the client has, in its pool or in a block.

@@ -29,6 +29,7 @@ async function member(name: string) {
     hangs: false,
     calls: 0,
     stored: 1,
+    hasFunds: false,
     pool: [] as string[],
     admits: Promise.resolve() as Promise<unknown>,
   }
@@ -40,7 +41,7 @@ async function member(name: string) {
       return void response.end(
         JSON.stringify([
           { id: 0, result: '0xf3' },
-          { id: 1, error: { message: 'no funds' } },
+          state.hasFunds ? { id: 1, result: '0xf4' } : { id: 1, error: { message: 'no funds' } },
         ]),
       )
     }
@@ -180,6 +181,15 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
     expect([home.pool, second.pool]).toEqual([['0xcafe', '0xdead'], ['0xcafe']])
     gate.dispatchEvent(new Event('third'))
     await expect.poll(() => third.pool).toEqual(['0xcafe'])
+
+    // The second client takes one of two transactions, so the other needs the third.
+    home.hasFunds = true
+    third.admits = once(gate, 'third')
+    const both = ask(JSON.stringify(sends))
+    await expect.poll(() => second.pool, { interval: 20 }).toContain('0xdead')
+    expect(await early(both)).toBe('waits')
+    gate.dispatchEvent(new Event('third'))
+    expect(await both).toContain('0xf4')
   })
 
   test('no admin call reaches a client, however it is written', async () => {
