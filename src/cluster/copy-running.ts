@@ -1,7 +1,7 @@
 import { sizeInWords } from '../base/byte-words.ts'
 import { highest, progressOf } from '../chain/da/progress.ts'
 import { setStartHeight, startHeightFor } from '../chain/da/start-height.ts'
-import { closeWays, directWays } from '../host/copy/direct-ways.ts'
+import { closeWays, withWays } from '../host/copy/direct-ways.ts'
 import { snapshotPass } from '../host/copy/snapshot-pass.ts'
 import { type CopyContext, passTimeoutMs } from '../host/copy/store-list.ts'
 import { storeTree } from '../host/files/tree.ts'
@@ -54,29 +54,27 @@ export async function copyRunning(context: CopyContext, good: Host, to: readonly
     owner: (host: Host) => serviceUser(context, host.spec),
     bytes: fact(context, 'check').dataBytes,
   }
-  const ways = directWays(
-    scene,
-    Math.ceil((passTimeoutMs(scene, { source: 'resting', tree }) * passesMax) / 1_000),
-  )
+  const timeoutMs = passTimeoutMs(scene, { source: 'resting', tree })
   const names = to.map(({ spec }) => spec.name).join(', ')
   // Read before the copy, so that it is not ahead of the copied store.
   const start = await startHeightFor(context, good)
   await onEach(to, (host) => runOk(context, host, setStartHeight(host.spec, start)))
   let bytes = 0
   try {
-    for (let pass = 1; pass <= passesMax; pass++) {
-      const moved = await snapshotPass(scene, good, { tree, ways })
-      context.tell(
-        `pass ${pass}: ${moved.files} files, ${sizeInWords(moved.bytes)} from ${good.spec.name} to ${names} in ${(moved.ms / 1_000).toFixed(1)} s`,
-        'detail',
-      )
-      bytes += moved.bytes
-      if (moved.ms <= shortPassMs) break
-    }
-    const timeoutMs = passTimeoutMs(scene, { source: 'resting', tree })
-    await onEach(to, (host) => runOk(context, host, syncStore(storeTree(host.spec), timeoutMs)))
+    await withWays(scene, timeoutMs * passesMax, async (ways) => {
+      for (let pass = 1; pass <= passesMax; pass++) {
+        const moved = await snapshotPass(scene, good, { tree, ways })
+        context.tell(
+          `pass ${pass}: ${moved.files} files, ${sizeInWords(moved.bytes)} from ${good.spec.name} to ${names} in ${(moved.ms / 1_000).toFixed(1)} s`,
+          'detail',
+        )
+        bytes += moved.bytes
+        if (moved.ms <= shortPassMs) break
+      }
+      await onEach(to, (host) => runOk(context, host, syncStore(storeTree(host.spec), timeoutMs)))
+    })
   } finally {
-    await endCopies(context, [good], to)
+    await runOk(context, good, dropSnapshot(good.spec))
   }
   return bytes
 }
