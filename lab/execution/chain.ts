@@ -86,10 +86,9 @@ export class Chain {
     return Number(number) > 0 && Number(number) <= Number(this.head.number) - this.#keeps
   }
 
-  /** Whether a block of its chain up to `last` has the transaction; a real client knows that by the sender's nonce. */
-  hasSpent(transaction: string, last: Block = this.head): boolean {
+  /** Whether a block of its chain has the transaction; a real client knows that by the sender's nonce. */
+  hasSpent(transaction: string): boolean {
     const number = this.#included.get(transaction) ?? Number.POSITIVE_INFINITY
-    if (number > Number(last.number)) return false
     return this.block(this.#numbered[number] ?? '')?.transactions.includes(transaction) === true
   }
 

@@ -55,7 +55,7 @@ function forkchoiceUpdated(
   if (!client.buildsBelowHead && isBeforeHead(chain, head)) return answered('VALID', choice.head)
   // For a block below its head, reth answers VALID and keeps its head (its source); it only goes back to build a block
   // there.
-  const stays = !isObject(attributes) && isBeforeHead(chain, head)
+  const stays = (client.buildsOnLatest || !isObject(attributes)) && isBeforeHead(chain, head)
   if (!stays && head !== chain.head) client.network.hears = true
   chain.choose(stays ? { ...choice, head: blockHash(chain.head) } : choice)
   pool.dropSpent()
@@ -89,8 +89,8 @@ function build(
   // ev-reth allows successive blocks with the same second; go-ethereum does not.
   if (!Number.isSafeInteger(seconds) || seconds < Number(parent.timestamp))
     throw new RpcError(-38003, 'Invalid payload attributes')
-  const block = nextBlock({
-    parent,
+  const onHead = nextBlock({
+    parent: chain.head,
     timestamp: seconds,
     feeRecipient: String(suggestedFeeRecipient),
     prevRandao: String(prevRandao),
@@ -98,8 +98,9 @@ function build(
     // ev-reth leaves out what it cannot execute.
     transactions: (Array.isArray(transactions) ? transactions : [])
       .map((one) => String(one).toLowerCase())
-      .filter((one) => !chain.hasSpent(one, parent)),
+      .filter((one) => !chain.hasSpent(one)),
   })
+  const block = { ...onHead, parentHash: blockHash(parent), number: quantity(Number(parent.number) + 1) }
   const id = hexOf(keccak256(Buffer.from(JSON.stringify(attributes) + blockHash(parent)))).slice(0, 18)
   payloads.set(id, block)
   for (const [oldest] of payloads) {
@@ -127,7 +128,10 @@ function newPayload({ chain, rejects }: Client, payload: unknown): unknown {
     return {
       status: 'INVALID',
       latestValidHash: blockHash(parent),
-      validationError: `block hash mismatch: want ${String(payload['blockHash'])}, got ${blockHash(block)}`,
+      validationError:
+        block.stateRoot !== payload['stateRoot']
+          ? `mismatched block state root: got ${block.stateRoot}, expected ${String(payload['stateRoot'])}`
+          : `block hash mismatch: want ${blockHash(block)}, got ${String(payload['blockHash'])}`,
     }
   chain.add(block)
   return { status: 'VALID', latestValidHash: blockHash(block), validationError: null }

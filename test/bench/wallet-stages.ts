@@ -6,8 +6,9 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
 import { labGenesis } from '../../lab/genesis.ts'
+import { cutOffAtBlock } from '../hosts/cut-off-at-block.ts'
 import { unit } from '../hosts/found-chain.ts'
-import { addressOf, ethUrlOf, type Hosts, script } from '../hosts/hosts.ts'
+import { ethUrlOf, type Hosts, script } from '../hosts/hosts.ts'
 import { withRoute } from '../hosts/users.ts'
 import { outputOf } from '../output-of.ts'
 import { followerOf, headOf, leaderOf, makesBlocks } from '../site/blocks.ts'
@@ -18,13 +19,10 @@ import type { WalletCount } from './wallet-main.ts'
 const proxy = ethUrlOf('da')
 const program = '/usr/local/bin/client'
 
-/**
- * Blocks of 250 ms, clients with a program that can be replaced, and the proxy. Against the manual's advice the clients
- * unwind, because a struck leader would otherwise need a repair.
- */
+/** Blocks of 250 ms, clients with a program that can be replaced, and the proxy. */
 export async function prepare(hosts: Hosts): Promise<void> {
   const flags =
-    '--ws --engine.allow-unwind-canonical-header --engine.always-process-payload-attributes-on-canonical-head --debug.startup-sync-state-idle --engine.persistence-threshold 0 --engine.memory-block-buffer-target 0 --engine.cross-block-cache-size 16 --engine.disable-prewarming --log.file.max-files 0'
+    '--ws --engine.always-process-payload-attributes-on-canonical-head --debug.startup-sync-state-idle --engine.persistence-threshold 0 --engine.memory-block-buffer-target 0 --engine.cross-block-cache-size 16 --engine.disable-prewarming --log.file.max-files 0'
   await did(
     hosts,
     'node-1',
@@ -77,17 +75,6 @@ const faults =
     return `${count} faults`
   }
 
-/** The partition begins with the packet that has a block, so the leader's client has executed that block. Wallets still reach it. */
-function partition(hosts: Hosts, leader: string) {
-  const others = hosts.names.filter((name) => name !== leader).map(addressOf)
-  return did(
-    hosts,
-    leader,
-    `iptables -A OUTPUT -p tcp --dport 5001 -m string --algo kmp --hex-string '|a4|Type|00|' -j DROP; sleep 0.7
-    iptables -A OUTPUT -d ${others} -j DROP; iptables -A INPUT -s ${others} -j DROP; sleep 8; iptables -F`,
-  )
-}
-
 const signal = (name: string, service: string) => `systemctl kill --kill-who=main -s ${name} ${service}`
 
 export const stages: Readonly<Record<string, (hosts: Hosts) => Promise<string>>> = {
@@ -113,7 +100,7 @@ export const stages: Readonly<Record<string, (hosts: Hosts) => Promise<string>>>
     expect(await hasOsaka(hosts)).toBe(true)
     return said
   },
-  'leader cut off at a block': faults(10, partition),
+  'leader cut off at a block': faults(10, cutOffAtBlock),
   "leader's node killed": faults(6, (hosts, leader) => did(hosts, leader, signal('KILL', 'ev-node'))),
   "leader's client killed": faults(5, (hosts, leader) => did(hosts, leader, signal('KILL', 'ev-reth'))),
   "leader's client frozen for 8 s": faults(4, (hosts, leader) =>

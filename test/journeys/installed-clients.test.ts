@@ -9,11 +9,12 @@ import { writes } from '../fixes.ts'
 import { fullNode } from '../hosts/compose-evm-stack.ts'
 import { inProject, startTimes, writeRunbook } from '../hosts/compose-stack.ts'
 import { connectOn } from '../hosts/connect.ts'
+import { cutOffAtBlock } from '../hosts/cut-off-at-block.ts'
 import { ethUrlOf, type Hosts } from '../hosts/hosts.ts'
 import { transfersTo } from '../hosts/transfers.ts'
 import { withRoute } from '../hosts/users.ts'
 import { home } from '../hosts/worlds.ts'
-import { makesBlocks } from '../site/blocks.ts'
+import { leaderOf, makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
 import { check, ends, migrates, wordsFor } from '../site/operator.ts'
 import { onHosts } from '../site/set-ups.ts'
@@ -140,6 +141,17 @@ journey('installed clients', { setUps }, (stage, setUp) => {
       )
       expect((await ends(hosts, 0, 'repair RUNBOOK node-3', 'repair')).said).toContain('was paused for')
     })
+
+  stage(
+    'a leader that is cut off within a block gets its client rewound, and follows again',
+    async (hosts) => {
+      const leader = await leaderOf(hosts)
+      await cutOffAtBlock(hosts, leader, 4)
+      await makesBlocks(hosts)
+      const { stdout } = await did(hosts, leader, 'journalctl -t evha-guard -o cat')
+      expect(stdout).toContain('The client went one block back')
+    },
+  )
 
   stage('a member and its client come back after a power cut', async (hosts) => {
     await hosts.fault('kill', 'node-3')

@@ -18,10 +18,21 @@ node_rollback() {
   return 1
 }
 
+# Sets $height to that of the store, which is at rest.
+read_store_height() {
+  node_rollback --height 18446744073709551615
+  [[ $said =~ current\ height\ ([0-9]{1,18})\ is\ already ]] && height=${BASH_REMATCH[1]}
+}
+
+# Sets $led to the term in which the last process has led, or to ''.
+read_led() {
+  led=''
+  { read -r led < "$volatile/led" || read -r led < "$kept/led"; } 2>/dev/null
+}
+
 # Sets $executed to the last block that the last process may have executed as a leader; Raft may never commit that block.
 read_executed() {
-  local led=''
-  { read -r led < "$volatile/led" || read -r led < "$kept/led"; } 2>/dev/null
+  read_led
   executed=0
   [ -z "$led" ] || executed=$(last_executed "$led" "$(raft_entries "$synced")")
   : "${executed:=$((1 << 62))}"
@@ -40,9 +51,7 @@ roll_back_if_in_doubt() {
   local height target
   read_executed
   ((hasRebooted || executed > synced)) || return 0
-  node_rollback --height 18446744073709551615
-  [[ $said =~ current\ height\ ([0-9]{1,18})\ is\ already ]] || return 2
-  height=${BASH_REMATCH[1]}
+  read_store_height || return 2
   choose_target "$height"
   ((target < height && target > 0)) || return 0
   # Blocks from before the cluster are in no Raft log, and after a power cut of all members each would give up the same block.
@@ -60,6 +69,16 @@ roll_back_if_in_doubt() {
   return 1
 }
 
+# Only the next process has the flags that name the client, so its guard does the work. Failed starts may be older than this guard.
+order_rewind() {
+  local height said
+  read_led
+  number_in "$volatile/failures"
+  [[ -n $led || -e $volatile/rewind ]] || ((number > 2)) || return 0
+  rm -f "$volatile/rewind"
+  ! read_store_height || note rewind "$height"
+}
+
 tell() { note_action "$1" && echo "evha: $1"; }
 
 # A member in doubt follows and votes. The blocks that it takes then prove its state.
@@ -70,6 +89,7 @@ check_data() {
   synced=$number
   if ((!isLogRead)); then code=2
   elif ((logged > 0)) && [ "$state" = own ]; then roll_back_if_in_doubt || code=$?; fi
+  if ((isCutOff)) && [ "$state" = client ]; then order_rewind; fi
   ((code != 1)) || return 1
   : > "$volatile/booted"
   ((!hasRebooted || logged <= synced + 1)) || : > "$volatile/behind"

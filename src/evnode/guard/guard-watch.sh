@@ -3,6 +3,7 @@
 . guard-observe.sh
 . guard-decide.sh
 . guard-act.sh
+. guard-rewind.sh
 
 # Sets $now to the seconds since the boot, which no step of the clock changes.
 tick() {
@@ -41,6 +42,26 @@ keep_notes() {
   ((rises < 20 || stalls == 0)) || { stalls=0 && note stalls 0; }
 }
 
+# A member that is cut off has seen no leader, so it does not use its client yet. That client may still be starting.
+rewind_if_ordered() {
+  local height until=$((now + 10))
+  [[ -e $volatile/rewind && -e $volatile/cut-off ]] || return 0
+  number_in "$volatile/rewind"
+  height=$number
+  until rewind_client "$height"; do
+    if ((rewound > 0)); then
+      say "This member's execution client did not give up block $rewound. If the member stays out, type on the workstation: evha repair RUNBOOK NODE"
+      echo "evha: its last answer: ${answer:0:300}"
+    fi
+    tick 0.5
+    note status "$now 0 starts"
+    ((rewound == 0 && now < until)) || return 0
+  done
+  rm -f "$volatile/rewind"
+  ((rewound == 0)) || say "This member's store has block $height, and its execution client had block $rewound. The client went one block back, because Raft may have another."
+  tick 0.01
+}
+
 watch() {
   { read -r pid && read -r invocation; } < <(systemctl show "$unit" --property=MainPID,InvocationID | sort -r | cut -d = -f 2)
   [ "${pid:-0}" -gt 0 ] || return 0
@@ -52,6 +73,7 @@ watch() {
   note status "$now 0 starts"
   read_settings
   read_pace
+  rewind_if_ordered
   begin_observing
   : > "$volatile/booted"
   exists isCutOff cut-off

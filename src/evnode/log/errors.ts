@@ -166,7 +166,7 @@ export const knownErrors: readonly Entry[] = [
   entry(
     payloadRefused,
     'the execution client refuses a block that it has built. After a lost lead ev-reth builds on the state of the block that Raft never committed; the node stops at every start',
-    'for a member type `evha repair RUNBOOK NODE`; else restart its execution client, without --engine.allow-unwind-canonical-header',
+    "a member's guard takes the client back: `evha check RUNBOOK --fix` installs the present one. If the member stays out, type `evha repair RUNBOOK NODE`. On another node restart the client, without --engine.allow-unwind-canonical-header",
     false,
   ),
   entry(

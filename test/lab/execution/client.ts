@@ -21,6 +21,7 @@ export class ClientProcess {
   readonly engineUrl: string
   readonly jwtFile: string
   readonly #args: readonly string[]
+  readonly #program: string | undefined
   #child: ChildProcessWithoutNullStreams | undefined
 
   private constructor(
@@ -28,7 +29,9 @@ export class ClientProcess {
     [address, eth, engine]: [address: string, eth: number, engine: number],
     genesis: object,
     more: readonly string[],
+    program?: string,
   ) {
+    this.#program = program
     this.dir = dir
     this.ethUrl = `http://${address}:${eth}`
     this.engineUrl = `http://${address}:${engine}`
@@ -47,29 +50,33 @@ export class ClientProcess {
     ]
   }
 
-  /** `more`: further flags of the client. */
+  /** `more`: further flags of the client. `program`: ev-reth, in the stand-in's place. */
   static async started(
     dir: string,
     genesis: object = genesisOf('one'),
     more: readonly string[] = [],
+    program?: string,
   ): Promise<ClientProcess> {
     const address = ownAddress()
     const [eth = 0, engine = 0] = await freePorts(address, 2)
-    const client = new ClientProcess(dir, [address, eth, engine], genesis, more)
+    const client = new ClientProcess(dir, [address, eth, engine], genesis, more, program)
     await client.start()
     return client
   }
 
   async start(): Promise<void> {
-    const child = spawn(process.execPath, [main, ...this.#args])
+    const child = this.#program
+      ? spawn(this.#program, this.#args)
+      : spawn(process.execPath, [main, ...this.#args])
     // A second client on the same directory is refused and exits; the test must not lose the first one.
     if (!this.#runs) this.#child = child
     let said = ''
-    child.stderr.on('data', (data) => {
-      said += data
-    })
+    for (const stream of [child.stdout, child.stderr])
+      stream.on('data', (data) => {
+        said += data
+      })
     const deadlineMs = Date.now() + patienceMs
-    while (!said.includes('a stand-in for an execution client')) {
+    while (!/a stand-in for an execution client|Starting consensus engine/.test(said)) {
       if (child.exitCode !== null || Date.now() > deadlineMs)
         throw new Error(`the client does not come up: ${said}`)
       await new Promise((wake) => setTimeout(wake, 50))
@@ -148,7 +155,7 @@ async function asked(
 ): Promise<unknown> {
   const response = await fetch(url, {
     method: 'POST',
-    headers,
+    headers: { 'content-type': 'application/json', ...headers },
     body: JSON.stringify({ jsonrpc: '2.0', id: 1, method, params }),
   })
   if (response.status !== 200) throw new Error(`${response.status} ${await response.text()}`)

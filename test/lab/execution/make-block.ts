@@ -15,6 +15,7 @@ export async function makeBlock(
     prevRandao: zero,
     suggestedFeeRecipient: wish.feeRecipient ?? `0x${'1'.repeat(40)}`,
     withdrawals: [],
+    parentBeaconBlockRoot: zero,
     transactions: wish.transactions ?? [],
     gasLimit: 30_000_000,
   }

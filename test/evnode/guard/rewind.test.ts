@@ -1,0 +1,98 @@
+// The guard takes a client one block back. With EVHA_EL_BIN that client is ev-reth.
+
+import { spawn } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { toBeHex, Wallet } from 'ethers'
+import { expect, onTestFinished, test } from 'vitest'
+import { labGenesis } from '../../../lab/genesis.ts'
+import { withLibraries } from '../../../src/base/shell-files.ts'
+import { backFlag } from '../../../src/host/client/process.ts'
+import { built } from '../../cli/built.ts'
+import { isGeth } from '../../go-ethereum/as-ev-reth.ts'
+import { ClientProcess } from '../../lab/execution/client.ts'
+import { makeBlock } from '../../lab/execution/make-block.ts'
+import { outputOf } from '../../output-of.ts'
+
+const real = isGeth ? undefined : process.env['EVHA_EL_BIN']
+const flags = real
+  ? '--http --disable-discovery --nat none --log.file.max-files 0 --engine.persistence-threshold 0 --engine.memory-block-buffer-target 0 --engine.cross-block-cache-size 16'
+  : '--client.builds-on-latest'
+/** In the place of EIP-4788's contract: it stores the time of each block. */
+const systemContract = {
+  '0x000f3df6d732807ef1319fb7b8bb8522d0beac02': { balance: '0x0', code: '0x42425500' },
+}
+const wallet = new Wallet(toBeHex(1, 32))
+const transfer = (nonce: number) =>
+  wallet.signTransaction({
+    chainId: labGenesis.config.chainId,
+    nonce,
+    to: toBeHex(77, 20),
+    value: 1,
+    gasLimit: 21_000,
+    gasPrice: 1e10,
+  })
+
+/** Its client has four blocks with a transfer each. */
+async function formerLeader(contracts = {}) {
+  await built()
+  const dir = mkdtempSync(join(tmpdir(), 'evha-rewind-'))
+  const genesis = { ...labGenesis, alloc: { ...labGenesis.alloc, ...contracts } }
+  const client = await ClientProcess.started(dir, genesis, [backFlag, ...flags.split(' ')], real)
+  onTestFinished(() => client.kill().then(() => rmSync(dir, { recursive: true })))
+  const executes = async (height: number, timestamp = height) =>
+    makeBlock(client, {
+      timestamp,
+      parent: await client.hashAt(height - 1),
+      transactions: [await transfer(height - 1)],
+    })
+  for (const height of [1, 2, 3, 4]) await executes(height)
+  const guard = async (line: string, secret = client.jwtFile) => {
+    const program = withLibraries(`. guard-rewind.sh
+declare -A setting=([evm.engine-url]=${client.engineUrl} [evm.jwt-secret-file]=${secret})
+pid=$$
+if ${line}; then echo "\${rewound:-}"; else echo "failed: $answer"; fi`)
+    return (await outputOf(spawn('bash', ['--norc', '-u', '-c', program]))).stdout.trim()
+  }
+  return { client, executes, guard }
+}
+
+test.each([
+  ['without', {}],
+  ['with', systemContract],
+])(
+  'a client %s system contracts executes the committed block only after the guard has rewound it',
+  async (_, contracts) => {
+    const { client, executes, guard } = await formerLeader(contracts)
+    const third = await client.hashAt(3)
+    await expect(executes(4, 9)).rejects.toThrow('mismatched block state root')
+    expect(await guard('rewind_client 3')).toBe('4')
+    expect([await client.height(), await client.hashAt(3)]).toEqual([3, third])
+    expect(await executes(4, 9)).toMatchObject({ transactions: [await transfer(3)] })
+    await client.kill('SIGTERM')
+    await client.start()
+    expect(await executes(5, 9)).toMatchObject({ transactions: [await transfer(4)] })
+  },
+)
+
+test('a client keeps a block that the store has, and a wrong secret changes nothing', async () => {
+  const { client, guard } = await formerLeader()
+  expect(await guard('rewind_client 4')).toBe('0')
+  expect(await guard('rewind_client 3', client.jwtOf('cd'.repeat(32)))).toMatch(/^failed/)
+  expect(await client.height()).toBe(4)
+})
+
+test('no block is built on a detour, and the next start leaves it', async () => {
+  const { client, executes, guard } = await formerLeader()
+  const [third, fourth] = [await client.hashAt(3), await client.hashAt(4)]
+  expect(
+    await guard(`make_engine_token && build_detour ${third} && submit_detour && forkchoice "$detour"`),
+  ).toBe('')
+  await client.kill('SIGTERM')
+  await client.start()
+  await expect(executes(4, Math.floor(Date.now() / 1_000))).rejects.toThrow()
+  expect(await guard('rewind_client 3')).toBe('3')
+  await executes(3)
+  expect(await executes(4)).toMatchObject({ blockHash: fourth })
+})
