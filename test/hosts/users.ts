@@ -14,12 +14,13 @@ const usersTimeoutMs = 900_000
 export const txUrl = `http://${addressOf('da')}:9090/tx`
 
 /** Names the proxy in the runbook, and lets `evha check --fix` install it. */
-export async function withRoute(hosts: Hosts, runbook = hosts.runbook): Promise<void> {
+export async function withRoute(hosts: Hosts, runbook = hosts.runbook): Promise<string> {
   const login = `host: ${addressOf('da')}, user: root, identityFile: ${hosts.dir}/operator_key, knownHostsFile: ${hosts.dir}/known_hosts`
   const section = `traffic:\n  port: ${hosts.application.name === 'evm' ? 8545 : 9090}\n  proxies:\n    - { name: edge, ssh: { ${login} } }\n`
   for (const path of new Set([runbook, hosts.runbook])) appendFileSync(path, section)
   const fixed = await hosts.evha('check', runbook, '--fix', '--yes')
   if (fixed.code !== 0) throw new Error(`evha check --fix: ${fixed.stdout}${fixed.stderr}`)
+  return fixed.stdout + fixed.stderr
 }
 
 /** What became of the transactions that users sent before, during and after `work`, by the blocks. */

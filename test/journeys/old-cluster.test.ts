@@ -35,23 +35,25 @@ journey(
   'old cluster',
   { setUps: Object.fromEntries(commits.map((one) => [one, madeBy(one)])) },
   (stage, commit) => {
+    const hasProxies = commit !== releases.first && commit !== releases.second
+
     stage("the release migrates the chain, and today's evha reads its report", async (hosts) => {
       const { main, remove } = await releasedEvha(commit)
       onTestFinished(remove)
       const old = hostsOf(3, hosts.stateDir, { main, evhaMs: 600_000 })
-      const hasProxies = commit !== releases.first && commit !== releases.second
       if (hasProxies) await withRoute(old)
       const { run } = await migrates(old)
       expect(await runs(hosts, 0, 'report')).toMatchObject({ run, ok: true })
-      if (!hasProxies) await withRoute(hosts)
     })
 
-    stage('the printed commands bring the cluster up to date', (hosts) =>
-      unnoticed(hosts, async () => {
-        const raft = `/dev/tcp/${addressOf('node-1')}/5001`
-        await did(hosts, 'da', `systemd-run -q bash -c 'exec sleep 300 3< ${raft}'`)
+    stage('the printed commands bring the cluster up to date', async (hosts) => {
+      const raft = `/dev/tcp/${addressOf('node-1')}/5001`
+      await did(hosts, 'da', `systemd-run -q bash -c 'exec sleep 300 3< ${raft}'`)
+      // The first `--fix` closes Raft's port, also when it is typed for a new route.
+      const saidBefore = hasProxies ? '' : await withRoute(hosts)
+      await unnoticed(hosts, async () => {
         const { said } = await ends(hosts, 0, recipe('evha check RUNBOOK --fix --yes'))
-        expect(said).toContain(`shuts out ${addressOf('da')} on port 5001`)
+        expect(saidBefore.replace(/\s+/g, ' ') + said).toContain(`shuts out ${addressOf('da')} on port 5001`)
         expect((await hosts.on('da', `: < ${raft}`)).stderr).toContain('refused')
         const restart = (await curesOf(hosts)).find((cure) => cure.includes('--config'))
         if (restart !== undefined) await ends(unlisted(hosts), 0, wordsOf(restart), 'restart')
@@ -59,8 +61,8 @@ journey(
         await onAll(hosts, 'systemctl is-active evha-guard-ev-node')
         // nft could not load a saved ruleset with the guard's rules.
         expect((await onAll(hosts, 'iptables-nft-save')).join()).not.toContain('evha')
-      }),
-    )
+      })
+    })
 
     stage('each printed fix by hand removes its finding', (hosts) => tries(hosts, upkeep))
 
