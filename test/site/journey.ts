@@ -56,8 +56,10 @@ export function journey<S extends Site, Name extends string>(
           onTestFailed(async ({ task }) => {
             hasFailed = true
             const atWork = commandsAtWork().map((one) => `still at work: ${one}`)
-            const told = await keepLogs(site, `${title} ${name}`)
             const [first] = task.result?.errors ?? []
+            // Vitest prints errors at its end, which is hours away in an exhaustive run.
+            process.stderr.write(`${title} (${name}): ${says}: ${first?.stack?.slice(0, 4_000)}\n`)
+            const told = await keepLogs(site, `${title} ${name}`)
             const more = ['', ...atWork, told].join('\n')
             if (first !== undefined)
               Object.assign(first, { message: first.message + more, stack: first.stack + more })
