@@ -38,7 +38,7 @@ export async function proveWayBack(context: CommonContext, source: Host): Promis
   })
   const { exitCode, stdout, stderr } = await runCommand(context, source, tried)
   const failed = {
-    what: `${name}: Docker cannot start the node's image (${stderr.trim().split('\n').at(-1)})`,
+    what: `${name}: Docker cannot start the node's image (${stderr.trim().split('\n').slice(-2).join(' ')})`,
     cure: `fix Docker, Compose or ${containerFiles(containerDir(source.spec)).compose} on ${name} until this works: ${binary} ${launcherVerbs.wayBack}`,
   }
   return { inTheWay: exitCode === 0 ? [] : [failed], needsSpare: stdout.trim() === 'spare' }

@@ -163,6 +163,8 @@ likeMember() {
   shift
   docker rm --force "$one" >/dev/null 2>&1 || :
   cd "$here"
+  # Compose v1 links it to a running container of its project, and Docker refuses links on the host's network.
+  [ "$isUp" != true ] || docker compose version >/dev/null 2>&1 || export COMPOSE_PROJECT_NAME="$one"
   attached "$one" compose run --rm -T --name "$one" --entrypoint "$program" "$@"
 }
 
