@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { LogReader, type LogStory } from '../../src/evnode/log/story.ts'
+import { advises } from '../advice.ts'
 import { fixture } from './fixture.ts'
 
 function storyOf(text: string): LogStory {
@@ -203,3 +204,11 @@ test('a block that a stop cancels is no halt; any other failed block is', () => 
   expect(after('failed to save block: context canceled')).toMatch(/^the node was stopped cleanly/)
   expect(after('failed to save block: no space left')).toMatch(/^the node has halted block production/)
 })
+
+test.each(['leadership lost while committing log', 'node is not the leader'])(
+  'a block that fails with "%s" is no halt',
+  (error) => {
+    const failed = { level: 'error', component: 'executor', error, message: 'failed to produce block' }
+    advises('start the other nodes', `${JSON.stringify(failed)}\nError: leader lock lost`)
+  },
+)

@@ -187,8 +187,7 @@ export class LogReader {
     const error = line.fields['error'] ?? line.fields['err'] ?? ''
     const text = `${line.message}${error === '' ? '' : `: ${error}`}`
     const known = explainError(text)
-    // A stop cancels the block in the making.
-    if (halts.test(text) && !text.includes('context canceled'))
+    if (halts.test(text) && !cancels.test(text))
       this.#halted = known?.cure ?? 'read the last lines, fix their cause, then restart the node'
     // The fence refuses before the node runs, so the node's own last line is from its previous stop.
     if (text.includes('evha refuses to start')) this.#last = { kind: 'fatal', error: text }
@@ -254,6 +253,8 @@ function cut(text: string, charsMax: number): string {
 const isUsage = (text: string) => /^ +(-\w, )?--[a-z][\w.-]* /.test(text)
 
 const halts = /halting block production|skipping block production|failed to produce block/
+/** A stop or a lost lead only cancels the block in the making. */
+const cancels = /context canceled|leadership lost|node is not the leader/
 
 /** Most lines of the Raft library have their level in the message. */
 const quiet = /^\[(INFO|DEBUG|TRACE)\]/
