@@ -19,7 +19,7 @@ import { freePort } from '../openssh/openssh.ts'
 import { after } from '../sim/days/parts.ts'
 import { followerOf, includesHead, leaderOf, makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
-import { blocker, check, ends, killedAfter, migrates, runs, toFinishGate } from '../site/operator.ts'
+import { check, ends, killedAfter, migrates, runs, toFinishGate } from '../site/operator.ts'
 import { onLab, onlyIf } from '../site/set-ups.ts'
 import { did, invocationOn, onAll } from '../site/site.ts'
 import { witnessToken } from '../site/witness.ts'
@@ -176,7 +176,11 @@ journey('da and kms', { setUps: { kms: three, 'key-file': three } }, (stage, set
         const then = await daBecomes(lab)
         await expect.poll(() => daBecomes(lab), patient).toBeGreaterThan(then + window)
         await did(lab, away, 'systemctl start ev-node.service')
-        await types(lab, (await blocker(lab, /DA has pruned what follows/)).cure)
+        // A follower's height holds up nothing of the chain, so the finding only warns.
+        const stuck = async () =>
+          (await check(lab)).findings.find(({ what }) => what.includes('DA has pruned what follows'))
+        await expect.poll(stuck, patient).toMatchObject({ id: 'da-inclusion-stuck', level: 'warns' })
+        await types(lab, (await stuck())?.cure ?? expect.fail('the finding is gone'))
         await includesHead(lab)
       },
     )
