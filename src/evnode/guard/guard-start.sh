@@ -76,7 +76,8 @@ order_rewind() {
   number_in "$volatile/failures"
   [[ -n $led || -e $volatile/rewind ]] || ((number > 2)) || return 0
   rm -f "$volatile/rewind"
-  ! read_store_height || note rewind "$height"
+  if read_store_height; then note rewind "$height"
+  else echo "evha: The guard cannot compare this member's execution client with its store, whose height is unknown: ${said##*$'\n'}"; fi
 }
 
 tell() { note_action "$1" && echo "evha: $1"; }

@@ -55,7 +55,12 @@ rewind_if_ordered() {
     fi
     tick 0.5
     note status "$now 0 starts"
-    ((rewound == 0 && now < until)) || return 0
+    ((rewound == 0)) || return 0
+    ((now >= until)) || continue
+    make_engine_token || answer='the JWT secret cannot be read'
+    : "${answer:=the Engine API does not answer}"
+    echo "evha: The guard cannot compare this member's execution client with its store, and tries again at the next start: ${answer:0:300}"
+    return 0
   done
   rm -f "$volatile/rewind"
   ((rewound == 0)) || say "This member's store has block $height, and its execution client had block $rewound. The client went one block back, because Raft may have another."

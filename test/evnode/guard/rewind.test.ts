@@ -49,9 +49,10 @@ async function formerLeader(contracts = {}) {
     })
   for (const height of [1, 2, 3, 4]) await executes(height)
   const guard = async (line: string, secret = client.jwtFile) => {
-    const program = withLibraries(`. guard-rewind.sh
+    const program = withLibraries(`. guard-notes.sh
+. guard-watch.sh
 declare -A setting=([evm.engine-url]=${client.engineUrl} [evm.jwt-secret-file]=${secret})
-pid=$$
+pid=$$ volatile=${dir}
 if ${line}; then echo "\${rewound:-}"; else echo "failed: $answer"; fi`)
     return (await outputOf(spawn('bash', ['--norc', '-u', '-c', program]))).stdout.trim()
   }
@@ -81,6 +82,15 @@ test('a client keeps a block that the store has, and a wrong secret changes noth
   expect(await guard('rewind_client 4')).toBe('0')
   expect(await guard('rewind_client 3', client.jwtOf('cd'.repeat(32)))).toMatch(/^failed/)
   expect(await client.height()).toBe(4)
+})
+
+test('the guard logs why it cannot ask the client, and keeps the order for the next start', async () => {
+  const { client, guard } = await formerLeader()
+  const ordered = `tick() { now=$((now + 5)); }; now=0; note rewind 3; note cut-off ''
+    rewind_if_ordered && [ -e "$volatile/rewind" ]`
+  expect(await guard(ordered, `${client.jwtFile}.gone`)).toMatch(/^evha: .*JWT secret cannot be read\n0$/)
+  await client.kill()
+  expect(await guard(ordered)).toMatch(/^evha: .*Engine API does not answer\n0$/)
 })
 
 test('no block is built on a detour, and the next start leaves it', async () => {
