@@ -13,7 +13,7 @@ const program = join(import.meta.dirname, '..', '..', 'dist', 'lab', 'users', 'm
 const usersTimeoutMs = 900_000
 export const txUrl = `http://${addressOf('da')}:9090/tx`
 
-/** Names the proxy in the runbook, and lets `evha check --fix` install it. */
+/** Names the proxy in the runbook, and lets `evha check --fix` install it. Returns what evha printed. */
 export async function withRoute(hosts: Hosts, runbook = hosts.runbook): Promise<string> {
   const login = `host: ${addressOf('da')}, user: root, identityFile: ${hosts.dir}/operator_key, knownHostsFile: ${hosts.dir}/known_hosts`
   const section = `traffic:\n  port: ${hosts.application.name === 'evm' ? 8545 : 9090}\n  proxies:\n    - { name: edge, ssh: { ${login} } }\n`

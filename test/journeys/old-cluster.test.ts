@@ -64,7 +64,7 @@ journey(
       })
     })
 
-    stage('each printed fix by hand removes its finding', (hosts) => tries(hosts, upkeep))
+    stage('each printed fix removes its finding', (hosts) => tries(hosts, upkeep))
 
     stage('a watcher repairs a store that a power cut has broken', async (hosts) => {
       const watcher = startWatcher(hosts, 9464, repairing(hosts))

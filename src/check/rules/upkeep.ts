@@ -1,11 +1,14 @@
 import { sizeInWords } from '../../base/byte-words.ts'
+import { sh } from '../../base/command.ts'
 import { dayMs } from '../../base/time-words.ts'
 import { damageInWords } from '../../cluster/member/own-config.ts'
 import { isSameKmsKey, kmsKeyOf } from '../../evnode/config/kms.ts'
 import { installMemberFence, memberFenceFiles } from '../../host/fence/member-fence.ts'
 import { unmeasuredFindings } from '../../host/measured.ts'
 import { enableUnit } from '../../host/systemd/systemd.ts'
-import { blocks, type Finding, notes, warns } from '../../step/finding.ts'
+import { unitPath } from '../../host/systemd/unit-files.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { blocks, type Finding, type Fix, notes, warns } from '../../step/finding.ts'
 import { ifKnown, known } from '../measured.ts'
 import { isProposer } from '../preflight/live-chain.ts'
 import { keyFindings, roomFindings, unkeptClock } from '../preflight/resource-findings.ts'
@@ -135,22 +138,31 @@ function fenceFindings({ spec, damage, fence }: MemberSettings): Finding[] {
   return found
 }
 
+function setsKey(spec: NodeSpec, section: string, key: string, value: string, before: string): Fix {
+  const unitFile = unitPath(spec)
+  return {
+    commands: [sh('set-unit-key.sh', { unitFile, section, key, value })],
+    undo: `sed -i --follow-symlinks 's/^${key}=${value}$/${key}=${before}/' ${unitFile} ${unitFile}.d/*.conf; systemctl daemon-reload`,
+  }
+}
+
 function restartFindings({ spec, upkeep }: MemberSettings): Finding[] {
   const { name, unit } = spec
   const { restart, unitFileState, restarts, limitInterval, limitBurst } = upkeep
   const seen = (properties: string) => `systemctl show ${unit}: ${properties}`
   const found: Finding[] = []
   if (restart !== 'always')
-    found.push(
-      warns(
+    found.push({
+      ...warns(
         'restart-policy',
         name,
         `systemd does not always restart ${unit}`,
         'a leader that loses the lead ends its process, and expects systemd to restart it',
-        `write Restart=always below [Service] of ${unit}, then: systemctl daemon-reload`,
+        'evha check RUNBOOK --fix',
         seen(`Restart=${restart || 'no'}`),
       ),
-    )
+      fix: setsKey(spec, 'Service', 'Restart', 'always', restart || 'no'),
+    })
   if (unitFileState === 'disabled')
     found.push({
       ...warns(
@@ -164,16 +176,17 @@ function restartFindings({ spec, upkeep }: MemberSettings): Finding[] {
       fix: { commands: [enableUnit(unit).argv], undo: `systemctl disable ${unit}` },
     })
   if (limitInterval !== '' && limitInterval !== '0')
-    found.push(
-      warns(
+    found.push({
+      ...warns(
         'start-limit',
         name,
         `after ${limitBurst} starts within ${limitInterval} systemd leaves ${unit} down`,
         'members may restart several times while the cluster elects a leader',
-        `write StartLimitIntervalSec=0 below [Unit] of ${unit}, then: systemctl daemon-reload`,
+        'evha check RUNBOOK --fix',
         seen(`StartLimitIntervalUSec=${limitInterval}, StartLimitBurst=${limitBurst}`),
       ),
-    )
+      fix: setsKey(spec, 'Unit', 'StartLimitIntervalSec', '0', limitInterval),
+    })
   if (restarts >= restartsMax)
     found.push(
       warns(

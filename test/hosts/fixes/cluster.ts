@@ -1,23 +1,12 @@
-import { type Fault, on, pastes } from '../../fixes.ts'
+import { type Fault, inTurn, on, pastes, types } from '../../fixes.ts'
+import { unit } from '../found-chain.ts'
 import { addressOf } from '../hosts.ts'
-import { addsLine, configures, dropsLine } from './acts.ts'
+import { configures, dropsLine } from './acts.ts'
 
+const override = `${unit}.d/override.conf`
 const peers = (...names: string[]) => names.map((name) => `${name}@${addressOf(name)}:5001`).join()
 
 export const upkeep: readonly Fault[] = [
-  {
-    breaks: dropsLine('Restart=', 'node-2'),
-    says: /does not always restart/,
-    fix: ['write Restart=always below [Service]', addsLine('Service', 'Restart=always', 'node-2')],
-  },
-  {
-    breaks: dropsLine('StartLimitIntervalSec=', 'node-2'),
-    says: /systemd leaves ev-node\.service down/,
-    fix: [
-      'write StartLimitIntervalSec=0 below [Unit]',
-      addsLine('Unit', 'StartLimitIntervalSec=0', 'node-2'),
-    ],
-  },
   {
     breaks: on('node-3', 'systemctl disable -q ev-node'),
     says: /a reboot does not start/,
@@ -40,5 +29,20 @@ export const upkeep: readonly Fault[] = [
     ),
     says: /its clock is .* ahead of that of node-1/,
     fix: ['let NTP set the clock', on('node-2', 'rm /usr/local/bin/date')],
+  },
+  {
+    breaks: on(
+      'node-2',
+      `install -m 600 /dev/stdin ${override}; systemctl daemon-reload`,
+      '[Service]\nRestart=on-failure',
+    ),
+    says: /does not always restart/,
+    fix: ['--fix', inTurn(types, on('node-2', `[ "$(stat -c %a ${override})" = 600 ]`))],
+    restores: on('node-2', `rm ${override}; systemctl daemon-reload`),
+  },
+  {
+    breaks: dropsLine('StartLimitIntervalSec=', 'node-2'),
+    says: /systemd leaves ev-node\.service down/,
+    fix: ['--fix'],
   },
 ]
