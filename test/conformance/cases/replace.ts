@@ -14,10 +14,17 @@ async function stoppedCluster(ground: Ground, count: number) {
   await ground.bootstrap(members)
   let head = last
   for (let term = 0; term < 2; term += 1) {
-    const nodes = members.map((place) => ground.member(place, members))
+    // Slow blocks let the stop fall between two of them.
+    const nodes = members.map((place) => ground.member(place, members, '--evnode.node.block_time', '1s'))
     await Promise.all(members.map((place) => reaches(place, head + 3)))
     await Promise.all(nodes.map((node) => node.stop()))
     head = Math.max(...nodes.flatMap((node) => node.produced))
+    // These members have no guard, so one that lacks the last block would sign its height again.
+    const highest = at(
+      members,
+      nodes.findIndex((node) => node.produced.includes(head)),
+    )
+    for (const place of members) if (place !== highest) ground.takeData(highest, place)
   }
   return { places, members, head }
 }
