@@ -76,18 +76,22 @@ export const daMemberCases: readonly Case[] = [
     const da = await labDa(ground)
     const { places, last } = await ground.chain(3, 4, { da_start_height: 1, da_epoch_forced_inclusion: 2 })
     await ground.bootstrap(places)
-    const nodes = places.map((place) =>
-      ground.member(place, places, ...pace, '--evnode.da.forced_inclusion_namespace', 'forced'),
-    )
-    await Promise.all(places.map((place) => reaches(place, last + 3)))
-    const first = await leaderOf(places)
-    const led = nodeAt(nodes, places, first)
+    // The first leader finds this blob in its catch-up. A later one may end it (node.md: Forced inclusion).
     const blob = {
       namespace: Buffer.from(namespaceHexOf('forced'), 'hex').toString('base64'),
       data: btoa('key=forced'),
     }
     const route = { daAddress: `http://127.0.0.1:${da.port}`, daAuthToken: undefined, daTimeoutMs: 10_000 }
     const forcedAt = await submitBlobs(route, [blob], new AbortController().signal)
+    await until('two more epochs', () => da.head() > forcedAt + 4 || undefined)
+    // A block that comes from DA before Raft may end a follower, so none goes to DA.
+    const withheld = ['--evnode.da.batch_max_delay', '1h']
+    const nodes = places.map((place) =>
+      ground.member(place, places, ...pace, '--evnode.da.forced_inclusion_namespace', 'forced', ...withheld),
+    )
+    await Promise.all(places.map((place) => reaches(place, last + 3)))
+    const first = await leaderOf(places)
+    const led = nodeAt(nodes, places, first)
     await until(
       'the forced transaction',
       () => (transactionsOf(led) > 0 && da.head() > forcedAt + 6) || undefined,
