@@ -10,7 +10,8 @@ export const upkeep: readonly Fault[] = [
   {
     breaks: on('node-3', 'systemctl disable -q ev-node'),
     says: /a reboot does not start/,
-    fix: ['systemctl enable', pastes('node-3')],
+    // The `--fix` below would enable the unit too.
+    fix: ['systemctl enable', inTurn(pastes('node-3'), on('node-3', 'systemctl is-enabled ev-node'))],
   },
   {
     breaks: configures('node-3', { 'raft.peers': peers('node-1') }),
