@@ -1,5 +1,6 @@
 /** Every kind of finding. Programs rely on these ids, so none is ever renamed. docs/troubleshooting.md is made from this list. */
 export const findingKinds = {
+  'address-not-on-host': "a node's address is on no interface of its host, as behind NAT",
   'bad-link': "a link among the node's files is not safe for root to follow",
   'binary-differs': 'a host has another binary',
   'binary-missing': "the node's binary is missing",

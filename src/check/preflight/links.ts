@@ -1,22 +1,27 @@
+import { addressFindings } from '../../host/addresses.ts'
 import { isUnmeasured, linkTimeoutMs, whyNoLink, worksBy } from '../../host/links.ts'
 import { unmeasuredFindings } from '../../host/measured.ts'
 import { hostPort } from '../../runbook/address.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { blocks, type Finding, warns } from '../../step/finding.ts'
+import { blocks, type Finding, tried, warns } from '../../step/finding.ts'
 import { stretched } from '../../step/run-command.ts'
 import type { CommonContext, Host, NodesContext, StepContext } from '../../step/step.ts'
 
 /**
  * Tries every directed link between hosts, for Raft and P2P, with a connection that the host's own sshd opens. A
  * refusing port proves the link, because nothing listens there yet. A firewall that drops packets gives no answer.
+ * A host that lacks its address has that finding instead, because no open port would help.
  */
 export async function linkFindings(
   context: NodesContext,
   p2pPortOf: (host: Host) => number,
 ): Promise<Finding[]> {
-  const { nodes } = context
+  const unread: Finding[] = []
+  const each = context.nodes.map((host) => tried(unread, host, () => addressFindings(context, host)))
+  const addresses = (await Promise.all(each)).flatMap((one) => one ?? [])
+  const nodes = context.nodes.filter(({ spec }) => !addresses.some(({ host }) => host === spec.name))
   const late = context.sleep(stretched(context, linkTimeoutMs))
-  const tried = nodes.flatMap((from) =>
+  const links = nodes.flatMap((from) =>
     nodes
       .filter((to) => to !== from)
       .flatMap((to) =>
@@ -29,7 +34,7 @@ export async function linkFindings(
         }),
       ),
   )
-  return (await Promise.all(tried)).flat()
+  return [...unread, ...addresses, ...(await Promise.all(links)).flat()]
 }
 
 /** A member that cannot connect to the Raft port of another. */
@@ -129,7 +134,7 @@ export async function seedingFindings(context: StepContext): Promise<Finding[]> 
         const { port } = await to.remote.sshd()
         const { address } = to.spec
         const why = await whyNoLink(source, { host: address, port }, late, 'refused')
-        if (why === null) return []
+        if (why === null || (await addressFindings(context, to)).length > 0) return []
         if (isUnmeasured(why))
           return unmeasuredFindings(source.spec.name, [why]).map(
             (one): Finding => ({ ...one, level: 'warns' }),

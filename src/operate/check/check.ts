@@ -150,13 +150,15 @@ async function preflightOn(
   const onDa =
     last === undefined || facts === null ? null : await singleAgainstDa(context, facts.head, last.before)
   const unreached = await refusalsOf(whole.nodes)
+  // A route to an address that no host has looks like a closed port, and `--fix` must not install it.
+  const hasAddresses = !onHosts.some(({ id }) => id === 'address-not-on-host')
   const findings = [
     ...hookFindings(runbook),
     ...unreached,
     ...onHosts,
     ...(onDa?.findings ?? []),
     ...(await refusalsOf(whole.others)),
-    ...(rows === null || reached.length === 0 ? [] : await trafficFindings(context, false)),
+    ...(rows === null || reached.length === 0 || !hasAddresses ? [] : await trafficFindings(context, false)),
   ]
   const ok = rows !== null && !findings.some((finding) => finding.level === 'blocks')
   return {

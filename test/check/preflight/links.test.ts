@@ -26,7 +26,7 @@ function contextWith(said: Readonly<Record<string, string | 'open' | 'silence'>>
     }
     return {
       spec: { ...nodeIn('/d'), name, address: `192.0.2.${k}` },
-      remote: { ...recording(name), tunnel },
+      remote: { ...recording(name, () => ({ stdout: `2: eth0 inet 192.0.2.${k}/24` })), tunnel },
     }
   })
   const [source] = hosts

@@ -48,6 +48,10 @@ function command({ io }: Call, args: readonly string[]): number {
 
 /** A simulated host has one address. */
 function ip({ host, io }: Call, args: readonly string[]): number {
+  if (args.join(' ') === '-o addr show') {
+    io.out.write(`2: eth0    inet ${host.spec.address}/24 scope global eth0\n`)
+    return 0
+  }
   if (!args.join(' ').startsWith('-o route get ')) throw new Error(`nobody has modelled ip ${args.join(' ')}`)
   io.out.write(`${args.at(-1)} dev eth0 src ${host.spec.address} uid 0\n`)
   return 0
