@@ -4,12 +4,13 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import type { CheckReport } from '../../src/run/api.ts'
+import { loadRunbook } from '../../src/runbook/load.ts'
 import { recipe } from '../documented.ts'
 import { tries } from '../fixes.ts'
 import { contentsOf } from '../hosts/files.ts'
 import { peerRounds } from '../hosts/fixes/peers.ts'
 import { sequencerRounds } from '../hosts/fixes/sequencer.ts'
-import { addressOf, type Hosts, hostsDir } from '../hosts/hosts.ts'
+import { addressOf, type Hosts, hostsDir, run, script } from '../hosts/hosts.ts'
 import { adoptByUnit, checked } from '../hosts/without-unit.ts'
 import { type Alone, alone, noSudo, rounds, type World } from '../hosts/worlds.ts'
 import { journey } from '../site/journey.ts'
@@ -42,6 +43,7 @@ journey('findings', { setUps: { units: onHosts(3) }, without: ['Raft log'] }, (s
   for (const [name, round] of Object.entries({ ...peerRounds, ...sequencerRounds }))
     stage(`each printed fix removes its finding: ${name}`, (hosts) => tries(hosts, round))
 
+  stage('behind NAT init takes the address that the host has, and check blames no port', behindNat)
   stage('a process without a unit gets the unit that check writes', adoptByUnit)
   stage('three hosts are out of reach, each in another way', closedDoors)
 })
@@ -144,6 +146,35 @@ async function twoNames(hosts: Hosts): Promise<void> {
   await did(hosts, 'node-2', `ip addr del ${alias}/24 dev host0`)
   expect(told.code, told.stderr).toBe(3)
   expect(told.stdout).toMatch(/it is the same host as node-2, with the same home/)
+}
+
+/** The workstation reaches node-3 at an address that no interface has. */
+async function behindNat(hosts: Hosts): Promise<void> {
+  const [outside, own] = ['10.78.0.98', addressOf('node-3')]
+  const rule = `iptables -t nat -A OUTPUT -d ${outside} -j DNAT --to-destination ${own}`
+  expect(await run(script, ['within', ...rule.split(' ')]).ended).toMatchObject({ code: 0 })
+  const knownHosts = join(hosts.stateDir, 'known_hosts')
+  writeFileSync(knownHosts, readFileSync(`${hostsDir}/known_hosts`, 'utf8').replaceAll(own, outside))
+  const init = (first: string, out: string, named = '') =>
+    `init ${first} root@${addressOf('node-1')} --peer ops@${addressOf('node-2')} --peer root@${outside}${named} --identity ${hostsDir}/operator_key --known-hosts ${knownHosts} --out ${out}`
+  const [live, fresh] = [join(hosts.stateDir, 'nat.yaml'), join(hosts.stateDir, 'nat-new.yaml')]
+  expect((await ends(hosts, 2, init('--source', live, `=${outside}`))).said).toContain(
+    `root@${outside}=${own}`,
+  )
+  await ends(hosts, 0, init('--source', live))
+  await ends(
+    hosts,
+    0,
+    init('--new --chain new --binary /opt/testapp --da http://127.0.0.1:7980 --peer', fresh),
+  )
+  for (const file of [live, fresh])
+    expect(loadRunbook(file).nodes[2]).toMatchObject({ ssh: { host: outside }, address: own })
+  const proxy = 'traffic: { port: 9090, listen: 9190, proxies: [{ name: node-2 }] }'
+  writeFileSync(live, `${readFileSync(live, 'utf8').replaceAll(own, outside)}${proxy}\n`)
+  const { findings } = JSON.parse((await ends(hosts, 3, `check ${live} --json`)).stdout) as CheckReport
+  expect(findings.filter(({ level }) => level === 'blocks')).toMatchObject([
+    { id: 'address-not-on-host', host: 'node-3', cure: expect.stringContaining(`${own} (host0)`) },
+  ])
 }
 
 /** A host without a cable, one whose login has no rights, and one that accepts the connection but does not answer. */

@@ -2,6 +2,8 @@ import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import { type Command, reads, script } from '../../base/command.ts'
 import { EvhaError, failureOf, usage } from '../../base/errors.ts'
+import { isLoopback } from '../../evnode/config/listeners.ts'
+import { addressesInWords, hasAddress, listAddresses, offered, readAddresses } from '../../host/addresses.ts'
 import { dirsFor, listPermitUsers } from '../../host/fence/own-paths.ts'
 import { audited } from '../../remote/audit.ts'
 import type { FileToSend, Remote } from '../../remote/remote.ts'
@@ -80,6 +82,24 @@ export async function openNamed(
     await at.remote.close()
     throw thrown
   }
+}
+
+/** The host with an address of its own. Behind a cloud's NAT that of the login is none. Throws EvhaError 'usage'. */
+export async function withOwnAddress(at: NamedHost): Promise<NamedHost> {
+  const { address } = at
+  if (address !== null && isLoopback(address.ip)) return at
+  const listed = await at.remote.run(listAddresses())
+  const own = listed.kind === 'finished' && listed.exitCode === 0 ? readAddresses(listed.stdout) : []
+  // `check` reports a host that cannot list them.
+  if (own.length === 0 || (address !== null && hasAddress(own, address.ip))) return at
+  const [first] = offered(own)
+  const lacks = `${address?.ip ?? at.written.host} is on none of its interfaces`
+  if (first !== undefined && !at.typed.includes('='))
+    return { ...at, address: { ip: first.ip, from: `that of ${first.device}, because ${lacks}` } }
+  throw usage(
+    `${at.name}: ${lacks}; it has ${addressesInWords(own)}`,
+    `write ${at.typed.split('=')[0]}=${first?.ip ?? 'ADDRESS'}, an address that the other nodes reach without NAT`,
+  )
 }
 
 /** A name of the hosts' own network need not resolve on the workstation. Raft stores addresses, so the runbook gets one. */

@@ -2,10 +2,11 @@ import { readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { usage } from '../../base/errors.ts'
 import { evmDatabase } from '../../evnode/execution.ts'
+import type { PassphraseOf } from '../../remote/ssh/target.ts'
 import { installedIn } from '../../run/installed.ts'
 import { runbookFromText } from '../../runbook/load.ts'
 import { nodePlace, yaml } from '../../runbook/write.ts'
-import { type Keys, placeOf } from './init-hosts.ts'
+import { type Keys, logInToAll, openNamed, placeOf, withOwnAddress } from './init-hosts.ts'
 
 /** What a runbook for a new chain needs. */
 export interface NewChainRequest {
@@ -17,6 +18,26 @@ export interface NewChainRequest {
   /** Absent: the default of ev-node's own applications. */
   readonly db?: string
   readonly keys: Keys
+}
+
+/** The hosts as typed, each with `=ADDRESS` of its own. Only hosts without one are asked. Throws EvhaError. */
+export async function withOwnAddresses(
+  { hosts, keys }: NewChainRequest,
+  ask?: PassphraseOf,
+): Promise<string[]> {
+  const asked = await Promise.all(
+    hosts.flatMap((typed, i) => (typed.includes('=') ? [] : openNamed(`node-${i + 1}`, typed, keys, ask))),
+  )
+  try {
+    await logInToAll(asked)
+    const placed = await Promise.all(asked.map(withOwnAddress))
+    return hosts.map((typed) => {
+      const ip = placed.find((one) => one.typed === typed)?.address?.ip
+      return ip === undefined ? typed : `${typed}=${ip}`
+    })
+  } finally {
+    await Promise.all(asked.map(({ remote }) => remote.close()))
+  }
 }
 
 /**

@@ -33,6 +33,7 @@ import {
   openNamed,
   parseTarget,
   pathsOn,
+  withOwnAddress,
 } from './init-hosts.ts'
 import { type ChooseUnit, type FoundSource, inspectSource } from './init-source.ts'
 
@@ -73,16 +74,17 @@ export async function initRunbook(
     const found = await inspectSource(source, wishes.unit, choose)
     if (found.config.raft.enable)
       return await ofCluster(wishes, await inspectMembers(source, found, peers, choose))
-    const seen = await Promise.all(peers.map((peer) => inspectPeer(peer, found)))
+    const placed = await Promise.all(named.map(withOwnAddress))
+    const seen = await Promise.all(placed.slice(1).map((peer) => inspectPeer(peer, found)))
     refuseSameHost([{ at: source, host: found.host }, ...seen])
-    const hosts = named.map((host) => ({
+    const hosts = placed.map((host) => ({
       name: host.name,
       remote: host.remote,
       address: addressOf(host).ip,
       raftPort: wishes.raftPort ?? defaults.raft.port,
     }))
     const rttMaxMs = largestOf(await roundTrips(realClock, hosts))
-    const findings = { wishes, source, found, peers: seen, rttMaxMs }
+    const findings = { wishes, source: placed[0] ?? source, found, peers: seen, rttMaxMs }
     const draft = draftOf(findings)
     const port = 'port' in draft.traffic ? draft.traffic.port : walletPort
     if (port === null) return written(findings, draft)

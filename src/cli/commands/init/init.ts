@@ -56,7 +56,7 @@ export function addInit(program: Command, act: Act): void {
         'evha init --source root@a --peer root@b --peer root@c --out my-chain.yaml',
         'asks only before it gives a running node a unit; without a terminal that needs --yes',
       ],
-      ['evha init --new', 'asks for the settings of a new chain, for `evha bootstrap`; contacts no host'],
+      ['evha init --new', 'asks for the settings of a new chain, for `evha bootstrap`'],
       ['evha init --example', 'writes runbook.yaml with every key explained; contacts no host'],
     ],
   )
@@ -103,9 +103,8 @@ export function addInit(program: Command, act: Act): void {
     .action((options: Options) =>
       act((shared) => {
         if (options.example === true) return writeExample(options.out)
-        return options.new === true
-          ? initNew(options, askingOn(terminalOf(shared, newExample)))
-          : init(options, shared)
+        const terminal = terminalOf(shared, newExample)
+        return options.new === true ? initNew(options, askingOn(terminal), terminal) : init(options, shared)
       }),
     )
 }

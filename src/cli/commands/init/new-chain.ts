@@ -1,6 +1,11 @@
 import { resolve } from 'node:path'
+import { rethrowIfStopped } from '../../../base/errors.ts'
 import { quote, quoteAll } from '../../../base/quote.ts'
-import { type NewChainRequest, newChainRunbook } from '../../../operate/init/init-new.ts'
+import { type NewChainRequest, newChainRunbook, withOwnAddresses } from '../../../operate/init/init-new.ts'
+import { printable } from '../../../ui/printable.ts'
+import type { TerminalSettings } from '../../../ui/terminal/approver.ts'
+import { terminalPassphrase } from '../../../ui/terminal/passphrase.ts'
+import { withHostKeys } from '../../host-keys.ts'
 import { jsonOf } from '../../json/schema.ts'
 import type { Result } from '../../result.ts'
 import { given, withCommand } from './again.ts'
@@ -24,8 +29,12 @@ export interface Asking {
   out(): Promise<string>
 }
 
-/** `evha init --new`: writes the runbook of a new chain without asking any host, because `evha check` does that. */
-export async function initNew(options: NewChainOptions, asking: Asking): Promise<Result> {
+/** `evha init --new`: writes the runbook of a new chain. Its hosts need not exist yet. */
+export async function initNew(
+  options: NewChainOptions,
+  asking: Asking,
+  terminal: TerminalSettings,
+): Promise<Result> {
   if (options.out !== undefined) newFile(options.out)
   const { identity, knownHosts } = options
   const wishes: NewChainRequest = {
@@ -42,15 +51,26 @@ export async function initNew(options: NewChainOptions, asking: Asking): Promise
   }
   const file = options.out ?? (await asking.out())
   const path = newFile(file)
-  const text = await newChainRunbook(wishes, file).catch((thrown: unknown) => {
+  const assumed: string[] = []
+  const ask = terminalPassphrase(terminal)
+  const hosts = await withHostKeys(terminal, () => withOwnAddresses(wishes, ask)).catch((thrown: unknown) => {
+    rethrowIfStopped(thrown)
+    assumed.push(`each host has the address of its login; evha could not ask: ${printable(thrown.message)}`)
+    return wishes.hosts
+  })
+  const text = await newChainRunbook({ ...wishes, hosts }, file).catch((thrown: unknown) => {
     throw withCommand(thrown, commandOf(wishes, file))
   })
   writeNew(path, text)
   return {
     exitCode: 0,
-    json: jsonOf('init', { file: path, chain: wishes.chain, found: [], assumed: [], warnings: [] }),
+    json: jsonOf('init', { file: path, chain: wishes.chain, found: [], assumed, warnings: [] }),
     text: `${path}\n`,
-    last: ['written; evha contacted no host. Read it, then continue with:', `  evha check ${quote(path)}`],
+    last: [
+      ...assumed.map((one) => `assumed: ${one}`),
+      'written. Read it, then continue with:',
+      `  evha check ${quote(path)}`,
+    ],
   }
 }
 
