@@ -4,6 +4,7 @@ import { usage } from '../base/errors.ts'
 import { runEndingWith } from '../journal/run-ending.ts'
 import { listRuns } from '../journal/runs.ts'
 import { commandOn, verbs } from '../run/command-on.ts'
+import { withRunbook } from '../run/with-runbook.ts'
 import { loadRunbook } from '../runbook/load.ts'
 import { sharedOf } from './shared-options.ts'
 
@@ -33,7 +34,7 @@ function runMeant(stateDir: string, typed: string, command: string): string {
   if (newest === undefined)
     throw usage(
       `there is no run of ${chain} in ${stateDir}`,
-      '`evha check RUNBOOK` inspects the chain itself',
+      `${withRunbook('`evha adopt RUNBOOK`', typed, stateDir)} continues a run of another workstation; \`evha check RUNBOOK\` inspects the chain itself`,
     )
   if (readOnly.includes(command)) return newest.run
   const verb = verbs.find((one) => one === command) ?? 'status'

@@ -158,14 +158,17 @@ export function findRun(stateDir: string, run?: string): RunFiles {
     if (newest !== undefined) return newest
     throw usage(
       `there is no run in ${stateDir}`,
-      'begin one with `evha migrate RUNBOOK`, or give --state-dir',
+      'begin one with `evha migrate RUNBOOK`, or give --state-dir. `evha adopt RUNBOOK` continues a run of another workstation',
     )
   }
   const files = runFiles(stateDir, run)
   if (existsSync(files.journal)) return files
   const known = listRuns(stateDir).slice(0, 5)
   const hint = known.length === 0 ? 'it has no runs' : `there are ${known.map((one) => one.run).join(', ')}`
-  throw usage(`there is no run ${run} in ${stateDir}`, hint)
+  throw usage(
+    `there is no run ${run} in ${stateDir}`,
+    `${hint}. If it began on another workstation: \`evha adopt RUNBOOK ${run}\``,
+  )
 }
 
 /** Orders runs of the same second: the copy of the runbook is written once, when the run begins. */

@@ -86,7 +86,7 @@ test('foreign files, unfinished runs and paths do not count as runs', () => {
   expect(refusedBy(() => findRun(state, '../../etc')).message).toBe('"../../etc" is not the id of a run')
   createRun(state, header, '').journal.close()
   expect(refusedBy(() => findRun(state, 'lab-chain-20260131T120000-zzzz')).hint).toBe(
-    `there are ${header.run}`,
+    `there are ${header.run}. If it began on another workstation: \`evha adopt RUNBOOK lab-chain-20260131T120000-zzzz\``,
   )
 })
 

@@ -36,6 +36,9 @@ echo "$run $rest"
   )
 }
 
+const adoptHint = (run: string, wayBack: string) =>
+  `\`evha adopt RUNBOOK ${run}\` brings that run to this workstation and continues it. A workstation that has the run can cancel it: \`${wayBack} ${run}\``
+
 /** Claims the source for this run; throws EvhaError 'locked' when another one has it. */
 export async function claimSource(context: CommonContext, source: Host): Promise<void> {
   const { exitCode, stdout } = await runCommand(context, source, claim(source.spec, context.run, whoDrives()))
@@ -45,7 +48,7 @@ export async function claimSource(context: CommonContext, source: Host): Promise
     message: `${source.spec.name} is claimed by the run ${stdout.trim()}`,
     changedAnything: 'no',
     retryable: true,
-    hint: 'continue that run on the workstation where it began, or cancel it there: `evha abort RUN`',
+    hint: adoptHint(stdout.split(' ')[0] ?? '', 'evha abort'),
   })
 }
 
@@ -87,7 +90,7 @@ export function refuseClaimed(
       message: `${spec.name} is claimed by the run ${holder} of ${who ?? 'somebody'} since ${since ?? 'some time'}`,
       changedAnything: 'no',
       retryable: true,
-      hint: `continue it on the workstation where it began, or cancel it there: \`${wayBack} ${holder}\``,
+      hint: adoptHint(holder, wayBack),
     })
 }
 

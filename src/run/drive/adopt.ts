@@ -5,18 +5,17 @@ import type { Copy } from '../../journal/copies/choose.ts'
 import { readCopiedRunbook } from '../../journal/copies/commands.ts'
 import { leaseDir } from '../../journal/lease/commands.ts'
 import { type LeaseOn, readLeases, standingOf } from '../../journal/lease/standing.ts'
-import { inStateDirectory } from '../../journal/private-directory.ts'
 import type { RecordOf } from '../../journal/record.ts'
 import { runEndingWith } from '../../journal/run-ending.ts'
 import { createRunDir, type RunFiles, runFiles } from '../../journal/runs.ts'
 import type { Time } from '../../journal/time.ts'
-import { replaceFile } from '../../journal/write-file.ts'
 import { type LoadedRunbook, loadRunbook, runbookFromText } from '../../runbook/load.ts'
 import type { Host, Steps } from '../../step/step.ts'
 import type { DriveOptions, RunEnd } from '../api.ts'
 import { chosenOf, enoughFor, readRunCopies, runsOn } from '../hold/catch-up.ts'
 import { runDirOn } from '../hold/run-lease.ts'
 import { closeHosts } from '../hosts.ts'
+import { keepReach, reachText } from '../state/open-run.ts'
 import { realWorld } from '../world.ts'
 import { resumeRun } from './drive.ts'
 
@@ -100,7 +99,7 @@ const nothingSaid = (host: string): HostRecords => ({
 /** The run is here already, so the logins and hooks of the given runbook replace the earlier ones. */
 function reachBy(runbook: LoadedRunbook, files: RunFiles): void {
   refuseOtherNodes(runbook, runbookFromText(readFileSync(files.runbook, 'utf8'), files.runbook))
-  inStateDirectory(() => replaceFile(files.reach, runbook.text))
+  keepReach(files, runbook)
 }
 
 async function bringHere(
@@ -119,7 +118,7 @@ async function bringHere(
     )
   const runbookText = await runbookOf(header, chosen, hosts)
   refuseOtherNodes(runbook, runbookFromText(runbookText, `the runbook of ${run}`))
-  createRunDir(stateDir, run, { lines: chosen.content.lines, runbookText, reachText: runbook.text })
+  createRunDir(stateDir, run, { lines: chosen.content.lines, runbookText, reachText: reachText(runbook) })
   const whole = read.filter(({ kind }) => kind === 'whole').length
   observer.progress(
     `the journal of ${run} was read from ${whole} of ${hosts.length} hosts; it is now in ${stateDir}`,
@@ -146,10 +145,11 @@ async function runbookOf(header: RecordOf<'header'>, chosen: Copy, hosts: readon
   })
 }
 
+/** Other edits must not keep a stopped chain down; `resume` names them before the next downtime. */
 function refuseOtherNodes(given: LoadedRunbook, own: LoadedRunbook): void {
   const namesOf = ({ nodes }: LoadedRunbook) =>
     nodes.map(({ name, address }) => `${name} ${address}`).join(', ')
-  if (namesOf(given) === namesOf(own)) return
+  if (given.nodes.some(({ name }) => name === own.source.name)) return
   throw noSuchRun(
     `the run has the nodes ${namesOf(own)}, but the runbook ${given.path} has ${namesOf(given)}`,
   )

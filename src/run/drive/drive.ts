@@ -32,6 +32,7 @@ import { type Stop, tooLate } from '../state/stop.ts'
 import { evhaVersion } from '../version.ts'
 import { WindowBudget } from '../window/window-budget.ts'
 import { realWorld } from '../world.ts'
+import { compareRunbook, isBeforeDowntime, mayStopForEdit } from './edited-runbook.ts'
 import { Engine } from './engine.ts'
 import { refuseUnproved } from './refuse-unproved.ts'
 import { stayAwake } from './stay-awake.ts'
@@ -77,14 +78,43 @@ export async function resumeRun(
   steps?: Steps,
 ): Promise<RunEnd> {
   const found = reopenRun(options.stateDir, wanted, options.world)
-  return withHosts(found, options, 'onwards', async (driven) => {
-    const { run } = driven
+  const {
+    run: compared,
+    refusal,
+    isOutdated,
+    ...budget
+  } = await compareRunbook(found, options).catch((thrown: unknown) => {
+    closeRun(found)
+    throw thrown
+  })
+  return withHosts(compared, options, 'onwards', async (opened) => {
+    // The hosts' journal may be further than this workstation's.
+    const stands = viewOf(snapshotOf({ records: opened.run.journal.records, runbook: opened.run.runbook }))
+    const wishes = isBeforeDowntime(stands) ? { ...options, ...budget } : options
+    const run = withBudget(opened.run, wishes)
+    const driven = { ...opened, run }
     refuseOtherChain(run.runbook, options)
     const held = heldToRehearsal(steps ?? run.procedure.steps, rehearsedIn(run.journal.records))
-    const engine = await reopened(driven, held, options, 'onwards')
+    const mustStop = refusal !== undefined && mayStopForEdit(run)
+    const isRefused = (): boolean => mustStop && isBeforeDowntime(engine.state.view)
+    const stopSoon = () => options.stopSoon() || isRefused()
+    const engine = await reopened(driven, held, { ...wishes, stopSoon }, 'onwards')
     if (engine.state.view.final) return endOf(run, engine.state.view, { why: 'end' })
-    if (engine.state.view.outcome?.name === 'returned') engine.state.give({ type: 'NEXT_ATTEMPT' })
-    let stop = await engine.drive()
+    // An open window would end in a cluster that the operator no longer wants.
+    if (
+      mustStop &&
+      isOutdated &&
+      engine.state.view.tags.has('budgeted') &&
+      !engine.state.refuses({ type: 'INTERRUPT' })
+    )
+      engine.state.give({ type: 'INTERRUPT' })
+    if (engine.state.view.outcome?.name === 'returned' && !isRefused())
+      engine.state.give({ type: 'NEXT_ATTEMPT' })
+    let stop: Stop = isRefused() ? { why: 'paused' } : await engine.drive()
+    if (refusal !== undefined && isRefused() && stop.why !== 'lost') {
+      await finishDrive(driven, engine, { why: 'failed', failure: failureOf(refusal) }, options)
+      throw refusal
+    }
     // The run went back because a process had died or slept, not because of an error, so it tries again at once.
     const { outcome, context } = engine.state.view
     if (
@@ -234,6 +264,7 @@ async function withHosts(
       resumed,
       machine: run.procedure.machine,
     })
+    if (resumed) tellOtherRun(run, tell)
     await refuseSuperseded(run, hosts, world.clock.now())
     let known: ReadonlyMap<string, number> = new Map()
     if (resumed && touchesHosts(run)) ({ run, known } = await catchUp(run, hosts, tell, world.clock, isAbort))
@@ -257,6 +288,13 @@ async function withHosts(
     await closeHosts([...hosts, ...others])
     closeRun(run)
   }
+}
+
+/** A run that another one kept out is the newest here, so a command that is meant for the other one gets this one. */
+function tellOtherRun({ journal }: OpenRun, tell: (text: string) => void): void {
+  const [first, ...rest] = journal.records.filter((record) => record.type === 'outcome')
+  if (first?.failure?.kind === 'locked' && !rest.some(({ step, ok }) => ok && step === first.step))
+    tell(`this run never began: ${first.failure.message}; ${first.failure.hint}`)
 }
 
 /** The run with the budget of the command line, or else with that of its journal, which may have come from the hosts. */

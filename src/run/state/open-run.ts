@@ -6,10 +6,14 @@ import type { Journal } from '../../journal/journal.ts'
 import { openJournal } from '../../journal/journal.ts'
 import { type HeldLock, releaseLock, takeLock } from '../../journal/lock.ts'
 import { openLog, type RunLog } from '../../journal/log.ts'
+import { inStateDirectory } from '../../journal/private-directory.ts'
 import { isSuspended, putAwayMark } from '../../journal/put-away.ts'
 import type { RecordOf } from '../../journal/record.ts'
 import { createRun, newRunId, type RunFiles } from '../../journal/runs.ts'
+import { replaceFile } from '../../journal/write-file.ts'
+import { hostsIn } from '../../runbook/differences.ts'
 import { type LoadedRunbook, runbookFromText } from '../../runbook/load.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { commandOn } from '../command-on.ts'
 import { goesOnFrom, graphHash } from '../graph-hash.ts'
 import type { Procedure } from '../procedure.ts'
@@ -150,14 +154,45 @@ function notThisRun(message: string): EvhaError {
   })
 }
 
-/** An adopted run uses the logins and hooks of this workstation; all else stays as it began. */
-export function reachedFromHere(runbook: LoadedRunbook, { reach }: RunFiles): LoadedRunbook {
-  if (!existsSync(reach)) return runbook
-  const here = runbookFromText(readFileSync(reach, 'utf8'), reach)
-  const nodes = runbook.nodes.map((node) => ({
-    ...node,
-    ssh: here.nodes.find(({ name }) => name === node.name)?.ssh ?? node.ssh,
-  }))
+const pathMark = '# read from '
+
+/** The operator's runbook as `adopt` or `resume` took it. Its last line says where to compare it the next time. */
+export const reachText = ({ text, path }: LoadedRunbook) => `${text}\n${pathMark}${resolve(path)}\n`
+
+export const keepReach = ({ reach }: RunFiles, own: LoadedRunbook): void =>
+  inStateDirectory(() => replaceFile(reach, reachText(own)))
+
+/** The operator's file on this workstation; unknown for a run that an older evha began or adopted. */
+export function ownRunbookPath({ files, journal }: OpenRun): string | undefined {
+  if (!existsSync(files.reach)) return journal.header.runbookPath
+  const last = readFileSync(files.reach, 'utf8').split('\n').at(-2)
+  return last?.startsWith(pathMark) ? last.slice(pathMark.length) : undefined
+}
+
+/** The run's runbook with what `adopt` or `resume` has taken on this workstation. */
+export const reachedFromHere = (runbook: LoadedRunbook, { reach }: RunFiles): LoadedRunbook =>
+  existsSync(reach) ? withOwnSettings(runbook, runbookFromText(readFileSync(reach, 'utf8'), reach)) : runbook
+
+/** Takes the settings on which nothing on the hosts depends; all else stays as the run began. */
+export function withOwnSettings(runbook: LoadedRunbook, own: LoadedRunbook): LoadedRunbook {
+  const withLogin = (spec: NodeSpec) => {
+    const { address, ssh } = hostsIn(own).find(({ name }) => name === spec.name) ?? spec
+    // With another address and another sshd it is another machine.
+    const isSame = address === spec.address || (ssh.host === spec.ssh.host && ssh.port === spec.ssh.port)
+    return isSame ? { ...spec, ssh } : spec
+  }
+  const nodes = runbook.nodes.map(withLogin)
   const source = nodes.find(({ name }) => name === runbook.source.name) ?? runbook.source
-  return { ...runbook, nodes, source, peers: nodes.filter((node) => node !== source), hooks: here.hooks }
+  const { bandwidthKiBps: _, ...copy } = runbook.copy
+  const { bandwidthKiBps } = own.copy
+  return {
+    ...runbook,
+    nodes,
+    source,
+    peers: nodes.filter((node) => node !== source),
+    traffic: { ...runbook.traffic, hosts: runbook.traffic.hosts.map(withLogin) },
+    hooks: own.hooks,
+    copy: bandwidthKiBps === undefined ? copy : { ...copy, bandwidthKiBps },
+    window: { ...runbook.window, soakSeconds: own.window.soakSeconds },
+  }
 }

@@ -31,6 +31,8 @@ export function endLines(
   if (end.failure !== null && !untouched) lines.push('', ...failureLines(end.failure, palette, width))
   if (end.failure !== null && log !== null) lines.push(`log: ${log}`)
   if (end.next === null || (!untouched && isPointless(end.failure))) return lines
+  // Another run has the hosts, and the failure names the command for that one.
+  if (facts.isFresh === true && end.failure?.hint.includes('evha adopt') === true) return lines
   // On its own line and never wrapped, so that it can be copied.
   return [
     ...lines,

@@ -1,7 +1,9 @@
 // A runbook that does not fit the hosts, or that changes while its run is open.
+import { rmSync } from 'node:fs'
 import { expect } from 'vitest'
-import { toTheEnd } from './day.ts'
+import { confirm, type Day, toFinishGate, toTheEnd } from './day.ts'
 import { day } from './days.ts'
+import { before, fail } from './parts.ts'
 
 const outside = '203.0.113.2'
 
@@ -18,4 +20,121 @@ day('a host that cannot list its addresses is not said to lack one', async (toda
   today.host('node-2').programs.set('ip', () => 127)
   expect((await today.check(3)).blockers).toMatchObject([{ id: 'not-checked', host: 'node-2' }])
   await today.ends(3, `migrate RUNBOOK ${toTheEnd}`)
+})
+
+const migrate = `migrate RUNBOOK ${toFinishGate}`
+const printed = (said: string, verb: string) =>
+  new RegExp(`evha ${verb} [^\`]*?--state-dir [^ \`]+`).exec(said)?.[0] ?? expect.fail(said)
+
+/** The sequencer makes blocks, and a second `resume` does not stop it either. */
+async function refused(today: Day): Promise<string> {
+  const { said } = await today.ends(3, `resume ${toTheEnd}`)
+  expect(await today.nextBlock()).toBe('node-1 alone')
+  const invocation = today.invocationOn('node-1')
+  await today.ends(3, `resume ${toTheEnd}`)
+  expect(today.invocationOn('node-1')).toBe(invocation)
+  return said
+}
+
+day('an address is corrected after a failed attempt: the printed commands migrate', async (today) => {
+  // As in a run of a release that did not look at the addresses.
+  const { programs } = today.host('node-2')
+  programs.set('ip', ({ io }) => {
+    io.out.write(`2: eth0 inet ${outside}/24 src ${outside}\n`)
+    return 0
+  })
+  const { spec } = today.host('node-2')
+  Object.assign(today.host('node-2'), { spec: { ...spec, address: outside } })
+  today.set('nodes.1.address', outside)
+  today.set('staging', false)
+  await today.ends(5, `${migrate} --waive-rehearsal Ada`, { warmPeers: before(fail) })
+  programs.delete('ip')
+  Object.assign(today.host('node-2'), { spec })
+  today.set('nodes.1.address', spec.address)
+  const invocation = today.invocationOn('node-1')
+  const said = await refused(today)
+  expect(said).toContain(`node-2.address (${outside}, now 10.0.0.2)`)
+  await today.ends(5, printed(said, 'abort'))
+  expect(today.invocationOn('node-1')).toBe(invocation)
+  await today.ends(0, `${printed(said, 'migrate')} ${toTheEnd}`)
+})
+
+for (const [step, waitMs] of [
+  ['fence', 0],
+  ['finalSync', 0],
+  ['finalSync', 90_000],
+] as const)
+  day(`an edit ${waitMs} ms after a kill at ${step}: the chain comes back, and stays`, async (today) => {
+    await today.killed('before', step, migrate)
+    await today.wait(waitMs)
+    today.set('raft.port', 5002)
+    expect(await refused(today)).toContain('raft.port (5001, now 5002)')
+  })
+
+day('a runbook with an error stops the run at its gate, but no abort', async (today) => {
+  await today.ends(4, 'migrate RUNBOOK')
+  today.set('nodes.1.adress', outside)
+  expect(await refused(today)).toContain('adress')
+  await today.ends(5, 'abort')
+})
+
+for (const key of ['raft.port', 'unknown'])
+  day(`past the commit an edit of ${key} holds up neither the cluster nor a rollback`, async (today) => {
+    await today.killed('before', 'startQuorum', migrate)
+    today.set(key, 5002)
+    expect((await today.ends(4, 'resume')).said).toContain('cannot take')
+    expect(await today.nextBlock()).toBe('the cluster')
+    await today.ends(5, `rollback ${confirm('rollback')}`)
+  })
+
+day('resume takes a login and a budget once, and continues without the file', async (today) => {
+  await today.ends(4, 'migrate RUNBOOK')
+  today.set('nodes.1.ssh', 'ops@10.0.0.2')
+  today.set('window.budgetSeconds', 77)
+  expect((await today.ends(4, 'resume')).said).toMatch(/taken from .*ssh.user \(root, now ops\).*now 77/)
+  expect((await today.ends(4, 'resume')).said).not.toContain('taken from')
+  rmSync(today.runbook)
+  await today.resumedToTheEnd()
+})
+
+day('a login that leads to another host is not taken', async (today) => {
+  await today.ends(4, 'migrate RUNBOOK')
+  today.set('nodes.1.ssh', 'root@10.0.0.9')
+  today.host('node-2').programs.set('ip', ({ io }) => {
+    io.out.write('2: eth0 inet 10.0.0.9/24\n')
+    return 0
+  })
+  expect(await refused(today)).toContain('leads to a host that lacks 10.0.0.2')
+})
+
+day('a workstation without the run is told of adopt by every command', async (today) => {
+  await today.killed('before', 'finalSync', migrate)
+  today.movesOn()
+  for (const verb of ['resume', 'abort', 'rollback'])
+    expect((await today.ends(2, verb)).said).toContain('evha adopt RUNBOOK')
+  const { said } = await today.ends(7, migrate)
+  expect(said).not.toContain('evha resume')
+  for (const verb of ['resume', 'rollback', 'abort'])
+    expect((await today.type(verb)).said, verb).toContain(`evha adopt ${today.runbook}`)
+  await today.ends(4, `${printed(said, 'adopt')} ${toFinishGate}`)
+  await today.resumedToTheEnd()
+})
+
+day('adopt brings the chain back with an edited runbook, and begins no attempt', async (today) => {
+  await today.killed('before', 'finalSync', migrate)
+  today.movesOn()
+  today.set('nodes.1.address', outside)
+  await today.ends(3, `adopt RUNBOOK ${toTheEnd}`)
+  expect(await refused(today)).toContain('node-2.address')
+})
+
+day('an edit stops a restart before its approval, and not in its middle', async (today) => {
+  await today.migrated()
+  await today.ends(4, 'restart RUNBOOK')
+  today.set('window.deadManSeconds', 21)
+  const { said } = await today.ends(3, `resume ${confirm('restart')}`)
+  await today.ends(5, printed(said, 'abort'))
+  await today.killed('before', 'restartNode', `${printed(said, 'restart')} ${confirm('restart')}`)
+  today.set('window.deadManSeconds', 22)
+  expect((await today.ends(0, `resume ${confirm('restart')}`)).said).toContain('cannot take')
 })
