@@ -66,6 +66,19 @@ journey(
 
     stage('each printed fix removes its finding', (hosts) => tries(hosts, upkeep))
 
+    stage("repair gives root's files back to the node, and copies nothing", async (hosts) => {
+      const victim = await followerOf(hosts)
+      const data = `${homeOf(victim)}/data`
+      await did(
+        hosts,
+        victim,
+        `systemctl stop ev-node; chown -R root: ${data}; systemctl start --no-block ev-node`,
+      )
+      await ends(unlisted(hosts), 0, `repair RUNBOOK ${victim}`, 'repair')
+      expect(await runs(hosts, 0, 'report')).toMatchObject({ outcome: 'repaired', repair: { done: 'start' } })
+      expect((await did(hosts, victim, `find ${data} -user root`)).stdout).toBe('')
+    })
+
     stage('a watcher repairs a store that a power cut has broken', async (hosts) => {
       const watcher = startWatcher(hosts, 9464, repairing(hosts))
       onTestFinished(async () => void (await watcher.end()))

@@ -15,6 +15,7 @@ import { listenerText } from '../../src/host/sockets.ts'
 import { killScript, startScript, statusScript } from '../../src/remote/detached.ts'
 import type { NodeSpec } from '../../src/runbook/node-spec.ts'
 import { inspectReturn } from '../../src/steps/drill/strike.ts'
+import { findForeignFiles } from '../../src/steps/repair/own-store.ts'
 import { findDockerOnly } from '../../src/traffic/talkers/docker-only.ts'
 import { listSockets } from '../../src/traffic/talkers/ports.ts'
 import { directScripts } from './direct.ts'
@@ -71,6 +72,8 @@ export function modelledScripts(spec: NodeSpec): ReadonlyMap<string, Model> {
       findDockerOnly([]),
       measureSync(''),
     ].map((command): [string, Model] => [textOf(command), () => ok()]),
+    // A simulated node may write every file.
+    [textOf(findForeignFiles(spec, '')), () => ok()],
     // No simulated host has a volume.
     [textOf(findUnmounted(spec)), () => ok()],
     // No simulated node has an application port.

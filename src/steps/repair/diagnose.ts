@@ -20,6 +20,8 @@ export interface RepairInspection {
   readonly lacks: readonly string[]
   /** null also when its files cannot be read. */
   readonly damage: ConfigDamage | null
+  /** Directories with files that the user of its unit cannot write. */
+  readonly unwritable: readonly string[]
   /** It runs as a single sequencer, or may have done so. */
   readonly ranAlone: boolean
   readonly hasStore: boolean
@@ -56,7 +58,7 @@ export interface Reach {
 
 /** The worst problem of a member; null when it has none. */
 export function diagnose(look: RepairInspection, others: Reach): Diagnosis | null {
-  const node = withConfig(look, ofStore(look, others) ?? ofRaft(look) ?? ofUnit(look))
+  const node = withConfig(look, withOwner(look, others))
   if (look.client === null) return node
   const to = node?.cure === 'store' ? others.head : (look.height ?? others.head)
   const hasRefused = notReplaced.test(look.words) || storeIsOther(look.words)
@@ -83,6 +85,16 @@ export function diagnose(look: RepairInspection, others: Reach): Diagnosis | nul
 export function whyNeedsPerson({ unit, ranAlone, differsAt, words }: RepairInspection): string | null {
   if (ranAlone || differsAt !== null || storeIsForked(words)) return 'its store may hold a fork'
   return unit.load === 'loaded' ? null : 'its host has no unit for the node'
+}
+
+/** A store that the node may not open is not broken, so that error asks for no copy. */
+function withOwner(given: RepairInspection, others: Reach): Diagnosis | null {
+  const { unwritable, words } = given
+  const look = unwritable.length > 0 && /permission denied/i.test(words) ? { ...given, words: '' } : given
+  const other = ofStore(look, others) ?? ofRaft(look) ?? ofUnit(look)
+  if (unwritable.length === 0) return other
+  const says = `its user cannot write files in ${unwritable.join(', ')}`
+  return { cure: 'start', ...other, says: other === null ? says : `${says}; ${other.says}`, givesFiles: true }
 }
 
 /** Every cure restores the configuration first. */

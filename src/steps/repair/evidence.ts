@@ -48,7 +48,7 @@ export const collectRepairEvidence: Step<'weighRepair', RepairFacts> = {
       found,
       notTried(context, diagnosis ?? { says: 'it votes now', cure: 'start' }),
     )
-    const { says, cure, client, copyOn, restores } = next
+    const { says, cure, client, copyOn, restores, givesFiles } = next
     const room = cure === 'store' || cure === 'client' ? await roomFor(context, cure) : []
     const others = othersOf(context).map((host) => host.spec.name)
     return done({
@@ -61,10 +61,14 @@ export const collectRepairEvidence: Step<'weighRepair', RepairFacts> = {
         client: client ?? '',
         copyOn: copyOn ?? '',
         ...(restores ? { restores } : {}),
+        ...(givesFiles ? { givesFiles } : {}),
       }),
       evidence: [
         [spec.name, says],
-        ['what is done', `${restores ? "give it a member's unit and evnode.yaml; " : ''}${does[cure]}`],
+        [
+          'what is done',
+          `${restores ? "give it a member's unit and evnode.yaml; " : ''}${givesFiles ? `give those files to ${found.user}; ` : ''}${does[cure]}`,
+        ],
         ...clientRows(next, replayMsIn(context)),
         ...room,
         ['the others', `${others.join(', ')} run on; ${leadsInWords(leader)}, block ${head}`],

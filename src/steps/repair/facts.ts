@@ -27,6 +27,8 @@ export interface Diagnosis {
   readonly hasError?: true
   /** Its unit and evnode.yaml are made a member's again, before the cure. */
   readonly restores?: true
+  /** Its store and Raft directory are given to the user of its unit, before the cure. */
+  readonly givesFiles?: true
   /** What its execution client needs; absent when it needs nothing. */
   readonly client?: ClientNeed
   /** How many blocks its execution client lacks; absent on a chain without clients. */

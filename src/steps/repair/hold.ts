@@ -14,6 +14,7 @@ import { type CommonContext, done, fact, type Host, notYet, type Step } from '..
 import type { RepairFacts } from './facts.ts'
 import { damagedConfig, findFiles, lacksIn } from './inspect.ts'
 import { endFullNodeOf } from './led-client.ts'
+import { giveFiles } from './own-store.ts'
 import { memberOf, type RepairContext, withoutMember } from './sides.ts'
 
 /**
@@ -36,6 +37,8 @@ export const holdMember: Step<'holdMember', RepairFacts> = {
       await runOk(context, member, givePermit(member.spec, 'raft', 'durable'))
     }
     await restoreWhereDamaged(context)
+    if (fact(context, 'weighRepair').givesFiles === true)
+      await runOk(context, member, giveFiles(member.spec, fact(context, 'check').user))
     return undefined
   },
   verify: async (context) => {

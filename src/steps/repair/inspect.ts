@@ -26,12 +26,12 @@ import { configOn, type NodeFiles, readNodeFiles } from '../../host/systemd/star
 import { configPath, genesisPath, nodeKeyPath, signerFiles } from '../../host/systemd/unit-files.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { runOk } from '../../step/run-command.ts'
+import { runCommand, runOk } from '../../step/run-command.ts'
 import type { Host } from '../../step/step.ts'
 import type { RepairInspection } from './diagnose.ts'
 import type { Cure, RepairFacts } from './facts.ts'
 import { inspectClient } from './inspect-client.ts'
-import { clientMarkPath, markPath } from './own-store.ts'
+import { clientMarkPath, findForeignFiles, markPath } from './own-store.ts'
 import { othersOf, type RepairContext } from './sides.ts'
 
 /** A member that was just restarted comes in within this time; its P2P wait alone may take 30 s (node.md: P2P wait). */
@@ -98,6 +98,7 @@ export async function inspectDamage(
     unit,
     lacks: absent.filter((one) => one.startsWith('file ')).map((one) => one.slice(5)),
     damage,
+    unwritable: await unwritableOn(context, host, unit.user),
     ranAlone,
     hasStore: !absent.includes('store'),
     isHalf: absent.includes('half'),
@@ -111,6 +112,13 @@ export async function inspectDamage(
     hasLostDa: isIn && absent.length === 0 && (await hasLostDa(context, host)),
     isIn,
   }
+}
+
+/** A link that root must not follow ends the search; the cure that meets it reports it. */
+async function unwritableOn(context: RepairContext, host: Host, user: string): Promise<string[]> {
+  if (['', 'root', '0'].includes(user)) return []
+  const { stdout } = await runCommand(context, host, findForeignFiles(host.spec, user))
+  return [...new Set(stdout.split('\n').filter(Boolean))]
 }
 
 async function hasLostDa(context: RepairContext, host: Host): Promise<boolean> {

@@ -27,6 +27,16 @@ export const setAside = (spec: NodeSpec, run: string, user: string): Command =>
     ),
   )
 
+const ofForeignFiles = (does: 'find' | 'give', spec: NodeSpec, user: string) =>
+  sh('foreign-files.sh', { does, user }, homeFiles(spec.home).data, spec.raftDir)
+
+/** Root leaves such files when it restores a backup, or runs the node by hand. */
+export const findForeignFiles = (spec: NodeSpec, user: string): Command =>
+  reads('look for files that the node cannot write', ofForeignFiles('find', spec, user))
+
+export const giveFiles = (spec: NodeSpec, user: string): Command =>
+  changes(`give its store and Raft directory to ${user}`, ofForeignFiles('give', spec, user))
+
 /**
  * Marks the store as old: its client will be ahead of it, so the node may not open it before it has the missing blocks.
  */

@@ -11,6 +11,7 @@ const healthy: RepairInspection = {
   unit: unit('active'),
   lacks: [],
   damage: null,
+  unwritable: [],
   ranAlone: false,
   hasStore: true,
   isHalf: false,
@@ -29,6 +30,14 @@ const out = { unit: unit('failed'), isIn: false }
 
 test('a member that votes and has every block needs nothing', () => {
   expect(diagnose(healthy, others)).toBeNull()
+})
+
+test('files of another owner are given back, and only other damage needs a copy', () => {
+  const taken = { ...healthy, unwritable: ['/d'] }
+  const words = 'Cannot write pid file "/d/LOCK" err: open /d/LOCK: permission denied'
+  for (const look of [taken, { ...taken, ...out, words }])
+    expect(diagnose(look, others)).toMatchObject({ cure: 'start', givesFiles: true })
+  expect(diagnose({ ...taken, differsAt: 7 }, others)).toMatchObject({ cure: 'store', givesFiles: true })
 })
 
 const ills: readonly (readonly [Partial<RepairInspection>, 'start' | 'raft' | 'store', RegExp])[] = [
