@@ -40,6 +40,7 @@ const packages: Readonly<Record<string, readonly string[]>> = {
   'prom-client': ['ui'],
   '@noble/hashes/argon2.js': ['evnode'],
   '@noble/hashes/sha3.js': ['lab'],
+  'micro-eth-signer': ['operate'],
   enquirer: ['ui'],
   commander: ['cli'],
   yaml: ['evnode', 'runbook', 'ui'],

@@ -46,6 +46,7 @@ export function ethMethods({ chain, pool, chainId, version }: Client): Methods {
       return told(block !== undefined && chain.isPruned(block) ? undefined : block, whole === true)
     },
     eth_sendRawTransaction: ([transaction]) => pool.add(String(transaction)),
+    eth_getTransactionReceipt: ([hash]) => receiptOf(chain, String(hash)),
     eth_getBlockTransactionCountByNumber: ([tag]) => {
       const block = named(chain, tag)
       return block === undefined ? null : quantity(block.transactions.length)
@@ -76,6 +77,16 @@ function setHead(chain: Chain, number: number): null {
   if (block === undefined) throw new RpcError(-32000, `no block ${number}`)
   const hash = blockHash(block)
   chain.choose({ head: hash, safe: hash, finalized: hash })
+  return null
+}
+
+/** The stand-in runs no transaction, so each one in a block has succeeded. */
+function receiptOf(chain: Chain, hash: string): unknown {
+  for (let number = Number(chain.head.number); number > 0; number--) {
+    const block = chain.at(number)
+    if (block?.transactions.some((one) => transactionHash(one) === hash))
+      return { transactionHash: hash, blockHash: blockHash(block), blockNumber: block.number, status: '0x1' }
+  }
   return null
 }
 

@@ -8,7 +8,7 @@ import { writeRunbook } from '../hosts/compose-stack.ts'
 import { contentsOf } from '../hosts/files.ts'
 import { binary } from '../hosts/fixes/acts.ts'
 import { unit } from '../hosts/found-chain.ts'
-import { addressOf, type Hosts } from '../hosts/hosts.ts'
+import { addressOf, ethUrlOf, type Hosts } from '../hosts/hosts.ts'
 import { asProgram, starters } from '../hosts/starters.ts'
 import { makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
@@ -21,7 +21,7 @@ const rehearsalOn = (login: string) =>
   recipe('evha rehearse my-chain.yaml --on root@192.0.2.20', { 'root@192.0.2.20': login })
 
 const nodeOn = async (hosts: Hosts, host: string) =>
-  (await did(hosts, host, "pgrep -n -f '^[^ ]*( [^ ]*)?testap[p] start'")).stdout.trim()
+  (await did(hosts, host, "pgrep -n -f '^[^ ]*( [^ ]*)?(testap[p]|ev[m](.js)?) start'")).stdout.trim()
 
 /** Files, units, rules, ports, containers and images of the spare host. */
 async function stateOfSpare(hosts: Hosts) {
@@ -37,12 +37,20 @@ async function stateOfSpare(hosts: Hosts) {
 
 const three = onHosts(3, { evhaMs: 850_000 })
 const compose = onHosts(3, { evhaMs: 850_000, compose: true })
+const evm = onHosts(3, { evhaMs: 1_500_000, evm: true })
+
+/** The hosts reach no archive of packages, so this apt-get has only the one. */
+const withoutHaproxy = `mv /usr/sbin/haproxy /usr/sbin/haproxy.packed
+install /dev/stdin /usr/local/sbin/apt-get <<'END'
+#!/bin/sh
+case "$*" in install*haproxy) mv /usr/sbin/haproxy.packed /usr/sbin/haproxy; rm "$0" ;; esac
+END`
 
 journey(
   'first day',
-  { setUps: { terminal: three, wrapper: three, pipe: three, 'user-unit': three, compose } },
+  { setUps: { terminal: three, wrapper: three, pipe: three, 'user-unit': three, compose, evm } },
   (stage, setUp) => {
-    const starter = setUp === 'compose' ? undefined : starters[setUp]
+    const starter = setUp === 'compose' || setUp === 'evm' ? undefined : starters[setUp]
     let sequencer = ''
     let DIGEST = ''
 
@@ -56,15 +64,19 @@ journey(
         )
         await did(hosts, 'node-1', starter.start)
         await makesBlocks(hosts, 'node-1')
-        rmSync(hosts.runbook)
       }
+      rmSync(hosts.runbook, { force: true })
       sequencer = await nodeOn(hosts, 'node-1')
       await writeRunbook(
         hosts,
         '--yes',
         '--proxy',
-        starter === undefined ? 'none' : `root@${addressOf('node-2')}`,
+        setUp === 'compose' ? 'none' : `root@${addressOf('node-2')}`,
       )
+      // These clients listen on their hosts' addresses, which `check` asks the operator to name.
+      if (setUp === 'evm')
+        for (const [k, host] of hosts.names.entries())
+          await writes({ [`nodes.${k}.execution.ethUrl`]: ethUrlOf(host) })(hosts, '')
       await writes({ staging: false, 'window.budgetSeconds': 45 })(hosts, '')
       expect((await ends(hosts, 0, recipe('evha check my-chain.yaml'))).said).not.toContain(
         'another command line',
@@ -88,11 +100,14 @@ journey(
     })
 
     stage('a rehearsal on one spare host passes, leaves nothing, and prints the migration', async (hosts) => {
+      // The package stays, and a host lists only the files that were written on it.
+      await did(hosts, 'da', 'touch /usr/sbin/haproxy')
       const before = await stateOfSpare(hosts)
+      if (setUp !== 'compose') await did(hosts, 'da', withoutHaproxy)
       const { stderr, said } = await ends(hosts, 0, [...rehearsalOn(spare), '--data', '20MiB'])
       expect(await stateOfSpare(hosts)).toEqual(before)
       expect(stderr).toContain('has held it back')
-      if (starter !== undefined) expect(said).toMatch(/transactions \d\d+ sent, 0 refused, 0 lost/)
+      if (setUp !== 'compose') expect(said).toMatch(/transactions \d\d+ sent, 0 refused, 0 lost/)
       DIGEST = /--rehearsal (\w+)/.exec(stderr)?.[1] ?? ''
       expect(stderr).toContain(
         wordsFor(hosts, recipe('evha migrate RUNBOOK --rehearsal DIGEST', { DIGEST })).join(' '),

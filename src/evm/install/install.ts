@@ -42,12 +42,13 @@ export async function installClient(
   if (plan !== null) await installPlanned(context, plan, serviceUser(context, host.spec))
 }
 
-/** `runs` says how the new client runs, where that differs from the one that is copied. */
+/** `runs` says how the new client runs, where that differs from the one that is copied. `beforeStart` may change its files. */
 export async function installPlanned(
   context: StepContext,
   given: ClientPlan,
   nodeUser: string,
   runs = given.running.runs,
+  beforeStart: readonly Command[] = [],
 ): Promise<void> {
   const { from, host, running, files, dataDir } = given
   const plan = { ...given, running: { ...running, runs } }
@@ -85,7 +86,7 @@ export async function installPlanned(
   await installInOrder(context, host, [
     { path: `${spec.paths.units}/${plan.unit}`, text, mode: 0o600, owner: '' },
   ])
-  for (const command of [reloadUnits(), enableUnit(plan.unit), restartUnit(plan.unit)])
+  for (const command of [...beforeStart, reloadUnits(), enableUnit(plan.unit), restartUnit(plan.unit)])
     await runOk(context, host, command)
   await untilItAnswers(context, plan)
 }

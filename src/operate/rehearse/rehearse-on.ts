@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto'
+import { changes } from '../../base/command.ts'
 import { blocked, failureOf, usage } from '../../base/errors.ts'
 import { quoteAll } from '../../base/quote.ts'
 import { bootId } from '../../host/systemd/systemd.ts'
@@ -17,14 +18,16 @@ import {
   stageIn,
   stageRoot,
 } from '../../steps/migrate/rehearse/stage-host.ts'
-import { inspectHaproxy, readHaproxy } from '../../traffic/haproxy.ts'
+import { inspectHaproxy, installHaproxy, readHaproxy } from '../../traffic/haproxy.ts'
 import { keepRoute } from '../../traffic/keep-route.ts'
-import { heard, type Keys, type NamedHost, openNamed } from '../init/init-hosts.ts'
+import { heard, type Keys, type NamedHost, openNamed, withOwnAddress } from '../init/init-hosts.ts'
 import { refuseStaging } from './production.ts'
 import type { Stage, Staged } from './rehearse.ts'
 import { installChain, type StagingOptions } from './rehearse-staging.ts'
 import { servePort } from './serve-port.ts'
 import { stagingRunbook } from './staging-runbook.ts'
+import { testUsers } from './users.ts'
+import { newWallets } from './wallets.ts'
 
 interface Named extends Pick<StagingOptions, 'ask'> {
   readonly production: LoadedRunbook
@@ -58,7 +61,7 @@ export function withStageOn<T>(wishes: OnHosts, work: (stage: Stage) => Promise<
     const places = await Promise.all(hosts.map((host) => placeOn(host, wishes, programs.images.length > 0)))
     const undo: (() => Promise<unknown>)[] = []
     const [first] = hosts as [NamedHost]
-    const hasHaproxy = readHaproxy(await heard(first, inspectHaproxy())).path !== ''
+    const hasHaproxy = production.traffic.route !== null && (await bringHaproxy(first, tell))
     const up = async (): Promise<Staged> => {
       const derived = stagingRunbook(production, places, {
         chain: `rehearsal-${randomBytes(4).toString('hex')}`,
@@ -75,17 +78,28 @@ export function withStageOn<T>(wishes: OnHosts, work: (stage: Stage) => Promise<
         if (!wishes.keep) undo.push(() => heard(host, removeStage()))
         undo.push(await servePort(host.remote, da.port, { ...derived.da, dir: `${stageRoot}/da` }, tell))
       }
+      const wallets = programs.hasGenesisFile ? await newWallets() : null
       tell(`copying the node from ${production.source.name}`)
       await withoutRun(production, wishes, ({ source }) =>
         withoutRun(runbook, wishes, (stage) =>
-          installPrograms({ ...stage, tell }, source, programs, derived.clientPorts),
+          installPrograms(
+            { ...stage, tell },
+            source,
+            programs,
+            derived.clientPorts,
+            wallets?.addresses ?? [],
+          ),
         ),
       )
-      const { like, leftOut, sendsTo: port } = derived
+      const { like, leftOut } = derived
+      if (programs.client !== null && wallets === null)
+        leftOut.push('transfers (the client has no genesis file)')
+      const port = wallets === null ? derived.sendsTo : derived.walletsSendTo
       const path = await installChain({ ...wishes, runbook, like })
       if (port === null) return { path, leftOut }
-      await withoutRun(runbook, wishes, keepRoute)
-      return { path, leftOut, toProxy: () => first.remote.tunnel({ host: '127.0.0.1', port }) }
+      if (runbook.traffic.route !== null) await withoutRun(runbook, wishes, keepRoute)
+      const usersAt = wallets?.usersAt ?? testUsers
+      return { path, leftOut, users: usersAt(() => first.remote.tunnel({ host: '127.0.0.1', port })) }
     }
     const down = async () => {
       if (!wishes.keep && undo.length > 0) tell('removing the throwaway chain')
@@ -97,6 +111,17 @@ export function withStageOn<T>(wishes: OnHosts, work: (stage: Stage) => Promise<
     }
     return work({ on: 'staging', staysAfterFailure: false, up, down })
   })
+}
+
+/** A host without a way to its packages can still rehearse the rest; the result says that the proxy was left out. */
+async function bringHaproxy(host: NamedHost, tell: OnHosts['tell']): Promise<boolean> {
+  const isThere = async () => readHaproxy(await heard(host, inspectHaproxy())).path !== ''
+  if (await isThere()) return true
+  tell(`${host.name}: installing the package haproxy; it stays after the rehearsal`)
+  await heard(host, changes('install HAProxy', installHaproxy, { timeoutMs: 300_000 })).catch(
+    (thrown: unknown) => tell(failureOf(thrown).message),
+  )
+  return isThere()
 }
 
 /** Removes what a killed rehearsal, or one with `--keep`, has left. */
@@ -168,10 +193,11 @@ async function placeOn(host: NamedHost, { production, on }: Named, needsDocker: 
       `${host.name}: Docker does not answer, and ${production.chain} runs in containers`,
       'install Docker with its Compose plugin there: https://docs.docker.com/engine/install/',
     )
-  if (host.address === null && on.length > 1)
+  const { address } = on.length > 1 ? await withOwnAddress(host) : host
+  if (address === null && on.length > 1)
     throw usage(
       `${host.name} has no known address`,
       `write ${host.name}=10.0.0.12, as the other hosts reach it`,
     )
-  return { ssh: host.written, address: host.address?.ip ?? '', busy }
+  return { ssh: host.written, address: address?.ip ?? '', busy }
 }

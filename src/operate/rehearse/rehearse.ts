@@ -2,7 +2,6 @@ import { randomBytes } from 'node:crypto'
 import { EvhaError, failureOf } from '../../base/errors.ts'
 import type { Gate, WindowPart } from '../../base/names.ts'
 import type { Failover } from '../../cluster/failover.ts'
-import type { Open } from '../../evnode/rpc/exchange.ts'
 import { whoDrives } from '../../host/who.ts'
 import { markPutAway } from '../../journal/put-away.ts'
 import type { JournalRecord } from '../../journal/record.ts'
@@ -31,7 +30,7 @@ import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
 import type { MigrationFacts, MigrationSteps } from '../../steps/migrate/facts.ts'
 import { killLeader } from '../../steps/migrate/rehearse/failover.ts'
 import { steps as realSteps } from '../../steps/migrate/steps.ts'
-import type { Sent } from './users.ts'
+import type { Sent, Users } from './users.ts'
 import { underUsers } from './users.ts'
 
 /** A throwaway chain that runs. */
@@ -41,7 +40,7 @@ export interface Staged {
   /** What production has, and this chain lacks. */
   readonly leftOut?: readonly string[]
   /** Present when evha can send transactions. */
-  readonly toProxy?: Open
+  readonly users?: Users
 }
 
 /** The place of a rehearsal. */
@@ -135,7 +134,7 @@ const nothingSeen = (users: Sent = { sent: 0, refused: 0, lost: 0 }): RehearsalM
 })
 
 async function once(
-  { path: runbookPath, leftOut = [], toProxy }: Staged,
+  { path: runbookPath, leftOut = [], users }: Staged,
   options: DriveOptions,
   seen: RehearsalMeasurements,
   tell: OnSection,
@@ -145,6 +144,7 @@ async function once(
   seen.chain = runbook.chain
   seen.runbook = runbookPath
   seen.leftOut = leftOut
+  const accepted = new Set<string>()
   const runs = (outcome: RunEnd['outcome'], sentence: string, drive: () => Promise<RunEnd>) => {
     const work = async () => {
       const end = await drive()
@@ -152,7 +152,7 @@ async function once(
       read(seen, options.stateDir)
       mustEnd(end, outcome, sentence)
     }
-    return toProxy === undefined ? work() : underUsers(toProxy, seen.users, options.stopNow, work)
+    return users === undefined ? work() : underUsers(users, accepted, seen.users, options.stopNow, work)
   }
   const confirmed = (...gates: Gate[]): DriveOptions => ({
     ...options,

@@ -44,8 +44,9 @@ export function stagingRunbook(
     const at = k % hosts.length
     const port = (usual: number) => takePort(taken.slice(at, at + 1), usual)
     const [name, dir] = [`${stageName}-${k + 1}`, `${stageRoot}/${k + 1}`]
+    const ethPort = port(8545)
     const execution = {
-      ethUrl: `http://127.0.0.1:${port(8545)}`,
+      ethUrl: `http://127.0.0.1:${ethPort}`,
       engineUrl: `http://127.0.0.1:${port(8551)}`,
       jwtSecretFile: `${dir}/etc/jwt.hex`,
       unit: `${name}-client.service`,
@@ -64,7 +65,7 @@ export function stagingRunbook(
       paths: { evha: `${dir}/evha`, run: `/run/${name}` },
       ...(hasClients ? { execution } : {}),
     }
-    return { node, clientPort: port(usualNetwork.port) }
+    return { node, ethPort, clientPort: port(usualNetwork.port) }
   })
   // Nodes with one address cannot share a port.
   const hasAddresses = hosts.length === 1 || hosts.length === placed.length
@@ -108,6 +109,8 @@ export function stagingRunbook(
     ],
     /** The proxy's port, if evha can write transactions of this application. */
     sendsTo: intake?.flag === testApplication.listener ? proxy : null,
+    /** Without a proxy the wallets of an EVM chain ask the sequencer's client. */
+    walletsSendTo: (forWallets ? proxy : null) ?? placed[0]?.ethPort ?? null,
     /** The P2P port of each node's execution client. */
     clientPorts: placed.map(({ clientPort }) => clientPort),
   }

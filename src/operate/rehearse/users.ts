@@ -9,33 +9,52 @@ import { waitMaxMs } from '../../traffic/proxy-config.ts'
 export interface Sent {
   sent: number
   refused: number
-  /** Accepted, and not in the application's state afterwards. */
+  /** Accepted, and afterwards without a receipt or not in the application's state. */
   lost: number
 }
 
 const everyMs = 500
 const includedWithinMs = 20_000
 
-/** Sends transactions of the test application during `work`, and then reads each one back. */
+export type Limits = { readonly timeoutMs: number; readonly signal: AbortSignal }
+
+/** Those who send to one application. */
+export interface Users {
+  /** Returns what `has` looks for; null when the transaction was refused. */
+  send(limits: Limits): Promise<string | null>
+  has(key: string, limits: Limits): Promise<boolean>
+}
+
+export function testUsers(open: Open): Users {
+  const isOk = async (request: Pick<HttpRequest, 'method' | 'path' | 'body'>, limits: Limits) => {
+    const answer = await exchange(open, { ...request, ...limits })
+    return answer.kind === 'answer' && answer.status < 300
+  }
+  return {
+    async send(limits) {
+      const key = `evha-${randomBytes(6).toString('hex')}`
+      return (await isOk(testApplication.write(key), limits)) ? key : null
+    },
+    has: (key, limits) => isOk(testApplication.read(key), limits),
+  }
+}
+
+/** Sends transactions during `work`, and then reads back all of `accepted`: `work` may have taken an earlier one back. */
 export async function underUsers<T>(
-  open: Open,
+  users: Users,
+  accepted: Set<string>,
   count: Sent,
   signal: AbortSignal,
   work: () => Promise<T>,
 ): Promise<T> {
   const failed = new AbortController()
   const limits = { timeoutMs: waitMaxMs + 10_000, signal: AbortSignal.any([signal, failed.signal]) }
-  const isOk = async (request: Pick<HttpRequest, 'method' | 'path' | 'body'>) => {
-    const answer = await exchange(open, { ...request, ...limits })
-    return answer.kind === 'answer' && answer.status < 300
-  }
-  const accepted: string[] = []
   let isOver = false
   const send = async () => {
     while (!isOver) {
-      const key = `evha-${randomBytes(6).toString('hex')}`
       count.sent += 1
-      if (await isOk(testApplication.write(key))) accepted.push(key)
+      const key = await users.send(limits)
+      if (key !== null) accepted.add(key)
       else count.refused += 1
       await sleep(everyMs, undefined, limits)
     }
@@ -48,9 +67,10 @@ export async function underUsers<T>(
     await sending
     const endMs = Date.now() + includedWithinMs
     for (const key of accepted)
-      while (!(await isOk(testApplication.read(key)))) {
+      while (!(await users.has(key, limits))) {
         if (Date.now() > endMs) {
           count.lost += 1
+          accepted.delete(key)
           break
         }
         await sleep(everyMs, undefined, limits)

@@ -1,4 +1,4 @@
-import { reads, script } from '../../../base/command.ts'
+import { changes, reads, script } from '../../../base/command.ts'
 import { blocked } from '../../../base/errors.ts'
 import { imageOf } from '../../../cluster/member/install-container.ts'
 import { clientOn } from '../../../evm/execution.ts'
@@ -35,6 +35,7 @@ export async function programsOf(production: StepContext) {
   const digest = script('. program-bytes.sh\nprogram_digest "$1"', source.spec.binary)
   return {
     client,
+    hasGenesisFile: running !== null && running.genesisFile !== '',
     image,
     like: rehearsable(unit),
     images: [image, ofClient].flatMap((one) => one?.image ?? []),
@@ -54,6 +55,7 @@ export async function installPrograms(
   from: Host,
   { client, image, binarySha256 }: Programs,
   clientPorts: readonly number[],
+  funded: readonly string[],
 ): Promise<void> {
   const { source } = stage
   const { spec } = source
@@ -82,11 +84,21 @@ export async function installPrograms(
     }
     await installPlanned(
       stage,
-      { ...plan, running },
+      // More accounts give the genesis another hash than production's.
+      { ...plan, running, client: funded.length === 0 ? plan.client : { ...plan.client, genesisHash: '' } },
       host.spec.user ?? '',
       runs.kind === 'host' ? { ...runs, user: stageUser } : runs,
+      funded.length === 0 ? [] : [fundAccounts(plan.files.genesis, funded)],
     )
   }
+}
+
+/** Edits the text, because a genesis may be large, and may have numbers that JavaScript would round. */
+export function fundAccounts(genesis: string, addresses: readonly string[]) {
+  const accounts = addresses.map((one) => `"${one}":{"balance":"0x${(10n ** 24n).toString(16)}"}`).join()
+  const alloc = '("alloc"\\s*:\\s*\\{)'
+  const edit = `s/${alloc}\\s*\\}/\\1${accounts}}/; t; s/${alloc}/\\1${accounts},/`
+  return changes('give funds to the throwaway accounts', ['sed', '-E', '-z', '-i', edit, genesis])
 }
 
 const noClient = ({ spec }: Host) =>
