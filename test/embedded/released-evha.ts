@@ -7,7 +7,13 @@ import { evhaTimeoutMs, type Lab } from './lab.ts'
 
 const top = join(import.meta.dirname, '..', '..')
 /** The released commits: the first has the migration, the second all six procedures. */
-export const releases = { first: '98ac6e9', second: 'be8944d', third: '03a4162', fourth: '2e6ca39' } as const
+export const releases = {
+  first: '98ac6e9',
+  second: 'be8944d',
+  third: '03a4162',
+  fourth: '2e6ca39',
+  fifth: 'a11688f',
+} as const
 
 /** False in a copy of the sources without the git history. */
 export function hasReleased(commit: string): boolean {
@@ -39,7 +45,7 @@ export async function releasedEvha(commit: string): Promise<Released> {
   execFileSync('tar', ['-x', '-C', dir], { input: archive })
   const main = join(dir, 'dist', 'cli', 'main.js')
   const shellFiles = readdirSync(join(dir, 'src'), { recursive: true, encoding: 'utf8' })
-  for (const path of shellFiles.filter((one) => one.endsWith('.sh')))
+  for (const path of shellFiles.filter((one) => /\.(sh|lua)$/.test(one)))
     cpSync(join(dir, 'src', path), join(dir, 'dist', 'shell', basename(path)))
   await build({
     entryPoints: [join(dir, 'src', 'cli', 'main.ts')],

@@ -21,7 +21,7 @@ import { did, onAll } from '../site/site.ts'
 
 const madeBy = (commit: string) => onlyIf(hasReleased(commit), onHosts(3, { intake: '127.0.0.1:9090' }))
 // CI takes the newest release whose clusters need both `--fix` and a restart.
-const commits = [releases.third, releases.fourth, releases.second, releases.first]
+const commits = [releases.third, releases.fifth, releases.fourth, releases.second, releases.first]
 
 const curesOf = async (hosts: Hosts) =>
   (await check(hosts)).findings.flatMap(
