@@ -14,6 +14,8 @@ const differences = {
   /** Only the stand-in knows this variable. */
   otherState: () => '*) export EVHA_STANDIN_STATE_VERSION=2 ;;',
   crashes: () => `${starts} echo 'Error: this build does not start' >&2; exit 1 ;;`,
+  /** Passes its trial, and breaks evnode.yaml within the downtime. */
+  spoils: () => `*evha-trial*) ;; ${starts} echo '{ broken' >> "$3/config/evnode.yaml"; exit 1 ;;`,
   /** Accepts transactions and answers, but makes no block. */
   stalls: () => `${starts} set -- "$@" --evnode.node.block_time=1h ;;`,
 }

@@ -73,6 +73,13 @@ export const usage = (message: string, hint: string, options?: ErrorOptions) =>
 export const blocked = (message: string, hint: string) =>
   new EvhaError({ kind: 'blocked', message, changedAnything: 'no', retryable: true, hint })
 
+/** The error for a goal that cannot be reached while the chain is down. The run then starts what has produced before. */
+export const needsFallback = (message: string, hint: string) =>
+  new EvhaError({ kind: 'blocked', message, changedAnything: 'yes', retryable: false, hint })
+
+export const isFallbackNeeded = ({ kind, changedAnything, retryable }: Failure): boolean =>
+  kind === 'blocked' && changedAnything === 'yes' && !retryable
+
 /** For a `catch`: throws a defect of evha again, and with `kinds` also a failure of any other kind. */
 export function rethrowUnless(thrown: unknown, ...kinds: FailureKind[]): asserts thrown is EvhaError {
   if (!(thrown instanceof EvhaError) || (kinds.length > 0 && !kinds.includes(thrown.kind))) throw thrown

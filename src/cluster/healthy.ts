@@ -1,9 +1,11 @@
+import { EvhaError, rethrowIfStopped } from '../base/errors.ts'
 import { headOf } from '../chain/head.ts'
 import { wrongIn } from '../evm/client-state.ts'
 import type { Head, SeenChain } from '../step/facts.ts'
 import { stuck, until } from '../step/run-command.ts'
 import type { CommonContext, Host } from '../step/step.ts'
 import { type ConvergedCluster, convergedIn, type Expected } from './converged.ts'
+import { refusingLoops } from './crash-loop.ts'
 import { explainStatus, isIn, type MemberStatus, probeMembers } from './members.ts'
 import { markCutOff } from './raft-state.ts'
 import { explainingWait } from './why-waiting.ts'
@@ -17,6 +19,7 @@ export interface RunningCluster {
 
 export interface HealthWaits {
   readonly timeoutMs: number
+
   /** Is called with each inspection after which the cluster was not healthy. */
   readonly beside?: (seen: readonly MemberStatus[]) => Promise<void> | void
 }
@@ -30,7 +33,8 @@ export async function waitUntilHealthy(
   cluster: RunningCluster,
   waits: HealthWaits,
 ): Promise<ConvergedCluster> {
-  const healthy = await healthyWithin(context, cluster, waits)
+  const healthy = await awaitHealth(context, cluster, waits)
+  if (healthy instanceof EvhaError) throw healthy
   if (typeof healthy === 'string') throw stuck(healthy)
   return healthy
 }
@@ -39,13 +43,29 @@ export async function waitUntilHealthy(
 export async function healthyWithin(
   context: CommonContext,
   cluster: RunningCluster,
-  { timeoutMs, beside }: HealthWaits,
+  waits: HealthWaits,
 ): Promise<ConvergedCluster | string> {
+  const healthy = await awaitHealth(context, cluster, waits)
+  return healthy instanceof EvhaError ? `${healthy.message}; ${healthy.hint}` : healthy
+}
+
+/** An error is that of a member which ends at each start. */
+async function awaitHealth(
+  context: CommonContext,
+  cluster: RunningCluster,
+  { timeoutMs, beside }: HealthWaits,
+): Promise<ConvergedCluster | EvhaError | string> {
   let noted: Head | null = null
   let why = 'no node reports its head'
   const { lazyIntervalMs = 0 } = cluster.chain
   const waits = { timeoutMs: timeoutMs + lazyIntervalMs, everyMs: 250 }
   const explained = explainingWait(context)
+  // `beside` may cure a single member.
+  const refuseLoops = refusingLoops(
+    context,
+    cluster.members,
+    beside === undefined ? cluster.members.length : cluster.quorum,
+  )
   const healthy = await until(context, waits, async () => {
     const seen = await probeMembers(context, cluster.members)
     noted ??= await highest(context, seen)
@@ -59,7 +79,13 @@ export async function healthyWithin(
       why = await explained(seen, wrong)
     } else await explained(seen, why)
     await beside?.(seen)
-    return null
+    return refuseLoops().then(
+      () => null,
+      (thrown: unknown) => {
+        rethrowIfStopped(thrown, context.signal)
+        return thrown
+      },
+    )
   })
   return healthy ?? why
 }

@@ -3,6 +3,7 @@ import { fatalErrors, raftStartedText } from '../evnode/log/logs.ts'
 import { clientIsDriven } from '../host/files/beside.ts'
 import { readUnitInspection, showUnitAndLog, type WaitsFor } from '../host/inspect.ts'
 import { listenerText } from '../host/sockets.ts'
+import { type Restoring, restoreTried } from '../host/start-files/start-files.ts'
 import { type MemberStart, otherStamp, startMember } from '../host/systemd/start-member.ts'
 import type { NodeSpec } from '../runbook/node-spec.ts'
 import type { NodeStart } from '../step/facts.ts'
@@ -32,6 +33,8 @@ const untilRaftStarts = ({ address, raftPort }: NodeSpec): WaitsFor => ({
 
 /** How to start a member. */
 export interface Starting extends MemberStart {
+  /** The files that it gets back first, if somebody has edited them. */
+  readonly restore?: Restoring
   /** The first inspection comes this long after the start, because looking costs the host time too. */
   readonly firstPollMs?: number
   /** What its store took to open before; the limit of the start grows with it. */
@@ -49,9 +52,14 @@ export async function start(context: CommonContext, host: Host, how: Starting = 
 export type StartTime = Pick<NodeStart, 'startedAtMs' | 'startedHereMs'>
 
 /** Starts a member without waiting for Raft. */
-export async function begin(context: CommonContext, host: Host, how: MemberStart): Promise<StartTime> {
+export async function begin(context: CommonContext, host: Host, how: Starting): Promise<StartTime> {
   const { name, unit } = host.spec
-  const asked = await runCommand(context, host, startMember(host.spec, how))
+  const command = startMember(host.spec, how)
+  const asked = await runCommand(
+    context,
+    host,
+    how.restore === undefined ? command : restoreTried(context, host.spec, how.restore, command),
+  )
   if (asked.exitCode === otherStamp)
     throw stuck(`${name}: its Raft directory is not the one that was bootstrapped for this run`)
   if (asked.exitCode === clientIsDriven)

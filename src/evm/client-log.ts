@@ -1,9 +1,18 @@
+import { stripVTControlCharacters } from 'node:util'
 import { rethrowIfStopped } from '../base/errors.ts'
+import { executionClientOf } from '../evnode/execution.ts'
 import type { LogEvent } from '../evnode/log/logs.ts'
+import type { Unit } from '../evnode/unit/file.ts'
+import { nodeCommand } from '../evnode/unit/node-command.ts'
 import { eventsIn } from '../host/systemd/log.ts'
+import { lastLogOf } from '../host/systemd/systemd.ts'
 import { unitStateOn } from '../host/systemd/unit-state.ts'
 import type { Replayed } from '../step/facts.ts'
+import { runOk } from '../step/run-command.ts'
 import type { CommonContext, Host } from '../step/step.ts'
+import { clientUnit } from './client-service.ts'
+import { clientOn } from './execution.ts'
+import { runningClient } from './install/running-client.ts'
 
 /** What a node's process has logged since its start; empty when the log cannot be read. */
 export async function eventsSinceStart(
@@ -39,4 +48,19 @@ export function replayedIn(events: readonly LogEvent[]): Replayed | null {
   if (caughtUp?.kind !== 'clientCaughtUp' || behind?.atMs === undefined || caughtUp.atMs === undefined)
     return null
   return { blocks: caughtUp.blocks, tookMs: Math.max(0, caughtUp.atMs - behind.atMs) }
+}
+
+/** The last error in the log of the client that this unit's node drives; '' when there is none, or no unit runs the client. */
+export async function lastClientError(context: CommonContext, host: Host, node: Unit): Promise<string> {
+  const flags = executionClientOf(nodeCommand(node))
+  if (flags === null) return ''
+  const unit = await clientUnit(context, host, await runningClient(context, host, clientOn(host, flags)))
+  if (unit === '') return ''
+  const lines = stripVTControlCharacters(await runOk(context, host, lastLogOf(unit, 100))).split('\n')
+  return (
+    lines
+      .flatMap((line) => /\b(?:ERROR|Error:|WARN.*[Ii]nvalid|panicked).*/.exec(line) ?? [])
+      .at(-1)
+      ?.slice(0, 300) ?? ''
+  )
 }

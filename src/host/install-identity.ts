@@ -9,17 +9,22 @@ import { nodeKeyPath } from './systemd/unit-files.ts'
 /** A node binary has some 100 MB; the slowest link that is worth a migration carries it in this time. */
 const copyTimeoutMs = 600_000
 
-/** Copies the source's binary to a peer that lacks it (copy.binary), checks its digest and renames it into place. */
+/** Copies the source's binary to a peer that lacks it (copy.binary), checks its digest and renames it into place. `replaces`: the digest of an older copy. */
 export async function installBinary(
   context: StepContext,
   from: Host,
   peer: Host,
   wanted: string,
+  replaces = '',
 ): Promise<void> {
   const { binary } = peer.spec
   const found = readDigests(await runOk(context, peer, digests([binary]))).get(binary)
   if (found === wanted) return
-  if (found !== undefined) throw stuck(`${peer.spec.name}: ${binary} is another binary than on the source`)
+  if (found !== undefined && found !== replaces)
+    throw stuck(
+      `${peer.spec.name}: ${binary} is another binary than on the source`,
+      `install the binary of ${from.spec.name} there, then \`evha resume\``,
+    )
   const relayed = await context.ops.relay(
     {
       remote: from.remote,

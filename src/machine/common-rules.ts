@@ -97,9 +97,9 @@ export const commonActions = {
   }),
   noteEvidence: notesOfGate(({ context, event }, { gate }) => {
     const { step: name, value } = endOf(event)
-    const digest = (value as { digest?: string } | undefined)?.digest ?? ''
+    const { digest = '', renews } = (value ?? {}) as { digest?: string; renews?: object }
     return {
-      facts: { ...context.facts, [name]: value ?? null },
+      facts: { ...context.facts, ...renews, [name]: value ?? null },
       failure: null,
       evidence: { ...context.evidence, [gate]: digest },
     }

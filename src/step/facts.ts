@@ -135,10 +135,33 @@ export interface ClientsBack {
   readonly takenBack?: { readonly from: number; readonly to: number }
 }
 
+/** Sentences on the edited files that evha has set aside; absent when there are none. */
+export interface KeptEdits {
+  readonly edits?: readonly string[]
+}
+
+/** What a gate has found out about the starts that follow it. */
+export interface TriedStarts {
+  /** When the nodes were last started on trial, epoch ms. */
+  readonly atMs: number
+  /** The changes on the hosts that this gate has met, as sentences without secrets. */
+  readonly changes: readonly string[]
+  /** No earlier evidence has shown some of them. */
+  readonly hasNewChanges: boolean
+  /** Why the goal or its fallback cannot start; empty when it can. */
+  readonly obstacles: Readonly<Record<'goal' | 'fallback', readonly string[]>>
+  /** Starts for which there is no trial, with the reason. */
+  readonly untried: readonly string[]
+}
+
 /** What a gate shows, and the digest of the fields to which an approval is bound. */
 export interface GateEvidence {
   /** Hosts that the operator must name as lost; without their names an approval does not count. */
   readonly lost?: readonly string[]
+  /** Absent at a gate that stops no chain, and in older journals. */
+  readonly starts?: TriedStarts
+  /** Facts of earlier steps, by their names, that a change on a host has made out of date. */
+  readonly renews?: Readonly<Record<string, unknown>>
   readonly digest: string
   readonly evidence: readonly (readonly [label: string, value: string])[]
 }

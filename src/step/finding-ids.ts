@@ -186,7 +186,7 @@ export const findingKinds = {
   'script-controls-unit': 'cron or a script starts or stops the unit',
   'script-starts-node': 'cron or a script starts the node without its unit',
   'second-sequencer': 'a peer runs as a sequencer too',
-  'sequencer-down': "the sequencer's unit does not run",
+  'sequencer-down': 'the single sequencer does not run, or makes no block',
   'signs-alone': 'a member runs without Raft beside its cluster',
   'sshd-unreachable': "the sequencer cannot reach a peer's sshd, so the copy goes through the workstation",
   'start-limit': 'systemd leaves a member down after some starts',

@@ -180,7 +180,7 @@ export function fact<F, K extends keyof F & string>(
  */
 export const waitFor = (measured: unknown, timeoutMs: number): number =>
   measured === undefined ? Math.min(soonMs, timeoutMs) : timeoutMs
-const soonMs = 2_000
+export const soonMs = 2_000
 
 export const done = <T>(output: T): Verdict<T> => ({ done: true, output })
 export const notYet = (why: string): { readonly done: false; readonly why: string } => ({ done: false, why })

@@ -31,6 +31,8 @@ import {
 } from '../../src/evnode/config/listeners.ts'
 import { whyNotDiffer } from '../../src/evnode/config/may-differ.ts'
 import { configProblems } from '../../src/evnode/config/problems.ts'
+import { withKeyIn } from '../../src/evnode/config/raft-changes.ts'
+import { configValues, withValuesOf } from '../../src/evnode/config/text.ts'
 import { type Container, homeIn, keptIn } from '../../src/evnode/container.ts'
 import { daClient, daTarget } from '../../src/evnode/da.ts'
 import { decodeHeaderBlob } from '../../src/evnode/da-blob.ts'
@@ -93,7 +95,7 @@ import { isHarmlessVariable, likeProduction, rehearsable } from '../../src/evnod
 import { sandboxProblems } from '../../src/evnode/unit/sandbox.ts'
 import { refusedSignatureIn, signingUnit } from '../../src/evnode/unit/signing-trial.ts'
 import { specifiersOf, withSpecifiers } from '../../src/evnode/unit/surroundings.ts'
-import { aloneUnit, frameUnit } from '../../src/evnode/unit/trial.ts'
+import { addedFrameUnit, aloneUnit, frameUnit } from '../../src/evnode/unit/trial.ts'
 import { binaryProblem, versionInWords, versionProblem } from '../../src/evnode/version.ts'
 import { fieldsOf } from '../../src/evnode/wire.ts'
 import { isExtended, withVolume } from '../../src/evnode/with-volume.ts'
@@ -167,6 +169,9 @@ const onHost = { place: '/p', secrets: '/s', address: '10.0.0.1', busy: [] }
 
 const parsers: readonly (readonly [name: string, parse: (text: string) => unknown, good: string])[] = [
   ['readConfig', (text) => configProblems(readConfig(text)), yaml],
+  ['configValues', (text) => [...configValues(text)], yaml],
+  ['withValuesOf', (text) => withValuesOf(yaml, text, ['node.aggregator', 'da.address']), yaml],
+  ['withKeyIn', (text) => mergeConfig(yaml, withKeyIn(text)), '/var/lib/node'],
   ['mergeConfig', (text) => mergeConfig(text, { 'raft.enable': true, 'p2p.peers': 'a' }), yaml],
   ['readGenesis', readGenesis, genesis],
   [
@@ -324,6 +329,7 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
   ['withoutReplaced', withoutReplaced, unit],
   ['environmentFiles', (text) => environmentFiles(parseUnit(text)), unit],
   ['unitNeeds', (text) => unitNeeds(parseUnit(text)), unit],
+  ['addedFrameUnit', (text) => addedFrameUnit(parseUnit(text), 'a.service', text.split('\n')), unit],
   ['frameUnit', (text) => frameUnit(parseUnit(text), onTrial), unit],
   [
     'signingUnit',

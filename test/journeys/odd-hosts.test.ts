@@ -102,6 +102,12 @@ journey('odd hosts', { setUps: { five: onlyIf(hasDocker, onHosts(5)) } }, (stage
     await did(hosts, 'node-4', `cat /root/right > ${passphrase}`)
   })
 
+  stage('the gate shows that a passphrase has changed, and asks again', async () => {
+    const { code, stderr } = await login.company.evha(...wordsFor(login.company, 'resume', ...toFinishGate))
+    expect(stderr).toContain('node-4: /etc/ev-node/passphrase has changed')
+    expect(code).toBe(4)
+  })
+
   stage('no window opens with a certificate that is about to expire', async () => {
     login.renew('+4m')
     const { stdout, stderr } = await login.company.evha(

@@ -1,6 +1,6 @@
 // Each release in turn leaves a run at a gate, and today's evha ends it. So each also works on hosts that today's has changed.
 
-import { writeFileSync } from 'node:fs'
+import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import { type Build, buildText } from '../builds.ts'
@@ -47,6 +47,18 @@ journey('open runs', { setUps: { three: onlyIf(hasReleased(releases.first), onLa
     await makesBlocks(lab)
   })
 
+  stage(`a restart of all members of ${releases.fifth} is finished`, async (lab) => {
+    const run = await leftBy(
+      releases.fifth,
+      lab,
+      'restart RUNBOOK --together --config raft.trailing_logs=4444',
+    )
+    expect(await runs(lab, 0, 'resume', 'restart')).toMatchObject({ run, outcome: 'restarted' })
+    await onAll(lab, "grep -q 'trailing_logs: 4444' var/lib/ev-node/config/evnode.yaml")
+    // The older releases of the next stages cannot read this journal.
+    rmSync(join(lab.stateDir, 'runs', run), { recursive: true })
+  })
+
   stage('a binary that does not start reaches one member, which gets the old one back', async (lab) => {
     const report = await runs(lab, 5, upgradeTo(lab, 'crashes'), 'restart')
     expect(report).toMatchObject({
@@ -72,6 +84,7 @@ journey('open runs', { setUps: { three: onlyIf(hasReleased(releases.first), onLa
     async (lab) => {
       const sequencer = await invocationOn(lab, source)
       for (const [build, says] of [
+        ['crashes', /this build does not start.*evha has stopped nothing/],
         ['lacksFlag', /refuses the flags of ev-node.service: .*unknown flag/],
         ['blind', /the new version cannot read a copy of the store: it finds block 0/],
         ['converts', /the old version, after the new one, cannot read/],
@@ -89,6 +102,13 @@ journey('open runs', { setUps: { three: onlyIf(hasReleased(releases.first), onLa
       await onAll(lab, 'cmp bin/testapp bin/usual && test ! -e bin/testapp.evha-new')
     },
   )
+
+  stage('evnode.yaml breaks within an upgrade: the old version starts with the tried one', async (lab) => {
+    expect((await ends(lab, 5, upgradeTo(lab, 'spoils'), 'restart')).said).toContain(
+      'evnode.yaml.evha-edited',
+    )
+    await makesBlocks(lab, source)
+  })
 
   stage(`an upgrade of ${releases.fourth} is finished`, async (lab) => {
     const run = await leftBy(releases.fourth, lab, upgradeTo(lab, 'good'))

@@ -7,7 +7,7 @@ import { expect } from 'vitest'
 import type { StepName } from '../../src/base/names.ts'
 import { findRun } from '../../src/journal/runs.ts'
 import { filesOf } from '../hosts/files.ts'
-import { addressOf, type Hosts, type Started } from '../hosts/hosts.ts'
+import { addressOf, type Hosts, homeOf, type Started } from '../hosts/hosts.ts'
 import { expectAborted, expectFinished, expectReturned, expectRolledBack } from '../hosts/promised.ts'
 import { unnoticed, withRoute } from '../hosts/users.ts'
 import { leaderOf, makesBlocks, submitsHead } from '../site/blocks.ts'
@@ -17,11 +17,19 @@ import { loggedBlocks } from '../site/raft-logs.ts'
 import { onHosts } from '../site/set-ups.ts'
 import { did, invocationOn } from '../site/site.ts'
 
+const unit = '/etc/systemd/system/ev-node.service'
 const intake = `${addressOf('node-1')}:9090`
 const decisionOn = (hosts: Hosts) => hosts.file('node-1', '/var/lib/evha/decision')
 
 /** Resumes the run, and pulls the source's cable when this step begins. evha is stopped until the cable is out. */
 async function cutAt(hosts: Hosts, step: StepName): Promise<Started> {
+  const started = await resumedUntil(hosts, step)
+  started.kill('SIGSTOP')
+  await hosts.fault('cut', 'node-1').finally(() => started.kill('SIGCONT'))
+  return started
+}
+
+async function resumedUntil(hosts: Hosts, step: StepName): Promise<Started> {
   const journal = join(findRun(hosts.stateDir).dir, 'journal.jsonl')
   const { length } = readFileSync(journal, 'utf8')
   const started = hosts.start(...wordsFor(hosts, 'resume', ...toFinishGate))
@@ -29,8 +37,6 @@ async function cutAt(hosts: Hosts, step: StepName): Promise<Started> {
     const ended = await Promise.race([started.ended, sleep(20)])
     expect(ended, `evha ended before ${step}`).toBeUndefined()
   }
-  started.kill('SIGSTOP')
-  await hosts.fault('cut', 'node-1').finally(() => started.kill('SIGCONT'))
   return started
 }
 
@@ -76,14 +82,47 @@ journey(
       },
     )
 
-    stage('evha is killed before the commit: the sequencer returns by itself', (hosts) =>
-      witnessed(hosts, async () => {
-        await killedAfter(hosts, 'warmPeers', 'migrate RUNBOOK', ...toFinishGate)
+    stage(
+      'the unit gets a comment at the gate: evha asks again, and after Ctrl-C in the window the sequencer is back',
+      async (hosts) => {
+        await ends(hosts, 4, 'migrate RUNBOOK')
+        await did(hosts, 'node-1', `echo '# managed' >> ${unit}`)
+        files = new Map([...files, ...[...filesOf(hosts)].filter(([path]) => path === `node-1 ${unit}`)])
+        expect((await ends(hosts, 4, 'resume', ...toFinishGate)).said).toContain(
+          `${unit} has changed: only comments`,
+        )
+        expect(hosts.file('node-3', unit)).toContain('# managed')
+        await did(hosts, 'node-3', 'iptables -I INPUT -p tcp --dport 5001 -j DROP')
+        expect((await ends(hosts, 3, 'resume', ...toFinishGate)).said).toContain('cannot reach node-3')
+        await did(hosts, 'node-3', 'iptables -D INPUT -p tcp --dport 5001 -j DROP')
+        const evha = await resumedUntil(hosts, 'finalSync')
+        evha.kill('SIGINT')
+        const { stderr } = await evha.ended
+        expect(decisionOn(hosts), stderr).toMatch(/^returned /)
         await makesBlocks(hosts, 'node-1')
-        await expect.poll(async () => (await hosts.on('node-2', 'systemctl is-active ev-node')).code).toBe(3)
-        expect((await hosts.on('node-2', 'systemctl start ev-node')).code).toBe(1)
         expectReturned(hosts, files)
-      }),
+      },
+    )
+
+    stage(
+      'evha is killed before the commit, and evnode.yaml is broken: the sequencer returns by itself',
+      (hosts) =>
+        witnessed(hosts, async () => {
+          const config = `${homeOf('node-1')}/config/evnode.yaml`
+          await did(
+            hosts,
+            'node-1',
+            `systemd-run -q sh -c 'until pgrep -f "^flock .*/data/" >/dev/null; do sleep 0.3; done; echo "{ broken" >> ${config}'`,
+          )
+          await killedAfter(hosts, 'warmPeers', 'resume', ...toFinishGate)
+          await makesBlocks(hosts, 'node-1')
+          await did(hosts, 'node-1', `grep -q broken ${config}.evha-edited && rm ${config}.evha-edited`)
+          await expect
+            .poll(async () => (await hosts.on('node-2', 'systemctl is-active ev-node')).code)
+            .toBe(3)
+          expect((await hosts.on('node-2', 'systemctl start ev-node')).code).toBe(1)
+          expectReturned(hosts, files)
+        }),
     )
 
     stage("the source's cable is pulled before the commit: it continues alone, and no peer signs", (hosts) =>
@@ -111,6 +150,18 @@ journey(
           await makesBlocks(hosts)
         }),
     )
+
+    stage('a rollback stops nothing when the sequencer could not start', async (hosts) => {
+      const [dropIn, store] = [`${unit}.d/50-new.conf`, `${homeOf('node-1')}/data/testapp/MANIFEST`]
+      await did(hosts, 'node-1', `printf '[Service]\\nExecStartPre=/bin/false\\n' > ${dropIn}`)
+      expect((await ends(hosts, 3, 'rollback', 'rollback')).said).toContain(
+        'ExecStartPre=/bin/false ended with status 1',
+      )
+      await did(hosts, 'node-1', `rm ${dropIn}; chown root ${store}`)
+      const { said } = await ends(hosts, 3, 'rollback', 'rollback')
+      await did(hosts, 'node-1', /chown -R [^;]*/.exec(said)?.[0] ?? expect.fail(said))
+      await makesBlocks(hosts)
+    })
 
     stage('a rollback leaves one sequencer, and a boot starts no member', async (hosts) => {
       const before = (await runs(hosts, 0, 'report')).users ?? expect.fail()

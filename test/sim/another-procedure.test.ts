@@ -1,11 +1,13 @@
 // The engine knows no single procedure: another one is a table, its steps, one value and a line in the list. It is
 // driven, interrupted, resumed and reported like the migration.
+
 import { expect, test, vi } from 'vitest'
 import type { DriveOptions, RunEnd } from '../../src/run/api.ts'
 import { resumeRun, startRun } from '../../src/run/drive/drive.ts'
 import { reportOf, statusOf } from '../../src/run/report/report.ts'
 import { installDisks } from './disk.ts'
 import { Evha, type Point } from './evha.ts'
+import { runbookOn } from './operator.ts'
 import { Sim } from './sim.ts'
 import { workstation } from './simulate.ts'
 import { card, visit } from './visit.ts'
@@ -65,9 +67,7 @@ test('another procedure is driven, killed halfway, resumed and reported', async 
   const cards = () => sim.hosts.filter(({ files }) => files.exists(`${card}/ace`)).length
   const dies = ({ state }: Point) => (state === 'card' && cards() === 1 ? ('killed' as const) : null)
   const first = new Evha(sim, desk, dies)
-  expect(
-    await types(sim, first, (options) => startRun(visit, `${first.stateDir}/runbook.yaml`, options)),
-  ).toBeNull()
+  expect(await types(sim, first, (options) => startRun(visit, runbookOn(first), options))).toBeNull()
   expect(cards()).toBe(1)
   const second = new Evha(sim, desk, () => null)
   const status = statusOf(second.stateDir)

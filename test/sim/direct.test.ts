@@ -4,7 +4,7 @@ import { authorizedKeys } from './direct.ts'
 import { simulate } from './simulate.ts'
 
 /** One simulated source in ten has no ssh client, and relays. With this seed it has one. */
-const seed = 4
+const seed = 5
 
 /** How many streams came in from another host, and how many keys were found in a peer's file. */
 async function seeded(faults: Parameters<typeof simulate>[0]['faults'] = []) {

@@ -1,5 +1,6 @@
 import { proposerAddressOf } from '../../src/evnode/signer.ts'
 import { heightOf } from './chain.ts'
+import { junk } from './node.ts'
 import type { Waits } from './shell/soon.ts'
 import type { Call } from './tools/call.ts'
 
@@ -7,6 +8,13 @@ import type { Call } from './tools/call.ts'
 export function* nodeProgram({ host, io }: Call, args: readonly string[]): Waits<number> {
   yield host.sim.random.between(20, 60) * host.slowness
   const home = args[args.indexOf('--home') + 1] ?? ''
+  if (
+    [null, junk].includes(host.files.read(host.spec.binary)) ||
+    host.files.read(`${home}/config/evnode.yaml`) === junk
+  ) {
+    io.err.write('the program or its configuration cannot be loaded\n')
+    return 1
+  }
   switch (args[0]) {
     case 'version':
       io.out.write('testapp simulated\n')

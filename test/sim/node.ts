@@ -1,4 +1,5 @@
 import { type NodeConfig, readConfig } from '../../src/evnode/config/config.ts'
+import { fileNames } from '../../src/evnode/home.ts'
 import { homeOfStart } from '../../src/evnode/unit/unit.ts'
 import { keyAsidePath } from '../../src/host/fence/key-aside.ts'
 import { heightOf, type Signed, type Store } from './chain.ts'
@@ -6,6 +7,9 @@ import { isNoted } from './guard/notes.ts'
 import type { SimHost } from './host.ts'
 import { misfitFile } from './node-disk.ts'
 import type { Running } from './programs.ts'
+
+/** A content with which no file of the node works. */
+export const junk = '{ junk\n'
 
 /** systemd's default, after which it kills. */
 const stopTimeoutMs = 90_000
@@ -175,6 +179,15 @@ export class SimNode implements Running {
     const yaml = files.read(`${this.home}/config/evnode.yaml`)
     if (yaml === null) {
       this.fail('no configuration')
+      return
+    }
+    const spoiled = [
+      this.#argv[0],
+      this.#flag('passphrase_file'),
+      ...Object.values(fileNames).map((name) => `${this.home}/config/${name}`),
+    ].find((path) => files.read(path ?? '') === junk)
+    if (spoiled !== undefined || !files.exists(this.#argv[0] ?? '')) {
+      this.fail(`failed to load ${spoiled ?? this.#argv[0]}`)
       return
     }
     const config = configOf(yaml, this.#argv)

@@ -150,29 +150,31 @@ function run(
 ): Promise<RunEnd> {
   switch (verb) {
     case 'migrate':
-      return startRun(migration, `${evha.stateDir}/runbook.yaml`, options, steps)
+      return startRun(migration, runbookOn(evha), options, steps)
     case 'bootstrap':
-      return startRun(bootstrap, `${evha.stateDir}/runbook.yaml`, options)
+      return startRun(bootstrap, runbookOn(evha), options)
     case 'restart':
-      return startRun(restart, `${evha.stateDir}/runbook.yaml`, { ...options, asked: asked.restart })
+      return startRun(restart, runbookOn(evha), { ...options, asked: asked.restart })
     case 'drill':
-      return startRun(drill, `${evha.stateDir}/runbook.yaml`, { ...options, asked: asked.drill })
+      return startRun(drill, runbookOn(evha), { ...options, asked: asked.drill })
     case 'repair':
-      return startRun(repair, `${evha.stateDir}/runbook.yaml`, { ...options, asked: asked.repair })
+      return startRun(repair, runbookOn(evha), { ...options, asked: asked.repair })
     case 'replace':
-      return startRun(replace, `${evha.stateDir}/runbook.yaml`, options)
+      return startRun(replace, runbookOn(evha), options)
     case 'recover': {
-      // The path must outlast this process, because a later one may write the new source into the runbook.
-      const runbook = `${mount(evha.workstation.disk, unwatched).path}/runbook.yaml`
+      const runbook = runbookOn(evha)
       return startRun(recover, runbook, { ...options, asked: { runbook } })
     }
     case 'resume':
       return resumeRun(id, options, steps)
     case 'adopt':
-      return adoptRun(`${evha.stateDir}/runbook.yaml`, id, options, steps)
+      return adoptRun(runbookOn(evha), id, options, steps)
     case 'abort':
       return abortRun(id, options, steps)
     case 'rollback':
       return rollbackRun(undefined, options, steps)
   }
 }
+
+/** A later process reads the operator's runbook too, so its path must outlast this one. */
+export const runbookOn = ({ workstation }: Evha) => `${mount(workstation.disk, unwatched).path}/runbook.yaml`

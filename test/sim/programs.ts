@@ -28,7 +28,7 @@ export interface Spawn {
 export function spawn(host: SimHost, { argv, invocation, isolated, exited }: Spawn): Running {
   const [program = '', ...args] = argv
   const name = program.split('/').at(-1)
-  if (name === 'testapp' && args.includes('start'))
+  if (name?.startsWith('testapp') && args.includes('start'))
     return new SimNode(host, argv, invocation, isolated, exited)
   if (name === 'flock' && args[0] === '-n' && args[2] === 'sleep')
     return new LockHolder(host, args[1] ?? '', exited)

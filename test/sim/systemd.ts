@@ -1,9 +1,11 @@
 import { type ActiveState, afterExit, pathsHold } from '../../lab/systemd/unit-rules.ts'
+import { environmentFiles } from '../../src/evnode/unit/environment.ts'
 import { nodeCommand, parseUnit, type Unit, unitList, unitValue } from '../../src/evnode/unit/unit.ts'
 import { guardFiles } from '../../src/host/guard/member-guard.ts'
 import { parentOf } from './files.ts'
 import { before } from './guard/before.ts'
 import type { SimHost } from './host.ts'
+import { junk } from './node.ts'
 import { type Running, spawn } from './programs.ts'
 
 interface Loaded {
@@ -108,6 +110,10 @@ export class Systemd {
     if (!pathsHold(unit, 'ConditionPathExists', (path) => this.#host.files.exists(path))) return ''
     const argv = argvOf(unit)
     if (argv === null) return `Unit ${service.name} has no command.`
+    const lacking = environmentFiles(unit).find(
+      ({ path, optional }) => !optional && !this.#host.files.exists(path),
+    )
+    if (lacking !== undefined) return `Failed to load environment files: ${lacking.path}`
     const { program, guard } = guardFiles(this.#host.spec)
     const runs = (key: string, words: string) =>
       unitList(unit, 'Service', key).some((line) => line.endsWith(words))
@@ -201,7 +207,7 @@ export class Systemd {
     const dropIns = names.map((one) => ({ name: one, text: files.read(`${dir}/${one}`) ?? '' }))
     const texts = [text, ...dropIns.map((one) => `${one.name}\n${one.text}`)].join('\0')
     const known = parsedUnits.get(texts)
-    const unit = known ?? parseUnit(text, dropIns)
+    const unit = known ?? parseUnit(text === junk ? '' : text, dropIns)
     if (known === undefined) parsedUnits.set(texts, unit)
     return { unit, fragment, dropIns: names.map((one) => `${dir}/${one}`), texts }
   }

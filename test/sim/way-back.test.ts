@@ -62,7 +62,7 @@ const broken: readonly (readonly [what: string, RegExp, (sim: Sim) => () => void
     },
   ],
   ['a missing old unit', /its old unit is not at/, ({ source }) => without(source, kept(source.spec).unit)],
-  ['a missing key', /its old key is not at/, ({ source }) => without(source, signerPath(source.spec))],
+  ['a missing key', /signer.json is missing/, ({ source }) => without(source, signerPath(source.spec))],
   [
     'Raft logs that cannot be read',
     /the Raft logs of node-2, node-3 cannot be read/,
@@ -75,10 +75,18 @@ const broken: readonly (readonly [what: string, RegExp, (sim: Sim) => () => void
   ],
 ]
 
+/** The file stays away, though a simulated node writes its Raft log anew with each block. */
 function without({ files }: SimHost, path: string): () => void {
-  const content = files.read(path) ?? ''
+  const aside = `${path}.aside`
+  const write = files.write.bind(files)
+  write(aside, files.read(path) ?? '')
   files.remove(path)
-  return () => void files.write(path, content)
+  files.write = (to, ...rest) => write(to === path ? aside : to, ...rest)
+  return () => {
+    files.write = write
+    write(path, files.read(aside) ?? '')
+    files.remove(aside)
+  }
 }
 
 test.each(broken)('%s is seen before anything is stopped, and named', async (_what, words, breaks) => {
@@ -103,7 +111,7 @@ test.each(broken)('%s is seen before anything is stopped, and named', async (_wh
   })
   const text = story.join('\n')
   expect(judged, text).toEqual([])
-  const refused = text.search(/exit 3: a rollback is not possible now, and evha has stopped nothing/)
+  const refused = text.search(/exit 3: .*, and evha has stopped nothing/)
   expect(refused, text).toBeGreaterThan(0)
   expect(text).toMatch(words)
   expect(text.indexOf('evha: rollback.stop')).toBeGreaterThan(refused)

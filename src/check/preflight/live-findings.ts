@@ -12,6 +12,7 @@ import { inspectEnvironment } from './environment-files.ts'
 import type { InspectedHost } from './inspect-hosts.ts'
 import { chainFindings, readChain } from './live-chain.ts'
 import { commandFindings } from './need-findings.ts'
+import { noBlockFindings } from './no-block.ts'
 import { sourceFindings } from './source-findings.ts'
 import { startedOtherwise } from './starters/starter-findings.ts'
 
@@ -61,6 +62,9 @@ export async function liveFindings(
         ? []
         : startedOtherwise(spec, here.starters, files.unitState, nodeCommand(files.unit))),
     )
+  const down = here === null ? [] : await noBlockFindings(context, source, config, here.survey.clockMs)
+  if (down.length > 0)
+    return { findings: [...down, ...findings.filter(({ id }) => id !== 'sequencer-down')], facts: null }
   const chain = await tried(findings, source, () => readChain(context, files))
   if (chain === null) return { findings, facts: null }
   const key = config.signerType === 'file' && here !== null ? here.survey : null

@@ -81,7 +81,7 @@ export async function copyPassphrase(context: StepContext<MemberFacts>): Promise
 /** Has an empty file for each that evha brought, under its full path. */
 const copied = (spec: NodeSpec) => `${spec.paths.evha}/copied`
 
-const modeAndOwner = (path: string) =>
+export const modeAndOwner = (path: string) =>
   reads(`see mode and owner of ${path}`, ['stat', '-c', '%a %U:%G', '--', path])
 
 export const removeEnvironment = (spec: NodeSpec) =>

@@ -208,3 +208,14 @@ function concrete(address: string): boolean {
 function refused(why: string): EvhaError {
   return usage(`the cluster cannot be configured: ${why}`, 'fix the nodes in the runbook')
 }
+
+/** Makes any node one member of three whose peers do not exist. It opens its key and its store, and can never sign. */
+export const withoutQuorum = (own: Pick<Member, 'address' | 'raftPort'>, raftDir: string): ConfigChanges => ({
+  'raft.enable': true,
+  'raft.node_id': 'trial',
+  'raft.raft_addr': raftAddress(own),
+  'raft.raft_dir': raftDir,
+  'raft.peers': [1, 2].map((raftPort) => `nobody-${raftPort}@${raftAddress({ ...own, raftPort })}`).join(),
+})
+
+export const withKeyIn = (dir: string): ConfigChanges => ({ 'signer.signer_path': dir })

@@ -109,3 +109,22 @@ function shown(key: string, value: unknown): string {
   if (value === undefined) return '(absent)'
   return typeof value === 'string' && value !== '' ? value : JSON.stringify(value)
 }
+
+/** Every value of an evnode.yaml by its dotted key. Throws EvhaError (usage). */
+export function configValues(text: string): ReadonlyMap<string, string> {
+  const below = (key: string, value: unknown): (readonly [string, string])[] =>
+    typeof value === 'object' && value !== null && !Array.isArray(value)
+      ? Object.entries(value).flatMap(([name, one]) => below(`${key}.${name.toLowerCase()}`, one))
+      : [[key.slice(1), String(value ?? '')]]
+  return new Map(below('', configDocument(text).toJS() ?? {}))
+}
+
+/** The configuration with the values that `other` has for these keys. */
+export function withValuesOf(text: string, other: string, keys: readonly string[]): string {
+  const [document, from] = [configDocument(text), configDocument(other)]
+  for (const key of keys) {
+    const value = valueAt(from, key) ?? ''
+    setAt(document, key, (isSeq(value) ? value.toJSON() : value) as ConfigValue | string[])
+  }
+  return document.toString({ lineWidth: 0, flowCollectionPadding: false })
+}

@@ -48,11 +48,17 @@ submit_detour() {
 # rewind_client STORED: takes the client one block back if the store lacks its head, or if an interruption has left it on a detour.
 # Sets $rewound to the number of that block, or to 0. The node executes the block again if Raft has committed it.
 rewind_client() {
-  local head parent miner payload detour
+  local head parent miner
   rewound=0 answer=''
   make_engine_token && ask_engine eth_getBlockByNumber '"latest",false' && field number head && field parentHash parent && field miner miner || return
   ((head > $1 && head > 1)) || [ "$miner" = "$detourMark" ] || return 0
   rewound=$((head))
+  rewind_to "$parent"
+}
+
+# rewind_to HASH: makes that older block the head.
+rewind_to() {
+  local parent=$1 payload detour
   build_detour "$parent" && submit_detour || return
   # A call without an answer may have moved the head too.
   forkchoice "$detour"

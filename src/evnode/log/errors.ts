@@ -48,6 +48,21 @@ export const tooFarBack = /Too deep reorg|close of closed channel/
 export const notReplaced = /invalid payload status|returned nil PayloadID/
 export const payloadRefused = /invalid payload status/
 
+/** The node cannot run with Raft: its version is too old, or a setting excludes Raft. */
+export const refusesRaft =
+  /unknown flag: --evnode\.raft\.|catchup_timeout evnode\.raft\.enable\]|Raft consensus are mutually exclusive|cannot be combined with Raft/
+
+/** Members end with these while a cluster forms, and come up by themselves. */
+export const passesByItself = /Header is nil|ahead of raft|behind raft|leader lock lost|does not have quorum/i
+
+/** The ways in which a node ends whose client has kept a block above the store. */
+export const staysAhead = new RegExp(
+  `${notReplaced.source}|${tooFarBack.source}|prevStateRoot mismatch|app hash mismatch`,
+)
+
+/** The execution client's own log may have the cause. */
+export const concernsClient = /execution|payload|forkchoice|reorg|StateRoot|close of closed channel/i
+
 /** Seen on the real node, or read in its source (docs/dev/node.md). The first match counts. */
 export const knownErrors: readonly Entry[] = [
   entry(
@@ -344,6 +359,12 @@ export const knownErrors: readonly Entry[] = [
     /cannot rollback a finalized height/,
     'blocks that are already on DA cannot be taken back',
     "do not use the node's rollback command; `evha rollback` returns to one sequencer with all blocks, and after `finish` `evha recover RUNBOOK`",
+  ),
+  entry(
+    /permission denied/,
+    'the service user may not open a file of the node',
+    'give the file that the error names, and its directories, to the user of the service',
+    false,
   ),
   entry(
     /GetNetInfo RPC: unavailable/,

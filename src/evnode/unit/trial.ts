@@ -1,4 +1,5 @@
 import { isIPv6 } from 'node:net'
+import type { ConfigChanges } from '../config/text.ts'
 import { execQuote } from './exec-start.ts'
 import type { Unit, UnitEntry } from './file.ts'
 import { nodeCommand } from './node-command.ts'
@@ -12,6 +13,12 @@ export interface TrialInput {
   readonly home: string
   /** The node's own address, which a private network does not have. */
   readonly address: string
+  /** The host's other addresses, on which the node may listen too. */
+  readonly moreAddresses?: readonly string[]
+  /** Another program than the unit's. */
+  readonly binary?: string
+  /** Settings that override those of unit and evnode.yaml. */
+  readonly settings?: ConfigChanges
   /**
    * Tries only the settings in [Service], without other commands. Beside a live sequencer with the same lines these
    * have proved themselves, and a second run could affect it.
@@ -45,7 +52,8 @@ const never: Readonly<Record<string, RegExp>> = {
 const neverAlone =
   /^(ExecCondition|ExecStartPre|PrivateNetwork|NetworkNamespacePath|Standard(Input|Output|Error)\w*)$/
 const telling = /^(Type|NotifyAccess)$/
-const neverInFrame = /^(Type|ExecStartPost)$/
+const isInFrame = (key: string) => !/^(Type|ExecStartPost)$/.test(key)
+const doesNothing = ['Type=oneshot', 'RemainAfterExit=yes', 'ExecStart=/bin/sh -c :']
 const commands = /^Exec(Condition|StartPre|StartPost)$/
 
 /** Keeps the runtime directory after a stop, because a live node may use the same one. */
@@ -57,11 +65,25 @@ const keepsRuntimeDirectory = 'RuntimeDirectoryPreserve=yes'
  * up and does nothing.
  */
 export function frameUnit(unit: Unit, input: TrialInput): string {
-  return trialUnitText(unit, input, (key) => !neverInFrame.test(key), [
-    'Type=oneshot',
-    'RemainAfterExit=yes',
-    'ExecStart=/bin/sh -c :',
-  ])
+  return trialUnitText(unit, input, isInFrame, doesNothing)
+}
+
+/** The lines on which systemd makes a start depend, as `KEY=VALUE`. */
+export const startConditions = (entries: readonly UnitEntry[]): string[] =>
+  entries.flatMap(({ key, value }) =>
+    value !== '' && /^(Exec(Condition|StartPre)|Condition\w+|Assert\w+|Requisite)$/.test(key)
+      ? `${key}=${value}`
+      : [],
+  )
+
+/** A frame for a host whose node runs. It has only the conditions in `added`, which that node has never met; null without any. */
+export function addedFrameUnit(unit: Unit, name: string, added: readonly string[]): string | null {
+  const lines = unit.entries.flatMap((entry) =>
+    added.includes(`${entry.key}=${entry.value}`) ? [`[${entry.section}]`, lineOf(entry, name)] : [],
+  )
+  return lines.length === 0
+    ? null
+    : trialUnitText(unit, { name, besideLive: true }, isInFrame, [...lines, '[Service]', ...doesNothing])
 }
 
 /**
@@ -69,13 +91,14 @@ export function frameUnit(unit: Unit, input: TrialInput): string {
  * config. The commands before the node have already run.
  */
 export function aloneUnit(unit: Unit, input: TrialInput): string {
-  const { address, tellsWhenUp = false, raftDir } = input
+  const { address, moreAddresses = [], tellsWhenUp = false, raftDir } = input
+  const adds = [...moreAddresses, address].map((one) => `ip addr add ${one}/${isIPv6(one) ? 128 : 32} dev lo`)
   const isKept = (key: string) => !neverAlone.test(key) && !(tellsWhenUp && telling.test(key))
   return trialUnitText(unit, input, isKept, [
     ...(tellsWhenUp ? ['Type=notify', 'NotifyAccess=all'] : []),
     ...(raftDir === undefined ? [] : [`Environment=${execQuote(`EVHA_RAFT_DIR=${raftDir}`)}`]),
     'PrivateNetwork=yes',
-    `ExecStartPre=+/bin/sh -c 'ip link set lo up; ip addr add ${address}/${isIPv6(address) ? 128 : 32} dev lo'`,
+    `ExecStartPre=+/bin/sh -c 'ip link set lo up; ${adds.join('; ')}'`,
     `ExecStart=${execAlone(unit, input)}`,
     `RuntimeMaxSec=${trialSeconds}`,
     'StandardOutput=journal',
@@ -113,7 +136,7 @@ export function trialUnitText(
 }
 
 /** The written command line with the trial's home in place of the real one. */
-function execAlone(unit: Unit, { home, key }: TrialInput): string {
+function execAlone(unit: Unit, { home, key, binary, settings = {} }: TrialInput): string {
   const { exec, flags } = nodeCommand(unit)
   const [program, ...args] = exec.words
   const ofHome = flags.filter(({ name }) => name === 'home').flatMap(({ words }) => words)
@@ -121,6 +144,7 @@ function execAlone(unit: Unit, { home, key }: TrialInput): string {
     ...args.filter((word) => !ofHome.includes(word)).map(({ raw }) => raw),
     '--home',
     execQuote(home),
+    ...Object.entries(settings).map(([name, value]) => execQuote(`--evnode.${name}=${value}`)),
     ...(key === undefined
       ? []
       : ['signer_type=file', `signer_path=${key.dir}`, `passphrase_file=${key.passphraseFile}`].map((one) =>
@@ -128,7 +152,11 @@ function execAlone(unit: Unit, { home, key }: TrialInput): string {
         )),
   ]
   const displayed = exec.displayed === undefined ? [] : [exec.displayed.raw]
-  return [`${exec.prefixes.replaceAll('-', '')}${program.raw}`, ...displayed, ...words].join(' ')
+  return [
+    `${exec.prefixes.replaceAll('-', '')}${binary === undefined ? program.raw : execQuote(binary)}`,
+    ...displayed,
+    ...words,
+  ].join(' ')
 }
 
 /** systemd replaces some specifiers by the unit's name, and the trial has another one. */

@@ -22,8 +22,8 @@ export const deadManFiles = (spec: NodeSpec) => ({
 })
 
 /**
- * The unit is enabled, so that it starts after a reboot; without one of its two files a start does nothing. It needs no
- * network, and only the rights to end processes and to write files as their owners. A disarming command may wait for
+ * The unit is enabled, so that it starts after a reboot; without one of its two files a start does nothing. It needs the
+ * network for the host's execution client, and only the rights to end processes and to write files as their owners. A disarming command may wait for
  * its end while the chain is down, so the stop timeout is seconds, not the usual 90. JoinsNamespaceOf= refers to
  * the node's unit without any other effect: systemd forgets a unit that is neither enabled nor running, and with it the
  * invocation that would reveal a start past the fence.
@@ -46,7 +46,7 @@ Restart=on-failure
 RestartSec=1
 TimeoutStopSec=2
 NoNewPrivileges=yes
-RestrictAddressFamilies=AF_UNIX
+RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6
 CapabilityBoundingSet=CAP_KILL CAP_DAC_OVERRIDE CAP_CHOWN CAP_FOWNER
 OOMScoreAdjust=-900
 

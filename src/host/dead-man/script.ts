@@ -20,7 +20,7 @@ export function watching(
     const given = commands[name]
     if (given === undefined) throw new Error(`${file} got no ${name}`)
     const lines = [given].flat().map(({ argv }) => ops.shellText(argv))
-    return `${name}() {\n${lines.join(' || return\n')}\n}`
+    return `${name}() {\n${lines.join(' || return\n') || ':'}\n}`
   })
   return `# Written by evha: the dead-man of ${spec.name} in the run and attempt ${textOf(key)}.
 set -- ${ops.shellText([dir, armed, lock, deadline, textOf(key)])}

@@ -9,7 +9,9 @@ export const fencedFile = (spec: NodeSpec) => (spec.kms === undefined ? signerPa
  * Where the sequencer's key lies while nothing on its host may sign. It is in the same directory, so that one rename
  * moves it.
  */
-export const keyAsidePath = (spec: NodeSpec) => `${fencedFile(spec)}.set-aside-by-evha`
+export const keyAsidePath = (spec: NodeSpec) => `${fencedFile(spec)}${asideSuffix}`
+
+export const asideSuffix = '.set-aside-by-evha'
 
 const moveKey = (spec: NodeSpec, to: 'aside' | 'back') =>
   sh('move-key.sh', {

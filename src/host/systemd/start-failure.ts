@@ -91,7 +91,8 @@ function commandsIn(shown: string): readonly Ran[] {
     /^(Exec\w+)=\{ path=.*? ; argv\[\]=(.*?) ; ignore_errors=(\w+) ;.* code=(\S+) ; status=(\d+)/gm
   return [...shown.matchAll(listed)].map(([, key = '', argv = '', ignored, code, status]) => ({
     key: `${key}=`,
-    written: `${key}=${argv}`,
+    // The node's flags may hold a token.
+    written: `${key}=${key === 'ExecStart' ? argv.replace(/ --.*/, '') : argv}`,
     ignored: ignored === 'yes',
     killed: code !== 'exited',
     status: Number(status),

@@ -59,6 +59,8 @@ export function isUp(state: UnitState): boolean {
   return state.active !== 'inactive' && state.active !== 'failed'
 }
 
+export const unitIsActive = (unit: string) =>
+  reads(`see whether ${unit} runs`, ['systemctl', '--quiet', 'is-active', unit])
 export const startUnit = (unit: string) => changes(`start ${unit}`, ['systemctl', 'start', unit])
 export const stopUnit = (unit: string, timeoutMs = 60_000) =>
   changes(`stop ${unit}`, ['systemctl', 'stop', unit], { timeoutMs })

@@ -38,3 +38,16 @@ export function sourceFilesSeen(
     { path: sourceUnitFile, sha256: sourceUnitSha256 },
   ]
 }
+
+/** Each file of the single sequencer, and where it waits for a rollback. */
+export function keptFiles(context: SingleContext): { readonly live: string; readonly old: string }[] {
+  const { spec } = context.source
+  return [
+    { live: configPath(spec), old: kept(spec).config },
+    { live: unitPath(spec), old: kept(spec).unit },
+    ...fact(context, 'check').sourceDropIns.map((live) => ({
+      live,
+      old: `${spec.paths.evha}/old/${live.split('/').at(-1)}`,
+    })),
+  ]
+}

@@ -20,7 +20,7 @@ export const abort = rules.createStateConfig({
       runs('returnDecision', [toIf('isCommitted', '#commit.start'), to('#abort.configs')], orStays()),
     ),
     configs: undoes(
-      'checking that config and unit of {source} are still the old ones',
+      'restoring the files of {source} that have passed their trial',
       tries('checkConfigs', '#abort.unfence'),
     ),
     unfence: undoes('restoring the permit of {source}', tries('unfence', '#abort.start')),

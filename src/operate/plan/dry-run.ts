@@ -46,6 +46,8 @@ export async function walkDry(
         sawHeight: () => undefined,
       })
     const context = dryRunContext(contextOn(hosts), recorder)
+    if (step.changesOnly !== undefined && (inspected.has(at.work) || readOnly.has(at.work)))
+      await applied(step, context)
     const measured = inspected.has(at.work)
       ? await verified(step, { ...contextOn([...live.nodes, ...live.others]), run: live.run })
       : readOnly.has(at.work)

@@ -72,7 +72,7 @@ async function compareWith(
   const next = withOwnSettings(run.runbook, own)
   const taken = differences(run.runbook, next)
   const { budgetSeconds } = own.window
-  const isBudget = ({ key }: Difference) => key === 'window.budgetSeconds' && run.procedure.hasRollback
+  const isBudget = ({ key }: Difference) => key.endsWith('.budgetSeconds') && run.procedure.hasRollback
   const left = differences(next, own)
   // After `resume --budget` an unedited file differs too.
   const budget = budgetSeconds === runbookOf(run.files, []).window.budgetSeconds ? [] : left.filter(isBudget)
@@ -149,6 +149,6 @@ function firstWords({ journal, procedure }: OpenRun, own: LoadedRunbook): string
   )
   const at = words.findIndex((word) => basename(word) === basename(runbookPath))
   if (at >= 0 && !words.includes('watch')) return words.with(at, own.path)
-  const { node } = (asked ?? {}) as { readonly node?: string }
-  return [procedure.name, own.path, ...(node === undefined ? [] : [node])]
+  const { node } = (asked ?? {}) as { readonly node?: string | null }
+  return [procedure.name, own.path, ...(node ? [node] : [])]
 }

@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events'
-import { type Failure, failureOf } from '../../base/errors.ts'
+import { type Failure, failureOf, isFallbackNeeded } from '../../base/errors.ts'
 import { crashPoint } from '../../journal/crash-point.ts'
 import type { Snapshot, StateView } from '../../machine/decider.ts'
 import { abortCompletes } from '../../machine/way-out.ts'
@@ -61,6 +61,8 @@ export class Engine {
   /** The last state shown to the operator; a step that leads to its own state is shown again. */
   #shown = ''
   #weighedAtMs = 0
+  /** Why this process has given its rollback up. It ends with that failure once the cluster runs again. */
+  #gaveUp: Failure | null = null
   /** The hosts that the present step does without. */
   #lost: readonly string[] = []
 
@@ -242,6 +244,7 @@ export class Engine {
 
   async #advanceOnce(view: StateView): Promise<Stop | null> {
     const { gate } = view
+    if (gate !== null && this.#gaveUp !== null) return { why: 'failed', failure: this.#gaveUp }
     const asks = gate !== null && view.context.evidence[gate] !== undefined && view.context.failure === null
     // The chain does not wait for that.
     const mayInspect = !view.tags.has('chain-stopped') && view.phase !== 'window'
@@ -354,8 +357,9 @@ export class Engine {
     if (turn !== null && !this.state.refuses(turn)) {
       this.#options.observer.failed(view, failure, false)
       this.state.give(turn)
+      if (isFallbackNeeded(failure)) this.#gaveUp = failure
       // The hosts have given up the rollback that this command requested, so its gate asks once more.
-      if (turn.type === 'DEAD_MAN' && this.#wantsRollback) this.state.give({ type: 'ROLLBACK' })
+      else if (turn.type === 'DEAD_MAN' && this.#wantsRollback) this.state.give({ type: 'ROLLBACK' })
       return turn.type === 'DECLINE' ? { why: 'failed', failure } : null
     }
     const next = moved ? null : await this.#tries.next(view, failure, this.#awaitedHosts, this.#clock.now())

@@ -90,7 +90,7 @@ export class Gates {
     return null
   }
 
-  async #answer(at: AtGate, { evidence, lost = [] }: GateEvidence): Promise<Answered> {
+  async #answer(at: AtGate, { evidence, lost = [], starts }: GateEvidence): Promise<Answered> {
     const { view, gate, gone } = at
     const { chain } = this.#run.runbook
     const asks = view.asks as Question
@@ -98,7 +98,12 @@ export class Gates {
     const unnamed = lost.filter((name) => this.#options.lost?.includes(name) !== true)
     if (unnamed.length > 0 && this.#options.confirms.get(gate) === chain)
       this.#options.observer.progress(`--confirm ${gate} counts only together with --lost ${lost.join(',')}`)
-    const counts = mayConfirm(gate, asks, chain, this.#options) && unnamed.length === 0
+    const isChanged = starts?.hasNewChanges === true
+    if (isChanged && this.#options.confirms.get(gate) === chain)
+      this.#options.observer.progress(
+        `--confirm ${gate} does not count this time, because files on the hosts have changed; read the changes, then approve again`,
+      )
+    const counts = mayConfirm(gate, asks, chain, this.#options) && unnamed.length === 0 && !isChanged
     const isConfirmed = () => counts && this.#options.confirms.get(gate) === chain
     const confirmed = isConfirmed()
     if (!confirmed && asks.no?.leads === 'forward' && this.#options.confirms.get('forward') === chain)

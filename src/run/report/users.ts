@@ -1,5 +1,6 @@
 import type { JournalRecord } from '../../journal/record.ts'
 import type { RunContext } from '../../machine/context.ts'
+import type { KeptEdits } from '../../step/facts.ts'
 import type { Notes, SeenUsers, Users } from '../../traffic/facts.ts'
 import { totalOf } from '../../traffic/facts.ts'
 import type { Report } from '../api.ts'
@@ -18,8 +19,13 @@ export function usersIn(records: readonly JournalRecord[]): Pick<Report, 'users'
 /** The sentences that the steps of any procedure left for the run's last lines. After a way back, only those on what stays hold. */
 export function notesIn(facts: RunContext['facts'], wentBack: boolean): string[] {
   const all = Object.values(facts).flatMap((one) => {
-    const { notes = [], routeStays = [], mesh } = (one ?? {}) as Notes & { readonly mesh?: Notes }
-    return wentBack ? routeStays : [...routeStays, ...notes, ...(mesh?.notes ?? [])]
+    const {
+      notes = [],
+      routeStays = [],
+      edits = [],
+      mesh,
+    } = (one ?? {}) as Notes & KeptEdits & { readonly mesh?: Notes }
+    return wentBack ? [...edits, ...routeStays] : [...edits, ...routeStays, ...notes, ...(mesh?.notes ?? [])]
   })
   return [...new Set(all)]
 }

@@ -6,11 +6,12 @@ import { besideUnits, inspectHosts, seenFindings, unitFindings } from '../../che
 import { linkFindings, seedingFindings } from '../../check/preflight/links.ts'
 import { readLive } from '../../check/preflight/live-chain.ts'
 import { liveFindings } from '../../check/preflight/live-findings.ts'
+import { noBlockFindings } from '../../check/preflight/no-block.ts'
 import { otherChainFindings, refuseOtherRun } from '../../check/preflight/other-run.ts'
 import { dialled, largestOf, roundTrips } from '../../check/preflight/round-trips.ts'
 import { refuseWithoutUnit } from '../../check/preflight/starters/no-unit.ts'
 import { type Serving, whoServes } from '../../check/preflight/starters/who-serves.ts'
-import type { Survey } from '../../check/preflight/survey.ts'
+import { readSurvey, type Survey, surveyHost } from '../../check/preflight/survey.ts'
 import { timingFindings } from '../../check/preflight/timing-findings.ts'
 import { executionFact } from '../../evm/execution.ts'
 import { defaultP2pPort, type NodeConfig } from '../../evnode/config/config.ts'
@@ -21,10 +22,13 @@ import { executionClientOf } from '../../evnode/execution.ts'
 import { cosmosProblem } from '../../evnode/genesis.ts'
 import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import { nodeCommand, passphraseFileIn } from '../../evnode/unit/unit.ts'
+import { listPermits } from '../../host/fence/permits.ts'
 import { passphraseFileOf } from '../../host/service-user.ts'
 import { type SourceFiles, sha256 } from '../../host/source-files.ts'
+import { configOn } from '../../host/systemd/started-node.ts'
 import { withKeyAt } from '../../host/transfer/key-place.ts'
 import { blocks, type Finding, type RawFinding, refuseBlocked, toldOf, tried } from '../../step/finding.ts'
+import { orNull, runOk } from '../../step/run-command.ts'
 import { done, type Host, readsOnly } from '../../step/step.ts'
 import { closedRpc } from '../../traffic/talkers/closed-rpc.ts'
 import { talkerFindings } from '../../traffic/talkers/route.ts'
@@ -64,7 +68,12 @@ export async function checkHosts(context: MigrationContext): Promise<CheckedHost
 
 async function checkOwnChain(context: MigrationContext): Promise<CheckedHosts> {
   const serving = await whoServes(context)
-  if (serving.isAll) return { ...serving, facts: null }
+  if (serving.isAll)
+    return {
+      ...serving,
+      findings: [...(await downInOtherRun(context, serving)), ...serving.findings],
+      facts: null,
+    }
   const { findings, facts, besideUnits } = await heldAgainstRunbook(context, serving)
   const idle = new Set([...serving.idle].filter((name) => !besideUnits.has(name)))
   return {
@@ -72,6 +81,18 @@ async function checkOwnChain(context: MigrationContext): Promise<CheckedHosts> {
     facts,
     isCluster: false,
   }
+}
+
+/** A way back stays open while its sequencer does not come up. Without its permit the sequencer is down on purpose. */
+async function downInOtherRun(context: MigrationContext, { findings }: Serving): Promise<Finding[]> {
+  const { source } = context
+  if (!findings.some(({ id }) => id === 'other-run')) return []
+  const found = await orNull(context, async () => {
+    if (!(await runOk(context, source, listPermits(source.spec))).includes('single')) return []
+    const { clockMs } = readSurvey(await runOk(context, source, surveyHost(source.spec)))
+    return noBlockFindings(context, source, await configOn(context, source), clockMs)
+  })
+  return found ?? []
 }
 
 interface CheckResult {
@@ -157,6 +178,12 @@ function asItRuns(given: MigrationContext, live: SourceFiles, isClear: boolean):
   return { ...context, nodes, source: now(context.source), peers: context.peers.map(now) }
 }
 
+/** The source keeps its P2P port, and a peer without one in the runbook takes the same. */
+export const p2pPortsOf =
+  (source: Host, config: NodeConfig | null) =>
+  (host: Host): number =>
+    (host === source ? undefined : host.spec.p2pPort) ?? config?.p2pPort ?? defaultP2pPort
+
 /** Whether the hosts reach each other. */
 async function connectionFindings(
   context: MigrationContext,
@@ -164,10 +191,9 @@ async function connectionFindings(
   config: NodeConfig | null,
 ): Promise<Finding[]> {
   const { source, nodes } = context
-  const p2pPort = config?.p2pPort ?? defaultP2pPort
-  const p2pPortOf = (host: Host) => (host === source ? p2pPort : (host.spec.p2pPort ?? p2pPort))
+
   const found = await Promise.all([
-    tried(findings, source, () => linkFindings(context, p2pPortOf)),
+    tried(findings, source, () => linkFindings(context, p2pPortsOf(source, config))),
     tried(findings, source, () => seedingFindings(context)),
     nodes.includes(source) ? tried(findings, source, () => answeringPeer(context)) : [],
   ])
@@ -200,7 +226,7 @@ function configOf(files: SourceFiles): NodeConfig | null {
   }
 }
 
-function factsOf(files: SourceFiles, config: NodeConfig, here: Survey) {
+export function factsOf(files: SourceFiles, config: NodeConfig, here: Survey) {
   return {
     daAddress: withoutLogin(config.daAddress),
     blockTimeMs: config.blockTimeMs,

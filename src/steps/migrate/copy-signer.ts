@@ -1,4 +1,5 @@
 import { type Command, changes, reads, script } from '../../base/command.ts'
+import { keepPresentFiles } from '../../check/preflight/starts/copies.ts'
 import { fileNames, signerOfPublicKey } from '../../evnode/home.ts'
 import { readSigner } from '../../evnode/signer.ts'
 import { digests, readDigests } from '../../host/files/files.ts'
@@ -31,15 +32,13 @@ export const copySigner: MigrationStep<'copySigner'> = {
       throw contradiction(`${source.spec.name}: the key in signer.json is not the proposer of the chain`)
   },
   apply: async (context) => {
-    const { source } = context
-    if (source.spec.kms !== undefined) return undefined
-    const wanted = await digestOn(context, source)
-    if (wanted === undefined) throw stuck(`${source.spec.name}: ${signerPath(source.spec)} is not there`)
-    const lacking = await peersWithout(context, wanted)
-    if (lacking.length > 0) await sendSigner(context, lacking, wanted)
-    return undefined
+    await sendKey(context)
+    // The key is the last of the start files. The cutover gate shows what changes from now on.
+    await onEach(context.nodes, (host) => keepPresentFiles(context, host, 'cutover'))
+    return {}
   },
-  verify: async (context) => {
+  verify: async (context, measured) => {
+    if (measured === undefined) return notYet('the hosts may have no copy of their files yet')
     if (context.source.spec.kms !== undefined) return done({ sha256: '', copiedTo: [] })
     const wanted = await digestOn(context, context.source)
     if (wanted === undefined) return notYet(`${context.source.spec.name}: signer.json is not there`)
@@ -48,6 +47,16 @@ export const copySigner: MigrationStep<'copySigner'> = {
       return notYet(`${lacking.map((peer) => peer.spec.name).join(', ')}: signer.json is not the same`)
     return done({ sha256: wanted, copiedTo: await copiedTo(context) })
   },
+}
+
+/** Sends the key to each peer that lacks it. */
+export async function sendKey(context: MigrationContext): Promise<void> {
+  const { source } = context
+  if (source.spec.kms !== undefined) return
+  const wanted = await digestOn(context, source)
+  if (wanted === undefined) throw stuck(`${source.spec.name}: ${signerPath(source.spec)} is not there`)
+  const lacking = await peersWithout(context, wanted)
+  if (lacking.length > 0) await sendSigner(context, lacking, wanted)
 }
 
 /** Removes only the keys that evha copied; safe to repeat. */

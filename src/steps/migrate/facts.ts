@@ -7,13 +7,13 @@ import type {
   CopiedClients,
   GateEvidence,
   Head,
+  KeptEdits,
   NodeStart,
   PredictedPace,
   RankedStores,
   Replayed,
   SeenSingle,
   Smoke,
-  UnitTrial,
   Verified,
   WarmedUp,
 } from '../../step/facts.ts'
@@ -55,8 +55,7 @@ export interface MigrationFacts {
       /** Absent where the store has few tables. */
       readonly opening?: Opening
       readonly warmedUp?: WarmedUp
-      /** Absent in older journals. */
-      readonly tried?: UnitTrial
+
       /** The height of DA; null when it did not answer, absent in older journals. */
       readonly daHeight?: number | null
       /** What one question to the slowest DA node takes a host; absent in older journals. */
@@ -123,12 +122,13 @@ export interface MigrationFacts {
        */
       readonly replayed?: Replayed
     }
-  soak: Verified & {
-    /** At the end the watch has read DA up to its head. */
-    readonly daChecked: boolean
-    /** Absent when the blocks showed nothing amiss, and in older journals. */
-    readonly onlyEmpty?: OnlyEmpty
-  }
+  soak: Verified &
+    KeptEdits & {
+      /** At the end the watch has read DA up to its head. */
+      readonly daChecked: boolean
+      /** Absent when the blocks showed nothing amiss, and in older journals. */
+      readonly onlyEmpty?: OnlyEmpty
+    }
   /** `voting` is absent in journals of earlier releases. */
   weighFinish: GateEvidence &
     Notes &
@@ -144,9 +144,11 @@ export interface MigrationFacts {
   checkConfigs: Record<string, never>
   unfence: Record<string, never>
   startSource: { readonly heightBefore: number | null }
-  seeBlock: { readonly height: number; readonly standstill?: Downtime } & ClientsBack & SeenUsers
-  tidy: { readonly leftBehind: readonly string[] }
+  seeBlock: { readonly height: number; readonly standstill?: Downtime } & ClientsBack & KeptEdits & SeenUsers
+  tidy: { readonly leftBehind: readonly string[] } & KeptEdits
   weighRollback: GateEvidence & {
+    /** Absent in older journals. */
+    readonly single?: SingleFiles
     /** Only goes from `apply` to `verify`. */
     readonly muteStores?: Readonly<Record<string, string | null>>
     /** When it was weighed, epoch ms; identifies this rollback of the run. Absent in older journals. */
@@ -175,7 +177,8 @@ export interface MigrationFacts {
     readonly height: number
     readonly standstill?: Downtime
     readonly helpers?: readonly string[]
-  } & ClientsBack &
+  } & KeptEdits &
+    ClientsBack &
     SeenUsers
 }
 
@@ -199,4 +202,14 @@ export interface OnlyEmpty {
   readonly blocksBefore: number
   /** The cluster's newest blocks that were read; all are empty. */
   readonly blocksAfter: number
+}
+
+/** What becomes of the edits to the source's files as a member. */
+export interface SingleFiles {
+  /** The keys of evnode.yaml whose new values the single sequencer gets. */
+  readonly carried: readonly string[]
+  /** The edited files that a rollback replaces. */
+  readonly edited: readonly string[]
+  /** The sha256 of each version that is no edit, by path. */
+  readonly known: Readonly<Record<string, readonly string[]>>
 }

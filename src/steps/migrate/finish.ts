@@ -15,6 +15,7 @@ import { mergeDropIn } from '../../host/fence/permits.ts'
 import { remove } from '../../host/files/files.ts'
 import { fileExists } from '../../host/files/swap.ts'
 import { guardFiles, guardIfPossible } from '../../host/guard/member-guard.ts'
+import { copyDirs } from '../../host/start-files/start-files.ts'
 import { reloadUnits } from '../../host/systemd/systemd.ts'
 import { configPath, kept, permitDropInPath, unitPath } from '../../host/systemd/unit-files.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
@@ -45,6 +46,7 @@ export const finish: MigrationStep<'finish'> = {
         remove('remove the staged files', [
           `${host.spec.paths.evha}/staged`,
           `${host.spec.paths.evha}/smoke`,
+          ...Object.values(copyDirs(host.spec)),
           readyPath(host.spec, 'returned'),
         ]),
       )

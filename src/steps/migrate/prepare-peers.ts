@@ -1,6 +1,3 @@
-import { dirname } from 'node:path'
-import { ownDaSettings } from '../../chain/da/route.ts'
-import { keeperFile } from '../../chain/da/start-height.ts'
 import { refuseStaleInspection } from '../../check/preflight/other-run.ts'
 import {
   copyEnvironment,
@@ -9,52 +6,34 @@ import {
   removeEnvironment,
 } from '../../cluster/member/copy-environment.ts'
 import { withDryRunKeys, withoutDryRunIds } from '../../cluster/member/dry-run-keys.ts'
-import { dropInFor, installBase } from '../../cluster/member/install-base.ts'
+import { installBase } from '../../cluster/member/install-base.ts'
 import {
   endWaitingContainer,
   installContainer,
   makeContainer,
   removeContainer,
 } from '../../cluster/member/install-container.ts'
-import { asInstalled } from '../../cluster/member/member-unit.ts'
 import { installClient, removeClient } from '../../evm/install/install.ts'
-import { defaultP2pPort, mergeConfig } from '../../evnode/config/config.ts'
-import { ownDaKeys } from '../../evnode/config/da-route.ts'
-import { effectiveConfig } from '../../evnode/config/effective.ts'
-import { movedListeners, rpcAddressOf } from '../../evnode/config/listeners.ts'
-import { raftChanges } from '../../evnode/config/raft-changes.ts'
-import { unitMode } from '../../evnode/unit/mode.ts'
-import { raftUnit } from '../../evnode/unit/raft.ts'
-import type { Unit } from '../../evnode/unit/unit.ts'
-import { isContained, withOwnLauncher, withoutContainer } from '../../host/container/contained.ts'
+import { isContained } from '../../host/container/contained.ts'
 import { removeDeadMan } from '../../host/dead-man/commands.ts'
-import { deadManUnit, deadManUnitPath, deadManUnitText } from '../../host/dead-man/place.ts'
+import { deadManUnit } from '../../host/dead-man/place.ts'
 import { claimSource } from '../../host/fence/claim.ts'
 import { givePermit } from '../../host/fence/permits.ts'
 import { bringBefore } from '../../host/files/before.ts'
 import { remove } from '../../host/files/files.ts'
 import { type InstalledFile, installInOrder, notAsInstalled } from '../../host/files/install-file.ts'
 import { guardFiles, installGuard, removeGuard } from '../../host/guard/member-guard.ts'
-import { installBinary, installNodeKey, readNodeKeyPublic } from '../../host/install-identity.ts'
-import { allMembers, peerIdsOf, timingIn } from '../../host/members.ts'
-import { serviceUser } from '../../host/service-user.ts'
-import { readSourceFiles, type SourceFiles, sha256 } from '../../host/source-files.ts'
+import { installBinary, installNodeKey } from '../../host/install-identity.ts'
+import { sha256 } from '../../host/source-files.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
 import { enableUnit, reloadUnits } from '../../host/systemd/systemd.ts'
-import {
-  configPath,
-  genesisPath,
-  nodeKeyPath,
-  permitDropInPath,
-  signerPath,
-  staged,
-  unitPath,
-} from '../../host/systemd/unit-files.ts'
+import { configPath, nodeKeyPath, permitDropInPath, staged } from '../../host/systemd/unit-files.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { onEach, runOk, stuck } from '../../step/run-command.ts'
 import { done, fact, type Host, notYet } from '../../step/step.ts'
 import type { MigrationContext, MigrationStep } from './facts.ts'
+import { isUnit, nodeKeys, planFiles, unitIn, withoutKey } from './plan-files.ts'
 
 export const preparePeers: MigrationStep<'preparePeers'> = {
   name: 'preparePeers',
@@ -150,123 +129,13 @@ export async function bringBack(context: MigrationContext): Promise<void> {
       await runOk(context, host, removeClient(spec, context.run))
     await runOk(context, host, reloadUnits())
   })
-  // The drop-in goes first: without it the unit needs no permit, so removing the permit later blocks no start.
-  await runOk(context, source, remove('remove the drop-in', [permitDropInPath(source.spec)]))
   await runOk(context, source, removeGuard(source.spec))
+  // Without the drop-in the unit needs no permit, so removing the permit later blocks no start.
+  await runOk(context, source, remove('remove the drop-in', [permitDropInPath(source.spec)]))
+
   await runOk(context, source, removeDeadMan(source.spec))
   await runOk(context, source, endWaitingContainer(source.spec))
   await runOk(context, source, reloadUnits())
-}
-
-interface FilePlan {
-  /** The live unit. */
-  readonly unit: Unit
-  readonly files: Readonly<Record<string, readonly InstalledFile[]>>
-  readonly diff: Readonly<Record<string, readonly string[]>>
-  readonly timing: string
-  readonly peerIds: Readonly<Record<string, string>>
-}
-
-const isUnit = ({ path }: InstalledFile, spec: NodeSpec) =>
-  path === unitPath(spec) || path === staged(spec).unit
-
-const unitIn = (files: readonly InstalledFile[] | undefined, spec: NodeSpec): string =>
-  files?.find((file) => isUnit(file, spec))?.text ?? ''
-
-/** The public node keys, base64, by node name; '' for a missing one. */
-const nodeKeys = (context: MigrationContext) =>
-  onEach(context.nodes, (host) => readNodeKeyPublic(context, host))
-
-const withoutKey = (context: MigrationContext, keys: Readonly<Record<string, string>>) =>
-  context.nodes.filter((host) => keys[host.spec.name] === '')
-
-/** Every file of every host, made from the source's live ones. `apply` installs this plan and `verify` compares with it. */
-async function planFiles(
-  context: MigrationContext,
-  keys: Readonly<Record<string, string>>,
-): Promise<FilePlan> {
-  const { source, runbook } = context
-  const live = await readSourceFiles(context, source)
-  const peerIds = peerIdsOf(keys)
-  const timing = timingIn(runbook, fact(context, 'check').rttMaxMs)
-  const config = effectiveConfig(live)
-  const members = allMembers(
-    runbook,
-    peerIds,
-    (node) =>
-      (node.name === source.spec.name ? config.p2pPort : (node.p2pPort ?? config.p2pPort)) ?? defaultP2pPort,
-  )
-  const files: Record<string, InstalledFile[]> = {}
-  const diff: Record<string, readonly string[]> = {}
-  const ownDa = await onEach(context.nodes, (host) => ownDaSettings(context, host))
-  for (const { spec } of context.nodes) {
-    const isSource = spec.name === source.spec.name
-    const address = { source: source.spec.address, own: spec.address }
-    const ofRaft = raftChanges({
-      node: spec.name,
-      members,
-      timing,
-      da: { address: config.daAddress, namespace: config.daNamespace },
-      raftDir: spec.raftDir,
-      signerPath: dirname(signerPath(spec)),
-      rpcAddress: rpcAddressOf(config, spec.rpc, isSource),
-      // The source keeps its P2P address, because full nodes outside the cluster list it.
-      ...(isSource ? { p2pListen: config.p2pListen } : {}),
-      otherPeers: [...config.p2pPeers, ...context.runbook.p2p.fullNodes],
-    })
-    const wanted = { ...ofRaft, ...ownDa[spec.name] }
-    const unit = raftUnit(live.unit, {
-      home: spec.home,
-      binary: spec.binary,
-      ...(spec.passphraseFile === undefined ? {} : { passphraseFile: spec.passphraseFile }),
-      ...(spec.user === undefined ? {} : { user: spec.user }),
-      address,
-      ...(spec.execution === undefined ? {} : { execution: spec.execution }),
-      settings: wanted,
-      ownDa: ownDaKeys(spec),
-    })
-    const all = { ...unit.moved, ...movedListeners(live.configText, address), ...wanted }
-    const changed = Object.entries(all).filter(([key]) => !unit.stays.includes(key))
-    const merged = mergeConfig(live.configText, Object.fromEntries(changed))
-    diff[spec.name] = merged.diff
-    const text =
-      isSource || isContained(spec, live.unit)
-        ? withOwnLauncher(unit.text, spec)
-        : withoutContainer(unit.text)
-    files[spec.name] = filesFor(context, spec, isSource, merged.text, asInstalled(text, spec, config), live)
-  }
-  return { unit: live.unit, files, diff, timing: timing.because, peerIds }
-}
-
-function filesFor(
-  context: MigrationContext,
-  spec: NodeSpec,
-  isSource: boolean,
-  config: string,
-  unit: string,
-  live: SourceFiles,
-): InstalledFile[] {
-  const owner = serviceUser(context, spec)
-  const deadMan = { path: deadManUnitPath(spec), text: deadManUnitText(spec), mode: 0o644, owner: '' }
-  if (isSource) {
-    const to = staged(spec)
-    return [
-      { path: to.config, text: config, mode: 0o600, owner },
-      { path: to.unit, text: unit, mode: unitMode(unit), owner: '' },
-      { ...dropInFor(spec, 'raft'), path: to.dropIn },
-      dropInFor(spec, 'single'),
-      deadMan,
-      keeperFile(spec),
-    ]
-  }
-  return [
-    { path: genesisPath(spec), text: live.genesisText, mode: 0o600, owner },
-    { path: configPath(spec), text: config, mode: 0o600, owner },
-    dropInFor(spec, 'raft'),
-    { path: unitPath(spec), text: unit, mode: unitMode(unit), owner: '' },
-    deadMan,
-    keeperFile(spec),
-  ]
 }
 
 /**

@@ -4,6 +4,7 @@ import { sinceThen } from '../../cluster/clients.ts'
 import { onReachable } from '../../cluster/reach.ts'
 import { installMemberFence } from '../../host/fence/member-fence.ts'
 import { guardIfPossible } from '../../host/guard/member-guard.ts'
+import { endRestoring } from '../../host/start-files/start-files.ts'
 import { runOk, stuck, until } from '../../step/run-command.ts'
 import { done, fact, type Host, notYet } from '../../step/step.ts'
 import { limitPorts, orLeftToCheck } from '../../traffic/member-ports.ts'
@@ -30,6 +31,7 @@ export const soak: MigrationStep<'soak'> = {
       await runOk(context, host, installMemberFence(host.spec))
       await guardIfPossible(context, host)
     })
+    const edits = await endRestoring(context, membersOf(context), 'keep')
     await orLeftToCheck(context, limitPorts)
     const before = await lowestThatAnswers(context)
     await context.sleep(soakSeconds * 1_000)
@@ -39,8 +41,9 @@ export const soak: MigrationStep<'soak'> = {
       throw stuck(`no node made a block in ${waited} s; the lowest head is ${after}`)
     }
     const { daRead } = await context.watched()
-    return { daChecked: daRead }
+    return { daChecked: daRead, ...edits }
   },
+  changesOnly: (context) => endRestoring(context, membersOf(context), 'keep').then(() => undefined),
   verify: async (context, measured) => {
     if (measured?.daChecked === undefined) return notYet('the watch was interrupted')
     const cluster = await verified(context, fact(context, 'verifyElection').notVoting)
@@ -50,6 +53,7 @@ export const soak: MigrationStep<'soak'> = {
     const reader = members(context).find(({ spec }) => spec.name === cluster.leader) ?? context.source
     const empty = await onlyEmpty(context, reader, cluster)
     return done({
+      ...measured,
       ...cluster,
       ...(clients === undefined ? {} : { clients: sinceThen(clients, before ?? {}) }),
       daChecked: measured.daChecked,

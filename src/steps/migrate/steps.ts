@@ -19,6 +19,7 @@ import type { MigrationSteps } from './facts.ts'
 import { finish } from './finish.ts'
 import { collectCommitEvidence, collectCutoverEvidence } from './gates/evidence.ts'
 import { collectFinishEvidence } from './gates/finish-evidence.ts'
+import { prepareAgain } from './prepare-again.ts'
 import { preparePeers } from './prepare-peers.ts'
 import { forbidRaft, stopAll } from './rollback/forbid-raft.ts'
 import { rankStores } from './rollback/rank-stores.ts'
@@ -37,7 +38,14 @@ export const steps: MigrationSteps = {
   preparePeers,
   copySigner,
   seedData,
-  smoke,
+  smoke: {
+    ...smoke,
+    // The copy may have taken hours, and a trial that has failed is repeated after the operator's cure.
+    apply: async (context) => {
+      if (!context.dryRun) for (const line of await prepareAgain(context)) context.tell(line)
+      return smoke.apply(context)
+    },
+  },
   weighCutover: collectCutoverEvidence,
   arm,
   fence,

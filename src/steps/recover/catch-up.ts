@@ -13,6 +13,7 @@ import { fetched, openStore, startAsFullNode } from './full-node.ts'
 import { hold } from './hold.ts'
 import { livePeers } from './lost.ts'
 import { dropCopy, recompute } from './recompute.ts'
+import { restoreEdited } from './starts.ts'
 import { fencedIn, hostNamed, type RecoverContext } from './survey.ts'
 import { warmUpAddress, withWarmUp } from './warm-ups.ts'
 
@@ -25,6 +26,7 @@ export const catchUp: Step<'catchUp', RecoverFacts> = {
     'if the application has a state of its own, do that in a copy of the store that computes the last blocks again',
   ],
   apply: async (context) => {
+    await restoreEdited(context)
     await onEach(fencedIn(context), (host) => dropCopy(context, host))
     const { host, head, mayMisfit, branches, astray, isContradicted } = await choose(context)
     // What contradicts the store would mix two branches in it.
@@ -79,7 +81,7 @@ async function choose(context: RecoverContext) {
   const host = top === undefined || forkAt === null ? highest : hostNamed(context, top.name)
   const state = await context.rpc(host).state()
   await onEach(hosts, (one) => close(context, one))
-  // An EVM node takes its client back or forward by itself, and an empty root is no state.
+  // The state of an EVM chain is in its client, and an empty root is no state.
   const hasState =
     fact(context, 'check').execution === undefined && (state.kind !== 'ok' || state.value.appHash !== '')
   const mayMisfit = hasState && fact(context, 'stopMembers').sound?.includes(host.spec.name) !== true

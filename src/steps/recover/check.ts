@@ -10,12 +10,11 @@ import { readClaim, refuseClaimed } from '../../host/fence/claim.ts'
 import { readFencedGenesis } from '../../host/fence/key-aside.ts'
 import { fileExists } from '../../host/files/swap.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
-import { isUnitUp } from '../../host/systemd/unit-state.ts'
 import { orNull, runOk } from '../../step/run-command.ts'
 import { done, type Host, readsOnly, type Step } from '../../step/step.ts'
 import type { RecoverFacts, Survey } from './facts.ts'
 import { stillRunning } from './lost.ts'
-import { having, type RecoverContext, storesIn, survey } from './survey.ts'
+import { having, isBehindClient, keepsRunning, type RecoverContext, storesIn, survey } from './survey.ts'
 
 export const check: Step<'check', RecoverFacts> = {
   name: 'check',
@@ -65,7 +64,11 @@ export async function refuseUnfit(context: RecoverContext, seen: Survey): Promis
       `no host that answers has the chain's key and a store${seen.lost.length === 0 ? '' : `; ${seen.lost.join(', ')} did not answer`}`,
       'bring back one host of the chain with its disk, or restore one from a backup. If that is the single sequencer, `evha abort` then ends its open migration; otherwise type the command again',
     )
-  if (seen.roles[first.spec.name] === 'signer' && !(await fileExists(context, first, first.spec.raftDir)))
+  if (
+    seen.roles[first.spec.name] === 'signer' &&
+    !(await fileExists(context, first, first.spec.raftDir)) &&
+    !(await isBehindClient(context, first))
+  )
     throw pointless(
       `${first.spec.name} is a single sequencer and has no Raft directory: there is no cluster to recover`,
       `\`evha check RUNBOOK\` says what it lacks; \`systemctl start ${first.spec.unit}\` there starts it`,
@@ -76,12 +79,12 @@ export async function refuseUnfit(context: RecoverContext, seen: Survey): Promis
       `${single.spec.name} and ${second.spec.name} may both run as the single sequencer`,
       `find the one whose blocks DA and your full nodes have. On the other: systemctl disable --now ${first.spec.unit}; rm ${first.spec.paths.evha}/permits/single`,
     )
-  if (single !== undefined) await refuseMigrating(context, single)
+  if (single !== undefined && !(await isBehindClient(context, single))) await refuseMigrating(context, single)
   const others = having(context, seen, 'member', 'signer', 'incomplete', 'copy').filter(
     (host) => host !== first,
   )
   const isAlone = having(context, seen, 'single', 'signer').includes(first) && others.length === 0
-  if (isAlone && (await isUnitUp(context, first)))
+  if (isAlone && (await keepsRunning(context, first)))
     throw pointless(
       `${first.spec.name} runs as the single sequencer, and no host that answers can run Raft: there is nothing to recover`,
       '`evha migrate RUNBOOK` leads to a cluster',

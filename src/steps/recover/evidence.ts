@@ -1,5 +1,6 @@
 import { usualDowntime } from '../../chain/downtime.ts'
 import { heightOf } from '../../chain/head.ts'
+import { listTrials, withStarts } from '../../check/preflight/starts/prove.ts'
 import { compareClients } from '../../evm/compare-clients.ts'
 import { surveyClients } from '../../evm/mesh/survey.ts'
 import { fileExists } from '../../host/files/swap.ts'
@@ -7,12 +8,13 @@ import { permitDropInPath } from '../../host/systemd/unit-files.ts'
 import { boundDigest } from '../../step/approval-digest.ts'
 import type { GateEvidence } from '../../step/facts.ts'
 import { onEach, orNull } from '../../step/run-command.ts'
-import { done, fact, type Host, readsOnly, type Step } from '../../step/step.ts'
+import { done, fact, type Host, notYet, readsOnly, type Step } from '../../step/step.ts'
 import { refuseUnfit } from './check.ts'
 import type { RecoverFacts, Role, Survey } from './facts.ts'
 import { stillRunning, unlistedIn } from './lost.ts'
 import { readPublished } from './published.ts'
-import { having, hostNamed, type RecoverContext, survey } from './survey.ts'
+import { proveRecovery } from './starts.ts'
+import { having, hostNamed, type RecoverContext, storesIn, survey } from './survey.ts'
 
 type Rows = GateEvidence['evidence']
 
@@ -30,9 +32,16 @@ export const collectRecoverEvidence: Step<'weighRecover', RecoverFacts> = {
   name: 'weighRecover',
   plan: () => [
     'show the hosts that answer and their heads, the hosts that cannot be fenced, and the head of DA',
+    'try that the node which continues can start, and the members too',
   ],
-  ...readsOnly,
-  verify: async (context) => {
+  apply: async (context) => {
+    const seen = await survey(context)
+    await refuseUnfit(context, seen)
+    return proveRecovery(context, seen)
+  },
+  changesOnly: async (context) => listTrials(context, 'recover', storesIn(context, await survey(context))),
+  verify: async (context, measured) => {
+    if (measured === undefined) return notYet('the starts were not tried yet')
     const seen = await survey(context)
     await refuseUnfit(context, seen)
     const reached = Object.keys(seen.roles).map((name) => hostNamed(context, name))
@@ -43,7 +52,7 @@ export const collectRecoverEvidence: Step<'weighRecover', RecoverFacts> = {
     ])
     const mayForkAlone = await lostSourceMaySign(context, seen)
     const unlisted = await unlistedIn(context, seen, running)
-    return done({
+    const gate: RecoverFacts['weighRecover'] = {
       ...seen,
       ...(mayForkAlone ? { maySignAlone: context.source.spec.name } : {}),
       digest: boundDigest({ runbook: context.runbook.digest, run: context.run, ...seen }),
@@ -67,7 +76,8 @@ export const collectRecoverEvidence: Step<'weighRecover', RecoverFacts> = {
               ] as const,
             ]),
       ],
-    })
+    }
+    return done(withStarts(gate, measured))
   },
 }
 

@@ -1,6 +1,6 @@
 import type { Unseen } from '../../cluster/single/unseen.ts'
 import type { CopyFacts } from '../../host/copy/store-list.ts'
-import type { GateEvidence, SeenChain } from '../../step/facts.ts'
+import type { GateEvidence, KeptEdits, SeenChain } from '../../step/facts.ts'
 import type { Downtime } from '../../step/window-figures.ts'
 import type { Notes } from '../../traffic/facts.ts'
 
@@ -70,11 +70,12 @@ export interface RecoverFacts extends CopyFacts {
   copyBest: { readonly from: string }
   retireMembers: { readonly retired: readonly string[] }
   startSingle: { readonly node: string }
-  seeSingleBlock: Notes & {
-    readonly node: string
-    readonly height: number
-    readonly standstill?: Downtime
-    readonly helpers?: readonly string[]
-  }
-  startAgain: { readonly started: readonly string[] }
+  seeSingleBlock: Notes &
+    KeptEdits & {
+      readonly node: string
+      readonly height: number
+      readonly standstill?: Downtime
+      readonly helpers?: readonly string[]
+    }
+  startAgain: { readonly started: readonly string[] } & KeptEdits
 }

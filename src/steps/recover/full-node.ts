@@ -1,8 +1,10 @@
 // A member's own unit as a full node on its own store. A full node signs nothing.
+
 import { hostPort } from '../../base/host-port.ts'
 import { counterOf } from '../../chain/da/progress.ts'
 import { heightOf } from '../../chain/head.ts'
 import { updateLauncher } from '../../cluster/single/container.ts'
+import { fitClient } from '../../evm/fit-client.ts'
 import { stopFullNode } from '../../evm/warm-up/end.ts'
 import { listenAddress } from '../../evm/warm-up/install.ts'
 import { away } from '../../evm/warm-up/place.ts'
@@ -47,6 +49,8 @@ export async function startAsFullNode(
   const files = await readNodeFiles(context, host)
   const hasClient = fact(context, 'check').execution !== undefined
   if (hasClient && (await withWarmUp(context, [host])).length > 0) await stopFullNode(context, host)
+  // A client that does not go back ends the node, whose error the caller reads.
+  if (peers !== null) await fitClient(context, host, { own: fact(context, 'rankStores').heights[spec.name] })
   if (holdsContainer(files.unit)) await updateLauncher(context, host)
   const dropIn = followDropIn(
     files.unit,

@@ -8,6 +8,7 @@ import { leaderFirst } from '../../cluster/single/leader-first.ts'
 import { stopForGood } from '../../cluster/stop.ts'
 import { holdDropIn } from '../../evnode/unit/permit.ts'
 import { heldBy, installHold, releaseHolds } from '../../host/fence/hold.ts'
+import { endRestoring, restoreTried } from '../../host/start-files/start-files.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
 import { askToStop, isUp } from '../../host/systemd/systemd.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
@@ -17,7 +18,8 @@ import { holdAndSeal, holdInWords } from '../../traffic/intake.ts'
 import { soundAmong } from './compare.ts'
 import type { RecoverFacts } from './facts.ts'
 import { dropCopy } from './recompute.ts'
-import { fencedIn, having, type RecoverContext } from './survey.ts'
+import { triedFiles } from './starts.ts'
+import { fencedIn, having, isBehindClient, type RecoverContext } from './survey.ts'
 import { restoreTakenBack } from './taken-back.ts'
 
 /** Refuses every start of the node's unit, also after a reboot. */
@@ -55,6 +57,8 @@ export const stopMembers: Step<'stopMembers', RecoverFacts> = {
   ],
   apply: async (context) => {
     const hosts = fencedIn(context)
+    for (const single of having(context, fact(context, 'weighRecover'), 'single'))
+      if (await isBehindClient(context, single)) await stopForGood(context, single)
     const led = await letReadDa(context, hosts)
     const sound = led === null ? [] : await soundAmong(context, hosts)
     if (led === null) await onEach(hosts, (host) => orNull(context, () => restoreTakenBack(context, host)))
@@ -127,16 +131,19 @@ export const startAgain: Step<'startAgain', RecoverFacts> = {
         return false
       }
       await runOk(context, host, dropBest(spec))
-      await runOk(context, host, releaseAndStart(spec))
+      await runOk(context, host, restoreTried(context, spec, triedFiles, releaseAndStart(spec)))
       return true
     })
-    return { started: Object.keys(started).filter((name) => started[name] === true) }
+    return {
+      started: Object.keys(started).filter((name) => started[name] === true),
+      ...(await endRestoring(context, context.nodes, 'remove')),
+    }
   },
   verify: async (context, measured) => {
     const held = await onEach(context.nodes, (host) => isHeld(context, host))
     const left = Object.keys(held).filter((name) => held[name] === true)
     return left.length === 0
-      ? done({ started: measured?.started ?? [] })
+      ? done({ started: [], ...measured })
       : notYet(`${left.join(', ')}: the node is still held`)
   },
 }

@@ -2,6 +2,7 @@ import { changes, script } from '../../base/command.ts'
 import { hourMs } from '../../base/time-words.ts'
 import { heightOf } from '../../chain/head.ts'
 import { askStore } from '../../chain/offline-height.ts'
+import { hasFallback, readyToGoAlone } from '../../check/preflight/starts/last-check.ts'
 import { dropBest, readWhole, stageBestStore, stageLocalStore } from '../../cluster/single/best-store.ts'
 import { type NodeAnswers, readStopped, storeUnread } from '../../cluster/single/ranking.ts'
 import { fullNodeOf } from '../../evm/warm-up/place.ts'
@@ -14,6 +15,7 @@ import type { RecoverFacts } from './facts.ts'
 import { lostSequencer, stillRunning } from './lost.ts'
 import { readPublished } from './published.ts'
 import { keepStore } from './recompute.ts'
+import { restoreEdited } from './starts.ts'
 import { having, hostNamed, type RecoverContext, storesIn } from './survey.ts'
 
 type Ranking = RecoverFacts['rankStores']
@@ -59,6 +61,7 @@ async function assumeRanking(context: RecoverContext): Promise<Ranking> {
 
 async function rank(context: RecoverContext, mayEmpty = true): Promise<Ranking> {
   const seen = fact(context, 'weighRecover')
+  await restoreEdited(context)
   const stores = storesIn(context, seen)
   const read = [...new Set([...stores, ...having(context, seen, 'member')])]
   const [all, published, running] = await Promise.all([
@@ -154,12 +157,21 @@ export const copyBest: Step<'copyBest', RecoverFacts> = {
   apply: async (context) => {
     const ranking = fact(context, 'rankStores')
     const source = hostNamed(context, ranking.sequencer)
+    await restoreEdited(context)
     await runOk(context, source, dropBest(source.spec))
     const best = hostNamed(context, ranking.best)
     const from = ranking.isRecomputed === true ? fullNodeOf(best) : best
     if (from !== best) await keepStore(context, source)
     if (best !== source) await stageBestStore({ ...context, source }, from, noteOf(ranking))
     else if (from !== best) await stageLocalStore(context, source, from.spec.home, noteOf(ranking))
+    // A single sequencer that produces is left alone.
+    if (context.dryRun || !(await isUnitUp(context, source)))
+      await readyToGoAlone(
+        context,
+        source,
+        ranking,
+        hasFallback(context.facts.weighRecover) && ranking.unseen.length === 0,
+      )
     return {}
   },
   verify: async (context, measured) => {

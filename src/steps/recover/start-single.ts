@@ -1,20 +1,24 @@
 import { downtimeAfter } from '../../chain/downtime.ts'
 import { heightOf } from '../../chain/head.ts'
+import { keepPresentFiles } from '../../check/preflight/starts/copies.ts'
 import { helpersLeft } from '../../cluster/member/helpers.ts'
 import { dropInFor } from '../../cluster/member/install-base.ts'
 import { leaveRaft } from '../../cluster/member/own-config.ts'
 import { readLastFatalError } from '../../cluster/members.ts'
 import { putBestInPlace } from '../../cluster/single/best-store.ts'
+import { awaitFirstBlock } from '../../cluster/single/first-block.ts'
 import { backTimeoutMs } from '../../cluster/start.ts'
+import { fitClient, fitRetiredClients } from '../../evm/fit-client.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
 import { releaseHolds } from '../../host/fence/hold.ts'
 import { putKeyBack } from '../../host/fence/key-aside.ts'
 import { givePermit } from '../../host/fence/permits.ts'
 import { installInOrder } from '../../host/files/install-file.ts'
+import { endRestoring, restoreTried } from '../../host/start-files/start-files.ts'
 import { configOn, readNodeFiles } from '../../host/systemd/started-node.ts'
 import { enableUnit, startAgain } from '../../host/systemd/systemd.ts'
 import { isUnitUp, unitStateOn } from '../../host/systemd/unit-state.ts'
-import { runOk, until } from '../../step/run-command.ts'
+import { runOk } from '../../step/run-command.ts'
 import { done, fact, notYet, type Step } from '../../step/step.ts'
 import { release } from '../../traffic/intake.ts'
 import { routeAtEnd } from '../../traffic/keep-route.ts'
@@ -22,6 +26,7 @@ import { single } from '../../traffic/proxy-config.ts'
 import type { RecoverFacts } from './facts.ts'
 import { livePeers, stillRunning } from './lost.ts'
 import { keptAt, leaving } from './retire.ts'
+import { triedFiles } from './starts.ts'
 import { fencedIn, hostNamed, type RecoverContext } from './survey.ts'
 
 const sequencerOf = (context: RecoverContext) => hostNamed(context, fact(context, 'rankStores').sequencer)
@@ -40,6 +45,7 @@ export const startSingle: Step<'startSingle', RecoverFacts> = {
     if ((isSingle || !context.dryRun) && (await isUnitUp(context, host))) return undefined
     // The permit comes before the configuration: a node without Raft and without it counts as a second signer.
     for (const command of [
+      restoreTried(context, spec, triedFiles),
       putBestInPlace(spec),
       givePermit(spec, 'single', 'durable'),
       ...leaving(spec, context.run),
@@ -51,18 +57,22 @@ export const startSingle: Step<'startSingle', RecoverFacts> = {
       peers: livePeers(context, effectiveConfig(files).p2pPeers),
       keptAt: keptAt(spec, context.run),
     })
+    await keepPresentFiles(context, host, 'recover', ['now'])
+    await fitClient(context, host, {})
     for (const command of [
       putKeyBack(spec),
       releaseHolds(spec, 'recover'),
       enableUnit(spec.unit),
-      startAgain(spec.unit),
+      restoreTried(context, spec, triedFiles, startAgain(spec.unit)),
     ])
       await runOk(context, host, command)
-    return undefined
+    return { node: spec.name }
   },
-  verify: async (context) => {
+  verify: async (context, measured) => {
     const host = sequencerOf(context)
     const { name, unit } = host.spec
+    // The next step finds out why a node has ended at once.
+    if (measured?.node !== undefined) return done({ node: name })
     if (!(await isUnitUp(context, host))) return notYet(`${name}: ${unit} does not run`)
     return (await configOn(context, host)).raft.enable
       ? notYet(`${name}: Raft is still on`)
@@ -84,12 +94,19 @@ export const seeSingleBlock: Step<'seeSingleBlock', RecoverFacts> = {
     const listed = context.runbook.nodes.filter(({ name }) => !lost.includes(name))
     const runbook = { ...context.runbook, source: source.spec, nodes: listed, peers }
     const scene = { ...context, source, nodes, runbook }
-    await nextBlock(context)
+    const { target, heights } = fact(context, 'rankStores')
+    await awaitFirstBlock(context, source, { above: target, timeoutMs: backTimeoutMs, restore: triedFiles })
     const route = await routeAtEnd(scene)
     await release(scene, single)
+    await fitRetiredClients(
+      context,
+      fencedIn(context).filter((host) => host !== source),
+      heights,
+    )
+    const edits = await endRestoring(context, nodes, 'remove')
     const isMoved = source !== context.source && context.runbook.traffic.route === null
     const moved = `transactions must go to ${source.spec.name} (${source.spec.address}) now, and full nodes need it as a peer`
-    return { ...route, notes: [...(route.notes ?? []), ...(isMoved ? [moved] : [])] }
+    return { ...route, ...edits, notes: [...(route.notes ?? []), ...(isMoved ? [moved] : [])] }
   },
   verify: async (context, measured) => {
     const host = sequencerOf(context)
@@ -108,11 +125,4 @@ export const seeSingleBlock: Step<'seeSingleBlock', RecoverFacts> = {
   },
   irreversible: 'the single sequencer produces',
   keepsJournal: 'first',
-}
-
-function nextBlock(context: RecoverContext): Promise<true | null> {
-  const timeoutMs = backTimeoutMs + (fact(context, 'check').lazyIntervalMs ?? 0)
-  return until(context, { timeoutMs, everyMs: 100 }, async () =>
-    ((await heightOf(context, sequencerOf(context))) ?? 0) > fact(context, 'rankStores').target ? true : null,
-  )
 }

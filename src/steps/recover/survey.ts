@@ -1,17 +1,20 @@
 import { orSilent } from '../../cluster/single/unseen.ts'
 import { effectiveConfig } from '../../evnode/config/effective.ts'
+import { drivesClient } from '../../evnode/execution.ts'
+import { staysAhead } from '../../evnode/log/errors.ts'
 import { requiresPermit } from '../../evnode/unit/permit.ts'
 import { heldBy, holdPath } from '../../host/fence/hold.ts'
 import { memberFenceFiles } from '../../host/fence/member-fence.ts'
 import { listPermits } from '../../host/fence/permits.ts'
 import { fileExists } from '../../host/files/swap.ts'
 import { lockDir } from '../../host/files/tree.ts'
+import { eventsOfUnit } from '../../host/systemd/log.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
 import { bootId, isUp } from '../../host/systemd/systemd.ts'
 import { configPath, permitDropInPath, signerFiles } from '../../host/systemd/unit-files.ts'
-import { unitStateOn } from '../../host/systemd/unit-state.ts'
+import { isUnitUp, unitStateOn } from '../../host/systemd/unit-state.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
-import { fact, type Host, type StepContext } from '../../step/step.ts'
+import { type CommonContext, fact, type Host, type StepContext } from '../../step/step.ts'
 import type { RecoverFacts, Role, Survey } from './facts.ts'
 
 export type RecoverContext = StepContext<RecoverFacts>
@@ -66,6 +69,19 @@ async function withoutPermit(context: RecoverContext, host: Host): Promise<Role>
   const parts = await Promise.all([lockDir(spec), ...signerFiles(spec)].map(has))
   return parts.every(Boolean) ? 'copy' : 'incomplete'
 }
+
+/** True when a single sequencer's last process has ended because its execution client is ahead of its store. */
+export async function isBehindClient(context: CommonContext, host: Host): Promise<boolean> {
+  if (!drivesClient(host.spec)) return false
+  const last = (await eventsOfUnit(context, host)).findLast(
+    ({ kind }) => kind === 'fatal' || kind === 'produced',
+  )
+  return last?.kind === 'fatal' && staysAhead.test(last.error)
+}
+
+/** A single sequencer that a recovery leaves alone. */
+export const keepsRunning = async (context: CommonContext, host: Host): Promise<boolean> =>
+  (await isUnitUp(context, host)) && !(await isBehindClient(context, host))
 
 /** The hosts with one of these roles. */
 export const having = ({ nodes }: RecoverContext, { roles }: Survey, ...wanted: readonly Role[]): Host[] =>

@@ -1,16 +1,19 @@
 import { duration } from '../../base/time-words.ts'
 import { usualDowntime } from '../../chain/downtime.ts'
+import { listTrials, proveStarts, withStarts } from '../../check/preflight/starts/prove.ts'
 import { clusterOf } from '../../cluster/found.ts'
 import { waitUntilHealthy } from '../../cluster/healthy.ts'
 import { leadsInWords } from '../../cluster/who-leads.ts'
 import { daTripsToLead, daTripsToStart } from '../../evnode/da.ts'
 import { raftMembers } from '../../host/members.ts'
 import { boundDigest } from '../../step/approval-digest.ts'
+import type { GateEvidence } from '../../step/facts.ts'
 import { stuck } from '../../step/run-command.ts'
-import { done, fact, type Step } from '../../step/step.ts'
+import { done, fact, notYet, type Step } from '../../step/step.ts'
 import { keepRoute, routeRows } from '../../traffic/keep-route.ts'
 import { keepPortsLimited } from '../../traffic/member-ports.ts'
 import type { ReplaceFacts } from './facts.ts'
+import { stageListsAgain } from './stage-members.ts'
 import { hostsThat } from './switch/sides.ts'
 
 /** For a cluster that was whole a moment ago. */
@@ -20,13 +23,25 @@ const timesMax = 3
 
 export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
   name: 'weighReplace',
-  plan: () => ['see once more that every member that stays votes, and show who comes and who leaves'],
+  plan: () => [
+    'see once more that every member that stays votes and can start, and show who comes and who leaves',
+  ],
   apply: async (context) => {
     await keepPortsLimited(context)
     await keepRoute(context)
-    return undefined
+    const members = { mode: 'raft', on: hostsThat(context, 'stays') } as const
+    return proveStarts(context, {
+      gate: 'replace',
+      earlier: context.facts.weighReplace?.starts,
+      fallback: members,
+      // Only the list differs from the files that have just passed, and `stageMembers` has tried that list.
+      goal: { ...members, trial: () => Promise.resolve() },
+      prepare: async () => ({ next: await stageListsAgain(context) }),
+    })
   },
-  verify: async (context) => {
+  changesOnly: (context) => listTrials(context, 'replace', hostsThat(context, 'stays')),
+  verify: async (context, measured) => {
+    if (measured === undefined) return notYet('the starts were not tried yet')
     const { comes, leaves, stays } = fact(context, 'check')
     const { times = 0 } = context.facts.settle ?? {}
     if (times >= timesMax)
@@ -39,7 +54,7 @@ export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
       fact(context, 'check'),
     )
     const { leader, head } = await waitUntilHealthy(context, cluster, { timeoutMs: wholeTimeoutMs })
-    return done({
+    const gate: GateEvidence = {
       digest: boundDigest({
         runbook: context.runbook.digest,
         members: raftMembers(context.runbook),
@@ -60,7 +75,8 @@ export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
           ? []
           : [['then', `${comes.join(', ')} get the last blocks and join`] as const]),
       ],
-    })
+    }
+    return done(withStarts(gate, measured))
   },
 }
 

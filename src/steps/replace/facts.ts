@@ -1,7 +1,7 @@
 import type { FoundCluster } from '../../cluster/found.ts'
 import type { MeshFact } from '../../evm/mesh/facts.ts'
 import type { CopyFacts } from '../../host/copy/store-list.ts'
-import type { GateEvidence } from '../../step/facts.ts'
+import type { GateEvidence, KeptEdits } from '../../step/facts.ts'
 import type { SeenUsers } from '../../traffic/facts.ts'
 
 /** The members before and after, by their names in the runbook. */
@@ -47,6 +47,6 @@ export interface ReplaceFacts extends CopyFacts {
     readonly gapMs: number
     readonly mesh?: MeshFact
   }
-  tidy: { readonly leftBehind: readonly string[] }
-  takeAway: Record<string, never>
+  tidy: { readonly leftBehind: readonly string[] } & KeptEdits
+  takeAway: KeptEdits
 }

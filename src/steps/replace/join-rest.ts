@@ -110,7 +110,7 @@ async function join(context: ReplaceContext, host: Host): Promise<void> {
   const { spec } = host
   if (hostsThat(context, 'stays').includes(host)) {
     await runOk(context, host, endDeadMan(spec))
-    await runOk(context, host, takeNext(spec))
+    await runOk(context, host, takeNext(context, spec))
     return
   }
   // Nothing of it is staged: it is tried as the member that it will be.
@@ -130,7 +130,7 @@ async function takeLastList(context: ReplaceContext): Promise<void> {
       : sides[name] === 'waits'
     if (!waits) continue
     if (!context.dryRun) await waitUntilHealthy(context, clusterWith(context), { timeoutMs: wholeTimeoutMs })
-    await runOk(context, host, takeNext(host.spec))
+    await runOk(context, host, takeNext(context, host.spec))
   }
 }
 

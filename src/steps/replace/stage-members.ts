@@ -1,4 +1,5 @@
 import { Secret } from '../../base/secret.ts'
+import type { NextFiles } from '../../check/preflight/starts/needs.ts'
 import { bootstrapAgain, stampOf } from '../../cluster/member/trial/smoke.ts'
 import type { TrialContext } from '../../cluster/member/trial/trial.ts'
 import { mergeConfig } from '../../evnode/config/config.ts'
@@ -90,6 +91,14 @@ export const stageMembers: Step<'stageMembers', ReplaceFacts> = {
   },
   keepsJournal: 'first',
 }
+
+/** Makes the next evnode.yaml of each member that stays from its present one. Returns the files by node. */
+export const stageListsAgain = (context: ReplaceContext): Promise<Record<string, NextFiles>> =>
+  onEach(hostsThat(context, 'stays'), async (host) => {
+    for (const wanted of wantedOn(context, host)) await installNext(context, host, wanted)
+    const { config, list } = switchFiles(host.spec)
+    return { [config]: list }
+  })
 
 /**
  * Installs the live configuration with the new list, and once more for the trial, which has its own directory and perhaps

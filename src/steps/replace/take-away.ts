@@ -8,6 +8,7 @@ import { claimLeft, endClaim, mayClean } from '../../host/fence/claim.ts'
 import { remove } from '../../host/files/files.ts'
 import { ownDir } from '../../host/files/made.ts'
 import { fileExists } from '../../host/files/swap.ts'
+import { endRestoring } from '../../host/start-files/start-files.ts'
 import { reloadUnits } from '../../host/systemd/systemd.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
 import { done, notYet, type Step } from '../../step/step.ts'
@@ -41,16 +42,17 @@ export const takeAway: Step<'takeAway', ReplaceFacts> = {
       await onEach(warming.peers, (host) => runOk(context, host, removeClient(host.spec, context.run)))
     }
     await bareAgain(context, hostsThat(context, 'comes'))
+    const edits = await endRestoring(context, hostsThat(context, 'stays'), 'remove')
     await endClaim(context)
-    return undefined
+    return edits
   },
-  verify: async (context) => {
+  verify: async (context, measured) => {
     // The notes go last. Their parent does not count, because the next copy of the journal makes it again.
     for (const host of hostsThat(context, 'comes'))
       if (await fileExists(context, host, ownDir(host.spec)))
         return notYet(`${host.spec.name}: the directory of evha is still there`)
     const claimed = await claimLeft(context)
     if (claimed !== null) return notYet(claimed)
-    return done({})
+    return done({ ...measured })
   },
 }

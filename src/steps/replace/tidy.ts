@@ -8,6 +8,7 @@ import { remove } from '../../host/files/files.ts'
 import { ownDir } from '../../host/files/made.ts'
 import { fileExists } from '../../host/files/swap.ts'
 import { guardIfPossible } from '../../host/guard/member-guard.ts'
+import { endRestoring } from '../../host/start-files/start-files.ts'
 import { reloadUnits } from '../../host/systemd/systemd.ts'
 import { permitDropInPath } from '../../host/systemd/unit-files.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
@@ -44,10 +45,11 @@ export const tidy: Step<'tidy', ReplaceFacts> = {
       )
       await runOk(context, host, reloadUnits())
     })
+    const edits = await endRestoring(context, hostsThat(context, 'stays'), 'remove')
     await endClaim(context)
-    return undefined
+    return edits
   },
-  verify: async (context) => {
+  verify: async (context, measured) => {
     for (const host of hostsThat(context, 'comes'))
       if (await fileExists(context, host, permitDropInPath(host.spec)))
         return notYet(`${host.spec.name}: the drop-in is still there`)
@@ -55,6 +57,7 @@ export const tidy: Step<'tidy', ReplaceFacts> = {
     if (claimed !== null) return notYet(claimed)
     const { leaves, kms } = fact(context, 'check')
     return done({
+      ...measured,
       leftBehind: [
         ...leaves.map(
           (one) =>

@@ -1,14 +1,16 @@
 import { heightOf } from '../../chain/head.ts'
+import { awaitFirstQuorum, type QuorumWait, quorumAbove } from '../../cluster/first-quorum.ts'
 import { onReachable } from '../../cluster/reach.ts'
 import { endDeadMan } from '../../host/dead-man/commands.ts'
+import { tellEdits } from '../../host/start-files/start-files.ts'
 import { startAgain } from '../../host/systemd/systemd.ts'
 import { isUnitUp } from '../../host/systemd/unit-state.ts'
-import { onEach, runOk, until } from '../../step/run-command.ts'
-import { done, fact, notYet, type Step, waitFor } from '../../step/step.ts'
+import { onEach, runOk } from '../../step/run-command.ts'
+import { done, fact, notYet, type Step, soonMs } from '../../step/step.ts'
 import type { ReplaceFacts } from './facts.ts'
 import { sourceGoesOver } from './switch/decision.ts'
 import { hostsThat, named, overMembers, type ReplaceContext } from './switch/sides.ts'
-import { takeNext } from './switch/swap.ts'
+import { newList, takeNext } from './switch/swap.ts'
 
 /** The first block takes 3 to 8 s, and a leader may wait 30 s for its peers (node.md: Boot times, P2P wait). */
 const firstBlockTimeoutMs = 90_000
@@ -27,24 +29,24 @@ export const seeNew: Step<'seeNew', ReplaceFacts> = {
       if (!(await isUnitUp(context, host))) await runOk(context, host, startAgain(spec.unit))
     })
     await startSpare(context)
+    await awaitFirstQuorum(context, firstBlockOf(context), newList)
+    await tellEdits(context, hostsThat(context, 'stays'))
     return {}
   },
-  verify: async (context, measured) => {
-    const { height } = fact(context, 'stopMembers')
-    const waits = {
-      timeoutMs: waitFor(measured, firstBlockTimeoutMs + (fact(context, 'check').lazyIntervalMs ?? 0)),
-      everyMs: 100,
-    }
-    const producing = await until(context, waits, async () => {
-      const heights = await onEach(hostsThat(context, 'stays'), (host) => heightOf(context, host))
-      const names = Object.keys(heights).filter((name) => (heights[name] ?? 0) > height)
-      return names.length >= context.quorum ? names : null
-    })
-    return producing === null ? notYet(`no quorum has block ${height + 1} yet`) : done({ producing })
+  verify: async (context) => {
+    const wait = firstBlockOf(context)
+    const producing = await quorumAbove(context, { ...wait, timeoutMs: soonMs })
+    return producing === null ? notYet(`no quorum has block ${wait.above + 1} yet`) : done({ producing })
   },
   irreversible: 'the new members may have made a block',
   keepsJournal: 'first',
 }
+
+const firstBlockOf = (context: ReplaceContext): QuorumWait => ({
+  members: hostsThat(context, 'stays'),
+  above: fact(context, 'stopMembers').height,
+  timeoutMs: firstBlockTimeoutMs + (fact(context, 'check').lazyIntervalMs ?? 0),
+})
 
 /**
  * Those that were not needed to begin: with them the chain begins though one that waited is lost. Each has the last block; once there is a newer
@@ -57,6 +59,6 @@ async function startSpare(context: ReplaceContext): Promise<void> {
   if (Object.values(heights).some((one) => (one ?? 0) > height)) return
   const spare = named(context, full).filter((host) => !over.includes(host))
   await onReachable(context, spare, async (host) => {
-    await runOk(context, host, takeNext(host.spec))
+    await runOk(context, host, takeNext(context, host.spec))
   })
 }

@@ -1,9 +1,10 @@
 import { rethrowIfStopped } from '../../base/errors.ts'
 import { beside, removeUnused } from '../../cluster/member/version/swap.ts'
 import { isIn, probeMember } from '../../cluster/members.ts'
+import { endRestoring } from '../../host/start-files/start-files.ts'
 import { runOk, until } from '../../step/run-command.ts'
 import { done, type Host, type Step, type StepContext } from '../../step/step.ts'
-import type { RestartFacts } from './facts.ts'
+import { askedOf, type RestartFacts } from './facts.ts'
 import { newFiles, removeOldKey, restartWith } from './new-files.ts'
 
 /** A node that cannot run with its new files ends within this time. */
@@ -16,14 +17,18 @@ export const clearUp: Step<'clearUp', RestartFacts> = {
     'remove the new files that are not used; the old files of each node stay beside its present ones',
   ],
   apply: async (context) => {
-    if (context.facts.layNew?.isNew === false) return { leftBehind: [] }
-    return { leftBehind: (await Promise.all(context.nodes.map((host) => clear(context, host)))).flat() }
+    const edits = askedOf(context).together ? await endRestoring(context, context.nodes, 'remove') : {}
+    if (context.facts.layNew?.isNew === false) return { ...edits, leftBehind: [] }
+    return {
+      ...edits,
+      leftBehind: (await Promise.all(context.nodes.map((host) => clear(context, host)))).flat(),
+    }
   },
   verify: (_context, measured) =>
     Promise.resolve(
       measured?.leftBehind === undefined
         ? { done: false, why: 'not every host was looked at' }
-        : done({ leftBehind: measured.leftBehind }),
+        : done({ ...measured, leftBehind: measured.leftBehind }),
     ),
 }
 

@@ -1,4 +1,5 @@
 import { usualDowntime } from '../../chain/downtime.ts'
+import { listTrials, proveStarts, withStarts } from '../../check/preflight/starts/prove.ts'
 import { daEvidence } from '../../cluster/da-turns.ts'
 import { waitUntilHealthy } from '../../cluster/healthy.ts'
 import { clusterIn } from '../../cluster/in-turn.ts'
@@ -6,11 +7,11 @@ import { sharedBinaryRows } from '../../cluster/member/version/shared-files.ts'
 import { leadsInWords } from '../../cluster/who-leads.ts'
 import { raftMembers } from '../../host/members.ts'
 import { boundDigest } from '../../step/approval-digest.ts'
-import { done, fact, type Step, type StepContext } from '../../step/step.ts'
+import { done, fact, notYet, type Step, type StepContext } from '../../step/step.ts'
 import { keepRoute, routeRows } from '../../traffic/keep-route.ts'
 import { clientRows } from './clients.ts'
 import { askedOf, type RestartFacts } from './facts.ts'
-import { askedNodes } from './install-files.ts'
+import { askedNodes, stageAgain } from './install-files.ts'
 
 /** How long the gate waits for a cluster that was whole a moment ago. */
 const wholeTimeoutMs = 60_000
@@ -18,8 +19,22 @@ const wholeTimeoutMs = 60_000
 export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
   name: 'weighRestart',
   plan: () => ['check once more that every node votes, and show the order of the restarts'],
-  apply: (context) => keepRoute(context).then(() => undefined),
-  verify: async (context) => {
+  apply: async (context) => {
+    await keepRoute(context)
+    // A restart one by one stops no chain.
+    if (!askedOf(context).together) return stageAgain(context).then(() => ({}))
+    const members = { mode: 'raft', on: context.nodes } as const
+    return proveStarts(context, {
+      gate: 'restart',
+      earlier: context.facts.weighRestart?.starts,
+      fallback: members,
+      goal: members,
+      prepare: async () => ({ next: await stageAgain(context) }),
+    })
+  },
+  changesOnly: (context) => listTrials(context, 'restart', askedOf(context).together ? context.nodes : []),
+  verify: async (context, measured) => {
+    if (measured === undefined) return notYet('the new files were not compared with the present ones yet')
     const { leader, head, voting } = await waitUntilHealthy(context, clusterIn(context), {
       timeoutMs: wholeTimeoutMs,
     })
@@ -29,7 +44,7 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
       .sort((a, b) => Number(a === leader) - Number(b === leader))
     const successor = askedOf(context).leader
     const da = await daEvidence(context, { members: context.nodes, leader })
-    return done({
+    const gate: RestartFacts['weighRestart'] = {
       daAnswerMs: da.answerMs,
       digest: boundDigest({
         runbook: context.runbook.digest,
@@ -49,7 +64,8 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
         ...downtimeRows(context, leader === '' || order.includes(leader)),
         ...routeRows(context),
       ],
-    })
+    }
+    return done(withStarts(gate, measured))
   },
 }
 

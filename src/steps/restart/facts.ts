@@ -3,7 +3,7 @@ import type { AskedVersion } from '../../cluster/member/version/install-binary.t
 import type { Turn } from '../../cluster/turn.ts'
 import type { NewClient } from '../../evm/upgrade/new-client.ts'
 import type { Settings } from '../../evnode/client-rules.ts'
-import type { GateEvidence } from '../../step/facts.ts'
+import type { GateEvidence, KeptEdits } from '../../step/facts.ts'
 import type { SeenUsers } from '../../traffic/facts.ts'
 
 /** The options of `evha restart`, as plain JSON in the journal's header. */
@@ -74,5 +74,5 @@ export interface RestartFacts {
   weighStart: GateEvidence
   startAll: { readonly nodes: readonly RestartedNode[] } & SeenUsers
   startOld: { readonly leftBehind: readonly string[] }
-  clearUp: { readonly leftBehind: readonly string[] }
+  clearUp: { readonly leftBehind: readonly string[] } & KeptEdits
 }

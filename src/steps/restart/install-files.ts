@@ -1,5 +1,6 @@
 import { Secret } from '../../base/secret.ts'
 import { ownDaSettings } from '../../chain/da/route.ts'
+import type { NextFiles } from '../../check/preflight/starts/needs.ts'
 import { pointless } from '../../cluster/found.ts'
 import {
   again,
@@ -16,12 +17,13 @@ import { changedTogether } from '../../evnode/config/may-differ.ts'
 import { replaceFlag } from '../../evnode/unit/edit-flags.ts'
 import { flagOverrides, nodeCommand } from '../../evnode/unit/unit.ts'
 import { holdsContainer } from '../../host/container/contained.ts'
+import { remove } from '../../host/files/files.ts'
 import { installInOrder } from '../../host/files/install-file.ts'
+import { fileExists } from '../../host/files/swap.ts'
 import { type NodeFiles, readNodeFiles } from '../../host/systemd/started-node.ts'
 import { unitPath } from '../../host/systemd/unit-files.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
-import type { CommonContext, Host, Step, StepContext } from '../../step/step.ts'
-import { done } from '../../step/step.ts'
+import { type CommonContext, done, fact, type Host, type Step, type StepContext } from '../../step/step.ts'
 import { installClients } from './clients.ts'
 import { askedOf, type RestartFacts } from './facts.ts'
 import { newConfig, newFiles } from './new-files.ts'
@@ -102,6 +104,21 @@ export const installFiles: Step<'layNew', RestartFacts> = {
         : done({ ...measured, isNew: measured.isNew === true, diff: measured.diff }),
     ),
 }
+
+/** Makes each new evnode.yaml and unit again from the present ones, so that the restart reverts no edit. Returns the new files by node. */
+export const stageAgain = (context: StepContext<RestartFacts>): Promise<Record<string, NextFiles>> =>
+  onEach(askedNodes(context), async (host) => {
+    if (!fact(context, 'layNew').isNew) return {}
+    const { spec } = host
+    const settings = { ...askedOf(context).config, ...(await changedDa(context, host)) }
+    await runOk(context, host, remove('remove the staged evnode.yaml', [newConfig(spec).next]))
+    if (!isEmpty(settings)) await installConfig(context, host, settings)
+    // A client's files are no start files of the node.
+    const ofClient = context.facts.layNew?.clients?.[spec.name]?.files ?? []
+    const files = newFiles(spec, context.facts).filter(({ live }) => !ofClient.includes(live))
+    const isStaged = await Promise.all(files.map(({ next }) => fileExists(context, host, next)))
+    return Object.fromEntries(files.flatMap(({ live, next }, k) => (isStaged[k] ? [[live, next]] : [])))
+  })
 
 const isEmpty = (settings: ConfigChanges) => Object.keys(settings).length === 0
 

@@ -1,6 +1,7 @@
 // A change that all members make at once: they stop at one height, get their files, and start.
 
 import { changes, reads, script } from '../../base/command.ts'
+import { refuseChanged } from '../../check/preflight/starts/changes.ts'
 import { beforeLeaderLeaves } from '../../cluster/da-turns.ts'
 import { healthyWithin, type RunningCluster, waitUntilHealthy } from '../../cluster/healthy.ts'
 import { clusterIn } from '../../cluster/in-turn.ts'
@@ -11,6 +12,15 @@ import { backTimeoutMs, daWaitMs } from '../../cluster/start.ts'
 import { stopForGood } from '../../cluster/stop.ts'
 import { gapSince } from '../../cluster/turn.ts'
 import { highestInRaftLogOf } from '../../host/raft-heights.ts'
+import {
+  editedIn,
+  endRestoring,
+  type FileSide,
+  keepIfEdited,
+  listStartFiles,
+  type Restoring,
+  restoreTried,
+} from '../../host/start-files/start-files.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
 import { disableUnit, enableUnit, startAgain } from '../../host/systemd/systemd.ts'
 import { isUnitUp } from '../../host/systemd/unit-state.ts'
@@ -69,6 +79,7 @@ export const haltAll: Step<'haltAll', RestartFacts> = {
   precheck: async (context) => {
     const { leader } = await waitUntilHealthy(context, clusterIn(context), { timeoutMs: backTimeoutMs })
     await beforeLeaderLeaves(context, { members: context.nodes, leader })
+    await refuseChanged(context, context.nodes, 'the same command')
   },
   apply: (context) =>
     withoutIntake(context, stoppingOf(context, context.nodes), async () => {
@@ -111,8 +122,17 @@ export const haltAll: Step<'haltAll', RestartFacts> = {
   keepsJournal: 'first',
 }
 
+/** The swap itself replaces the files that nobody has edited. */
+const triedFiles = (side: FileSide): Restoring => ({ gate: 'restart', side, which: 'edits' })
+
 async function giveAll(context: Context, files: 'new' | 'old'): Promise<void> {
-  await onEach(context.nodes, (host) => runOk(context, host, putInPlace(host.spec, context.facts, files)))
+  await onEach(context.nodes, (host) =>
+    runOk(
+      context,
+      host,
+      restoreTried(context, host.spec, triedFiles('now'), putInPlace(host.spec, context.facts, files)),
+    ),
+  )
   if (askedOf(context).client === undefined) return
   await withoutIntake(context, { ...stoppingOf(context, context.nodes), insists: true }, () =>
     onEach(context.nodes, (host) => restartClient(context, host, 'stay')),
@@ -131,6 +151,8 @@ export const swapAll: Step<'swapAll', RestartFacts> = {
   apply: async (context) => {
     await giveAll(context, 'new')
     await onEach(context.nodes, (host) => seeNewClient(context, host))
+    // The operator halts a chain in order to change its hosts.
+    if (askedOf(context).halt) await endRestoring(context, context.nodes, 'keep')
     return {}
   },
   verify: (context, measured) =>
@@ -160,9 +182,13 @@ export const weighStart: Step<'weighStart', RestartFacts> = {
   },
 }
 
-const startEach = (context: Context) =>
+const startEach = (context: Context, side: FileSide) =>
   onEach(context.nodes, async (host) => {
-    await runOk(context, host, enableUnit(host.spec.unit))
+    await runOk(
+      context,
+      host,
+      restoreTried(context, host.spec, { gate: 'restart', side }, enableUnit(host.spec.unit)),
+    )
     await runOk(context, host, startAgain(host.spec.unit))
   })
 
@@ -181,7 +207,7 @@ export const startAll: Step<'startAll', RestartFacts> = {
   plan: () => ['start all members, and wait until each votes'],
   precheck: mustOwn,
   apply: async (context) => {
-    await startEach(context)
+    await startEach(context, 'next')
     if (context.dryRun) return { nodes: [] }
     const startedMs = context.now()
     const [cluster, waits] = await asStarted(context)
@@ -222,6 +248,14 @@ export const startAll: Step<'startAll', RestartFacts> = {
     ),
 }
 
+/** The old files replace the new ones, also those that the operator has edited during the halt. */
+async function keepEditsOfHalt(context: Context, host: Host): Promise<void> {
+  const listing = await listStartFiles(context, host)
+  for (const { path, now, next } of listing.kept)
+    if (now !== next && editedIn(listing).includes(path))
+      await runOk(context, host, keepIfEdited(context, host.spec, path, []))
+}
+
 /** Returns why the members keep the files that they have; '' when they have the old ones. */
 async function goBack(context: Context, seen: readonly MemberStatus[]): Promise<string> {
   const { haltAll: stopped, swapAll: swapped } = context.facts
@@ -232,6 +266,7 @@ async function goBack(context: Context, seen: readonly MemberStatus[]): Promise<
   if (highestHead(seen) > stopped.height) return 'the chain has continued'
   await onEach(context.nodes, (host) => stopForGood(context, host))
   if ((await lastLogged(context)) > stopped.height) return 'the chain has continued'
+  if (askedOf(context).halt) await onEach(context.nodes, (host) => keepEditsOfHalt(context, host))
   await giveAll(context, 'old')
   return ''
 }
@@ -248,7 +283,7 @@ export const startOld: Step<'startOld', RestartFacts> = {
     const reached = onlyNodes(context, answers)
     if (!(await isOwner(reached))) return { leftBehind: [] }
     const why = await goBack(reached, seen)
-    await startEach(reached)
+    await startEach(reached, why === '' || context.facts.swapAll === undefined ? 'now' : 'next')
     return {
       leftBehind: [
         ...(why === ''

@@ -7,6 +7,7 @@ import { type MemberStatus, readLastFatalError } from '../../cluster/members.ts'
 import { needsProof, proveHold } from '../../cluster/prove-hold.ts'
 import { backTimeoutMs, daWaitMs, failedStartsMax } from '../../cluster/start.ts'
 import { gapSince } from '../../cluster/turn.ts'
+import { explainError } from '../../evnode/log/errors.ts'
 import { refusedBlock } from '../../evnode/log/state-seen.ts'
 import { eventsOfUnit } from '../../host/systemd/log.ts'
 import { stuck } from '../../step/run-command.ts'
@@ -133,7 +134,7 @@ export function refusing(
     const error = await readLastFatalError(context, one.host, begun)
     throw stuck(
       `${name} does not come up with the new files${error === '' ? '' : `: ${error}`}`,
-      `read its log on ${name}: \`journalctl -u ${one.host.spec.unit}\`; fix the cause, then begin again`,
+      `read its log on ${name}: \`journalctl -u ${one.host.spec.unit}\`; ${explainError(error)?.cure ?? 'fix the cause'}, then begin again`,
     )
   }
 }

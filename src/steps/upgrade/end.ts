@@ -6,9 +6,10 @@ import { removeUnused, swapFiles } from '../../cluster/member/version/swap.ts'
 import { oldFullNodes } from '../../evnode/version.ts'
 import { containerDir } from '../../host/container/compose-file.ts'
 import { memberContainer } from '../../host/container/launcher.ts'
+import { endRestoring } from '../../host/start-files/start-files.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
 import { contradiction, onEach, runOk, stuck } from '../../step/run-command.ts'
-import { done, fact, notYet, type Step } from '../../step/step.ts'
+import { done, fact, notYet, type Step, sourceIfThere } from '../../step/step.ts'
 import { routeNote } from '../../traffic/keep-route.ts'
 import { seenUsers } from '../../traffic/users.ts'
 import { askedOf, takersIn, type UpgradeContext, type UpgradeFacts, versionFile } from './facts.ts'
@@ -40,6 +41,7 @@ export const endUpgrade: Step<'endUpgrade', UpgradeFacts> = {
     ]
     return {
       ...result,
+      ...(await endRestoring(context, sourceIfThere(context), 'remove')),
       leftBehind,
       notes: result.runs === 'new' ? [...(result.notes ?? []), oldFullNodes] : [],
     }

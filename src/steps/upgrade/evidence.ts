@@ -1,5 +1,6 @@
 import { duration } from '../../base/time-words.ts'
 import { inspectSurroundings, surroundingFindings } from '../../check/preflight/as-member/surroundings.ts'
+import { listTrials, proveStarts, withStarts } from '../../check/preflight/starts/prove.ts'
 import { sharedBinaryRows } from '../../cluster/member/version/shared-files.ts'
 import { oldFullNodes } from '../../evnode/version.ts'
 import { neighbourRows } from '../../host/container/neighbours.ts'
@@ -7,23 +8,40 @@ import { boundDigest } from '../../step/approval-digest.ts'
 import type { GateEvidence } from '../../step/facts.ts'
 import { refuseBlocked } from '../../step/finding.ts'
 import { runOk } from '../../step/run-command.ts'
-import { done, fact, type Step } from '../../step/step.ts'
+import { done, fact, notYet, type Step } from '../../step/step.ts'
 import { unsealedMs } from '../../traffic/intake.ts'
 import { keepRoute, routeRows } from '../../traffic/keep-route.ts'
-import { askedOf, takersIn, type UpgradeContext, type UpgradeFacts } from './facts.ts'
+import { askedOf, takersIn, type UpgradeContext, type UpgradeFacts, versionFile } from './facts.ts'
 import { blockWithinMs, switchTakesMs } from './switch-unit.ts'
 
 type Rows = GateEvidence['evidence']
 
 export const collectEvidence: Step<'collectEvidence', UpgradeFacts> = {
   name: 'collectEvidence',
-  plan: () => ['show the new version, the trial, and what users will notice'],
-  apply: (context) => keepRoute(context).then(() => undefined),
-  verify: async (context) => {
+  plan: () => [
+    'try that both versions can start',
+    'show the new version, the trial, and what users will notice',
+  ],
+  apply: async (context) => {
+    await keepRoute(context)
+    const { source } = context
+    const { live, next } = versionFile(context, source)
+    const sequencer = { mode: 'single', on: [source] } as const
+    return proveStarts(context, {
+      gate: 'restart',
+      earlier: context.facts.collectEvidence?.starts,
+      fallback: sequencer,
+      goal: sequencer,
+      prepare: () => Promise.resolve({ next: { [source.spec.name]: { [live]: next } } }),
+    })
+  },
+  changesOnly: (context) => listTrials(context, 'restart', [context.source]),
+  verify: async (context, measured) => {
+    if (measured === undefined) return notYet('the starts were not tried yet')
     const { binary, image = '' } = askedOf(context)
     const { binarySha256 } = fact(context, 'check')
     const { height } = fact(context, 'tryVersion')
-    return done({
+    const gate: GateEvidence = {
       digest: boundDigest({ runbook: context.runbook.digest, asked: context.asked, binarySha256 }),
       evidence: [
         ...(await (binary === undefined ? imageRows(context, image) : binaryRows(context, binary))),
@@ -36,7 +54,8 @@ export const collectEvidence: Step<'collectEvidence', UpgradeFacts> = {
         ...userRows(context),
         ['afterwards', oldFullNodes],
       ],
-    })
+    }
+    return done(withStarts(gate, measured))
   },
 }
 

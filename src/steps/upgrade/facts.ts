@@ -1,6 +1,6 @@
 import type { AskedVersion } from '../../cluster/member/version/install-binary.ts'
 import { type NewFile, newBinary, newCompose } from '../../cluster/member/version/swap.ts'
-import type { GateEvidence, Head, SeenChain } from '../../step/facts.ts'
+import type { GateEvidence, Head, KeptEdits, SeenChain } from '../../step/facts.ts'
 import type { Host, StepContext } from '../../step/step.ts'
 import type { Notes, SeenUsers } from '../../traffic/facts.ts'
 
@@ -21,6 +21,7 @@ export interface UpgradeFacts {
   switchVersion: object
   awaitBlock: object
   endUpgrade: SeenUsers &
+    KeptEdits &
     Notes & {
       /** `unknown`: the sequencer's host was left out. */
       readonly runs: 'new' | 'old' | 'untouched' | 'unknown'

@@ -8,6 +8,7 @@ import { execQuote } from '../../evnode/unit/exec-start.ts'
 import { containerDir } from '../../host/container/compose-file.ts'
 import { memberContainer } from '../../host/container/launcher.ts'
 import { installInOrder } from '../../host/files/install-file.ts'
+import { type Restoring, restoreTried } from '../../host/start-files/start-files.ts'
 import { runOk, stuck } from '../../step/run-command.ts'
 import { fact } from '../../step/step.ts'
 import { askedOf, type UpgradeContext, versionFile } from './facts.ts'
@@ -55,8 +56,13 @@ function programText(context: UpgradeContext): string {
     askedOf(context).image === undefined
       ? ''
       : ` && { docker rm --force ${member} || ! docker inspect ${member}; }`
+  const restore = (whileRunning: Pick<Restoring, 'whileRunning'>, then?: Command) =>
+    quoteAll(
+      restoreTried(context, spec, { gate: 'restart', side: 'now', which: 'edits', ...whileRunning }, then)
+        .argv,
+    )
   const install = (files: 'new' | 'old') =>
-    `install_${files}() {\n${quoteAll(swapFiles('', spec, [versionFile(context, context.source)], files, 'stay').argv)}${remake}\n}`
+    `install_${files}() {\n${restore({ whileRunning: true }, swapFiles('', spec, [versionFile(context, context.source)], files, 'stay'))}${remake}\n}`
   const values = [
     placeOf(context).state,
     spec.unit,
@@ -68,6 +74,7 @@ function programText(context: UpgradeContext): string {
     `set -- ${quoteAll(values.map(String))}`,
     install('new'),
     install('old'),
+    `restore_files() {\n${restore({})}\n}`,
     `${shellProgram('switch-version.sh').text}\n`,
   ].join('\n')
 }

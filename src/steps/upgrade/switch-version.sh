@@ -2,7 +2,7 @@
 # Restarts a single sequencer with its new version, and restores the old one unless a block comes within $seconds.
 # A unit runs this, so it ends without a workstation and continues after a power cut.
 # $state has the stage, a height before the restart, one after it, and the last invocation of the new version.
-# evha puts two functions before this code: install_new and install_old.
+# evha puts three functions before this code: install_new, install_old, and restore_files, which sets edited files aside.
 # shellcheck disable=SC2034,SC2154 # guard-node.sh reads the address and sets $stored.
 state=$1 unit=$2 rpcHost=$3 rpcPort=$4 seconds=$5
 . atomic-write.sh
@@ -30,6 +30,11 @@ makes_block() {
         [ "$((starts += 1))" -lt 3 ] || return 1
         tried=$invocation
       fi
+      case $(about ActiveState) in failed | inactive) return 1 ;; esac
+    fi
+    if [ "$stage" = restored ] && [ "$SECONDS" != "$inspected" ]; then
+      inspected=$SECONDS
+      restore_files
       case $(about ActiveState) in failed | inactive) return 1 ;; esac
     fi
     sleep 0.1

@@ -1,6 +1,8 @@
 import { duration } from '../../base/time-words.ts'
 import { heightOf } from '../../chain/head.ts'
 import { whoServes } from '../../check/preflight/starters/who-serves.ts'
+import { refuseChanged } from '../../check/preflight/starts/changes.ts'
+import { refusingLoops } from '../../cluster/crash-loop.ts'
 import { pointless } from '../../cluster/found.ts'
 import { again } from '../../cluster/member/version/install-binary.ts'
 import { readLastFatalError } from '../../cluster/members.ts'
@@ -42,6 +44,7 @@ export const switchVersion: Step<'switchVersion', UpgradeFacts> = {
         `${source.spec.name}: ${live} or ${next} has changed since the trial`,
         again('the same words'),
       )
+    await refuseChanged(context, [source])
   },
   apply: async (context) => {
     if ((await readSwitch(context)).stage !== 'untouched') return {}
@@ -81,8 +84,10 @@ export async function settleSwitch(context: UpgradeContext): Promise<Settled> {
   if (isSettled(first)) return first
   // The command that began the switch may have been cut off before it started the unit.
   await runOk(context, context.source, beginSwitch(context, first.before))
+  const refuseLoops = refusingLoops(context, [context.source], 1)
   const settled = await until(context, { timeoutMs: switchMaxMs(context), everyMs: 250 }, async () => {
     const seen = await readSwitch(context)
+    if (seen.stage === 'restored') await refuseLoops()
     return isSettled(seen) ? seen : null
   })
   if (settled !== null) return settled

@@ -6,11 +6,16 @@ import { type Answer, recording } from '../../remote/recording.ts'
 
 /** Waits a minute for a node that never answers. Its unit is in the state `active`, and a start gets this answer. */
 async function waitInVain(active: string, log: string, start: Answer = {}) {
+  let started = 0
   let nowMs = 0
   const told: string[] = []
   const remote = recording('node-1', ({ says }) => {
-    if (says.startsWith('start')) return start
-    return { stdout: says.startsWith('read the log') ? log : `ActiveState=${active}\nInvocationID=a\n` }
+    if (says.startsWith('start')) {
+      if (!('exitCode' in start)) started++
+      return start
+    }
+    const state = `SubState=${active === 'activating' ? 'auto-restart' : ''}\nInvocationID=a${started}`
+    return { stdout: says.startsWith('read the log') ? log : `ActiveState=${active}\n${state}\n` }
   })
   const context = {
     dryRun: false,
@@ -24,28 +29,37 @@ async function waitInVain(active: string, log: string, start: Answer = {}) {
     rpc: () => ({ state: () => Promise.resolve({ kind: 'refused' }) }),
   } as unknown as CommonContext
   const host = { spec: { ...nodeIn('/d'), name: 'node-1', unit: 'seq.service' }, remote }
-  const why = await firstBlockAlone(context, host, { above: 7, timeoutMs: 60_000 })
+  const why = await firstBlockAlone(context, host, { above: 7, timeoutMs: 60_000 }).catch(
+    ({ message }: Error) => message,
+  )
   return { why, told, starts: remote.commands.filter(({ says }) => says.startsWith('start')).length }
 }
 
 const readLog = 'read its log on node-1: journalctl -u seq.service'
 
-test.each([
-  ['succeed', {}],
-  ['are refused', { code: 1, stderr: 'Assertion failed' }],
-])('a node that exits every time is started at a limited pace when the starts %s', async (_how, start) => {
-  expect(await waitInVain('failed', 'Error: disk full\n', start)).toEqual({
-    why: `node-1: no new block within 60 s; the node exited: disk full; ${readLog}`,
+const ended = 'node-1: the node has ended 3 times with one error'
+
+test('a node that exits every time is started again until its third end', async () => {
+  expect(await waitInVain('failed', 'Error: disk full\n')).toEqual({
+    why: `${ended}: disk full`,
     told: ['node-1: the node exited: disk full; evha starts seq.service again'],
-    starts: 24,
+    starts: 2,
   })
 })
 
-test('evha leaves a node to systemd that systemd restarts, and names its error', async () => {
-  expect(await waitInVain('activating', 'Error: disk full\n')).toEqual({
-    why: `node-1: no new block within 60 s; the node exited: disk full; ${readLog}`,
-    told: [],
-    starts: 0,
+test('the third start that systemd refuses ends the wait too', async () => {
+  expect(
+    await waitInVain('failed', 'Error: disk full\n', { exitCode: 1, stderr: 'Assertion failed' }),
+  ).toMatchObject({
+    why: expect.stringContaining(ended),
+    starts: 3,
+  })
+})
+
+test('evha does not wait for the RestartSec of a node that systemd restarts, and names its error', async () => {
+  expect(await waitInVain('activating', 'Error: disk full\n')).toMatchObject({
+    why: `${ended}: disk full`,
+    starts: 2,
   })
 })
 

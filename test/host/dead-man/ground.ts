@@ -1,10 +1,11 @@
 // A host for the dead-man's script, with a systemctl that only notes its calls.
+
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
-import { type Command, changes } from '../../../src/base/command.ts'
+import { type Command, changes, script } from '../../../src/base/command.ts'
 import { quoteAll } from '../../../src/base/quote.ts'
 import { armDeadMan } from '../../../src/host/dead-man/commands.ts'
 import { deadManFiles } from '../../../src/host/dead-man/place.ts'
@@ -12,6 +13,7 @@ import { changeDecision, readyDecision } from '../../../src/host/fence/decision.
 import { keyAsidePath, setKeyAside } from '../../../src/host/fence/key-aside.ts'
 import { writeStamp } from '../../../src/host/files/stamp.ts'
 import { lockDir } from '../../../src/host/files/tree.ts'
+import { copyDirs, copyPath, keepStartFiles } from '../../../src/host/start-files/start-files.ts'
 import {
   configPath,
   permitDropInPath,
@@ -80,6 +82,22 @@ export class Ground {
       dropIn: read(permitDropInPath(this.spec)),
       own: read(this.#own),
     }
+  }
+
+  /** As the gate leaves the host: the config and the operator's drop-in have passed their trial. */
+  keepsTriedFiles(): void {
+    const stat = (format: string, path: string) =>
+      this.run(
+        changes('test', script(`. start-files.sh\nTZ=UTC stat -c "${format}" "$1"`, path)),
+      ).stdout.trim()
+    const files = [this.#config, this.#own].map((path) => {
+      const now = `${stat('%a %u:%g', path)} ${digestOf(path)}`
+      return { path, copies: copyDirs(this.spec).dir, now, next: now, stamp: stat('$stampFormat', path) }
+    })
+    const copies = files.flatMap((file) => [file.path, file.stamp, copyPath(file, 'now')])
+    expect(
+      this.run(keepStartFiles(key, this.spec, { gate: 'cutover', works: ['now'], files, copies })).code,
+    ).toBe(0)
   }
 
   changesConfig(text: string): void {

@@ -13,6 +13,7 @@ import {
 } from '../../../src/host/dead-man/commands.ts'
 import { deadManFiles } from '../../../src/host/dead-man/place.ts'
 import { givePermit } from '../../../src/host/fence/permits.ts'
+import { configPath } from '../../../src/host/systemd/unit-files.ts'
 import { storeIsFree } from '../../../src/host/transfer/store.ts'
 import { watchScript } from '../../../src/steps/migrate/cutover/dead-man.ts'
 import { Ground, key, shells } from './ground.ts'
@@ -105,18 +106,16 @@ test('interrupted halfway and started again, it continues; two at once do no har
   expect(ground.file('dead-man/armed')).toBeNull()
 })
 
-test('it only starts what check saw: a changed config is left to a person, and with the old config it continues', async () => {
+test('it starts only what has passed the trial, and keeps an edited config beside it', async () => {
   const ground = new Ground()
+  ground.keepsTriedFiles()
   ground.arm('source', 0)
   ground.changesConfig('raft: true\n')
-  const { code, said } = await ground.watch()
-  expect(code).toBe(1)
-  expect(said).toContain('a human has to start it')
-  expect(ground.file('permits/single')).toBeNull()
-  expect(ground.asked).toEqual([])
-  ground.changesConfig('aggregator: true\n')
+  ground.program('systemctl', `[ "$2" != is-active ] && echo "$@" >> ${ground.dir}/asked`)
   expect((await ground.watch()).code).toBe(0)
-  expect(ground.asked).toEqual(startsAgain)
+  expect(ground.laid.config).toBe('aggregator: true')
+  expect(readFileSync(`${configPath(ground.spec)}.evha-edited`, 'utf8')).toBe('raft: true\n')
+  expect(ground.asked).toEqual(['daemon-reload', ...startsAgain])
 })
 
 test('on a disk without a free byte it still restores the chain', async () => {

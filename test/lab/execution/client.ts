@@ -2,6 +2,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import type { ExecutionClient } from '../../../src/evnode/execution.ts'
 import { isObject } from '../../../src/evnode/json.ts'
 import { engineToken, jwtSecretIn } from '../../../src/evnode/rpc/engine-token.ts'
 import { freePorts, ownAddress } from '../own-address.ts'
@@ -104,10 +105,7 @@ export class ClientProcess {
     params: readonly unknown[],
     { ageMs = 0, secretFile = this.jwtFile } = {},
   ): Promise<unknown> {
-    const secret = jwtSecretIn(readFileSync(secretFile, 'utf8'))
-    if (secret === undefined) throw new Error('no secret')
-    const token = engineToken(secret, Date.now() - ageMs).reveal()
-    return asked(this.engineUrl, { authorization: `Bearer ${token}` }, method, params)
+    return callEngine({ engineUrl: this.engineUrl, jwtSecretFile: secretFile }, method, params, ageMs)
   }
 
   async height(): Promise<number> {
@@ -162,4 +160,16 @@ async function asked(
   const answer: unknown = await response.json()
   if (!isObject(answer) || answer['error'] !== undefined) throw new Error(JSON.stringify(answer))
   return answer['result']
+}
+
+export function callEngine(
+  { engineUrl, jwtSecretFile }: Pick<ExecutionClient, 'engineUrl' | 'jwtSecretFile'>,
+  method: string,
+  params: readonly unknown[],
+  ageMs = 0,
+): Promise<unknown> {
+  const secret = jwtSecretIn(readFileSync(jwtSecretFile, 'utf8'))
+  if (secret === undefined) throw new Error('no secret')
+  const token = engineToken(secret, Date.now() - ageMs).reveal()
+  return asked(engineUrl, { authorization: `Bearer ${token}` }, method, params)
 }

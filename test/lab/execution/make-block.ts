@@ -5,10 +5,11 @@ const zero = `0x${'0'.repeat(64)}`
 
 /** Makes one block like a node, on the head or on an older block. */
 export async function makeBlock(
-  client: ClientProcess,
+  client: Pick<ClientProcess, 'engine'>,
   wish: { timestamp: number; transactions?: string[]; feeRecipient?: string; parent?: unknown },
 ) {
-  const head = wish.parent ?? (await client.hashAt(await client.height()))
+  const head =
+    wish.parent ?? ((await client.engine('eth_getBlockByNumber', ['latest', false])) as { hash: string }).hash
   const choice = { headBlockHash: head, safeBlockHash: zero, finalizedBlockHash: zero }
   const attributes = {
     timestamp: wish.timestamp,

@@ -97,6 +97,9 @@ export const mutants = {
   'the look for a member that is away before a restart': inSteps({ restartNode: withoutPrecheck }),
   'the wait for a healthy cluster before a drill strikes': inSteps({ strikeNode: withoutPrecheck }),
   'the look for leaving members before the switch': inSteps({ arm: withoutPrecheck }),
+  'the restoring of tried files': inScript('(restore_all)', ':'),
+  'the copy of an edited file': inScript('ln -PT --', ':'),
+  'the last comparison of the files before the fence': inSteps({ fence: withoutPrecheck }),
   'the limit of two repairs a day by watchers': inScript('then echo spent; exit 0; fi', 'then :; fi'),
   "the pause between two watchers' repairs": inScript('then echo recent; exit 0; fi', 'then :; fi'),
 } satisfies Record<string, Mutant>

@@ -91,9 +91,11 @@ for (const laterMs of [0, 100, 200, 300, 400, 500, 3_000])
   day(`the dead-man is due ${laterMs} ms before the commit: one of the two wins`, async (today) => {
     const deadline = `${today.host('node-1').spec.paths.run}/dead-man.deadline`
     const isDue = before(async () => {
-      // No further heartbeat can be written.
-      await today.does('node-1', `rm -f ${deadline}.new && mkdir ${deadline}.new && echo 0 > ${deadline}`)
-      await today.wait(laterMs)
+      // No further heartbeat counts.
+      for (let waitedMs = 0; waitedMs <= laterMs; waitedMs += 10) {
+        today.host('node-1').files.write(deadline, '0\n')
+        if (waitedMs < laterMs) await today.wait(10)
+      }
     })
     const { code } = await today.type(migrate, { decide: isDue })
     expect([code, today.decision.split(' ')[0], await today.nextBlock()]).toBeOneOf([

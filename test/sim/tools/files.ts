@@ -1,3 +1,4 @@
+import type { Entry } from '../files.ts'
 import { bytesOf } from '../files.ts'
 import { absolute, type Call, complain, split, type Tools } from './call.ts'
 import { find } from './find.ts'
@@ -70,6 +71,14 @@ function remove(call: Call, args: readonly string[]): number {
   return 0
 }
 
+const modeAndOwner = ({ mode, owner }: Entry) => `${mode.toString(8)} ${owner || '0:0'}`
+
+const statFormats: Readonly<Record<string, (file: Entry) => string>> = {
+  '%i %s %z': (file) => `1 ${bytesOf(file)} ${file.version} ${modeAndOwner(file)}`,
+  '%a %u:%g': modeAndOwner,
+  '%a %U:%G': modeAndOwner,
+}
+
 /** Programs that create, move and remove files or change their attributes. */
 export const fileTools: Tools = {
   mkdir: (call, args) => {
@@ -89,6 +98,9 @@ export const fileTools: Tools = {
     return 0
   },
   mv: move,
+  // install -b -m MODE -o UID -g GID FROM TO
+  install: (call, args) =>
+    copy(call, args.slice(-2)) || (fileTools['chmod']?.(call, [args[2] ?? '', ...args.slice(-1)]) as number),
   cp: copy,
   ln: (call, args) => {
     const { options, names } = split(args)
@@ -112,15 +124,26 @@ export const fileTools: Tools = {
       args,
       (path, value) => {
         const entry = call.host.files.at(path)
-        if (entry !== undefined) entry.owner = value
+        if (entry !== undefined) entry.owner = value === '0:0' ? '' : value
       },
       (path) => call.host.files.at(path)?.owner ?? '',
     ),
   stat: (call, given) => {
-    const args = given.filter((arg) => arg !== '-L')
+    const args = given.filter((arg) => arg !== '-L' && arg !== '--')
     // Every host has one disk.
     if (args[1] === '%d') {
       call.io.out.write('1\n')
+      return 0
+    }
+    const [, format = '', ...paths] = args
+    const [fields, print] = Object.entries(statFormats).find(([one]) => format.includes(one)) ?? []
+    if (fields !== undefined && print !== undefined) {
+      for (const path of paths) {
+        const known = call.host.files.at(path)
+        if (known === undefined)
+          return complain(call, `stat: cannot statx '${path}': No such file or directory`)
+        call.io.out.write(`${format.replace(fields, print(known)).replace('%n', path)}\n`)
+      }
       return 0
     }
     const file = args[1] === '%s' || args[1] === '%Y' ? call.host.files.at(args[2] ?? '') : undefined

@@ -32,6 +32,11 @@ function sed(call: Call, args: readonly string[]): number {
     return 0
   }
   const [, expression = '', file = ''] = args
+  // The names in an environment file.
+  if (expression.includes('(export')) {
+    for (const name of call.host.files.read(file)?.match(/^\w+(?==)/gm) ?? []) call.io.out.write(`${name}\n`)
+    return 0
+  }
   const lead = /^s\/\^([A-Za-z]+=)\/\/p$/.exec(expression)?.[1]
   if (lead !== undefined && file === '') {
     for (const line of call.io.stdin.text.split('\n'))
@@ -94,6 +99,11 @@ export const textTools: Tools = {
   },
   grep,
   sed,
+  cut: ({ io }, args) => {
+    if (args.join('') !== '-d -f1') throw new Error(`nobody has modelled cut ${args.join(' ')}`)
+    io.out.write(io.stdin.text.replace(/ .*/g, ''))
+    return 0
+  },
   awk: (_call, args) => {
     // Every host has one disk, so nothing is mounted below a store.
     if (args.at(-1) === '/proc/self/mountinfo') return 0

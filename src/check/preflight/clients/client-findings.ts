@@ -260,7 +260,11 @@ function distance({ host, client }: ExecutionInspection, at: number, head: numbe
 }
 
 /** Whether the client would accept the node of this host. */
-function jwtFindings({ host, client, jwt }: ExecutionInspection): RawFinding[] {
+export function jwtFindings({
+  host,
+  client,
+  jwt,
+}: Pick<ExecutionInspection, 'host' | 'client' | 'jwt'>): RawFinding[] {
   const { jwtSecretFile: file, engineUrl } = client
   const url = withoutLogin(engineUrl)
   const found = (what: string, cure: string, evidence: string) => [

@@ -136,7 +136,7 @@ export const readClientRoom = (dir: string) =>
     script('. measure.sh\nif [ -d "$1" ]; then echo "free $(free_bytes "$1")"; fi', dir),
   )
 
-async function inspectJwt(
+export async function inspectJwt(
   context: NodesContext,
   host: Host,
   { jwtSecretFile, engineUrl }: ExecutionClient,

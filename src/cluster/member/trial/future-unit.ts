@@ -5,6 +5,7 @@ import { isOwnDropIn } from '../../../evnode/unit/permit.ts'
 import { aloneUnit, frameUnit } from '../../../evnode/unit/trial.ts'
 import { parseUnit, type Unit, unitList } from '../../../evnode/unit/unit.ts'
 import { holdsContainer } from '../../../host/container/contained.ts'
+import { asideSuffix } from '../../../host/fence/key-aside.ts'
 import { readFile } from '../../../host/files/files.ts'
 import { serviceUser } from '../../../host/service-user.ts'
 import { sha256 } from '../../../host/source-files.ts'
@@ -44,7 +45,7 @@ const isStaged = ({ source, facts, runbook, besideLive }: TrialContext, host: Pi
 
 export async function unitOnTrial(context: TrialContext, host: Host): Promise<OnTrial> {
   const { spec } = host
-  const unit = await futureUnit(context, host)
+  const unit = context.instead?.unit ?? (await futureUnit(context, host))
   const besideLive = isStaged(context, host)
   const tellsWhenUp = holdsContainer(unit)
   const key = spec.kms === undefined ? {} : { key: throwawayKey(spec) }
@@ -55,6 +56,7 @@ export async function unitOnTrial(context: TrialContext, host: Host): Promise<On
     besideLive,
     tellsWhenUp,
     ...key,
+    ...context.instead,
   }
   const frame = besideLive ? null : frameUnit(unit, input)
   const alone = aloneUnit(unit, tellsWhenUp ? { ...input, raftDir: spec.raftDir } : input)
@@ -89,7 +91,7 @@ async function futureUnit(context: TrialContext, host: Host): Promise<Unit> {
 }
 
 export const futureConfigPath = (context: TrialContext, spec: NodeSpec) =>
-  isStaged(context, { spec }) ? staged(spec).config : configPath(spec)
+  context.instead?.config ?? (isStaged(context, { spec }) ? staged(spec).config : configPath(spec))
 
 /** The config as the cluster will read it; key, genesis and node key are links, not copies. */
 export function installScratch(context: TrialContext, spec: NodeSpec): Command {
@@ -97,18 +99,19 @@ export function installScratch(context: TrialContext, spec: NodeSpec): Command {
   return changes(
     'write a scratch home',
     script(
-      `scratch=$1 raft=$2 user=$3 config=$4 to=$5
-shift 5
+      `scratch=$1 raft=$2 user=$3 config=$4 to=$5 aside=$6
+shift 6
 rm -rf "$scratch"
 mkdir -p "\${to%/*}" "$raft"
 cp "$config" "$to"
-while [ "$#" -gt 1 ]; do ln -s "$1" "$2"; shift 2; done
+while [ "$#" -gt 1 ]; do if [ -e "$1$aside" ]; then ln -s "$1$aside" "$2"; else ln -s "$1" "$2"; fi; shift 2; done
 if [ -n "$user" ]; then chown -R "$user" "$scratch" "$raft"; fi`,
       scratchOf(spec),
       spec.raftDir,
       serviceUser(context, spec),
       futureConfigPath(context, spec),
       there.config,
+      asideSuffix,
       ...[genesisPath(spec), there.genesis, nodeKeyPath(spec), there.nodeKey, signerPath(spec), there.signer],
     ),
   )

@@ -1,8 +1,13 @@
 import { createHash } from 'node:crypto'
 import { effectiveConfig } from '../../../evnode/config/effective.ts'
+import { withKeyIn, withoutQuorum } from '../../../evnode/config/raft-changes.ts'
+import { homeFiles } from '../../../evnode/home.ts'
+import { addedFrameUnit } from '../../../evnode/unit/trial.ts'
 import { parseUnit, specifiersOf } from '../../../evnode/unit/unit.ts'
+import { keyAsidePath } from '../../../host/fence/key-aside.ts'
 import { readSecretFile } from '../../../host/files/files.ts'
 import { moveRaftDirAside, readStamp, writeStamp } from '../../../host/files/stamp.ts'
+import { fileExists } from '../../../host/files/swap.ts'
 import { raftMembers } from '../../../host/members.ts'
 import { serviceUser } from '../../../host/service-user.ts'
 import { withVariables } from '../../../host/systemd/started-node.ts'
@@ -13,6 +18,7 @@ import { futureConfigPath, installScratch, type OnTrial, unitOnTrial } from './f
 import { makeThrowawayKey, trySigning } from './signing.ts'
 import {
   endTrials,
+  scratchOf,
   seenBootstrapped,
   seenRunning,
   startTrial,
@@ -98,6 +104,32 @@ export async function tryKept(context: TrialContext, host: Host): Promise<void> 
     await tryKms(context, host, unit)
     await startTrial(context, host, 'smoke', unit.alone)
     await seenRunning(context, host)
+  })
+}
+
+/** Tries any unit beside the running node, on an empty home and in a private network. It has no quorum there, so it signs nothing. */
+export async function tryBeside(
+  given: TrialContext,
+  { spec, remote }: Host,
+  files: NonNullable<TrialContext['instead']>,
+  added: readonly string[],
+): Promise<void> {
+  const raftDir = `${scratchOf(spec)}/raft`
+  const host = { spec: { ...spec, raftDir }, remote }
+  const isKeyAside = await fileExists(given, host, keyAsidePath(spec))
+  const settings = {
+    ...withoutQuorum(spec, raftDir),
+    ...(isKeyAside ? withKeyIn(homeFiles(scratchOf(spec)).configDir) : {}),
+  }
+  const context = { ...given, besideLive: true, instead: { ...files, settings } }
+  await ended(context, host, async () => {
+    const unit = await unitOnTrial(context, host)
+    await runOk(context, host, installScratch(context, host.spec))
+    const frame = addedFrameUnit(files.unit, spec.unit, added)
+    if (frame !== null) await startTrial(context, host, 'frame', frame)
+    await tryKms(context, host, unit)
+    await startTrial(context, host, 'smoke', unit.alone)
+    await seenBootstrapped(context, host)
   })
 }
 

@@ -1,8 +1,11 @@
 import { changes, reads, script, sh } from '../../../base/command.ts'
+import { explainError } from '../../../evnode/log/errors.ts'
 import { fatalErrors } from '../../../evnode/log/logs.ts'
 import { raftLogName } from '../../../evnode/store/raft-heights.ts'
 import { membersInRaftLog } from '../../../evnode/store/raft-members.ts'
+import type { Unit } from '../../../evnode/unit/file.ts'
 import { unitMode } from '../../../evnode/unit/mode.ts'
+import type { TrialInput } from '../../../evnode/unit/trial.ts'
 import { installInOrder } from '../../../host/files/install-file.ts'
 import { parts } from '../../../host/inspect.ts'
 import { raftMembers } from '../../../host/members.ts'
@@ -26,6 +29,11 @@ export interface TrialFacts {
 export type TrialContext = StepContext<TrialFacts> & {
   /** Only for a host of a running cluster: whether its member runs beside the trial. */
   readonly besideLive?: boolean
+  /** The files to try in place of the member's; `config` is a path. */
+  readonly instead?: Pick<TrialInput, 'moreAddresses' | 'binary' | 'settings'> & {
+    readonly unit: Unit
+    readonly config: string
+  }
 }
 
 /** A unit that is installed, started and removed while the chain runs. */
@@ -142,7 +150,11 @@ if [ -f "$2" ]; then head -c "$3" "$2" | base64 -w 0; fi`,
 /** The reason in the node's own words, if it left any. */
 async function exited(context: TrialContext, host: Host, unit: string, { invocation }: UnitState) {
   const [fatal] = fatalErrors(await eventsIn(context, host, invocation))
-  if (fatal !== undefined) return stuck(`${host.spec.name}: the node does not start: ${fatal}`)
+  if (fatal !== undefined)
+    return stuck(
+      `${host.spec.name}: the node does not start: ${fatal}`,
+      `${explainError(fatal)?.cure ?? `fix that on ${host.spec.name}`}; then \`evha resume\``,
+    )
   return notStartable(context, host, await whyNotStarted(context, host, unit, 'the node exited'))
 }
 

@@ -10,9 +10,10 @@ import { fencedFile, putKeyBack } from '../../../host/fence/key-aside.ts'
 import { givePermit, listPermits } from '../../../host/fence/permits.ts'
 import { digests, readDigests } from '../../../host/files/files.ts'
 import { fileExists } from '../../../host/files/swap.ts'
+import { endRestoring, restoreTried } from '../../../host/start-files/start-files.ts'
 import { isUp, killUnit, resetFailed, startUnit, type UnitState } from '../../../host/systemd/systemd.ts'
 import { sourceFilesSeen } from '../../../host/systemd/unit-files.ts'
-import { unitStateOn } from '../../../host/systemd/unit-state.ts'
+import { isUnitUp, unitStateOn } from '../../../host/systemd/unit-state.ts'
 import { runOk, stuck, until } from '../../../step/run-command.ts'
 import { done, fact, notYet } from '../../../step/step.ts'
 import type { Downtime } from '../../../step/window-figures.ts'
@@ -20,6 +21,7 @@ import { release } from '../../../traffic/intake.ts'
 import { single } from '../../../traffic/proxy-config.ts'
 import { seenUsers } from '../../../traffic/users.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
+import { filesOf } from '../tried-files.ts'
 
 const newBlockTimeoutMs = 60_000
 /**
@@ -28,12 +30,25 @@ const newBlockTimeoutMs = 60_000
  */
 const stopMaxMs = 3_000
 
+/** Before a window evha has stopped nothing, so the operator's files stay as they are. */
+const hasWindow = ({ facts }: MigrationContext) => facts.arm !== undefined
+
 export const checkConfigs: MigrationStep<'checkConfigs'> = {
   name: 'checkConfigs',
-  plan: ({ source }) => [`compare config and unit of ${source.spec.name} with what check saw`],
-  apply: () => Promise.resolve({}),
-  verify: async (context) => {
-    const { source } = context
+  plan: ({ source }) => [
+    `restore the files of ${source.spec.name} that have passed their trial, and keep edited ones beside them`,
+  ],
+  apply: async (context) => {
+    if (hasWindow(context))
+      await runOk(context, context.source, restoreTried(context, context.source.spec, filesOf.sequencer))
+    return {}
+  },
+  verify: async (context, measured) => {
+    const { source, facts } = context
+    if (measured === undefined) return notYet('the files were not compared yet')
+    // An earlier release has opened its window without a copy.
+    if (!hasWindow(context) || facts.weighCutover?.starts !== undefined || (await isUnitUp(context, source)))
+      return done({})
     const seen = sourceFilesSeen(context)
     const now = readDigests(await runOk(context, source, digests(seen.map(({ path }) => path))))
     const changed = seen.filter(({ path, sha256 }) => now.get(path) !== sha256).map(({ path }) => path)
@@ -98,14 +113,22 @@ export const startSource: MigrationStep<'startSource'> = {
     const heightBefore = context.facts.stopSource?.height ?? (await heightOf(context, source))
     const unit = await stopped(context)
     if (unit.active === 'failed') await runOk(context, source, resetFailed(source.spec.unit))
-    if (unit.active !== 'active') await runOk(context, source, startUnit(source.spec.unit))
+    const start = startUnit(source.spec.unit)
+    if (unit.active !== 'active')
+      await runOk(
+        context,
+        source,
+        hasWindow(context) ? restoreTried(context, source.spec, filesOf.sequencer, start) : start,
+      )
     await release(context, single)
     return { heightBefore }
   },
   verify: async (context, measured) => {
     const { source } = context
     const unit = await unitStateOn(context, source)
-    if (!isUp(unit)) return notYet(`${source.spec.name}: ${source.spec.unit} is ${unit.active}`)
+    // The next step finds out why a node has ended at once.
+    if (!isUp(unit) && measured === undefined)
+      return notYet(`${source.spec.name}: ${source.spec.unit} is ${unit.active}`)
     return done({ heightBefore: measured?.heightBefore ?? context.facts.stopSource?.height ?? null })
   },
 }
@@ -120,7 +143,15 @@ export const seeBlock: MigrationStep<'seeBlock'> = {
   apply: async (context) => {
     await runOk(context, context.source, endDeadMan(context.source.spec))
     const above = fact(context, 'startSource').heightBefore
-    return awaitFirstBlock(context, context.source, { above, timeoutMs: newBlockTimeoutMs })
+    const restore = hasWindow(context) ? { restore: filesOf.sequencer } : {}
+    const block = await awaitFirstBlock(context, context.source, {
+      above,
+      timeoutMs: newBlockTimeoutMs,
+      ...restore,
+    })
+    const { unreached = [] } = context.facts.disarm ?? {}
+    const reached = context.nodes.filter(({ spec }) => !unreached.includes(spec.name))
+    return { ...block, ...(await endRestoring(context, reached, 'keep')) }
   },
   verify: async (context, measured) => {
     const { source } = context
@@ -130,6 +161,7 @@ export const seeBlock: MigrationStep<'seeBlock'> = {
     if (height === undefined) return notYet(`${source.spec.name}: no new block was seen yet`)
     const standstill = await downtimeOfReturn(context, height)
     return done({
+      ...measured,
       height,
       ...(standstill === null ? {} : { standstill }),
       ...(context.facts.fence === undefined ? {} : await seenUsers(context)),

@@ -8,11 +8,13 @@ import { homeFiles } from '../../../evnode/home.ts'
 import { mayClean, readClaim } from '../../../host/fence/claim.ts'
 import { remove } from '../../../host/files/files.ts'
 import { fileExists } from '../../../host/files/swap.ts'
-import { orNull, runOk } from '../../../step/run-command.ts'
+import { endRestoring } from '../../../host/start-files/start-files.ts'
+import { onEach, orNull, runOk } from '../../../step/run-command.ts'
 import { done, type Host, notYet } from '../../../step/step.ts'
 import { endSeeding } from '../copy-data.ts'
 import { removeCopies } from '../copy-signer.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
+import { keepPeerEdits } from '../prepare-again.ts'
 import { bringBack } from '../prepare-peers.ts'
 
 /** After the operator's abort: removes the key copies, then drop-ins and units, then evha's own directory. */
@@ -28,6 +30,8 @@ export const tidy: MigrationStep<'tidy'> = {
     await endSeeding(context)
     await removeCopies(context)
     await removeTrials(context)
+    await onEach(context.peers, (peer) => keepPeerEdits(context, peer, 'removed'))
+    const edits = await endRestoring(context, context.peers, 'remove')
     await bringBack(context)
     const client = context.facts.check?.execution
     if (client !== undefined) await undoMesh(context, client)
@@ -42,9 +46,9 @@ export const tidy: MigrationStep<'tidy'> = {
     })
     // Last, because this directory holds the claim.
     await removeAll(source)
-    return undefined
+    return edits
   },
-  verify: async (context) => {
+  verify: async (context, measured) => {
     // The directory is removed last, so while it exists, other files may be left.
     const untidy: string[] = []
     const [holder = ''] = (await runOk(context, context.source, readClaim(context.source.spec))).split(' ')
@@ -54,6 +58,7 @@ export const tidy: MigrationStep<'tidy'> = {
     })
     if (untidy.length > 0) return notYet(`${untidy.sort().join(', ')}: the directory of evha is still there`)
     return done({
+      ...measured,
       leftBehind: [
         ...context.peers.map(
           ({ spec }) =>

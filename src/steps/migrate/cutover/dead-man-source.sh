@@ -2,7 +2,7 @@
 # The source's dead-man switch in the window and after the commit. It first decides, by the one compare-and-set, and does
 # nothing without a decision. Repeating a finished part does no harm. Its commands:
 #   decide_returned  changes the decision from open to returned and prints it; exit 3 when it was not open
-#   check_unchanged  fails unless config and unit are those that produced before
+#   restore_files    restores the files that passed the trial at the gate, and keeps edited ones beside them
 #   end_guard        ends the process that holds the store's lock
 #   restore_key      puts the signer key back
 #   permit_single    gives the durable permit for single mode
@@ -16,7 +16,7 @@ said=$(decide_returned)
 case $? in
   0)
     echo "the decision is: $said"
-    check_unchanged || { echo 'config or unit changed since evha looked: a human has to start it'; exit 1; }
+    restore_files || exit 1
     end_guard || exit 1
     restore_key || exit 1
     permit_single || exit 1

@@ -4,12 +4,13 @@ import { watching } from '../../../host/dead-man/script.ts'
 import { changeDecision, type DecisionKey } from '../../../host/fence/decision.ts'
 import { putKeyBack } from '../../../host/fence/key-aside.ts'
 import { givePermit, permitDirs, takePermit } from '../../../host/fence/permits.ts'
+import { restoreTried } from '../../../host/start-files/start-files.ts'
 import { startMember } from '../../../host/systemd/start-member.ts'
 import { killForGood, startAgain, startUnit } from '../../../host/systemd/systemd.ts'
-import { sourceFilesSeen } from '../../../host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { fact, type Host } from '../../../step/step.ts'
 import type { MigrationContext } from '../facts.ts'
+import { filesOf } from '../tried-files.ts'
 import { guardDir } from './guard.ts'
 import { joining } from './join-source.ts'
 
@@ -19,13 +20,13 @@ export function watchScript(context: MigrationContext, host: Host, key: Decision
   if (host !== context.source)
     return watching(context, host, key, 'dead-man-peer.sh', {
       may_start: mayStart(spec),
-      start_member: startUnit(spec.unit),
+      start_member: restoreTried(context, spec, filesOf.member, startUnit(spec.unit)),
       take_permit: takePermit(spec, 'raft'),
       kill_member: killForGood(spec.unit),
     })
   return watching(context, host, key, 'dead-man-source.sh', {
     decide_returned: changeDecision(spec, ['open'], 'returned', key),
-    check_unchanged: areUnchanged(context),
+    restore_files: restoreTried(context, spec, filesOf.sequencer),
     end_guard: context.ops.endOfDetached(guardDir(context)),
     restore_key: putKeyBack(spec),
     permit_single: givePermit(spec, 'single', 'durable'),
@@ -40,15 +41,3 @@ const mayStart = (spec: NodeSpec) =>
     'see whether the member is to come back',
     script('[ -e "$1" ] && [ -e "$2" ]', deadManFiles(spec).disarmed, `${permitDirs(spec).durable}/raft`),
   )
-
-/** As on a way back by evha: the unit to be started must be the one that produced before. */
-function areUnchanged(context: MigrationContext) {
-  const files = sourceFilesSeen(context)
-  return reads(
-    'compare config and unit with what check saw',
-    script(
-      'printf %s "$1" | sha256sum --check --status',
-      files.map(({ path, sha256 }) => `${sha256}  ${path}\n`).join(''),
-    ),
-  )
-}

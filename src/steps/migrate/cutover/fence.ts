@@ -1,4 +1,5 @@
 import { headOf } from '../../../chain/head.ts'
+import { refuseChanged } from '../../../check/preflight/starts/changes.ts'
 import { keyOf, whileArmed } from '../../../host/dead-man/commands.ts'
 import { fencedFile, setKeyAside } from '../../../host/fence/key-aside.ts'
 import { takePermit } from '../../../host/fence/permits.ts'
@@ -24,6 +25,7 @@ export const fence: MigrationStep<'fence'> = {
       throw stuck(
         `${source.spec.name}: the drop-in that asks for the permit is gone from ${source.spec.unit}`,
       )
+    await refuseChanged(context, context.nodes)
   },
   apply: async (context) => {
     const { source } = context

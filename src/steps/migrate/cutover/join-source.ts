@@ -2,10 +2,12 @@ import { type Command, changes, script } from '../../../base/command.ts'
 import { putKeyBack } from '../../../host/fence/key-aside.ts'
 import { allowRaft } from '../../../host/fence/permits.ts'
 import { copyOver, putAway } from '../../../host/files/swap.ts'
+import { restoreTried } from '../../../host/start-files/start-files.ts'
 import { reloadUnits } from '../../../host/systemd/systemd.ts'
 import { configPath, kept, permitDropInPath, staged, unitPath } from '../../../host/systemd/unit-files.ts'
 import { fact } from '../../../step/step.ts'
 import type { MigrationContext } from '../facts.ts'
+import { filesOf } from '../tried-files.ts'
 import { guardDir } from './guard.ts'
 
 /**
@@ -18,6 +20,7 @@ export function joining(context: MigrationContext): readonly Command[] {
   const from = staged(spec)
   const old = kept(spec)
   return [
+    restoreTried(context, spec, filesOf.member),
     copyOver(from.config, configPath(spec), old.config),
     // From here on any node started in this home is a member, so it may have the key.
     putKeyBack(spec),

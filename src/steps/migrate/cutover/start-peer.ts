@@ -5,6 +5,7 @@ import type { MemberStart } from '../../../host/systemd/start-member.ts'
 import type { NodeStart } from '../../../step/facts.ts'
 import type { Host } from '../../../step/step.ts'
 import type { MigrationContext } from '../facts.ts'
+import { filesOf } from '../tried-files.ts'
 
 /**
  * The first inspection comes after a part of the time that the trial start took. Only a part, because there all hosts start at once
@@ -19,6 +20,7 @@ export type PeerStart = Pick<MemberStart, 'permit' | 'stamp'>
 /** How the migration starts a member: never beside the full node that warmed up its execution client. */
 export const startingOf = (context: MigrationContext, peer: Host, options: PeerStart = {}): Starting => ({
   ...options,
+  restore: filesOf.member,
   ...(clientOf(context, peer) === null ? {} : { beside: warmUpUnit(peer.spec) }),
   openingMs: context.facts.weighCutover?.opening?.ms ?? 0,
   daAnswerMs: context.facts.weighCutover?.daAnswerMs ?? 0,

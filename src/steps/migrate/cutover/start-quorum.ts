@@ -1,13 +1,14 @@
-import { heightOf } from '../../../chain/head.ts'
 import { lazyMs, lazyWords } from '../../../chain/lazy.ts'
+import { awaitFirstQuorum, type QuorumWait, quorumAbove } from '../../../cluster/first-quorum.ts'
 import { daWaitMs } from '../../../cluster/start.ts'
 import { deadManFiles } from '../../../host/dead-man/place.ts'
 import { givePermit } from '../../../host/fence/permits.ts'
 import { fileExists } from '../../../host/files/swap.ts'
 import { isUnitUp } from '../../../host/systemd/unit-state.ts'
-import { onEach, runOk, stuck, until } from '../../../step/run-command.ts'
-import { done, fact, type Host, notYet, waitFor } from '../../../step/step.ts'
+import { onEach, runOk, stuck } from '../../../step/run-command.ts'
+import { done, fact, type Host, notYet, soonMs } from '../../../step/step.ts'
 import type { MigrationContext, MigrationFacts, MigrationStep } from '../facts.ts'
+import { filesOf } from '../tried-files.ts'
 import { startPeer } from './start-peer.ts'
 
 /**
@@ -31,31 +32,15 @@ export const startQuorum: MigrationStep<'startQuorum'> = {
       await runOk(context, peer, givePermit(peer.spec, 'raft', 'durable'))
       await startAgain(context, peer)
     })
+    const lazily = lazyWords(context)
+    if (lazily !== '') context.tell(lazily)
+    await awaitFirstQuorum(context, firstBlockOf(context), filesOf.member)
     return last
   },
   verify: async (context, measured) => {
-    const { height } = fact(context, 'stopSource')
-    const { equal } = fact(context, 'proveEqual')
-    // When no peer could be started, the source completes the quorum.
-    const candidates = [...hostsNamed(context, equal), context.source]
-    const lazily = lazyWords(context)
-    if (lazily !== '') context.tell(lazily)
-    const above = await until(
-      context,
-      {
-        timeoutMs: waitFor(
-          measured,
-          firstBlockTimeoutMs + lazyMs(context) + daWaitMs(context.facts.weighCutover?.daAnswerMs),
-        ),
-        everyMs: 100,
-      },
-      async () => {
-        const heights = await onEach(candidates, (peer) => heightOf(context, peer))
-        const names = Object.keys(heights).filter((name) => (heights[name] ?? 0) > height)
-        return names.length >= context.quorum ? names : null
-      },
-    )
-    if (above === null) return notYet(`no quorum has block ${height + 1} yet`)
+    const wait = firstBlockOf(context)
+    const above = await quorumAbove(context, { ...wait, timeoutMs: soonMs })
+    if (above === null) return notYet(`no quorum has block ${wait.above + 1} yet`)
     const last = measured?.last ?? lastStarted(context)
     const { startedAtMs = 0, startedHereMs } = measured ?? {}
     return done({
@@ -68,6 +53,13 @@ export const startQuorum: MigrationStep<'startQuorum'> = {
   irreversible: 'the cluster may have produced a block from the moment its quorum ran',
   keepsJournal: 'beside',
 }
+
+const firstBlockOf = (context: MigrationContext): QuorumWait => ({
+  // When no peer could be started, the source completes the quorum.
+  members: [...hostsNamed(context, fact(context, 'proveEqual').equal), context.source],
+  above: fact(context, 'stopSource').height,
+  timeoutMs: firstBlockTimeoutMs + lazyMs(context) + daWaitMs(context.facts.weighCutover?.daAnswerMs),
+})
 
 /**
  * Starts the peer that completes the quorum: the first with proved content that is not warm, or the next one when it

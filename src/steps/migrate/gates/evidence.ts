@@ -4,6 +4,8 @@ import { windowRow } from '../../../base/names.ts'
 import { duration } from '../../../base/time-words.ts'
 import { headOf } from '../../../chain/head.ts'
 import { lazyMs, lazyWords } from '../../../chain/lazy.ts'
+import { changedSinceTrial } from '../../../check/preflight/starts/changes.ts'
+import { listTrials, withStarts } from '../../../check/preflight/starts/prove.ts'
 import { kmsInWords } from '../../../cluster/member/trial/signing.ts'
 import { standsInWords } from '../../../evm/client-state.ts'
 import { meshIn, meshPlan } from '../../../evm/mesh/mesh.ts'
@@ -23,8 +25,9 @@ import { routeNotes } from '../../../traffic/talkers/route.ts'
 import { handed } from '../cutover/handovers.ts'
 import { isRecent, measureAll, roundAtGateMaxMs } from '../cutover/round.ts'
 import { notedBefore } from '../cutover/stop-source.ts'
-import type { MigrationContext, MigrationStep } from '../facts.ts'
+import type { MigrationContext, MigrationFacts, MigrationStep } from '../facts.ts'
 import { coldClients, coldInWords } from './cold-clients.ts'
+import { proveCutover } from './cutover-starts.ts'
 import { inspectDa, slowDaInWords } from './da.ts'
 import { keepCopiesFresh, lastPassOf } from './fresh-copies.ts'
 import { joinPools, poolRows } from './join-pools.ts'
@@ -42,7 +45,6 @@ import {
 } from './prediction.ts'
 import { queueInWords } from './queue.ts'
 import { refuseUnstartable } from './startable.ts'
-import { keepTried } from './try-again.ts'
 
 /** A sequencer that was just restarted answers within some seconds. */
 const headMs = 10_000
@@ -55,24 +57,32 @@ export const collectCutoverEvidence: MigrationStep<'weighCutover'> = {
       ? []
       : ['install the proxies, and try that each finds the sequencer and holds a request']),
     'check the disk space of every host, and the ports of every peer',
-    "see that every member's unit is the one that was tried, and lately; else try it once more",
+    'show what has changed on the hosts, and prepare the members again with it; try that each member can start, and the sequencer too',
     "ask each member's DA node with the member's token whether it may submit",
     'read the head, predict the window part by part, compare it with the budget',
   ],
   ...readsOnly,
-  apply: async (context) => {
+  apply: async (given) => {
+    // A full disk or a taken port would fail the trials with a less clear error.
+    refuseUnstartable(given, await onEach(given.nodes, (host) => inspectResources(given, host)))
+    const proved = await proveCutover(given)
+    const [context, provedMs] = [withRenewed(given, proved), given.now()]
     await keepRoute(context)
     // Users notice the trial, so it is made once.
     if (context.facts.weighCutover === undefined) await tryHold(context)
     const warmedUp = hasClients(context) ? { warmedUp: await keepWarm(context) } : {}
     const mesh = await joinPools(context, context.facts.weighCutover?.mesh)
-    const fresh = { tried: await keepTried(context), ...(await keepCopiesFresh(context)) }
-    return { ...warmedUp, ...mesh, ...fresh }
+    const fresh = await keepCopiesFresh(context)
+    // Those may have taken hours.
+    const isStale =
+      context.now() - provedMs > provedFreshMs || (await changedSinceTrial(context, context.nodes)) !== ''
+    return { ...warmedUp, ...mesh, ...fresh, ...(isStale ? await proveAgain(context, proved) : proved) }
   },
-  verify: async (context, measured) => {
+  changesOnly: (context) => listTrials(context, 'cutover', [context.source]),
+  verify: async (given, measured) => {
+    if (measured === undefined) return notYet('the starts were not tried yet')
+    const context = withRenewed(given, measured)
     const { source, runbook, peers } = context
-    if (measured === undefined && hasClients(context))
-      return notYet('the execution clients may not be peers yet')
     const head = await until(context, { timeoutMs: headMs, everyMs: 200 }, () => headOf(context, source))
     if (head === null)
       throw stuck(
@@ -81,8 +91,8 @@ export const collectCutoverEvidence: MigrationStep<'weighCutover'> = {
       )
     const roundMs = await roundOf(context)
     const { height: daHeight, answerMs: daAnswerMs } = await inspectDa(context, roundMs)
-    const pass = measured?.pass ?? lastPassOf(context)
-    const { opening } = measured ?? context.facts.weighCutover ?? {}
+    const pass = measured.pass ?? lastPassOf(context)
+    const { opening } = measured
     const opened = opening === undefined ? {} : { opening }
     const clients = hasClients(context) ? await distances(context) : null
     const replay = clients === null ? null : replayLeft(context, clients)
@@ -105,8 +115,8 @@ export const collectCutoverEvidence: MigrationStep<'weighCutover'> = {
     const sealMs = holdsForNodes(runbook.traffic) ? sealingMs(fact(context, 'check')) : 0
     if (p95 + sealMs > budgetMs) throw overBudget(parts, budgetMs, delays, sealMs)
     const notes = await routeNotes(context)
-    const { warmedUp, tried } = measured ?? {}
-    return done({
+    const { warmedUp, renews = {} } = measured
+    const gate: MigrationFacts['weighCutover'] = {
       pass,
       ...opened,
       daHeight,
@@ -115,7 +125,7 @@ export const collectCutoverEvidence: MigrationStep<'weighCutover'> = {
       routeStays: routeNote(context),
       ...meshIn(measured),
       ...(warmedUp === undefined ? {} : { warmedUp }),
-      ...(tried === undefined ? {} : { tried }),
+      renews,
       digest: boundDigest({ ...planFields(context), predictionBoundMs: budgetMs }),
       predictedMs: sumP50(parts),
       predictedP95Ms: p95,
@@ -141,15 +151,31 @@ export const collectCutoverEvidence: MigrationStep<'weighCutover'> = {
         ...routeRows(context),
         ...notes.map((one) => ['no route', one] as const),
         ...(await neighbourRows(context, source)),
-        ...poolRows(measured?.mesh),
+        ...poolRows(measured.mesh),
         [
           'until commit',
           'after any failure the single sequencer comes back by itself, also if this workstation is lost',
         ],
         ['after commit', 'only `evha rollback` leads back'],
       ],
-    })
+    }
+    return done(withStarts(gate, measured))
   },
+}
+
+const provedFreshMs = 60_000
+
+const withRenewed = (
+  context: MigrationContext,
+  { renews }: Pick<GateEvidence, 'renews'>,
+): MigrationContext => ({ ...context, facts: { ...context.facts, ...renews } })
+
+/** Nobody has approved the changes of the first proof either. */
+async function proveAgain(context: MigrationContext, { starts: first }: Pick<GateEvidence, 'starts'>) {
+  const second = await proveCutover(context, first)
+  return second.starts !== undefined && first?.hasNewChanges
+    ? { ...second, starts: { ...second.starts, hasNewChanges: true } }
+    : second
 }
 
 function kmsRows(context: MigrationContext): GateEvidence['evidence'] {

@@ -3,8 +3,9 @@ import { deadManFiles } from '../../../host/dead-man/place.ts'
 import { fencedFile } from '../../../host/fence/key-aside.ts'
 import { listPermits } from '../../../host/fence/permits.ts'
 import { fileExists } from '../../../host/files/swap.ts'
+import { inspectHostState } from '../../../host/inspect.ts'
 import { isUp } from '../../../host/systemd/systemd.ts'
-import { isUnitUp, unitStateOn } from '../../../host/systemd/unit-state.ts'
+import { isUnitUp } from '../../../host/systemd/unit-state.ts'
 import { runOk, stuck } from '../../../step/run-command.ts'
 import { done, type Host, notYet, type Verdict } from '../../../step/step.ts'
 import { holdInWords } from '../../../traffic/intake.ts'
@@ -93,8 +94,7 @@ const membersToForbid = ({ nodes, quorum }: Pick<MigrationContext, 'nodes' | 'qu
   nodes.length - quorum + 1
 
 async function isForbidden(context: MigrationContext, host: Host, keepers: Keepers): Promise<boolean> {
-  const permits = await runOk(context, host, listPermits(host.spec))
-  const unit = await unitStateOn(context, host)
+  const { permits, unit } = await inspectHostState(context, host)
   if (permits.includes('raft')) return false
   // The source's keeper follows the decision.
   if (keepers === 'no keeper' && host !== context.source)

@@ -8,13 +8,16 @@ import { keyOf, whileArmed } from '../../../host/dead-man/commands.ts'
 import { parseDecision, readDecisionFile } from '../../../host/fence/decision.ts'
 import { setKeyAside } from '../../../host/fence/key-aside.ts'
 import { takePermit } from '../../../host/fence/permits.ts'
-import { askToStop, disableUnit, killUnit } from '../../../host/systemd/systemd.ts'
+import { type HostInspection, inspectHostState } from '../../../host/inspect.ts'
+import { restoreTried } from '../../../host/start-files/start-files.ts'
+import { askToStop, disableUnit, isUp, killUnit } from '../../../host/systemd/systemd.ts'
 import { isUnitUp, unitStateOn } from '../../../host/systemd/unit-state.ts'
-import { runOk, stuck, until } from '../../../step/run-command.ts'
+import { runCommand, runOk, stuck, until } from '../../../step/run-command.ts'
 import { fact, type Host } from '../../../step/step.ts'
 import { holdAndSeal } from '../../../traffic/intake.ts'
 import type { MigrationContext } from '../facts.ts'
 import { membersOf } from '../members.ts'
+import { filesOf } from '../tried-files.ts'
 import { armKeeper, inspectKeeper } from './keeper.ts'
 import { sourceLevelAtStop } from './source-reads-da.ts'
 
@@ -38,13 +41,20 @@ export async function holdDown(
     const { spec } = host
     const careful = (command: Command) =>
       kept.includes(host) ? whileArmed(spec, keyOf(context), command) : command
-    await runOk(context, host, careful(takePermit(spec, 'raft')))
-    await stop(context, host, careful, inTurn)
+    // A repeated call runs while the chain is down, and mostly finds nothing to do.
+    const isHeld = when !== 'first' && isHeldIn(await inspectHostState(context, host))
+    if (!isHeld) {
+      await runOk(context, host, careful(takePermit(spec, 'raft')))
+      await stop(context, host, careful, inTurn)
+    }
+    // The node's program reads the stores, and needs its files for that.
+    if (when !== 'first') await restoreEdited(context, host)
     if (host === context.source) {
       // It gets this permit back at the very end; one that a broken-off rollback gave would start it too early.
-      await runOk(context, host, careful(takePermit(spec, 'single')))
+      if (!isHeld) await runOk(context, host, careful(takePermit(spec, 'single')))
       await runOk(context, host, careful(setKeyAside(spec)))
     }
+    if (isHeld) return
     const unit = await unitStateOn(context, host)
     if (unit.unitFileState === 'enabled') await runOk(context, host, careful(disableUnit(spec.unit)))
   }
@@ -53,9 +63,16 @@ export async function holdDown(
     : leaderFirst(context, context.nodes, holdOne)
 }
 
+const restoreEdited = (context: MigrationContext, host: Host) =>
+  runCommand(context, host, restoreTried(context, host.spec, { ...filesOf.memberAgain, which: 'edits' }))
+
+const isHeldIn = ({ permits, unit }: HostInspection) =>
+  permits === '' && !isUp(unit) && unit.unitFileState !== 'enabled'
+
 /** The same in a later step, for whatever came up since. A dry run has stopped nothing, and would list every stop again. */
 export async function keepDown(context: MigrationContext, stores?: 'ranked'): Promise<void> {
-  if (!context.dryRun) await holdDown(context, stores ?? 'again')
+  if (context.dryRun) for (const host of context.nodes) await restoreEdited(context, host)
+  else await holdDown(context, stores ?? 'again')
 }
 
 /** Only while a member runs: `holdDown` is repeated while the chain is down, and must cost nothing then. */
@@ -95,7 +112,7 @@ async function armKeepers(context: MigrationContext, enough: number): Promise<re
  * Nothing starts the cluster again by itself once the operator was asked, because a block may be signed twice then, or once one
  * was.
  */
-const mayKeep = ({ facts }: MigrationContext) =>
+export const mayKeep = ({ facts }: MigrationContext) =>
   facts.stopWriters === undefined && facts.weighUnseen === undefined
 
 /** Whether this rollback has taken the commit back: from then on the chain is that of node-1 alone. Throws when it is silent. */

@@ -1,16 +1,19 @@
 import { changes, reads, script } from '../../../base/command.ts'
+import { rewindClient } from '../../../evm/fit-client.ts'
 import { armDeadMan, extendDeadline, keyOf } from '../../../host/dead-man/commands.ts'
 import { deadManFiles, deadManUnit } from '../../../host/dead-man/place.ts'
 import { watching } from '../../../host/dead-man/script.ts'
 import { type DecisionKey, readDecisionFile, textOf } from '../../../host/fence/decision.ts'
 import { allowRaft } from '../../../host/fence/permits.ts'
+import { restoreTried } from '../../../host/start-files/start-files.ts'
 import { startMember } from '../../../host/systemd/start-member.ts'
-import { startAgain } from '../../../host/systemd/systemd.ts'
+import { startAgain, unitIsActive } from '../../../host/systemd/systemd.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { runOk } from '../../../step/run-command.ts'
 import { fact, type Host } from '../../../step/step.ts'
 import { joining } from '../cutover/join-source.ts'
 import type { MigrationContext } from '../facts.ts'
+import { filesOf } from '../tried-files.ts'
 import { goingAlone } from './return-to-single.ts'
 
 // A keeper is a host's dead-man during a rollback. Until the commit is taken back, it makes the host a member again, so
@@ -18,6 +21,9 @@ import { goingAlone } from './return-to-single.ts'
 
 /** Distinguishes this rollback from an earlier one of the same run. */
 const rollbackOf = ({ facts }: MigrationContext) => `rollback ${facts.weighRollback?.atMs ?? 0}`
+
+/** After a reboot the keeper may be up before the execution client. */
+const clientBootSeconds = 30
 
 /** Arms the keeper of a host, in place of any earlier dead-man, even one that has acted. */
 export async function armKeeper(context: MigrationContext, host: Host): Promise<void> {
@@ -35,6 +41,7 @@ export async function keepArmed(context: MigrationContext, host: Host): Promise<
 export function keeperScript(context: MigrationContext, host: Host, key: DecisionKey): string {
   const { spec } = host
   const asMember = {
+    restore_files: restoreTried(context, spec, filesOf.memberAgain),
     start_member: startMember(spec, { stamp: fact(context, 'smoke').stamp }),
     note_went_on: noteWentOn(context, spec),
   }
@@ -44,6 +51,8 @@ export function keeperScript(context: MigrationContext, host: Host, key: Decisio
     read_decision: readDecisionFile(spec),
     become_member: joining(context),
     ...asMember,
+    is_running: unitIsActive(spec.unit),
+    fit_client: rewindClient(context, host, {}, clientBootSeconds),
     become_single: goingAlone(context),
     start_sequencer: startAgain(spec.unit),
   })

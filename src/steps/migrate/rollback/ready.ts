@@ -68,11 +68,10 @@ export async function inspectAhead(context: MigrationContext, stopped: MuteStore
     inTheWay: [
       ...(silent.includes(source) ? [sourceSilent(source)] : []),
       ...answers.flatMap(({ inTheWay }) => inTheWay),
-      ...(files?.inTheWay ?? []),
+      ...(files ?? []),
       ...(container?.inTheWay ?? []),
     ],
     unseen: [
-      ...(files?.unseen ?? []),
       ...silent.filter((host) => host !== source).map(({ spec }) => hostSilent(spec.name)),
       ...answers.flatMap(({ unseen }) => unseen),
       ...(nodes.length - silent.length - unread.length < quorum && unread.length > 0
@@ -143,7 +142,7 @@ async function canReadRaftLog(context: MigrationContext, host: Host): Promise<bo
 }
 
 /** The old config, unit and key of the source: where the cutover kept them, or still in their places. */
-async function oldFiles(context: MigrationContext): Promise<Pick<Ready, 'inTheWay' | 'unseen'>> {
+async function oldFiles(context: MigrationContext): Promise<Unseen[]> {
   const { source } = context
   const { spec } = source
   const { sourceConfigSha256, sourceUnitSha256 } = fact(context, 'check')
@@ -156,19 +155,13 @@ async function oldFiles(context: MigrationContext): Promise<Pick<Ready, 'inTheWa
   const paths = wanted.flatMap(([, aside, live]) => [aside, live])
   const seen = readDigests(await runOk(context, source, digests(paths)))
   const inTheWay: Unseen[] = []
-  const unseen: Unseen[] = []
   for (const [what, aside, live, sha256] of wanted) {
     const isAside = seen.has(aside)
     const path = isAside || sha256 !== null ? aside : live
     const cure = `restore the ${what} that ${spec.name} had before the migration at ${path}`
-    if (isAside && sha256 !== null && seen.get(aside) !== sha256)
-      unseen.push({
-        what: `${spec.name}: its old ${what}, at ${aside}, has changed since the run began`,
-        cure,
-      })
     // Before the cutover the old file is still in its place.
-    else if (!isAside && (sha256 === null ? !seen.has(live) : seen.get(live) !== sha256))
+    if (!isAside && (sha256 === null ? !seen.has(live) : seen.get(live) !== sha256))
       inTheWay.push({ what: `${spec.name}: its old ${what} is not at ${path}`, cure })
   }
-  return { inTheWay, unseen }
+  return inTheWay
 }

@@ -5,10 +5,12 @@ import { putKeyBack } from '../../../host/fence/key-aside.ts'
 import { removeMemberFence } from '../../../host/fence/member-fence.ts'
 import { givePermit, permitDirs } from '../../../host/fence/permits.ts'
 import { removeGuard } from '../../../host/guard/member-guard.ts'
+import { keepIfEdited, restoreTried } from '../../../host/start-files/start-files.ts'
 import { enableUnit, reloadUnits } from '../../../host/systemd/systemd.ts'
-import { configPath, kept, permitDropInPath, unitPath } from '../../../host/systemd/unit-files.ts'
-import { fact } from '../../../step/step.ts'
+import { permitDropInPath } from '../../../host/systemd/unit-files.ts'
 import type { MigrationContext } from '../facts.ts'
+import { filesOf } from '../tried-files.ts'
+import { singleSources } from './rollback-starts.ts'
 
 /**
  * The commands that make the source the single sequencer again after a rollback has taken the commit back, up to its
@@ -16,24 +18,27 @@ import type { MigrationContext } from '../facts.ts'
  */
 export function goingAlone(context: MigrationContext): readonly Command[] {
   const { spec } = context.source
+  // A dry run has not compared the files.
+  const known = context.dryRun
+    ? singleSources(context).map(({ live }) => [live, []] as const)
+    : Object.entries(context.facts.weighRollback?.single?.known ?? {})
   return [
     putBestInPlace(spec),
-    oldFilesBack(context),
+    ...known.map(([path, digests]) => keepIfEdited(context, spec, path, digests)),
+    restoreTried(context, spec, filesOf.sequencerAgain, oldFilesBack(context)),
     dropInBack(context),
     removeMemberFence(spec),
     removeGuard(spec),
     putKeyBack(spec),
-    givePermit(spec, 'single', 'durable'),
     reloadUnits(),
+    givePermit(spec, 'single', 'durable'),
     enableUnit(spec.unit),
   ]
 }
 
 /** Restores config, unit and drop-ins as check found them; without a cutover they are in their places already. */
 function oldFilesBack(context: MigrationContext): Command {
-  const { spec } = context.source
-  const old = kept(spec)
-  const dropIns = fact(context, 'check').sourceDropIns
+  const files = singleSources(context, context.facts.weighRollback?.single?.carried)
   return changes(
     'put old files back',
     script(
@@ -42,11 +47,7 @@ while [ "$#" -gt 1 ]; do
   if [ -e "$1" ]; then mkdir -p "\${2%/*}"; cp -p --remove-destination "$1" "$2.evha-new"; rename_synced "$2.evha-new" "$2"; fi
   shift 2
 done`,
-      old.config,
-      configPath(spec),
-      old.unit,
-      unitPath(spec),
-      ...dropIns.flatMap((path) => [`${spec.paths.evha}/old/${path.split('/').at(-1)}`, path]),
+      ...files.flatMap(({ old, live }) => [old, live]),
     ),
   )
 }

@@ -1,29 +1,34 @@
 import { EvhaError } from '../../../base/errors.ts'
 import { duration } from '../../../base/time-words.ts'
 import { heightOf } from '../../../chain/head.ts'
+import { listTrials, withStarts } from '../../../check/preflight/starts/prove.ts'
 import { isAttached, updateLauncher } from '../../../cluster/single/container.ts'
 import { orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
 import { boundDigest } from '../../../step/approval-digest.ts'
 import type { GateEvidence } from '../../../step/facts.ts'
 import { done, notYet } from '../../../step/step.ts'
 import { routeRows } from '../../../traffic/keep-route.ts'
-import type { MigrationContext, MigrationStep } from '../facts.ts'
+import type { MigrationContext, MigrationFacts, MigrationStep } from '../facts.ts'
 import { planFields } from '../gates/plan-fields.ts'
+import { membersOf } from '../members.ts'
 import { askStoppedStores, inspectAhead, type Ready } from './ready.ts'
+import { editRows, proveRollback } from './rollback-starts.ts'
 import { sourceReadsDa } from './source-reads-da.ts'
 
 export const collectRollbackEvidence: MigrationStep<'weighRollback'> = {
   name: 'weighRollback',
   plan: () => [
     'check everything that the rollback will need on every host and on DA, while the cluster still runs',
+    'try that the single sequencer can start, and the members too',
     'show the heads of all nodes that answer',
   ],
   apply: async (context) => {
     const { source } = context
     if (await orSilent(() => isAttached(context, source)))
       await orSilent(() => updateLauncher(context, source))
-    return { muteStores: await askStoppedStores(context) }
+    return { ...(await proveRollback(context)), muteStores: await askStoppedStores(context) }
   },
+  changesOnly: (context) => listTrials(context, 'rollback', membersOf(context)),
   verify: async (context, measured) => {
     if (measured === undefined) return notYet('the hosts were not inspected yet')
     const beganMs = context.now()
@@ -39,7 +44,9 @@ export const collectRollbackEvidence: MigrationStep<'weighRollback'> = {
         return `${host.spec.name} ${head ?? 'silent'}`
       }),
     )
-    return done({
+    const { single } = measured
+    const gate: MigrationFacts['weighRollback'] = {
+      ...(single === undefined ? {} : { single }),
       atMs: context.now(),
       ...(da === null ? {} : { da }),
       digest: boundDigest({ ...planFields(context), run: context.run, attempt: context.attempt }),
@@ -60,8 +67,10 @@ export const collectRollbackEvidence: MigrationStep<'weighRollback'> = {
         ['goes on', `${name} alone, from the store with the highest height that may have been signed`],
         ...(ready.needsSpare ? [['container', spareInWords] as const] : []),
         ['the others', 'stay stopped; evha moves their Raft directories aside and deletes none'],
+        ...editRows(single),
       ],
-    })
+    }
+    return done(withStarts(gate, measured))
   },
 }
 

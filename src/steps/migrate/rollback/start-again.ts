@@ -1,12 +1,14 @@
 import { EvhaError } from '../../../base/errors.ts'
 import { heightOf } from '../../../chain/head.ts'
 import { lazyMs } from '../../../chain/lazy.ts'
+import { refusingLoops } from '../../../cluster/crash-loop.ts'
 import { onReachable } from '../../../cluster/reach.ts'
 import { dropBest } from '../../../cluster/single/best-store.ts'
 import { endDeadMan } from '../../../host/dead-man/commands.ts'
 import { fencedFile, putKeyBack } from '../../../host/fence/key-aside.ts'
 import { allowRaft, listPermits } from '../../../host/fence/permits.ts'
 import { fileExists } from '../../../host/files/swap.ts'
+import { restoreTried } from '../../../host/start-files/start-files.ts'
 import { staged } from '../../../host/systemd/unit-files.ts'
 import { runOk, stuck, until } from '../../../step/run-command.ts'
 import { done, type Host, notYet } from '../../../step/step.ts'
@@ -14,6 +16,7 @@ import { release } from '../../../traffic/intake.ts'
 import { startPeer } from '../cutover/start-peer.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { membersOf } from '../members.ts'
+import { filesOf } from '../tried-files.ts'
 import { isTakenBack } from './hold-down.ts'
 
 /** A whole cluster took 6.6 to 8.4 s from its start to the first block, and the leader's P2P wait can add 30 s. */
@@ -49,9 +52,10 @@ export const startAgain: MigrationStep<'startAgain'> = {
     const left = await notGivenBack(context)
     if (left.length > 0) return notYet(`${left.join(', ')}: the key or the Raft permit is not restored yet`)
     const timeoutMs = measured === undefined ? 2_000 : leadsTimeoutMs
+    const refuseLoops = refusingLoops(context, membersOf(context), context.quorum)
     const open = await until(context, { timeoutMs, everyMs: 500 }, async () => {
       const heights = await heightsOf(context)
-      return heights.size >= context.quorum ? heights : null
+      return heights.size >= context.quorum ? heights : refuseLoops().then(() => null)
     })
     if (open === null) return notYet('no quorum of the members follows a leader yet')
     if (!(await makesBlock(context, Math.max(...open.values()), timeoutMs)))
@@ -85,6 +89,7 @@ async function makesBlock(context: MigrationContext, head: number, timeoutMs: nu
 async function startMemberAgain(context: MigrationContext, host: Host): Promise<boolean> {
   const { spec } = host
   if (!(await wasMember(context, host))) return false
+  await runOk(context, host, restoreTried(context, spec, filesOf.memberAgain))
   if (host === context.source) await runOk(context, host, putKeyBack(spec))
   await runOk(context, host, allowRaft(spec))
   try {

@@ -7,9 +7,10 @@ import { onReachable } from '../../../cluster/reach.ts'
 import { awaitFirstBlock } from '../../../cluster/single/first-block.ts'
 import { daWaitMs } from '../../../cluster/start.ts'
 import { clientsBack } from '../../../evm/clients-back.ts'
+import { fitClient, fitRetiredClients } from '../../../evm/fit-client.ts'
 import { removeFullNode } from '../../../evm/warm-up/end.ts'
 import { hasClients } from '../../../evm/warm-up/warm-up.ts'
-import { keyOf, removeDeadMan } from '../../../host/dead-man/commands.ts'
+import { endDeadMan, keyOf, removeDeadMan } from '../../../host/dead-man/commands.ts'
 import { claimLeft, endClaim } from '../../../host/fence/claim.ts'
 import { changeDecision } from '../../../host/fence/decision.ts'
 import { removeMemberFence } from '../../../host/fence/member-fence.ts'
@@ -17,6 +18,7 @@ import { beforeDir, bringOwnFiles } from '../../../host/files/before.ts'
 import { installInOrder } from '../../../host/files/install-file.ts'
 import { fileExists } from '../../../host/files/swap.ts'
 import { removeGuard } from '../../../host/guard/member-guard.ts'
+import { endRestoring } from '../../../host/start-files/start-files.ts'
 import { isUp, reloadUnits, startAgain } from '../../../host/systemd/systemd.ts'
 import { permitDropInPath } from '../../../host/systemd/unit-files.ts'
 import { isUnitUp, unitStateOn } from '../../../host/systemd/unit-state.ts'
@@ -26,6 +28,8 @@ import { release } from '../../../traffic/intake.ts'
 import { single } from '../../../traffic/proxy-config.ts'
 import { seenUsers } from '../../../traffic/users.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
+import { keepPeerEdits } from '../prepare-again.ts'
+import { filesOf } from '../tried-files.ts'
 import { mustBeForbidden } from './forbid-raft.ts'
 import { keepArmed } from './keeper.ts'
 import { goingAlone } from './return-to-single.ts'
@@ -45,6 +49,7 @@ export const startSingle: MigrationStep<'startSingle'> = {
       // The commit is taken back already, unless an earlier evha version began this rollback.
       await runOk(context, source, changeDecision(spec, ['committed'], 'returned', keyOf(context)))
       await keepArmed(context, source)
+      await fitClient(context, source, {})
       for (const command of goingAlone(context)) await runOk(context, source, command)
       await runOk(context, source, startAgain(spec.unit))
     }
@@ -52,10 +57,12 @@ export const startSingle: MigrationStep<'startSingle'> = {
     await release(context, single)
     return { heightBefore: fact(context, 'restoreBest').height }
   },
-  verify: async (context) => {
+  verify: async (context, measured) => {
     const { source } = context
     const unit = await unitStateOn(context, source)
-    if (!isUp(unit)) return notYet(`${source.spec.name}: ${source.spec.unit} is ${unit.active}`)
+    // The next step finds out why a node has ended at once.
+    if (!isUp(unit) && measured === undefined)
+      return notYet(`${source.spec.name}: ${source.spec.unit} is ${unit.active}`)
     return done({ heightBefore: fact(context, 'restoreBest').height })
   },
   irreversible: 'the single sequencer produces blocks that the stopped members do not have',
@@ -70,6 +77,7 @@ async function ownFilesAgain(context: MigrationContext, peer: Host): Promise<voi
       await installInOrder(context, peer, [dropInFor(peer.spec, 'raft')])
     await runOk(context, peer, removeMemberFence(peer.spec))
     await runOk(context, peer, removeGuard(peer.spec))
+    await keepPeerEdits(context, peer, 'replaced')
     await runOk(context, peer, bringOwnFiles(peer.spec))
     await runOk(context, peer, reloadUnits())
   } catch (thrown) {
@@ -83,6 +91,15 @@ export const seeSingleBlock: MigrationStep<'seeSingleBlock'> = {
   plan: ({ source }) => [`wait for a new block of ${source.spec.name}`],
   apply: async (context) => {
     // With its permit and an enabled unit, the node needs no dead-man any more.
+    await runOk(context, context.source, endDeadMan(context.source.spec))
+    const above = fact(context, 'startSingle').heightBefore
+    const timeoutMs = newBlockTimeoutMs + daWaitMs(context.facts.weighCutover?.daAnswerMs)
+    const block = await awaitFirstBlock(context, context.source, {
+      above,
+      timeoutMs,
+      restore: filesOf.sequencerAgain,
+    })
+
     await onReachable(context, context.nodes, async (host) => {
       await runOk(context, host, removeDeadMan(host.spec))
       await runOk(context, host, endWaitingContainer(host.spec))
@@ -91,10 +108,9 @@ export const seeSingleBlock: MigrationStep<'seeSingleBlock'> = {
     if (hasClients(context))
       await onReachable(context, context.peers, (peer) => removeFullNode(context, peer))
     await Promise.all(context.peers.map((peer) => ownFilesAgain(context, peer)))
+    await fitRetiredClients(context, context.peers, fact(context, 'rankStores').heights)
     await endClaim(context)
-    const above = fact(context, 'startSingle').heightBefore
-    const timeoutMs = newBlockTimeoutMs + daWaitMs(context.facts.weighCutover?.daAnswerMs)
-    return awaitFirstBlock(context, context.source, { above, timeoutMs })
+    return { ...block, ...(await endRestoring(context, context.nodes, 'remove')) }
   },
   verify: async (context, measured) => {
     const claimed = await claimLeft(context)
@@ -104,6 +120,7 @@ export const seeSingleBlock: MigrationStep<'seeSingleBlock'> = {
     if (height === undefined) return notYet(`${context.source.spec.name}: no new block was seen yet`)
     const standstill = await downtimeAfter(context, context.source, before)
     return done({
+      ...measured,
       height,
       helpers: await helpersLeft(context, context.nodes),
       ...(standstill === null ? {} : { standstill }),

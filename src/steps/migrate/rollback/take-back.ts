@@ -1,12 +1,13 @@
 import { type Command, script } from '../../../base/command.ts'
 import { rethrowUnless } from '../../../base/errors.ts'
+import { hasFallback, readyToGoAlone } from '../../../check/preflight/starts/last-check.ts'
 import { onReachable } from '../../../cluster/reach.ts'
 import { stopForGood } from '../../../cluster/stop.ts'
 import {
   deadManWasFirst,
   disarmDeadMan,
+  endDeadMan,
   keyOf,
-  removeDeadMan,
   whileArmed,
 } from '../../../host/dead-man/commands.ts'
 import { changeDecision } from '../../../host/fence/decision.ts'
@@ -15,11 +16,11 @@ import { disableUnit } from '../../../host/systemd/systemd.ts'
 import { unitStateOn } from '../../../host/systemd/unit-state.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { runOk, stuck } from '../../../step/run-command.ts'
-import type { Host } from '../../../step/step.ts'
+import { fact, type Host } from '../../../step/step.ts'
 import type { MigrationContext } from '../facts.ts'
 import { membersOf } from '../members.ts'
 import { mustBeForbidden } from './forbid-raft.ts'
-import { keepDown } from './hold-down.ts'
+import { keepDown, mayKeep } from './hold-down.ts'
 import { keepArmed } from './keeper.ts'
 
 /**
@@ -33,6 +34,9 @@ export async function takeBack(context: MigrationContext): Promise<void> {
   const { spec } = source
   await keepDown(context, 'ranked')
   await keepArmed(context, source)
+  // After the operator's own choice, or a height that was signed twice, evha does not start the cluster by itself.
+  const mayReturn = hasFallback(context.facts.weighRollback) && mayKeep(context)
+  await readyToGoAlone(context, source, fact(context, 'rankStores'), mayReturn)
   await endKeepers(context)
   await mustBeForbidden(context)
   const key = keyOf(context)
@@ -84,7 +88,7 @@ async function endKeepers(context: MigrationContext): Promise<void> {
 export async function endPeers(context: MigrationContext): Promise<void> {
   await onReachable(context, context.peers, async (peer: Host) => {
     const { spec } = peer
-    await runOk(context, peer, removeDeadMan(spec))
+    await runOk(context, peer, endDeadMan(spec))
     if (context.dryRun) return
     await runOk(context, peer, takePermit(spec, 'raft'))
     await stopForGood(context, peer)

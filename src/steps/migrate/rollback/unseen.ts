@@ -1,6 +1,7 @@
 import { EvhaError } from '../../../base/errors.ts'
 import { orSilent, type Unseen } from '../../../cluster/single/unseen.ts'
 import { disarmDeadMan, keyOf } from '../../../host/dead-man/commands.ts'
+import { endRestoring } from '../../../host/start-files/start-files.ts'
 import { bootId } from '../../../host/systemd/systemd.ts'
 import { runOk, until } from '../../../step/run-command.ts'
 import type { Host } from '../../../step/step.ts'
@@ -19,6 +20,8 @@ export async function askOperator(context: MigrationContext, unseen: readonly Un
       orSilent(() => runOk(context, host, disarmDeadMan(host.spec, keyOf(context), 'nothing'))),
     ),
   )
+  // The operator's cure may be an edit.
+  await endRestoring(context, context.nodes, 'keep')
   throw new EvhaError({
     kind: 'unseen',
     message: unseen.map(({ what }) => what).join('; '),

@@ -1,3 +1,4 @@
+import { refuseChanged } from '../../../check/preflight/starts/changes.ts'
 import { armDeadMan, extendDeadline, keyOf, readArmed } from '../../../host/dead-man/commands.ts'
 import { onEach, runOk, succeeds } from '../../../step/run-command.ts'
 import { done, fact, notYet, type Step } from '../../../step/step.ts'
@@ -12,7 +13,10 @@ export const arm: Step<'arm', ReplaceFacts> = {
     `write "open" into a decision file on ${source.spec.name}`,
     `arm the dead-man on each member that stays: ${runbook.window.deadManSeconds} s without a heartbeat of this workstation, and it starts its member again as it was`,
   ],
-  precheck: (context) => refuseLeaversUp(context, fact(context, 'check')),
+  precheck: async (context) => {
+    await refuseLeaversUp(context, fact(context, 'check'))
+    await refuseChanged(context, hostsThat(context, 'stays'))
+  },
   apply: async (context) => {
     const { deadManSeconds } = context.runbook.window
     const key = keyOf(context)

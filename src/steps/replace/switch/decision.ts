@@ -9,12 +9,11 @@ import {
   parseDecision,
   readDecisionFile,
 } from '../../../host/fence/decision.ts'
-import { startAgain } from '../../../host/systemd/systemd.ts'
 import { runCommand, runOk, stuck } from '../../../step/run-command.ts'
 import type { Host } from '../../../step/step.ts'
 import { nextPlace } from '../next.ts'
 import type { ReplaceContext } from './sides.ts'
-import { putBack, takeNext } from './swap.ts'
+import { putBack, startAsBefore, takeNext } from './swap.ts'
 
 // The source alone decides which list the cluster continues with, in a decision file of its own that only a
 // compare-and-set changes. Every other member waits with a Raft directory without entries, or is down. So the cluster
@@ -77,15 +76,18 @@ export async function besideDeadMan(context: ReplaceContext, host: Host, command
 
 /** Gives the source the new list and starts it. Safe to repeat. */
 export const sourceGoesOver = (context: ReplaceContext): Promise<string> =>
-  besideDeadMan(context, context.source, takeNext(context.source.spec))
+  besideDeadMan(context, context.source, takeNext(context, context.source.spec))
 
 /** The script of a member's dead-man switch. */
 export function replaceWatchScript(context: ReplaceContext, host: Host, key: DecisionKey): string {
-  const back = { restore_old_list: putBack(host.spec), start_member: startAgain(host.spec.unit) }
+  const back = {
+    restore_old_list: putBack(context, host.spec),
+    start_member: startAsBefore(context, host.spec),
+  }
   if (host !== context.source) return watching(context, host, key, 'replace-dead-man-peer.sh', back)
   return watching(context, host, key, 'replace-dead-man-source.sh', {
     decide_returned: decideFor(host, 'returned', key),
     ...back,
-    take_new_list: takeNext(host.spec),
+    take_new_list: takeNext(context, host.spec),
   })
 }

@@ -2,13 +2,13 @@ import { quorumOf } from '../../../base/quorum.ts'
 import { clusterOf } from '../../../cluster/found.ts'
 import { healthyWithin, waitUntilHealthy } from '../../../cluster/healthy.ts'
 import { endDeadMan } from '../../../host/dead-man/commands.ts'
-import { startAgain } from '../../../host/systemd/systemd.ts'
 import { onEach, runOk } from '../../../step/run-command.ts'
 import { done, fact, type Host, notYet, type Step, waitFor } from '../../../step/step.ts'
 import type { ReplaceFacts } from '../facts.ts'
+import { readSide } from '../next.ts'
 import { besideDeadMan, closeDecision, decisionNow } from './decision.ts'
 import { hostsThat, named, type ReplaceContext, sidesOf } from './sides.ts'
-import { putBack } from './swap.ts'
+import { putBack, startAsBefore } from './swap.ts'
 
 /** For all members at once, with the leader's wait for its peers (node.md: P2P wait). */
 const healthyTimeoutMs = 120_000
@@ -27,18 +27,22 @@ export const settle: Step<'settle', ReplaceFacts> = {
     if (await closeDecision(context)) return undefined
     const staying = hostsThat(context, 'stays')
     const waiting = await waitingNow(context)
+    const stopped = await onEach(
+      staying,
+      async (host) => (await runOk(context, host, readSide(host.spec))) !== 'was',
+    )
     await onEach(
       staying.filter((host) => !waiting.includes(host)),
       async (host) => {
-        await besideDeadMan(context, host, putBack(host.spec))
-        await besideDeadMan(context, host, startAgain(host.spec.unit))
+        if (stopped[host.spec.name]) await besideDeadMan(context, host, putBack(context, host.spec))
+        await besideDeadMan(context, host, startAsBefore(context, host.spec))
       },
     )
     await onEach(staying, (host) => runOk(context, host, endDeadMan(host.spec)))
     for (const host of waiting) {
       await waitUntilHealthy(context, oldOnes(context), { timeoutMs: healthyTimeoutMs })
-      await runOk(context, host, putBack(host.spec))
-      await runOk(context, host, startAgain(host.spec.unit))
+      await runOk(context, host, putBack(context, host.spec))
+      await runOk(context, host, startAsBefore(context, host.spec))
     }
     return {}
   },

@@ -28,7 +28,7 @@ export const startWaiting: Step<'startWaiting', ReplaceFacts> = {
     const waiting = others.filter(has).slice(0, count)
     await onEach(waiting, async (host) => {
       const { spec } = host
-      const start = whileArmed(spec, keyOf(context), takeNew(spec, placeOf(spec), true))
+      const start = whileArmed(spec, keyOf(context), takeNew(context, spec, placeOf(spec), true))
       const startedAtMs = Number(await runOk(context, host, start))
       await seenUp(
         context,

@@ -1,8 +1,16 @@
 import { type Command, changes, script, sh } from '../../../base/command.ts'
 import { deadManFiles } from '../../../host/dead-man/place.ts'
 import { stampFile } from '../../../host/files/stamp.ts'
+import { type Restoring, restoreTried } from '../../../host/start-files/start-files.ts'
+import { startAgain } from '../../../host/systemd/systemd.ts'
 import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { nextPlace, switchFiles } from '../next.ts'
+import type { ReplaceContext } from './sides.ts'
+
+export const oldList: Restoring = { gate: 'replace', side: 'now' }
+
+/** The switch itself replaces an evnode.yaml that nobody has edited. */
+export const newList: Restoring = { gate: 'replace', side: 'next', which: 'edits' }
 
 /** Exit code of `setAside` when the old member runs again; nothing was done then. */
 export const runsAgain = 66
@@ -34,10 +42,10 @@ sync "$raft" "\${raft%/*}"`,
  * A member that `waits` no longer needs its dead-man, because from its start on it votes for the source with either
  * list. Prints the host's time of the start, epoch ms.
  */
-export const takeNew = (spec: NodeSpec, from: NodeSpec, waits = false): Command => {
+export const takeNew = (context: ReplaceContext, spec: NodeSpec, from: NodeSpec, waits = false): Command => {
   const { raft, before, config, list, oldConfig } = switchFiles(spec)
   const { dir, armed, disarmed } = deadManFiles(spec)
-  return changes(
+  const take = changes(
     `give ${spec.unit} its new list of members and start it`,
     sh('take-new-list.sh', {
       unit: spec.unit,
@@ -55,17 +63,19 @@ export const takeNew = (spec: NodeSpec, from: NodeSpec, waits = false): Command 
     }),
     { timeoutMs: 120_000 },
   )
+  return restoreTried(context, spec, newList, take)
 }
 
-export const takeNext = (spec: NodeSpec): Command => takeNew(spec, nextPlace(spec))
+export const takeNext = (context: ReplaceContext, spec: NodeSpec): Command =>
+  takeNew(context, spec, nextPlace(spec))
 
 /**
  * The way back: restores the old list and the old Raft directory. The directory with which the node has waited is of no
  * further use.
  */
-export const putBack = (spec: NodeSpec): Command => {
+export const putBack = (context: ReplaceContext, spec: NodeSpec): Command => {
   const { raft, before, config, oldConfig } = switchFiles(spec)
-  return changes(
+  const put = changes(
     `give ${spec.unit} its old list of members back`,
     script(
       `. unit-control.sh
@@ -85,4 +95,8 @@ sync "\${raft%/*}"`,
     ),
     { timeoutMs: 120_000 },
   )
+  return restoreTried(context, spec, { ...oldList, which: 'edits', whileRunning: true }, put)
 }
+
+export const startAsBefore = (context: ReplaceContext, spec: NodeSpec): Command =>
+  restoreTried(context, spec, oldList, startAgain(spec.unit))
