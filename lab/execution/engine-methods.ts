@@ -53,9 +53,8 @@ function forkchoiceUpdated(
       throw new RpcError(invalidForkchoice, 'Invalid forkchoice state')
   if (!client.goesBackFar && isBeforeFinal(chain, head)) throw new RpcError(tooDeepReorg, 'Too deep reorg')
   if (!client.buildsBelowHead && isBeforeHead(chain, head)) return answered('VALID', choice.head)
-  // For a block below its head, reth answers VALID and keeps its head (its source); it only goes back to build a block
-  // there.
-  const stays = (client.buildsOnLatest || !isObject(attributes)) && isBeforeHead(chain, head)
+  // For a block below its head, ev-reth answers VALID and keeps its head, on whose state it then builds (node.md: ev-reth).
+  const stays = isBeforeHead(chain, head)
   if (!stays && head !== chain.head) client.network.hears = true
   chain.choose(stays ? { ...choice, head: blockHash(chain.head) } : choice)
   pool.dropSpent()

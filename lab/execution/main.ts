@@ -39,7 +39,6 @@ async function serve(args: readonly string[]): Promise<void> {
       'engine.always-process-payload-attributes-on-canonical-head': { type: 'boolean', default: false },
       // ev-reth always needs the option above to build on an older block. The stand-in does only with this one.
       'client.strict': { type: 'boolean', default: false },
-      'client.builds-on-latest': { type: 'boolean', default: false },
       'client.version': flag('ev-reth-stand-in/v1.0.0'),
     },
   })
@@ -68,7 +67,6 @@ async function serve(args: readonly string[]): Promise<void> {
     config,
     chainId: Number(config['chainId'] ?? 1),
     version: values['client.version'],
-    buildsOnLatest: values['client.builds-on-latest'],
     buildsBelowHead:
       !values['client.strict'] || values['engine.always-process-payload-attributes-on-canonical-head'],
     goesBackFar: values['engine.always-process-payload-attributes-on-canonical-head'],

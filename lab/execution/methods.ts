@@ -13,8 +13,6 @@ export interface Client {
   readonly version: string
   /** SIGUSR2 sets it: the client rejects every block until it is restarted (node.md: ev-reth). */
   rejects?: boolean
-  /** Like ev-reth it builds on the state of its head, whatever the parent is. An embedded lab has no guard to make up for that. */
-  readonly buildsOnLatest: boolean
   readonly buildsBelowHead: boolean
   /** Started with the flag that lets ev-reth go back below its final block. */
   readonly goesBackFar: boolean

@@ -1,6 +1,6 @@
 // The operator's own execution clients: copied, proved in the window, connected, and repaired.
 
-import { readdirSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { expect } from 'vitest'
 import { labGenesis } from '../../lab/genesis.ts'
 import { recipe } from '../documented.ts'
@@ -14,6 +14,8 @@ import { type RunningClient, startExecutionClient } from '../execution-client.ts
 import { writes } from '../fixes.ts'
 import { isGeth } from '../go-ethereum/as-ev-reth.ts'
 import { whileFlowing } from '../go-ethereum/traffic.ts'
+import { callEngine } from '../lab/execution/client.ts'
+import { makeBlock } from '../lab/execution/make-block.ts'
 import { after } from '../sim/days/parts.ts'
 import { followerOf, makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
@@ -181,11 +183,27 @@ journey('evm', { setUps: { three: onLab(3, '--evm', withProxy) } }, (stage) => {
       await makesBlocks(lab)
     })
 
-  stage('a rollback reports every client, and leaves no full node', (lab) =>
-    losesNoTransfer(lab, async () => {
-      const { clients } = await goesAlone(lab, 'rollback', 'rollback')
-      expect(clients).toMatchObject(lab.names.map((node) => ({ node, why: null })))
-      await noWarmUpIsLeft(lab)
-    }),
+  stage(
+    "a rollback takes an uncommitted block out of the source's client, reports every client, and leaves no full node",
+    (lab) =>
+      losesNoTransfer(lab, async () => {
+        await did(lab, 'node-1', 'systemctl stop ev-node.service')
+        const { jwtSecretFile } = clientOf(lab, 'node-1')
+        const secret = readFileSync(jwtSecretFile)
+        await makesBlocks(lab, 'node-2', 'node-3')
+        writeFileSync(jwtSecretFile, 'ab'.repeat(32))
+        expect((await ends(lab, 3, 'rollback', 'rollback')).said).toContain('does not accept the secret')
+        writeFileSync(jwtSecretFile, secret)
+        // go-ethereum goes back by itself.
+        if (!isGeth) {
+          const engine = (method: string, params: readonly unknown[]) =>
+            callEngine(clientOf(lab, 'node-1'), method, params)
+          await makeBlock({ engine }, { timestamp: Math.ceil(Date.now() / 1_000), transactions: ['0x0bad'] })
+        }
+        await makesBlocks(lab, 'node-2', 'node-3')
+        const { clients } = await goesAlone(lab, 'rollback', 'rollback')
+        expect(clients).toMatchObject(lab.names.map((node) => ({ node, why: null })))
+        await noWarmUpIsLeft(lab)
+      }),
   )
 })

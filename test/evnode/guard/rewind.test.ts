@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { toBeHex, Wallet } from 'ethers'
 import { expect, onTestFinished, test } from 'vitest'
 import { labGenesis } from '../../../lab/genesis.ts'
+import { sh } from '../../../src/base/command.ts'
 import { withLibraries } from '../../../src/base/shell-files.ts'
 import { backFlag } from '../../../src/host/client/process.ts'
 import { built } from '../../cli/built.ts'
@@ -18,7 +19,7 @@ import { outputOf } from '../../output-of.ts'
 const real = isGeth ? undefined : process.env['EVHA_EL_BIN']
 const flags = real
   ? '--http --disable-discovery --nat none --log.file.max-files 0 --engine.persistence-threshold 0 --engine.memory-block-buffer-target 0 --engine.cross-block-cache-size 16'
-  : '--client.builds-on-latest'
+  : ''
 /** In the place of EIP-4788's contract: it stores the time of each block. */
 const systemContract = {
   '0x000f3df6d732807ef1319fb7b8bb8522d0beac02': { balance: '0x0', code: '0x42425500' },
@@ -39,7 +40,12 @@ async function formerLeader(contracts = {}) {
   await built()
   const dir = mkdtempSync(join(tmpdir(), 'evha-rewind-'))
   const genesis = { ...labGenesis, alloc: { ...labGenesis.alloc, ...contracts } }
-  const client = await ClientProcess.started(dir, genesis, [backFlag, ...flags.split(' ')], real)
+  const client = await ClientProcess.started(
+    dir,
+    genesis,
+    [backFlag, ...flags.split(' ').filter(Boolean)],
+    real,
+  )
   onTestFinished(() => client.kill().then(() => rmSync(dir, { recursive: true })))
   const executes = async (height: number, timestamp = height) =>
     makeBlock(client, {
@@ -56,7 +62,24 @@ pid=$$ volatile=${dir}
 if ${line}; then echo "\${rewound:-}"; else echo "failed: $answer"; fi`)
     return (await outputOf(spawn('bash', ['--norc', '-u', '-c', program]))).stdout.trim()
   }
-  return { client, executes, guard }
+  /** `ignored`: so many times the client answers VALID for that head, and stays where it is. */
+  const fits = async (own: number, target: number, ignored = { head: 'none', times: 0 }) => {
+    const curl = `() { if [[ $* == *'"headBlockHash":"${ignored.head}"'* ]] && echo >> ${dir}/ignored && (($(wc -l < ${dir}/ignored) <= ${ignored.times}))
+      then echo '{"result":{"status":"VALID"}}'; else command curl "$@"; fi; }`
+    const [bash, ...args] = sh('fit-client.sh', {
+      url: client.engineUrl,
+      secret: client.jwtFile,
+      notes: `${dir}/rewound`,
+      own,
+      target,
+      seconds: 0,
+    })
+    const { stdout, stderr } = await outputOf(
+      spawn(bash, args, { env: { ...process.env, 'BASH_FUNC_curl%%': curl } }),
+    )
+    return (stdout + stderr).trim()
+  }
+  return { client, executes, guard, fits }
 }
 
 test.each([
@@ -105,4 +128,28 @@ test('no block is built on a detour, and the next start leaves it', async () => 
   expect(await guard('rewind_client 3')).toBe('3')
   await executes(3)
   expect(await executes(4)).toMatchObject({ blockHash: fourth })
+})
+
+test('before a single sequencer starts, one block above its own store goes, and all above the store that it gets', async () => {
+  const { client, executes, fits } = await formerLeader()
+  expect([await fits(4, 9), await fits(1, 9), await fits(1, 9)]).toEqual(['', '4', ''])
+  // A restarted client may have its old head again. A dead-man switch knows no heights.
+  await executes(4)
+  expect(await fits(1e15, 1e15)).toBe('4')
+  await executes(4, 9)
+  expect([await fits(1e15, 1e15), await fits(2, 2)]).toEqual(['', '3\n4'])
+  expect(await executes(3, 9)).toMatchObject({ transactions: [await transfer(2)] })
+  await client.kill()
+  expect(await fits(2, 2)).toContain('its Engine API does not answer')
+})
+
+test.each([
+  [1, 3],
+  [9, 2],
+])('a client that stays on the detour %i times ends at block %i of the chain', async (times, height) => {
+  const { client, executes, fits } = await formerLeader()
+  expect(await fits(3, 9, { head: String(await client.hashAt(3)), times })).toBe('4')
+  expect(await client.height()).toBe(height)
+  if (height === 2) await executes(3)
+  expect(await executes(4, 9)).toMatchObject({ transactions: [await transfer(3)] })
 })

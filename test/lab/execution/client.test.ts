@@ -8,7 +8,7 @@ import { makeBlock } from './make-block.ts'
 
 const zero = `0x${'0'.repeat(64)}`
 
-test('a client builds blocks, keeps its head after a kill, and goes back to build on an older block', () =>
+test('a client builds blocks, keeps its head after a kill, and builds on an older block only after a rewind', () =>
   withDir(async (dir) => {
     await built()
     const client = await ClientProcess.started(join(dir, 'a'))
@@ -34,18 +34,18 @@ test('a client builds blocks, keeps its head after a kill, and goes back to buil
       const back = { headBlockHash: first['blockHash'], safeBlockHash: zero, finalizedBlockHash: zero }
       await client.engine('engine_forkchoiceUpdatedV3', [back, null])
       expect(await client.height()).toBe(2)
-      await makeBlock(client, { timestamp: 6, parent: first['blockHash'] })
-      expect(await client.height()).toBe(2)
-      expect(await client.hashAt(2)).not.toBe(second['blockHash'])
-      expect(await client.eth('eth_getBlockByHash', second['blockHash'], false)).toMatchObject({
-        number: '0x2',
-      })
+      const onOlder = () => makeBlock(client, { timestamp: 6, parent: first['blockHash'] })
+      await expect(onOlder()).rejects.toThrow('mismatched block state root')
+      expect(await client.hashAt(2)).toBe(second['blockHash'])
       await client.eth('debug_setHead', '0x1')
       expect(await client.height()).toBe(1)
       await client.kill()
       await client.start()
       expect(await client.hashAt(1)).toBe(first['blockHash'])
       expect(await client.height()).toBe(1)
+      await onOlder()
+      expect(await client.height()).toBe(2)
+      expect(await client.hashAt(2)).not.toBe(second['blockHash'])
     } finally {
       await client.kill()
     }

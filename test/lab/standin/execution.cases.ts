@@ -59,18 +59,21 @@ test('harm: a leader whose client is behind replays before it makes a block, and
     expect(maker.stderr).not.toMatch(/produced block[\s\S]*successfully synced/)
   }))
 
-test('a client ahead of the store is rolled back, and the chain continues from the store', () =>
+test('harm: a client ahead of the store stays ahead, though the node reports a rollback; the node exits', () =>
   withClients(async (scratch, client) => {
     const own = await client('client')
     const { home, place, flags, height } = await chainOf(scratch, own)
     await makeBlock(own, { timestamp: 2_000_000_000, transactions: ['0xbad0'] })
     const stray = await own.hashAt(height + 1)
     const node = scratch.start(home, flags)
-    await reaches(place, height + 2)
+    expect(await node.ended()).toBe(1)
     expect(node.stderr).toMatch(
-      /execution layer ahead, attempting automatic rollback[\s\S]*rollback successful/,
+      /execution layer ahead, attempting automatic rollback[\s\S]*rollback successful[\s\S]*invalid payload status/,
     )
-    expect(node.produced[0]).toBe(height + 1)
+    expect([node.produced, await own.hashAt(height + 1)]).toEqual([[], stray])
+    await own.eth('debug_setHead', `0x${height.toString(16)}`)
+    scratch.start(home, flags)
+    await reaches(place, height + 2)
     expect(await own.hashAt(height + 1)).not.toBe(stray)
   }))
 
