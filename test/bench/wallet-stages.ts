@@ -19,14 +19,14 @@ import type { WalletCount } from './wallet-main.ts'
 const proxy = ethUrlOf('da')
 const program = '/usr/local/bin/client'
 
-/** Blocks of 250 ms, clients with a program that can be replaced, and the proxy. */
-export async function prepare(hosts: Hosts): Promise<void> {
+/** Clients with a program that can be replaced, and the proxy. */
+export async function prepare(hosts: Hosts, blockTime = '250ms'): Promise<void> {
   const flags =
     '--ws --engine.always-process-payload-attributes-on-canonical-head --debug.startup-sync-state-idle --engine.persistence-threshold 0 --engine.memory-block-buffer-target 0 --engine.cross-block-cache-size 16 --engine.disable-prewarming --log.file.max-files 0'
   await did(
     hosts,
     'node-1',
-    `sed -i 's/block_time 1s/block_time 250ms --evnode.node.scrape_interval 200ms/' ${unit}; systemctl stop ev-node`,
+    `sed -i 's/block_time 1s/block_time ${blockTime} --evnode.node.scrape_interval 200ms/' ${unit}; systemctl stop ev-node`,
   )
   await onAll(
     hosts,

@@ -4,18 +4,21 @@ import { realEvm, withHosts } from '../hosts/hosts.ts'
 import { makesBlocks } from '../site/blocks.ts'
 import { Witness } from '../site/witness.ts'
 import { prepare, stages, underWallets } from './wallet-stages.ts'
+import { waysBack } from './ways-back.ts'
 
 if (!realEvm || !process.env['EVHA_EL_BIN'])
   throw new Error('name the real evm in EVHA_NODE_BIN, and ev-reth in EVHA_EL_BIN')
 
+const goesBack = process.argv[2] === 'back'
+
 await withHosts(
   3,
   async (hosts) => {
-    await prepare(hosts)
+    await prepare(hosts, goesBack ? '1s' : undefined)
     const witness = new Witness(hosts)
-    for (const [name, work] of Object.entries(stages)) {
+    for (const [name, work] of Object.entries(goesBack ? waysBack : stages)) {
       // On two cores the followers fall behind under the wallets, and `restart` refuses such a cluster.
-      if (name !== 'migration') await makesBlocks(hosts)
+      if (!goesBack && name !== 'migration') await makesBlocks(hosts)
       const [said, count] = await underWallets(hosts, work)
       const twice = (await witness.signedTwice()).length
       process.stdout.write(`${name}: ${said}; ${JSON.stringify({ ...count, twice })}\n`)
