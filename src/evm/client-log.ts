@@ -50,7 +50,7 @@ export function replayedIn(events: readonly LogEvent[]): Replayed | null {
   return { blocks: caughtUp.blocks, tookMs: Math.max(0, caughtUp.atMs - behind.atMs) }
 }
 
-/** The last error in the log of the client that this unit's node drives; '' when there is none, or no unit runs the client. */
+/** The last error in the log of the client that this unit's node drives; '' when it has logged no error, or no unit runs the client. */
 export async function lastClientError(context: CommonContext, host: Host, node: Unit): Promise<string> {
   const flags = executionClientOf(nodeCommand(node))
   if (flags === null) return ''

@@ -12,7 +12,7 @@ import { parts } from '../inspect.ts'
 import { unitPath } from '../systemd/unit-files.ts'
 
 // The start files of a node are its unit, drop-ins, configuration, secrets and binary. A gate tries them, and each host keeps a
-// copy of what has passed. Every start within the downtime then uses those versions, whoever has edited the files since.
+// copy of what has passed. Every start within the downtime then uses those versions, even after an edit.
 // The list on a host begins with run and gate. Each further line is `COPIES|NOW|NEXT|STAMP|PATH|`.
 
 /** The gate whose trial the files have passed. */

@@ -84,7 +84,7 @@ export async function openNamed(
   }
 }
 
-/** The host with an address of its own. Behind a cloud's NAT that of the login is none. Throws EvhaError 'usage'. */
+/** The host with an address of its own. Behind a cloud's NAT the host lacks the login's address. Throws EvhaError 'usage'. */
 export async function withOwnAddress(at: NamedHost): Promise<NamedHost> {
   const { address } = at
   if (address !== null && isLoopback(address.ip)) return at

@@ -133,7 +133,7 @@ export function differenceInWords(settingsIn: SettingsReader, beforeText: string
   }
 }
 
-/** Names the files that have changed since the gate's trial; '' when there is none. */
+/** Names the files that have changed since the gate's trial; '' when no file has changed. */
 export async function changedSinceTrial(context: CommonContext, hosts: readonly Host[]): Promise<string> {
   if (context.dryRun) return ''
   const edited = await onEach(hosts, async (host) => editedIn(await listStartFiles(context, host)))
