@@ -61,6 +61,8 @@ export const findingKinds = {
   'da-contradicts': 'DA has a signed block that the chain does not have',
   'da-frozen': 'a DA node gets no new blocks',
   'da-funds-low': "an account's funds end within a week",
+  'da-header-repeated':
+    'a header is on DA twice before its data, which stops the DA-included height of full nodes',
   'da-ends-subscriptions': 'the DA node ends every subscription, so no follower reads it',
   'da-inclusion-stuck': "a node's DA-included height does not rise",
   'da-no-funds': 'an account cannot pay for one submission',
@@ -97,6 +99,7 @@ export const findingKinds = {
   'full-node-in-docker': "a full node has an address that only Docker's network knows",
   'full-node-stopped': "a full node's execution client gets no more blocks",
   'genesis-of-other-chain': 'genesis.json belongs to another chain',
+  'guard-cannot-read-da': "a member's guard could not compare the chain with DA",
   'guard-missing': 'a member has no guard, or an old one',
   'guard-stopped': 'a member runs, and its guard does not',
   'guard-frozen': "a member's guard hangs",
