@@ -3,7 +3,8 @@ import { blockBelow } from '../documented.ts'
 import { heightOf } from '../site/blocks.ts'
 import { did, until } from '../site/site.ts'
 import { foundClients } from './found-clients.ts'
-import { type Application, addressOf, type Hosts } from './hosts.ts'
+import { type Application, addressOf, type Hosts, type Wish } from './hosts.ts'
+import { laySlowDa, portBehindProxy } from './slow-da.ts'
 
 const home = '/var/lib/ev-node'
 const units = '/etc/systemd/system'
@@ -48,8 +49,8 @@ export async function foundBare(hosts: Hosts): Promise<void> {
  * sequencer with a long-lived unit on node-1, a login on node-2 that needs sudo and has a slow shell that is not POSIX,
  * and DA.
  */
-export async function foundChain(hosts: Hosts, intake?: string): Promise<void> {
-  await Promise.all([startDa(hosts), ...hosts.names.map((host) => prepare(hosts, host))])
+export async function foundChain(hosts: Hosts, intake?: string, slowDa?: Wish['slowDa']): Promise<void> {
+  await Promise.all([startDa(hosts, slowDa), ...hosts.names.map((host) => prepare(hosts, host))])
   await layOperator(hosts, 'node-2')
   const clientFlags = hosts.application.name === 'evm' ? await foundClients(hosts) : ''
   await beginChain(hosts)
@@ -149,20 +150,22 @@ LimitNOFILE=65536
 Environment=GOMAXPROCS=2 "NOTE=two words"
 `
 
-const standInDa = `import { startDa } from '/opt/evha/dist/lab/da/da.js'
-await startDa({ host: '0.0.0.0', port: 7980, blockTimeMs: 1000, logFile: '/var/log/da.log', tokenFile: '/opt/evha/da.token' })
+const standInDa = (port: number) => `import { startDa } from '/opt/evha/dist/lab/da/da.js'
+await startDa({ host: '0.0.0.0', port: ${port}, blockTimeMs: 1000, logFile: '/var/log/da.log', tokenFile: '/opt/evha/da.token' })
 `
 
-async function startDa(hosts: Hosts): Promise<void> {
+async function startDa(hosts: Hosts, slowDa?: Wish['slowDa']): Promise<void> {
+  const port = slowDa === undefined ? 7980 : portBehindProxy
   const real = (process.env['EVHA_DA_BIN'] ?? '') !== ''
   const command = real
-    ? '/usr/local/bin/local-da -listen-all -port 7980 -block-time 1s'
+    ? `/usr/local/bin/local-da -listen-all -port ${port} -block-time 1s`
     : '/opt/evha/node /opt/evha/da.mjs'
-  await did(hosts, 'da', 'cat > /opt/evha/da.mjs', standInDa)
+  await did(hosts, 'da', 'cat > /opt/evha/da.mjs', standInDa(port))
   await did(
     hosts,
     'da',
     `cat > ${units}/da.service && systemctl daemon-reload && systemctl start da.service`,
     `[Service]\nExecStart=${command}\nRestart=on-failure\n`,
   )
+  if (slowDa !== undefined) await laySlowDa(hosts, slowDa)
 }

@@ -13,6 +13,8 @@ import { foundStack } from './compose-stack.ts'
 import { connectOn } from './connect.ts'
 import { foundBare, foundChain, operator } from './found-chain.ts'
 import { holdingToReports } from './left-running.ts'
+import { portBehindProxy } from './slow-da.ts'
+import type { Manner } from './slow-da-calls.ts'
 
 const project = resolve(import.meta.dirname, '..', '..')
 export const script = join(project, 'script', 'hosts')
@@ -57,6 +59,8 @@ export interface Wish extends Partial<Patience> {
   readonly compose?: boolean
   /** The address at which the test application takes transactions; without it, it takes none. */
   readonly intake?: string
+  /** The nodes of a chain under systemd reach DA through a proxy that delays submissions. */
+  readonly slowDa?: Partial<Manner>
   /** No chain, no service user and no passphrase exist yet. */
   readonly bare?: boolean
   /** Names a further set of hosts, which runs beside the usual one in a network of its own. */
@@ -132,7 +136,7 @@ export async function startHosts(
     if (up.code !== 0) throw new Error(`script/hosts up: ${up.stderr}`)
     if (wish.compose === true) await (wish.evm === true ? foundEvmStack(hosts) : foundStack(hosts))
     else {
-      await (wish.bare === true ? foundBare(hosts) : foundChain(hosts, wish.intake))
+      await (wish.bare === true ? foundBare(hosts) : foundChain(hosts, wish.intake, wish.slowDa))
       writeFileSync(hosts.runbook, runbookOf(hosts, wish.bare === true))
     }
     // An operator's hosts have had their files for a long time.
@@ -224,7 +228,7 @@ export function hostsOf(count: number, stateDir: string, wish: Wish = {}): Hosts
       const nodes = existsSync(runbook) ? loadRunbook(runbook).nodes : []
       return pathOf(host, `${nodes.find(({ name }) => name === host)?.home ?? homeOf(host)}/raft/raft-log.db`)
     },
-    openDa: connectOn(dir, daHost, addressOf(daHost), 7980),
+    openDa: connectOn(dir, daHost, addressOf(daHost), wish.slowDa === undefined ? 7980 : portBehindProxy),
     file: (host, path) =>
       existsSync(pathOf(host, path)) ? readFileSync(pathOf(host, path), 'utf8') : undefined,
   }

@@ -1,0 +1,109 @@
+// What the slow DA does with one call of JSON-RPC, however it came.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { contentOf, type Item } from '../../lab/da/blob-content.ts'
+import { isObject, type Json, objectOr } from '../../src/evnode/json.ts'
+
+export interface Manner {
+  /** A submission is passed on after a time between these two. */
+  readonly passMs: readonly [number, number]
+  readonly answerMs: number
+  /** Data waits so much longer than headers. */
+  readonly dataLateMs: number
+  /** The DA node has nothing above this height; 0 while it is synced. */
+  readonly frozenAt: number
+  /** It also takes that height for its network's head. */
+  readonly isNetworkFrozen: boolean
+  /** Further HTTP requests of a second, of all senders together, get 429; 0 for no limit. */
+  readonly perSecondMax: number
+  readonly hasWebSockets: boolean
+}
+
+export interface Submission {
+  readonly item: Item
+  readonly heights: readonly number[]
+  /** The sender's address. */
+  readonly from: string
+  readonly sentMs: number
+  readonly dueMs: number
+}
+
+export interface Landed extends Submission {
+  readonly daHeight: number
+}
+
+const upstreamMaxMs = 60_000
+
+export class SlowCalls {
+  manner: Manner = {
+    passMs: [3_000, 6_000],
+    answerMs: 1_000,
+    dataLateMs: 0,
+    frozenAt: 0,
+    isNetworkFrozen: false,
+    perSecondMax: 0,
+    hasWebSockets: false,
+  }
+  readonly inFlight = new Set<Submission>()
+  readonly landed: Landed[] = []
+  readonly #url: string
+
+  constructor(url: string) {
+    this.#url = url
+  }
+
+  async answer(text: string, from: string): Promise<string> {
+    const call = objectOr(text) ?? {}
+    const { method, params, id } = call
+    const first: unknown = Array.isArray(params) ? params[0] : undefined
+    if (method === 'blob.Submit' && Array.isArray(first)) return this.#submit(text, first, from)
+    const { frozenAt, isNetworkFrozen } = this.manner
+    if (frozenAt === 0) return this.#pass(text)
+    if (method === 'header.LocalHead' || (method === 'header.NetworkHead' && isNetworkFrozen))
+      return this.#pass(JSON.stringify({ ...call, method: 'header.GetByHeight', params: [frozenAt] }))
+    if (typeof first !== 'number' || first <= frozenAt) return this.#pass(text)
+    // The words of celestia-node (node.md: Celestia).
+    const why = isNetworkFrozen
+      ? 'given height is from the future: networkHeight'
+      : 'syncing in progress: localHeadHeight'
+    const error: Json = { code: 1, message: `header: ${why}: ${frozenAt}, requestedHeight: ${first}` }
+    return `${JSON.stringify({ id, jsonrpc: '2.0', error })}\n`
+  }
+
+  /** It goes on when the sender has died, like a transaction in a mempool. */
+  async #submit(text: string, blobs: readonly unknown[], from: string): Promise<string> {
+    const contents = blobs
+      .filter(isObject)
+      .flatMap(({ data }) => contentOf(Buffer.from(String(data), 'base64')) ?? [])
+    // evha's probe has no blobs, and Celestia answers it without a transaction.
+    if (blobs.length === 0) return this.#pass(text)
+    const {
+      passMs: [least, most],
+      dataLateMs,
+      answerMs,
+    } = this.manner
+    const items = new Set(contents.map(({ item }) => item))
+    const waitMs = Math.round(least + Math.random() * (most - least)) + (items.has('data') ? dataLateMs : 0)
+    const parts = [...items].map((item) => ({
+      item,
+      heights: contents.filter((one) => one.item === item).map(({ height }) => height),
+      from,
+      sentMs: Date.now(),
+      dueMs: Date.now() + waitMs,
+    }))
+    for (const part of parts) this.inFlight.add(part)
+    await sleep(waitMs)
+    const answer = await this.#pass(text).finally(() => {
+      for (const part of parts) this.inFlight.delete(part)
+    })
+    const daHeight = objectOr(answer)?.['result']
+    if (typeof daHeight === 'number') this.landed.push(...parts.map((part) => ({ daHeight, ...part })))
+    return sleep(answerMs, answer)
+  }
+
+  async #pass(body: string): Promise<string> {
+    const headers = { 'content-type': 'application/json' }
+    const signal = AbortSignal.timeout(upstreamMaxMs)
+    return (await fetch(this.#url, { method: 'POST', headers, body, signal })).text()
+  }
+}
