@@ -3,7 +3,7 @@ import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { blockOf } from '../../src/evnode/block.ts'
 import { isObject, type Json } from '../../src/evnode/json.ts'
-import { exchange } from '../../src/evnode/rpc/exchange.ts'
+import { exchange, type Open } from '../../src/evnode/rpc/exchange.ts'
 import { ask, nodeRpc } from '../../src/evnode/rpc/rpc.ts'
 import type { HostPort } from '../../src/runbook/words.ts'
 
@@ -41,14 +41,15 @@ export class Users {
   readonly #found = new Map<string, number[]>()
   #read = 0
 
-  constructor(txUrl: string, perSecond: number) {
+  /** `via` reaches the address from another network. */
+  constructor(txUrl: string, perSecond: number, via?: Open) {
     const { hostname, port, pathname } = new URL(txUrl)
     const [mark, beganMs] = [randomBytes(4).toString('hex'), performance.now()]
     const send = () => {
       // One key for all, because every header of this application holds its whole state.
       const body = `user=${mark}-${this.#sent.size}`
       const open = async () => connect({ host: hostname, port: Number(port) })
-      const answer = exchange(open, { method: 'POST', path: pathname, body, timeoutMs: answerMaxMs })
+      const answer = exchange(via ?? open, { method: 'POST', path: pathname, body, timeoutMs: answerMaxMs })
       const isAccepted = answer.then((one) => {
         if (one.kind === 'answer' && one.status < 300) return true
         const how = one.kind === 'answer' ? `status ${one.status}` : one.kind
@@ -81,7 +82,7 @@ export class Users {
     )
     const lost = () => all.filter(({ body, isAccepted }) => isAccepted && !this.#found.has(body)).length
     const deadlineMs = Date.now() + sealedMaxMs
-    do for (const node of nodes) await this.#readFrom(node)
+    do for (const node of nodes) await this.readFrom(async () => connect(node))
     while (lost() > 0 && Date.now() < deadlineMs && (await sleep(200, true)))
     if (this.#read === 0) throw new Error('no node gives its blocks')
     return {
@@ -96,13 +97,18 @@ export class Users {
     }
   }
 
-  /** After `count`: when each transaction was sent that was refused, or is in no block. */
+  /** After `count` or `readFrom`: when each transaction was sent that was refused, or is in no block. */
   get missingAtMs(): number[] {
     return [...this.#sent].filter(([body]) => !this.#found.has(body)).map(([, { atMs }]) => atMs)
   }
 
-  async #readFrom(node: HostPort): Promise<void> {
-    const open = async () => connect(node)
+  /** When the newest transaction was sent that is in a block. */
+  get newestFoundAtMs(): number {
+    return [...this.#sent].findLast(([body]) => this.#found.has(body))?.[1].atMs ?? 0
+  }
+
+  /** Reads the new blocks of a node, while the users go on. */
+  async readFrom(open: Open): Promise<void> {
     const state = await nodeRpc(open, { timeoutMs: askMs }).state()
     while (state.kind === 'ok' && this.#read < state.value.lastBlockHeight) {
       const height = String(this.#read + 1)

@@ -19,35 +19,45 @@ export const faultWords = {
 
 export type FaultKind = keyof typeof faultWords
 
-/** Strikes, and ends the fault again. Returns the blocks that Raft had committed when the power went. */
+/** Strikes when `moment` has come, and ends the fault again. Returns the blocks that Raft had committed when the power went. */
 export async function strike(
   hosts: Hosts,
   kind: FaultKind,
   host: string,
   random: Random,
+  moment: () => Promise<void> = () => sleep(random.between(0, 1_000)),
 ): Promise<LoggedBlock[]> {
   const signal = (name: string) => `systemctl kill --kill-who=main -s ${name} ev-node`
-  await sleep(random.between(0, 1_000))
+  if (kind === 'power' || kind === 'all' || kind === 'late')
+    return cutPower(hosts, kind, kind === 'power' ? [host] : hosts.names, random, moment)
+  await moment()
   if (kind === 'kill') await did(hosts, host, signal('KILL'))
   else if (kind === 'freeze') await did(hosts, host, `${signal('STOP')}; sleep 5; ${signal('CONT')} || :`)
   else if (kind === 'blip') {
     await hosts.fault('cut', host)
     await sleep(1_000)
     await hosts.fault('join', host)
-  } else if (kind === 'loss') {
+  } else {
     // A frame passes two cables.
     await hosts.far(15, 0.5)
     await sleep(10_000)
     await hosts.near()
-  } else return cutPower(hosts, kind, kind === 'power' ? [host] : hosts.names, random)
+  }
   return []
 }
 
-async function cutPower(hosts: Hosts, kind: FaultKind, names: readonly string[], random: Random) {
+async function cutPower(
+  hosts: Hosts,
+  kind: FaultKind,
+  names: readonly string[],
+  random: Random,
+  moment: () => Promise<void>,
+) {
   // A usual kernel writes dirty pages within 30 s; that of the test machine may keep them for minutes.
   const first = `${kind === 'late' ? 'systemctl kill -s STOP evha-guard-ev-node; ' : ''}sync -f /`
   await Promise.all(names.map((host) => did(hosts, host, first)))
   await sleep(random.between(3_000, kind === 'power' ? 5_000 : 10_000))
+  await moment()
   await hosts.fault('kill', ...names)
   const committed = await committedBlocks(hosts)
   await hosts.fault('boot', ...names)

@@ -48,7 +48,7 @@ export async function benchSequences({ count, seed, members, chain, main }: Aske
         if (witness.unread.length > 0)
           throw new Error(`the witness has not read: ${witness.unread.join(', ')}`)
       },
-      { intake },
+      { intake, slowDa: {} },
     )
   if (all.some((one) => isLate(one) || isBroken(one))) process.exitCode = 1
   const sum = (of: (one: Sequence) => number | boolean) =>

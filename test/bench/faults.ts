@@ -93,7 +93,7 @@ async function benchFaults(main: string | undefined): Promise<string[]> {
         all.push(...struck)
         waiting.splice(0, struck.length)
       },
-      values.evm ? { evm: true } : { intake: '127.0.0.1:9090' },
+      values.evm ? { evm: true, slowDa: {} } : { intake: '127.0.0.1:9090', slowDa: {} },
     )
   return [
     '| fault | runs | heights signed twice | committed blocks missing | ms without a block | transactions lost | members out | commands |',

@@ -9,7 +9,7 @@ const home = '/root/full'
 const config = `${home}/config/evnode.yaml`
 
 /** A full node of the chain on the host of DA, synced to the head; the runbook names it. Returns its multiaddress. */
-export async function layFullNode(hosts: Hosts): Promise<string> {
+export async function layFullNode(hosts: Hosts, daPath = ''): Promise<string> {
   const on = async (host: string, command: string, stdin = '') =>
     (await did(hosts, host, command, stdin)).stdout
   const sequencer = '/var/lib/ev-node/config'
@@ -24,7 +24,7 @@ export async function layFullNode(hosts: Hosts): Promise<string> {
   const merged = mergeConfig(await on('da', `cat ${config}`), {
     'node.aggregator': false,
     'node.block_time': '1s',
-    'da.address': `http://${addressOf('da')}:7980`,
+    'da.address': `http://${addressOf('da')}:7980${daPath}`,
     'da.namespace': readConfig(await on('node-1', `cat ${sequencer}/evnode.yaml`)).daNamespace,
     'p2p.listen_address': '/ip4/0.0.0.0/tcp/7676',
     'p2p.peers': `/ip4/${addressOf('node-1')}/tcp/7676/p2p/${seed}`,

@@ -8,6 +8,13 @@ export async function heightOf(site: Sources, host: string): Promise<number | un
   return state.kind === 'ok' ? state.value.lastBlockHeight : undefined
 }
 
+/** The DA-included height; undefined when the host does not answer. */
+export async function includedOf(site: Sources, host: string): Promise<number | undefined> {
+  const answer = await site.rpcOf(host).counter(counterKeys.included)
+  if (answer.kind === 'missing') return 0
+  return answer.kind === 'ok' ? answer.value : undefined
+}
+
 /** Waits until one of these hosts serves blocks, and returns the highest. */
 export const headOf = (site: Sources, hosts = site.names): Promise<number> =>
   until(`${hosts.join(' or ')} to serve blocks`, async () => {

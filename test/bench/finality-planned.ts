@@ -1,0 +1,54 @@
+// Planned stops of the producer while data is late. None may put a header on DA twice before its data.
+
+import { headOf, leaderOf } from '../site/blocks.ts'
+import { goesAlone, migrates, runs, toFinishGate } from '../site/operator.ts'
+import { dataLateMs, fullNode, type Scene } from './finality-scene.ts'
+
+async function stops(
+  scene: Scene,
+  name: string,
+  nodes: readonly string[],
+  work: () => Promise<{ readonly gapMs?: number | null }>,
+): Promise<void> {
+  const beganMs = Date.now()
+  const { gapMs } = await work()
+  const [endMs, head] = [Date.now(), await headOf(scene.hosts, nodes)]
+  const [finalMs, fullMs] = await Promise.all([
+    scene.finalAfter(nodes, head, endMs),
+    scene.finalAfter([fullNode], head, endMs),
+  ])
+  const repeats = await scene.newRepeats()
+  const lost = (await scene.lostBetween(beganMs, Date.now())).length
+  await scene.tell(
+    name,
+    beganMs,
+    { tookMs: endMs - beganMs, gapMs, head, finalMs, fullMs, repeats, lost },
+    {
+      'a header twice before its data': repeats.length > 0,
+      'not final': finalMs === null,
+      'the full node is not final': fullMs === null,
+      'transactions lost': lost > 0,
+    },
+  )
+}
+
+export async function thereAndBackAndThere(scene: Scene): Promise<void> {
+  const { hosts, da } = scene
+  await da.set({ dataLateMs })
+  await stops(scene, 'migration', hosts.names, () => migrates(hosts, 'migrate RUNBOOK', toFinishGate))
+  await stops(scene, 'rollback', ['node-1'], () => goesAlone(hosts, 'rollback', 'rollback'))
+  await stops(scene, 'second-migration', hosts.names, () => migrates(hosts))
+}
+
+export async function changeLeaders(scene: Scene, count: number): Promise<void> {
+  const { hosts, da } = scene
+  await da.set({ dataLateMs })
+  for (let k = 0; k < count; k++) {
+    const leader = await leaderOf(hosts)
+    const next = hosts.names[(hosts.names.indexOf(leader) + 1) % hosts.names.length]
+    const [option, host] = k % 2 === 0 ? ['node', leader] : ['leader', next]
+    await stops(scene, `restart-${k + 1}-${option}`, hosts.names, () =>
+      runs(hosts, 0, `restart RUNBOOK --${option} ${host}`, 'restart'),
+    )
+  }
+}

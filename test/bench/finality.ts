@@ -1,0 +1,101 @@
+// Whether blocks become final again: `script/bench finality`. Three hosts behind a slow DA, three transactions a second through
+// evha's proxy, and a full node that nobody touches. Each part has new hosts, and the first miss ends the bench.
+
+import { cpSync, mkdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { type Released, releasedEvha, releases } from '../embedded/released-evha.ts'
+import { hostsOf, startHosts, type Wish } from '../hosts/hosts.ts'
+import { withRoute } from '../hosts/users.ts'
+import { Random } from '../sim/random.ts'
+import { includesHead } from '../site/blocks.ts'
+import { withLogs } from '../site/keep-logs.ts'
+import { migrates } from '../site/operator.ts'
+import { intake } from './faults-old.ts'
+import { strikeLeaders } from './finality-faults.ts'
+import { changeLeaders, thereAndBackAndThere } from './finality-planned.ts'
+import { restoreBesideLaggingDa } from './finality-restore.ts'
+import { Miss, Scene } from './finality-scene.ts'
+import { healStuck, strikeUntilStuck } from './finality-stuck.ts'
+import { layFullNode } from './full-node.ts'
+
+const { values } = parseArgs({
+  options: {
+    faults: { type: 'string' },
+    planned: { type: 'string' },
+    restore: { type: 'boolean', default: false },
+    frozen: { type: 'boolean', default: false },
+    stuck: { type: 'boolean', default: false },
+    websocket: { type: 'boolean', default: false },
+    evha: { type: 'string' },
+    seed: { type: 'string', default: '1' },
+    keep: { type: 'boolean', default: false },
+    on: { type: 'string' },
+  },
+})
+for (const name of ['faults', 'planned', 'seed'] as const)
+  if (!/^\d+$/.test(values[name] ?? '0')) throw new Error(`--${name} is a whole number`)
+const { planned, restore, stuck, on: keptDir } = values
+const faults = values.faults ?? (planned === undefined && !restore && !stuck ? '40' : undefined)
+const random = new Random(Number(values.seed))
+const slowDa = { hasWebSockets: values.websocket, dataLateMs: 0, frozenAt: 0 }
+const wishFor = (main: string): Wish => ({ intake, slowDa, evhaMs: 900_000, main })
+
+/** A copy, because the start of another bench builds `dist` anew. Its imports resolve below node_modules. */
+function builtEvha(): Pick<Released, 'main' | 'remove'> {
+  const top = join(import.meta.dirname, '..', '..')
+  const dir = join(top, 'node_modules', '.cache', `evha-built-${process.pid}`)
+  for (const name of ['dist', 'package.json']) cpSync(join(top, name), join(dir, name), { recursive: true })
+  return { main: join(dir, 'dist', 'cli', 'main.js'), remove: () => rmSync(dir, { recursive: true }) }
+}
+
+type Work = (scene: Scene) => Promise<unknown>
+
+/** Hosts that were kept have had their `setUp`. */
+async function part(main: string, setUp: Work, work: Work): Promise<void> {
+  const [hosts, down] =
+    keptDir === undefined ? await startHosts(3, wishFor(main)) : [hostsOf(3, keptDir, wishFor(main))]
+  process.stderr.write(`the hosts are in ${hosts.dir}; runbook and runs are in ${hosts.stateDir}\n`)
+  let scene: Scene | undefined
+  try {
+    if (keptDir === undefined) await layFullNode(hosts, '/polling').then(() => withRoute(hosts))
+    scene = new Scene(hosts)
+    await scene.da.set(slowDa)
+    await (keptDir === undefined ? setUp(scene) : scene.newRepeats())
+    await work(scene)
+  } catch (thrown) {
+    throw thrown instanceof Miss ? thrown : await withLogs(thrown, hosts)
+  } finally {
+    scene?.users.stop()
+    if (!values.keep) await down?.()
+  }
+}
+
+const migrated: Work = ({ hosts }) => migrates(hosts).then(() => includesHead(hosts))
+
+const reports = process.env['EVHA_BENCH_REPORTS']
+if (reports !== undefined) mkdirSync(reports, { recursive: true })
+const { main, remove } = values.evha === undefined ? builtEvha() : await releasedEvha(values.evha)
+try {
+  if (faults !== undefined)
+    await part(main, migrated, (scene) => strikeLeaders(scene, Number(faults), random))
+  if (planned !== undefined)
+    await part(main, thereAndBackAndThere, (scene) => changeLeaders(scene, Number(planned)))
+  if (restore) await part(main, migrated, (scene) => restoreBesideLaggingDa(scene, values.frozen))
+  if (stuck) {
+    const old = await releasedEvha(releases.fifth)
+    await part(
+      old.main,
+      (scene) => migrates(scene.hosts).then(() => strikeUntilStuck(scene, random)),
+      (scene) => healStuck(scene, hostsOf(3, scene.hosts.stateDir, wishFor(main))),
+    ).finally(old.remove)
+  }
+} catch (thrown) {
+  if (!(thrown instanceof Miss)) throw thrown
+  process.stderr.write(`missed: ${thrown.message}\n`)
+  process.exitCode = 1
+} finally {
+  remove()
+}
+// Users' requests to a chain that is down would wait for minutes.
+process.exit()
