@@ -5,7 +5,7 @@ import { cpSync, mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { type Released, releasedEvha, releases } from '../embedded/released-evha.ts'
-import { hostsOf, startHosts, type Wish } from '../hosts/hosts.ts'
+import { type Hosts, hostsOf, startHosts, type Wish } from '../hosts/hosts.ts'
 import { withRoute } from '../hosts/users.ts'
 import { Random } from '../sim/random.ts'
 import { includesHead } from '../site/blocks.ts'
@@ -49,19 +49,27 @@ function builtEvha(): Pick<Released, 'main' | 'remove'> {
   return { main: join(dir, 'dist', 'cli', 'main.js'), remove: () => rmSync(dir, { recursive: true }) }
 }
 
-type Work = (scene: Scene) => Promise<unknown>
+/** Hosts that were kept have had all but the `work`. */
+interface Part {
+  readonly beforeUsers?: (hosts: Hosts) => Promise<void>
+  readonly setUp?: (scene: Scene) => Promise<void>
+  readonly work: (scene: Scene) => Promise<void>
+}
 
-/** Hosts that were kept have had their `setUp`. */
-async function part(main: string, setUp: Work, work: Work): Promise<void> {
+async function part(main: string, { beforeUsers, setUp, work }: Part): Promise<void> {
   const [hosts, down] =
     keptDir === undefined ? await startHosts(3, wishFor(main)) : [hostsOf(3, keptDir, wishFor(main))]
   process.stderr.write(`the hosts are in ${hosts.dir}; runbook and runs are in ${hosts.stateDir}\n`)
   let scene: Scene | undefined
   try {
-    if (keptDir === undefined) await layFullNode(hosts, '/polling').then(() => withRoute(hosts))
+    if (keptDir === undefined) {
+      await layFullNode(hosts, '/polling')
+      await withRoute(hosts)
+      await beforeUsers?.(hosts)
+    }
     scene = new Scene(hosts)
     await scene.da.set(slowDa)
-    await (keptDir === undefined ? setUp(scene) : scene.newRepeats())
+    await (keptDir === undefined ? setUp?.(scene) : scene.newRepeats())
     await work(scene)
   } catch (thrown) {
     throw thrown instanceof Miss ? thrown : await withLogs(thrown, hosts)
@@ -71,24 +79,26 @@ async function part(main: string, setUp: Work, work: Work): Promise<void> {
   }
 }
 
-const migrated: Work = ({ hosts }) => migrates(hosts).then(() => includesHead(hosts))
+/** With empty blocks, because under load the cutover of 0.4.0 may stop finality before the first fault. */
+const beforeUsers = (hosts: Hosts) => migrates(hosts).then(() => includesHead(hosts))
 
 const reports = process.env['EVHA_BENCH_REPORTS']
 if (reports !== undefined) mkdirSync(reports, { recursive: true })
 const { main, remove } = values.evha === undefined ? builtEvha() : await releasedEvha(values.evha)
 try {
   if (faults !== undefined)
-    await part(main, migrated, (scene) => strikeLeaders(scene, Number(faults), random))
+    await part(main, { beforeUsers, work: (scene) => strikeLeaders(scene, Number(faults), random) })
   if (planned !== undefined)
-    await part(main, thereAndBackAndThere, (scene) => changeLeaders(scene, Number(planned)))
-  if (restore) await part(main, migrated, (scene) => restoreBesideLaggingDa(scene, values.frozen))
+    await part(main, { setUp: thereAndBackAndThere, work: (scene) => changeLeaders(scene, Number(planned)) })
+  if (restore)
+    await part(main, { beforeUsers, work: (scene) => restoreBesideLaggingDa(scene, values.frozen) })
   if (stuck) {
     const old = await releasedEvha(releases.fifth)
-    await part(
-      old.main,
-      (scene) => migrates(scene.hosts).then(() => strikeUntilStuck(scene, random)),
-      (scene) => healStuck(scene, hostsOf(3, scene.hosts.stateDir, wishFor(main))),
-    ).finally(old.remove)
+    await part(old.main, {
+      beforeUsers,
+      setUp: (scene) => strikeUntilStuck(scene, random),
+      work: (scene) => healStuck(scene, hostsOf(3, scene.hosts.stateDir, wishFor(main))),
+    }).finally(old.remove)
   }
 } catch (thrown) {
   if (!(thrown instanceof Miss)) throw thrown
