@@ -4,8 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { daClient } from '../../src/evnode/da.ts'
 import { backUp, restore } from '../hosts/backups.ts'
 import { headOf, leaderOf, makesBlocks, submitsHead } from '../site/blocks.ts'
-import { onAll } from '../site/site.ts'
-import type { Scene } from './finality-scene.ts'
+import { did, onAll } from '../site/site.ts'
+import { fullNode, type Scene } from './finality-scene.ts'
 
 const lagMs = 75_000
 /** For a guard to ask the synced DA node, and to draw a wrong conclusion. */
@@ -14,6 +14,8 @@ const afterLagMs = 30_000
 export async function restoreBesideLaggingDa(scene: Scene, isNetworkFrozen: boolean): Promise<void> {
   const { hosts, da, witness, users } = scene
   const beganMs = Date.now()
+  // The members would take the lost blocks from it, and no guard would need DA.
+  await did(hosts, fullNode, '! systemctl is-active -q full-node || systemctl stop full-node')
   await backUp(hosts, 'old')
   const daHead = await daClient(hosts.openDa, { address: 'http://localhost', timeoutMs: 10_000 }).head()
   if (daHead.kind !== 'ok') throw new Error(`DA names no head: ${daHead.kind}`)
