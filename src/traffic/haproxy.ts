@@ -42,10 +42,7 @@ export const haproxyOn = async (context: CommonContext, host: Host): Promise<Hap
 const getHaproxy =
   'install the package haproxy, version 2.4 or later: apt-get install haproxy, or dnf install haproxy'
 
-export const installHaproxy =
-  script(`if ! command -v apt-get > /dev/null; then exec dnf install -y haproxy; fi
-apt-get update -q
-DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 apt-get install -y --no-install-recommends haproxy`)
+export const installHaproxy = script('. install-packages.sh\ninstall_packages haproxy')
 
 /** What keeps that HAProxy from running evha's configuration. */
 export function haproxyFindings(

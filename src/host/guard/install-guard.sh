@@ -4,20 +4,12 @@
 set -eu
 guard=$1 program=$2 unitFile=$3 unitText=$4 dropIn=$5 dropInText=$6 values=$7 valuesText=$8
 . atomic-write.sh
+. install-packages.sh
 programText=$(cat)
 has() { [ -e "$1" ] && [ "$(cat "$1")" = "$2" ]; }
 PATH=$PATH:/usr/sbin:/sbin
 for tool in iptables curl; do
-  if command -v "$tool" >/dev/null; then continue; fi
-  if command -v apt-get >/dev/null; then
-    DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "$tool" >/dev/null ||
-      { apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "$tool"; } >/dev/null
-  elif command -v dnf >/dev/null; then
-    dnf install -y -q "$tool" >/dev/null
-  else
-    echo "the guard of a member needs $tool; install that package" >&2
-    exit 1
-  fi
+  command -v "$tool" >/dev/null || install_packages "$tool"
 done
 if has "$program" "$programText" && has "$values" "$valuesText" && has "$unitFile" "$unitText" && has "$dropIn" "$dropInText"; then
   systemctl start "$guard"

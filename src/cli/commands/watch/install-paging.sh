@@ -1,10 +1,10 @@
 #!/bin/sh
 # Written by evha. Installs the files beside it, starts the watcher, and sends one page. A replaced file stays as NAME.~N~.
 set -eu
+. install-packages.sh
 cd "$(dirname "$0")"
 if ! command -v promtool > /dev/null || ! command -v amtool > /dev/null; then
-  apt-get update -q
-  apt-get install -y --no-install-recommends prometheus prometheus-alertmanager
+  install_packages prometheus prometheus-alertmanager
 fi
 promtool check config --syntax-only prometheus.yml > /dev/null
 amtool check-config alertmanager.yml > /dev/null

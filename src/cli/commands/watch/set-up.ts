@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { usage } from '../../../base/errors.ts'
 import { hostPort } from '../../../base/host-port.ts'
 import { quote } from '../../../base/quote.ts'
-import { shellFile } from '../../../base/shell-files.ts'
+import { shellFile, withLibraries } from '../../../base/shell-files.ts'
 import { isWildcard } from '../../../evnode/config/listeners.ts'
 import { makePrivateDirectory } from '../../../journal/private-directory.ts'
 import { installedIn } from '../../../run/installed.ts'
@@ -36,7 +36,7 @@ export async function writePaging(
     ),
     'alertmanager.yml': alertmanagerConfig(existing('alertmanager.yml'), url),
     'evha.rules.yml': readFileSync(join(installedIn, 'monitoring', 'evha.rules.yml'), 'utf8'),
-    'install.sh': shellFile('install-paging.sh'),
+    'install.sh': withLibraries(shellFile('install-paging.sh')),
   }
   const dir = join(shared.stateDir, unit.name.replace(/^evha-|\.service$/g, ''))
   makePrivateDirectory(dir)
