@@ -114,6 +114,7 @@ export interface Snapshot extends ChainSnapshot {
   readonly route: Measured<readonly Finding[]>
   readonly ports: Measured<readonly Finding[]>
   readonly users: Measured<readonly Finding[]>
+  readonly updates: Measured<readonly Finding[]>
 }
 
 export interface NodeSnapshot extends NodeStanding {

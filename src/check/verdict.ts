@@ -43,6 +43,7 @@ export const rules: readonly Rule[] = [
   ...guardRules,
   ofCluster("the members' ports", 'onlyWarns', ({ ports }) => known(ports)),
   ofCluster("users' connections", 'onlyWarns', ({ users }) => known(users)),
+  ofCluster("the hosts' updates", 'onlyWarns', ({ updates }) => known(updates)),
   ofCluster('the proxies', 'canBlock', ({ route }) => known(route)),
 ]
 

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto'
 import { type Command, changes, sh } from '../base/command.ts'
 import { isLoopback } from '../evnode/config/listeners.ts'
 import { digests, readDigests } from '../host/files/files.ts'
+import { exemptionFile } from '../host/packages/needrestart.ts'
 import { configOn } from '../host/systemd/started-node.ts'
 import { isUp, readUnit, showUnit } from '../host/systemd/systemd.ts'
 import type { Route } from '../runbook/traffic.ts'
@@ -98,6 +99,10 @@ const drift = (host: Host, { unit, what, files }: RouteUnit, haproxy: string, wh
   what: `${what} ${why}`,
   install: changes(
     `install ${what}`,
-    sh('install-route-unit.sh', { unit, haproxy }, ...files.flatMap(({ path, text }) => [path, text])),
+    sh(
+      'install-route-unit.sh',
+      { unit, haproxy, exemptions: exemptionFile(host.spec, unit) },
+      ...files.flatMap(({ path, text }) => [path, text]),
+    ),
   ),
 })

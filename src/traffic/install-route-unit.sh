@@ -1,9 +1,10 @@
 #!/bin/sh
 # Installs a proxy or a forwarder. PATH TEXT of each file follow the parameters. A running proxy is reloaded and drops no request.
 set -eu
-unit=$1 haproxy=$2
-shift 2
+unit=$1 haproxy=$2 exemptions=$3
+shift 3
 . atomic-write.sh
+. needrestart.sh
 umask 022
 while [ "$#" -gt 0 ]; do
   mkdir -p "${1%/*}"
@@ -12,6 +13,7 @@ while [ "$#" -gt 0 ]; do
   rename_synced "$1.evha-new" "$1"
   shift 2
 done
+exempt "$exemptions" "${unit%.*}.service"
 systemctl daemon-reload
 systemctl enable --quiet "$unit"
 case $unit in

@@ -2,6 +2,7 @@ import { sh } from '../base/command.ts'
 import { hostPort } from '../base/host-port.ts'
 import { fileExists } from '../host/files/swap.ts'
 import { answers, isLinked, linkTimeoutMs } from '../host/links.ts'
+import { exemptionFile } from '../host/packages/needrestart.ts'
 import { blocks, everyNode, type Finding, notes, tried, warns } from '../step/finding.ts'
 import { until } from '../step/run-command.ts'
 import type { Host, NodesContext } from '../step/step.ts'
@@ -58,7 +59,18 @@ async function retiredFindings(context: NodesContext, host: Host): Promise<Findi
     'point your users at the other proxies, then: evha check RUNBOOK --fix',
     `${path} exists`,
   )
-  const commands = [sh('remove-proxy.sh', { unit, socket }, path, config, states, lua, newestSocket(socket))]
+  const commands = [
+    sh(
+      'remove-proxy.sh',
+      { unit, socket },
+      path,
+      config,
+      states,
+      lua,
+      newestSocket(socket),
+      exemptionFile(spec, unit),
+    ),
+  ]
   return [
     { ...finding, fix: { commands, undo: 'list the proxy in the runbook again, and repeat this command' } },
   ]

@@ -20,6 +20,7 @@ import { inspectDaHeights, inspectDaStart } from './da.ts'
 import { raftMembersOf } from './membership.ts'
 import { inspectSettings } from './settings.ts'
 import { inspectStanding, notAsked, paceOf, usualPace } from './standing.ts'
+import { updateFindings } from './updates.ts'
 
 export const firstCheck: LastCheck = { height: 0, differences: [], daHeight: 0, contradicted: [] }
 
@@ -80,6 +81,7 @@ export async function inspectCluster(
     clients,
     ports,
     users,
+    updates,
   ] = await Promise.all([
     asking,
     daMembers.then((all) =>
@@ -118,6 +120,9 @@ export async function inspectCluster(
         readable.map(({ host, config, execution }) => ({ host, config, hasClient: execution !== undefined })),
       ),
     ),
+    measure("the hosts' updates cannot be inspected", () =>
+      updateFindings({ ...context, nodes: readable.map(({ host }) => host) }),
+    ),
   ])
   return {
     ...standing,
@@ -141,6 +146,7 @@ export async function inspectCluster(
     route,
     ports,
     users,
+    updates,
   }
 }
 

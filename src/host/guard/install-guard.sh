@@ -3,11 +3,14 @@
 # The program comes on the standard input.
 set -eu
 guard=$1 program=$2 unitFile=$3 unitText=$4 dropIn=$5 dropInText=$6 values=$7 valuesText=$8
+exemptions=$9 member=${10} hasClient=${11}
 . atomic-write.sh
 . install-packages.sh
+. needrestart.sh
 programText=$(cat)
 has() { [ -e "$1" ] && [ "$(cat "$1")" = "$2" ]; }
 PATH=$PATH:/usr/sbin:/sbin
+for unit in "$member" "$guard" $([ -z "$hasClient" ] || client_units); do exempt "$exemptions" "$unit"; done
 for tool in iptables curl; do
   command -v "$tool" >/dev/null || install_packages "$tool"
 done

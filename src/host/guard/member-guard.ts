@@ -1,7 +1,7 @@
 import { type Command, changes, script, sh } from '../../base/command.ts'
 import { rethrowIfStopped } from '../../base/errors.ts'
 import { shellFile, withLibraries } from '../../base/shell-files.ts'
-import { evmDatabase } from '../../evnode/execution.ts'
+import { drivesClient, evmDatabase } from '../../evnode/execution.ts'
 import { execQuote } from '../../evnode/unit/exec-start.ts'
 import { guardDropInName } from '../../evnode/unit/permit.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
@@ -10,6 +10,7 @@ import type { CommonContext, Host } from '../../step/step.ts'
 import { permitDirs } from '../fence/permits.ts'
 import { notAsInstalled } from '../files/install-file.ts'
 import { fileExists } from '../files/swap.ts'
+import { exemptionFile } from '../packages/needrestart.ts'
 import { isUnitUp, unitStateOn } from '../systemd/unit-state.ts'
 
 // The guard keeps a stale member from signing, and restarts one that hangs or is behind (docs/dev/decisions/0013).
@@ -82,6 +83,9 @@ export function installGuard(spec: NodeSpec): Command {
       dropInText,
       values,
       valuesText,
+      exemptions: exemptionFile(spec, spec.unit),
+      member: spec.unit,
+      hasClient: drivesClient(spec) ? 'yes' : '',
     }),
     // It may have to install iptables and curl.
     { stdin: programText, timeoutMs: 180_000 },
@@ -171,6 +175,7 @@ export function removeGuard(spec: NodeSpec): Command {
       values,
       kept,
       volatile,
+      exemptionFile(spec, spec.unit),
     ),
   )
 }

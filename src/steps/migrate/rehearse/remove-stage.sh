@@ -1,7 +1,7 @@
 #!/bin/sh
 # Removes all that `rehearse --on` has installed. It goes by the names, so it also works after a killed rehearsal.
 set -eu
-root=$1 name=$2 units=$3
+root=$1 name=$2 units=$3 exemptions=$4
 . end-guard.sh
 [ -e "$root/images-before" ] || exit 0
 # A dead-man switch would start a node again.
@@ -18,6 +18,8 @@ for k in 1 2 3 4 5 6 7; do
   end_guard "$units/evha-guard-$name-$k.service" ''
 done
 find "$units" /run/systemd/system -maxdepth 2 \( -name "*$name-[1-7][.-]*" -o -name "evha-smoke-stage-[1-7].*" -o -name "evha-frame-stage-[1-7].*" \) -prune -exec rm -rf -- {} +
+[ ! -d "$exemptions" ] ||
+  find "$exemptions" \( -name "*$name-[1-7].*" -o -name "evha-proxy-$chain.*" -o -name "evha-forward-$chain-*" \) -delete
 systemctl daemon-reload
 systemctl reset-failed "*$name-*"
 if timeout 10 docker info >/dev/null 2>&1; then

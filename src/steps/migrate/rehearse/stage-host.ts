@@ -1,6 +1,7 @@
 import { changes, reads, script, sh } from '../../../base/command.ts'
 import { declaredIn } from '../../../host/container/inspect.ts'
 import { everyLabelled, labelledLines } from '../../../host/labelled-lines.ts'
+import { exemptionsDir } from '../../../host/packages/needrestart.ts'
 import { defaults } from '../../../runbook/defaults.ts'
 
 /** Every unit, container and directory of `rehearse --on` has this name in its own. */
@@ -52,6 +53,11 @@ useradd --system --no-create-home --shell /usr/sbin/nologin "$user"`,
 export const removeStage = () =>
   changes(
     'remove the throwaway chain',
-    sh('remove-stage.sh', { root: stageRoot, name: stageName, units: defaults.paths.units }),
+    sh('remove-stage.sh', {
+      root: stageRoot,
+      name: stageName,
+      units: defaults.paths.units,
+      exemptions: exemptionsDir(defaults),
+    }),
     { timeoutMs: 600_000 },
   )

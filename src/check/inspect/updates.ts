@@ -1,0 +1,100 @@
+// A host's package updates must not restart the cluster, so evha says when a restart is due.
+
+import { reads, script, sh } from '../../base/command.ts'
+import { drivesClient } from '../../evnode/execution.ts'
+import { guardFiles } from '../../host/guard/member-guard.ts'
+import { everyLabelled } from '../../host/labelled-lines.ts'
+import { exemptionFile, exemptionsDir } from '../../host/packages/needrestart.ts'
+import type { NodeSpec } from '../../runbook/node-spec.ts'
+import { type Finding, warns } from '../../step/finding.ts'
+import { orNull, runOk } from '../../step/run-command.ts'
+import type { Host, NodesContext } from '../../step/step.ts'
+import { proxiesOf } from '../../traffic/proxies.ts'
+
+/** A line of inspect-updates.sh. */
+interface Listed {
+  readonly kind: string
+  readonly unit: string
+  readonly path: string
+}
+
+export async function updateFindings(context: NodesContext): Promise<Finding[]> {
+  const found = await Promise.all([
+    ...context.nodes.map((host) => inspect(context, host, true)),
+    // A proxy that does not answer has a finding already.
+    ...proxiesOf({ ...context, nodes: [] }).map((host) =>
+      orNull(context, () => inspect(context, host, false)),
+    ),
+  ])
+  return found.flatMap((one) => one ?? [])
+}
+
+async function inspect(context: NodesContext, host: Host, isMember: boolean): Promise<Finding[]> {
+  const { spec } = host
+  const look = sh('inspect-updates.sh', {
+    exemptions: exemptionsDir(spec),
+    units: spec.paths.units,
+    member: isMember ? spec.unit : '',
+    guard: isMember ? guardFiles(spec).guard : '',
+    hasClient: isMember && drivesClient(spec) ? 'yes' : '',
+    chain: context.runbook.chain,
+  })
+  const lines = everyLabelled(await runOk(context, host, reads('look for replaced libraries', look)))
+  const listed = (label: string): Listed[] =>
+    lines(label).map((line) => {
+      const [kind = '', unit = '', ...path] = line.split(' ')
+      return { kind, unit, path: path.join(' ') }
+    })
+  return [...exposed(spec, listed('exposed')), ...restartsDue(spec, listed('replaced'))]
+}
+
+const namesOf = (all: readonly Listed[]) => all.map(({ unit }) => unit).join(', ')
+
+function exposed(spec: NodeSpec, all: readonly Listed[]): Finding[] {
+  if (all.length === 0) return []
+  const fileOf = ({ kind, unit }: Listed) =>
+    exemptionFile(spec, kind === 'guard' || kind === 'client' ? spec.unit : unit)
+  const finding = warns(
+    'updates-restart',
+    spec.name,
+    `after a package update needrestart may restart ${namesOf(all)}`,
+    'hosts update at about the same time, so the cluster can lose its quorum, and users their transactions',
+    'evha check RUNBOOK --fix',
+    `no file of evha in ${exemptionsDir(spec)} names them`,
+  )
+  const exempt = script(
+    '. needrestart.sh\nwhile [ "$#" -gt 0 ]; do exempt "$1" "$2"; shift 2; done',
+    ...all.flatMap((one) => [fileOf(one), one.unit]),
+  )
+  return [{ ...finding, fix: { commands: [exempt], undo: `rm ${[...new Set(all.map(fileOf))].join(' ')}` } }]
+}
+
+function restartsDue({ name }: NodeSpec, all: readonly Listed[]): Finding[] {
+  const due = (some: readonly Listed[], cure: string) =>
+    warns(
+      'restart-due',
+      name,
+      `an update has replaced files in use by ${namesOf(some)}`,
+      'a process keeps the old code, with its security holes, until it restarts',
+      cure,
+      `deleted, and still mapped: ${[...new Set(some.map(({ path }) => path))].join(', ')}`,
+    )
+  const [proxies, others] = [
+    all.filter(({ kind }) => kind === 'proxy'),
+    all.filter(({ kind }) => kind !== 'proxy'),
+  ]
+  // A plain restart leaves clients and forwarders running.
+  const needsReboot = others.some(({ kind }) => kind === 'client' || kind === 'forwarder')
+  return [
+    ...(others.length === 0
+      ? []
+      : [due(others, needsReboot ? 'evha restart RUNBOOK --reboot' : 'evha restart RUNBOOK')]),
+    // At a reload HAProxy executes its program again, and drops no request.
+    ...proxies.map(
+      (one): Finding => ({
+        ...due([one], 'evha check RUNBOOK --fix'),
+        fix: { commands: [['systemctl', 'reload', one.unit]], undo: 'nothing: a reload changes no file' },
+      }),
+    ),
+  ]
+}
