@@ -144,6 +144,8 @@ export interface MemberSettings {
   /** Its process runs, and its guard does not. */
   readonly isGuardStopped: boolean
   readonly guard: GuardStatus
+  /** The sha256 of each build that a guard has held back in a trial. */
+  readonly provedBuilds: readonly string[]
   /** Its unit keeps a DA start height. */
   readonly hasKeeper: boolean
   readonly isContained: boolean

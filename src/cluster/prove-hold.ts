@@ -1,8 +1,10 @@
 // The guard's filter relies on how the node uses Raft, so evha tries it on the operator's own build (decision 0013).
 
-import { changes, script } from '../base/command.ts'
+import { changes, reads, script } from '../base/command.ts'
+import { knownVersion } from '../evnode/version.ts'
 import { guardStatusOn } from '../host/guard/guard-status.ts'
 import { guardFiles, handOver } from '../host/guard/member-guard.ts'
+import { provedOn, recordProved } from '../host/guard/proved-builds.ts'
 import { runOk, stuck, until } from '../step/run-command.ts'
 import type { CommonContext, Host, NodesContext } from '../step/step.ts'
 import { holdUntil, type Stopping, withoutIntake } from '../traffic/intake.ts'
@@ -28,6 +30,33 @@ export async function needsProof(context: CommonContext, host: Host): Promise<bo
   return proofFor === context.run ? proof !== 'held' : silentMs !== null
 }
 
+const buildOn = (context: CommonContext, host: Host) =>
+  runOk(
+    context,
+    host,
+    reads("digest the node's build", script('. program-bytes.sh\nprogram_digest "$1"', host.spec.binary), {
+      timeoutMs: 60_000,
+    }),
+  )
+
+/** Whether any member has a record for the build of this one. */
+export async function isProved(context: NodesContext, host: Host): Promise<boolean> {
+  const records = await Promise.all(context.nodes.map((one) => provedOn(context, one)))
+  return records.flat().includes(await buildOn(context, host))
+}
+
+/** Leaves out a member whose guard does not run; `check` names that. */
+export async function unprovedAmong(context: NodesContext, hosts: readonly Host[]): Promise<Host[]> {
+  if (context.dryRun) return []
+  const lacks = await Promise.all(
+    hosts.map(
+      async (host) =>
+        (await guardStatusOn(context, host)).silentMs !== null && !(await isProved(context, host)),
+    ),
+  )
+  return hosts.filter((_, k) => lacks[k])
+}
+
 /** The member is elected, held back by its guard, and ended before it signs. Throws EvhaError unless the guard has held it. */
 export async function proveHold(context: NodesContext, trial: Trial): Promise<void> {
   const { name, unit } = trial.host.spec
@@ -39,8 +68,9 @@ export async function proveHold(context: NodesContext, trial: Trial): Promise<vo
       proof === 'leaked'
         ? `the guard of ${name} cannot hold this build back, so a stale leader would sign heights twice`
         : `the guard of ${name} has not shown in ${attemptsMax} elections that it holds this build back`,
-      `keep the former build, and read on ${name}: journalctl -u ${unit} | grep evha:`,
+      `read on ${name}: \`journalctl -u ${unit} | grep evha:\`. Keep the former build; if there is none, type \`evha abort\`, then \`evha restart RUNBOOK --binary FILE\` with ev-node ${knownVersion}`,
     )
+  await recordProved(context, await buildOn(context, trial.host))
   context.tell(`the guard of ${name} has held it back`, 'detail')
   await trial.leader()
 }

@@ -51,6 +51,14 @@ export function releaseOf(
   return { text: version.text, faults: open.map(([fixed, says]) => `${says} (fixed in ${fixed})`) }
 }
 
+/** A sentence for a release after the tested one; else null. */
+export function newerThanTested(said: string): string | null {
+  const version = readVersion(said)
+  const next = knownVersion.replace(/\d+$/, (patch) => String(Number(patch) + 1))
+  if (version.kind === 'unstamped' || !version.atLeast(next)) return null
+  return `the binary is ${version.text}, and this evha was tested with ev-node ${knownVersion}`
+}
+
 /** The version for a line of `check`. */
 export function versionInWords(said: string): string {
   const release = releaseOf(said)

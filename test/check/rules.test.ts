@@ -196,7 +196,11 @@ test.each<[string, readonly Changes[], readonly string[]]>([
     [on(3, { 'settings.config.raft.peers': ['node-9@10.0.0.9:5001'] })],
     ['warns peers-differ node-3'],
   ],
-  ['another binary', [on(2, { 'settings.binary.sha256': 'b' })], ['warns binary-differs node-2']],
+  [
+    'another binary',
+    [on(2, { 'settings.binary.sha256': 'b' })],
+    ['warns binary-differs node-2', 'warns build-unproved node-2'],
+  ],
   ['another clock', [on(2, { 'settings.upkeep.clockMs': atMs - 60e3 })], ['blocks clock-off node-2']],
   [
     'which a slow inspection explains',

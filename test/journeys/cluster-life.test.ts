@@ -59,6 +59,7 @@ journey('cluster life', { setUps }, (stage, setUp) => {
       const three = threeOf(hosts)
       await ends(three, 0, recipe('evha bootstrap my-chain.yaml'), 'bootstrap')
       expect(new Set(await onAll(three, `cat ${signer}`)).size).toBe(1)
+      expect((await check(three)).findings.map(({ id }) => id)).not.toContain('build-unproved')
       await makesBlocks(three)
     })
   } else

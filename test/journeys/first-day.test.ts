@@ -12,7 +12,7 @@ import { addressOf, ethUrlOf, type Hosts } from '../hosts/hosts.ts'
 import { asProgram, starters } from '../hosts/starters.ts'
 import { makesBlocks } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
-import { ends, migrates, wordsFor } from '../site/operator.ts'
+import { check, ends, migrates, wordsFor } from '../site/operator.ts'
 import { onHosts } from '../site/set-ups.ts'
 import { did, onAll, realNode, until } from '../site/site.ts'
 
@@ -118,6 +118,7 @@ journey(
       await ends(hosts, 4, recipe('evha migrate my-chain.yaml --rehearsal DIGEST', { DIGEST }))
       expect(await nodeOn(hosts, 'node-1')).toBe(sequencer)
       expect((await migrates(hosts, 'resume')).attempt).toBe(1)
+      expect((await check(hosts)).findings.map(({ id }) => id)).not.toContain('build-unproved')
       if (starter === undefined) return
       if (starter.old !== '')
         expect((await hosts.on('node-1', starter.old)).stderr).toMatch(/Assertion failed/)

@@ -6,7 +6,7 @@ import { expect, onTestFinished } from 'vitest'
 import { openKey } from '../../src/evnode/signer-key.ts'
 import { blockBelow, recipe, wordsOf } from '../documented.ts'
 import { hasReleased, releasedEvha, releases } from '../embedded/released-evha.ts'
-import { tries } from '../fixes.ts'
+import { tries, types } from '../fixes.ts'
 import { signer } from '../hosts/fixes/acts.ts'
 import { upkeep } from '../hosts/fixes/cluster.ts'
 import { passphrase } from '../hosts/found-chain.ts'
@@ -57,6 +57,8 @@ journey(
         expect((await hosts.on('da', `: < ${raft}`)).stderr).toContain('refused')
         const restart = (await curesOf(hosts)).find((cure) => cure.includes('--config'))
         if (restart !== undefined) await ends(unlisted(hosts), 0, wordsOf(restart), 'restart')
+        const unproved = (await check(hosts)).findings.find(({ id }) => id === 'build-unproved')
+        await types(unlisted(hosts), unproved?.cure ?? '')
         expect(await curesOf(hosts)).toEqual([])
         await onAll(hosts, 'systemctl is-active evha-guard-ev-node')
         // nft could not load a saved ruleset with the guard's rules.

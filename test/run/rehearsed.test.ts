@@ -15,6 +15,7 @@ import { runbookFromText } from '../../src/runbook/load.ts'
 import type { StepContext } from '../../src/step/step.ts'
 import type { MigrationSteps } from '../../src/steps/migrate/facts.ts'
 import { steps } from '../../src/steps/migrate/steps.ts'
+import { recording } from '../remote/recording.ts'
 
 let stateDir: string
 beforeEach(() => {
@@ -99,6 +100,22 @@ test.each([
   await expect(heldToRehearsal(real, { waivedBy: 'Ada' }).check.verify(context)).resolves.toMatchObject({
     done: true,
   })
+})
+
+test.each([
+  [{ buildProved: true }, ['aa']],
+  [{}, []],
+] as const)('after a rehearsal with %j the members record the builds %j', async (proof, builds) => {
+  const rehearsed = rehearsedFor(runbook, asked(kept(proof).digest))
+  const remote = recording('node-1')
+  const context = {
+    runbook,
+    nodes: [{ spec: runbook.source, remote }],
+    now: Date.now,
+  } as unknown as StepContext
+  const idle: MigrationSteps = { ...steps, soak: { ...steps.soak, apply: async () => ({}) } }
+  await heldToRehearsal(idle, rehearsed).soak.apply(context)
+  expect(remote.commands.map(({ argv }) => argv.at(-1))).toEqual(builds)
 })
 
 test('another number of nodes or another timing is another migration', () => {

@@ -12,6 +12,7 @@ import { containerFindings } from '../../host/container/container-findings.ts'
 import { memberFenceFiles } from '../../host/fence/member-fence.ts'
 import { guardStatusOn } from '../../host/guard/guard-status.ts'
 import { guardDrift, isGuardStopped } from '../../host/guard/member-guard.ts'
+import { provedOn } from '../../host/guard/proved-builds.ts'
 import { measurements } from '../../host/measured.ts'
 import { readResources, surveyResources } from '../../host/resources.ts'
 import { passphraseFileOf } from '../../host/service-user.ts'
@@ -45,7 +46,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
   const { execution } = executionFact(nodeCommand(files.unit))
   const secrets = [passphraseFile, execution?.jwtSecretFile ?? ''].filter(Boolean)
   const isContained = holdsContainer(files.unit)
-  const [binary, resources, upkeep, damage, publicKey, drift, isStopped, guard, ...exposed] =
+  const [binary, resources, upkeep, damage, publicKey, drift, isStopped, guard, provedBuilds, ...exposed] =
     await Promise.all([
       runOk(context, host, inspectBinary(nodeCommand(files.unit).binary)),
       runOk(context, host, surveyResources(spec, user)),
@@ -55,6 +56,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
       guardDrift(context, host),
       isGuardStopped(context, host),
       guardStatusOn(context, host),
+      provedOn(context, host),
       isContained ? containerFindings(context, host, secrets) : [],
       openUnitFindings(context, host),
     ])
@@ -69,6 +71,7 @@ async function surveyMember(context: CommonContext, host: Host): Promise<MemberS
     guardDrift: drift,
     isGuardStopped: isStopped,
     guard,
+    provedBuilds,
     hasKeeper: hasKeeper(files.unitText),
     isContained,
     exposed: exposed.flat(),

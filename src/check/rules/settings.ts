@@ -10,8 +10,10 @@ import {
   timingFor,
 } from '../../evnode/config/timing.ts'
 import { knownFaults } from '../../evnode/version.ts'
+import { provedDir } from '../../host/guard/proved-builds.ts'
 import { blocks, everyNode, type Finding, notes, warns } from '../../step/finding.ts'
 import { ifKnown, known } from '../measured.ts'
+import { newerFindings } from '../preflight/source-findings.ts'
 import type { MemberSettings, Snapshot } from '../snapshot.ts'
 import { ofCluster, type Rule } from './rule.ts'
 
@@ -36,6 +38,8 @@ export const settingsRules: readonly Rule[] = [
       ...otherBinaries(members),
       ...onceForAll(members, shortLog),
       ...onceForAll(members, oldRelease),
+      ...onceForAll(members, ({ spec, binary }) => newerFindings(spec, binary.version)),
+      ...onceForAll(members, (one) => unprovedBuild(one, members)),
     ]
   }),
   ofCluster("Raft's timeouts", 'onlyWarns', (snapshot) =>
@@ -111,6 +115,25 @@ function oldRelease({ spec, binary }: MemberSettings): Finding[] {
       found.why,
       cure,
       `its \`version\`: ${binary.version.slice(0, 80)}`,
+    ),
+  ]
+}
+
+function unprovedBuild(
+  { spec, binary: { sha256 } }: MemberSettings,
+  members: readonly MemberSettings[],
+): Finding[] {
+  // A trial needs a guard, and a missing one has its own finding.
+  if (sha256 === '' || members.every(({ guard }) => guard.silentMs === null)) return []
+  if (members.some(({ provedBuilds }) => provedBuilds.includes(sha256))) return []
+  return [
+    warns(
+      'build-unproved',
+      spec.name,
+      'no trial has shown that a guard can hold its build back',
+      "the guard's filter relies on how the node uses Raft; if it does not hold, a stale leader can sign heights twice",
+      'evha restart RUNBOOK; it tries the build, which pauses the chain for two more failovers',
+      `no member has sha256 ${sha256.slice(0, 12)}… in ${provedDir(spec)}`,
     ),
   ]
 }

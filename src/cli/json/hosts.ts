@@ -105,6 +105,7 @@ export const rehearsal = printed({
   failover: spread('from the last block before the leader was killed to the first one after'),
   allVoting: spread('from the kill of the leader until every node voted again'),
   rollback: spread('from the approval of the rollback to a new block of the single sequencer'),
+  buildProved: z.literal(true).exactOptional().describe('a guard has held the build back; absent on the lab'),
   replayMsPerBlock: number(
     'ms to replay a block to an execution client, the slowest that was seen; absent on a chain without clients',
   ).optional(),

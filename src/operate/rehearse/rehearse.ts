@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { EvhaError, failureOf } from '../../base/errors.ts'
 import type { Gate, WindowPart } from '../../base/names.ts'
-import type { Failover } from '../../cluster/failover.ts'
 import { whoDrives } from '../../host/who.ts'
 import { markPutAway } from '../../journal/put-away.ts'
 import type { JournalRecord } from '../../journal/record.ts'
@@ -28,7 +27,7 @@ import { evhaRelease } from '../../run/version.ts'
 import { replayPacesIn, windowsIn } from '../../run/window/seen-windows.ts'
 import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
 import type { MigrationFacts, MigrationSteps } from '../../steps/migrate/facts.ts'
-import { killLeader } from '../../steps/migrate/rehearse/failover.ts'
+import { killLeader, type RehearsedFailover } from '../../steps/migrate/rehearse/failover.ts'
 import { steps as realSteps } from '../../steps/migrate/steps.ts'
 import type { Sent, Users } from './users.ts'
 import { underUsers } from './users.ts'
@@ -65,7 +64,7 @@ interface RehearsalMeasurements {
   runbook: string
   records: readonly JournalRecord[]
   overrunMs: number | null
-  failover: Failover | null
+  failover: RehearsedFailover | null
   gapMs: number | null
   rollbackMs: number | null
   seededBytes: number
@@ -193,7 +192,11 @@ const overrunning: MigrationSteps = {
   },
 }
 
-async function failOver(runbook: LoadedRunbook, run: string, options: DriveOptions): Promise<Failover> {
+async function failOver(
+  runbook: LoadedRunbook,
+  run: string,
+  options: DriveOptions,
+): Promise<RehearsedFailover> {
   const stored = readRun(findRun(options.stateDir, run))
   const hosts = await openHosts(runbook, () => undefined, options.passphraseOf)
   try {
@@ -297,6 +300,7 @@ function recordOf(
     allVoting: of(({ failover }) => failover?.allVotingMs),
     rollback: of(({ rollbackMs }) => rollbackMs),
     ...(paces.length === 0 ? {} : { replayMsPerBlock: Math.round(Math.max(...paces)) }),
+    ...(first.failover?.buildProved ? { buildProved: true } : {}),
     seededBytes: Math.max(0, ...seen.map(({ seededBytes }) => seededBytes)),
     signedTwice: [...new Set(seen.flatMap(({ signedTwice }) => signedTwice))],
     ...(first.users.sent === 0 ? {} : { users: first.users }),

@@ -55,6 +55,8 @@ const record = z.object({
   users: z.object({ sent: z.number(), refused: z.number(), lost: z.number() }).exactOptional(),
   /** What production has, and the throwaway chain lacked. */
   leftOut: z.array(z.string()).exactOptional(),
+  /** A guard has held the build back; absent on the lab, which has no guard, and in older records. */
+  buildProved: z.literal(true).exactOptional(),
   seededBytes: z.number(),
   /** Heights that were signed twice; there must be none. */
   signedTwice: z.array(z.number()),

@@ -1,4 +1,5 @@
 import { blocked } from '../../base/errors.ts'
+import { recordProved } from '../../host/guard/proved-builds.ts'
 import type { JournalRecord } from '../../journal/record.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { Steps } from '../../step/step.ts'
@@ -12,7 +13,12 @@ import { subjectOf } from './subject.ts'
 
 /** The rehearsal of a production run, as its journal records it. */
 export type Rehearsed =
-  | { readonly digest: string; readonly record: string; readonly subject: Subject }
+  | {
+      readonly digest: string
+      readonly record: string
+      readonly subject: Subject
+      readonly buildProved?: true
+    }
   | { readonly waivedBy: string }
 
 const noteText = 'the rehearsal'
@@ -34,7 +40,12 @@ export function rehearsedFor(
       `evha rehearse ${runbook.path} --on USER@HOST, then give its digest: --rehearsal DIGEST; or migrate without a rehearsal, on your responsibility: --waive-rehearsal NAME`,
     )
   const record = findRecord(stateDir, digest)
-  return { digest: record.digest, record: record.id, subject: record.subject }
+  return {
+    digest: record.digest,
+    record: record.id,
+    subject: record.subject,
+    ...(record.buildProved ? { buildProved: true } : {}),
+  }
 }
 
 /** The journal's record of it. */
@@ -56,7 +67,7 @@ const words: Readonly<Record<keyof Subject, string>> = {
   graphHash: 'the state machine of evha',
 }
 
-/** The steps of a run; their check also compares the hosts with the rehearsal. */
+/** The steps of a run; their check also compares the hosts with the rehearsal, and their soak records the build that it has proved. */
 export function heldToRehearsal<S extends Steps>(steps: S, rehearsed: Rehearsed | null): S {
   if (rehearsed === null || 'waivedBy' in rehearsed) return steps
   const check = steps['check'] as MigrationStep<'check'>
@@ -69,7 +80,14 @@ export function heldToRehearsal<S extends Steps>(steps: S, rehearsed: Rehearsed 
       return verdict
     },
   }
-  return { ...steps, check: held }
+  if (!rehearsed.buildProved) return { ...steps, check: held }
+  const soak = steps['soak'] as MigrationStep<'soak'>
+  const apply: typeof soak.apply = async (context) => {
+    // Not the build of the hosts, which may have changed at the gate.
+    await recordProved(context, rehearsed.subject.binarySha256)
+    return soak.apply(context)
+  }
+  return { ...steps, check: held, soak: { ...soak, apply } }
 }
 
 function refuseOther(was: Subject, is: Subject, path: string): void {

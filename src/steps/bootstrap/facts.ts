@@ -28,7 +28,7 @@ export interface BootstrapFacts {
   smoke: Smoke
   weighBootstrap: GateEvidence
   startNodes: { readonly started: readonly string[] }
-  seeBlocks: {
+  seeBlocks: Notes & {
     /** '' while the nodes agree on no leader but blocks come. */
     readonly leader: string
     readonly voting: readonly string[]

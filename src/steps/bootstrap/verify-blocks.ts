@@ -8,12 +8,14 @@ import {
 import { bootstrapAgain } from '../../cluster/member/trial/smoke.ts'
 import { probeMembers } from '../../cluster/members.ts'
 import { meshCluster } from '../../cluster/mesh.ts'
-import { meshIn, meshPlan } from '../../evm/mesh/mesh.ts'
+import { unprovedAmong } from '../../cluster/prove-hold.ts'
+import { meshPlan } from '../../evm/mesh/mesh.ts'
 import { drivesClient } from '../../evnode/execution.ts'
 import type { Head } from '../../step/facts.ts'
 import { stuck, until } from '../../step/run-command.ts'
 import { done, fact, notYet, type Step, type StepContext, waitFor } from '../../step/step.ts'
 import type { BootstrapFacts } from './facts.ts'
+import { proveBuild } from './prove-build.ts'
 
 type Context = StepContext<BootstrapFacts>
 
@@ -31,6 +33,7 @@ export const seeBlocks: Step<'seeBlocks', BootstrapFacts> = {
   withoutLost: 'any',
   plan: ({ nodes }) => [
     `on each of ${nodes.length} nodes: process up, RPC open, one leader, heights advance; one that stays away is restarted, at most twice`,
+    'elect one member, to show that its guard can hold this build back',
     `compare every block from the first one on: the same hash on all nodes, each linked to the one before; ${blocksMin} blocks at least`,
     ...(nodes.some(({ spec }) => drivesClient(spec)) ? [meshPlan] : []),
   ],
@@ -45,13 +48,16 @@ export const seeBlocks: Step<'seeBlocks', BootstrapFacts> = {
     const [one] = Object.entries(away)
     if (one !== undefined) throw stuck(`${one[0]}: ${one[1]}`)
     // Not earlier, because a client ignores its peers' transactions until its first block.
-    return meshCluster(context, fact(context, 'check'))
+    const mesh = await meshCluster(context, fact(context, 'check'))
+    return { ...mesh, ...(await proveBuild(context)) }
   },
   verify: async (context, measured) => {
     const first = await firstBlock(context, 0)
     if (first === null) return notYet('no node has a block yet')
     if (measured === undefined && fact(context, 'check').execution !== undefined)
       return notYet('the execution clients may not be peers yet')
+    if (measured === undefined && (await unprovedAmong(context, context.nodes)).length > 0)
+      return notYet('no guard has held this build back yet')
     let why = ''
     const timeoutMs = waitFor(measured, blocksTimeoutMs + blocksMin * fact(context, 'check').blockTimeMs)
     const seen = await until(context, { timeoutMs, everyMs: 250 }, async () => {
@@ -62,7 +68,7 @@ export const seeBlocks: Step<'seeBlocks', BootstrapFacts> = {
     })
     if (seen === null) return notYet(why)
     const { leader, voting, head, clients } = seen
-    return done({ leader, voting, head, ...(clients === undefined ? {} : { clients }), ...meshIn(measured) })
+    return done({ ...measured, leader, voting, head, ...(clients === undefined ? {} : { clients }) })
   },
 }
 

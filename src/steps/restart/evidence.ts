@@ -4,6 +4,7 @@ import { daEvidence } from '../../cluster/da-turns.ts'
 import { waitUntilHealthy } from '../../cluster/healthy.ts'
 import { clusterIn } from '../../cluster/in-turn.ts'
 import { sharedBinaryRows } from '../../cluster/member/version/shared-files.ts'
+import { unprovedAmong } from '../../cluster/prove-hold.ts'
 import { leadsInWords } from '../../cluster/who-leads.ts'
 import { raftMembers } from '../../host/members.ts'
 import { boundDigest } from '../../step/approval-digest.ts'
@@ -44,8 +45,12 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
       .sort((a, b) => Number(a === leader) - Number(b === leader))
     const successor = askedOf(context).leader
     const da = await daEvidence(context, { members: context.nodes, leader })
+    // A failed trial must not take a new setting back, nor hold up the restart of one member.
+    const isPlain = Object.keys(askedOf(context)).length === 0 && !fact(context, 'layNew').isNew
+    const provesBuild = isPlain && (await unprovedAmong(context, context.nodes)).length > 0
     const gate: RestartFacts['weighRestart'] = {
       daAnswerMs: da.answerMs,
+      ...(provesBuild ? { provesBuild } : {}),
       digest: boundDigest({
         runbook: context.runbook.digest,
         members: raftMembers(context.runbook),
@@ -59,6 +64,7 @@ export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
         ...(successor === undefined ? [] : [['next leader', successor] as const]),
         ...rebootRows(context, order),
         ...whatIsNew(context),
+        ...(provesBuild ? [trialRow('present')] : []),
         ...(await sharedBinaryRows(context, askedOf(context).binary === undefined ? [] : context.nodes)),
         ...clientRows(context, head),
         ...downtimeRows(context, leader === '' || order.includes(leader)),
@@ -106,6 +112,12 @@ function rebootRows(
   return [['reboot', `each of these hosts reboots, with all else that runs on it${away}`]]
 }
 
+const trialRow = (which: string) =>
+  [
+    'guard',
+    `the first member's guard shows that it holds the ${which} build back; that costs two more failovers`,
+  ] as const
+
 function whatIsNew(context: StepContext<RestartFacts>): (readonly [string, string])[] {
   const { binary, image } = askedOf(context)
   const { diff } = fact(context, 'layNew')
@@ -121,10 +133,7 @@ function whatIsNew(context: StepContext<RestartFacts>): (readonly [string, strin
     ...((binary ?? image) === undefined || askedOf(context).together
       ? []
       : ([
-          [
-            'guard',
-            "the first member's guard shows that it holds the new build back; that costs two more failovers",
-          ],
+          trialRow('new'),
           [
             'if it fails',
             'a node that does not come back gets the old one again, and a repair if its state has changed',

@@ -60,8 +60,8 @@ export interface RestartFacts {
     /** The `config` of a new chain spec. */
     readonly rules?: Settings
   }
-  /** `daAnswerMs`: what an answer of the slowest DA node takes; absent in older journals. */
-  weighRestart: GateEvidence & { readonly daAnswerMs?: number }
+  /** `daAnswerMs`: what an answer of the slowest DA node takes. `provesBuild`: the gate has announced a trial of the present build. Both are absent in older journals. */
+  weighRestart: GateEvidence & { readonly daAnswerMs?: number; readonly provesBuild?: true }
   /** `bootId`: of a host that is to reboot. */
   chooseNode: Turn & { readonly bootId?: string }
   restartNode: { readonly node: string; readonly askedAtMs: number | null }

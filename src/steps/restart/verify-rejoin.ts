@@ -4,7 +4,7 @@ import { healthyWithin, waitUntilHealthy } from '../../cluster/healthy.ts'
 import { clusterIn, nodeAtTurn } from '../../cluster/in-turn.ts'
 import { seeImageRuns } from '../../cluster/member/version/install-image.ts'
 import { type MemberStatus, readLastFatalError } from '../../cluster/members.ts'
-import { needsProof, proveHold } from '../../cluster/prove-hold.ts'
+import { isProved, needsProof, proveHold } from '../../cluster/prove-hold.ts'
 import { backTimeoutMs, daWaitMs, failedStartsMax } from '../../cluster/start.ts'
 import { gapSince } from '../../cluster/turn.ts'
 import { explainError } from '../../evnode/log/errors.ts'
@@ -32,7 +32,9 @@ export const seeBack: Step<'seeBack', RestartFacts> = {
   ],
   apply: async (context) => {
     await seeNewClient(context, nodeAtTurn(context))
-    const tend = fact(context, 'layNew').isNew ? refusing(context, nodeAtTurn(context)) : healing(context)
+    const tending = () =>
+      fact(context, 'layNew').isNew ? refusing(context, nodeAtTurn(context)) : healing(context)
+    const tend = tending()
     const tellOfDa = tellingOfDa(context)
     await waitUntilHealthy(context, clusterIn(context), {
       timeoutMs: backTimeoutMs + daWaitMs(context.facts.weighRestart?.daAnswerMs),
@@ -50,7 +52,7 @@ export const seeBack: Step<'seeBack', RestartFacts> = {
           (
             await waitUntilHealthy(context, clusterIn(context), {
               timeoutMs: backTimeoutMs,
-              beside: refusing(context, nodeAtTurn(context)),
+              beside: tending(),
             })
           ).leader,
       })
@@ -63,7 +65,7 @@ export const seeBack: Step<'seeBack', RestartFacts> = {
     const healthy = await healthyWithin(context, clusterIn(context), { timeoutMs })
     if (typeof healthy === 'string') return notYet(healthy)
     if (await isUnproved(context))
-      return notYet(`the guard of ${host.spec.name} has not held the new build back yet`)
+      return notYet(`the guard of ${host.spec.name} has not held its build back yet`)
     const { head, leader } = healthy
     const { image } = askedOf(context)
     if (image !== undefined) await seeImageRuns(context, host, image)
@@ -85,8 +87,9 @@ export const seeBack: Step<'seeBack', RestartFacts> = {
   },
 }
 
-/** The first member with a new build tries it against its guard, while a quorum still has the old one. */
+/** The first member with a build tries it against its guard; in an upgrade a quorum still has the old one then. */
 async function isUnproved(context: StepContext<RestartFacts>): Promise<boolean> {
+  if (context.facts.weighRestart?.provesBuild) return !(await isProved(context, nodeAtTurn(context)))
   const { binary, image } = askedOf(context)
   if ((binary ?? image) === undefined || context.facts.seeBack !== undefined) return false
   return needsProof(context, nodeAtTurn(context))

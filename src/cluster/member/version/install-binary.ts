@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { binaryProblem } from '../../../evnode/version.ts'
+import { binaryProblem, newerThanTested } from '../../../evnode/version.ts'
 import { type Binary, binaryOn } from '../../../host/binary.ts'
 import { installInOrder } from '../../../host/files/install-file.ts'
 import type { CommonContext, Host, StepContext } from '../../../step/step.ts'
@@ -35,12 +35,14 @@ export async function installBinary(context: CommonContext, host: Host, content:
 }
 
 export function refuseUnfit(
-  { dryRun }: CommonContext,
+  context: CommonContext,
   host: Host,
   { version, knownFlags }: Binary,
   what: 'binary' | 'image',
 ): void {
-  if (dryRun) return
+  if (context.dryRun) return
+  const newer = newerThanTested(version)
+  if (newer !== null) context.tell(`${host.spec.name}: ${newer}`)
   const problem = binaryProblem(version, knownFlags)
   if (knownFlags === null || problem?.blocks === true)
     throw pointless(
