@@ -6,7 +6,7 @@ import { expect, onTestFinished } from 'vitest'
 import { openKey } from '../../src/evnode/signer-key.ts'
 import { blockBelow, recipe, wordsOf } from '../documented.ts'
 import { hasReleased, releasedEvha, releases } from '../embedded/released-evha.ts'
-import { tries, types } from '../fixes.ts'
+import { on, tries, types } from '../fixes.ts'
 import { signer } from '../hosts/fixes/acts.ts'
 import { upkeep } from '../hosts/fixes/cluster.ts'
 import { passphrase } from '../hosts/found-chain.ts'
@@ -22,6 +22,9 @@ import { did, onAll } from '../site/site.ts'
 const madeBy = (commit: string) => onlyIf(hasReleased(commit), onHosts(3, { intake: '127.0.0.1:9090' }))
 // CI takes the newest release whose clusters need both `--fix` and a restart.
 const commits = [releases.third, releases.fifth, releases.fourth, releases.second, releases.first]
+
+const exemptions = '/etc/needrestart/conf.d'
+const updateLibc = `libc=$(grep -m 1 -o '/.*/libc[.]so.*' /proc/self/maps); cp -p $libc $libc.new; mv $libc.new $libc`
 
 const curesOf = async (hosts: Hosts) =>
   (await check(hosts)).findings.flatMap(
@@ -47,6 +50,7 @@ journey(
     })
 
     stage('the printed commands bring the cluster up to date', async (hosts) => {
+      await onAll(hosts, `mkdir -p ${exemptions}`)
       const raft = `/dev/tcp/${addressOf('node-1')}/5001`
       await did(hosts, 'da', `systemd-run -q bash -c 'exec sleep 300 3< ${raft}'`)
       // The first `--fix` closes Raft's port, also when it is typed for a new route.
@@ -61,12 +65,18 @@ journey(
         await types(unlisted(hosts), unproved?.cure ?? '')
         expect(await curesOf(hosts)).toEqual([])
         await onAll(hosts, 'systemctl is-active evha-guard-ev-node')
+        await onAll(hosts, `grep -q evha-guard-ev-node ${exemptions}/evha-ev-node.service.conf`)
         // nft could not load a saved ruleset with the guard's rules.
         expect((await onAll(hosts, 'iptables-nft-save')).join()).not.toContain('evha')
       })
     })
 
-    stage('each printed fix removes its finding', (hosts) => tries(hosts, upkeep))
+    stage('each printed fix removes its finding', (hosts) =>
+      tries(hosts, [
+        ...upkeep,
+        { breaks: on('da', updateLibc), says: /files in use by evha-proxy/, fix: ['--fix'] },
+      ]),
+    )
 
     stage("repair gives root's files back to the node, and copies nothing", async (hosts) => {
       const victim = await followerOf(hosts)
@@ -104,6 +114,8 @@ journey(
     })
 
     stage('the members get a new passphrase and a reboot, one after the other', async (hosts) => {
+      await did(hosts, 'node-2', updateLibc)
+      expect(await curesOf(hosts)).toContainEqual(expect.stringContaining('--reboot'))
       // A cluster without evha's files must survive its reboots too.
       await onAll(hosts, blockBelow('operate.md', '## Stop using evha'))
       const file = join(hosts.stateDir, 'new-passphrase')
@@ -119,6 +131,7 @@ journey(
       expect(new Set(await onAll(hosts, shown))).toEqual(new Set(['ev-node 600\nnëw pass\n']))
       expect(openKey(hosts.file('node-1', signer) ?? '', 'a passphrase of the hosts')).toBeNull()
       await submitsHead(hosts, 'node-1')
+      expect((await check(hosts)).findings.map(({ id }) => id)).not.toContain('restart-due')
     })
   },
 )
