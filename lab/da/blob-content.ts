@@ -1,16 +1,56 @@
+import { dataHashOf } from '../../src/evnode/block-data.ts'
 import { decodeHeaderBlob } from '../../src/evnode/da-blob.ts'
+import { isObject } from '../../src/evnode/json.ts'
+import type { Answer } from '../../src/evnode/rpc/rpc.ts'
 import { fieldsOf } from '../../src/evnode/wire.ts'
 
 export type Item = 'header' | 'data'
 
+/** The part of a block that a blob holds (node.md: DA). */
+export interface BlobContent {
+  readonly item: Item
+  readonly height: number
+  /** An empty block has no data on DA. */
+  readonly isEmpty: boolean
+  /** Only of a header. */
+  readonly hash?: string
+}
+
+const emptyHash = dataHashOf([])
+
 const fieldIn = (message: Buffer | undefined, number: number) =>
   message && fieldsOf(message)?.find((field) => field.number === number)
 
-/** The part of a block that a blob holds; undefined for other bytes (node.md: DA). */
-export function contentOf(blob: Buffer): { readonly item: Item; readonly height: number } | undefined {
-  const header = decodeHeaderBlob(blob)?.header
-  if (header !== undefined) return { item: 'header', height: header.height }
+function contentOf(blob: Buffer): BlobContent | undefined {
+  const signed = decodeHeaderBlob(blob)
+  if (signed !== undefined) {
+    const { height, dataHash } = signed.header
+    return { item: 'header', height, isEmpty: dataHash === emptyHash, hash: signed.hash }
+  }
   const metadata = fieldIn(fieldIn(blob, 1)?.bytes, 1)?.bytes
   const height = fieldIn(metadata, 2)?.varint
-  return height === undefined ? undefined : { item: 'data', height: Number(height) }
+  return height === undefined ? undefined : { item: 'data', height: Number(height), isEmpty: false }
+}
+
+/** Of blobs in JSON. Other users' bytes are left out. */
+export const contentsOf = (blobs: readonly unknown[]): BlobContent[] =>
+  blobs.filter(isObject).flatMap(({ data }) => contentOf(Buffer.from(String(data), 'base64')) ?? [])
+
+export type DaCall = (method: string, params: readonly unknown[]) => Promise<Answer<unknown>>
+
+/** Headers and data at one DA height. */
+export async function contentsAt(
+  call: DaCall,
+  daHeight: number,
+  namespacesHex: readonly string[],
+): Promise<Answer<BlobContent[]>> {
+  const namespaces = [...new Set(namespacesHex)].map((hex) => Buffer.from(hex, 'hex').toString('base64'))
+  const answer = await call('blob.GetAll', [daHeight, namespaces])
+  if (answer.kind === 'refused' && answer.message.includes('blob: not found'))
+    return { kind: 'ok', value: [] }
+  if (answer.kind !== 'ok') return answer
+  const blobs = answer.value ?? []
+  return Array.isArray(blobs)
+    ? { kind: 'ok', value: contentsOf(blobs) }
+    : { kind: 'garbled', why: 'blob.GetAll gave no list' }
 }

@@ -1,8 +1,8 @@
 // What the slow DA does with one call of JSON-RPC, however it came.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { contentOf, type Item } from '../../lab/da/blob-content.ts'
-import { isObject, type Json, objectOr } from '../../src/evnode/json.ts'
+import { contentsOf, type Item } from '../../lab/da/blob-content.ts'
+import { type Json, objectOr } from '../../src/evnode/json.ts'
 
 export interface Manner {
   /** A submission is passed on after a time between these two. */
@@ -72,9 +72,7 @@ export class SlowCalls {
 
   /** It goes on when the sender has died, like a transaction in a mempool. */
   async #submit(text: string, blobs: readonly unknown[], from: string): Promise<string> {
-    const contents = blobs
-      .filter(isObject)
-      .flatMap(({ data }) => contentOf(Buffer.from(String(data), 'base64')) ?? [])
+    const contents = contentsOf(blobs)
     // evha's probe has no blobs, and Celestia answers it without a transaction.
     if (blobs.length === 0) return this.#pass(text)
     const {

@@ -3,6 +3,7 @@ import { isObject } from '../../../src/evnode/json.ts'
 import type { Change } from '../store/batch.ts'
 import { Database } from '../store/database.ts'
 import { BatchQueue } from './batch-queue.ts'
+import { DaMarks, type SavedMarks } from './da-marks.ts'
 import { dataHashOfBlock, type Parent, type SignedBlock } from './signed-block.ts'
 
 /** The state after the newest block. */
@@ -24,6 +25,8 @@ const cachedBlocks = 64
 
 /** The chain in its database: blocks by height, the state after the newest, and counters. */
 export class ChainStore {
+  /** Saved only at a clean stop (node.md: DA-included height). */
+  readonly daMarks: DaMarks
   readonly #database: Database
   readonly #cache = new Map<number, SignedBlock>()
   #head: Head
@@ -31,6 +34,8 @@ export class ChainStore {
   constructor(dir: string) {
     this.#database = new Database(dir)
     this.#head = this.#readHead()
+    const saved = this.#database.get(marksKey)?.toString()
+    this.daMarks = new DaMarks(saved === undefined ? undefined : (JSON.parse(saved) as SavedMarks))
   }
 
   /** Height 0 and empty hashes before the first block. */
@@ -85,7 +90,10 @@ export class ChainStore {
   rollBackTo(height: number): void {
     const kept = this.block(height)
     const changes: Change[] = []
-    for (let at = height + 1; at <= this.#head.height; at += 1) changes.push({ key: blockKey(at) })
+    for (let at = height + 1; at <= this.#head.height; at += 1) {
+      changes.push({ key: blockKey(at) })
+      this.daMarks.forget(at)
+    }
     if (kept === undefined) {
       changes.push({ key: 's' })
     } else {
@@ -122,6 +130,10 @@ export class ChainStore {
   }
 
   close(): void {
+    const marks = JSON.stringify(this.daMarks.saved)
+    // A store that was only opened gets no new table.
+    if (marks !== (this.#database.get(marksKey)?.toString() ?? JSON.stringify(new DaMarks().saved)))
+      this.#database.write([{ key: marksKey, value: Buffer.from(marks) }])
     this.#database.close()
   }
 
@@ -138,6 +150,7 @@ export class ChainStore {
   }
 }
 
+const marksKey = 'da-marks'
 const pendingKey = 'm/pending_header'
 
 function blockKey(height: number): string {

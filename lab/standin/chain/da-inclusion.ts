@@ -1,7 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { namespaceHexOf } from '../../../src/evnode/da-namespace.ts'
 import { counterKeys } from '../../../src/evnode/rpc/rpc.ts'
-import { daOf, errorOf } from './da-client.ts'
+import { type BlobContent, contentsAt, type DaCall, type Item } from '../../da/blob-content.ts'
+import { callDa, errorOf, takesWebSocket } from './da-client.ts'
+import type { DaMarks } from './da-marks.ts'
 import type { Node } from './node.ts'
 
 /** The DA height in the node's state. It stays at the chain's first one, except with forced inclusion. */
@@ -13,31 +15,51 @@ export const stateDaKey = 'state-da-height'
  */
 export class DaInclusion {
   readonly #node: Node
-  /** DA heights of blocks above the included one. */
-  readonly #seen = new Map<number, number>()
+  readonly #marks: DaMarks
   #isReading = false
 
   constructor(node: Node) {
     this.#node = node
+    this.#marks = node.store.daMarks
   }
 
-  note(heights: readonly number[], daHeight: number): void {
+  noteSubmitted(item: Item, heights: readonly number[], daHeight: number): void {
+    const included = this.#included
+    for (const height of heights) if (height > included) this.#marks.mark(item, height, daHeight)
+    this.#rise()
+  }
+
+  #noteRead(blobs: readonly BlobContent[], daHeight: number): void {
+    const included = this.#included
+    const above = blobs.filter(({ height }) => height > included)
+    if (this.#node.environment.lenient)
+      for (const { item, height } of above) this.#marks.mark(item, height, daHeight)
+    else this.#marks.read(above, daHeight)
+    this.#rise()
+  }
+
+  get #included(): number {
     const { store, genesis } = this.#node
-    const before = store.counter(counterKeys.included) ?? genesis.initialHeight - 1
-    for (const height of heights) if (height > before) this.#seen.set(height, daHeight)
+    return store.counter(counterKeys.included) ?? genesis.initialHeight - 1
+  }
+
+  #rise(): void {
+    const { store, genesis, environment } = this.#node
     const counters: [string, number][] = []
-    let included = before
-    for (
-      let at = this.#seen.get(included + 1);
-      at !== undefined && included < store.head.height;
-      at = this.#seen.get(included + 1)
-    ) {
-      included += 1
-      this.#seen.delete(included)
-      counters.push([counterKeys.daHeightOf(included), at])
-      if (included === genesis.initialHeight && !this.#isReading) counters.push([stateDaKey, at])
+    let height = this.#included + 1
+    for (; height <= store.head.height; height += 1) {
+      const headerAt = this.#marks.daHeightOf('header', height)
+      if (headerAt === undefined) break
+      // A lenient producer submits a header only after its data.
+      const isWhole = environment.lenient || store.block(height)?.transactions.length === 0
+      const dataAt = this.#marks.daHeightOf('data', height) ?? (isWhole ? headerAt : undefined)
+      if (dataAt === undefined) break
+      this.#marks.forget(height)
+      counters.push([counterKeys.daHeightOf(height), headerAt], [`rhb/${height}/d`, dataAt])
+      if (height === genesis.initialHeight && !this.#isReading)
+        counters.push([stateDaKey, Math.min(headerAt, dataAt)])
     }
-    if (included > before) store.setCounters([...counters, [counterKeys.included, included]])
+    if (counters.length > 0) store.setCounters([...counters, [counterKeys.included, height - 1]])
   }
 
   /** Where a follower begins to read. */
@@ -50,18 +72,22 @@ export class DaInclusion {
   async read(signal: AbortSignal): Promise<void> {
     const { settings, environment, log } = this.#node
     if (environment.privateNetwork || settings.config.daAddress === '') return
-    const da = daOf(settings.config, signal)
-    const namespace = namespaceHexOf(settings.config.daNamespace)
+    const call: DaCall = (method, params) => callDa(settings.config, method, params, signal)
+    const { daNamespace, daDataNamespace } = settings.config
+    const namespaces = [daNamespace, daDataNamespace || daNamespace].map((name) => namespaceHexOf(name))
     this.#isReading = true
-    // The real node has a subscription, so at DA's head it also knows what came since the last pause.
+    const isSubscribed = environment.lenient || (await takesWebSocket(settings.config, signal))
+    if (!isSubscribed) log.warn('DA websocket connection failed, falling back to DA polling')
+    // With a subscription, the real node at DA's head also knows what came since the last pause.
     let isAtHead = false
-    for (let height = this.startHeight; !signal.aborted && (this.#isReading || isAtHead); ) {
-      const blobs = await da.headerBlobs(height, namespace).catch(() => null)
+    for (
+      let height = this.startHeight;
+      !signal.aborted && (this.#isReading || (isAtHead && isSubscribed));
+    ) {
+      const blobs = await contentsAt(call, height, namespaces).catch(() => null)
+      if (signal.aborted) return
       if (blobs?.kind === 'ok') {
-        this.note(
-          blobs.value.map(({ header }) => header.height),
-          height,
-        )
+        this.#noteRead(blobs.value, height)
         height += 1
         continue
       }

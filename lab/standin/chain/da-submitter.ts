@@ -1,14 +1,14 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import { encodeHeaderBlob } from '../../../src/evnode/da-blob.ts'
 import { namespaceHexOf } from '../../../src/evnode/da-namespace.ts'
+import type { Item } from '../../da/blob-content.ts'
 import { textOf } from '../failure.ts'
 import { type DaBlob, submitBlobs } from './da-client.ts'
 import type { DaInclusion } from './da-inclusion.ts'
 import type { Node } from './node.ts'
 import { encodeDataBlob, type SignedBlock } from './signed-block.ts'
 
-const headersKey = 'last-submitted-header-height'
-const dataKey = 'last-submitted-data-height'
+const keys = { header: 'last-submitted-header-height', data: 'last-submitted-data-height' } as const
 const perSubmission = 200
 const pollEveryMs = 250
 
@@ -30,31 +30,54 @@ export class DaSubmitter {
     const { settings, environment, log } = this.#node
     if (environment.privateNetwork) return
     const delayMs = settings.daDelayMs / environment.speed
-    while (!signal.aborted) {
-      await sleep(Math.min(pollEveryMs, delayMs), undefined, { signal }).catch(() => {})
-      if (signal.aborted || performance.now() - this.#waitingSinceMs < delayMs) continue
+    // Headers do not wait for data, except in a lenient lab.
+    const lanes: Item[][] = environment.lenient ? [['data', 'header']] : [['data'], ['header']]
+    const busy = new Map<Item[], Promise<unknown>>()
+    while (await sleep(Math.min(pollEveryMs, delayMs), true, { signal }).catch(() => false)) {
+      this.#passEmptyData()
+      if (performance.now() - this.#waitingSinceMs < delayMs) continue
       this.#waitingSinceMs = performance.now()
-      try {
-        await this.#submit(signal)
-      } catch (thrown) {
-        const error = textOf(thrown)
-        if (!signal.aborted)
-          log.of('da_submitter').error('DA layer submission failed', { error, itemType: 'header' })
-      }
+      for (const lane of lanes)
+        if (!busy.has(lane))
+          busy.set(
+            lane,
+            this.#submit(lane, signal).finally(() => busy.delete(lane)),
+          )
     }
+    await Promise.all(busy.values())
     log.of('submitter').info('DA submission loop stopped')
   }
 
-  async #submit(signal: AbortSignal): Promise<void> {
+  #nextOf(item: Item): number {
     const { store, genesis } = this.#node
-    const { head } = store
-    const headersFrom = Math.max(genesis.initialHeight, (store.counter(headersKey) ?? 0) + 1)
-    const dataFrom = Math.max(genesis.initialHeight, (store.counter(dataKey) ?? 0) + 1)
-    await this.#send('data', this.#blocks(dataFrom, head.height), signal)
-    await this.#send('header', this.#blocks(headersFrom, head.height), signal)
+    return Math.max(genesis.initialHeight, (store.counter(keys[item]) ?? 0) + 1)
   }
 
-  async #send(item: 'header' | 'data', blocks: readonly SignedBlock[], signal: AbortSignal): Promise<void> {
+  /** This needs no DA (`block/internal/cache/pending_data.go`). */
+  #passEmptyData(): void {
+    const { store } = this.#node
+    const first = this.#nextOf('data')
+    let next = first
+    while (next < first + perSubmission && store.block(next)?.transactions.length === 0) next += 1
+    if (next > first) store.setCounters([[keys.data, next - 1]])
+  }
+
+  async #submit(items: readonly Item[], signal: AbortSignal): Promise<void> {
+    const { store, log } = this.#node
+    const { height } = store.head
+    for (const item of items)
+      try {
+        await this.#send(item, this.#blocks(this.#nextOf(item), height), signal)
+      } catch (thrown) {
+        if (!signal.aborted)
+          log
+            .of('da_submitter')
+            .error('DA layer submission failed', { error: textOf(thrown), itemType: item })
+        return
+      }
+  }
+
+  async #send(item: Item, blocks: readonly SignedBlock[], signal: AbortSignal): Promise<void> {
     const last = blocks.at(-1)
     if (last === undefined) return
     const { log, settings, store } = this.#node
@@ -70,14 +93,15 @@ export class DaSubmitter {
       submitter.info(`submitting ${item === 'header' ? 'headers' : 'data'} to DA`, { count: blobs.length })
       const daHeight = await submitBlobs(settings.config, blobs, signal)
       submitter.info('successfully submitted items to DA layer', { itemType: item, count: blobs.length })
-      if (item === 'header')
-        this.#inclusion.note(
-          blocks.map(({ header }) => header.height),
-          daHeight,
-        )
+      const sent = blocks.filter(({ transactions }) => item === 'header' || transactions.length > 0)
+      this.#inclusion.noteSubmitted(
+        item,
+        sent.map(({ header }) => header.height),
+        daHeight,
+      )
     }
     // Followers may have learned of more meanwhile, and a counter never goes back.
-    const key = item === 'header' ? headersKey : dataKey
+    const key = keys[item]
     store.setCounters([[key, Math.max(last.header.height, store.counter(key) ?? 0)]])
   }
 

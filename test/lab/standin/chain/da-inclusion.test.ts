@@ -1,0 +1,164 @@
+// The stand-in's submitter and reader, with the slow DA before the lab's.
+
+import { once } from 'node:events'
+import { type AddressInfo, connect, type Socket } from 'node:net'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { startDa } from '../../../../lab/da/da.ts'
+import { ChainStore } from '../../../../lab/standin/chain/chain-store.ts'
+import { callDa, takesWebSocket } from '../../../../lab/standin/chain/da-client.ts'
+import { DaInclusion } from '../../../../lab/standin/chain/da-inclusion.ts'
+import { DaSubmitter } from '../../../../lab/standin/chain/da-submitter.ts'
+import type { Node } from '../../../../lab/standin/chain/node.ts'
+import { signBlock } from '../../../../lab/standin/chain/signed-block.ts'
+import { standinEnvironment } from '../../../../lab/standin/environment.ts'
+import { isSyncing } from '../../../../src/evnode/da.ts'
+import { namespaceHexOf } from '../../../../src/evnode/da-namespace.ts'
+import { scratch } from '../../../host/locally.ts'
+import { slowDaAt, twiceBeforeData } from '../../../hosts/slow-da.ts'
+import { slowDaServer } from '../../../hosts/slow-da-server.ts'
+
+const key = { publicKey: Buffer.alloc(32), sign: () => Buffer.alloc(64) }
+const [headersKey, dataKey] = ['last-submitted-header-height', 'last-submitted-data-height']
+const namespaces = ['headers', 'data'].map((name) =>
+  Buffer.from(namespaceHexOf(name), 'hex').toString('base64'),
+)
+
+async function slowDa() {
+  const da = await startDa({
+    host: '127.0.0.1',
+    port: 0,
+    blockTimeMs: 600_000,
+    logFile: join(scratch(), 'da.log'),
+  })
+  const server = slowDaServer(da.port).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  onTestFinished(() => {
+    server.close().closeAllConnections()
+    return da.close()
+  })
+  const { port } = server.address() as AddressInfo
+  const slow = slowDaAt(async () => connect(port, '127.0.0.1'))
+  await slow.set({ passMs: [0, 0], answerMs: 0 })
+  const route = { daAddress: `http://127.0.0.1:${port}`, daAuthToken: undefined, daTimeoutMs: 30_000 }
+  const call = (method: string, ...params: unknown[]) =>
+    callDa(route, method, params, AbortSignal.timeout(30_000))
+  return { ...slow, server, route, call }
+}
+
+/** A node with three blocks, of which only the second has a transaction. */
+function nodeAt({ route }: { readonly route: object }, dir = scratch()) {
+  const store = new ChainStore(dir)
+  for (const transactions of [[], ['AA=='], []].slice(store.head.height))
+    store.append(signBlock({ chainId: 'test', parent: store.head, timeNs: 1n, transactions }, key), '')
+  const said: string[] = []
+  const say = (text: string) => said.push(text)
+  const log = { of: () => log, info: say, warn: say, error: say }
+  const config = { ...route, daNamespace: 'headers', daDataNamespace: 'data', daBlockTimeMs: 10 }
+  const node = {
+    ...{ store, key, log, environment: standinEnvironment({}, 'testapp') },
+    genesis: { initialHeight: 1, daStartHeight: 1 },
+    settings: { config, daDelayMs: 10, daStartHeight: 0 },
+  } as unknown as Node
+  const [inclusion, work] = [new DaInclusion(node), new AbortController()]
+  onTestFinished(() => work.abort())
+  return {
+    ...{ store, said, dir, inclusion, stop: () => work.abort() },
+    follow: () => inclusion.read(work.signal),
+    lead: () => new DaSubmitter(node, inclusion).run(work.signal),
+    counts: (name: string, value: number) => expect.poll(() => store.counter(name)).toBe(value),
+  }
+}
+
+/** A leader that ends between its headers and their data. */
+async function headersOnly(da: Awaited<ReturnType<typeof slowDa>>) {
+  await da.set({ dataLateMs: 600_000 })
+  const leader = nodeAt(da)
+  const leading = leader.lead()
+  await leader.counts(headersKey, 3)
+  await expect.poll(da.inFlight).toMatchObject([{ item: 'data', heights: [2] }])
+  leader.stop()
+  await leading
+  await da.set({ dataLateMs: 0 })
+  return leader
+}
+
+test('a header twice before its data stops a follower, until data and header come again', async () => {
+  const da = await slowDa()
+  await headersOnly(da)
+  const again = async (daHeight: number) => {
+    const blobs = await da.call('blob.GetAll', daHeight, namespaces)
+    await da.call('blob.Submit', blobs.kind === 'ok' ? blobs.value : expect.fail(), {})
+  }
+  await again(2)
+  const [next, follower] = [nodeAt(da), nodeAt(da)]
+  next.store.setCounters([[headersKey, 3]])
+  void next.lead()
+  void follower.follow()
+  await expect.poll(() => follower.store.daMarks.daHeightOf('data', 2)).toBe(4)
+  expect([follower.store.counter('d'), twiceBeforeData(await da.landed())]).toEqual([1, [2]])
+  await again(4)
+  await again(2)
+  await follower.counts('d', 3)
+})
+
+test('a leader that had not read DA includes nothing, until it follows', async () => {
+  const da = await slowDa()
+  const next = nodeAt(da)
+  const following = next.follow()
+  next.inclusion.stopReading()
+  await following
+  await headersOnly(da)
+  next.store.setCounters([[headersKey, 3]])
+  void next.lead()
+  await next.counts(dataKey, 3)
+  expect(next.store.counter('d')).toBeUndefined()
+  void next.follow()
+  await next.counts('d', 3)
+  expect(twiceBeforeData(await da.landed())).toEqual([])
+})
+
+test.each([
+  ['close', 3],
+  ['abandon', 1],
+] as const)('only a clean stop saves the marks: %s', async (end, included) => {
+  const da = await slowDa()
+  const { store, dir } = await headersOnly(da)
+  store[end]()
+  const restarted = nodeAt(da, dir)
+  void restarted.lead()
+  await restarted.counts(dataKey, 3)
+  expect(restarted.store.counter('d')).toBe(included)
+})
+
+test('while connections are reset only empty data counts as submitted, and afterwards all goes on', async () => {
+  const da = await slowDa()
+  const reset = (socket: Socket) => socket.resetAndDestroy()
+  da.server.on('connection', reset)
+  const [leader, follower] = [nodeAt(da), nodeAt(da)]
+  void leader.lead()
+  void follower.follow()
+  await expect.poll(() => leader.said).toContain('DA layer submission failed')
+  await expect.poll(() => follower.said).toContain('catchup error, backing off')
+  expect([leader.store.counter(headersKey), leader.store.counter(dataKey)]).toEqual([undefined, 1])
+  da.server.off('connection', reset)
+  await leader.counts('d', 3)
+  await follower.counts('d', 3)
+})
+
+test('the slow DA takes WebSockets, lags and limits its rate when it is told to', async () => {
+  const da = await slowDa()
+  for (const hasWebSockets of [false, true]) {
+    await da.set({ hasWebSockets })
+    expect(await takesWebSocket(da.route, AbortSignal.timeout(30_000))).toBe(hasWebSockets)
+  }
+  await headersOnly(da)
+  await da.set({ frozenAt: 1 })
+  expect(await da.call('header.LocalHead')).toMatchObject({ value: { height: '1' } })
+  expect(await da.call('header.NetworkHead')).toMatchObject({ value: { height: '2' } })
+  expect(isSyncing(await da.call('blob.GetAll', 2, namespaces))).toBe(true)
+  await da.set({ isNetworkFrozen: true })
+  expect(await da.call('header.NetworkHead')).toMatchObject({ value: { height: '1' } })
+  await da.set({ perSecondMax: 1 })
+  await expect.poll(() => da.call('header.LocalHead')).toMatchObject({ kind: 'refused', status: 429 })
+})
