@@ -17,6 +17,7 @@ import { confirm } from '../site/site.ts'
 import { Witness } from '../site/witness.ts'
 import { type FaultKind, rpcForwarded, strike } from './faults-kinds.ts'
 import { keepJournals } from './faults-sequence.ts'
+import { judgeFinality } from './judge-finality.ts'
 
 export interface ClusterJob {
   readonly stateDir: string
@@ -152,5 +153,6 @@ const struck = done.map(({ atMs, ...one }, k): Struck => {
     return { ...one, sent: isLast ? evmEnd.taken : 0, lost: isLast ? evmEnd.missing.length : 0 }
   return { ...one, sent: Math.round(((untilMs - atMs) * perSecond) / 1_000), lost: lost ?? 0 }
 })
+await judgeFinality(witness)
 writeFileSync(job.results, JSON.stringify(struck))
-process.exit(0)
+process.exit()

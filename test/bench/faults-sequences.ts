@@ -6,6 +6,7 @@ import { Witness } from '../site/witness.ts'
 import { age, chains, intake, shapeChain } from './faults-old.ts'
 import { type Sequence, strikeSequence } from './faults-sequence.ts'
 import { counted } from './figures.ts'
+import { judgeFinality } from './judge-finality.ts'
 
 interface Asked {
   readonly count: number
@@ -45,6 +46,7 @@ export async function benchSequences({ count, seed, members, chain, main }: Aske
           all.push(one)
           if (isBroken(one)) return
         }
+        await judgeFinality(witness)
         if (witness.unread.length > 0)
           throw new Error(`the witness has not read: ${witness.unread.join(', ')}`)
       },

@@ -3,7 +3,7 @@
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { appendFileSync, readFileSync } from 'node:fs'
+import { appendFileSync, existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { releasedEvha } from '../embedded/released-evha.ts'
@@ -79,7 +79,9 @@ async function strikeOne(hosts: Hosts, main: string | undefined): Promise<Struck
     spawn(script, ['within', process.execPath, ...program], { stdio: ['ignore', 2, 2] }),
     'exit',
   )
-  if (exit !== 0) throw new Error(`faults-cluster.ts ended with ${exit}`)
+  if (exit !== 0) process.exitCode = 1
+  // A cluster that is not final still has its figures.
+  if (!existsSync(job.results)) throw new Error(`faults-cluster.ts ended with ${exit}`)
   return JSON.parse(readFileSync(job.results, 'utf8')) as Struck[]
 }
 

@@ -63,7 +63,7 @@ export class Scene {
   async greenAfter(
     sinceMs: number,
     operator = this.hosts,
-  ): Promise<{ checkMs: number | null; blockers: string[] }> {
+  ): Promise<{ checkMs: number | null; checkExit: number | null; blockers: string[] }> {
     const blockers = new Set<string>()
     for (; ; await sleep(5_000)) {
       const { code, stdout, stderr } = await operator.start('check', operator.runbook, '--json').ended
@@ -72,7 +72,7 @@ export class Scene {
       if (findings === undefined) blockers.add(stderr.slice(-300))
       for (const { level, host, id } of findings ?? []) if (level === 'blocks') blockers.add(`${host} ${id}`)
       if (code === 0 || tookMs > patienceMs)
-        return { checkMs: tookMs > patienceMs ? null : tookMs, blockers: [...blockers] }
+        return { checkMs: tookMs > patienceMs ? null : tookMs, checkExit: code, blockers: [...blockers] }
     }
   }
 
@@ -109,6 +109,7 @@ export class Scene {
     const misses = Object.entries({ ...missed, 'signed twice': twice > 0 }).flatMap(([what, is]) =>
       is ? [what] : [],
     )
+    misses.push(...(await this.witness.falselyIncluded()))
     const at = new Date(sinceMs).toISOString().slice(11, 19)
     process.stdout.write(`${JSON.stringify({ name, at, ...figures, twice, included, misses })}\n`)
     await this.#keep(name, sinceMs)

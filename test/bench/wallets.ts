@@ -1,8 +1,9 @@
-// `script/bench wallets`: exits 1 when the proxy has shown a block that was taken back, a transfer is lost, or a height is signed twice.
+// `script/bench wallets`: exits 1 when the proxy has shown a block that was taken back, a transfer is lost, a height is signed twice, or finality stops.
 
 import { realEvm, withHosts } from '../hosts/hosts.ts'
 import { makesBlocks } from '../site/blocks.ts'
 import { Witness } from '../site/witness.ts'
+import { judgeFinality } from './judge-finality.ts'
 import { prepare, stages, underWallets } from './wallet-stages.ts'
 import { waysBack } from './ways-back.ts'
 
@@ -24,6 +25,7 @@ await withHosts(
       process.stdout.write(`${name}: ${said}; ${JSON.stringify({ ...count, twice })}\n`)
       if (count.receipts[1] !== 0 || count.heads[1] !== 0 || count.lost > 0 || twice > 0) process.exitCode = 1
     }
+    await judgeFinality(witness)
   },
   { evm: true, evhaMs: 900_000 },
 )

@@ -52,5 +52,6 @@ export async function wrongAtEnd(
   }
   const twice = await witness.signedTwice()
   if (twice.length > 0) wrong.push(`signed twice at the end: ${twice.join(', ')}`)
-  return wrong
+  // The lab runs no guard, so nothing there frees an included height that an election has stopped.
+  return [...wrong, ...(await witness.falselyIncluded())]
 }

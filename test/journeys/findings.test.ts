@@ -45,7 +45,7 @@ journey('findings', { setUps: { units: onHosts(3) }, without: ['Raft log'] }, (s
 
   stage('behind NAT init takes the address that the host has, and check blames no port', behindNat)
   stage('a process without a unit gets the unit that check writes', adoptByUnit)
-  stage('three hosts are out of reach, each in another way', closedDoors)
+  stage('three hosts are out of reach, each in another way', closedDoors, 'no finality')
 })
 
 /** Breaks the hosts, carries out each cure that check prints, and checks again. */

@@ -11,8 +11,8 @@ export interface SetUp<S extends Site> {
   start(): Promise<readonly [site: S, down: () => Promise<void>]>
 }
 
-/** What the witness finds after a stage. */
-type Leaves = 'one chain' | 'no chain yet' | 'a fork'
+/** What the witness finds after a stage. With `no finality` there is one chain, but the stage has taken away DA or the guards. */
+type Leaves = 'one chain' | 'no chain yet' | 'no finality' | 'a fork'
 
 export type Stage<S> = (name: string, work: (site: S) => Promise<unknown>, leaves?: Leaves) => void
 
@@ -33,8 +33,12 @@ export function chosenOf<Name extends string>(names: readonly Name[]): readonly 
   return chosen
 }
 
+const oneChain = async (witness: Witness) =>
+  expect(await witness.signedTwice(), 'heights signed twice').toEqual([])
+
 const verdicts: Readonly<Record<Leaves, (witness: Witness) => Promise<void>>> = {
-  'one chain': async (witness) => expect(await witness.signedTwice(), 'heights signed twice').toEqual([]),
+  'one chain': oneChain,
+  'no finality': oneChain,
   'no chain yet': async (witness) => expect(await witness.read(), 'a block exists').toBe(false),
   'a fork': async (witness) => {
     await expect.poll(() => witness.signedTwice(), { timeout: 120_000, interval: 1_000 }).not.toEqual([])
@@ -71,14 +75,23 @@ export function journey<S extends Site, Name extends string>(
         const [site, down] = await setUps[name].start()
         begun = { site, down, witness: new Witness(site) }
       })
-      stages(
-        (says, work, leaves = 'one chain') =>
-          step(says, async (site, witness) => {
-            await work(site)
-            await verdicts[leaves](witness)
-          }),
-        name,
-      )
+      // Finality is judged at the end, or before a stage that gives it up.
+      let isFinalityDue = false
+      const judgeFinality = () => {
+        if (isFinalityDue)
+          step('the witness sees blocks become final', async (_, witness) =>
+            expect(await witness.notFinal()).toEqual([]),
+          )
+      }
+      stages((says, work, leaves = 'one chain') => {
+        if (leaves !== 'one chain') judgeFinality()
+        isFinalityDue = leaves === 'one chain'
+        step(says, async (site, witness) => {
+          await work(site)
+          await verdicts[leaves](witness)
+        })
+      }, name)
+      judgeFinality()
       step('the witness has read every place that has blocks', async (_, { unread }) =>
         expect(unread).toEqual(without),
       )

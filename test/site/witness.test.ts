@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { expect, onTestFinished, test } from 'vitest'
 import { startDa } from '../../lab/da/da.ts'
+import { encodeDataBlob } from '../../lab/standin/chain/signed-block.ts'
 import { type Block, blockHash, type Header } from '../../src/evnode/block.ts'
 import { encodeHeaderBlob } from '../../src/evnode/da-blob.ts'
 import { namespaceHexOf } from '../../src/evnode/da-namespace.ts'
@@ -102,7 +103,16 @@ test('a store differs from a Raft log; its newest block, 35, may be uncommitted 
   expect(await heightsBy(witnessOf({ a: branch(36).slice(33) }, { raftLogOf: () => log }))).toEqual([33, 34])
 })
 
-test('DA has a header that no store has', async () => {
+const headerBlob = ({ header }: Block) => encodeHeaderBlob(header, Buffer.alloc(32), () => Buffer.alloc(64))
+const dataBlob = ({ header }: Block) =>
+  encodeDataBlob(
+    { header, signature: '', signerPubKey: '', lastDataHash: '', transactions: ['AA=='] },
+    { publicKey: Buffer.alloc(32), sign: () => Buffer.alloc(64) },
+  )
+const bothBlobs = (blocks: readonly Block[]) => [...blocks.map(headerBlob), ...blocks.map(dataBlob)]
+
+/** The batches are at the DA heights from 2 on. */
+async function daWith(...batches: Buffer[][]) {
   const da = await startDa({
     host: '127.0.0.1',
     port: 0,
@@ -110,15 +120,73 @@ test('DA has a header that no store has', async () => {
     logFile: join(scratch(), 'da.log'),
   })
   onTestFinished(() => da.close())
-  const blobs = branch(3, 3).map(({ header }) => ({
-    namespace: Buffer.from(namespace, 'hex').toString('base64'),
-    data: encodeHeaderBlob(header, Buffer.alloc(32), () => Buffer.alloc(64)).toString('base64'),
-  }))
-  await fetch(`http://127.0.0.1:${da.port}`, {
-    method: 'POST',
-    body: JSON.stringify({ id: 1, method: 'blob.Submit', params: [blobs] }),
-  })
-  expect(
-    await heightsBy(witnessOf({ a: branch(5) }, { openDa: async () => connect(da.port, '127.0.0.1') })),
-  ).toEqual([3])
+  for (const batch of batches) {
+    const blobs = batch.map((one) => ({
+      namespace: Buffer.from(namespace, 'hex').toString('base64'),
+      data: one.toString('base64'),
+    }))
+    await fetch(`http://127.0.0.1:${da.port}`, {
+      method: 'POST',
+      body: JSON.stringify({ id: 1, method: 'blob.Submit', params: [blobs] }),
+    })
+  }
+  return { da, openDa: async () => connect(da.port, '127.0.0.1') }
+}
+
+test('DA has a header that no store has', async () => {
+  const { openDa } = await daWith(branch(3, 3).map(headerBlob))
+  expect(await heightsBy(witnessOf({ a: branch(5) }, { openDa }))).toEqual([3])
+})
+
+/** Nodes at block 3 with these included heights. They claim to have seen every blob at DA height 2. */
+const including = (heights: Record<string, number>, openDa: Sources['openDa']) =>
+  witnessOf(
+    {},
+    {
+      openDa,
+      rpcOf: (host) => {
+        const included = heights[host]
+        if (included === undefined) return closed
+        return {
+          ...serving(branch(3)),
+          counter: async (key) => ({ kind: 'ok', value: key === 'd' ? included : 2 }),
+        }
+      },
+    },
+  )
+
+test('the included height of each running node must pass the head', async () => {
+  const { openDa } = await daWith(bothBlobs(branch(4)))
+  const heights = { a: 4, b: 3 }
+  expect(await including(heights, openDa).notFinal(0)).toEqual([
+    'the included height of b is 3, and has not passed 3',
+  ])
+  setTimeout(() => Object.assign(heights, { b: 4 }), 100)
+  expect(await including(heights, openDa).notFinal()).toEqual([])
+  expect(await including({ a: 4 }, openDa).notFinal(0)).toEqual([])
+  await expect(including({}, openDa).notFinal(0)).rejects.toThrow('no running node')
+})
+
+test.each([
+  ['header', dataBlob],
+  ['data', headerBlob],
+])('DA lacks the %s of an included block', async (item, otherBlob) => {
+  const { openDa } = await daWith(bothBlobs(branch(2)), branch(4).map(otherBlob))
+  expect(await including({ a: 4 }, openDa).notFinal(0)).toEqual([
+    `a calls block 3 included, but DA lacks its ${item}`,
+  ])
+})
+
+test('a node is not blamed for what DA has pruned', async () => {
+  const { da, openDa } = await daWith(bothBlobs(branch(2)), bothBlobs(branch(3).slice(2)))
+  Object.assign(da, { window: 100, tail: 3 })
+  expect(await including({ a: 3 }, openDa).falselyIncluded()).toEqual([])
+})
+
+test('nor for what a local DA has lost at its restart', async () => {
+  let now = await daWith(bothBlobs(branch(1)))
+  const witness = including({ a: 4 }, () => now.openDa())
+  await witness.read()
+  now = await daWith(bothBlobs(branch(4).slice(3)))
+  expect(await witness.falselyIncluded()).toEqual([])
 })

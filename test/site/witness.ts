@@ -1,6 +1,6 @@
-import { Secret } from '../../src/base/secret.ts'
-import { daClient, isPruned } from '../../src/evnode/da.ts'
-import { heightOf } from './blocks.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { heightOf, includedOf } from './blocks.ts'
+import { DaRecord } from './da-record.ts'
 import { type LoggedBlock, loggedBlocks } from './raft-logs.ts'
 import type { Sources } from './site.ts'
 
@@ -10,6 +10,7 @@ export type Place = (typeof places)[number]
 /** A DA that demands tokens must let this one read. */
 export const witnessToken = 'token-of-the-witness'
 const pageBlocks = 50
+const finalMaxMs = 180_000
 
 /**
  * Judges a chain by its stores, its Raft logs and DA, in the same way for the stand-in and the real node.
@@ -20,11 +21,14 @@ export class Witness {
   /** For each height its hashes, and where each was read. */
   readonly #seen = new Map<number, Map<string, Set<string>>>()
   readonly #read = new Set<Place>()
-  #namespace: string | undefined
-  #daHeight = 0
+  readonly #da: DaRecord
+  #namespaces: readonly string[] | undefined
+  /** A local DA that has restarted may have had these blocks. */
+  #forgottenUpTo = 0
 
   constructor(sources: Sources) {
     this.#sources = sources
+    this.#da = new DaRecord(sources.openDa, witnessToken)
   }
 
   /** Reads what is new. Returns false when no block could be read. */
@@ -44,6 +48,52 @@ export class Witness {
         const sides = [...hashes].map(([hash, where]) => `${hash.slice(0, 8)} (${[...where].join(', ')})`)
         return `block ${height}: ${sides.join(' and ')}`
       })
+  }
+
+  /**
+   * Waits until each running node has included a block above the present head. Returns a line for each that has not,
+   * and those of `falselyIncluded`. Throws when no node runs.
+   */
+  async notFinal(patienceMs = finalMaxMs): Promise<string[]> {
+    const { names } = this.#sources
+    const deadlineMs = Date.now() + patienceMs
+    const heads = await Promise.all(names.map((host) => heightOf(this.#sources, host)))
+    const running = new Set(names.filter((_, k) => heads[k] !== undefined))
+    if (running.size === 0) throw new Error('the witness found no running node')
+    const head = Math.max(...heads.map((one) => one ?? 0))
+    for (; ; await sleep(500)) {
+      const late: string[] = []
+      for (const host of names) {
+        const included = await includedOf(this.#sources, host)
+        // Its guard may have been restarting it at first.
+        if (included !== undefined) running.add(host)
+        if (running.has(host) && (included ?? 0) <= head)
+          late.push(`the included height of ${host} is ${included ?? 'unknown'}, and has not passed ${head}`)
+      }
+      if (late.length === 0 || Date.now() >= deadlineMs) return [...late, ...(await this.falselyIncluded())]
+    }
+  }
+
+  /** A line for each node that calls a block included whose header or data DA lacks. */
+  async falselyIncluded(): Promise<string[]> {
+    const { names } = this.#sources
+    // The nodes first, so that DA is read at least as far as they have read it.
+    const included = await Promise.all(names.map((host) => includedOf(this.#sources, host)))
+    await this.read()
+    return (await Promise.all(names.map((host, k) => this.#firstLack(host, included[k] ?? 0)))).flat()
+  }
+
+  async #firstLack(host: string, included: number): Promise<string[]> {
+    for (let height = this.#forgottenUpTo + 1; height <= included; height++) {
+      const item = this.#da.lacks(height)
+      if (item === undefined) continue
+      const claimed = await this.#sources
+        .rpcOf(host)
+        .counter(`rhb/${height}/${item === 'header' ? 'h' : 'd'}`)
+      if (claimed.kind !== 'ok' || !this.#da.pruned.has(claimed.value))
+        return [`${host} calls block ${height} included, but DA lacks its ${item}`]
+    }
+    return []
   }
 
   /** The places from which it has never read a block. */
@@ -77,9 +127,9 @@ export class Witness {
       }
       if (!isNew) break
     }
-    if (count > 0 && this.#namespace === undefined) {
+    if (count > 0 && this.#namespaces === undefined) {
       const answer = await rpc.namespace()
-      if (answer.kind === 'ok') this.#namespace = answer.value.header
+      if (answer.kind === 'ok') this.#namespaces = [answer.value.header, answer.value.data]
     }
     return count
   }
@@ -96,25 +146,12 @@ export class Witness {
   }
 
   async #readDa(): Promise<number> {
-    if (this.#namespace === undefined) return 0
-    const da = daClient(this.#sources.openDa, {
-      address: 'http://localhost',
-      timeoutMs: 10_000,
-      authToken: new Secret(witnessToken),
-    })
-    const head = await da.head()
-    if (head.kind !== 'ok') return 0
-    // A local DA begins anew after a restart.
-    if (head.value < this.#daHeight) this.#daHeight = 0
-    let count = 0
-    for (; this.#daHeight < head.value; this.#daHeight += 1) {
-      const blobs = await da.headerBlobs(this.#daHeight + 1, this.#namespace)
-      if (isPruned(blobs)) continue
-      if (blobs.kind !== 'ok') break
-      for (const { header, hash } of blobs.value) this.#note({ height: header.height, hash }, 'DA')
-      count += blobs.value.length
-    }
-    if (count > 0) this.#read.add('DA')
-    return count
+    if (this.#namespaces === undefined) return 0
+    const { blobs, beganAnew } = await this.#da.read(this.#namespaces)
+    if (beganAnew) this.#forgottenUpTo = [...this.#seen.keys()].reduce((max, one) => Math.max(max, one), 0)
+    const headers = blobs.flatMap(({ height, hash }) => (hash === undefined ? [] : [{ height, hash }]))
+    for (const header of headers) this.#note(header, 'DA')
+    if (headers.length > 0) this.#read.add('DA')
+    return headers.length
   }
 }
