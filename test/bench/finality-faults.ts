@@ -83,7 +83,7 @@ export async function strikeLeaders(scene: Scene, count: number, random: Random)
       },
       {
         'not final': finalMs === null,
-        'check blocks': green.checkMs === null,
+        'no check passed in time': green.checkMs === null,
         'transactions lost': outside.length > 0,
       },
     )

@@ -8,26 +8,27 @@ async function stops(
   scene: Scene,
   name: string,
   nodes: readonly string[],
-  work: () => Promise<{ readonly gapMs?: number | null }>,
+  work: () => Promise<unknown>,
 ): Promise<void> {
   const beganMs = Date.now()
-  const { gapMs } = await work()
+  await work()
   const [endMs, head] = [Date.now(), await headOf(scene.hosts, nodes)]
   const [finalMs, fullMs] = await Promise.all([
     scene.finalAfter(nodes, head, endMs),
     scene.finalAfter([fullNode], head, endMs),
   ])
   const repeats = await scene.newRepeats()
-  const lost = (await scene.lostBetween(beganMs, Date.now())).length
+  const lost = await scene.lostBetween(beganMs, Date.now())
+  const lostFrom = lost[0] && new Date(lost[0]).toISOString().slice(11, 19)
   await scene.tell(
     name,
     beganMs,
-    { tookMs: endMs - beganMs, gapMs, head, finalMs, fullMs, repeats, lost },
+    { tookMs: endMs - beganMs, head, finalMs, fullMs, repeats, lost: lost.length, lostFrom },
     {
       'a header twice before its data': repeats.length > 0,
       'not final': finalMs === null,
       'the full node is not final': fullMs === null,
-      'transactions lost': lost > 0,
+      'transactions lost': lost.length > 0,
     },
   )
 }

@@ -48,6 +48,10 @@ export async function healStuck(scene: Scene, healer: Hosts): Promise<void> {
     'healed',
     beganMs,
     { fixMs: endMs - beganMs, fixExit: fixed.code, head, finalMs, ...green, fullMs: await full, lost },
-    { 'not final': finalMs === null, 'check blocks': green.checkMs === null, 'transactions lost': lost > 0 },
+    {
+      'not final': finalMs === null,
+      'no check passed in time': green.checkMs === null,
+      'transactions lost': lost > 0,
+    },
   )
 }
