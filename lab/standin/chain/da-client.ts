@@ -1,5 +1,4 @@
-import { once } from 'node:events'
-import { connect, isIPv6 } from 'node:net'
+import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { DaRoute } from '../../../src/evnode/config/da-route.ts'
 import { type DaClient, daClient, daTarget, daTripsToStart } from '../../../src/evnode/da.ts'
@@ -16,10 +15,10 @@ export interface DaBlob {
   readonly data: string
 }
 
-type Route = Omit<DaRoute, 'daSigningAddresses'>
+export type Route = Omit<DaRoute, 'daSigningAddresses'>
 
 /** The limit of a WebSocket's handshake. */
-const handshakeMs = 45_000
+export const handshakeMs = 45_000
 
 export function callDa(
   route: Route,
@@ -81,29 +80,6 @@ export async function dialDa({ settings, environment }: Node, signal: AbortSigna
     const answer = await exchange(() => opened(host, port), asked).catch(() => null)
     if (answer?.kind !== 'answer') trip += 1
   }
-}
-
-/** Without a WebSocket the real node polls. */
-export async function takesWebSocket(
-  { daAddress, daAuthToken }: Route,
-  signal: AbortSignal,
-): Promise<boolean> {
-  // Only a follower pays for loading it.
-  const { WebSocket } = await import('ws')
-  const { host, port, path, tls } = daTarget(daAddress)
-  const socket = new WebSocket(
-    `${tls ? 'wss' : 'ws'}://${isIPv6(host) ? `[${host}]` : host}:${port}${path}`,
-    {
-      handshakeTimeout: handshakeMs,
-      headers: daAuthToken === undefined ? {} : { authorization: `Bearer ${daAuthToken.reveal()}` },
-    },
-  ).on('error', () => {})
-  const isOpen = await once(socket, 'open', { signal }).then(
-    () => true,
-    () => false,
-  )
-  socket.terminate()
-  return isOpen
 }
 
 /** A TCP connection after it has opened. */

@@ -2,8 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { namespaceHexOf } from '../../../src/evnode/da-namespace.ts'
 import { counterKeys } from '../../../src/evnode/rpc/rpc.ts'
 import { type BlobContent, contentsAt, type DaCall, type Item } from '../../da/blob-content.ts'
-import { callDa, errorOf, takesWebSocket } from './da-client.ts'
+import { callDa, errorOf } from './da-client.ts'
 import type { DaMarks } from './da-marks.ts'
+import { subscribe } from './da-subscription.ts'
 import type { Node } from './node.ts'
 
 /** The DA height in the node's state. It stays at the chain's first one, except with forced inclusion. */
@@ -76,14 +77,20 @@ export class DaInclusion {
     const { daNamespace, daDataNamespace } = settings.config
     const namespaces = [daNamespace, daDataNamespace || daNamespace].map((name) => namespaceHexOf(name))
     this.#isReading = true
-    const isSubscribed = environment.lenient || (await takesWebSocket(settings.config, signal))
-    if (!isSubscribed) log.warn('DA websocket connection failed, falling back to DA polling')
+    let [isSubscribed, pause] = [false, new AbortController()]
+    const wake = () => pause.abort()
+    signal.addEventListener('abort', wake, { once: true })
+    void subscribe(settings.config, namespaces, wake, signal).then((isOpen) => {
+      isSubscribed = isOpen
+      if (!isOpen && !signal.aborted) log.warn('DA websocket connection failed, falling back to DA polling')
+    })
     // With a subscription, the real node at DA's head also knows what came since the last pause.
     let isAtHead = false
     for (
       let height = this.startHeight;
       !signal.aborted && (this.#isReading || (isAtHead && isSubscribed));
     ) {
+      pause = new AbortController()
       const blobs = await contentsAt(call, height, namespaces).catch(() => null)
       if (signal.aborted) return
       if (blobs?.kind === 'ok') {
@@ -95,7 +102,9 @@ export class DaInclusion {
       isAtHead = blobs.kind === 'refused' && blobs.message.includes('from the future')
       if (!isAtHead)
         log.of('da_follower').warn('catchup error, backing off', { error: errorOf(blobs), da_height: height })
-      await sleep(settings.config.daBlockTimeMs / environment.speed, undefined, { signal }).catch(() => {})
+      await sleep(settings.config.daBlockTimeMs / environment.speed, undefined, {
+        signal: pause.signal,
+      }).catch(() => {})
     }
   }
 

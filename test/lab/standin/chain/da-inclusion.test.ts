@@ -6,9 +6,10 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { startDa } from '../../../../lab/da/da.ts'
 import { ChainStore } from '../../../../lab/standin/chain/chain-store.ts'
-import { callDa, takesWebSocket } from '../../../../lab/standin/chain/da-client.ts'
+import { callDa } from '../../../../lab/standin/chain/da-client.ts'
 import { DaInclusion } from '../../../../lab/standin/chain/da-inclusion.ts'
 import { DaSubmitter } from '../../../../lab/standin/chain/da-submitter.ts'
+import { subscribe } from '../../../../lab/standin/chain/da-subscription.ts'
 import type { Node } from '../../../../lab/standin/chain/node.ts'
 import { signBlock } from '../../../../lab/standin/chain/signed-block.ts'
 import { standinEnvironment } from '../../../../lab/standin/environment.ts'
@@ -146,12 +147,22 @@ test('while connections are reset only empty data counts as submitted, and after
   await follower.counts('d', 3)
 })
 
-test('the slow DA takes WebSockets, lags and limits its rate when it is told to', async () => {
-  const da = await slowDa()
+test('a subscriber hears of new blobs, where DA takes WebSockets', async () => {
+  const [da, work] = [await slowDa(), new AbortController()]
+  onTestFinished(() => work.abort())
+  let heard = 0
   for (const hasWebSockets of [false, true]) {
     await da.set({ hasWebSockets })
-    expect(await takesWebSocket(da.route, AbortSignal.timeout(30_000))).toBe(hasWebSockets)
+    expect(await subscribe(da.route, [namespaceHexOf('headers')], () => heard++, work.signal)).toBe(
+      hasWebSockets,
+    )
   }
+  await headersOnly(da)
+  await expect.poll(() => heard).toBe(1)
+})
+
+test('the slow DA lags, and limits its rate', async () => {
+  const da = await slowDa()
   await headersOnly(da)
   await da.set({ frozenAt: 1 })
   expect(await da.call('header.LocalHead')).toMatchObject({ value: { height: '1' } })
