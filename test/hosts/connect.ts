@@ -24,7 +24,13 @@ let started = 0
 
 async function startRelay(dir: string, network: readonly string[], to: string): Promise<string> {
   const socket = join(dir, `relay-${process.pid}-${++started}`)
-  const proxy = ['/lib/systemd/systemd-socket-proxyd', `--exit-idle-time=${idleSeconds}s`, to]
+  // The usual 256 are too few for users whose requests evha holds through a long downtime.
+  const proxy = [
+    '/lib/systemd/systemd-socket-proxyd',
+    '--connections-max=4096',
+    `--exit-idle-time=${idleSeconds}s`,
+    to,
+  ]
   const words = [
     ...network,
     'systemd-socket-activate',
