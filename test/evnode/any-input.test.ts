@@ -534,6 +534,7 @@ const within: Readonly<Record<string, string>> = {
   crc32c: 'readTableList',
   daStartFile: 'daStartEnvironment',
   knownFaults: 'versionProblem',
+  newerThanTested: 'versionProblem',
   releaseOf: 'versionInWords',
   withoutKeeper: 'hasKeeper',
   dangerousNames: 'unitProblems',
