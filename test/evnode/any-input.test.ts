@@ -96,7 +96,7 @@ import { sandboxProblems } from '../../src/evnode/unit/sandbox.ts'
 import { refusedSignatureIn, signingUnit } from '../../src/evnode/unit/signing-trial.ts'
 import { specifiersOf, withSpecifiers } from '../../src/evnode/unit/surroundings.ts'
 import { addedFrameUnit, aloneUnit, frameUnit } from '../../src/evnode/unit/trial.ts'
-import { binaryProblem, versionInWords, versionProblem } from '../../src/evnode/version.ts'
+import { binaryProblem, newerThanTested, versionInWords, versionProblem } from '../../src/evnode/version.ts'
 import { fieldsOf } from '../../src/evnode/wire.ts'
 import { isExtended, withVolume } from '../../src/evnode/with-volume.ts'
 import { fixture } from './fixture.ts'
@@ -226,6 +226,7 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
     'node --chain /g.json --metrics 0.0.0.0:9001 --ws.addr=10.0.0.1 --nat extip:1.2.3.4',
   ],
   ['versionInWords', versionInWords, 'evolve version: v1.1.3'],
+  ['newerThanTested', newerThanTested, 'evolve version: v1.1.3'],
   ['counterIn', (text) => counterIn({ value: text }), 'AQAAAAAAAAA='],
   ['daStartEnvironment', daStartEnvironment, '/var/lib/evha/da'],
   [
@@ -534,7 +535,6 @@ const within: Readonly<Record<string, string>> = {
   crc32c: 'readTableList',
   daStartFile: 'daStartEnvironment',
   knownFaults: 'versionProblem',
-  newerThanTested: 'versionProblem',
   releaseOf: 'versionInWords',
   withoutKeeper: 'hasKeeper',
   dangerousNames: 'unitProblems',
