@@ -62,5 +62,5 @@ test('a stale signer is explained in sentences, with exit code 3', () => {
   const { exitCode, text } = proofResult(withCluster(prove([]), cluster))
   expect(exitCode).toBe(3)
   expect(text).toContain('cluster: NOT SAFE')
-  expect(text).toMatch(/staleSigner: node-\d may sign .*\n {2}This path leads there:\n +1\. node-1 starts/)
+  expect(text).toMatch(/staleSigner: node-\d may sign .*\n {2}This path leads there:\n +1\. node-1 \w/)
 })

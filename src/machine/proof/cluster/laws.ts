@@ -2,7 +2,7 @@ import { type Member, maySign } from './members.ts'
 
 /** A law that a member breaks, and how, without the member's name. */
 export function brokenBy(member: Member, one: Member, other: Member): { law: string; says: string } | null {
-  // Two logs have each committed block, and at most one host is lost.
+  // No loss and no restore takes the last log that has every committed block.
   const committed = Math.max(member.log, one.log, other.log)
   if (member.store > committed)
     return {

@@ -2,9 +2,8 @@
 const roles = [
   /** The host stays off for good. */
   'lost',
+  /** It has no process, or one that has no role yet. */
   'down',
-  /** It votes, and has seen no leader yet. */
-  'waiting',
   'following',
   /** A follower that has won an election, and has not begun its leader operations. */
   'elected',
@@ -15,25 +14,34 @@ const roles = [
   'storing',
 ] as const
 
-/** `open`: an election may still commit it. `void`: a later leader did not have it. */
-const tails = ['none', 'open', 'void'] as const
+/**
+ * `open`: one more block, which a leader may still commit. `void`: one more block, which a later leader did not have.
+ * `proved`: no more block, and the guard has seen the last one on a quorum.
+ */
+const tails = ['none', 'open', 'void', 'proved'] as const
 
-/** `passed`: the guard has compared, and has not removed the rule yet. */
-const filters = ['on', 'passed', 'off'] as const
+/** What the filter drops: every barrier and block, those of the present term, or nothing. */
+export const holds = ['all', 'level', 'none'] as const
+export type Hold = (typeof holds)[number]
+
+/**
+ * `gone-back`: its home was restored, and its host knows of a higher block. `da-unread`: its whole disk was restored, and only DA knows.
+ * `state`: the guard could not roll its wrong state back.
+ */
+const doubts = ['none', 'gone-back', 'da-unread', 'state'] as const
 
 /** Heights count from a block that every member has on its disk. */
 export interface State {
   readonly role: (typeof roles)[number]
   readonly store: number
-  /** The guard's checkpoint: a power cut takes nothing up to here. */
-  readonly synced: number
   /** The last committed block in its Raft log. */
   readonly log: number
-  /** One more block in its log, which Raft has not committed. */
+  /** How its log ends after that block. */
   readonly tail: (typeof tails)[number]
   /** The application's state is wrong above this height; null when it fits the store. */
   readonly wrongAbove: number | null
-  readonly filter: (typeof filters)[number]
+  readonly hold: Hold
+  readonly doubt: (typeof doubts)[number]
 }
 
 /** One member. Members in the same state are one object, which keeps the search fast. */
@@ -46,18 +54,25 @@ export const blocksMax = 2
 
 export const runs = ({ role }: Member): boolean => role !== 'lost' && role !== 'down'
 
-export const leads = (member: Member): boolean =>
-  runs(member) && member.role !== 'waiting' && member.role !== 'following'
+export const leads = (member: Member): boolean => runs(member) && member.role !== 'following'
+
+export const hasTail = ({ tail }: Member): boolean => tail === 'open' || tail === 'void'
 
 /** The last block in the log as the guard reads it: the file does not say what is committed. */
-export const lastInLog = ({ log, tail }: Member): number => (tail === 'none' ? log : log + 1)
+export const lastInLog = (member: Member): number => member.log + Number(hasTail(member))
+
+export const isRestored = ({ doubt }: Member): boolean => doubt === 'gone-back' || doubt === 'da-unread'
+
+/** A wrong state ends the node at the next block. A restored member gets a leader's log first, which keeps the search small. */
+export const takesBlocks = ({ store, wrongAbove, doubt }: Member): boolean =>
+  doubt === 'none' && store <= (wrongAbove ?? store)
 
 /** Its next barrier would be committed, and then it signs the block above its store. */
-export const maySign = ({ role, filter }: Member, one: Member, other: Member): boolean =>
-  role === 'leading' && filter === 'off' && (runs(one) || runs(other))
+export const maySign = (member: Member, one: Member, other: Member): boolean =>
+  member.role === 'leading' && member.hold === 'none' && !hasTail(member) && (runs(one) || runs(other))
 
 const heights = blocksMax + 1
-const codes = roles.length * tails.length * filters.length * heights ** 3 * (heights + 1)
+const codes = roles.length * tails.length * holds.length * doubts.length * heights ** 2 * (heights + 1)
 const known = new Array<Member | undefined>(codes)
 let ids = 0
 
@@ -66,19 +81,20 @@ const idsMax = 1024
 
 /** The member with a part of its state changed. */
 export function changed(from: State, change: Partial<State>): Member {
-  const { role = from.role, tail = from.tail, filter = from.filter, wrongAbove = from.wrongAbove } = change
-  const { store = from.store, synced = from.synced, log = from.log } = change
-  const kind =
-    (roles.indexOf(role) * tails.length + tails.indexOf(tail)) * filters.length + filters.indexOf(filter)
-  const code =
-    (((kind * heights + store) * heights + synced) * heights + log) * (heights + 1) + (wrongAbove ?? heights)
-  known[code] ??= { role, store, synced, log, tail, wrongAbove, filter, id: ids++ }
+  const { role = from.role, hold = from.hold, doubt = from.doubt, wrongAbove = from.wrongAbove } = change
+  const { store = from.store, log = from.log, tail: end = from.tail } = change
+  // The proof matters only while the store lacks that block.
+  const tail = end === 'proved' && store >= log ? 'none' : end
+  const process = roles.indexOf(role) * holds.length + holds.indexOf(hold)
+  const kind = (process * tails.length + tails.indexOf(tail)) * doubts.length + doubts.indexOf(doubt)
+  const code = ((kind * heights + store) * heights + log) * (heights + 1) + (wrongAbove ?? heights)
+  known[code] ??= { role, store, log, tail, wrongAbove, hold, doubt, id: ids++ }
   if (ids > idsMax) throw new Error(`a member has more than ${idsMax} states`)
   return known[code]
 }
 
 export const fresh = changed(
-  { role: 'down', store: 0, synced: 0, log: 0, tail: 'none', wrongAbove: null, filter: 'on' },
+  { role: 'down', store: 0, log: 0, tail: 'none', wrongAbove: null, hold: 'all', doubt: 'none' },
   {},
 )
 

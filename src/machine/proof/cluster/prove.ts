@@ -1,4 +1,4 @@
-import { type Event, eventsAlone } from './alone.ts'
+import { type Alone, aloneOf } from './alone.ts'
 import { type Guard, guard as theGuard } from './guard.ts'
 import { brokenBy } from './laws.ts'
 import { blocksMax, maySign } from './members.ts'
@@ -24,7 +24,7 @@ const nodes = 3
 /** Searches all that can happen to three members and their guards, breadth first, up to the first broken law. */
 export function proveCluster(guard: Guard = theGuard): ClusterProof {
   const moments = new Moments()
-  const alone = new Map<number, Event[]>()
+  const alone: Alone[] = []
   const producing: number[] = []
   let moves = 0
   /** The moment that is examined, and the places of the member and its peer in it. */
@@ -45,12 +45,13 @@ export function proveCluster(guard: Guard = theGuard): ClusterProof {
     const one = moments.member(from, (at + 1) % nodes)
     const other = moments.member(from, (at + 2) % nodes)
     if (maySign(member, one, other)) producing.push(from)
+    alone[member.id] ??= aloneOf(member, guard)
+    const { events, elected } = alone[member.id] as Alone
     peerAt = (at + 2) % nodes
-    eventsWith(member, other, one, guard, happens)
+    eventsWith(member, other, one, elected, happens)
     peerAt = (at + 1) % nodes
-    eventsWith(member, one, other, guard, happens)
-    if (!alone.has(member.id)) alone.set(member.id, eventsAlone(member, guard))
-    for (const { says, to, kind } of alone.get(member.id) ?? []) happens(says, to, one, other, kind)
+    eventsWith(member, one, other, elected, happens)
+    for (const { says, to, kind } of events) happens(says, to, one, other, kind)
     return brokenBy(member, one, other)
   }
 
