@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import { findRun } from '../journal/runs.ts'
 import type { StateView } from '../machine/decider.ts'
 import { stateRows } from '../machine/graph.ts'
+import { lookAgain } from '../operate/check/look-again.ts'
 import type { DriveOptions, Report, RunEnd } from '../run/api.ts'
 import { commandOn } from '../run/command-on.ts'
 import type { Approver } from '../run/observer.ts'
@@ -63,6 +64,7 @@ export async function driveCommand(
       turnBack: interrupts.turnBack,
       stopNow: interrupts.stopNow,
       stopSoon: interrupts.stopSoon,
+      lookAgain,
     })
     narrator.end()
     const report = reportOf(shared.stateDir, end.run)

@@ -82,6 +82,8 @@ const bodies = {
     exitCode: z.int(),
     /** Who made blocks then, by the hosts' answers; absent when nobody asked them. */
     producing: z.unknown().optional(),
+    /** Whether a finding stood that the run cures; absent when evha did not look. */
+    cure: z.unknown().optional(),
   }),
 } as const
 

@@ -1,6 +1,7 @@
 import type { Failure } from '../base/errors.ts'
 import type { PassphraseOf } from '../remote/ssh/target.ts'
-import type { checkSchema } from './json/check.ts'
+import type { LoadedRunbook } from '../runbook/load.ts'
+import type { checkSchema, cure } from './json/check.ts'
 import type { Described } from './json/fields.ts'
 import type { reportSchema } from './json/report.ts'
 import type { statusSchema } from './json/status.ts'
@@ -35,8 +36,17 @@ export interface DriveOptions {
   readonly stopNow: AbortSignal
   /** True after the first Ctrl-C, which means: stop at the next safe point. */
   readonly stopSoon: () => boolean
+  /** Takes the verdict after a run has reached its goal. A watcher gives none, because it takes verdicts all the time. */
+  readonly lookAgain?: (run: DoneRun, options: DriveOptions) => Promise<Cure | null>
   /** Simulated hosts and time; no flag sets this. */
   readonly world?: World
+}
+
+/** A run that has reached its goal. */
+export interface DoneRun {
+  readonly procedure: string
+  readonly asked: unknown
+  readonly runbook: LoadedRunbook
 }
 
 /** The outcome of the run, or why it has none yet. */
@@ -80,6 +90,9 @@ export type Figures = Pick<
 
 /** The output of `check --json`; `ok` is false when something blocks (exit 3). */
 export type CheckReport = Described<typeof checkSchema> & { readonly version: 1 }
+
+/** Whether a finding stands after the command that cures it. */
+export type Cure = Described<typeof cure>
 
 /** The output of `status --json`. */
 export type Status = Described<typeof statusSchema>

@@ -24,11 +24,14 @@ import { updateFindings } from './updates.ts'
 
 export const firstCheck: LastCheck = { height: 0, differences: [], daHeight: 0, contradicted: [] }
 
+/** In place of the last check: the caller needs no comparison of blocks. */
+export const uncompared = { unknown: 'no blocks were compared' } as const
+
 /** Takes the snapshot of a cluster. Reads only. `reached`: the nodes that evha is logged in to. */
 export async function inspectCluster(
   context: StepContext,
   reached: readonly Host[],
-  last = firstCheck,
+  last: LastCheck | typeof uncompared = firstCheck,
 ): Promise<Snapshot> {
   const startedMs = context.now()
   const onReached = <T>(inspect: (host: Host) => Promise<Measured<T>>) =>
@@ -85,12 +88,14 @@ export async function inspectCluster(
   ] = await Promise.all([
     asking,
     daMembers.then((all) =>
-      compareWithDa(
-        context,
-        storesIn(context, standing),
-        all.find(({ reachesDa }) => reachesDa),
-        last,
-      ),
+      'unknown' in last
+        ? { chains: last, onDa: last }
+        : compareWithDa(
+            context,
+            storesIn(context, standing),
+            all.find(({ reachesDa }) => reachesDa),
+            last,
+          ),
     ),
     measure('the heights on DA cannot be read', async () => inspectDaHeights(context, await daMembers)),
     onReached((host) => measure('its DA start height cannot be read', () => inspectDaStart(context, host))),

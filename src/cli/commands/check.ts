@@ -2,15 +2,19 @@ import { type Command, Option } from 'commander'
 import { checkRunbook, unitFileFor } from '../../operate/check/check.ts'
 import { type Fixed, fixHosts, type PlannedFix } from '../../operate/check/fix.ts'
 import type { CheckReport } from '../../run/api.ts'
+import { failureOfCure } from '../../run/state/cure.ts'
 import { withRunbook } from '../../run/with-runbook.ts'
 import { loadRunbook } from '../../runbook/load.ts'
 import { widthOf } from '../../ui/columns.ts'
+import { printable } from '../../ui/printable.ts'
 import { paletteOf, wantsColour } from '../../ui/style.ts'
 import { whyNotAsked } from '../../ui/terminal/approver.ts'
 import { askPlainly } from '../../ui/terminal/line.ts'
 import { terminalPassphrase } from '../../ui/terminal/passphrase.ts'
 import { checkText } from '../../ui/text/check.ts'
+import { failureLines } from '../../ui/text/failure.ts'
 import { doneFixLines, plannedFixLines } from '../../ui/text/fix.ts'
+import { unknownCureSentences } from '../../ui/text/outcome.ts'
 import { everyIn } from '../every.ts'
 import { explain } from '../help.ts'
 import { jsonOf } from '../json/schema.ts'
@@ -91,14 +95,23 @@ async function cure(runbook: string, shared: SharedOptions): Promise<Result> {
     if (shared.yes) return true
     return (await askPlainly(settings, 'type yes to have them done')) === 'yes'
   }
-  const fixed = await fixHosts(runbook, shared.stateDir, consent, terminalPassphrase(settings))
+  const fixed = await fixHosts(runbook, shared.stateDir, consent, terminalPassphrase(settings), (text) =>
+    talk([printable(text)]),
+  )
   const result = told(fixed.report, shared)
-  const json = jsonOf('fixed', { ...fixed.report, planned: fixed.planned, done: fixed.done })
+  const { report, ...changes } = fixed
+  const json = jsonOf('fixed', { ...report, ...changes })
   if (fixed.done !== null) {
-    talk([...doneFixLines(fixed.done, palette, widthOf(process.stderr)), ''])
-    const failed = fixed.done.some((one) => one.failed !== null)
+    const width = widthOf(process.stderr)
+    const uncured = failureOfCure(fixed.cure)
+    if (uncured === null) talk([...doneFixLines(fixed.done, palette, width), ''])
+    const failed = uncured !== null || fixed.done.some((one) => one.failed !== null)
     const exitCode = failed && result.exitCode === 0 ? 1 : result.exitCode
-    return { ...result, exitCode, json, last: nextAfter(fixed.report, runbook, shared) }
+    const last =
+      uncured === null
+        ? [...unknownCureSentences(fixed.cure).map(printable), ...nextAfter(report, runbook, shared)]
+        : failureLines(uncured, palette, width)
+    return { ...result, exitCode, json, last }
   }
   return { ...result, json, ...notDone(fixed, runbook, shared, result) }
 }

@@ -1,5 +1,5 @@
 import * as z from 'zod'
-import { checkSchema } from '../../run/json/check.ts'
+import { checkSchema, cure } from '../../run/json/check.ts'
 import {
   chain,
   list,
@@ -37,6 +37,7 @@ export const fixed = printed({
     list(object({ ...fix, failed: orNull(z.string(), 'what the host said; null: it is done') })),
     'what was done; null: nothing, because you did not agree',
   ),
+  cure: cure.exactOptional(),
 })
 
 export const unitFile = printed({

@@ -1,7 +1,7 @@
 import { sizeInWords } from '../../base/byte-words.ts'
 import { reads } from '../../base/command.ts'
 import { rethrowUnless } from '../../base/errors.ts'
-import { inspectCluster } from '../../check/inspect/cluster.ts'
+import { inspectCluster, type uncompared } from '../../check/inspect/cluster.ts'
 import { isSettledCluster } from '../../check/inspect/settled.ts'
 import { ifKnown } from '../../check/measured.ts'
 import { paceInWords } from '../../check/preflight/as-member/pace.ts'
@@ -183,7 +183,7 @@ export async function snapshotOf(
   whole: StepContext,
   loggedIn: ReadonlySet<Host>,
   logins: Promise<readonly Finding[]>,
-  last?: LastCheck,
+  last?: LastCheck | typeof uncompared,
 ): Promise<Snapshot> {
   const reached = (hosts: readonly Host[]) => hosts.filter((host) => loggedIn.has(host))
   const snapshot = await inspectCluster(

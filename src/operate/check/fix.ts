@@ -1,13 +1,16 @@
 import { changes } from '../../base/command.ts'
 import { rethrowUnless } from '../../base/errors.ts'
+import { isHealing, standingAfterFix } from '../../check/cures.ts'
 import { renderRedacted } from '../../remote/render.ts'
 import type { PassphraseOf } from '../../remote/ssh/target.ts'
-import type { CheckReport } from '../../run/api.ts'
+import type { CheckReport, Cure } from '../../run/api.ts'
+import { realWorld } from '../../run/world.ts'
 import { loadRunbook } from '../../runbook/load.ts'
 import type { Finding, Fix } from '../../step/finding.ts'
 import type { Host } from '../../step/step.ts'
 import { afterCheck, checkRunbook } from './check.ts'
 import { type Change, runbookChanges } from './fix-runbook.ts'
+import { cureOf, untilCured } from './look-again.ts'
 
 /** One change by `check --fix`, listed before it is made. */
 export type PlannedFix = Omit<Change, 'apply'>
@@ -23,14 +26,19 @@ export interface Fixed {
   readonly planned: readonly PlannedFix[]
   /** null when consent was refused and nothing was done. */
   readonly done: readonly DoneFix[] | null
+  /** Absent when nothing was done, or a change has failed. */
+  readonly cure?: Cure
 }
+
+const unmeasured: readonly Finding['id'][] = ['not-checked', 'host-lost', 'login-failed']
 
 /** Checks the hosts, lists the safe cures, applies them after `consent`, and checks again. */
 export async function fixHosts(
   runbookPath: string,
   stateDir: string,
   consent: (planned: readonly PlannedFix[]) => Promise<boolean>,
-  ask?: PassphraseOf,
+  ask: PassphraseOf | undefined,
+  tell: (text: string) => void,
 ): Promise<Fixed> {
   const runbook = loadRunbook(runbookPath)
   const first = await afterCheck(
@@ -49,7 +57,22 @@ export async function fixHosts(
     },
     stateDir,
   )
-  return first.done === null ? first : { ...first, report: await checkRunbook(runbookPath, stateDir, ask) }
+  if (first.done === null) return first
+  const check = () => checkRunbook(runbookPath, stateDir, ask)
+  // A change that has failed has its own error, and no wait helps.
+  if (first.done.some(({ failed }) => failed !== null)) return { ...first, report: await check() }
+  const hosts = first.done.map(({ host }) => host)
+  let { report } = first
+  const look = async () => {
+    report = await check()
+    const unknown = report.findings.filter(
+      (one) => hosts.includes(one.host) && (isHealing(one) || unmeasured.includes(one.id)),
+    )
+    return { standing: standingAfterFix(first.report.findings, report.findings), unknown }
+  }
+  const seen = await untilCured(look, (ms) => new Promise((wake) => realWorld.clock.after(ms, wake)), tell)
+  const changed = `the fixes on ${[...new Set(hosts)].join(', ')} are applied`
+  return { ...first, report, cure: cureOf(seen, { runbook, changed }, stateDir) }
 }
 
 /** `reached` has the members, and the hosts of proxies and full nodes. */

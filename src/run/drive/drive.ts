@@ -8,7 +8,7 @@ import { newGuard } from '../../remote/guarded.ts'
 import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
 import type { SeenChain } from '../../step/facts.ts'
 import type { Host, Steps } from '../../step/step.ts'
-import type { DriveOptions, RunEnd } from '../api.ts'
+import type { Cure, DriveOptions, RunEnd } from '../api.ts'
 import { commandOn } from '../command-on.ts'
 import { behindGuard, type GuardedHost } from '../hold/behind-guard.ts'
 import { catchUp } from '../hold/catch-up.ts'
@@ -21,6 +21,7 @@ import { noRollbackFrom } from '../no-rollback.ts'
 import { refuseOtherKind } from '../other-kind.ts'
 import type { Procedure } from '../procedure.ts'
 import { askHosts, justSeen } from '../report/who-produces.ts'
+import { cureIn, failureOfCure } from '../state/cure.ts'
 import { exitCodeOf, lastFailure, nextCommand, outcomeOf } from '../state/ends.ts'
 import { ofRun } from '../state/has-changed.ts'
 import { leftOutIn, leftOutWords, refuseUnknownHosts, withWayOut } from '../state/lost-hosts.ts'
@@ -99,7 +100,7 @@ export async function resumeRun(
     const isRefused = (): boolean => mustStop && isBeforeDowntime(engine.state.view)
     const stopSoon = () => options.stopSoon() || isRefused()
     const engine = await reopened(driven, held, { ...wishes, stopSoon }, 'onwards')
-    if (engine.state.view.final) return endOf(run, engine.state.view, { why: 'end' })
+    if (engine.state.view.final) return endOfFinished(run, engine.state.view, options)
     // An open window would end in a cluster that the operator no longer wants.
     if (
       mustStop &&
@@ -331,7 +332,8 @@ async function finishDrive(
     isStuck ? { ...stop, failure: await withWayOut(stop.failure, run, hosts, isAbort) } : stop,
   )
   const suspends = isAbort && isSuspendable(run.procedure) && !view.final && stop.why !== 'paused'
-  const end = suspends ? await suspend(run, hosts, reached.failure, options) : reached
+  const cure = isAbort ? null : await cureAfter(run, view, options)
+  const end = suspends ? await suspend(run, hosts, reached.failure, options) : withCure(reached, cure)
   if (stop.why === 'tooLateToAbort' && !suspends) options.observer.progress(tooLate)
   if (run.procedure.rank === 'lastResort' && view.tags.has('irreversible')) {
     const mark = { at: new Date(clock.now()).toISOString(), by: whoDrives() }
@@ -360,7 +362,31 @@ async function finishDrive(
     outcome: end.outcome,
     exitCode: end.exitCode,
     ...(producing === null ? {} : { producing }),
+    ...(cure === null ? {} : { cure }),
   })
+  return end
+}
+
+async function cureAfter(run: OpenRun, view: StateView, options: DriveOptions): Promise<Cure | null> {
+  if (!view.final || view.outcome?.went !== 'well') return null
+  const done = { procedure: run.procedure.name, asked: run.journal.header.asked, runbook: run.runbook }
+  return (await options.lookAgain?.(done, options)) ?? null
+}
+
+function withCure(end: RunEnd, cure: Cure | null): RunEnd {
+  const failure = failureOfCure(cure)
+  return failure === null ? end : { ...end, exitCode: 1, failure }
+}
+
+/** A finished run is only reported, unless its finding stood, or its process died before it had looked. */
+async function endOfFinished(run: OpenRun, view: StateView, options: DriveOptions): Promise<RunEnd> {
+  const { records } = run.journal
+  const reported = endOf(run, view, { why: 'end' })
+  const hasEnded = records.findLast(({ type }) => type !== 'note')?.type === 'ended'
+  const cure = hasEnded && cureIn(records)?.state !== 'stands' ? null : await cureAfter(run, view, options)
+  if (cure === null) return reported
+  const end = withCure(reported, cure)
+  run.journal.append({ type: 'ended', outcome: end.outcome, exitCode: end.exitCode, cure })
   return end
 }
 

@@ -2,7 +2,7 @@ import * as z from 'zod'
 import type { FindingId } from '../../step/finding-ids.ts'
 import { chain, list, object, orNull, pairs, text, truth } from './fields.ts'
 
-export const finding = object({
+const parts = {
   id: (z.string() as z.ZodType<FindingId>).describe(
     'the kind of finding; it stays when the words change. docs/troubleshooting.md lists them',
   ),
@@ -21,7 +21,23 @@ export const finding = object({
   })
     .exactOptional()
     .describe('what `check --fix` does about it; absent where evha does nothing'),
-})
+}
+
+export const finding = object(parts)
+const { id, host, what } = parts
+
+export const cure = object({
+  state: z
+    .enum(['cured', 'stands', 'unknown'])
+    .describe(
+      '`cured`: no finding stands whose cure is this command. `stands`: one does, and the command fails. `unknown`: evha could not measure it',
+    ),
+  findings: list(object({ id, host, what })).describe('those that stand, or that keep evha from knowing'),
+  says: text('the same in words'),
+  next: orNull(z.string(), 'what to do now; null: nothing'),
+}).describe(
+  'the verdict after the work of a command that `check` prints as a cure; absent when none was taken',
+)
 
 export const checkSchema = object({
   chain,

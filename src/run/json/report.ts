@@ -1,5 +1,6 @@
 import * as z from 'zod'
 import { strikes } from '../../steps/drill/facts.ts'
+import { cure } from './check.ts'
 import {
   attempt,
   chain,
@@ -37,7 +38,7 @@ export const reportSchema = ({ procedure, outcome, gate }: Names) =>
     procedure,
     evhaVersion: text('version of evha that began it'),
     outcome,
-    ok: truth('the run reached its goal, and no height was signed twice'),
+    ok: truth('the run reached its goal, no height was signed twice, and no finding stands that it cures'),
     standIn: truth("the nodes were the lab's stand-ins: the figures say nothing about the real node"),
     state,
     says,
@@ -182,6 +183,7 @@ export const reportSchema = ({ procedure, outcome, gate }: Names) =>
     producing,
     steps: list(step).describe('each step, in order'),
     leftBehind: list(z.string()).describe('what stays on the hosts, as sentences'),
+    cure: cure.exactOptional(),
     failure: failed,
     putAway: wasPutAway,
     next,

@@ -7,6 +7,7 @@ import type { SeenChain } from '../../step/facts.ts'
 import type { ApprovalReport, Figures, Report, RunOutcome, Status, StepReport } from '../api.ts'
 import { commandOn } from '../command-on.ts'
 import { procedureIn } from '../procedures/procedure-in.ts'
+import { cureIn, failureOfCure } from '../state/cure.ts'
 import { standstillsIn } from '../state/downtimes.ts'
 import { lastFailure, nextAfterAbort, nextCommand, outcomeOf } from '../state/ends.ts'
 import { leftOutIn, leftOutWords } from '../state/lost-hosts.ts'
@@ -30,6 +31,7 @@ export function reportOf(stateDir: string, run?: string): Report {
   const forks = signedTwice?.heights ?? []
   const figures = procedure.figures(facts, records)
   const { rounds } = figures
+  const cure = cureIn(records)
   const leftOut = leftOutWords(leftOutIn(records), procedure, commandOn('abort', header.run, stateDir))
   return {
     run: header.run,
@@ -37,7 +39,7 @@ export function reportOf(stateDir: string, run?: string): Report {
     procedure: procedure.name,
     evhaVersion: header.evhaVersion,
     outcome: outcomeNow(stateDir, stored, view),
-    ok: view.outcome?.went === 'well' && forks.length === 0,
+    ok: view.outcome?.went === 'well' && forks.length === 0 && cure?.state !== 'stands',
     standIn: (facts['check'] as Partial<SeenChain> | undefined)?.standIn ?? false,
     state: view.path,
     says: view.says,
@@ -60,7 +62,8 @@ export function reportOf(stateDir: string, run?: string): Report {
     ...incidentsIn(records),
     producing: lastSeen(records, runbook.source.name),
     steps: stepsIn(stored),
-    failure: lastFailure(view.context, stored.records),
+    ...(cure === undefined ? {} : { cure }),
+    failure: failureOfCure(cure) ?? lastFailure(view.context, stored.records),
     ...nextFor(stored, view, stateDir),
   }
 }
@@ -107,7 +110,7 @@ export function statusOf(stateDir: string, run?: string): Status {
     attempt: view.context.attempt,
     running: isDriven(stateDir, stored.header),
     producing: lastSeen(stored.records, stored.runbook.source.name),
-    failure: lastFailure(view.context, stored.records),
+    failure: failureOfCure(cureIn(stored.records)) ?? lastFailure(view.context, stored.records),
     ...nextFor(stored, view, stateDir),
     dir: files.dir,
   }

@@ -18,8 +18,13 @@ export function outcomeSentence({
   outcome,
   chain,
   procedure,
-}: Pick<Status, 'outcome' | 'chain' | 'procedure'>): string {
+  failure = null,
+  cure,
+}: Pick<Status, 'outcome' | 'chain' | 'procedure'> & Partial<Pick<Report, 'failure' | 'cure'>>): string {
   const { noun } = procedureNamed(procedure)
+  if (outcome === 'failed' && isPointless(failure))
+    return `The ${noun} of ${chain} did not begin, and nothing was changed.`
+  if (cure?.state === 'stands') return `The ${noun} of ${chain} has run, but has not cured its finding.`
   const sentence =
     resultOf({ outcome, procedure })?.tells ??
     `The ${noun} of {chain} ${unfinished[outcome] ?? `is not done: ${outcome}`}.`
@@ -32,6 +37,10 @@ const unfinished: Readonly<Record<string, string>> = {
   suspended: 'was ended by an abort; its hosts are not cleaned yet',
   failed: 'stopped: a step failed',
 }
+
+/** A cure that evha could not confirm; empty otherwise. One that has failed is the run's failure. */
+export const unknownCureSentences = (cure: Report['cure']): string[] =>
+  cure?.state === 'unknown' ? [`${cure.says}. Type: ${cure.next}`] : []
 
 /** A finished run cannot continue; its next command only reports on it. */
 export const isOnlyTold = (next: string) => next.startsWith('evha report ')

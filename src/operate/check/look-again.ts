@@ -1,0 +1,144 @@
+// A command that `check` prints as a cure takes the verdict again, and is no success while its finding stands.
+import { failureOf } from '../../base/errors.ts'
+import { type Concerns, concernsOf, isHealing, type Typed } from '../../check/cures.ts'
+import { uncompared } from '../../check/inspect/cluster.ts'
+import { judge } from '../../check/verdict.ts'
+import type { Cure, DoneRun, DriveOptions } from '../../run/api.ts'
+import { withoutRun } from '../../run/state/without-run.ts'
+import { withRunbook } from '../../run/with-runbook.ts'
+import { realWorld } from '../../run/world.ts'
+import type { LoadedRunbook } from '../../runbook/load.ts'
+import { everyNode, type Finding } from '../../step/finding.ts'
+import type { AskedRepair } from '../../steps/repair/facts.ts'
+import { askedOf } from '../../steps/restart/facts.ts'
+import { afterLogins, snapshotOf } from './check.ts'
+import { readLastCheck } from './last-check.ts'
+
+const everyMs = 5_000
+/** A member needs a moment to catch up, and a guard about three minutes to heal it. */
+const [momentMs, healingMs] = [30_000, 240_000]
+
+/** What a command says of itself when a finding stands. */
+interface Done {
+  readonly runbook: LoadedRunbook
+  readonly changed: string
+}
+
+/** Looks once, and again for a bounded time while a finding stands or a member catches up. */
+export async function untilCured(
+  look: () => Promise<Concerns>,
+  sleep: (ms: number) => Promise<void>,
+  tell: (text: string) => void,
+): Promise<Concerns> {
+  const { clock } = realWorld
+  const startedMs = clock.now()
+  for (let isFirst = true; ; isFirst = false) {
+    const seen = await look()
+    const [awaited] = [...seen.standing, ...seen.unknown.filter(({ id }) => id === 'da-catching-up')]
+    const limitMs = seen.standing.some(isHealing) ? healingMs : momentMs
+    if (awaited === undefined || clock.now() - startedMs >= limitMs) return seen
+    if (isFirst) tell(`${lineOf(awaited)}; evha waits up to ${limitMs / 1_000} s`)
+    await sleep(everyMs)
+  }
+}
+
+/** For a run that has reached its goal; null when no cure names its command. */
+export async function lookAgain(run: DoneRun, options: DriveOptions): Promise<Cure | null> {
+  const typed = typedIn(run)
+  if (typed === null) return null
+  const [{ runbook }, { stateDir }] = [run, options]
+  const tell = (text: string) => options.observer.progress(text)
+  const signal = AbortSignal.any([options.stopNow, options.turnBack ?? options.stopNow])
+  // Comparing blocks takes longest, and only a repair cures a difference.
+  const last = typed.verb === 'repair' ? readLastCheck(stateDir, runbook.chain) : uncompared
+  const done = { runbook, changed: `the ${typed.verb} of ${typed.nodes.join(', ')} is done` }
+  let seen: Concerns = { standing: [], unknown: [] }
+  try {
+    await withoutRun(runbook, { ask: options.passphraseOf, signal }, (context) => {
+      const look = async () => {
+        const snapshot = await afterLogins(context, (hosts, logins) =>
+          snapshotOf(context, hosts, logins, last),
+        )
+        const findings = judge(snapshot).findings.filter(({ what }) => !what.endsWith(uncompared.unknown))
+        seen = concernsOf(typed, findings)
+        return seen
+      }
+      return untilCured(look, (ms) => context.sleep(ms), tell)
+    })
+  } catch (thrown) {
+    // The run's work is done, whatever ends this inspection.
+    if (seen.standing.length === 0)
+      return unknownCure(
+        [],
+        signal.aborted ? 'it was interrupted' : failureOf(thrown).message,
+        runbook,
+        stateDir,
+      )
+  }
+  return cureOf(seen, done, stateDir)
+}
+
+function typedIn({ procedure, asked, runbook }: DoneRun): Typed | null {
+  const on = (node?: string) => ({
+    nodes: node === undefined ? runbook.nodes.map(({ name }) => name) : [node],
+    isPartial: node !== undefined,
+  })
+  if (procedure === 'replace') return { verb: 'replace', ...on(), options: [] }
+  if (procedure === 'repair') return { verb: 'repair', ...on((asked as AskedRepair).node), options: [] }
+  if (procedure !== 'restart' && procedure !== 'halt') return null
+  const { node, reboot, binary, image, client, config = {}, ...others } = askedOf({ asked })
+  const options = [
+    ...(reboot ? ['--reboot'] : []),
+    // A cure writes `--binary` also for members in containers.
+    ...((binary ?? image) === undefined ? [] : ['--binary FILE']),
+    ...((client?.binary ?? client?.image) === undefined ? [] : ['--client-binary FILE']),
+    ...(client?.spec === undefined ? [] : ['--client-spec FILE']),
+    ...(client?.flags ?? []).map((flag) => `--client-flag ${flag}`),
+    ...Object.entries(config).flatMap(([key, value]) =>
+      key.startsWith('raft.') ? `--config ${key}=${value}` : [],
+    ),
+  ]
+  const isChore = Object.keys({ ...config, ...others }).length > 0
+  return options.length === 0 && isChore ? null : { verb: 'restart', ...on(node), options }
+}
+
+const named = ({ id, host, what }: Finding) => ({ id, host, what })
+const lineOf = ({ host, what }: Finding) => `${host}: ${what}`
+
+export function cureOf({ standing, unknown }: Concerns, { runbook, changed }: Done, stateDir: string): Cure {
+  const [first, ...more] = standing
+  if (first === undefined && unknown.length > 0)
+    return unknownCure(unknown.map(named), unknown.map(lineOf).join('; '), runbook, stateDir)
+  if (first === undefined)
+    return { state: 'cured', findings: [], says: 'no finding stands that this command cures', next: null }
+  const others = more.length === 0 ? '' : ` (and ${more.length} more)`
+  return {
+    state: 'stands',
+    findings: standing.map(named),
+    says: `${changed}, but the finding ${first.id} stands${others}. ${lineOf(first)}; seen: ${first.evidence}`,
+    next: insteadOf(first, runbook),
+  }
+}
+
+const unknownCure = (
+  findings: Cure['findings'],
+  why: string,
+  { path }: LoadedRunbook,
+  stateDir: string,
+): Cure => ({
+  state: 'unknown',
+  findings,
+  says: `evha does not know whether a finding stands that this command cures: ${why}`,
+  next: withRunbook('evha check RUNBOOK', path, stateDir),
+})
+
+/** The cure has failed, so the operator gets the logs, and the part of the cure that evha cannot do. */
+function insteadOf({ host, cure }: Finding, { nodes, source }: LoadedRunbook): string {
+  const node = host === everyNode ? source : nodes.find(({ name }) => name === host)
+  const log = node === undefined ? 'journalctl -p warning -n 100' : `journalctl -u ${node.unit} -n 100`
+  const read = `read the log on ${node?.name ?? host}: ${log}`
+  const own = /^(?!evha )(.+)[;,] then: evha /.exec(cure)?.[1]
+  return own === undefined
+    ? `the same command again will not help; ${read}`
+    : `see that this was done: ${own}. Otherwise ${read}`
+}

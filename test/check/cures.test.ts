@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest'
+import { concernsOf, standingAfterFix, type Typed } from '../../src/check/cures.ts'
+import { type Finding, warns } from '../../src/step/finding.ts'
+
+const found = (cure: string, id: Finding['id'] = 'da-inclusion-stuck') =>
+  warns(id, 'node-2', '--a is 1', '', cure, '')
+const restart = (...options: string[]): Typed => ({
+  verb: 'restart',
+  nodes: ['node-2'],
+  isPartial: false,
+  options,
+})
+
+test.each([
+  ['evha restart RUNBOOK', restart(), true],
+  ['evha restart RUNBOOK', restart('--binary FILE'), false],
+  ['evha restart RUNBOOK', { ...restart(), nodes: ['node-1'] }, false],
+  ['evha restart RUNBOOK --reboot', restart(), false],
+  ['evha check RUNBOOK --fix; evha restart RUNBOOK', restart(), true],
+  ['`evha restart RUNBOOK --binary FILE` updates the members', restart('--binary FILE'), true],
+  ['evha restart RUNBOOK --client-flag FLAG=VALUE; more', restart('--client-flag a=2'), true],
+  ['evha restart RUNBOOK --client-flag FLAG=VALUE; more', restart('--client-flag b=2'), false],
+  ['read its log; if the address is wrong, name it, then: evha restart RUNBOOK', restart(), false],
+  ['evha repair RUNBOOK node-2', restart(), false],
+  ['wait: its guard heals it', restart(), true],
+])('the cure "%s" and %j: %s', (cure, typed, stands) => {
+  expect(concernsOf(typed, [found(cure)]).standing.length > 0).toBe(stands)
+})
+
+test('check --fix does not answer for what only the restart after it cures', () => {
+  const [own, half] = [
+    found('evha check /a.yaml --fix'),
+    found('evha check /a.yaml --fix; evha restart /a.yaml'),
+  ]
+  expect(standingAfterFix([own, half], [own, half, found('wait')])).toEqual([own])
+})

@@ -1,0 +1,108 @@
+// A command that check has printed looks at its finding again.
+
+import { expect } from 'vitest'
+import { confirm, type Day, unit } from './day.ts'
+import { day } from './days.ts'
+import { atEnd } from './parts.ts'
+
+const config = '/var/lib/ev-node/config/evnode.yaml'
+const repair = `repair RUNBOOK node-3 ${confirm('repair')}`
+const stop = (today: Day, node = 'node-3') => today.does(node, `systemctl stop ${unit}`)
+const start = (today: Day) => today.does('node-3', `systemctl start ${unit}`)
+
+/** Configuration management writes a short Raft log into the file of node-2. */
+async function shortensLog(today: Day): Promise<void> {
+  const text = today.host('node-2').files.read(config) ?? ''
+  await today.does(
+    'node-2',
+    `printf %s '${text.replace(/trailing_logs: \d+/, 'trailing_logs: 30')}' > ${config}`,
+  )
+}
+
+async function printedRestart(today: Day): Promise<string> {
+  await today.migrated()
+  await shortensLog(today)
+  const cure = (await today.check(0)).findings.find(({ id }) => id === 'trailing-logs-few')?.cure ?? ''
+  return `${/evha restart [^`]*/.exec(cure)?.[0] ?? expect.fail(cure)} ${confirm('restart')}`
+}
+
+day('a restart fails while the finding stands for which check has printed it', async (today) => {
+  const restart = await printedRestart(today)
+  const report = await today.run(1, restart, { clearUp: atEnd(() => shortensLog(today)) })
+  expect(report).toMatchObject({
+    outcome: 'restarted',
+    ok: false,
+    cure: { state: 'stands', findings: [{ id: 'trailing-logs-few', host: 'node-2' }] },
+    failure: { changedAnything: 'yes', hint: expect.stringContaining(`on node-2: journalctl -u ${unit}`) },
+  })
+  expect(report.failure?.hint).not.toContain('evha restart')
+  const { said } = await today.ends(1, 'resume')
+  expect(said).toMatch(/has not cured its finding.*is done, but the finding trailing-logs-few stands/)
+  expect(await today.run(0, restart)).toMatchObject({ ok: true, cure: { state: 'cured' }, failure: null })
+})
+
+day('a finding with another cure fails no restart, and a chore takes no verdict', async (today) => {
+  await printedRestart(today)
+  const restart = `restart RUNBOOK ${confirm('restart')}`
+  expect((await today.run(0, restart)).cure?.state).toBe('cured')
+  expect((await today.run(0, `${restart} --config log.level=warn`)).cure).toBeUndefined()
+})
+
+day('a resumed repair fails while its member is out, and succeeds once it is in', async (today) => {
+  await today.migrated()
+  await stop(today)
+  await today.killed('before', 'letGo', repair)
+  const { cure } = await today.run(1, `resume ${confirm('repair')}`, { letGo: atEnd(() => stop(today)) })
+  expect(cure?.findings).toMatchObject([{ id: 'member-stopped', host: 'node-3' }])
+  expect(await today.run(0, 'report')).toMatchObject({ ok: false, cure: { state: 'stands' } })
+  await start(today)
+  expect(await today.run(0, 'resume')).toMatchObject({ ok: true, cure: { state: 'cured' } })
+})
+
+day(
+  'a repair waits for a member that needs a moment, and ignores another one',
+  { hosts: 5 },
+  async (today) => {
+    await today.migrated()
+    await stop(today)
+    let isBack = Promise.resolve()
+    const pauses = atEnd(async () => {
+      await stop(today)
+      await stop(today, 'node-5')
+      isBack = today.wait(15_000).then(() => start(today))
+    })
+    const { cure, said } = await today.run(0, repair, { letGo: pauses })
+    await isBack
+    expect(said).toContain('evha waits up to 30 s')
+    expect(cure?.state).toBe('cured')
+  },
+)
+
+day('a repair says that it does not know, when its host no longer answers', async (today) => {
+  await today.migrated()
+  await stop(today)
+  const { said } = await today.ends(0, repair, { letGo: atEnd(() => today.cutOff('node-3')) })
+  expect(said).toMatch(/does not know whether a finding stands.*node-3.*Type: evha check/)
+})
+
+day('check --fix fails while a warning stands that it has fixed', async (today) => {
+  await today.migrated()
+  await today.does('node-2', `systemctl disable ${unit}`)
+  let isOver = false
+  const playbook = async () => {
+    while (!isOver) await today.does('node-2', `systemctl disable ${unit}`).then(() => today.wait(5))
+  }
+  const running = playbook()
+  const { stdout, stderr } = await today.ends(1, 'check RUNBOOK --fix --yes --json')
+  isOver = true
+  await running
+  expect(JSON.parse(stdout).cure).toMatchObject({ state: 'stands', findings: [{ id: 'unit-disabled' }] })
+  expect(stderr).not.toContain('evha can fix 1 of these')
+  expect((await today.ends(0, 'check RUNBOOK --fix --yes')).said).toContain('fixed 1 of 1')
+})
+
+day('the repair of a healthy member names no failed step', async (today) => {
+  await today.migrated()
+  const { said } = await today.ends(3, repair)
+  expect(said).toContain('The repair of sim-chain did not begin, and nothing was changed.')
+})
