@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154,SC2034 # The files of the guard share their variables.
+# shellcheck shell=bash
 # What the guard does when guard-decide.sh has chosen it. It only ever ends the member's process; systemd starts the next one.
 
 # In the member's journal, where an operator looks first.

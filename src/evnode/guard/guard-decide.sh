@@ -1,10 +1,13 @@
-# shellcheck shell=bash disable=SC2154,SC2034 # The files of the guard share their variables.
-# What the guard decides, from the facts of guard-observe.sh. Nothing here reads or changes anything: test/evnode/guard/decide.test.ts.
+# shellcheck shell=bash
+# What the guard decides, from the facts of guard-facts.sh. Nothing here reads or changes anything: test/evnode/guard/decide.test.ts.
+# Each role has its named conditions first, and then its decision, in which the first match wins.
 
 # Limits, in seconds. A node waits up to 30 s for its peers before it stores or makes a block (node.md: P2P wait).
-peerWait=40 stallMax=15 silenceMax=20 shutdownMax=3 startMax=900 daLossMax=30 kmsMax=120
+peerWait=40 stallMax=15 silenceMax=20 shutdownMax=3 startMax=900 daLossMax=30 kmsMax=120 pausedMax=45
+# For the node's default DA; read_pace sets them for the member's.
+daBlock=6 finalWait=15
 
-# Sets $action to a function of guard-act.sh, or to `none`; and $why.
+# Sets $action to a function of guard-act.sh or guard-finality.sh, or to `none`; and $why.
 decide() {
   action=none why=''
   case $role:$hold in
@@ -20,18 +23,33 @@ choose() { action=$1 why=${2:-}; }
 
 # The other members are a quorum by themselves.
 is_spare() { ((voters >= quorum)); }
+has_quorum() { ((voters + 1 >= quorum)); }
 blocks_come() { ((logIdle <= rest + 5)); }
 # Guards take turns, so that two of them never spend the same spare vote.
-may_leave() { ! blocks_come || { is_spare && ((isTurn)); }; }
+may_spend_vote() { is_spare && ((isTurn)); }
+# A chain that is down already loses nothing by a restart.
+may_leave() { ! blocks_come || may_spend_vote; }
+can_work() { [[ $disk != bad && $client != bad ]]; }
+# is_overdue TIME LIMIT: a restart does not help when the cause lies elsewhere, so each one doubles the limit.
+is_overdue() { (($1 > $2 << stalls)); }
 
 # Sets $doubt to what speaks against a signature of this member, or to ''.
 find_doubt() {
   if ((!isLogRead)); then doubt=log-unread
   elif ((highest > (logged > 0 ? logged : stored))); then doubt=gone-back
-  elif ((isStateInDoubt)); then doubt=state-in-doubt
-  elif ((!isCompared)); then doubt=da-unread
+  elif ((isStateInDoubt)); then doubt='state-in-doubt'
+  elif ((!isCompared)); then doubt='da-unread'
   else doubt=''; fi
 }
+
+# --- A leader that may not sign yet
+
+# Only a process whose leader's part runs exits when it loses the lead. Any other could win a later term with a stale store.
+is_safe_signer() { [ -z "$doubt" ] && ((stored >= logged && runsAsLeader)); }
+# The next process may take the last block once Raft has committed it. An elected follower gets a moment to take it by itself.
+has_committed_its_log() { ((committed >= logged && (runsAsLeader || roleAge > 3))); }
+# Without lines of level info the guard learns of the leader's part only by its first barrier, after the wait for peers.
+is_late_to_lead() { is_overdue "$roleAge" $((isLogged ? stallMax : peerWait + blockWait)); }
 
 as_held_leader() {
   find_doubt
@@ -41,18 +59,17 @@ as_held_leader() {
     # A guard that is installed beside a working leader has not held it.
     if ((wasHeld)); then choose stop_for_leak "This member has signed block $logged while its guard forbade that."; else choose allow; fi
   elif ((isProving)); then as_proving_leader
-  elif [ -z "$doubt" ] && ((stored >= logged && runsAsLeader)); then choose allow
+  elif is_safe_signer; then choose allow
   elif [ "$hold" = all ]; then
     # That filter holds only one term, so the member must be out of elections first.
     ((!abstains)) || choose level
   elif ((stored < logged)); then
-    # A follower that is elected takes one committed block by itself.
-    if ((committed >= logged && (runsAsLeader || roleAge > 3) || roleAge > stallMax << stalls)); then
+    if has_committed_its_log || is_overdue "$roleAge" "$stallMax"; then
       choose end_stale "This member leads with block $stored in its store and block $logged in its Raft log. It may not sign, or it would sign a height twice."
     fi
   elif [ -n "$doubt" ]; then
     ((roleAge <= 3)) || choose end "This member was elected, and may not sign ($doubt)."
-  elif ((roleAge > (isLogged ? stallMax : peerWait + blockWait) << stalls)); then
+  elif is_late_to_lead; then
     choose end_stalled 'This member was elected, and has not begun to lead.'
   fi
 }
@@ -68,8 +85,48 @@ as_proving_leader() {
   elif ((abstains)); then choose level; fi
 }
 
+# --- Finality
+
+# A height that still rises belongs to a member that catches up.
+is_finality_late() { ((lateAge > finalWait && finalIdle > finalWait)); }
+is_finality_stuck() { ((lateAge > finalWait << heals && finalIdle > finalWait << heals)); }
+has_healthy_successor() { ((finalPeers > 0)) && is_spare; }
+# The successor would repeat headers that are under way. Some batching strategies never show a rest between submissions.
+may_pause_da() { ((isDaIdle || lateAge > (finalWait << heals) + 30)); }
+# The followers poll DA once in each of its blocks.
+followers_have_read() { ((pausedAge >= daBlock + 2)); }
+# The former leader restarts, so the others must be a quorum. Followers that have read DA do not restart meanwhile; any other may.
+may_hand_over() { ((finalPeers >= quorum)) || may_spend_vote; }
+
+# A leader never reads DA, so it includes nothing more if it was elected before it had read the last leader's submissions.
+as_stuck_leader() {
+  if ((!isDaPaused)); then
+    if has_healthy_successor && may_pause_da; then choose pause_da; fi
+  elif ! has_healthy_successor || ((pausedAge > pausedMax)); then choose resume_da
+  elif followers_have_read && may_hand_over; then choose hand_over_for_finality; fi
+}
+
+# New copies cost no vote, and free full nodes too. If they have not helped, a restart is tried in between.
+should_republish() { [ "$cause" = repeated ] && ! { ((heals % 2 == 1)) && is_spare; }; }
+# The member's DA node has had the block for so long that the node must have read it.
+has_missed_its_block() { [[ $cause == unread || $cause == repeated ]] && ((causeAge > 2 * daBlock)); }
+
+as_stuck_follower() {
+  if should_republish; then ((!isTurn)) || choose republish
+  elif has_missed_its_block && may_spend_vote; then
+    choose end_unread "This member's DA-included height stays at $included, although DA has the next block."
+  fi
+}
+
+# --- A leader that signs
+
+makes_no_block() { is_overdue "$idle" $(((hasProduced ? stallMax : peerWait) + blockWait)); }
+# The next leader would stall for the same reason.
+stalls_for_others() { ((waitsForDa)) || ! has_quorum || [ "$da" = bad ]; }
+# No member starts without the KMS, and only a leader can try it. So one other member tries, late, and then stays.
+may_give_up_on_kms() { ((hasProduced && idle > kmsMax + blockWait)) && is_spare; }
+
 as_leader() {
-  local limit=$(((hasProduced ? stallMax : peerWait) + blockWait))
   if ((hasSuccessor)); then choose hand_over
   elif [ "$disk" = bad ] && ((idle > 3)); then
     if is_spare; then choose resign "This member leads, and its disk hangs or is full."; fi
@@ -79,63 +136,99 @@ as_leader() {
     choose end_stalled "This member leads, and its DA node does not answer. Another member's does."
   elif ((hasFollowerRpc)); then
     choose end_stalled "This member leads, and its leader's part has failed to start."
-  elif ((idle <= limit << stalls || waitsForDa || voters + 1 < quorum)) || [ "$da" = bad ]; then
-    return 0
-  # No member starts without the KMS, and only a leader can try it. So one other member tries, late, and then stays.
-  elif ((!waitsForKms)) || { ((hasProduced && idle > kmsMax + blockWait)) && is_spare; }; then
+  elif is_finality_stuck; then as_stuck_leader
+  elif ! makes_no_block || stalls_for_others; then return 0
+  elif ((!waitsForKms)) || may_give_up_on_kms; then
     choose end_stalled "This member leads, and has made no block for $idle s."
   fi
 }
 
+# --- A follower
+
 # Sets $goal to the block up to which the member may apply its own log.
 find_goal() { goal=$((stored >= logged ? logged : committed)); }
 
+# No leader sends entries, and the member cannot be elected while the guard acts as its leader.
+is_left_to_itself() { ((isLogRead && !isLive && abstains && logIdle > 1)); }
+# The node has taken the last step, and its log has more. Raft delivers no block of a snapshot.
+has_log_to_apply() { ((offered < goal && offered <= stored && snapshotted <= stored)); }
+# The first step ends at the store's height, so the node need not listen yet.
+can_take_step() { ((listens || offered == 0)); }
+is_still_catching_up() { ((isCatchingUp && (!listens || stored < goal && idle <= 5))); }
+stays_behind() { ((listens && stored < committed && behindAge > 5)) && is_overdue "$idle" "$stallMax"; }
+
 as_follower() {
+  if is_finality_stuck; then as_stuck_follower; fi
   ((!isCalm)) || return 0
   find_goal
-  # The first step ends at the store's height, so the node need not listen yet. Raft delivers no block of a snapshot.
-  if ((isLogRead && !isLive && abstains && logIdle > 1 && offered < goal && offered <= stored && snapshotted <= stored && (listens || offered == 0))); then
-    choose apply_log
-  elif ((isCutOff)); then
-    ((isCatchingUp && (!listens || stored < goal && idle <= 5))) || choose reconnect
-  elif ((listens && stored < committed && idle > stallMax << stalls && behindAge > 5)) && [[ $disk != bad && $client != bad ]] && may_leave; then
+  if is_left_to_itself && has_log_to_apply && can_take_step; then choose apply_log
+  elif ((isCutOff)); then is_still_catching_up || choose reconnect
+  elif stays_behind && can_work && may_leave; then
     choose end_behind "This member's store stays at block $stored, and its Raft log has block $logged."
   fi
 }
 
+# --- A member whose RPC has stopped answering
+
+# node.md: The shutdown that hangs
+hangs_in_shutdown() { [ "$role" = closed ] && ((hasProduced && quiet > shutdownMax)); }
+# An elected member closes its RPC, and opens it again only when DA has answered.
+waits_for_da_to_lead() { [ "$role:$da" = closed:bad ]; }
+is_dispensable() { ((!votes)) || { ! waits_for_da_to_lead && may_leave; }; }
+
 without_rpc() {
-  if [ "$role" = closed ] && ((hasProduced && quiet > shutdownMax)); then
+  if hangs_in_shutdown; then
     choose resign "This member has not answered for $quiet s; it hangs."
   elif [ "$hold" = none ] && [ "$disk" = bad ] && is_spare; then
     choose resign "This member leads, and its disk hangs or is full."
-  elif ((quiet > silenceMax)) && { ((!votes)) || { [ "$role:$da" != closed:bad ] && may_leave; }; }; then
+  elif ((quiet > silenceMax)) && is_dispensable; then
     choose resign "This member has not answered for $quiet s; it hangs."
   fi
 }
 
+# --- A member that starts. RPC opens when it has seen a leader (node.md: Start order).
+
+# Every running peer is fit and has a shorter log, and they are a quorum with this member.
+has_longest_log() { ((shorterPeers + 1 >= quorum && shorterPeers == voters)); }
+awaits_first_election() { ((isPrimed && !isCutOff && !hadLeader && quorumAge < 12)); }
+# A stale member that leads first is ended. So its starts take the two ways in turn, and the first start counts as 1.
+is_odd_start() { ((failures % 2 == 1)); }
+
 # Followers that run fetch no block by themselves. A member with a longer log would wait for them in vain as a follower; as a leader it
-# gives them that log. If it is stale, its next start takes the other way.
+# gives them that log.
 leads_first() {
   find_doubt
-  [ -z "$doubt" ] && ((isPrimed && !isCutOff && !hadLeader && quorumAge < 12 && failures % 2 && shorterPeers + 1 >= quorum && shorterPeers == voters))
+  [ -z "$doubt" ] && awaits_first_election && is_odd_start && has_longest_log
 }
 
-# RPC opens when the member has seen a leader (node.md: Start order).
+# A leader asks only the P2P peers that it had at its election, so a member connects before it votes. Its journal may not tell.
+has_dialled_peers() { ((hasP2p || votesAge >= 4)); }
+may_join() { ((isCutOff && (!isCatchingUp || logged == 0))); }
+# A member that has just heard of a leader opens its RPC by itself.
+lacks_leader() { ((abstains && (!hadLeader || ledAge > 5))); }
+# No real leader will call soon: the member is cut off, a quorum has elected nobody, or it is alone with blocks to apply.
+waits_in_vain() { ((isCutOff || isBehind && votesAge > 5)) || { ((votesAge > 1)) && has_quorum; }; }
+
 before_rpc() {
   if ((!votes)); then
     if ((hasVoted && votesAge > silenceMax)) && [ "$disk" != bad ]; then choose resign "This member's Raft has not answered for $votesAge s; it hangs."
     elif ((!hasVoted && age > startMax)); then choose end "This member has not opened its Raft port in $startMax s."; fi
-  elif ((ledAge > peerWait << stalls)) && [ "$da" != bad ] && may_leave; then
+  elif is_overdue "$ledAge" "$peerWait" && [ "$da" != bad ] && may_leave; then
     choose end_stalled 'This member has a leader, and has not begun to follow.'
   elif ((isCutOff && !isPrimed)); then choose prime
-  # A leader asks only the P2P peers that it had at its election, so this member connects before it votes.
-  elif ((isCutOff && (!isCatchingUp || logged == 0))); then ((!hasP2p && votesAge < 4)) || choose reconnect
+  elif may_join; then ! has_dialled_peers || choose reconnect
   elif ((logged == 0)); then
     ((term != 1 || hasStood)) || choose stand_first
-  elif ((abstains && (!hadLeader || ledAge > 5) && (isCutOff || votesAge > 1 && voters + 1 >= quorum || isBehind && votesAge > 5))) && ! leads_first; then
-    choose wake
+  elif lacks_leader && waits_in_vain && ! leads_first; then choose wake
   fi
 }
+
+# --- Elections
+
+# evha itself has compared the stores of a new cluster, whose logs are empty.
+is_known_sound() { ((isCalm || logged == 0 && isCompared)); }
+is_taking_blocks() { (((stored < committed || !isLive && offered < goal) && idle < stallMax)); }
+has_just_failed() { (((stalls > 0 || failures > failuresMax) && age < 10)); }
 
 # Sets $absent to the reason for which the member stays out of elections, or to ''. A reason that only costs time has a limit,
 # because this member may be the only one that can win.
@@ -145,20 +238,20 @@ decide_candidacy() {
   find_doubt
   find_goal
   if [[ $role == leader || $hold == level ]]; then absent=${doubt:-held}
-  elif [[ $disk == bad || $client == bad ]] && ((!isCalm && idle < peerWait)); then absent=cannot-work
-  elif ((isStateInDoubt)); then absent=state-in-doubt
-  elif ((isCalm || logged == 0 && isCompared)); then return 0
+  elif ! can_work && ((!isCalm && idle < peerWait)); then absent=cannot-work
+  elif ((isStateInDoubt)); then absent='state-in-doubt'
+  elif is_known_sound; then return 0
   elif ((!hasAnswered)); then leads_first || absent=starts
   elif [ -n "$doubt" ]; then absent=$doubt
   # A follower that is elected while it waits for its peers makes no block (node.md: Silent stall).
   elif ((!listens || isCutOff)); then absent=starts
-  elif (((stored < committed || !isLive && offered < goal) && idle < stallMax)); then absent=behind
-  elif (((stalls > 0 || failures > failuresMax) && age < 10)); then absent=has-failed
+  elif is_taking_blocks; then absent=behind
+  elif has_just_failed; then absent='has-failed'
   fi
 }
 
 # choose_successor TERM SURVEY: sets $successor to the peer that should follow the leader of that term; to '' without a quorum, or
-# when an election has begun. A peer wins only if a quorum has no longer log.
+# when an election has begun. A peer wins only if a quorum has no longer log. One that has read DA comes first, then one that is fit.
 choose_successor() {
   local isFit index itsTerm port other backers score best=0
   successor=

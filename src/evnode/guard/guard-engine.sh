@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154,SC2034 # The files of the guard share their variables.
+# shellcheck shell=bash
 # Calls to the Engine API of the member's execution client. Only builtins get the secret as an argument.
 
 bytes_of() {

@@ -1,9 +1,11 @@
-# shellcheck shell=bash disable=SC2154,SC2034 # The files of the guard share their variables.
+# shellcheck shell=bash
 # The member's packet filter. Raft's requests are msgpack, and begin with the sender's address (node.md: Raft wire).
 # These variables say what it does:
 #   hold       all: no barrier and no block leaves. level: the same for the term $heldTerm from $heldIndex on. none
 #   abstains   no request for a vote leaves; the member still votes
 #   isUnfit    other guards learn that this member should not get the lead
+#   hasReadDa  other guards learn that its DA-included height rises
+#   holdsUsers the proxies' check of this member fails, so they hold requests
 #   isCutOff   no other member's request arrives
 #   admitted   lines of `PORT ADDRESS...`: nobody else connects to that port
 . guard-raft-port.sh
@@ -55,6 +57,11 @@ incoming_rules() {
   ((!isCutOff)) || rule "! -i lo -d $raftHost --dport $raftPort --tcp-flags PSH PSH $reset"
   # The last packet of any request with a block is longer, so no transaction can set this off.
   ((!isUnfit)) || rule "-d $raftHost --dport $raftPort -m length --length 0:150 $has $fitQuestion $reset"
+  ((hasReadDa)) || rule "-d $raftHost --dport $raftPort -m length --length 0:150 $has $finalQuestion $reset"
+  # A proxy asks the node's RPC, or its forwarder (src/traffic/route-units.ts).
+  for port in "$rpcPort" $((rpcPort <= 64535 ? rpcPort + 1000 : rpcPort - 1000)); do
+    ((!holdsUsers)) || rule "-d $raftHost --dport $port $has \"/raft/node HTTP/1.1|0d0a|Host: node|0d0a|\" $reset"
+  done
   while read -r port addresses; do
     [[ $port =~ ^[1-9][0-9]{0,4}$ ]] || continue
     for address in $addresses "${peers[@]%/*}"; do

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154,SC2034 # The files of the guard share their variables.
+# shellcheck shell=bash
 # What the guard asks the member's process.
 
 # ask PATH [BODY]: sets $answer. It returns 1 for a closed port, and 2 for no answer. Builtins only, because it runs several times a second.
@@ -35,11 +35,22 @@ ask_height() {
   else return 1; fi
 }
 
-# Prints the height up to which the node has submitted headers and data to DA.
-submitted_height() {
-  local kind
-  for kind in header data; do
-    ask /evnode.v1.StoreService/GetMetadata "{\"key\":\"last-submitted-$kind-height\"}"
-    if [[ $answer =~ \"value\":\ *\"([A-Za-z0-9+/]{11}=)\" ]]; then base64 -d <<< "${BASH_REMATCH[1]}" | od -An -tu8; else echo 0; fi
-  done | sort -n | head -n 1
+# ask_counter KEY: sets $number to a counter of the store, which is 8 bytes in base64 with the lowest first; 0 without one.
+ask_counter() {
+  local digits=ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/ at before bits=0
+  ask /evnode.v1.StoreService/GetMetadata "{\"key\":\"$1\"}" || return
+  number=0
+  [[ $answer =~ \"value\":\ *\"([A-Za-z0-9+/]{8})[A-Za-z0-9+/]{3}=\" ]] || { [[ $answer == *'not found'* ]]; return; }
+  for ((at = 0; at < 8; at++)); do
+    before=${digits%%"${BASH_REMATCH[1]:at:1}"*}
+    bits=$((bits << 6 | ${#before}))
+  done
+  for ((at = 0; at < 6; at++)); do number=$((number << 8 | bits >> 8 * at & 255)); done
+}
+
+# Sets $submitted to the height up to which the node has submitted headers and data to DA.
+ask_submitted() {
+  ask_counter last-submitted-header-height || return
+  submitted=$number
+  ask_counter last-submitted-data-height && submitted=$((number < submitted ? number : submitted))
 }

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154,SC2034 # The files of the guard share their variables.
+# shellcheck shell=bash
 # The guard's files (docs/dev/files-on-hosts.md). $kept is on the disk; $volatile is in memory, so no backup has it.
 
 # number_in FILE: sets $number; 0 without the file.

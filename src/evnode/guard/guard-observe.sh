@@ -1,38 +1,11 @@
-# shellcheck shell=bash disable=SC2154,SC2034 # The files of the guard share their variables.
+# shellcheck shell=bash
 # What the guard observes beside one process of the member. While blocks come it asks only for role and height.
 # Whatever may hang runs in the background.
 . journal.sh
 . guard-node.sh
-. guard-da.sh
-
-# The facts at the start of a process. Times are in seconds.
-initial_facts() {
-  # leader, follower, closed or silent; and for how long it has led, or RPC has not answered
-  role=closed roleAge=0 hasAnswered=0 quiet=0 age=0
-  # Its Raft port answers, and for how long it does or does not; for how long it has had a leader.
-  votes=0 hasVoted=0 votesAge=0 hadLeader=0 ledAge=0 term=0 hasStood=0
-  # Its state machine is at the checkpoint; it has dialled its P2P peers.
-  isPrimed=0 hasP2p=0
-  # The last block of the store, the log, the log's committed part, its snapshot, and what the guard has had applied.
-  stored=0 logged=0 committed=0 snapshotted=0 offered=0 isLogRead=0
-  # The time since a new block in the store, since one in the log, and since any entry; and for which the store has been behind.
-  idle=0 logIdle=0 entryIdle=0 behindAge=0
-  # The highest block that is known to exist, and whether DA or a running chain has confirmed that since the boot.
-  highest=0 isCompared=0
-  # It has stored a block that was made in its lifetime; it does so now; it takes blocks from Raft; its journal has lines of level info.
-  isLive=0 isCalm=0 listens=0 isLogged=0
-  # What the log has of the term in which it leads.
-  isOwnTerm=0 barriers=0 hasSigned=0 runsAsLeader=0 hasProduced=0
-  # ok, bad or unknown
-  disk=unknown client=unknown da=unknown
-  aloneWithoutDa=0 waitsForDa=0 waitsForKms=0 hasFollowerRpc=0
-  # The peers that vote; those of them that could lead; and those of these whose logs are shorter than its own.
-  voters=0 fitPeers=0 shorterPeers=0 isTurn=0
-  # For how long it has been connected with a quorum.
-  quorumAge=0
-  # From the guard's files.
-  wasHeld=0 isBehind=0 isCatchingUp=0 isStateInDoubt=0 isProving=0 hasSuccessor=0 stalls=0 failures=0
-}
+. guard-facts.sh
+. guard-compare.sh
+. guard-finality.sh
 
 declare -A jobPid jobAt since
 
@@ -71,7 +44,11 @@ probe_client() {
   case $? in 0) note client ok ;; 7 | 28 | 52 | 56) note client bad ;; *) note client unknown ;; esac
 }
 
-probe_da() { if daWait=10 ask_da_head; then note da ok; else note da bad; fi; }
+probe_da() {
+  read_node_environment
+  if daWait=10 ask_da_head; then note da ok; else note da bad; fi
+}
+
 probe_peers() { survey_peers > "$volatile/peers.new" && mv -f "$volatile/peers.new" "$volatile/peers"; }
 
 # Raft's own rule: a leader's log is committed when a quorum has an entry of its term.
@@ -129,11 +106,11 @@ observe_term() {
 observe_peers() {
   local isFit index ownIndex=${lastEntry%% *}
   every $((idle > 60 ? 5 : 2)) probe_peers
-  voters=0 fitPeers=0 shorterPeers=0
+  voters=0 fitPeers=0 finalPeers=0 shorterPeers=0
   [ -e "$volatile/peers" ] || return 0
   while read -r isFit index _; do
     # While blocks come, a peer with a much shorter log is one that the leader does not reach.
-    ((logIdle > 5 || index + 300 > ${ownIndex:-0})) && voters=$((voters + 1)) fitPeers=$((fitPeers + isFit))
+    ((logIdle > 5 || index + 300 > ${ownIndex:-0})) && voters=$((voters + 1)) fitPeers=$((fitPeers + (isFit > 0))) finalPeers=$((finalPeers + (isFit > 1)))
     shorterPeers=$((shorterPeers + (isFit && index < ${ownIndex:-0})))
   done < "$volatile/peers"
   printf -v number '%(%s)T' -1
@@ -145,7 +122,7 @@ observe_needs() {
   [ "$hold" != none ] || ((idle < 2)) || pause=2
   ((idle < 2)) && [ "$disk" != bad ] || every "$pause" probe_disk
   [ "$state" = own ] || every $((idle == 1 || idle == 2 ? 1 : pause)) probe_client
-  every 10 probe_da
+  ((isDaPaused)) || every 10 probe_da
   for need in disk client da; do { read -r "${need?}" < "$volatile/$need"; } 2>/dev/null; done
   if is_running probe_disk && ((now - ${jobAt[probe_disk]:-0} > 4)); then disk=bad; fi
 }
@@ -158,7 +135,8 @@ observe_listening() {
 
 observe_stall() {
   local before=$submitted pendingMax=${setting[node.max_pending_headers_and_data]:-0}
-  submitted=$(($(submitted_height))) waitsForDa=0 waitsForKms=0 hasFollowerRpc=0
+  ask_submitted
+  waitsForDa=0 waitsForKms=0 hasFollowerRpc=0
   if [[ $pendingMax =~ ^[1-9][0-9]{0,17}$ ]] && ((stored - submitted >= pendingMax)); then waitsForDa=1; fi
   if [ "$da" = bad ]; then lasts aloneWithoutDa $((fitPeers > 0 && submitted == before)); else lasts aloneWithoutDa 0; fi
   # Its wait begins anew when DA is back.
@@ -178,10 +156,14 @@ observe_own_raft() {
   if ((isPrimed && isCutOff && !hasP2p)) && has_logged 'started with existing local state' all; then hasP2p=1; fi
 }
 
-observe_trouble() {
+observe_log_and_peers() {
   observe_log
   logIdle=$((now - loggedAt))
   if ((hasAnswered || hasVoted && logged > 0)); then observe_peers; fi
+}
+
+observe_trouble() {
+  observe_log_and_peers
   case $role in
     leader) [ "$hold" != none ] || observe_stall ;;
     follower)
@@ -199,9 +181,13 @@ observe_each_second() {
   observe_needs
   isCalm=$((isLive && idle <= rest + 1 && quiet == 0 && !isCutOff))
   [[ $hold != none || $disk$client$da != *bad* ]] || isCalm=0
+  ((!isCalm || wasCalm)) || { hasFollowerRpc=0 && lasts aloneWithoutDa 0; }
   if ((!isCalm)); then observe_trouble
-  elif ((!wasCalm)); then voters=0 fitPeers=0 hasFollowerRpc=0 && lasts aloneWithoutDa 0
-  elif [ -e "$volatile/peers" ]; then rm -f "$volatile/peers"; fi
+  elif is_finality_late; then observe_log_and_peers
+  else
+    voters=0 fitPeers=0 finalPeers=0
+    [ ! -e "$volatile/peers" ] || rm -f "$volatile/peers"
+  fi
   exists isCompared compared
   exists isStateInDoubt doubt
   number_in "$volatile/on-da"
@@ -226,6 +212,7 @@ observe() {
   lasts quorumAge $((votes && !isCutOff && voters + 1 >= quorum))
   lasts ledAge "$hadLeader"
   age=$((now - beganAt)) idle=$((now - roseAt)) entryIdle=$((now - entryAt)) votesAge=$((now - votesAt))
+  observe_finality
 }
 
 begin_observing() {
@@ -239,4 +226,5 @@ begin_observing() {
   read_highest
   number_in "$volatile/stalls" && stalls=$number
   number_in "$volatile/failures" && failures=$number
+  begin_finality
 }

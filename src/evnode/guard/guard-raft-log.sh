@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154,SC2034 # The files of the guard share their variables.
+# shellcheck shell=bash
 # Reads the member's Raft log, a bolt file with msgpack entries (node.md: Raft log). src/evnode/store/bolt.ts reads the same format.
 
 blockEntry=0 barrierEntry=4

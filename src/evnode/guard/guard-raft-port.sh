@@ -1,8 +1,8 @@
-# shellcheck shell=bash disable=SC2154,SC2034 # The files of the guard share their variables.
+# shellcheck shell=bash
 # What the guard tells the Raft ports of its member and of the others (node.md: Raft wire). A port is HOST/PORT.
 
-# The filter of a member that should not lead refuses a request with this sender.
-fitQuestion=evha-fit
+# The filter of a member that should not lead refuses a request with either sender. One that has not read DA refuses the second.
+fitQuestion=evha-fit finalQuestion=evha-fit-da
 packedNumber='([0-7].|cc..|cd....|ce.{8}|cf.{16})'
 
 # packed NUMBER: prints its msgpack in hex.
@@ -49,11 +49,12 @@ lead_own_member() { ask_raft "$raftHost/$raftPort" && raft_request "$raftHost/$r
 # start_election PORT: that member stands at once, and the others vote although they know a leader.
 start_election() { raft_request "$1" 3 evha-guard; }
 
-# Prints `IS_FIT LAST_INDEX TERM PORT` for each peer, as the answers come.
+# Prints `IS_FIT LAST_INDEX TERM PORT` for each peer, as the answers come. IS_FIT is 1 for a peer that could lead, and 2 if it has also read DA.
 survey_peers() {
-  local peer isFit=1
+  local peer isFit=2
   for peer in "${peers[@]}"; do
-    { { ask_raft "$peer" "$fitQuestion" || { isFit=0 && ask_raft "$peer"; }; } && echo "$isFit $itsLastIndex $itsTerm $peer"; } &
+    { { ask_raft "$peer" "$finalQuestion" || { isFit=1 && ask_raft "$peer" "$fitQuestion"; } || { isFit=0 && ask_raft "$peer"; }; } &&
+      echo "$isFit $itsLastIndex $itsTerm $peer"; } &
   done
   wait
 }

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154,SC2034 # The files of the guard share their variables.
+# shellcheck shell=bash
 # Takes a former leader's last block out of its execution client; Raft may have committed another (node.md: ev-reth).
 # ev-reth goes back to no block of its own chain, but it changes to any other branch. So its head takes a detour over an empty block.
 . guard-engine.sh

@@ -1,7 +1,13 @@
-# shellcheck shell=bash disable=SC2154,SC2034 # The files of the guard share their variables.
+# shellcheck shell=bash
 # The member's settings: evnode.yaml, and over it the flags of the process $pid.
 
 declare -A setting
+
+# Sets $pid and $invocation of the unit's process; $pid is 0 without one.
+read_main_pid() {
+  { read -r pid && read -r invocation; } < <(systemctl show "$unit" --property=MainPID,InvocationID | sort -r | cut -d = -f 2)
+  : "${pid:=0}"
+}
 
 # Prints `SECTION.KEY VALUE`; a later line wins.
 list_settings() {
@@ -48,8 +54,12 @@ read_settings() {
   quorum=$(((${#peers[@]} + 1) / 2 + 1))
 }
 
-# Sets $rest, the usual time between two blocks, and $blockWait, the longest one.
+# Sets $rest, the usual time between two blocks, and $blockWait, the longest one. $daBlock is the time between two blocks of DA.
 read_pace() {
+  daBlock=$(seconds_of "${setting[da.block_time]:-6s}")
+  ((daBlock > 0)) || daBlock=6
+  # A follower may poll DA once in that time, and it counts its included blocks as often.
+  finalWait=$((daBlock > 6 ? 2 * daBlock + 3 : 15))
   rest=$(seconds_of "${setting[node.block_time]:-1s}")
   blockWait=$((5 * rest))
   [ "${setting[node.lazy_mode]:-}" = true ] || return 0

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154,SC2034 # The files of the guard share their variables.
+# shellcheck shell=bash
 # What the guard does before a start.
 . guard-notes.sh
 . guard-raft-log.sh

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154,SC2034 # The files of the guard share their variables.
+# shellcheck shell=bash
 # The guard beside one process of the member: observe, decide, act.
 . guard-observe.sh
 . guard-decide.sh
@@ -15,7 +15,7 @@ tick() {
 
 # A firewall that is loaded again may have taken the rules away, or brought old ones back.
 keep_filter() {
-  local wanted="$hold $abstains $isUnfit $isCutOff $admitted"
+  local wanted="$hold $abstains $isUnfit $hasReadDa $isCutOff $holdsUsers $admitted"
   if [ "$wanted" != "$filter" ]; then set_rules || exit 1
   elif ((now - filteredAt >= 10)); then install_filter && filteredAt=$now || exit 1; fi
   filter=$wanted
@@ -23,6 +23,7 @@ keep_filter() {
 
 keep_notes() {
   note status "$now $((logged > 0 && !isCalm ? logged : stored)) ${absent:--}"
+  note finality "$finalIdle $heals"
   ((stored > noted)) || return 0
   note highest "$highest"
   # A wrong state ends the node at the next block that it takes.
@@ -34,9 +35,10 @@ keep_notes() {
   # A chain that runs is the present, whatever this host has known before.
   if ((isLive && !hasForgotten)); then
     : > "$volatile/compared"
-    rm -f "$volatile/on-da"
+    rm -f "$volatile"/{on-da,da-read,da-lack}
     write_durably "$kept/highest" 0 &
-    hasForgotten=1
+    # A comparison that still runs writes its result later.
+    is_running compare_with_da || hasForgotten=1
   fi
   ((rises < 4 || failures == 0)) || { failures=0 && note failures 0; }
   ((rises < 20 || stalls == 0)) || { stalls=0 && note stalls 0; }
@@ -68,8 +70,8 @@ rewind_if_ordered() {
 }
 
 watch() {
-  { read -r pid && read -r invocation; } < <(systemctl show "$unit" --property=MainPID,InvocationID | sort -r | cut -d = -f 2)
-  [ "${pid:-0}" -gt 0 ] || return 0
+  read_main_pid
+  ((pid > 0)) || return 0
   # A new leader waits for the guard, also on a busy host.
   renice -n -5 -p $$ > /dev/null 2>&1
   trap : PIPE

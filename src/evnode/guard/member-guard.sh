@@ -1,16 +1,15 @@
 #!/bin/bash
-# Written by evha. The guard of a member: it keeps a stale leader from signing, and restarts a member that hangs or is behind.
+# Written by evha. The guard of a member: it keeps a stale leader from signing, restarts a member that hangs or is behind, and heals its finality.
 #   try      fails unless this host can filter Raft's packets
+#   try_da   says whether the guard could compare its member with DA now
 #   before   runs before each start of the member
 #   watch    runs beside the member's process, in a unit of its own
 #   after    runs when that unit has ended
-# shellcheck disable=SC2154 # `read` sets the values.
 set -u
 verb=$1
 # The values are in a file, because a search for the node's processes must not find the guard's.
-for name in unit binary home state raftDir raftHost raftPort rpcHost rpcPort kept volatile singlePermit dropIn; do
-  IFS= read -r "${name?}" || exit 1
-done < "${0%.sh}.values"
+IFS=$'\n' read -r -d '' unit binary home state raftDir raftHost raftPort rpcHost rpcPort kept volatile singlePermit dropIn < "${0%.sh}.values"
+[ -n "${dropIn:-}" ] || exit 1
 export LC_ALL=C PATH=$PATH:/usr/sbin:/sbin
 . guard-settings.sh
 . guard-filter.sh
@@ -18,8 +17,9 @@ export LC_ALL=C PATH=$PATH:/usr/sbin:/sbin
 . guard-watch.sh
 # holdDropInNames.recover in permit.ts
 recovery=93-evha-recover.conf
-hold=all abstains=1 isUnfit=1 isCutOff=0 peers=()
+hold=all abstains=1 isUnfit=1 hasReadDa=0 isCutOff=0 holdsUsers=0 peers=()
 
+[ "$verb" != try_da ] || { try_da; exit; }
 # `before` has just done more than that.
 [[ $verb != try || ! -e $volatile/held || -e $volatile/status ]] || exit 0
 choose_backend

@@ -1,69 +1,91 @@
-// The guard's reader of DA, on blobs that the real node wrote.
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+// The guard's comparison with DA after a boot.
+import { execFileSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
+import { createServer as createTlsServer } from 'node:https'
 import { join } from 'node:path'
-import { json } from 'node:stream/consumers'
-import { expect, onTestFinished, test } from 'vitest'
-import { withLibraries } from '../../../src/base/shell-files.ts'
-import { outputOf } from '../../output-of.ts'
+import { expect, test } from 'vitest'
+import { type Da, dataOf3, FakeDa, headers, listening, refusal } from './fake-da.ts'
 
-const recorded = (name: string) =>
-  readFileSync(join(import.meta.dirname, '..', '..', 'fixtures', 'evnode', 'da', `${name}.json`), 'utf8')
-const blobsOf = (name: string) => (JSON.parse(recorded(name)) as { result: { data: string }[] }).result
-/** Of the blocks 1 to 5. */
-const headers = blobsOf('GetAll-8')
-const key = /"pubKey":"([^"]+)"/.exec(recorded('block-1'))?.[1]
 const forged = Buffer.from(headers[0]?.data ?? '', 'base64').fill(99, 5, 6)
-const refusal = (message: string) => ({ error: { code: 1, message } })
+/** The member has seen the header of block 2 at DA height 151. */
+const counters = { d: 2, 'rhb/2/h': 151 }
+const known = { 151: { result: headers.slice(0, 2) } }
 
-/** DA has 300 heights, one a second. The member's last block is block 2, from the time of height 150. */
-async function highestOnDa(answers: Readonly<Record<number, object>>, token = 'right'): Promise<string> {
-  const server = createServer(async (request, response) => {
-    const { method, params } = (await json(request)) as { method: string; params: number[] }
-    const [height = 300] = params
-    const header = { result: { header: { height: String(height), time: new Date(height * 1_000) } } }
-    const answer = method === 'blob.GetAll' ? (answers[height] ?? refusal('blob: not found')) : header
-    if (request.headers.authorization === 'Bearer right') response.end(JSON.stringify(answer))
-    else response.writeHead(401).end()
-  }).listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const volatile = mkdtempSync(join(tmpdir(), 'evha-guard-'))
-  onTestFinished(() => {
-    server.close()
-    rmSync(volatile, { recursive: true })
-  })
-  const program = withLibraries(`. guard-da.sh
-declare -A setting=([da.address]=ws://127.0.0.1:${(server.address() as AddressInfo).port} [da.auth_token]=${token})
-highest_on_da 2 150 AAAA ${key} || echo unknown`)
-  const env = { PATH: process.env['PATH'], volatile }
-  return (await outputOf(spawn('bash', ['--norc', '-u', '-c', program], { env }))).stdout.trim()
-}
+/** Prints the highest block above the member's, the evidence that is missing, or `unknown`. */
+const compare = `compare_with_da 2; cat "$0/on-da" 2>/dev/null || cat "$0/da-lack" 2>/dev/null || echo unknown`
+const compared = (blobs: Da['blobs'], more: Partial<Da> = {}) =>
+  new FakeDa({ counters, blobs: { ...known, ...blobs }, ...more }).run(compare)
 
-test.each<[string, Record<number, object>, string]>([
-  ['nothing is lost', { 151: { result: headers.slice(0, 2) }, 152: { result: null } }, '0'],
+test.each<[string, Da['blobs'], string]>([
+  ['nothing is lost', { 152: { result: null } }, '0'],
   ['the chain had been further', { 155: { result: headers } }, '5'],
   [
     'old headers were submitted again since',
     { 155: { result: headers }, 299: { result: headers.slice(0, 2) } },
     '5',
   ],
-  ['the namespace has data too', { 200: { result: blobsOf('GetAll-9') } }, '0'],
+  ['the namespace has data too', { 200: { result: dataOf3 } }, '0'],
   [
     'somebody has forged a header',
     { 200: { result: [{ data: forged.toString('base64') }, ...headers, { data: '' }] } },
     '5',
   ],
-  ['a height cannot be read', { 200: refusal('header: syncing in progress') }, 'unknown'],
-  ['that height is older than the last block', { 10: refusal('header: syncing in progress') }, '0'],
+  ['that is the only higher one', { 200: { result: [{ data: forged.toString('base64') }] } }, '0'],
+  ['a height that is older than the last block cannot be read', { 10: refusal('syncing in progress') }, '0'],
   ['a height is pruned', { 160: refusal('requested header (160) is below Tail (161)') }, '0'],
-])('%s', async (_, answers, expected) => {
-  expect(await highestOnDa(answers)).toBe(expected)
+  ['the known header is pruned', { 151: refusal('requested header (151) is below Tail (161)') }, '0'],
+  ['DA lacks the known header', { 151: { result: null } }, 'header-not-found'],
+  [
+    'headers have a form that the guard cannot read',
+    { 151: { result: [{ data: 'KLUv/QBY' }] } },
+    'header-not-found',
+  ],
+])('%s', async (_, blobs, expected) => {
+  expect(await compared(blobs)).toBe(expected)
+})
+
+test('a DA node that is behind its network, or that names old heads, is not believed', async () => {
+  const higher = { 200: { result: headers } }
+  expect(await Promise.all([compared(higher, { localHead: 160 }), compared({}, { isFrozen: true })])).toEqual(
+    ['not-synced', 'not-synced'],
+  )
 })
 
 test('a DA that refuses the token is unknown, and not empty', async () => {
-  expect(await highestOnDa({}, 'wrong')).toBe('unknown')
+  const da = new FakeDa({ counters, blobs: known })
+  expect(await da.run(`setting[da.auth_token]=wrong; ${compare}`)).toBe('no-answer')
+})
+
+test('a height that cannot be read ends the comparison, and the next one goes on there', async () => {
+  const da = new FakeDa({ counters, blobs: { ...known, 160: refusal('header: syncing in progress') } })
+  expect(await da.run(`sleep() { :; }; ${compare}`)).toBe('unknown')
+  da.da = { counters, blobs: { ...known, 160: { result: headers } } }
+  da.read.length = 0
+  expect(await da.run(compare)).toBe('5')
+  expect(Math.max(...da.read)).toBeLessThan(170)
+})
+
+test('a rate limit only slows it down', async () => {
+  expect(await compared({ 240: { result: headers } }, { perSecondMax: 25 })).toBe('5')
+})
+
+test("it trusts the authority in the node's SSL_CERT_FILE", async () => {
+  const da = new FakeDa({ counters, blobs: known })
+  const [key, cert] = [join(da.dir, 'key.pem'), join(da.dir, 'cert.pem')]
+  const request = 'req -x509 -newkey ed25519 -nodes -subj /CN=da -addext subjectAltName=IP:127.0.0.1'
+  execFileSync('openssl', [...request.split(' '), '-keyout', key, '-out', cert], { stdio: 'ignore' })
+  const port = await listening(
+    createTlsServer({ key: readFileSync(key), cert: readFileSync(cert) }, da.serve),
+  )
+  // The guard's own environment lacks the variable.
+  const asGuard = `unset SSL_CERT_FILE; ${compare}`
+  expect(await da.run(asGuard, `https://127.0.0.1:${port}`)).toBe('no-answer')
+  expect(await da.run(asGuard, `https://127.0.0.1:${port}`, { SSL_CERT_FILE: cert })).toBe('0')
+})
+
+test("it goes through the node's HTTP_PROXY", async () => {
+  const da = new FakeDa({ counters, blobs: known })
+  const env = { HTTP_PROXY: `http://127.0.0.1:${await listening(createServer(da.serve))}` }
+  expect(await da.run(`unset HTTP_PROXY; ${compare}`, 'http://da.invalid:26658', env)).toBe('0')
 })

@@ -1,7 +1,7 @@
 // The decisions of the real guard, as tables. A row names the facts that differ from those of a process that has just started.
 import { spawnSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'
-import { withLibraries } from '../../../src/base/shell-files.ts'
+import { shellFile, withLibraries } from '../../../src/base/shell-files.ts'
 
 const guard = withLibraries('. guard-start.sh\n. guard-observe.sh\n. guard-decide.sh')
 const ofThree = 'quorum=2 rest=1 blockWait=5 hold=all abstains=1 isCutOff=0'
@@ -17,6 +17,10 @@ type Row = readonly [when: string, facts: string, expected: string]
 
 const table = (title: string, base: string, commands: string, rows: readonly Row[]) =>
   describe(title, () => {
+    test('its rows name only what the guard has', () => {
+      const names = `${base} ${rows.map(([, facts]) => facts).join(' ')}`.match(/\w+(?==)/g) ?? []
+      expect(names.filter((name) => !new RegExp(`\\b${name}\\b`).test(guard))).toEqual([])
+    })
     for (const [when, facts, expected] of rows)
       test(`${when}: ${expected || 'nothing'}`, () =>
         expect(run(`${base} ${facts}`, commands)).toBe(expected))
@@ -85,6 +89,49 @@ table('a leader may sign', `${elected} hold=none hasProduced=1`, action, [
   ["the next leader's KMS hangs too", 'idle=999 waitsForKms=1 hasProduced=0', 'none'],
   ['it hangs in its shutdown', 'role=closed quiet=4', 'resign'],
   ['it follows', 'role=follower', 'forbid'],
+])
+
+const notFinal = 'isLive=1 isCalm=1 lateAge=16 finalIdle=16'
+const paused = 'isDaPaused=1 pausedAge=8'
+
+table(
+  "a leader's included height stays",
+  `${elected} hold=none hasProduced=1 ${notFinal} finalPeers=2`,
+  action,
+  [
+    ['its headers are confirmed', 'isDaIdle=1', 'pause_da'],
+    ['its headers may be under way', '', 'none'],
+    ['it never shows a rest', 'lateAge=46', 'pause_da'],
+    ['the height only rises late', 'isDaIdle=1 finalIdle=5', 'none'],
+    ['its last hand-over was in vain', 'isDaIdle=1 heals=1', 'none'],
+    ['no follower has read DA', 'isDaIdle=1 finalPeers=0', 'none'],
+    ['the quorum needs it', 'isDaIdle=1 voters=1 finalPeers=1', 'none'],
+    ['its followers may still be reading', `${paused} pausedAge=7`, 'none'],
+    ['they have read', `${paused} isTurn=0`, 'hand_over_for_finality'],
+    ['one of them may restart in its turn', `${paused} finalPeers=1 isTurn=0`, 'none'],
+    ['the same in its own turn', `${paused} finalPeers=1`, 'hand_over_for_finality'],
+    ['a follower has gone meanwhile', `${paused} voters=1 finalPeers=1`, 'resume_da'],
+    ['its turn does not come', 'isDaPaused=1 pausedAge=46 finalPeers=1 isTurn=0', 'resume_da'],
+  ],
+)
+
+table("a follower's included height stays", `${member} role=follower ${notFinal}`, action, [
+  ['DA is not searched yet', '', 'none'],
+  ['DA lacks the block', 'cause=missing causeAge=99', 'none'],
+  ['a header is repeated', 'cause=repeated', 'republish'],
+  ['the same with a bare quorum', 'cause=repeated voters=1', 'republish'],
+  ["the same in another guard's turn", 'cause=repeated isTurn=0', 'none'],
+  ['the new copies may still be read', 'cause=repeated heals=1', 'none'],
+  ['they have not helped', 'cause=repeated causeAge=13 heals=1 lateAge=31 finalIdle=31', 'end_unread'],
+  [
+    'they have not, and the quorum needs it',
+    'cause=repeated heals=1 lateAge=31 finalIdle=31 voters=1',
+    'republish',
+  ],
+  ['its DA node has just got the block', 'cause=unread causeAge=12', 'none'],
+  ['it has missed the block', 'cause=unread causeAge=13', 'end_unread'],
+  ['it has, and the quorum needs it', 'cause=unread causeAge=13 voters=1', 'none'],
+  ["it has, and it is another guard's turn", 'cause=unread causeAge=13 isTurn=0', 'none'],
 ])
 
 const stuck = 'isLive=1 stored=50 idle=16 behindAge=6'
@@ -178,6 +225,7 @@ table(
   `choose_successor 7 "$(tr , '\\n' <<< "$all")"; echo "$successor"`,
   [
     ['equal logs', "all='0 50 7 a,1 50 7 b'", 'b'],
+    ['one has read DA', "all='1 50 7 a,2 50 7 b'", 'b'],
     ['only the longer log can win', "all='0 51 7 a,1 50 7 b'", 'a'],
     ['of five a shorter log can', "quorum=3 all='0 51 7 a,1 50 7 b,0 50 7 c,0 49 7 d'", 'b'],
     ['no quorum', "all='1 50 7 a'", ''],
@@ -204,4 +252,11 @@ test.each([
 ])('after a power cut the node %s', (_, said, code) => {
   const facts = `hasRebooted=1 synced=100 logged=100 kept=/nowhere volatile=/nowhere; node_rollback() { said='${said}'; }`
   expect(run(facts, 'roll_back_if_in_doubt; echo $?')).toBe(code)
+})
+
+// shellcheck finds any other misspelt name (script/shellcheck).
+test('each fact that is set by its name is declared', () => {
+  const named = [...guard.matchAll(/(?:^|[\s;])(?:lasts|exists) (\w+) /g)].map(([, name]) => name)
+  expect(named.length).toBeGreaterThan(10)
+  expect(named.filter((name) => !shellFile('guard-facts.sh').includes(`  ${name}=`))).toEqual([])
 })

@@ -2,7 +2,7 @@
 // test/machine/proof/cluster-guard.test.ts compares them with the Bash code.
 import type { Hold } from './members.ts'
 
-/** What a guard observes beside a process. */
+/** What a guard observes beside one process of its member. */
 export interface Facts {
   /** `closed`: the process has seen no leader, so its RPC is not open. */
   readonly role: 'closed' | 'follower' | 'leader'
@@ -35,7 +35,7 @@ export interface StartFacts {
   readonly hasRebooted: boolean
 }
 
-/** `end` stands for every action that ends the process. */
+/** `end` stands for every action that ends the member's process at once or soon. */
 export type Action = 'none' | 'allow' | 'level' | 'forbid' | 'wake' | 'apply_log' | 'end'
 
 type Doubt = 'gone-back' | 'state-in-doubt' | 'da-unread'

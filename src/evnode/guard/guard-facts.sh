@@ -1,0 +1,89 @@
+# shellcheck shell=bash
+# Every fact from which the guard decides, with its value at the start of a process. Times are in seconds.
+
+initial_facts() {
+  # The member's RPC
+  role=closed       # leader, follower, closed or silent
+  roleAge=0         # for how long it has led
+  hasAnswered=0     # RPC has answered at least once
+  quiet=0           # for how long RPC has not answered
+  age=0             # of the process
+
+  # Its Raft port
+  votes=0           # the port answers
+  hasVoted=0        # it has answered at least once
+  votesAge=0        # for how long it has answered, or has not
+  hadLeader=0       # the member has had a leader
+  ledAge=0          # since then
+  term=0
+  hasStood=0        # the guard has begun a new cluster's first election
+  isPrimed=0        # Raft's state machine is at the checkpoint
+  hasP2p=0          # the node has dialled its P2P peers
+
+  # The last block of...
+  stored=0          # the store
+  logged=0          # the Raft log
+  committed=0       # the part of that log which is certainly committed
+  snapshotted=0     # Raft's snapshot
+  offered=0         # what the guard has had the node apply
+  highest=0         # the chain, as far as this host has ever known
+  isLogRead=0       # the Raft log could be read
+  isCompared=0      # DA or a running chain has confirmed `highest` since the boot
+
+  # Progress
+  idle=0            # since a new block in the store
+  logIdle=0         # since a new block in the log
+  entryIdle=0       # since any new entry
+  behindAge=0       # for how long the store has lacked committed blocks
+  isLive=0          # it has stored a block that was made in its lifetime
+  isCalm=0          # it does so now
+  listens=0         # it takes blocks from Raft
+  isLogged=0        # its journal has lines of level info
+
+  # The term in which it leads
+  isOwnTerm=0       # the log's last entry is of that term
+  barriers=0        # in that term
+  hasSigned=0       # that term has a block
+  runsAsLeader=0    # the leader's part of the node has started
+  hasProduced=0     # it has stored a block as the leader
+
+  # What it needs
+  disk=unknown      # ok, bad or unknown
+  client=unknown    # the same of its execution client
+  da=unknown        # the same of its DA node
+  aloneWithoutDa=0  # for how long only this member has been without DA
+  waitsForDa=0      # the node pauses, because too many blocks are not on DA
+  waitsForKms=0     # it waits for a signature
+  hasFollowerRpc=0  # it leads, and still serves a follower's RPC
+
+  # Finality
+  included=0        # the DA-included height
+  lateAge=0         # for how long a submitted block has not been included
+  finalIdle=0       # since the included height rose
+  hasReadDa=0       # it includes the submitted blocks in time
+  cause=unknown     # why it does not, by DA: repeated, unread, missing or unknown
+  causeAge=0        # for how long DA has shown that
+  isRepublishing=0  # the guard is publishing blocks again
+  heals=0           # tries to heal at this included height
+  isDaIdle=0        # no submission of headers is under way
+  isDaPaused=0      # the guard keeps this leader from submitting
+  pausedAge=0       # since then
+
+  # Its peers
+  voters=0          # those that vote
+  fitPeers=0        # those of them that could lead
+  finalPeers=0      # those of these that have read DA
+  shorterPeers=0    # fit ones whose logs are shorter than its own
+  quorumAge=0       # for how long it has been connected with a quorum
+  isTurn=0          # this guard may take its member away now
+
+  # From the guard's files
+  wasHeld=0         # this process began behind the filter
+  isBehind=0        # its store began behind its log
+  isCatchingUp=0    # it was restarted to take its own log
+  isStateInDoubt=0  # its application's state could not be checked
+  isProving=0       # evha tries the filter on this build
+  hasSuccessor=0    # evha has named the next leader
+  stalls=0          # restarts that did not help
+  failures=0        # starts that stored no block, with this one
+}

@@ -1,0 +1,70 @@
+// Why a member does not include block 3, and what its guard publishes then.
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { type Blob, dataOf3, FakeDa, headers } from './fake-da.ts'
+
+const counters = { d: 2, 'rhb/2/h': 151, 'rhb/2/d': 151 }
+const [third, fourth] = [headers.slice(2, 3), headers.slice(3, 4)]
+const daWith = (blobs: Readonly<Record<number, readonly Blob[]>>) =>
+  new FakeDa({
+    counters,
+    blobs: Object.fromEntries(Object.entries(blobs).map(([height, result]) => [height, { result }])),
+  })
+
+test.each<[string, Record<number, Blob[]>, string]>([
+  ['DA has nothing of it', {}, 'missing'],
+  ['its data is still under way', { 152: third, 160: third }, 'missing'],
+  ['DA has it once', { 152: third, 160: dataOf3 }, 'unread'],
+  ['its data came first', { 145: dataOf3, 152: third }, 'unread'],
+  ['its header came twice, then its data', { 152: third, 160: third, 290: dataOf3 }, 'repeated 160'],
+  ['the second header came with the data', { 152: third, 160: [...third, ...dataOf3] }, 'repeated 160'],
+  [
+    'a guard has published it again',
+    { 152: third, 160: third, 170: dataOf3, 180: [...dataOf3, ...third] },
+    'unread',
+  ],
+  [
+    'two guards have done that in one block of DA',
+    { 152: third, 160: third, 170: dataOf3, 180: [...dataOf3, ...third, ...dataOf3, ...third] },
+    'repeated 180',
+  ],
+])('%s', async (_, blobs, cause) => {
+  expect(await daWith(blobs).run('search_da 2 0; head -n 1 "$0/cause"')).toBe(`2 ${cause}`)
+})
+
+const republish = (tries = 0) => `search_da 2 0; submit_copies 2 ${tries}`
+const twice = { 152: [...third, ...fourth], 160: headers.slice(2), 170: dataOf3 }
+
+test('it submits the data and the header of each repeated block, as DA gave them, and no other block', async () => {
+  const da = daWith(twice)
+  expect(await da.run(republish())).toMatch(/blocks 3 to 4 .* at DA height 400\.$/)
+  expect(da.submitted).toEqual([[[...dataOf3, ...third, ...fourth], {}]])
+})
+
+test('it pays for no forged blob', async () => {
+  const forge = (blob: Blob) => ({
+    ...blob,
+    data: Buffer.from(blob.data, 'base64').fill(7, 20, 21).toString('base64'),
+  })
+  const da = daWith({ 150: [...third, ...dataOf3].map(forge), 152: third, 160: third, 170: dataOf3 })
+  await da.run(republish())
+  expect(da.submitted).toEqual([[[...dataOf3, ...third], {}]])
+})
+
+test('a later try is smaller, and has the next block in any case', async () => {
+  const da = daWith(twice)
+  await da.run(republish(20))
+  expect(da.submitted).toEqual([[[...dataOf3, ...third], {}]])
+})
+
+test("the node's account signs, and its fee granter pays", async () => {
+  const [signer, granter] = ['a', 'b'].map((sign) => `celestia1${sign.repeat(38)}`)
+  const da = daWith(twice)
+  writeFileSync(
+    join(da.dir, 'config', 'evnode.yaml'),
+    `da:\n  # key_name: "other"\n  submit_options: "{\\"fee_granter_address\\": \\"${granter}\\"}"\n  signing_addresses:\n    - ${signer}\n`,
+  )
+  await da.run(`sleep 60 > /dev/null 2>&1 & pid=$!; ${republish()}; kill $pid`)
+  expect(da.submitted[0]?.[1]).toEqual({ signer_address: signer, fee_granter_address: granter })
+})
