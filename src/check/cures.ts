@@ -70,18 +70,24 @@ function isGiven(option: string, { options }: Typed, { what }: Finding): boolean
   })
 }
 
-/** The findings for which `check --fix` would do the same again. `fixed`: those from before its changes. */
+/** `check --fix` would do the same again. A cure that goes on with a restart is complete only after that. */
+const isFixedAgain = (one: Finding, before: Finding) =>
+  !/--fix.*; evha restart /.test(one.cure) &&
+  (one.fix !== undefined || /^evha check .* --fix/.test(one.cure)) &&
+  before.cure === one.cure &&
+  JSON.stringify(before.fix?.commands) === JSON.stringify(one.fix?.commands)
+
+/** The fix was a new guard, and that guard has to heal the member. */
+const isLeftToGuard = (one: Finding, before: Finding) =>
+  one.id === 'da-inclusion-stuck' && /^evha check .* --fix$/.test(before.cure)
+
+/** The findings that `check --fix` has not cured. `fixed`: those from before its changes. */
 export const standingAfterFix = (fixed: readonly Finding[], findings: readonly Finding[]): Finding[] =>
-  findings.filter(
-    (one) =>
-      // Such a cure is complete only after its restart.
-      !/--fix.*; evha restart /.test(one.cure) &&
-      (one.fix !== undefined || /^evha check .* --fix/.test(one.cure)) &&
-      fixed.some(
-        ({ id, host, cure, fix }) =>
-          id === one.id &&
-          host === one.host &&
-          cure === one.cure &&
-          JSON.stringify(fix?.commands) === JSON.stringify(one.fix?.commands),
-      ),
+  findings.filter((one) =>
+    fixed.some(
+      (before) =>
+        before.id === one.id &&
+        before.host === one.host &&
+        (isFixedAgain(one, before) || isLeftToGuard(one, before)),
+    ),
   )

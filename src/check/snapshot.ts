@@ -123,6 +123,8 @@ export interface NodeSnapshot extends NodeStanding {
   readonly raftMembers: Measured<readonly string[]>
   readonly unmounted: Measured<readonly Unmounted[]>
   readonly da: Measured<DaAnswers>
+  /** What `tryGuardOnDa` says; '' for a member that does not vote. */
+  readonly guardOnDa: Measured<string>
   readonly daStart: Measured<DaStart>
 }
 

@@ -1,6 +1,8 @@
 import { duration } from '../base/time-words.ts'
 import { readBlock } from '../chain/blocks.ts'
+import { type LastWait, pauseSubmissions } from '../chain/da/before-stop.ts'
 import { heightOf } from '../chain/head.ts'
+import { leaderAmong } from '../chain/leader.ts'
 import { defaultScrapeIntervalMs } from '../evnode/config/config.ts'
 import { holdsForNodes } from '../runbook/traffic.ts'
 import type { SeenChain } from '../step/facts.ts'
@@ -26,13 +28,10 @@ export interface Stopping {
   readonly withClients?: boolean
   /** The nodes must stop in any case, so a proxy that fails is only reported. */
   readonly insists?: boolean
+  /** An earlier step has paused the producer's submissions to DA. */
+  readonly isDaPaused?: boolean
   /** What must be true at the very moment of the stop. evha waits for it last, and stops after the time in any case. */
   readonly lastly?: LastWait
-}
-
-export interface LastWait {
-  readonly timeoutMs: number
-  look(): Promise<true | null>
 }
 
 /** The node's timer runs late by the time of its own work. */
@@ -68,7 +67,7 @@ const namesOf = (who: Stopping['who']) => (who === single ? [single] : who.map((
  * the next producer, without evha. Holds nothing without a route.
  */
 export async function holdAndSeal(context: NodesContext, stopping: Stopping): Promise<void> {
-  const { lastly } = stopping
+  const lastly = await lastWaitOf(context, stopping)
   if (!holds(context, stopping)) {
     // The sequencer may never store its last block, so its WebSockets are closed first.
     if (context.runbook.traffic.route !== null && stopping.who === single)
@@ -95,6 +94,26 @@ export async function holdAndSeal(context: NodesContext, stopping: Stopping): Pr
   }
   if (lastly !== undefined) await hold.wait(lastly.timeoutMs, lastly.look)
   await hold.keep()
+}
+
+/** Pauses the producer's submissions to DA. Returns what is still to wait for at the moment of the stop. */
+async function lastWaitOf(
+  context: NodesContext,
+  { who, lastly, isDaPaused }: Stopping,
+): Promise<LastWait | undefined> {
+  if (isDaPaused === true || context.dryRun) return lastly
+  const producer = who === single ? context.source : await leaderAmong(context, who)
+  if (producer === undefined) return lastly
+  const rest = await pauseSubmissions(context, producer, who !== single)
+  if (rest === null) {
+    // Nothing is submitted any more, so what is true now stays true, and no user waits for it.
+    if (lastly !== undefined) await until(context, { timeoutMs: lastly.timeoutMs, everyMs: 100 }, lastly.look)
+    return undefined
+  }
+  return {
+    timeoutMs: Math.max(rest.timeoutMs, lastly?.timeoutMs ?? 0),
+    look: async () => (await rest.look()) && (lastly === undefined || lastly.look()),
+  }
 }
 
 /** The same for the plan of a step; nothing without a route. */

@@ -7,7 +7,7 @@ import { exchange, type Open } from '../../src/evnode/rpc/exchange.ts'
 import type { CheckReport } from '../../src/run/api.ts'
 import { connectOn } from '../hosts/connect.ts'
 import { addressOf, type Hosts } from '../hosts/hosts.ts'
-import { type SlowDa, slowDaAt, twiceBeforeData } from '../hosts/slow-da.ts'
+import { type SlowDa, slowDaOf, twiceBeforeData } from '../hosts/slow-da.ts'
 import { txUrl } from '../hosts/users.ts'
 import { includedOf } from '../site/blocks.ts'
 import { Witness } from '../site/witness.ts'
@@ -31,7 +31,7 @@ export class Scene {
 
   constructor(hosts: Hosts) {
     this.hosts = hosts
-    this.da = slowDaAt(connectOn(hosts.dir, 'da', addressOf('da'), 7980))
+    this.da = slowDaOf(hosts)
     this.witness = new Witness(hosts)
     this.#openProxy = connectOn(hosts.dir, 'da', addressOf('da'), 9090)
     this.users = new Users(txUrl, 3, this.#openProxy)

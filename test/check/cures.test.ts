@@ -29,8 +29,13 @@ test.each([
 
 test('check --fix does not answer for what only the restart after it cures', () => {
   const [own, half] = [
-    found('evha check /a.yaml --fix'),
+    found('evha check /a.yaml --fix', 'guard-missing'),
     found('evha check /a.yaml --fix; evha restart /a.yaml'),
   ]
-  expect(standingAfterFix([own, half], [own, half, found('wait')])).toEqual([own])
+  expect(standingAfterFix([own, half], [own, half, found('wait', 'da-catching-up')])).toEqual([own])
+})
+
+test('check --fix answers for an included height that it has given to a new guard', () => {
+  const healing = found('wait 3 min: its guard heals that')
+  expect(standingAfterFix([found('evha check /a.yaml --fix')], [healing])).toEqual([healing])
 })

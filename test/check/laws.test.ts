@@ -15,7 +15,7 @@ const measuredIn = (tree: object, at = ''): string[] =>
 
 const parts = measuredIn(snapshotWith())
 /** No rule that reads these can block. */
-const harmless = /^(roundTrips|forced|users|ports|updates|nodes\.\d\.daStart)$/
+const harmless = /^(roundTrips|forced|users|ports|updates|nodes\.\d\.(daStart|guardOnDa))$/
 const withUnknown = (paths: readonly string[]) =>
   snapshotWith(Object.fromEntries(paths.map((path) => [path, { unknown: `${path} timed out` }])))
 

@@ -23,6 +23,8 @@ const kms = (node: number | '*', key: string) =>
     'settings.config.kms': { provider: 'aws', settings: { 'signer.kms.aws.key_id': `arn:aws:kms:${key}` } },
   })
 const funds = (utia: number) => on(2, { 'da.funds.0.balance.value': utia })
+const repeated = (agoMs: number) =>
+  on(2, { 'settings.guard.repeated': { block: 700, daHeight: 881, agoMs, isRepublished: true } })
 const far = {
   'roundTrips.*.rttMs': 120,
   ...on('*', { 'settings.config.raft.heartbeatMs': 350, 'settings.config.raft.leaseMs': 175 }),
@@ -139,6 +141,23 @@ test.each<[string, readonly Changes[], readonly string[]]>([
       },
     ],
     ['blocks da-inclusion-stuck node-3'],
+  ],
+  [
+    'its guard is healing that',
+    [
+      {
+        'daHeights.included': [{ name: 'node-3', height: 5, waitedMs: 90e3, rises: false, isPruned: false }],
+      },
+      on(3, { 'settings.guard.healsFinality': true }),
+    ],
+    ['warns da-inclusion-stuck node-3'],
+  ],
+  ['a guard has found a header twice on DA', [repeated(60e3)], ['warns da-header-repeated every node']],
+  ['two days ago', [repeated(2 * dayMs)], []],
+  [
+    'a guard finds no known header on DA',
+    [on(2, { guardOnDa: { value: 'header-not-found' } })],
+    ['warns guard-cannot-read-da node-2'],
   ],
   [
     'a DA node is on another network',

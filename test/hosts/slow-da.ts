@@ -3,6 +3,8 @@
 import { build } from 'esbuild'
 import { exchange, type Open } from '../../src/evnode/rpc/exchange.ts'
 import { did, type Site } from '../site/site.ts'
+import { connectOn } from './connect.ts'
+import type { Hosts } from './hosts.ts'
 import type { Landed, Manner, Submission } from './slow-da-calls.ts'
 
 /** The proxy takes DA's usual port, and DA moves here. */
@@ -32,6 +34,9 @@ export interface SlowDa {
   inFlight(): Promise<Submission[]>
   landed(): Promise<Landed[]>
 }
+
+export const slowDaOf = ({ dir }: Pick<Hosts, 'dir'>): SlowDa =>
+  slowDaAt(connectOn(dir, 'da', '127.0.0.1', 7980))
 
 export function slowDaAt(open: Open): SlowDa {
   async function ask<T>(what: string, body = {}): Promise<T> {

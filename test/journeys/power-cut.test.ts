@@ -14,8 +14,9 @@ import { binary, config } from '../hosts/fixes/acts.ts'
 import { unit } from '../hosts/found-chain.ts'
 import type { Hosts } from '../hosts/hosts.ts'
 import { hostsOf } from '../hosts/hosts.ts'
+import { slowDaOf, twiceBeforeData } from '../hosts/slow-da.ts'
 import { peakMbIn, tellsPeak } from '../peak-memory.ts'
-import { followerOf, heightOf, leaderOf, makesBlocks, submitsHead } from '../site/blocks.ts'
+import { followerOf, heightOf, includesHead, leaderOf, makesBlocks, submitsHead } from '../site/blocks.ts'
 import { journey } from '../site/journey.ts'
 import { blocker, check, ends, killedAfter, runs, toTheEnd, wordsFor } from '../site/operator.ts'
 import { committedBlocks } from '../site/raft-logs.ts'
@@ -28,6 +29,10 @@ const usual = '/usr/local/bin/usual'
 /** A migration takes about 100. */
 const memoryMaxMb = 140
 const intake = '127.0.0.1:9090'
+
+/** As fast as any other, until a stage slows it down. */
+const slowDa = { passMs: [0, 0], answerMs: 0, hasWebSockets: true } as const
+const withoutDa = 'OUTPUT -p tcp --dport 7980 -j REJECT --reject-with tcp-reset'
 
 const highest = async (hosts: Hosts) =>
   Math.max(...(await committedBlocks(hosts)).map(({ height }) => height))
@@ -60,7 +65,13 @@ async function cutPower(hosts: Hosts): Promise<void> {
 
 journey(
   'power cut',
-  { setUps: { units: onHosts(3, { intake }), five: onHosts(5, { intake }), upgrade: onHosts(3) } },
+  {
+    setUps: {
+      units: onHosts(3, { intake, slowDa }),
+      five: onHosts(5, { intake, slowDa }),
+      upgrade: onHosts(3),
+    },
+  },
   (stage, setUp) => {
     if (setUp === 'upgrade')
       return stage(
@@ -155,6 +166,36 @@ journey(
         .finally(() => disk('--unfreeze'))
       await makesBlocks(hosts)
     })
+
+    stage(
+      'the leader dies between a header and its data, and its successor has not read DA: blocks become final again',
+      async (hosts) => {
+        const da = slowDaOf(hosts)
+        await allMayLead(hosts)
+        const leader = await leaderOf(hosts)
+        const onFollowers = (command: string) =>
+          Promise.all(hosts.names.flatMap((host) => (host === leader ? [] : did(hosts, host, command))))
+        await onFollowers(`iptables -I ${withoutDa}`)
+        await submitsHead(hosts, leader)
+        await da.set({ dataLateMs: 25_000, answerMs: 5_000 })
+        await did(hosts, leader, `curl -s -d late=1 ${intake}/tx`)
+        await until('a header on DA that the leader has not heard of', async () => {
+          const late = (await da.inFlight()).find(({ item }) => item === 'data')?.heights[0] ?? 0
+          return (await da.landed()).find(({ heights }) => heights.includes(late))
+        })
+        await did(hosts, leader, 'systemctl kill --kill-who=main -s KILL ev-node; sleep 3')
+        await onFollowers(`iptables -D ${withoutDa}`)
+        await until('its second copy, and then its data', async () => twiceBeforeData(await da.landed())[0])
+        await da.set({ dataLateMs: 0, answerMs: 0 })
+        await includesHead(hosts)
+        const said = await journals(hosts)
+        expect(said).toContain('The guard has published them again')
+        expect(said).toContain('It gives the lead to a member that has read DA')
+        const repeated = (await check(hosts)).findings.find(({ id }) => id === 'da-header-repeated')
+        expect(repeated?.cure).toMatch(/--evnode\.da\.start_height=\d+$/)
+        expect((await onAll(hosts, 'iptables-legacy-save')).join()).not.toContain('evha-da')
+      },
+    )
 
     stage('all members lose their power, and come back with every block', async (hosts) => {
       // From this start on the members take snapshots, as every cluster does after half an hour.

@@ -8,6 +8,7 @@ import { findSharers } from '../../src/cluster/member/version/shared-files.ts'
 import { inspectBinary } from '../../src/host/binary.ts'
 import { inspectSize } from '../../src/host/data-bytes.ts'
 import { listPermitUsers } from '../../src/host/fence/own-paths.ts'
+import { pauseDa } from '../../src/host/guard/member-guard.ts'
 import { keepEarlierDigests } from '../../src/host/listing/earlier-digests.ts'
 import { emptiedIn, snapshotTree, takeSnapshot } from '../../src/host/listing/snapshot.ts'
 import { surveyResources } from '../../src/host/resources.ts'
@@ -72,6 +73,8 @@ export function modelledScripts(spec: NodeSpec): ReadonlyMap<string, Model> {
       findDockerOnly([]),
       measureSync(''),
     ].map((command): [string, Model] => [textOf(command), () => ok()]),
+    // No simulated host can filter the way to DA, so evha times its stop.
+    [textOf(pauseDa(spec)), () => ({ code: 1, out: '' })],
     // A simulated node may write every file.
     [textOf(findForeignFiles(spec, '')), () => ok()],
     // No simulated host has a volume.

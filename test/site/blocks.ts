@@ -32,7 +32,7 @@ export async function makesBlocks(site: Sources, ...hosts: readonly string[]): P
     })
 }
 
-/** Waits until the present head is submitted to DA. A producer's included height may stop all the same (docs/limits.md). */
+/** Waits until the present head is submitted to DA. */
 export async function submitsHead(site: Sources, host: string): Promise<void> {
   await counts(site, host, 'submitted', await headOf(site, [host]))
 }

@@ -11,6 +11,7 @@ test('the last wait before a stop also takes place when none of the stopping nod
     runbook: { chain: 'c', traffic: { route: { proxies: [host.spec.name] } } },
     nodes: [host],
     others: [],
+    rpc: () => ({ raftNode: async () => ({ kind: 'ok', value: { isLeader: false } }) }),
     signal: new AbortController().signal,
     now: () => 0,
     sleep: () => Promise.resolve(),

@@ -7,7 +7,7 @@ import type { CommonContext, Host } from '../../step/step.ts'
 /** What one member knows of the chain's blocks on DA. */
 export interface DaProgress {
   readonly host: Host
-  /** The last block that a leader has submitted; a follower learns it with each block. */
+  /** The last block whose header and data a leader has submitted; a follower learns it with each block. */
   readonly submitted: number
   /** The member has seen every block up to this one on DA. Pruning and finality stop there. */
   readonly included: number
@@ -24,8 +24,10 @@ export async function counterOf(context: CommonContext, host: Host, key: string)
 /** null when the node does not answer. */
 export async function readProgress(context: CommonContext, host: Host): Promise<DaProgress | null> {
   const read = (key: string) => counterOf(context, host, key)
-  const [submitted, included] = await Promise.all([read(counterKeys.submitted), read(counterKeys.included)])
-  return submitted === null || included === null ? null : { host, submitted, included }
+  const { submitted, submittedData, included } = counterKeys
+  const [headers, data, seen] = await Promise.all([read(submitted), read(submittedData), read(included)])
+  if (headers === null || data === null || seen === null) return null
+  return { host, submitted: Math.min(headers, data), included: seen }
 }
 
 /** Leaves out the members that do not answer. */

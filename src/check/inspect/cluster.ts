@@ -2,6 +2,7 @@ import { askDa } from '../../chain/da/answers.ts'
 import { forcedDowntimes } from '../../chain/da/forced.ts'
 import { isIn } from '../../cluster/members.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
+import { tryGuardOnDa } from '../../host/guard/guard-status.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
 import { orNull, runOk } from '../../step/run-command.ts'
 import type { Host, NodesContext, StepContext } from '../../step/step.ts'
@@ -76,6 +77,7 @@ export async function inspectCluster(
     compared,
     daHeights,
     daStart,
+    guardOnDa,
     raftMembers,
     unmounted,
     closedLinks,
@@ -99,6 +101,11 @@ export async function inspectCluster(
     ),
     measure('the heights on DA cannot be read', async () => inspectDaHeights(context, await daMembers)),
     onReached((host) => measure('its DA start height cannot be read', () => inspectDaStart(context, host))),
+    onReached((host) =>
+      measure("its guard's way to DA cannot be tried", async () =>
+        voting.includes(host) ? tryGuardOnDa(context, host) : '',
+      ),
+    ),
     onReached((host) =>
       measure('its Raft state cannot be read', () =>
         raftMembersOf(context, host, known(of(standing.nodes, host).status).unit),
@@ -139,6 +146,7 @@ export async function inspectCluster(
       unmounted: of(unmounted, host),
       da: of(da, host),
       daStart: of(daStart, host),
+      guardOnDa: of(guardOnDa, host),
     })),
     isAutoTiming: context.runbook.raft.timing === 'auto',
     clocksMs,

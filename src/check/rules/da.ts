@@ -6,12 +6,14 @@ import { downtimesInWords } from '../../chain/da/forced.ts'
 import type { Late } from '../../chain/da/stalls.ts'
 import { daStartPlace, keeperFile, setStartHeight, writeDaStart } from '../../chain/da/start-height.ts'
 import { readLog } from '../../cluster/da-turns.ts'
-import { daStartLines, daStartWord } from '../../evnode/unit/da-start.ts'
+import { daStartFlag, daStartLines, daStartWord } from '../../evnode/unit/da-start.ts'
 import { containerDir, entrypointLine } from '../../host/container/compose-file.ts'
 import { containerFiles } from '../../host/container/launcher.ts'
+import { healsWithinMs, type RepeatedHeader } from '../../host/guard/guard-status.ts'
 import { unitPath } from '../../host/systemd/unit-files.ts'
 import { blocks, everyNode, type Finding, warns } from '../../step/finding.ts'
 import { ifKnown, known } from '../measured.ts'
+import type { Roster } from '../roster.ts'
 import type { DaHeights, DaStart, MemberSettings, NodeSnapshot, Snapshot } from '../snapshot.ts'
 import { ofCluster, ofEachNode, type Rule } from './rule.ts'
 
@@ -19,7 +21,8 @@ import { ofCluster, ofEachNode, type Rule } from './rule.ts'
 const hasRaftOff = ({ settings }: NodeSnapshot) => ifKnown(settings)?.damage === 'raft'
 
 export const daRules: readonly Rule[] = [
-  ofCluster('whether blocks reach DA', 'canBlock', (snapshot, { voting, leader, produces }) => {
+  ofCluster('whether blocks reach DA', 'canBlock', (snapshot, roster) => {
+    const { voting, leader, produces } = roster
     // Without a leader nobody submits, and that has its own finding.
     if (voting.length === 0) return []
     const { submitted, included } = known(snapshot.daHeights)
@@ -28,9 +31,13 @@ export const daRules: readonly Rule[] = [
       ...(submitted === null || leads === undefined || (produces !== true && leader === null)
         ? []
         : [notSubmitted(submitted, leads)]),
-      ...notIncluded(included, snapshot, voting.length, leader),
+      ...notIncluded(included, snapshot, roster),
     ]
   }),
+  // The rules for a member's settings name one whose guard cannot be read.
+  ofCluster('repeated headers on DA', 'onlyWarns', ({ nodes }) =>
+    repeatedHeader(nodes.flatMap(({ settings }) => ifKnown(settings)?.guard.repeated ?? [])),
+  ),
   ofEachNode('its way to DA', 'canBlock', (node) =>
     hasRaftOff(node) ? [] : ownFindings(known(node.da), byRestart),
   ),
@@ -90,12 +97,11 @@ function notSubmitted(submitted: Late, leader: NodeSnapshot): Finding {
 function notIncluded(
   late: DaHeights['included'],
   { nodes }: Snapshot,
-  running: number,
-  leader: string | null,
+  { voting: { length: running }, leader, quorum }: Roster,
 ): Finding[] {
   const why = 'its pruning and its final blocks stop there; as leader it would not catch up'
   const areAllLost = late.filter(({ isPruned }) => isPruned).length === running
-  return late.flatMap((one) => {
+  return late.flatMap((one): Finding | [] => {
     const { name } = one
     const node = nodes.find(({ spec }) => spec.name === name)
     if (node === undefined) return []
@@ -127,8 +133,34 @@ function notIncluded(
         `take an archival DA node for the members, and ${byRestart(node.spec)}`,
       )
     if (one.isPruned) return found(', and DA has pruned what follows', `evha repair RUNBOOK ${name}`)
-    return found('', known(node.settings).hasKeeper ? 'evha restart RUNBOOK' : fixAndRestart)
+    const { hasKeeper, guard, guardDrift } = known(node.settings)
+    if (guardDrift !== null) return found('', hasKeeper ? 'evha check RUNBOOK --fix' : fixAndRestart)
+    if (guard.healsFinality && running > quorum)
+      return { ...found('', `wait ${duration(healsWithinMs)}: its guard heals that`), level: 'warns' }
+    if (running === quorum && running < nodes.length)
+      return found('', 'bring the missing members back; its guard then heals that without risking the quorum')
+    return found('', hasKeeper ? 'evha restart RUNBOOK' : fixAndRestart)
   })
+}
+
+/** Operators of full nodes get a day to hear of it. */
+const repeatShownMs = 86_400_000
+
+function repeatedHeader(all: readonly RepeatedHeader[]): Finding[] {
+  const [newest] = all.filter(({ agoMs }) => agoMs < repeatShownMs).sort((a, b) => b.block - a.block)
+  if (newest === undefined) return []
+  const { block, daHeight, agoMs } = newest
+  const isRepublished = all.some((one) => one.block === block && one.isRepublished)
+  return [
+    warns(
+      'da-header-repeated',
+      everyNode,
+      `the header of block ${block} is on DA twice before its data${isRepublished ? '; a guard has published both again, which frees full nodes' : ''}`,
+      'a full node that has read only those two copies makes no later block final',
+      `if the DA-included height of a full node stays at ${block - 1}, its operator stops it cleanly, and starts it once with ${daStartFlag}=${daHeight}`,
+      `a guard found the second copy at DA height ${daHeight}, ${duration(agoMs)} ago`,
+    ),
+  ]
 }
 
 const fixAndRestart = 'evha check RUNBOOK --fix; evha restart RUNBOOK'

@@ -10,6 +10,20 @@ import { ofCluster, ofEachNode, type Rule } from './rule.ts'
 const withoutGuard =
   'this member cannot become a leader that signs. If it leads already, nothing restarts it when it hangs'
 
+/** The evidence that a guard lacks, by its words in guard-compare.sh. */
+const lacks: Readonly<Record<string, string>> = {
+  'no-answer': 'curl gets no answer from its DA node',
+  'not-synced': "its DA node does not show that it has its network's newest block",
+  'header-not-found': 'the answers of its DA node lack a header that the member has seen there',
+}
+const cureOfLack: Readonly<Record<string, string>> = {
+  'no-answer': "let curl reach da.address as root, with the node's certificates and proxy",
+  'not-synced': 'let its DA node catch up with its network',
+  'header-not-found':
+    "give it a DA node of the chain's own network, and run a build of the node that evha has tested",
+}
+const lackInWords = (lack: string) => lacks[lack] ?? lack
+
 export const guardRules: readonly Rule[] = [
   ofEachNode('its guard', 'canBlock', ({ settings }, { is }, _snapshot, { produces }) => {
     const own = known(settings)
@@ -20,7 +34,22 @@ export const guardRules: readonly Rule[] = [
       ...(produces === true ? [] : doubts(own)),
     ]
   }),
-  // The rule above names a member whose guard cannot be read.
+  ofEachNode("its guard's way to DA", 'onlyWarns', ({ spec, guardOnDa, da }) => {
+    const lack = known(guardOnDa)
+    // A DA node that fails evha too has a finding of its own.
+    if (['', 'ok', 'node-silent'].includes(lack) || ifKnown(da)?.head.kind !== 'ok') return []
+    return [
+      warns(
+        'guard-cannot-read-da',
+        spec.name,
+        `its guard could not compare the chain with DA: ${lackInWords(lack)}`,
+        'after a reboot of all hosts this member could not lead',
+        `${cureOfLack[lack] ?? 'read its journal'}. To try again, on ${spec.name}: bash ${guardFiles(spec).program} try_da`,
+        `the guard says ${lack}`,
+      ),
+    ]
+  }),
+  // The first rule names a member whose guard cannot be read.
   ofCluster('whether it has gone back in time', 'canBlock', ({ nodes }, { produces, quorum }) => {
     const guards = nodes.flatMap(({ settings }) => ifKnown(settings)?.guard ?? [])
     const top = (key: 'logged' | 'highest' | 'onDa') => Math.max(...guards.map((guard) => guard[key]))
@@ -139,7 +168,7 @@ function doubts({ spec, guard }: MemberSettings): Finding[] {
   ]
   if (guard.absent === 'da-unread')
     return held(
-      'it has not read DA since the boot',
+      `it has not read DA since the boot${guard.daLack === '' ? '' : `; ${lackInWords(guard.daLack)}`}`,
       'only DA can show that the hosts were not restored from backups',
       `wait, or bring its DA node back. If you know that no host was restored, on ${spec.name}: touch ${guardFiles(spec).volatile}/compared`,
     )

@@ -1,3 +1,4 @@
+import { leaderAmong } from '../../chain/leader.ts'
 import { until } from '../../step/run-command.ts'
 import type { Host, NodesContext } from '../../step/step.ts'
 import { onReachable } from '../reach.ts'
@@ -31,14 +32,4 @@ export async function leaderFirst(
       })
     return stop(host, (signal) => signal().finally(free)).finally(free)
   })
-}
-
-/** Where nobody says that it leads, or several do, none goes first. */
-async function leaderAmong(context: NodesContext, hosts: readonly Host[]): Promise<Host | undefined> {
-  const roles = await Promise.all(hosts.map((host) => context.rpc(host).raftNode()))
-  const leaders = hosts.filter((_, k) => {
-    const role = roles[k]
-    return role?.kind === 'ok' && role.value.isLeader
-  })
-  return leaders.length === 1 ? leaders[0] : undefined
 }

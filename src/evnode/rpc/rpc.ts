@@ -24,6 +24,8 @@ export type NoRaft = { readonly kind: 'noRaft' }
 export const counterKeys = {
   /** The last header that a leader has submitted. */
   submitted: 'last-submitted-header-height',
+  /** The same for data. It passes a block without transactions by itself. */
+  submittedData: 'last-submitted-data-height',
   /** The node has seen every block up to this one on DA. */
   included: 'd',
   /** The DA height of an included block's header. */

@@ -24,19 +24,37 @@ export interface GuardStatus {
   /** The result of the last trial of its filter, and the run that asked for it. */
   readonly proof: string
   readonly proofFor: string
+  /** The guard watches finality, and has not given up on a DA-included height that stays. */
+  readonly healsFinality: boolean
+  /** What keeps its comparison with DA from believing DA; else ''. */
+  readonly daLack: string
+  /** The last header that it has found on DA twice before its data. */
+  readonly repeated: RepeatedHeader | null
+}
+
+export interface RepeatedHeader {
+  readonly block: number
+  /** Of its last copy. */
+  readonly daHeight: number
+  readonly agoMs: number
+  readonly isRepublished: boolean
 }
 
 /** No round of a guard takes this long. */
 export const guardSilenceMaxMs = 20_000
 const noteMax = 400
+/** A guard has healed a DA-included height within this time, and with so many tries. */
+export const healsWithinMs = 180_000
+const healsMax = 3
 
 export async function guardStatusOn(context: CommonContext, host: Host): Promise<GuardStatus> {
   const { kept, volatile } = guardFiles(host.spec)
   const read = script(
-    `for name in status highest on-da actions said proof proof-for; do
+    `for name in status highest on-da actions said proof proof-for finality da-lack repeated; do
   if [ -e "$1/$name" ] && read -r line < "$1/$name"; then echo "$name $line"; fi
 done
 if [ -e "$1/leaked" ] || [ -e "$2/leaked" ]; then echo 'leaked yes'; fi
+if [ -e "$1/republished" ]; then echo 'republished yes'; fi
 if [ -e "$1/status" ]; then echo "uptime $(cat /proc/uptime)"; fi`,
     volatile,
     kept,
@@ -46,8 +64,18 @@ if [ -e "$1/status" ]; then echo "uptime $(cat /proc/uptime)"; fi`,
   )
   const value = (name: string) => labelled(name).slice(0, noteMax)
   const [atSeconds = '', logged, absent = '-'] = value('status').split(' ')
-  const silentMs = 1_000 * (Number.parseInt(value('uptime'), 10) - Number.parseInt(atSeconds, 10))
+  const msSince = (seconds: string) =>
+    1_000 * (Number.parseInt(value('uptime'), 10) - Number.parseInt(seconds, 10))
+  const silentMs = msSince(atSeconds)
   const onDa = Number(value('on-da')) || 0
+  const [finalIdle = Number.NaN, heals = 0] = value('finality').split(' ').map(parseFloat)
+  const [repeatedAt = '', block, daHeight] = value('repeated').split(' ')
+  const repeated = {
+    block: Number(block),
+    daHeight: Number(daHeight),
+    agoMs: msSince(repeatedAt),
+    isRepublished: value('republished') !== '',
+  }
   return {
     silentMs: Number.isNaN(silentMs) ? null : silentMs,
     logged: Number(logged) || 0,
@@ -59,5 +87,16 @@ if [ -e "$1/status" ]; then echo "uptime $(cat /proc/uptime)"; fi`,
     said: value('said'),
     proof: value('proof'),
     proofFor: value('proof-for'),
+    healsFinality: silentMs <= guardSilenceMaxMs && 1_000 * finalIdle < healsWithinMs && heals < healsMax,
+    daLack: value('da-lack'),
+    repeated: Number.isNaN(repeated.agoMs) ? null : repeated,
   }
+}
+
+/** The guard tries to compare its running member with DA. Returns `ok`, or what it lacks; '' without a guard that can try. */
+export async function tryGuardOnDa(context: CommonContext, host: Host): Promise<string> {
+  const { program, volatile } = guardFiles(host.spec)
+  const trial = script('if [ -e "$2/finality" ]; then /bin/bash "$1" try_da; fi', program, volatile)
+  const said = await runOk(context, host, reads('let the guard try DA', trial, { timeoutMs: 120_000 }))
+  return said.slice(0, noteMax)
 }

@@ -162,6 +162,20 @@ export const holdBarriers =
       raftDir,
     ])
 
+/** For a producer that is about to stop. It exits 0 when the node cannot reach DA any more; that ends with its process, or after a minute. */
+export const pauseDa = ({ unit, binary, home, address, raftPort }: NodeSpec): Command =>
+  changes('keep the producer from submitting to DA until it has stopped', [
+    'bash',
+    '-c',
+    withLibraries('. pause-da.sh'),
+    'bash',
+    unit,
+    binary,
+    home,
+    asRaftSendsIt(address),
+    String(raftPort),
+  ])
+
 /** systemd must read its units again afterwards. */
 export function removeGuard(spec: NodeSpec): Command {
   const { program, unitFile, dropIn, kept, volatile, values } = guardFiles(spec)

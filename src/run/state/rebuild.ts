@@ -115,14 +115,20 @@ export function unsettled(records: readonly JournalRecord[]): string | null {
   return last?.type === 'intent' ? last.step : null
 }
 
-/** Epoch ms at which the open window's budget ends, counted from this attempt's cutover approval. */
+/**
+ * Epoch ms at which the open window's budget ends, counted from this attempt's cutover approval. The wait for a rest between two
+ * submissions to DA does not count, because the chain runs meanwhile.
+ */
 export function windowDeadline(records: readonly JournalRecord[], budgetSeconds: number): number | null {
+  let waitedMs = 0
   for (const record of records.toReversed()) {
+    if (record.type === 'outcome' && record.step === 'arm')
+      waitedMs = (record.output as { readonly daPausedAfterMs?: number } | undefined)?.daPausedAfterMs ?? 0
     if (record.type !== 'event') continue
     const event = record.event as unknown as RunEvent
     if (event.type === 'NEXT_ATTEMPT') return null
     if (event.type === 'APPROVE' && event.gate === 'cutover')
-      return Date.parse(record.at) + budgetSeconds * 1_000
+      return Date.parse(record.at) + waitedMs + budgetSeconds * 1_000
   }
   return null
 }

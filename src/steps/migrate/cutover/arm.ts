@@ -1,3 +1,4 @@
+import { pauseSubmissions } from '../../../chain/da/before-stop.ts'
 import { includedAt, setStartHeight } from '../../../chain/da/start-height.ts'
 import { armDeadMan, extendDeadline, keyOf, readArmed } from '../../../host/dead-man/commands.ts'
 import {
@@ -22,6 +23,9 @@ export const arm: MigrationStep<'arm'> = {
   ],
   apply: async (context) => {
     const { source } = context
+    const beganMs = context.now()
+    const isPaused = (await pauseSubmissions(context, source, false)) === null
+    const waitedMs = context.now() - beganMs
     await setStartHeights(context)
     // If this attempt has gone back already, it stays so: the process that did it may still be at work.
     const before = ['absent', 'other:returned']
@@ -46,9 +50,9 @@ export const arm: MigrationStep<'arm'> = {
       // The first beat shows that the host hears it, before the chain stops; the next ones come from the run's heartbeat.
       await runOk(context, host, extendDeadline(host.spec, key, deadManSeconds))
     })
-    return undefined
+    return isPaused ? { daPausedAfterMs: waitedMs } : undefined
   },
-  verify: async (context) => {
+  verify: async (context, measured) => {
     const { source } = context
     const stands = parseDecision(await runOk(context, source, readDecisionFile(source.spec)))
     const key = keyOf(context)
@@ -59,7 +63,7 @@ export const arm: MigrationStep<'arm'> = {
     const bootIds = await onEach(context.nodes, (host) => runOk(context, host, bootId()))
     // The height from the gate will do: a rollback then reads from further back, and a silent DA costs the window nothing.
     const daHeight = context.facts.weighCutover?.daHeight ?? null
-    return done({ epoch: key.epoch, bootIds, daHeight })
+    return done({ epoch: key.epoch, bootIds, daHeight, ...measured })
   },
 }
 

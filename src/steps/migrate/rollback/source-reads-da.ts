@@ -1,9 +1,9 @@
+import type { LastWait } from '../../../chain/da/before-stop.ts'
 import { type DaPace, levelAtStop, untilFollowersRead } from '../../../chain/da/progress.ts'
 import { isIn, probeMember } from '../../../cluster/members.ts'
 import { configOn } from '../../../host/systemd/started-node.ts'
 import { orNull } from '../../../step/run-command.ts'
 import type { Host } from '../../../step/step.ts'
-import type { LastWait } from '../../../traffic/intake.ts'
 import type { MigrationContext } from '../facts.ts'
 
 // A single sequencer never reads DA, so the source must have read it while it still follows.

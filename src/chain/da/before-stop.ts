@@ -1,0 +1,137 @@
+// A producer submits headers and data side by side, and its successor repeats what has not been confirmed. A header that is
+// then on DA twice before its data stops the DA-included height of every full node (node.md: DA-included height). So evha stops
+// a producer only while none of its headers is under way (docs/dev/decisions/0015).
+
+import type { NodeConfig } from '../../evnode/config/config.ts'
+import { counterKeys } from '../../evnode/rpc/rpc.ts'
+import { pauseDa } from '../../host/guard/member-guard.ts'
+import { configOn } from '../../host/systemd/started-node.ts'
+import { orNull, runCommand, until } from '../../step/run-command.ts'
+import type { CommonContext, Host } from '../../step/step.ts'
+import { readBlock } from '../blocks.ts'
+import { heightOf } from '../head.ts'
+import { counterOf } from './progress.ts'
+
+/** A wait for the moment of a stop. */
+export interface LastWait {
+  readonly timeoutMs: number
+  look(): Promise<true | null>
+}
+
+type Pace = Pick<NodeConfig, 'daBatchMs' | 'daBlockTimeMs' | 'blockTimeMs' | 'lazyMode'>
+
+/** From the last look to the pause or the stop. */
+const actsMs = 1_500
+/** A follower that polls DA has read it after one DA block, and this time. */
+const readsMs = 2_000
+/** The node counts empty blocks as submitted only now and then. More blocks than these are taken to have transactions. */
+const emptyBlocksMax = 30
+
+/** The longest wait for a rest, in blocks of DA. A submission takes one or two. */
+const restWithinDaBlocks = 4
+
+/** Watches the submissions of one producer. After each submission of headers the node rests for its batch delay. */
+class Submissions {
+  readonly #context: CommonContext
+  readonly #host: Host
+  readonly #config: Pace
+  #headers = Number.POSITIVE_INFINITY
+  #head = 0
+  #emptyUpTo = 0
+  /** When DA was seen to confirm headers, and the head at that time. */
+  #confirmed = { atMs: Number.NEGATIVE_INFINITY, head: 0 }
+
+  constructor(context: CommonContext, host: Host, config: Pace) {
+    this.#context = context
+    this.#host = host
+    this.#config = config
+  }
+
+  /** Whether a repeated header could still come before its data. A producer that does not answer cannot be waited for. */
+  async isAtRisk(): Promise<boolean> {
+    const [context, host] = [this.#context, this.#host]
+    const [headers, data] = await Promise.all([
+      counterOf(context, host, counterKeys.submitted),
+      counterOf(context, host, counterKeys.submittedData),
+    ])
+    const head = await orNull(context, () => heightOf(context, host))
+    if (headers === null || data === null || head === null) return false
+    if (headers > this.#headers) this.#confirmed = { atMs: context.now(), head }
+    this.#headers = headers
+    this.#head = head
+    return headers < head && this.#hasTransactions(Math.max(data, this.#emptyUpTo), head)
+  }
+
+  /** Whether no header will be sent during the next `actsMs`. */
+  async rests(): Promise<boolean> {
+    const { daBatchMs, blockTimeMs, lazyMode } = this.#config
+    if (this.#context.now() + actsMs < this.#confirmed.atMs + daBatchMs) return true
+    if (!Number.isFinite(daBatchMs)) return true
+    if (lazyMode || this.#headers === 0) return false
+    // The rest began after the last submitted block was made.
+    const [last, head] = await Promise.all([this.#block(this.#headers), this.#block(this.#head)])
+    return last !== null && head !== null && head.timeMs + blockTimeMs + actsMs < last.timeMs + daBatchMs
+  }
+
+  get wasJustConfirmed(): boolean {
+    return this.#confirmed.head > 0
+  }
+
+  /** Followers learn of a submission with the next block that is begun. */
+  get isKnownToFollowers(): boolean {
+    return this.#head > this.#confirmed.head + 1
+  }
+
+  #block(height: number) {
+    return orNull(this.#context, () => readBlock(this.#context, this.#host, height))
+  }
+
+  async #hasTransactions(above: number, head: number): Promise<boolean> {
+    if (head - above > emptyBlocksMax) return true
+    for (let height = above + 1; height <= head; height++) {
+      if (((await this.#block(height))?.transactionCount ?? 0) > 0) return true
+      this.#emptyUpTo = height
+    }
+    return false
+  }
+}
+
+/**
+ * Waits for a rest between two submissions of headers, and keeps the producer from submitting until it has stopped. It goes on
+ * making blocks, and its followers read DA meanwhile. Returns null then. Where its host cannot do that, it returns the wait for
+ * the same rest, which must come right before the stop.
+ */
+export async function pauseSubmissions(
+  context: CommonContext,
+  producer: Host,
+  hasFollowers: boolean,
+): Promise<LastWait | null> {
+  const config = context.dryRun ? null : await orNull(context, () => configOn(context, producer))
+  return config === null ? null : pauseAtRest(context, producer, config, hasFollowers)
+}
+
+export async function pauseAtRest(
+  context: CommonContext,
+  producer: Host,
+  config: Pace,
+  hasFollowers: boolean,
+): Promise<LastWait | null> {
+  const submissions = new Submissions(context, producer, config)
+  const timeoutMs = restWithinDaBlocks * config.daBlockTimeMs
+  await until(
+    context,
+    { timeoutMs, everyMs: 100 },
+    async () =>
+      !(await submissions.isAtRisk()) || submissions.wasJustConfirmed || (await submissions.rests()) || null,
+  )
+  const paused = await orNull(context, () => runCommand(context, producer, pauseDa(producer.spec)))
+  if (paused?.exitCode === 0) {
+    if (hasFollowers) await context.sleep(config.daBlockTimeMs + readsMs)
+    return null
+  }
+  const look = async () =>
+    !(await submissions.isAtRisk()) ||
+    ((!hasFollowers || submissions.isKnownToFollowers) && (await submissions.rests())) ||
+    null
+  return { timeoutMs, look }
+}

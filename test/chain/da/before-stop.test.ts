@@ -1,0 +1,81 @@
+// The moment at which evha stops a producer, against a model of the node's submissions in virtual time.
+import { expect, test } from 'vitest'
+import { pauseAtRest } from '../../../src/chain/da/before-stop.ts'
+import { counterKeys } from '../../../src/evnode/rpc/rpc.ts'
+import { until } from '../../../src/step/run-command.ts'
+import type { CommonContext } from '../../../src/step/step.ts'
+import { nodeIn } from '../../host/locally.ts'
+import { type Answer, recording } from '../../remote/recording.ts'
+
+const takesMs = 7_000
+
+/** A block each second. Headers take 7 s, and the node then rests for `daBatchMs`. No data is confirmed. */
+function producer(beginMs: number, daBatchMs: number, transactionCount: number, pause: Answer) {
+  let nowMs = beginMs
+  let pausedAtMs = Number.NaN
+  const cycleMs = takesMs + daBatchMs
+  const ok = <T>(value: T) => Promise.resolve({ kind: 'ok', value })
+  const confirmedAt = (ms: number) => Math.floor((Math.floor((ms - takesMs) / cycleMs) * cycleMs) / 1_000)
+  const rpc = {
+    state: () => ok({ lastBlockHeight: Math.floor(nowMs / 1_000) }),
+    block: (height: number) => ok({ transactionCount, header: { timeNs: `${height}000000000` } }),
+    counter: (key: string) =>
+      ok(key === counterKeys.submitted ? confirmedAt(nowMs) : Math.floor(beginMs / 1_000) - 3),
+  }
+  const context = {
+    signal: new AbortController().signal,
+    now: () => nowMs,
+    sleep: async (ms: number) => {
+      nowMs += ms
+    },
+    rpc: () => rpc,
+    nodes: [],
+  } as unknown as CommonContext
+  const remote = recording('node-1', () => {
+    pausedAtMs = nowMs
+    return pause
+  })
+  const config = { daBatchMs, daBlockTimeMs: 6_000, blockTimeMs: 1_000, lazyMode: false }
+  return {
+    context,
+    pause: () => pauseAtRest(context, { spec: nodeIn('/d'), remote }, config, true),
+    pausedAtMs: () => pausedAtMs,
+    /** No header is under way now or in the next second. */
+    restsAt: (ms: number) => ms % cycleMs >= takesMs && (ms % cycleMs) + 1_000 < cycleMs,
+    isKnownToFollowers: () => confirmedAt(nowMs - 1_000) === confirmedAt(nowMs),
+  }
+}
+
+const moments = Array.from({ length: 50 }, (_, k) => 1_000_000 + k * 1_370)
+
+test.each([6_000, 60_000])(
+  'with a batch delay of %i ms it pauses while no header is under way, and lets the followers read',
+  async (daBatchMs) => {
+    for (const beginMs of moments) {
+      const node = producer(beginMs, daBatchMs, 3, {})
+      expect(await node.pause()).toBeNull()
+      expect(node.restsAt(node.pausedAtMs()), `from ${beginMs}`).toBe(true)
+      expect(node.context.now() - node.pausedAtMs()).toBeGreaterThan(6_000)
+    }
+  },
+)
+
+test('a host that cannot pause gets its stop in a rest that the followers know of', async () => {
+  for (const beginMs of moments) {
+    const node = producer(beginMs, 6_000, 3, { exitCode: 1 })
+    const rest = (await node.pause()) ?? expect.fail('no wait for the stop')
+    // The last transactions are sealed meanwhile.
+    await node.context.sleep(beginMs % 7_000)
+    expect(await until(node.context, { timeoutMs: rest.timeoutMs, everyMs: 20 }, rest.look)).toBe(true)
+    expect([node.restsAt(node.context.now()), node.isKnownToFollowers()], `from ${beginMs}`).toEqual([
+      true,
+      true,
+    ])
+  }
+})
+
+test('a chain without transactions waits for no rest', async () => {
+  const node = producer(1_001_000, 6_000, 0, {})
+  await node.pause()
+  expect(node.pausedAtMs()).toBe(1_001_000)
+})
