@@ -11,6 +11,8 @@ const kinds = ['kill', 'power', 'freeze', 'blip'] as const
 /** A leader takes with it what it had not sealed, and the proxy needs some checks to find the next one. */
 const own = { beforeMs: 5_000, afterMs: 3_000 }
 
+const electionMs = 5_000
+
 /** Makes data late, and waits for headers in flight that will be on DA long before their data. */
 export async function betweenHeaderAndData({ da }: Scene): Promise<void> {
   await da.set({ dataLateMs })
@@ -43,17 +45,17 @@ export async function strikeLeaders(scene: Scene, count: number, random: Random)
       struckMs = Date.now()
     })
     const endMs = Date.now()
+    const blocks = Promise.any(hosts.names.map((name) => makesBlocks(hosts, name))).then(
+      () => Date.now() - endMs,
+      () => null,
+    )
+    // A short fault may cause its election only now, and the last leader's submissions say nothing of the next one.
+    await Promise.all([blocks, sleep(electionMs)])
     const head = await headOf(hosts)
     // Nobody heals a full node, so one that still stands since an earlier fault is not waited for.
     const isFullStuck = ((await includedOf(hosts, fullNode)) ?? 0) < fullNeeds
     const full = isFullStuck ? null : scene.finalAfter([fullNode], head, endMs)
-    const [blocksMs, finalMs] = await Promise.all([
-      Promise.any(hosts.names.map((name) => makesBlocks(hosts, name))).then(
-        () => Date.now() - endMs,
-        () => null,
-      ),
-      scene.finalAfter(hosts.names, head, endMs),
-    ])
+    const [blocksMs, finalMs] = await Promise.all([blocks, scene.finalAfter(hosts.names, head, endMs)])
     await da.set({ dataLateMs: 0 })
     const green = await scene.greenAfter(endMs)
     const [fullMs, untilMs] = [await full, Date.now()]

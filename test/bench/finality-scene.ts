@@ -59,7 +59,7 @@ export class Scene {
     return null
   }
 
-  /** The same until `evha check` has ended with 0. `blockers` has all that it said before. */
+  /** The same until `evha check` has ended with 0, and without a member that its guard still heals. `blockers` has all that it said before. */
   async greenAfter(
     sinceMs: number,
     operator = this.hosts,
@@ -71,7 +71,8 @@ export class Scene {
       const { findings } = JSON.parse(stdout || '{}') as Partial<CheckReport>
       if (findings === undefined) blockers.add(stderr.slice(-300))
       for (const { level, host, id } of findings ?? []) if (level === 'blocks') blockers.add(`${host} ${id}`)
-      if (code === 0 || tookMs > patienceMs)
+      const isHealing = findings?.some(({ id }) => id === 'da-inclusion-stuck')
+      if ((code === 0 && !isHealing) || tookMs > patienceMs)
         return { checkMs: tookMs > patienceMs ? null : tookMs, checkExit: code, blockers: [...blockers] }
     }
   }

@@ -221,7 +221,7 @@ export function execute(
   const [argv, { under }] = [unwrapped(command.argv), command]
   if (under !== undefined) return executeGuarded(host, { ...command, under }, stdin, ended, step)
   host.sim.meets(host, argv, stdin)
-  const model = argv[0] === 'sh' && argv[1] === '-c' ? host.sim.modelled.get(argv[2] ?? '') : undefined
+  const model = argv[1] === '-c' ? host.sim.modelled.get(argv[2] ?? '') : undefined
   if (model !== undefined) {
     let stop: () => void = () => undefined
     const answer = ({ code, out, err = '' }: Said): void => {

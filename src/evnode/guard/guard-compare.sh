@@ -59,13 +59,14 @@ has_da_evidence() {
 
 # highest_among ABOVE: prints the highest of the headers in $blobs that the chain's key has signed, or 0. It fails when DA does.
 highest_among() {
-  local at headers block json
-  while read -r at; do
+  local places at headers block json
+  places=$(sort -k 3 -rn <<< "$blobs" | awk 'NF == 3 && $2 != "data" && !seen[$1]++ { print $1 }')
+  for at in $places; do
     headers=$(read_piece "$at" "$at" "$1" "$headerSpace" full) || return
     while read -r _ _ block json; do
       if [ -n "$json" ] && ! is_forged "$json" "$chainKey"; then echo "$block" && return; fi
-    done < <(grep -v '^[0-9]* data ' <<< "$headers" | sort -k 3 -rn)
-  done < <(sort -k 3 -rn <<< "$blobs" | awk 'NF == 3 && $2 != "data" && !seen[$1]++ { print $1 }')
+    done <<< "$(grep -v '^[0-9]* data ' <<< "$headers" | sort -k 3 -rn)"
+  done
   echo 0
 }
 

@@ -90,6 +90,8 @@ as_proving_leader() {
 # A height that still rises belongs to a member that catches up.
 is_finality_late() { ((lateAge > finalWait && finalIdle > finalWait)); }
 is_finality_stuck() { ((lateAge > finalWait << heals && finalIdle > finalWait << heals)); }
+# Only a new leader repeats headers, so after an election DA is searched without waiting for the node.
+may_have_met_repeats() { ((isNewTerm && heals == 0 && lateAge > 0)); }
 has_healthy_successor() { ((finalPeers > 0)) && is_spare; }
 # The successor would repeat headers that are under way. Some batching strategies never show a rest between submissions.
 may_pause_da() { ((isDaIdle || lateAge > (finalWait << heals) + 30)); }
@@ -111,9 +113,12 @@ should_republish() { [ "$cause" = repeated ] && ! { ((heals % 2 == 1)) && is_spa
 # The member's DA node has had the block for so long that the node must have read it.
 has_missed_its_block() { [[ $cause == unread || $cause == repeated ]] && ((causeAge > 2 * daBlock)); }
 
+# Copies of two guards in one block of DA would be repeated headers again.
+is_own_da_block() { ((causeAge >= rank * (daBlock + 1))); }
+
 as_stuck_follower() {
-  if should_republish; then ((!isTurn)) || choose republish
-  elif has_missed_its_block && may_spend_vote; then
+  if should_republish; then ! is_own_da_block || choose republish
+  elif is_finality_stuck && has_missed_its_block && may_spend_vote; then
     choose end_unread "This member's DA-included height stays at $included, although DA has the next block."
   fi
 }
@@ -158,7 +163,7 @@ is_still_catching_up() { ((isCatchingUp && (!listens || stored < goal && idle <=
 stays_behind() { ((listens && stored < committed && behindAge > 5)) && is_overdue "$idle" "$stallMax"; }
 
 as_follower() {
-  if is_finality_stuck; then as_stuck_follower; fi
+  if is_finality_stuck || may_have_met_repeats; then as_stuck_follower; fi
   ((!isCalm)) || return 0
   find_goal
   if is_left_to_itself && has_log_to_apply && can_take_step; then choose apply_log

@@ -61,9 +61,9 @@ initial_facts() {
   lateAge=0         # for how long a submitted block has not been included
   finalIdle=0       # since the included height rose
   hasReadDa=0       # it includes the submitted blocks in time
+  isNewTerm=0       # a leader was elected since the included height last rested
   cause=unknown     # why it does not, by DA: repeated, unread, missing or unknown
   causeAge=0        # for how long DA has shown that
-  isRepublishing=0  # the guard is publishing blocks again
   heals=0           # tries to heal at this included height
   isDaIdle=0        # no submission of headers is under way
   isDaPaused=0      # the guard keeps this leader from submitting

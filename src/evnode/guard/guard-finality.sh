@@ -8,7 +8,7 @@ emptyData=bjQLnP+zepicpUTmu3gKLHiQHT+zNzh2hRGjBhevoB0= sealedMax=6
 
 begin_finality() {
   local height=''
-  dueHeight=0 dueAt=$now includedAt=$now countedAt=0 submittedHeaders=0 searchedAt=0 pauser=none
+  dueHeight=0 dueAt=$now includedAt=$now countedAt=0 submittedHeaders=0 searchedAt=0 pauser=none askedTerm=0 settledTerm=0
   { read -r heals height < "$volatile/heals"; } 2>/dev/null
   healedAt=${height:-0}
   rm -f "$volatile"/{cause,da-blobs-*}
@@ -22,7 +22,7 @@ observe_counters() {
   due=$((number < submittedHeaders ? number : submittedHeaders))
   # The node rests for its batch delay after each submission.
   isDaIdle=$((submittedHeaders >= stored || submittedHeaders > headersBefore && now - countedAt <= 1)) countedAt=$now
-  ((included == before)) || includedAt=$now cause=unknown
+  ((included == before)) || includedAt=$now cause=unknown settledTerm=$askedTerm isNewTerm=0
   ((heals == 0 || included <= healedAt)) || { heals=0 && rm -f "$volatile/heals"; }
   ((included >= dueHeight)) || return 0
   hasReadDa=$((dueHeight > 0)) dueHeight=$((due < stored ? due : stored)) dueAt=$now
@@ -39,21 +39,22 @@ observe_cause() {
 }
 
 observe_finality() {
-  isRepublishing=0 isDaPaused=0
-  if is_running submit_copies; then isRepublishing=1; fi
+  isDaPaused=0
   [ ! -e "/proc/$pauser" ] || isDaPaused=1
   lasts pausedAge "$isDaPaused"
   # Only a member that takes blocks learns what is submitted. A new copy needs time to be read.
-  if ((!isLive || quiet > 0 || idle > rest + 5 || isRepublishing)); then dueAt=$now includedAt=$now
+  if ((!isLive || quiet > 0 || idle > rest + 5)) || is_running submit_copies; then dueAt=$now includedAt=$now
   elif ((isNewSecond && now - countedAt >= 2)) || { [ "$role" = leader ] && is_finality_stuck; }; then observe_counters; fi
   lateAge=$((included < dueHeight ? now - dueAt : 0)) finalIdle=$((now - includedAt))
   ((lateAge <= finalWait)) || hasReadDa=0
-  if ((isNewSecond)) && [ "$role" = follower ] && is_finality_stuck; then observe_cause; fi
+  ((isNewSecond)) && [ "$role" = follower ] || return 0
+  if ((!isNewTerm && lateAge > 0 && finalIdle > finalWait)) && ask_raft "$raftHost/$raftPort"; then askedTerm=$itsTerm isNewTerm=$((itsTerm != settledTerm)); fi
+  if is_finality_stuck || may_have_met_repeats; then observe_cause; fi
 }
 
 # A cure that does not help doubles the patience.
 count_heal() {
-  heals=$((heals < 8 ? heals + 1 : 7)) healedAt=$included dueAt=$now includedAt=$now
+  heals=$((heals < 8 ? heals + 1 : 7)) cause=unknown healedAt=$included dueAt=$now includedAt=$now
   note heals "$heals $healedAt"
 }
 

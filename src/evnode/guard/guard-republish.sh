@@ -9,19 +9,20 @@ dataAheadMax=10 searchMax=20000
 submissionMax=6500000
 
 # judge_copies INCLUDED IS_SUSPECT: reads the lines of list_blobs in the order of DA. Its first line says why the next block is not included:
-#   repeated DA_HEIGHT   its header is there several times, at last at that height
-#   unread               DA has it in a form that any reader takes, also by a copy with its data, unless IS_SUSPECT
+#   repeated DA_HEIGHT   its header is there twice before its data, at last at that height. With IS_SUSPECT any second copy counts
+#   unread               DA has it in an order that a reader takes
 #   missing              DA lacks its header or its data
 # Then it prints `BLOCK DA_HEIGHT...` for each repeated block, with the places of its copies.
 judge_copies() {
   awk -v next_block="$(($1 + 1))" -v isSuspect="$2" '
     function is_complete(block) { return copies[block] > 0 && (block in isEmpty || block in dataAt) }
     function is_republished(block) { return block in dataAt && firstDataAt[block] < dataAt[block] && dataAt[block] == headerAt[block] && lastCopies[block] == 1 }
-    function is_repeated(block) { return is_complete(block) && copies[block] > 1 && (isSuspect || !is_republished(block)) }
+    function is_forgotten(block) { return lastCopies[block] > 1 || block in dataAt && secondAt[block] <= firstDataAt[block] && !is_republished(block) }
+    function is_repeated(block) { return is_complete(block) && copies[block] > 1 && (isSuspect || is_forgotten(block)) }
     NF < 3 { next }
     $2 == "data" { dataAt[$3] = $1; if (!($3 in firstDataAt)) firstDataAt[$3] = $1 }
     $2 == "empty" { isEmpty[$3] = 1 }
-    $2 != "data" { copies[$3]++; lastCopies[$3] = headerAt[$3] == $1 ? lastCopies[$3] + 1 : 1; headerAt[$3] = $1 }
+    $2 != "data" { if (++copies[$3] == 2) secondAt[$3] = $1; lastCopies[$3] = headerAt[$3] == $1 ? lastCopies[$3] + 1 : 1; headerAt[$3] = $1 }
     { places[$3] = places[$3] " " $1 }
     END {
       print is_repeated(next_block) ? "repeated " headerAt[next_block] : is_complete(next_block) ? "unread" : "missing"
@@ -94,7 +95,7 @@ submit_copies() {
     printf '{"jsonrpc":"2.0","id":1,"method":"blob.Submit","params":[[%s],%s]}' "${copies#,}" "$(submit_options)" > "$body"
     daAnswer=$(daWait=120 da_options | curl -q -s -H Expect: --data-binary "@$body" -K -)
   fi
-  rm -f "$volatile"/da-blobs-*
+  rm -f "$volatile"/{cause,da-blobs-*}
   if [[ $daAnswer =~ \"result\":([1-9][0-9]*) ]]; then
     say "The headers of the blocks $(($1 + 1)) to $lastCopied were on DA twice before their data, which stops finality on every node. The guard has published them again, at DA height ${BASH_REMATCH[1]}."
     : > "$volatile/republished"

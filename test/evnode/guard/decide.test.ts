@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { shellFile, withLibraries } from '../../../src/base/shell-files.ts'
 
 const guard = withLibraries('. guard-start.sh\n. guard-observe.sh\n. guard-decide.sh')
-const ofThree = 'quorum=2 rest=1 blockWait=5 hold=all abstains=1 isCutOff=0'
+const ofThree = 'quorum=2 rank=0 rest=1 blockWait=5 hold=all abstains=1 isCutOff=0'
 
 function run(facts: string, commands: string): string {
   const program = `${guard}\ninitial_facts\n${ofThree}\n${facts}\n${commands}`
@@ -120,7 +120,10 @@ table("a follower's included height stays", `${member} role=follower ${notFinal}
   ['DA lacks the block', 'cause=missing causeAge=99', 'none'],
   ['a header is repeated', 'cause=repeated', 'republish'],
   ['the same with a bare quorum', 'cause=repeated voters=1', 'republish'],
-  ["the same in another guard's turn", 'cause=repeated isTurn=0', 'none'],
+  ['another guard comes first', 'cause=repeated rank=1 causeAge=6', 'none'],
+  ['that was a block of DA ago', 'cause=repeated rank=1 causeAge=7', 'republish'],
+  ['a new leader has just submitted the data', 'cause=repeated isNewTerm=1 lateAge=1', 'republish'],
+  ['the same, and the header is there once', 'cause=unread causeAge=13 isNewTerm=1 lateAge=14', 'none'],
   ['the new copies may still be read', 'cause=repeated heals=1', 'none'],
   ['they have not helped', 'cause=repeated causeAge=13 heals=1 lateAge=31 finalIdle=31', 'end_unread'],
   [

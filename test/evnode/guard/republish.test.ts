@@ -16,6 +16,7 @@ test.each<[string, Record<number, Blob[]>, string]>([
   ['DA has nothing of it', {}, 'missing'],
   ['its data is still under way', { 152: third, 160: third }, 'missing'],
   ['DA has it once', { 152: third, 160: dataOf3 }, 'unread'],
+  ['its header came again after its data', { 152: third, 160: dataOf3, 170: third }, 'unread'],
   ['its data came first', { 145: dataOf3, 152: third }, 'unread'],
   ['its header came twice, then its data', { 152: third, 160: third, 290: dataOf3 }, 'repeated 160'],
   ['the second header came with the data', { 152: third, 160: [...third, ...dataOf3] }, 'repeated 160'],
@@ -34,7 +35,8 @@ test.each<[string, Record<number, Blob[]>, string]>([
 })
 
 const republish = (tries = 0) => `search_da 2 0; submit_copies 2 ${tries}`
-const twice = { 152: [...third, ...fourth], 160: headers.slice(2), 170: dataOf3 }
+/** A reader forgets the header of an empty block only when it is twice in one block of DA. */
+const twice = { 152: headers.slice(2), 160: [...headers.slice(2), ...fourth], 170: dataOf3 }
 
 test('it submits the data and the header of each repeated block, as DA gave them, and no other block', async () => {
   const da = daWith(twice)
