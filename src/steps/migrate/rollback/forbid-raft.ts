@@ -11,7 +11,7 @@ import { done, type Host, notYet, type Verdict } from '../../../step/step.ts'
 import { holdInWords } from '../../../traffic/intake.ts'
 import type { MigrationContext, MigrationFacts, MigrationStep } from '../facts.ts'
 import { holdDown, keepDown } from './hold-down.ts'
-import { mustAnswer } from './unseen.ts'
+import { mustAnswer, silentAmong } from './unseen.ts'
 
 const noWayBack =
   'the cluster is being stopped; if evha is lost, the hosts start it again until the commit is taken back'
@@ -23,7 +23,17 @@ export const stopAll: MigrationStep<'stopAll'> = {
     ...holdInWords(runbook),
     `stop ${nodes.length} nodes and check that they are gone`,
   ],
-  apply: (context) => holdDown(context, 'first'),
+  apply: async (context) => {
+    // The gate `unseen` would come again and again. A failure names the way on without the source.
+    const isAskedAgain = context.facts.weighUnseen !== undefined && context.chosen === null
+    const [lost] = isAskedAgain ? await silentAmong(context, [context.source]) : []
+    if (lost !== undefined)
+      throw stuck(
+        `${lost} does not answer, and the rollback cannot continue without it`,
+        `bring ${lost} back, then \`evha resume\``,
+      )
+    return holdDown(context, 'first')
+  },
   verify: async (context) => {
     const up: string[] = []
     const reached = await onReachable(context, context.nodes, async (host) => {
