@@ -39,8 +39,7 @@ observe_cause() {
 }
 
 observe_finality() {
-  isDaPaused=0
-  [ ! -e "/proc/$pauser" ] || isDaPaused=1
+  if [ -e "/proc/$pauser" ]; then isDaPaused=1; else isDaPaused=0 pauser=none; fi
   lasts pausedAge "$isDaPaused"
   # Only a member that takes blocks learns what is submitted. A new copy needs time to be read.
   if ((!isLive || quiet > 0 || idle > rest + 5)) || is_running submit_copies; then dueAt=$now includedAt=$now
@@ -58,10 +57,7 @@ count_heal() {
   note heals "$heals $healedAt"
 }
 
-republish() {
-  rm -f "$volatile/republished"
-  every 0 submit_copies "$included" $((heals / 2)) && count_heal
-}
+republish() { every 0 submit_copies "$included" $((heals / 2)) && count_heal; }
 
 # A clean stop keeps what the node has read, and its next start reads the rest of DA again.
 end_unread() { count_heal && end 10; }
@@ -84,7 +80,7 @@ seal() {
   tick "$(seconds_of "${setting[node.scrape_interval]:-1s}")"
   for ((blocks = 0; blocks < sealedMax; blocks++)); do
     ask_height && before=$stored until=$((now + 2 * $(seconds_of "${setting[node.block_time]:-1s}") + 1)) || return
-    while ask_height && ((stored == before && now <= until)); do tick 0.05; done
+    while ask_height && ((stored == before && now <= until)); do tick 0.05 && note status "$now $stored -"; done
     ((stored > before)) && ask /evnode.v1.StoreService/GetBlock "{\"height\":\"$stored\"}" && [[ $answer != *"$emptyData"* ]] || return 0
   done
 }

@@ -9,7 +9,11 @@
 
 declare -A jobPid jobAt since
 
-is_running() { [ -e "/proc/${jobPid[$1]:-none}" ]; }
+# The id of a job that has ended may belong to another process by now.
+is_running() {
+  local parent
+  { read -r _ _ _ parent _ < "/proc/${jobPid[$1]:-none}/stat"; } 2>/dev/null && [ "$parent" = $$ ]
+}
 
 # every SECONDS COMMAND...: in the background, and never twice at once.
 every() {

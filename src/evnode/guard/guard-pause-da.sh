@@ -41,17 +41,19 @@ locate_da() {
 keep_da_paused() {
   trap lift_da_pause EXIT
   add_da_pause && echo $$ || return
-  while [ -e "/proc/$nodePid" ] && ((SECONDS < daPauseMax)); do sleep 0.1; done
+  while [ -e "/proc/$pid" ] && ((SECONDS < daPauseMax)); do sleep 0.1; done
 }
 
 # The pause ends with the node's process, and after $daPauseMax seconds. Sets $pauser to the process that ends it, also at SIGTERM.
-# It fails where a pause would hit another member too, or would stop the blocks.
+# It fails where a pause would miss the node, would hit another member too, or would stop the blocks.
 begin_da_pause() {
   local nodeUser daPort daAddresses pauseChain=evha-da-$$-$RANDOM pendingMax=${setting[node.max_pending_headers_and_data]:-0}
+  # A single sequencer runs in its operator's own container, which has a network of its own.
+  [[ $nodePid == "$pid" || ${setting[raft.enable]:-} == true ]] && [ "/proc/$nodePid/ns/net" -ef /proc/self/ns/net ] || return
   [[ " ${peers[*]}" != *" $raftHost/"* && $pendingMax =~ ^(0|[1-9][0-9]{2,17})$ ]] && locate_da || return
   nodeUser=$(awk '/^Uid:/ { print $3 }' "/proc/$nodePid/status") || return
   read -r -t 10 pauser < <(
-    export families backend reset pauseChain daAddresses daPort nodeUser nodePid daPauseMax
+    export families backend reset pauseChain daAddresses daPort nodeUser pid daPauseMax
     export -f is_of add_da_pause lift_da_pause keep_da_paused
     exec setsid bash -c keep_da_paused < /dev/null 2> /dev/null
   )

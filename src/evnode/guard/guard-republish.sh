@@ -98,7 +98,7 @@ submit_copies() {
   rm -f "$volatile"/{cause,da-blobs-*}
   if [[ $daAnswer =~ \"result\":([1-9][0-9]*) ]]; then
     say "The headers of the blocks $(($1 + 1)) to $lastCopied were on DA twice before their data, which stops finality on every node. The guard has published them again, at DA height ${BASH_REMATCH[1]}."
-    : > "$volatile/republished"
+    note republished $(($1 + 1))
   else
     say "The header of block $(($1 + 1)) is on DA twice before its data. The guard could not publish it again: ${daAnswer:0:200}"
   fi

@@ -50,11 +50,10 @@ const healsMax = 3
 export async function guardStatusOn(context: CommonContext, host: Host): Promise<GuardStatus> {
   const { kept, volatile } = guardFiles(host.spec)
   const read = script(
-    `for name in status highest on-da actions said proof proof-for finality da-lack repeated; do
+    `for name in status highest on-da actions said proof proof-for finality da-lack repeated republished; do
   if [ -e "$1/$name" ] && read -r line < "$1/$name"; then echo "$name $line"; fi
 done
 if [ -e "$1/leaked" ] || [ -e "$2/leaked" ]; then echo 'leaked yes'; fi
-if [ -e "$1/republished" ]; then echo 'republished yes'; fi
 if [ -e "$1/status" ]; then echo "uptime $(cat /proc/uptime)"; fi`,
     volatile,
     kept,
@@ -74,7 +73,7 @@ if [ -e "$1/status" ]; then echo "uptime $(cat /proc/uptime)"; fi`,
     block: Number(block),
     daHeight: Number(daHeight),
     agoMs: msSince(repeatedAt),
-    isRepublished: value('republished') !== '',
+    isRepublished: value('republished') === block,
   }
   return {
     silentMs: Number.isNaN(silentMs) ? null : silentMs,
