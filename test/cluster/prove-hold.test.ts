@@ -22,6 +22,8 @@ function trialWith(proof: string) {
     run: 'run',
     nodes: [leads, host],
     others: [],
+    // DA's pause has its own test.
+    rpc: () => ({ raftNode: async () => ({ kind: 'closed' }) }),
     runbook: { traffic: { route: null } },
     signal: new AbortController().signal,
     tell: () => undefined,

@@ -5,6 +5,7 @@ import { drivesClient } from '../../evnode/execution.ts'
 import { guardFiles } from '../../host/guard/member-guard.ts'
 import { everyLabelled } from '../../host/labelled-lines.ts'
 import { exemptionFile, exemptionsDir } from '../../host/packages/needrestart.ts'
+import { reloadUnit } from '../../host/systemd/systemd.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { type Finding, warns } from '../../step/finding.ts'
 import { orNull, runOk } from '../../step/run-command.ts'
@@ -93,7 +94,7 @@ function restartsDue({ name }: NodeSpec, all: readonly Listed[]): Finding[] {
     ...proxies.map(
       (one): Finding => ({
         ...due([one], 'evha check RUNBOOK --fix'),
-        fix: { commands: [['systemctl', 'reload', one.unit]], undo: 'nothing: a reload changes no file' },
+        fix: { commands: [reloadUnit(one.unit).argv], undo: 'nothing: a reload changes no file' },
       }),
     ),
   ]

@@ -71,6 +71,7 @@ export const killUnit = (unit: string) =>
 /** Returns once the unit is up again, as far as systemd sees. */
 export const restartUnit = (unit: string) =>
   changes(`stop ${unit} and start it again`, ['systemctl', 'restart', unit], { timeoutMs: 120_000 })
+export const reloadUnit = (unit: string) => changes(`reload ${unit}`, ['systemctl', 'reload', unit])
 export const rebootHost = () => changes('reboot the host', ['systemctl', 'reboot'])
 export const reloadUnits = () => changes('reload the unit files', ['systemctl', 'daemon-reload'])
 export const enableUnit = (unit: string) => changes(`enable ${unit}`, ['systemctl', 'enable', unit])
