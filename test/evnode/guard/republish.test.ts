@@ -44,13 +44,13 @@ test('it submits the data and the header of each repeated block, as DA gave them
   expect(da.submitted).toEqual([[[...dataOf3, ...third, ...fourth], {}]])
 })
 
-test('it pays for no forged blob', async () => {
+test('forged data hides a repeat only until the guard suspects one, and it pays for no forged blob', async () => {
   const forge = (blob: Blob) => ({
     ...blob,
     data: Buffer.from(blob.data, 'base64').fill(7, 20, 21).toString('base64'),
   })
   const da = daWith({ 150: [...third, ...dataOf3].map(forge), 152: third, 160: third, 170: dataOf3 })
-  await da.run(republish())
+  await da.run('search_da 2 1; submit_copies 2 0')
   expect(da.submitted).toEqual([[[...dataOf3, ...third], {}]])
 })
 
