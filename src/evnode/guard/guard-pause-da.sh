@@ -5,14 +5,18 @@
 
 daPauseMax=60
 
-# Adds rules that refuse the connections of the node's user to DA. A dropped request would be sent when the pause ends.
+# Adds rules that refuse the connections of the node's user to DA; a dropped request would be sent when the pause ends. Answers
+# to earlier requests are held back too, or the node would tell its followers of a submission that they have no time to read.
 add_da_pause() {
-  local family address
+  local family address port
   for family in $families; do
     {
-      printf '*filter\n:%s - [0:0]\n-I OUTPUT -j %s\n' "$pauseChain" "$pauseChain"
+      printf '*filter\n:%s - [0:0]\n:%s - [0:0]\n' "$pauseChain"-{OUTPUT,INPUT}
+      printf -- '-I %s -j %s\n' OUTPUT "$pauseChain-OUTPUT" INPUT "$pauseChain-INPUT"
       for address in $daAddresses; do
-        if is_of "$family" "$address"; then echo "-A $pauseChain -p tcp -d $address --dport $daPort -m owner --uid-owner $nodeUser $reset"; fi
+        is_of "$family" "$address" || continue
+        echo "-A $pauseChain-OUTPUT -p tcp -d $address --dport $daPort -m owner --uid-owner $nodeUser $reset"
+        for port in $nodePorts; do echo "-A $pauseChain-INPUT -p tcp -s $address --sport $daPort --dport $((16#$port)) -j DROP"; done
       done
       echo COMMIT
     } | "$family$backend-restore" -w 5 --noflush || return
@@ -20,12 +24,20 @@ add_da_pause() {
 }
 
 lift_da_pause() {
-  local family
+  local family way
   for family in $families; do
-    "$family$backend" -w 5 -D OUTPUT -j "$pauseChain"
-    "$family$backend" -w 5 -F "$pauseChain" && "$family$backend" -w 5 -X "$pauseChain"
+    for way in OUTPUT INPUT; do
+      "$family$backend" -w 5 -D "$way" -j "$pauseChain-$way"
+      "$family$backend" -w 5 -F "$pauseChain-$way" && "$family$backend" -w 5 -X "$pauseChain-$way"
+    done
   done
 } 2>/dev/null
+
+# Prints in hex the local port of each open connection of the node's user to DA's port.
+list_da_connections() {
+  cat /proc/net/tcp /proc/net/tcp6 2>/dev/null |
+    awk -v user="$nodeUser" -v port="$(printf :%04X "$daPort")" '$4 == "01" && $8 == user && substr($3, length($3) - 4) == port { print substr($2, length($2) - 3) }'
+}
 
 # Sets $daAddresses and $daPort to where the node connects.
 locate_da() {
@@ -47,13 +59,14 @@ keep_da_paused() {
 # The pause ends with the node's process, and after $daPauseMax seconds. Sets $pauser to the process that ends it, also at SIGTERM.
 # It fails where a pause would miss the node, would hit another member too, or would stop the blocks.
 begin_da_pause() {
-  local nodeUser daPort daAddresses pauseChain=evha-da-$$-$RANDOM pendingMax=${setting[node.max_pending_headers_and_data]:-0}
+  local nodeUser nodePorts daPort daAddresses pauseChain=evha-da-$$-$RANDOM pendingMax=${setting[node.max_pending_headers_and_data]:-0}
   # A single sequencer runs in its operator's own container, which has a network of its own.
   [[ $nodePid == "$pid" || ${setting[raft.enable]:-} == true ]] && [ "/proc/$nodePid/ns/net" -ef /proc/self/ns/net ] || return
   [[ " ${peers[*]}" != *" $raftHost/"* && $pendingMax =~ ^(0|[1-9][0-9]{2,17})$ ]] && locate_da || return
   nodeUser=$(awk '/^Uid:/ { print $3 }' "/proc/$nodePid/status") || return
+  nodePorts=$(list_da_connections)
   read -r -t 10 pauser < <(
-    export families backend reset pauseChain daAddresses daPort nodeUser pid daPauseMax
+    export families backend reset pauseChain daAddresses daPort nodeUser nodePorts pid daPauseMax
     export -f is_of add_da_pause lift_da_pause keep_da_paused
     exec setsid bash -c keep_da_paused < /dev/null 2> /dev/null
   )
