@@ -101,7 +101,7 @@ async function lastWaitOf(
   context: NodesContext,
   { who, lastly, isDaPaused }: Stopping,
 ): Promise<LastWait | undefined> {
-  if (isDaPaused === true || context.dryRun) return lastly
+  if (isDaPaused === true) return lastly
   const producer = who === single ? context.source : await leaderAmong(context, who)
   if (producer === undefined) return lastly
   const rest = await pauseSubmissions(context, producer, who !== single)

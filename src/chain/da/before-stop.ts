@@ -106,7 +106,11 @@ export async function pauseSubmissions(
   producer: Host,
   hasFollowers: boolean,
 ): Promise<LastWait | null> {
-  const config = context.dryRun ? null : await orNull(context, () => configOn(context, producer))
+  if (context.dryRun) {
+    await runCommand(context, producer, pauseDa(producer.spec))
+    return null
+  }
+  const config = await orNull(context, () => configOn(context, producer))
   return config === null ? null : pauseAtRest(context, producer, config, hasFollowers)
 }
 
