@@ -16,7 +16,10 @@ add_da_pause() {
       for address in $daAddresses; do
         is_of "$family" "$address" || continue
         echo "-A $pauseChain-OUTPUT -p tcp -d $address --dport $daPort -m owner --uid-owner $nodeUser $reset"
-        for port in $nodePorts; do echo "-A $pauseChain-INPUT -p tcp -s $address --sport $daPort --dport $((16#$port)) -j DROP"; done
+        # The refusal of a request comes in as a reset from DA, so a reset must pass.
+        for port in $nodePorts; do
+          echo "-A $pauseChain-INPUT -p tcp -s $address --sport $daPort --dport $((16#$port)) ! --tcp-flags RST RST -j DROP"
+        done
       done
       echo COMMIT
     } | "$family$backend-restore" -w 5 --noflush || return
