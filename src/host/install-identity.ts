@@ -39,7 +39,8 @@ export async function installBinary(
           'receive the binary',
           script(
             `. atomic-write.sh
-mkdir -p "\${1%/*}"
+. make-dir.sh
+make_dir "\${1%/*}"
 rm -f "$1.evha-new"
 cat > "$1.evha-new"
 sum=$(sha256sum < "$1.evha-new")

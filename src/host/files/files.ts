@@ -48,10 +48,13 @@ export const makeDirs = (mode: string, owner: string, paths: readonly string[]):
   changes(
     'make directories',
     script(
-      `mode=$1 owner=$2
+      `. make-dir.sh
+mode=$1 owner=$2
 shift 2
 for dir in "$@"; do
-  if [ ! -d "$dir" ]; then mkdir -p "$dir"; chmod "$mode" "$dir"; if [ -n "$owner" ]; then chown "$owner" "$dir"; fi; fi
+  if [ -d "$dir" ]; then continue; fi
+  if [ -n "$owner" ]; then make_dir "\${dir%/*}"; fi
+  mkdir -p "$dir"; chmod "$mode" "$dir"; if [ -n "$owner" ]; then chown "$owner" "$dir"; fi
 done`,
       mode,
       owner,

@@ -2,12 +2,14 @@
 # Writes stdin to $path if it has the digest $sha256. The mark reaches the disk before the file gets its name.
 set -eu
 path=$1 sha256=$2 owner=$3 mode=$4 mark=$5
+. make-dir.sh
 . no-links.sh
 # digestInStream in send-file.ts
 if [ "$sha256" = - ]; then read -r sha256; fi
 umask 022
 resolve "${path%/*}"
-mkdir -p "$real" "${mark%/*}"
+make_dir "$real"
+mkdir -p "${mark%/*}"
 umask 077
 pin "$path"
 create_file "$pinned.evha-new"
