@@ -15,7 +15,7 @@ import { dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { changes, script } from '../../src/base/command.ts'
 import { copyRunning } from '../../src/cluster/copy-running.ts'
-import { closeWays, directWays } from '../../src/host/copy/direct-ways.ts'
+import { closeWays, directWays, worthBytes } from '../../src/host/copy/direct-ways.ts'
 import { copyPass } from '../../src/host/copy/store-pass.ts'
 import { knockAnswer } from '../../src/host/transfer/run-key.ts'
 import { CommandRecorder, dryRun, dryRunContext } from '../../src/operate/plan/command-recorder.ts'
@@ -37,6 +37,34 @@ describe.skipIf(noSshd !== undefined)(
       expectEqualStores('node-2', 'node-3')
       expect(['node-2', 'node-3'].map((node) => ground.keys(node))).toEqual(before)
       expect(leftInRun()).toEqual([])
+    })
+
+    test('many passes share one connection to each peer, which ends with the key', async () => {
+      const logins = () =>
+        ground.sshds.map((one) => one.said().match(/Accepted .* from 127\.0\.0\.11 /g)?.length ?? 0)
+      const connections = () =>
+        execFileSync(
+          'ss',
+          ['-Htn', 'state', 'established', `src 127.0.0.11 and dst 127.0.0.12:${ground.sshds[1]?.port}`],
+          { encoding: 'utf8' },
+        )
+      const before = logins()
+      const ways = directWays(ground.context, 60)
+      await copyPass(ground.context, { source: 'hot', ways })
+      for (const fill of ['a', 'b']) {
+        writeFileSync(join(ground.data('node-1'), 'testapp', `${fill}.sst`), fill)
+        await copyPass(ground.context, {
+          source: 'hot',
+          ways: { ...ways, open: () => ways.open(worthBytes) },
+        })
+        expectEqualStores('node-2', 'node-3')
+        rmSync(join(ground.data('node-1'), 'testapp', `${fill}.sst`))
+      }
+      expect(ground.told).toEqual(['node-1 sends straight to node-2, node-3'])
+      expect(logins().map((count, k) => count - (before[k] ?? 0))).toEqual([0, 1, 1])
+      expect(connections()).not.toBe('')
+      await closeWays(ground.context)
+      await expect.poll(connections).toBe('')
     })
 
     test('peers that the source cannot log in to are relayed, with the reason', async () => {

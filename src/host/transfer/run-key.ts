@@ -42,8 +42,19 @@ export function installHostKeys(spec: NodeSpec, lines: readonly string[]): Comma
   )
 }
 
+/** Also ends the connections that reach-peer.sh keeps open. A socket's path must be short, so it is a relative one. */
 export const removeKey = (spec: NodeSpec): Command =>
-  changes("remove the run's key", script('rm -rf -- "$1"\nrmdir "${1%/*}" 2> /dev/null || :', keyDir(spec)))
+  changes(
+    "remove the run's key",
+    script(
+      `for control in "$1"/*.control; do
+  [ ! -e "$control" ] || (cd "$1" && ssh -F /dev/null -O exit -S "\${control##*/}" peer) 2> /dev/null || :
+done
+rm -rf -- "$1"
+rmdir "\${1%/*}" 2> /dev/null || :`,
+      keyDir(spec),
+    ),
+  )
 
 /** The end of the line, by which evha finds it again. */
 const markOf = (spec: NodeSpec, run: string) => `evha seed ${run} ${spec.name}`
