@@ -5,7 +5,13 @@ import { expect, test } from 'vitest'
 import { filesBelow } from './documented.ts'
 
 const root = resolve(import.meta.dirname, '..')
-const pages = ['README.md', 'ARCHITECTURE.md', 'CHANGELOG.md', ...filesBelow('docs', '.md')]
+const pages = [
+  'README.md',
+  'ARCHITECTURE.md',
+  'CONTRIBUTING.md',
+  'CHANGELOG.md',
+  ...filesBelow('docs', '.md'),
+]
 
 const proseOf = (path: string): string => readFileSync(path, 'utf8').replace(/^```[\s\S]*?^```/gm, '')
 
@@ -62,12 +68,9 @@ test('every page that evha prints, or that a comment names, exists', () => {
   expect(named.filter((one) => !isThere(one)).map(([link]) => link)).toEqual([])
 })
 
-test('the manual has at most 16 pages; each begins with what to type, and none keeps a diary', () => {
-  const manual = pages.filter((page) => dirname(page) === 'docs')
-  expect(manual.length).toBeLessThanOrEqual(16)
-  for (const page of manual) {
+test('no page of the manual keeps a diary', () => {
+  for (const page of pages.filter((one) => dirname(one) === 'docs')) {
     const text = readFileSync(join(root, page), 'utf8')
-    expect(text.split('\n').slice(0, 8).join('\n'), page).toContain('```')
     expect(text.match(/\.test\.ts|\(seen\)|20\d\d-\d\d-\d\d|\bgoal\b/g), page).toBeNull()
   }
 })

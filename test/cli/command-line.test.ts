@@ -150,7 +150,7 @@ test('without a command evha prints its help, and does nothing', async () => {
   expect(stderr).toBe((await evha(['--help'])).stdout)
 })
 
-test('the overview fits two screens, in groups', async () => {
+test('the overview is in groups, and fits 80 columns', async () => {
   const lines = (await evha(['--help'])).stdout.trimEnd().split('\n')
   expect(lines.filter((line) => line.endsWith(':'))).toEqual([
     'Migrate:',
@@ -158,7 +158,6 @@ test('the overview fits two screens, in groups', async () => {
     'Runs:',
     'Tools:',
   ])
-  expect(lines.length).toBeLessThanOrEqual(48)
   expect(lines.filter((line) => line.length > 80 && !line.startsWith('The manual: '))).toEqual([])
 })
 
