@@ -1,6 +1,6 @@
 import { duration } from '../base/time-words.ts'
 import { readBlock } from '../chain/blocks.ts'
-import { type LastWait, pauseSubmissions } from '../chain/da/before-stop.ts'
+import { awaitMoment, type DaPause, type LastWait, pauseSubmissions } from '../chain/da/before-stop.ts'
 import { heightOf } from '../chain/head.ts'
 import { leaderAmong } from '../chain/leader.ts'
 import { defaultScrapeIntervalMs } from '../evnode/config/config.ts'
@@ -28,8 +28,8 @@ export interface Stopping {
   readonly withClients?: boolean
   /** The nodes must stop in any case, so a proxy that fails is only reported. */
   readonly insists?: boolean
-  /** An earlier step has paused the producer's submissions to DA. */
-  readonly isDaPaused?: boolean
+  /** An earlier step has tried to pause the producer's submissions to DA. */
+  readonly daPause?: DaPause | undefined
   /** What must be true at the very moment of the stop. evha waits for it last, and stops after the time in any case. */
   readonly lastly?: LastWait
 }
@@ -72,7 +72,7 @@ export async function holdAndSeal(context: NodesContext, stopping: Stopping): Pr
     // The sequencer may never store its last block, so its WebSockets are closed first.
     if (context.runbook.traffic.route !== null && stopping.who === single)
       await new Hold(context, stopping).begin()
-    if (lastly !== undefined) await until(context, { timeoutMs: lastly.timeoutMs, everyMs: 20 }, lastly.look)
+    if (lastly !== undefined) await awaitMoment(context, lastly)
     return
   }
   const hold = new Hold(context, stopping)
@@ -92,27 +92,28 @@ export async function holdAndSeal(context: NodesContext, stopping: Stopping): Pr
       context.runbook.traffic.route?.forWallets && stopping.who.length < context.runbook.nodes.length
     if (!isShared) await sealed(context, hold, producer, stopping)
   }
-  if (lastly !== undefined) await hold.wait(lastly.timeoutMs, lastly.look)
+  if (lastly !== undefined) await awaitMoment(context, lastly, () => hold.keep())
   await hold.keep()
 }
 
 /** Pauses the producer's submissions to DA. Returns what is still to wait for at the moment of the stop. */
 async function lastWaitOf(
   context: NodesContext,
-  { who, lastly, isDaPaused }: Stopping,
+  { who, lastly, daPause }: Stopping,
 ): Promise<LastWait | undefined> {
-  if (isDaPaused === true) return lastly
   const producer = who === single ? context.source : await leaderAmong(context, who)
   if (producer === undefined) return lastly
-  const rest = await pauseSubmissions(context, producer, who !== single)
-  if (rest === null) {
+  const { atMs, lastly: rest } = await pauseSubmissions(context, producer, who !== single, daPause)
+  if (lastly === undefined) return rest
+  if (atMs !== null) {
     // Nothing is submitted any more, so what is true now stays true, and no user waits for it.
-    if (lastly !== undefined) await until(context, { timeoutMs: lastly.timeoutMs, everyMs: 100 }, lastly.look)
-    return undefined
+    await awaitMoment(context, lastly)
+    return rest
   }
   return {
-    timeoutMs: Math.max(rest.timeoutMs, lastly?.timeoutMs ?? 0),
-    look: async () => (await rest.look()) && (lastly === undefined || lastly.look()),
+    ...rest,
+    timeoutMs: Math.max(rest.timeoutMs, lastly.timeoutMs),
+    look: async () => (await rest.look()) && lastly.look(),
   }
 }
 

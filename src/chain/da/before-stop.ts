@@ -2,6 +2,7 @@
 // then on DA twice before its data stops the DA-included height of every full node (node.md: DA-included height). So evha stops
 // a producer only while none of its headers is under way (docs/dev/decisions/0015).
 
+import { duration } from '../../base/time-words.ts'
 import type { NodeConfig } from '../../evnode/config/config.ts'
 import { counterKeys } from '../../evnode/rpc/rpc.ts'
 import { pauseDa } from '../../host/guard/member-guard.ts'
@@ -16,10 +17,23 @@ import { counterOf } from './progress.ts'
 export interface LastWait {
   readonly timeoutMs: number
   look(): Promise<true | null>
+  /** Tells the operator that the stop comes although the moment has not. */
+  missed?(): void
+}
+
+/** What an attempt to pause a producer's submissions has achieved. */
+export interface DaPause {
+  /** When the pause began; null where the host cannot pause. */
+  readonly atMs: number | null
 }
 
 type Pace = Pick<NodeConfig, 'daBatchMs' | 'daBlockTimeMs' | 'blockTimeMs' | 'lazyMode'>
 
+/** The node's defaults, for a producer whose configuration evha cannot read. */
+const usualPace: Pace = { daBatchMs: 6_000, daBlockTimeMs: 6_000, blockTimeMs: 1_000, lazyMode: false }
+
+/** The host ends a pause after 60 s (guard-pause-da.sh). The node must have got its signal by then. */
+const pauseLastsMs = 55_000
 /** From the last look to the pause or the stop. */
 const actsMs = 1_500
 /** A follower that polls DA has read it after one DA block, and this time. */
@@ -96,22 +110,29 @@ class Submissions {
   }
 }
 
+const paceOf = async (context: CommonContext, producer: Host): Promise<Pace> =>
+  (await orNull(context, () => configOn(context, producer))) ?? usualPace
+
+const withoutRest = (context: CommonContext, producer: Host, timeoutMs: number) =>
+  context.tell(
+    `${producer.spec.name} has had headers on their way to DA for ${duration(timeoutMs)}, and evha waits no longer. Its successor may publish them a second time, which can stop finality on full nodes; run \`evha check RUNBOOK\` afterwards`,
+  )
+
 /**
  * Waits for a rest between two submissions of headers, and keeps the producer from submitting until it has stopped. It goes on
- * making blocks, and its followers read DA meanwhile. Returns null then. Where its host cannot do that, it returns the wait for
- * the same rest, which must come right before the stop.
+ * making blocks, and its followers read DA meanwhile. `lastly` must come right before the stop. It ends at once while the
+ * pause lasts, and else at the next rest. With `earlier`, a step before this one has tried the pause already.
  */
 export async function pauseSubmissions(
   context: CommonContext,
   producer: Host,
   hasFollowers: boolean,
-): Promise<LastWait | null> {
-  if (context.dryRun) {
-    await runCommand(context, producer, pauseDa(producer.spec))
-    return null
-  }
-  const config = await orNull(context, () => configOn(context, producer))
-  return config === null ? null : pauseAtRest(context, producer, config, hasFollowers)
+  earlier?: DaPause,
+): Promise<DaPause & { readonly lastly: LastWait }> {
+  if (!context.dryRun)
+    return pauseAtRest(context, producer, await paceOf(context, producer), hasFollowers, earlier)
+  if (earlier === undefined) await runCommand(context, producer, pauseDa(producer.spec))
+  return { atMs: context.now(), lastly: { timeoutMs: 0, look: () => Promise.resolve(true) } }
 }
 
 export async function pauseAtRest(
@@ -119,23 +140,46 @@ export async function pauseAtRest(
   producer: Host,
   config: Pace,
   hasFollowers: boolean,
-): Promise<LastWait | null> {
+  earlier?: DaPause,
+): Promise<DaPause & { readonly lastly: LastWait }> {
   const submissions = new Submissions(context, producer, config)
   const timeoutMs = restWithinDaBlocks * config.daBlockTimeMs
-  await until(
-    context,
-    { timeoutMs, everyMs: 100 },
-    async () =>
-      !(await submissions.isAtRisk()) || submissions.wasJustConfirmed || (await submissions.rests()) || null,
-  )
-  const paused = await orNull(context, () => runCommand(context, producer, pauseDa(producer.spec)))
-  if (paused?.exitCode === 0) {
+  const missed = () => withoutRest(context, producer, timeoutMs)
+  async function pause(): Promise<DaPause> {
+    const rest = await until(
+      context,
+      { timeoutMs, everyMs: 100 },
+      async () =>
+        !(await submissions.isAtRisk()) ||
+        submissions.wasJustConfirmed ||
+        (await submissions.rests()) ||
+        null,
+    )
+    const atMs = context.now()
+    const paused = await orNull(context, () => runCommand(context, producer, pauseDa(producer.spec)))
+    if (paused?.exitCode !== 0) return { atMs: null }
+    if (rest === null) missed()
     if (hasFollowers) await context.sleep(config.daBlockTimeMs + readsMs)
-    return null
+    return { atMs }
   }
+  const { atMs } = earlier ?? (await pause())
   const look = async () =>
+    (atMs !== null && context.now() < atMs + pauseLastsMs) ||
     !(await submissions.isAtRisk()) ||
     ((!hasFollowers || submissions.isKnownToFollowers) && (await submissions.rests())) ||
     null
-  return { timeoutMs, look }
+  return { atMs, lastly: { timeoutMs, look, missed } }
+}
+
+/** Carries out the wait. `meanwhile` runs before each inspection. */
+export async function awaitMoment(
+  context: CommonContext,
+  { timeoutMs, look, missed }: LastWait,
+  meanwhile?: () => Promise<void>,
+): Promise<void> {
+  const seen = await until(context, { timeoutMs, everyMs: 20 }, async () => {
+    await meanwhile?.()
+    return look()
+  })
+  if (seen === null) missed?.()
 }

@@ -123,7 +123,8 @@ export function windowDeadline(records: readonly JournalRecord[], budgetSeconds:
   let waitedMs = 0
   for (const record of records.toReversed()) {
     if (record.type === 'outcome' && record.step === 'arm')
-      waitedMs = (record.output as { readonly daPausedAfterMs?: number } | undefined)?.daPausedAfterMs ?? 0
+      waitedMs =
+        (record.output as { readonly daPause?: { waitedMs: number } } | undefined)?.daPause?.waitedMs ?? 0
     if (record.type !== 'event') continue
     const event = record.event as unknown as RunEvent
     if (event.type === 'NEXT_ATTEMPT') return null

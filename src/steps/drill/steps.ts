@@ -1,6 +1,6 @@
 import { blocked } from '../../base/errors.ts'
 import { duration } from '../../base/time-words.ts'
-import { pauseSubmissions } from '../../chain/da/before-stop.ts'
+import { awaitMoment, pauseSubmissions } from '../../chain/da/before-stop.ts'
 import { usualDowntime } from '../../chain/downtime.ts'
 import { leaderAmong } from '../../chain/leader.ts'
 import { findVotingCluster } from '../../check/inspect/membership.ts'
@@ -130,10 +130,10 @@ const strikeNode: Step<'strikeNode', DrillFacts> = {
     const host = nodeAtTurn(context)
     const { by } = askedOf(context)
     // A drill is planned, so it must not stop the finality of other people's full nodes.
-    const rest =
+    const pause =
       (await leaderAmong(context, [host])) === host ? await pauseSubmissions(context, host, true) : null
     await countAnew(context)
-    if (rest !== null) await until(context, { timeoutMs: rest.timeoutMs, everyMs: 20 }, rest.look)
+    if (pause !== null) await awaitMoment(context, pause.lastly)
     const struckAtMs = context.now()
     context.tell(`${host.spec.name}: ${ways[by]}`)
     // A host that goes down or is cut off cannot answer.

@@ -67,8 +67,8 @@ export interface MigrationFacts {
     readonly epoch: number
     readonly bootIds: Readonly<Record<string, string>>
     readonly daHeight: number | null
-    /** How long evha waited until it could pause the source's submissions to DA; absent without a pause. */
-    readonly daPausedAfterMs?: number
+    /** When the pause of the source's submissions to DA began, and how long evha had waited for it; absent in older journals. */
+    readonly daPause?: { readonly atMs: number | null; readonly waitedMs: number }
   }
   fence: {
     /** The head when the fence was in place. */

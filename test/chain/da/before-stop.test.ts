@@ -1,16 +1,19 @@
 // The moment at which evha stops a producer, against a model of the node's submissions in virtual time.
 import { expect, test } from 'vitest'
-import { pauseAtRest } from '../../../src/chain/da/before-stop.ts'
+import { awaitMoment, type DaPause, pauseAtRest } from '../../../src/chain/da/before-stop.ts'
 import { counterKeys } from '../../../src/evnode/rpc/rpc.ts'
-import { until } from '../../../src/step/run-command.ts'
 import type { CommonContext } from '../../../src/step/step.ts'
 import { nodeIn } from '../../host/locally.ts'
 import { type Answer, recording } from '../../remote/recording.ts'
 
-const takesMs = 7_000
-
 /** A block each second. Headers take 7 s, and the node then rests for `daBatchMs`. No data is confirmed. */
-function producer(beginMs: number, daBatchMs: number, transactionCount: number, pause: Answer) {
+function producer(
+  beginMs: number,
+  daBatchMs: number,
+  transactionCount: number,
+  pause: Answer,
+  takesMs = 7_000,
+) {
   let nowMs = beginMs
   let pausedAtMs = Number.NaN
   const cycleMs = takesMs + daBatchMs
@@ -22,7 +25,9 @@ function producer(beginMs: number, daBatchMs: number, transactionCount: number, 
     counter: (key: string) =>
       ok(key === counterKeys.submitted ? confirmedAt(nowMs) : Math.floor(beginMs / 1_000) - 3),
   }
+  const told: string[] = []
   const context = {
+    tell: (text: string) => told.push(text),
     signal: new AbortController().signal,
     now: () => nowMs,
     sleep: async (ms: number) => {
@@ -38,7 +43,8 @@ function producer(beginMs: number, daBatchMs: number, transactionCount: number, 
   const config = { daBatchMs, daBlockTimeMs: 6_000, blockTimeMs: 1_000, lazyMode: false }
   return {
     context,
-    pause: () => pauseAtRest(context, { spec: nodeIn('/d'), remote }, config, true),
+    told,
+    pause: (earlier?: DaPause) => pauseAtRest(context, { spec: nodeIn('/d'), remote }, config, true, earlier),
     pausedAtMs: () => pausedAtMs,
     /** No header is under way now or in the next second. */
     restsAt: (ms: number) => ms % cycleMs >= takesMs && (ms % cycleMs) + 1_000 < cycleMs,
@@ -53,7 +59,8 @@ test.each([6_000, 60_000])(
   async (daBatchMs) => {
     for (const beginMs of moments) {
       const node = producer(beginMs, daBatchMs, 3, {})
-      expect(await node.pause()).toBeNull()
+      const { atMs, lastly } = await node.pause()
+      expect([atMs, await lastly.look(), node.told]).toEqual([node.pausedAtMs(), true, []])
       expect(node.restsAt(node.pausedAtMs()), `from ${beginMs}`).toBe(true)
       expect(node.context.now() - node.pausedAtMs()).toBeGreaterThan(6_000)
     }
@@ -63,10 +70,11 @@ test.each([6_000, 60_000])(
 test('a host that cannot pause gets its stop in a rest that the followers know of', async () => {
   for (const beginMs of moments) {
     const node = producer(beginMs, 6_000, 3, { exitCode: 1 })
-    const rest = (await node.pause()) ?? expect.fail('no wait for the stop')
+    const { atMs, lastly } = await node.pause()
     // The last transactions are sealed meanwhile.
     await node.context.sleep(beginMs % 7_000)
-    expect(await until(node.context, { timeoutMs: rest.timeoutMs, everyMs: 20 }, rest.look)).toBe(true)
+    await awaitMoment(node.context, lastly)
+    expect([atMs, node.told]).toEqual([null, []])
     expect([node.restsAt(node.context.now()), node.isKnownToFollowers()], `from ${beginMs}`).toEqual([
       true,
       true,
@@ -78,4 +86,23 @@ test('a chain without transactions waits for no rest', async () => {
   const node = producer(1_001_000, 6_000, 0, {})
   await node.pause()
   expect(node.pausedAtMs()).toBe(1_001_000)
+})
+
+test.each([
+  ['has run out', (beginMs: number) => beginMs - 58_000],
+  ['was not possible', () => null],
+])('after an earlier pause that %s, the stop waits once, for a rest', async (_, atMs) => {
+  for (const beginMs of moments) {
+    const node = producer(beginMs, 6_000, 3, {})
+    const { lastly } = await node.pause({ atMs: atMs(beginMs) })
+    expect([node.context.now(), node.pausedAtMs()]).toEqual([beginMs, Number.NaN])
+    await awaitMoment(node.context, lastly)
+    expect(node.restsAt(node.context.now()), `from ${beginMs}`).toBe(true)
+  }
+})
+
+test.each([{}, { exitCode: 1 }])('when no rest comes, the operator is told once (%o)', async (answer) => {
+  const node = producer(1_010_000, 6_000, 3, answer, 194_000)
+  await awaitMoment(node.context, (await node.pause()).lastly)
+  expect(node.told).toEqual([expect.stringContaining('may publish them a second time')])
 })

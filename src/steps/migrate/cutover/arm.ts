@@ -24,7 +24,7 @@ export const arm: MigrationStep<'arm'> = {
   apply: async (context) => {
     const { source } = context
     const beganMs = context.now()
-    const isPaused = (await pauseSubmissions(context, source, false)) === null
+    const { atMs } = await pauseSubmissions(context, source, false)
     const waitedMs = context.now() - beganMs
     await setStartHeights(context)
     // If this attempt has gone back already, it stays so: the process that did it may still be at work.
@@ -50,7 +50,7 @@ export const arm: MigrationStep<'arm'> = {
       // The first beat shows that the host hears it, before the chain stops; the next ones come from the run's heartbeat.
       await runOk(context, host, extendDeadline(host.spec, key, deadManSeconds))
     })
-    return isPaused ? { daPausedAfterMs: waitedMs } : undefined
+    return { daPause: { atMs, waitedMs } }
   },
   verify: async (context, measured) => {
     const { source } = context

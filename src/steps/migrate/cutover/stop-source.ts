@@ -127,7 +127,7 @@ const holdUsers = (context: MigrationContext) =>
     who: single,
     pace: fact(context, 'check'),
     until: context.attempt === 1 ? 'next' : 'empty',
-    isDaPaused: context.facts.arm?.daPausedAfterMs !== undefined,
+    daPause: context.facts.arm?.daPause,
   })
 
 /** One job on the host stops the node, and then holds the lock of its store. */
