@@ -1,30 +1,36 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+// An operator looks a finding up by its id, so the manual must explain exactly the ids that evha can print.
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { rules } from '../src/check/verdict.ts'
-import { findingKinds } from '../src/step/finding-ids.ts'
+import { findingIds } from '../src/step/finding-ids.ts'
 import { filesBelow } from './documented.ts'
 
-const top = join(import.meta.dirname, '..')
-const makers = filesBelow('src', '.ts')
-  .filter((file) => !file.endsWith('finding-ids.ts') && !file.endsWith('verdict.ts'))
-  .map((file) => readFileSync(join(top, file), 'utf8'))
-  .join('\n')
+const read = (file: string) => readFileSync(join(import.meta.dirname, '..', file), 'utf8')
 
-test('every kind of finding is made somewhere, and docs/troubleshooting.md lists the kinds and the rules; EVHA_WRITE_DOCS=1 writes it', () => {
-  const kinds = Object.entries(findingKinds)
-  expect(kinds.filter(([id]) => !makers.includes(`'${id}'`))).toEqual([])
-  const path = join(top, 'docs', 'troubleshooting.md')
-  const written = readFileSync(path, 'utf8')
-  const tables = [
-    '## Rules of a cluster\n',
-    '| evha checks | can block |\n|---|---|',
-    ...rules.map(({ checks, canBlock }) => `| ${checks} | ${canBlock ? 'yes' : 'no'} |`),
-    '\n## Ids\n',
-    '| id | meaning |\n|---|---|',
-    ...kinds.map(([id, meaning]) => `| \`${id}\` | ${meaning} |`),
-  ]
-  const wanted = `${written.split('## Rules of a cluster')[0]}${tables.join('\n')}\n`
-  if (process.env['EVHA_WRITE_DOCS'] === '1') writeFileSync(path, wanted)
-  else expect(written).toBe(wanted)
+/** An entry is a heading with the id, a paragraph with the meaning, and a paragraph that begins with `**Fix:**`. */
+const entries = read('docs/findings.md')
+  .split(/^(?=#+ )/m)
+  .filter((section) => section.startsWith('### '))
+  .map((section) => {
+    const [heading = '', meaning = '', fix = ''] = section.trim().split(/\n{2,}/)
+    return { id: heading.replace(/^### `(.*)`$/, '$1'), meaning, fix }
+  })
+
+test('every kind of finding is raised somewhere', () => {
+  const code = filesBelow('src', '.ts')
+    .filter((file) => !file.endsWith('finding-ids.ts') && !file.endsWith('verdict.ts'))
+    .map(read)
+    .join('\n')
+  expect(findingIds.filter((id) => !code.includes(`'${id}'`))).toEqual([])
+})
+
+test('docs/findings.md has one entry for each id, and no other', () => {
+  expect(entries.map(({ id }) => id).sort()).toEqual([...findingIds].sort())
+})
+
+test('each entry has a meaning and then a fix', () => {
+  const incomplete = entries.filter(
+    ({ meaning, fix }) => meaning === '' || meaning.startsWith('**Fix:**') || !/^\*\*Fix:\*\* \S/.test(fix),
+  )
+  expect(incomplete.map(({ id }) => id)).toEqual([])
 })

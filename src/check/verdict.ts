@@ -30,7 +30,7 @@ export interface Verdict {
 
 const chainRules: readonly Rule<ChainSnapshot>[] = [blocksCome, membersAreIn, sameChain, leadersLast]
 
-export const rules: readonly Rule[] = [
+const rules: readonly Rule[] = [
   ...chainRules,
   raftPorts,
   volumes,
