@@ -138,11 +138,11 @@ function fenceFindings({ spec, damage, fence }: MemberSettings): Finding[] {
   return found
 }
 
-function setsKey(spec: NodeSpec, section: string, key: string, value: string, before: string): Fix {
+function setsKey(spec: NodeSpec, section: string, key: string, value: string): Fix {
   const unitFile = unitPath(spec)
   return {
     commands: [sh('set-unit-key.sh', { unitFile, section, key, value })],
-    undo: `sed -i --follow-symlinks 's/^${key}=${value}$/${key}=${before}/' ${unitFile} ${unitFile}.d/*.conf; systemctl daemon-reload`,
+    undo: `sed -zi --follow-symlinks 's/\\n#evha-check-fix\\n.${section}.\\n${key}=${value}\\n//' ${unitFile} ${unitFile}.d/*.conf; systemctl daemon-reload`,
   }
 }
 
@@ -161,7 +161,7 @@ function restartFindings({ spec, upkeep }: MemberSettings): Finding[] {
         'evha check RUNBOOK --fix',
         seen(`Restart=${restart || 'no'}`),
       ),
-      fix: setsKey(spec, 'Service', 'Restart', 'always', restart || 'no'),
+      fix: setsKey(spec, 'Service', 'Restart', 'always'),
     })
   if (unitFileState === 'disabled')
     found.push({
@@ -185,7 +185,7 @@ function restartFindings({ spec, upkeep }: MemberSettings): Finding[] {
         'evha check RUNBOOK --fix',
         seen(`StartLimitIntervalUSec=${limitInterval}, StartLimitBurst=${limitBurst}`),
       ),
-      fix: setsKey(spec, 'Unit', 'StartLimitIntervalSec', '0', limitInterval),
+      fix: setsKey(spec, 'Unit', 'StartLimitIntervalSec', '0'),
     })
   if (restarts >= restartsMax)
     found.push(

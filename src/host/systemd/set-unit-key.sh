@@ -9,7 +9,8 @@ file=$(grep -slE "^[[:space:]]*${key%Sec}(Sec)?[[:space:]]*=" "$unitFile" "$unit
 file=$(readlink -f -- "${file:-$unitFile}")
 # The copy keeps owner and mode, because a unit may hold secrets.
 cp -p -- "$file" "$file.new"
-printf '\n[%s]\n%s=%s\n' "$section" "$key" "$value" >> "$file.new"
+# The undo in upkeep.ts removes exactly these lines, and knows them by the comment.
+printf '\n#evha-check-fix\n[%s]\n%s=%s\n' "$section" "$key" "$value" >> "$file.new"
 rename_synced "$file.new" "$file"
 sync "${file%/*}"
 systemctl daemon-reload
