@@ -13,8 +13,8 @@ import { metrics } from '../src/ui/watch/metrics.ts'
 const page = join(import.meta.dirname, '..', 'docs', 'automation.md')
 
 const failing = {
-  stops: 'the run stops; the chain runs on',
-  told: 'evha says so; the run continues',
+  stops: 'the run stops; the chain keeps running',
+  told: 'evha reports it; the run continues',
 } as const
 
 const points = hookNames.map(
@@ -24,47 +24,48 @@ const variables = Object.entries(hookVariables).map(([name, what]) => `| \`${nam
 
 const text = `## Hooks
 
-evha calls your own programs at fixed points of a run. Name them under \`hooks\` in the runbook:
+A hook is a program of yours that evha calls at a fixed point of a run, for example to update a load balancer or to send an alert. Name your hooks under \`hooks\` in the runbook:
 
     hooks:
       timeoutSeconds: ${defaults.hooks.timeoutSeconds}
       beforeCutover: /etc/evha/hooks/drain
       chainStopped: [/etc/evha/hooks/page, "the chain is down"]
 
-A hook is a program on this workstation: an absolute path, or one below \`~/\`, alone or in a list with its arguments. No
-shell reads it. If one is missing or not executable, \`evha check\` says so, and \`evha migrate\` does not begin.
+Hooks run on the workstation. Write an absolute path or one that begins with \`~/\`, either alone or in a list with its arguments. evha runs the program
+directly, without a shell. If a hook is missing or not executable, \`evha check\` reports it, and \`evha migrate\` does not begin.
 
 | point | when | if it fails |
 |---|---|---|
 ${points.join('\n')}
 
-- **A hook fails** if it exits with another code than 0, gets a signal, or takes longer than \`timeoutSeconds\`. If the run
-  stops for it, evha ends with exit 1: fix the hook and type \`evha resume\`.
-- **In the window evha waits for no hook.** It starts the hook and continues. If something must be done before the cluster
-  produces, use \`beforeCutover\`, not \`chainStopped\`.
-- **A resumed run does not repeat a hook that succeeded.** It calls a hook again that failed, or whose end evha did not see,
-  with \`EVHA_HOOK_TIMES\` above 1. \`beforeCutover\` is called for each approval, \`ended\` for each process.
-- **evha waits for \`nodeBack\`** before the next node leaves. If evha is killed right after it, a resumed run calls it once more.
+- **A hook fails** if it exits with a code other than 0, is killed by a signal, or takes longer than \`timeoutSeconds\`. If that
+  stops the run, evha exits with 1. Fix the hook, and type \`evha resume\`.
+- **During a cutover's downtime evha waits for no hook.** It starts the hook and continues. If something must be done before the cluster
+  makes its first block, use \`beforeCutover\`, not \`chainStopped\`.
+- **A resumed run does not repeat a hook that succeeded.** It does repeat one that failed, or that evha did not see finish;
+  \`EVHA_HOOK_TIMES\` is then above 1. \`beforeCutover\` is called after each approval, and \`ended\` each time evha exits.
+- **evha waits for \`nodeBack\`** before it stops the next node. If evha is killed right after that hook, the resumed run calls it once more.
 
 ### Environment
 
-A hook gets evha's own environment and these variables. A variable without a value yet is not set. None is secret.
+A hook gets evha's own environment and these variables. A variable that has no value yet is not set. None of them holds a secret.
 
 | variable | value |
 |---|---|
 ${variables.join('\n')}
 
-Standard input is empty, and the working directory is that of the run. The last 8 KiB of output go into the run's log on
-this workstation. If the hook fails, evha shows the last line. The journal and the report have the call, its exit code and
+Standard input is empty, and the working directory is the run's directory. The last 8 KiB of the hook's output go into the run's log on
+this workstation, and evha shows the last line if the hook fails. The run's journal and report record the call, its exit code and
 its duration, but not the output.
 
-After a timeout evha kills the hook with all processes of its group. A hook does not get Ctrl-C, and it continues if evha
+After a timeout evha kills the hook's whole process group. Ctrl-C does not reach a hook, and a hook keeps running if evha
 itself is killed.
 
 ### Hooks of the watcher
 
-[\`evha watch\`](operate.md#watch) calls these one after the other, and tries a failed one three times. \`EVHA_SAYS\` is the event as a sentence. The variables of a run are not set.
-Each watcher calls its own hooks, and after its start it reports the blockers that it finds again.
+[\`evha watch\`](operate.md#watch) has hooks of its own, with which you can send alerts without Prometheus. It calls them one at a time, and tries a failing hook up to three times.
+\`EVHA_SAYS\` describes the event in a sentence. The variables that describe a run are not set.
+Watchers do not know of each other, so two watchers send each alert twice. A watcher that is restarted reports the existing problems again.
 
 | point | when |
 |---|---|
@@ -77,8 +78,10 @@ ${Object.entries(watchHookPoints)
 
 ## Metrics
 
-\`evha watch RUNBOOK --metrics 9464\` serves \`/metrics\` on loopback; \`--metrics HOST:PORT\` names another address. It asks for no password.
-Each metric has the label \`chain\`. A value that is unknown is absent. A member whose host refuses the login counts as out, as in \`check\`.
+\`evha watch RUNBOOK --metrics 9464\` serves Prometheus metrics at \`/metrics\` on loopback. \`--metrics HOST:PORT\` listens on another address. The endpoint has no authentication.
+[Set up alerting](operate.md#set-up-alerting) installs alert rules for these metrics.
+
+Every metric has the label \`chain\`. When the watcher cannot measure a value, it leaves the metric out. A member whose host refuses the login counts as out of the cluster, as it does in \`check\`.
 
 | metric | value |
 |---|---|

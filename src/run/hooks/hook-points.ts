@@ -20,26 +20,28 @@ const told = (when: string): HookPoint => ({ when, failing: 'told', times: 'entr
 
 /** Every point, in the order of a migration. */
 export const hookPoints: Readonly<Record<HookName, HookPoint>> = {
-  started: stops('the run begins; no host was touched yet'),
+  started: stops('the run begins; no host has been changed yet'),
   prepared: stops('everything is prepared; the first gate comes next'),
   beforeCutover: {
-    when: 'the cutover is approved; the chain still runs. Its time does not count against the budget',
+    when: 'the cutover is approved, and the chain still runs. The hook does not count against the downtime budget',
     failing: 'stops',
     times: 'each',
   },
-  windowOpened: told('the window is open: the sequencer is about to be fenced and stopped'),
+  windowOpened: told('the cutover begins: the sequencer is about to be fenced and stopped'),
   chainStopped: told('the sequencer is stopped: the chain is down'),
-  committed: told('a migration or a replacement is decided: the cluster starts'),
+  committed: told('a migration or a replacement has passed its point of no return: the cluster starts'),
   producing: told('the cluster has produced its first block'),
-  migrated: told('all nodes vote and the watch is over; the finish gate comes next'),
-  finished: told('any procedure has ended well'),
-  returned: told('the attempt went back: the single sequencer produces again'),
-  aborted: told(
-    'the run was aborted: everything that evha prepared is gone; the single sequencer, if there was one, produces',
+  migrated: told(
+    'all nodes vote, and evha has watched the new cluster for `window.soakSeconds`; the finish gate comes next',
   ),
-  rolledBack: told('the migration was rolled back: the single sequencer produces'),
+  finished: told('a run of any kind has succeeded'),
+  returned: told('the cutover was undone: the single sequencer makes blocks again'),
+  aborted: told(
+    'the run was aborted: evha has removed what it prepared, and the single sequencer, if there was one, makes blocks',
+  ),
+  rolledBack: told('the migration was rolled back: the single sequencer makes blocks'),
   needsHuman: told(
-    'no node is started until a person has looked: the evidence contradicts itself, or a rollback cannot see everything it needs',
+    'evha starts no node until a person has decided: what it sees on the hosts contradicts itself, or a rollback cannot rule out a higher block',
   ),
   nodeLeaves: {
     when: 'a restart or a drill is about to stop a node of the cluster: take it out of your load balancer now. EVHA_NODE names it',
@@ -47,12 +49,12 @@ export const hookPoints: Readonly<Record<HookName, HookPoint>> = {
     times: 'each',
   },
   nodeBack: {
-    when: 'that node, or a repaired one, votes and has every block again, also with its old files: put it back into your load balancer now. EVHA_NODE names it. A replacement calls both hooks once for all members, without EVHA_NODE',
+    when: 'that node, or a repaired one, votes and has every block again, even if its upgrade was undone: put it back into your load balancer now. EVHA_NODE names it. A replacement calls both hooks once for all members, without EVHA_NODE',
     failing: 'told',
     times: 'each',
   },
   ended: {
-    when: 'evha ends, and the run is waiting, failed, interrupted or done',
+    when: 'evha exits, whether the run is waiting, failed, interrupted or done',
     failing: 'told',
     times: 'each',
   },

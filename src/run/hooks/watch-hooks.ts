@@ -8,10 +8,11 @@ import { hookEndInWords } from './hooks.ts'
 
 /** For docs/automation.md. */
 export const watchHookPoints: Readonly<Record<WatchHookName, string>> = {
-  leaderChanged: 'another member leads. `EVHA_NODE` names it, and `EVHA_OLD_LEADER` the one before',
+  leaderChanged: 'after a failover. `EVHA_NODE` is the new leader, and `EVHA_OLD_LEADER` the previous one',
   blockerFound:
-    'two inspections, ten seconds apart, have found the same blocker; a fork counts at once. `EVHA_FINDING` is its id, `EVHA_NODE` its host, and `EVHA_NEXT` its fix',
-  blockerGone: 'its rule was checked again and has passed, and the chain makes blocks. The same variables',
+    'two checks, ten seconds apart, have reported the same blocking finding; a fork counts at once. `EVHA_FINDING` is its id, `EVHA_NODE` its host, and `EVHA_NEXT` its fix',
+  blockerGone:
+    'a later check has shown that the finding is gone, and the chain makes blocks. It gets the same variables',
 }
 
 /** A pager may be away for a moment. */
