@@ -74,7 +74,7 @@ export interface LogSummary {
   readonly livesMs: readonly number[]
   /** How many of these processes in a row, up to the newest, ended with an error. */
   readonly crashes: number
-  /** How long ago it lost the lead without being stopped, for each such time. */
+  /** How long ago it lost the lead without a stop or a hand-over, for each such time. */
   readonly leadLostAgoMs: readonly number[]
 }
 

@@ -2,13 +2,14 @@
 
 import { expect, test } from 'vitest'
 import { EvhaError } from '../../src/base/errors.ts'
+import { shellFile } from '../../src/base/shell-files.ts'
 import { compareChains, contradictedBy } from '../../src/check/inspect/chains.ts'
 import { inspectStanding, staysUp, summaryOf } from '../../src/check/inspect/standing.ts'
 import { NotChecked } from '../../src/check/measured.ts'
 import { judge } from '../../src/check/verdict.ts'
 import type { MemberStatus } from '../../src/cluster/members.ts'
 import type { HeaderBlob } from '../../src/evnode/da-blob.ts'
-import type { LogEvent } from '../../src/evnode/log/logs.ts'
+import { type LogEvent, readLog } from '../../src/evnode/log/logs.ts'
 import type { CommonContext, Host, NodesContext } from '../../src/step/step.ts'
 import { nodeIn } from '../host/locally.ts'
 import { recording } from '../remote/recording.ts'
@@ -95,6 +96,13 @@ test('a log tells how long each process lived, and a lost lead from a stop', () 
     error: '',
   })
   expect(summaryOf(logged('produced@0 leaderLockLost@4')).leadLostAgoMs).toEqual([0])
+})
+
+test("the guard's hand-over for finality is no lost lead", () => {
+  const said = /say "(.*It gives the lead.*)"/.exec(shellFile('guard-finality.sh'))?.[1]
+  const line = JSON.stringify({ MESSAGE: `evha: ${said}`, __REALTIME_TIMESTAMP: '3000000' })
+  const lossesAfter = (loss: string) => summaryOf([...readLog(line), ...logged(loss)]).leadLostAgoMs
+  expect([lossesAfter('leaderLockLost@4'), lossesAfter('leaderLockLost@60')]).toEqual([[], [0]])
 })
 
 test.each([

@@ -141,6 +141,9 @@ export const logOf = async (
 /** Each process logs the start of its Raft, unless it ends before. */
 const isStart = ({ kind }: LogEvent) => kind === 'raftInitialized'
 
+/** A lead that ends later than this after its guard's hand-over was lost for another reason. */
+const handOverMaxMs = 20_000
+
 export function summaryOf(events: readonly LogEvent[]): LogSummary {
   const nowMs = events.at(-1)?.atMs ?? 0
   const starts = events.flatMap((event, at) => (isStart(event) ? [at] : []))
@@ -159,7 +162,11 @@ export function summaryOf(events: readonly LogEvent[]): LogSummary {
     leadLostAgoMs: [0, ...starts].flatMap((first, k) => {
       const life = events.slice(first, starts[k])
       const lost = life.find(({ kind }) => kind === 'leaderLockLost' || kind === 'shuttingDown')
-      return lost?.kind === 'leaderLockLost' ? [nowMs - (lost.atMs ?? nowMs)] : []
+      const lostMs = lost?.atMs ?? nowMs
+      const isPlanned = life.some(
+        ({ kind, atMs = nowMs }) => kind === 'handingOver' && lostMs - atMs < handOverMaxMs,
+      )
+      return lost?.kind === 'leaderLockLost' && !isPlanned ? [nowMs - lostMs] : []
     }),
   }
 }

@@ -36,6 +36,8 @@ export function saysOf(meaning: Exclude<LogMeaning, { kind: 'produced' | 'syncin
       return 'follows'
     case 'leaderLockLost':
       return 'lost the leadership and ended (exit 1, by design)'
+    case 'handingOver':
+      return 'was made by its guard to hand over the lead'
     case 'quorumLost':
       return 'heard too few members for a quorum'
     case 'waitingForPeers':

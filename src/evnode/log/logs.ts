@@ -36,6 +36,8 @@ export type LogMeaning =
   /** The node has lost the leadership; the process ends with exit 1. */
   | { readonly kind: 'leaderLockLost' }
   | { readonly kind: 'quorumLost' }
+  /** Its guard moves the lead on purpose, after the node has sealed its transactions. */
+  | { readonly kind: 'handingOver' }
   /** A leader waits up to 30 s for its peers' headers before it produces (node.md: P2P wait). */
   | { readonly kind: 'waitingForPeers' }
   | { readonly kind: 'peerConnected'; readonly peerId: string }
@@ -173,6 +175,7 @@ function plainly(message: string): LogMeaning | undefined {
   if (message.startsWith('Error: ')) return endedBy(message.slice('Error: '.length))
   if (message.startsWith('panic: ')) return endedBy(message)
   if (message.includes('shutdown timeout exceeded')) return { kind: 'shutdownTimedOut' }
+  if (/^evha: .* It gives the lead to /.test(message)) return { kind: 'handingOver' }
   return raftLibrary(message)
 }
 
