@@ -19,8 +19,9 @@ type Time = Pick<CommonContext, 'now' | 'sleep'> & Partial<Pick<CommonContext, '
 export const largestRoundTrip = async (context: NodesContext): Promise<number | null> =>
   largestOf(await roundTrips(context, context.nodes.map(dialled)))
 
+/** null also without a link, as when only one host answers. */
 export const largestOf = (links: readonly MeasuredLink[] | null): number | null =>
-  links === null ? null : Math.max(...links.map(({ rttMs }) => rttMs))
+  links === null || links.length === 0 ? null : Math.max(...links.map(({ rttMs }) => rttMs))
 
 export const dialled = ({ spec, remote }: NodesContext['nodes'][number]): Dialled => ({
   name: spec.name,

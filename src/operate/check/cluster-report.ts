@@ -58,7 +58,7 @@ export function clusterReport(chain: string, snapshot: Snapshot, verdict: Verdic
         (one) => ['version', one] as const,
       ),
       ['Raft log reaches back', reaches.length === 0 ? 'not known' : duration(Math.min(...reaches))],
-      ['largest round trip', roundTripInWords(trips.length === 0 ? null : largestOf(trips))],
+      ['largest round trip', roundTripInWords(largestOf(trips))],
     ],
   }
 }

@@ -138,3 +138,8 @@ day('an edit stops a restart before its approval, and not in its middle', async 
   today.set('window.deadManSeconds', 22)
   expect((await today.ends(0, `resume ${confirm('restart')}`)).said).toContain('cannot take')
 })
+
+day('with both peers off, check prints no round trip that it has not measured', async (today) => {
+  today.cutOff('node-2', 'node-3')
+  expect((await today.check(3)).facts).toContainEqual(['largest round trip', 'not measured'])
+})
