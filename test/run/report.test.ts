@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { JournalRecord } from '../../src/journal/record.ts'
-import { clientsIn, ownOverhead } from '../../src/run/procedures/migration-figures.ts'
+import { clientsIn, figuresOf, ownOverhead } from '../../src/run/procedures/migration-figures.ts'
 import type { MigrationFacts } from '../../src/steps/migrate/facts.ts'
 
 const outcome = (step: string) => ({ type: 'outcome', step, ok: true }) as unknown as JournalRecord
@@ -45,6 +45,14 @@ test("evha's own part is measured by one clock, whatever the hosts' clocks show"
   ]
   for (const [source, peer] of aheads) expect(ownOverhead(records, window(source, peer), 0)).toBe(600)
   expect(ownOverhead(records, window(0, 0), 250)).toBe(350)
+})
+
+test("evha's own part is unknown when it would be longer than the whole gap", () => {
+  const ownIn = (gapMs: number) => {
+    const soak = { lastBlockTimeMs: 0, firstBlockTimeMs: gapMs } as MigrationFacts['soak']
+    return figuresOf({ ...window(0, 0), soak }, records).ownOverheadMs
+  }
+  expect([ownIn(2_000), ownIn(500)]).toEqual([600, null])
 })
 
 test('there is no own part if another process or workstation continued in between, or an end was not seen', () => {

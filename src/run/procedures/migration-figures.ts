@@ -11,11 +11,13 @@ export function figuresOf(
   const operatorWaitMs = operatorWait(records)
   const seen = facts.soak ?? facts.verifyElection
   const gapMs = seen === undefined ? null : seen.firstBlockTimeMs - seen.lastBlockTimeMs
+  const ownMs = ownOverhead(records, facts, operatorWaitMs)
   return {
     lastOldHeight: facts.stopSource?.height ?? null,
     firstClusterHeight: seen?.firstClusterHeight ?? null,
     gapMs,
-    ownOverheadMs: gapMs === null ? null : ownOverhead(records, facts, operatorWaitMs),
+    // When the answer to the last start arrives after the first block, it does not show when evha's part ended.
+    ownOverheadMs: gapMs === null || ownMs === null || ownMs > gapMs ? null : ownMs,
     operatorWaitMs,
     predictedGapMs: facts.weighCutover?.predictedMs ?? null,
     ...(facts.weighFinish?.pace === undefined ? {} : { pace: facts.weighFinish.pace }),
