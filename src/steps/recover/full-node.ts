@@ -107,7 +107,9 @@ export async function fetched(context: RecoverContext, host: Host, wanted: Wante
     const read = (await counterOf(context, host, counterKeys.included)) ?? 0
     if (read > included) [included, risenMs] = [read, context.now()]
     context.passing(
-      `${wanted.says} block ${head} of ${Math.max(head, wanted.height)}, and has seen ${included} on DA`,
+      head === 0
+        ? `${wanted.says} not reported its height yet`
+        : `${wanted.says} block ${head} of ${Math.max(head, wanted.height)}, and has seen ${included} on DA`,
     )
     const hasAll = now > 0 && head >= wanted.height && included >= wanted.onDa
     const patienceMs = hasAll ? (wanted.hasPeers ? quietMs : 0) : progressMs
