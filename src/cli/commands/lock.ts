@@ -48,7 +48,8 @@ const passphraseOf = (shared: SharedOptions) => terminalPassphrase(terminalOf(sh
 function shown(report: LockReport, runbook: string | undefined, shared: SharedOptions): Result {
   const palette = paletteOf(wantsColour(process.stdout, process.env, shared.color))
   const last = lockNext(report, runbook === undefined ? null : quote(runbook), resumeHere(report, shared))
-  return { exitCode: 0, json: jsonOf('lock', report), text: lockText(report, palette), last }
+  const { isFinished: _, ...published } = report
+  return { exitCode: 0, json: jsonOf('lock', published), text: lockText(report, palette), last }
 }
 
 /** The command that continues the run, if this workstation has its files. */

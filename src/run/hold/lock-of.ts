@@ -17,8 +17,8 @@ import { readRun, snapshotOf, unsettled } from '../state/rebuild.ts'
 import { realWorld } from '../world.ts'
 import { enoughFor, readRunCopies } from './catch-up.ts'
 
-/** The output of `lock --json`. */
-export type LockReport = Described<typeof lockSchema>
+/** The output of `lock --json`, and whether the hosts' journals show the run at its end. */
+export type LockReport = Described<typeof lockSchema> & { readonly isFinished?: boolean }
 
 /** Who holds a runbook's chain, by its hosts. Without a path: the runbook of the newest run here. */
 export async function lockOf(
@@ -160,14 +160,14 @@ async function whereItStands(
   run: string,
   runbook: LoadedRunbook,
   hosts: readonly Host[],
-): Promise<Pick<LockReport, 'says' | 'unfinished'>> {
+): Promise<Pick<LockReport, 'says' | 'unfinished' | 'isFinished'>> {
   try {
     const records = await journalOn(run, runbook, hosts)
     if (records === undefined) return { says: null, unfinished: null }
-    const { says } = viewOf(snapshotOf({ records, runbook }))
+    const { says, final } = viewOf(snapshotOf({ records, runbook }))
     const name = unsettled(records)
     const step = procedureIn(records).steps[name ?? '']
-    return { says, unfinished: step !== undefined && 'irreversible' in step ? name : null }
+    return { says, unfinished: step !== undefined && 'irreversible' in step ? name : null, isFinished: final }
   } catch (thrown) {
     rethrowUnless(thrown)
     return { says: thrown.message, unfinished: null }

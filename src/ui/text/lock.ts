@@ -37,10 +37,11 @@ function headline({ state, chain, by, silentSeconds, leaseSeconds }: LockReport)
 
 /** The next command to type. */
 export function lockNext(
-  { state, run, here }: LockReport,
+  { state, run, here, isFinished }: LockReport,
   runbook: string | null,
   resume: string | null,
 ): string[] {
+  if (isFinished === true && state !== 'held') return []
   // The workstation that has the run need not wait for the lease, nor take it.
   if (resume !== null && here?.alive !== true && (state !== 'held' || here !== null))
     return [`no process works on it; continue with: ${resume}`]

@@ -261,3 +261,16 @@ for (const [when, step, away] of [
       })
     },
   )
+
+day('lock offers a way to continue a run only while that run is open', async (today) => {
+  await today.ends(4, 'migrate RUNBOOK')
+  const first = today.movesOn()
+  const desk = today.at
+  expect((await today.ends(0, 'lock RUNBOOK')).said).toContain('evha adopt')
+  today.at = first
+  await today.ends(5, 'abort')
+  for (const at of [first, desk]) {
+    today.at = at
+    expect((await today.ends(0, 'lock RUNBOOK')).said).not.toMatch(/evha (adopt|resume)/)
+  }
+})
