@@ -93,6 +93,24 @@ test.each([
   expect(endLines(facts)).toEqual(lines)
 })
 
+test.each([
+  ['make room; then `evha resume`', ['  next: make room']],
+  ['make room, then `evha resume`', ['  next: make room']],
+  ['type `evha resume` in a session that outlives its window, such as tmux', []],
+])('an aborted run no longer advises to resume: %s', (hint, advice) => {
+  const aborted = {
+    outcome: 'aborted',
+    exitCode: 5,
+    failure: { ...failure, hint },
+    next: 'evha report r',
+  } as const
+  expect(endLines({ end: aborted, log: null, untouched: false, asks: true }).slice(3)).toEqual([
+    ...advice,
+    'the whole report:',
+    '  evha report r',
+  ])
+})
+
 test('on a narrow terminal a sentence is broken between words, and a command never', () => {
   const lines = endLines({ end: { ...end, next }, log, untouched: false, asks: true }, undefined, 40)
   expect(lines).toEqual([

@@ -1,3 +1,4 @@
+import type { Failure } from '../../base/errors.ts'
 import type { RunEnd } from '../../run/api.ts'
 import { wrap } from '../columns.ts'
 import { type Palette, plain } from '../style.ts'
@@ -28,7 +29,8 @@ export function endLines(
   const { end, log, untouched } = facts
   const lines: string[] = []
   if (untouched) lines.push('this run is finished already')
-  if (end.failure !== null && !untouched) lines.push('', ...failureLines(end.failure, palette, width))
+  if (end.failure !== null && !untouched)
+    lines.push('', ...failureLines(stillValid(end.failure, end), palette, width))
   if (end.failure !== null && log !== null) lines.push(`log: ${log}`)
   if (end.next === null || (!untouched && isPointless(end.failure))) return lines
   // Another run has the hosts, and the failure names the command for that one.
@@ -39,6 +41,13 @@ export function endLines(
     ...wrap(isOnlyTold(end.next) ? 'the whole report:' : whyNext(facts), width),
     `  ${end.next}`,
   ]
+}
+
+/** The failure that turned a run back was worded while that run could still continue. */
+function stillValid(failure: Failure, { outcome }: EndFacts['end']): Failure {
+  if (outcome !== 'aborted') return failure
+  const advice = failure.hint.split(/; |, (?=then )/).filter((part) => !/`evha (resume|abort)\b/.test(part))
+  return { ...failure, hint: advice.join('; ') }
 }
 
 function whyNext({ end, asks, gate, isFresh }: EndFacts): string {

@@ -1,9 +1,10 @@
 // What an operator types around the gates of a migration, and what may go wrong while one waits.
 import { expect, vi } from 'vitest'
+import { stuck } from '../../../src/step/run-command.ts'
 import { recipe } from '../../documented.ts'
 import { confirm, toFinishGate, toTheEnd, unit } from './day.ts'
 import { day } from './days.ts'
-import { after } from './parts.ts'
+import { after, before } from './parts.ts'
 
 day('nothing continues without its approval, and a command at the wrong time is refused', async (today) => {
   const sequencer = today.invocationOn('node-1')
@@ -82,4 +83,14 @@ day('a stall after the commit is in the report', async (today) => {
 
 day('a runbook for an existing chain begins no new one', async (today) => {
   expect((await today.ends(2, 'bootstrap RUNBOOK')).said).toMatch(/is for an existing chain.*evha init --new/)
+})
+
+day('the abort of a run whose step has failed does not end with evha resume', async (today) => {
+  const fails = before(() =>
+    Promise.reject(stuck('node-2: its disk is full', 'make room; then `evha resume`')),
+  )
+  expect((await today.ends(1, 'migrate RUNBOOK', { preparePeers: fails })).said).toContain('evha resume')
+  const { said } = await today.ends(5, 'abort')
+  expect(said).toContain('next: make room')
+  expect(said).not.toContain('evha resume')
 })
