@@ -32,16 +32,37 @@ export interface Fixed {
 
 const unmeasured: readonly Finding['id'][] = ['not-checked', 'host-lost', 'login-failed']
 
+/** While one of these stands, `check` cannot see the next fix: the proxy's unit names the HAProxy that its host has. */
+const hideFixes: readonly Finding['id'][] = ['haproxy-missing']
+
+/** `before` are the findings for which the round was planned. */
+export type Round = Fixed & { readonly before: readonly Finding[] }
+
 /** Checks the hosts, lists the safe cures, applies them after `consent`, and checks again. */
-export async function fixHosts(
+export const fixHosts = (...given: Parameters<typeof fixRound>): Promise<Fixed> =>
+  inRounds(() => fixRound(...given))
+
+/** One round, and a second one for the fixes that the first has uncovered. */
+export async function inRounds(round: () => Promise<Round>): Promise<Fixed> {
+  const { before, ...first } = await round()
+  const hides = ({ id }: Finding) => hideFixes.includes(id)
+  const hasUncovered = before.some(hides) && first.report.findings.some(({ fix }) => fix !== undefined)
+  if (first.done === null || first.cure === undefined || first.cure.state === 'stands' || !hasUncovered)
+    return first
+  const { before: _, ...second } = await round()
+  if (second.done === null) return { ...first, report: second.report }
+  return { ...second, planned: [...first.planned, ...second.planned], done: [...first.done, ...second.done] }
+}
+
+async function fixRound(
   runbookPath: string,
   stateDir: string,
   consent: (planned: readonly PlannedFix[]) => Promise<boolean>,
   ask: PassphraseOf | undefined,
   tell: (text: string) => void,
-): Promise<Fixed> {
+): Promise<Round> {
   const runbook = loadRunbook(runbookPath)
-  const first = await afterCheck(
+  const applied = await afterCheck(
     runbook,
     ask,
     async ({ report, reached, seen }) => {
@@ -57,6 +78,7 @@ export async function fixHosts(
     },
     stateDir,
   )
+  const first = { ...applied, before: applied.report.findings }
   if (first.done === null) return first
   const check = () => checkRunbook(runbookPath, stateDir, ask)
   // A change that has failed has its own error, and no wait helps.
