@@ -1,6 +1,7 @@
 import { sh } from '../base/command.ts'
 import { hostPort } from '../base/host-port.ts'
 import { fileExists } from '../host/files/swap.ts'
+import { withUfw } from '../host/firewall.ts'
 import { answers, isLinked, linkTimeoutMs } from '../host/links.ts'
 import { exemptionFile } from '../host/packages/needrestart.ts'
 import { blocks, everyNode, type Finding, notes, tried, warns } from '../step/finding.ts'
@@ -186,12 +187,15 @@ async function linkFindings(
     if (closed.length === 0) return []
     if (mayBeDown && !(await answers(remote, spec.rpc, context.sleep(linkTimeoutMs)).catch(() => false)))
       return []
+    const ports = closed.map(({ port }) => port)
+    // Of a proxy that is no member evha knows only the address for SSH.
+    const ufw = context.nodes.includes(proxy) ? withUfw(spec, ports, [proxy.spec]) : ''
     return blocks(
       'proxy-link-closed',
       proxy.spec.name,
       `it cannot reach ${spec.name} on ${closed.map(({ host, port }) => hostPort(host, port)).join(' and ')}`,
       `while ${spec.name} leads, no transaction would reach it`,
-      `open TCP ${closed.map(({ port }) => port).join(' and ')} from ${proxy.spec.name} to ${spec.address} in the firewalls between them`,
+      `open TCP ${ports.join(' and ')} from ${proxy.spec.name} to ${spec.address} in the firewalls between them${ufw}`,
       'a connection from there got no answer',
     )
   })

@@ -148,8 +148,8 @@ const ground: readonly World[] = [
     breaks: `ip route add unreachable ${addressOf('node-3')}/32`,
     mends: `ip route del unreachable ${addressOf('node-3')}/32`,
     level: 'blocks',
-    says: /^it cannot reach node-3 on 10\.78\.0\.13:5001 \(refused/,
-    cure: /open TCP 5001 from 10\.78\.0\.12 to 10\.78\.0\.13/,
+    says: /^it cannot reach node-3 on 10\.78\.0\.13:5001 and 10\.78\.0\.13:\d+ \(refused/,
+    cure: /open TCP 5001 and \d+ from [\d., ]*10\.78\.0\.12 to 10\.78\.0\.13/,
   },
   {
     world: 'a firewall between two hosts only, which drops',
@@ -157,8 +157,8 @@ const ground: readonly World[] = [
     breaks: `ip neigh replace ${addressOf('node-2')} lladdr 02:00:00:00:00:99 dev host0 nud permanent`,
     mends: `ip neigh del ${addressOf('node-2')} dev host0`,
     level: 'blocks',
-    says: /^it cannot reach node-2 on 10\.78\.0\.12:5001 \(no answer\)$/,
-    cure: /open TCP 5001 from 10\.78\.0\.11 to 10\.78\.0\.12/,
+    says: /^it cannot reach node-2 on 10\.78\.0\.12:5001 and 10\.78\.0\.12:\d+ \(no answer\)$/,
+    cure: /open TCP 5001 and \d+ from 10\.78\.0\.11[\d., ]* to 10\.78\.0\.12/,
   },
   {
     world: 'a firewall between one host and DA',

@@ -1,6 +1,7 @@
 import { addressFindings } from '../../host/addresses.ts'
+import { withUfw } from '../../host/firewall.ts'
 import { isUnmeasured, linkTimeoutMs, whyNoLink, worksBy } from '../../host/links.ts'
-import { unmeasuredFindings } from '../../host/measured.ts'
+import { type Unmeasured, unmeasuredFindings } from '../../host/measured.ts'
 import { hostPort } from '../../runbook/address.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { blocks, type Finding, tried, warns } from '../../step/finding.ts'
@@ -24,17 +25,54 @@ export async function linkFindings(
   const links = nodes.flatMap((from) =>
     nodes
       .filter((to) => to !== from)
-      .flatMap((to) =>
-        [['Raft', to.spec.raftPort] as const, ['P2P', p2pPortOf(to)] as const].map(async ([what, port]) => {
-          const why = await whyNoLink(from, { host: to.spec.address, port }, late)
-          if (why === null) return []
-          return isUnmeasured(why)
-            ? unmeasuredFindings(from.spec.name, [why])
-            : finding(from, to, what, port, why)
-        }),
-      ),
+      .map(async (to): Promise<ClosedPorts> => {
+        const ports = [to.spec.raftPort, p2pPortOf(to)]
+        const all = await Promise.all(
+          ports.map((port) => whyNoLink(from, { host: to.spec.address, port }, late)),
+        )
+        return {
+          from: from.spec,
+          to: to.spec,
+          ports: ports.filter((_, k) => typeof all[k] === 'string'),
+          why: [...new Set(all.filter((why) => typeof why === 'string'))].join(', '),
+          unmeasured: all.filter(isUnmeasured),
+        }
+      }),
   )
-  return [...unread, ...addresses, ...(await Promise.all(links)).flat()]
+  const closed = await Promise.all(links)
+  return [
+    ...unread,
+    ...addresses,
+    ...closed.flatMap((one) => [
+      ...one.unmeasured.flatMap((why) => unmeasuredFindings(one.from.name, [why])),
+      ...(one.ports.length === 0 ? [] : [closedPortsFinding(one, closed)]),
+    ]),
+  ]
+}
+
+/** The ports of one host that another cannot reach. */
+interface ClosedPorts {
+  readonly from: NodeSpec
+  readonly to: NodeSpec
+  readonly ports: readonly number[]
+  readonly why: string
+  readonly unmeasured: readonly Unmeasured[]
+}
+
+/** Hosts that miss the same ports get the same words, so `check` prints one blocker for each firewall. */
+function closedPortsFinding({ from, to, ports, why }: ClosedPorts, all: readonly ClosedPorts[]): Finding {
+  const barred = all
+    .filter((one) => one.to === to && String(one.ports) === String(ports))
+    .map((one) => one.from)
+  const at = ports.map((port) => hostPort(to.address, port)).join(' and ')
+  return blocks(
+    'link-closed',
+    from.name,
+    `it cannot reach ${to.name} on ${at} (${why})`,
+    'members talk Raft and P2P to each other in both directions',
+    `open TCP ${ports.join(' and ')} from ${barred.map(({ address }) => address).join(', ')} to ${to.address} in the firewalls between them${withUfw(to, ports, barred)}`,
+    `a connection from there to ${at}: ${why}`,
+  )
 }
 
 /** A member that cannot connect to the Raft port of another. */
@@ -86,7 +124,7 @@ export function closedLinkFindings(links: readonly ClosedLink[], members: readon
       host,
       what(from, to),
       'it follows the chain by P2P, but after the next election its vote does not count',
-      `open TCP ${list(to, 'raftPort')} from ${list(from, 'address')} to ${list(to, 'address')} in the firewalls between them`,
+      `open TCP ${list(to, 'raftPort')} from ${list(from, 'address')} to ${list(to, 'address')} in the firewalls between them${to.map((one) => withUfw(one, [one.raftPort], from)).join('')}`,
       `connections from ${list(from, 'name')} to ${to.map(({ address, raftPort }) => hostPort(address, raftPort)).join(', ')}: ${[...new Set(closed.map(({ why }) => why))].join(', ')}`,
     )
   }
@@ -150,16 +188,4 @@ export async function seedingFindings(context: StepContext): Promise<Finding[]> 
       }),
   )
   return found.flat()
-}
-
-function finding(from: Host, to: Host, what: string, port: number, why: string): Finding {
-  const { address } = to.spec
-  return blocks(
-    'link-closed',
-    from.spec.name,
-    `it cannot reach ${to.spec.name} on ${hostPort(address, port)} (${why})`,
-    `members talk ${what} to each other in both directions`,
-    `open TCP ${port} from ${from.spec.address} to ${address} in the firewalls between them`,
-    `a connection from there to ${hostPort(address, port)}: ${why}`,
-  )
 }

@@ -4,7 +4,9 @@ import { EvhaError } from '../../../src/base/errors.ts'
 import { linkFindings, raftLinkFindings, seedingFindings } from '../../../src/check/preflight/links.ts'
 import { isLinked, isOpen } from '../../../src/host/links.ts'
 import type { Remote } from '../../../src/remote/remote.ts'
+import type { CheckReport } from '../../../src/run/api.ts'
 import type { Host, StepContext } from '../../../src/step/step.ts'
+import { checkText } from '../../../src/ui/text/check.ts'
 import { nodeIn } from '../../host/locally.ts'
 import { recording } from '../../remote/recording.ts'
 
@@ -56,6 +58,20 @@ test.each(['silence', 'Connection timed out', 'No route to host'])(
     expect(found[0]?.cure).toContain('open TCP 5001 from 192.0.2.2 to 192.0.2.3')
   },
 )
+
+test('a firewall on every host is printed as one blocker for each, with the commands of ufw', async () => {
+  const all = [1, 2, 3].flatMap((from) =>
+    [1, 2, 3].flatMap((to) => [5001, 7676].map((port) => [`node-${from}>192.0.2.${to}:${port}`, 'silence'])),
+  )
+  const findings = await look(Object.fromEntries(all))
+  const report = { chain: 'c', facts: [], findings, ok: false } as unknown as CheckReport
+  const text = checkText(report, Number.POSITIVE_INFINITY)
+  expect(text).toContain('3 problems to fix')
+  expect(text).toContain('it cannot reach node-3 on 192.0.2.3:5001 and 192.0.2.3:7676 (no answer)')
+  expect(text).toContain(
+    'on node-3: ufw allow proto tcp from 192.0.2.1 to any port 5001,7676 && ufw allow proto tcp from 192.0.2.2 to any port 5001,7676\n',
+  )
+})
 
 test('an immediate refusal by the own kernel does not prove a link, except for a closed port on loopback', async () => {
   const [found] = await look({ 'node-1>192.0.2.2:5001': 'open failed' })
