@@ -59,12 +59,26 @@ function failedOf({ files, tests, status }) {
     : failed
 }
 
+/** A run of everything is green only if every journey has run. After a failure a journey skips its later stages by design. */
+function skippedJourneys({ tests }, failed) {
+  if (process.env.EVHA_TEST_TIER !== 'all') return []
+  const skipping = tests.filter((one) => isSkipped(one) && one.file.startsWith('test/journeys/'))
+  const why =
+    'This machine cannot run the journey: docs/dev/tests.md lists what it needs. `script/test` needs no root.'
+  return [...new Set(skipping.map(({ file }) => file))]
+    .filter((file) => !failed.some((one) => one.file === file))
+    .map((file) => ({ file, fullName: 'the journey was skipped', failureMessages: [why] }))
+}
+
+const isSkipped = ({ status }) => status !== 'passed' && status !== 'failed'
+
 const nameOf = ({ file, fullName }) => [file, fullName].filter(Boolean).join(': ')
 
 const ran = run(process.argv.slice(2))
 rmSync(dir, { recursive: true, force: true })
 const { files, tests } = ran
 const failed = failedOf(ran)
+failed.push(...skippedJourneys(ran, failed))
 
 const durations = files
   .map(({ name, startTime, endTime }) => [name, Math.round((endTime - startTime) / 1_000)])
@@ -78,7 +92,7 @@ say('\nThe slowest files:')
 for (const [name, seconds] of durations.toSorted(([, one], [, other]) => other - one).slice(0, slowestShown))
   say(`${String(seconds).padStart(6)} s  ${name}`)
 
-const skipped = tests.filter(({ status }) => status !== 'passed' && status !== 'failed')
+const skipped = tests.filter(isSkipped)
 for (const one of skipped) say(`skipped: ${nameOf(one)}`)
 
 // Once more where the eye is when all is over: of a long output, often the end alone is kept.

@@ -9,12 +9,14 @@ import { sampleOf, takesAll } from './samples.ts'
 
 const top = join(import.meta.dirname, '..')
 
-function runOn(source: string, env = {}) {
+function runOn(source: string, env = {}, others: Readonly<Record<string, string>> = {}) {
   const cwd = scratch()
   mkdirSync(join(cwd, 'state/runs'), { recursive: true })
   writeFileSync(join(cwd, 'state/runs/evha.log'), 'of evha')
   writeFileSync(join(cwd, 'vitest.config.mjs'), 'export default { test: { globals: true } }')
   writeFileSync(join(cwd, 'a.test.js'), source)
+  mkdirSync(join(cwd, 'test/journeys'), { recursive: true })
+  for (const [path, text] of Object.entries(others)) writeFileSync(join(cwd, path), text)
   const { status, stdout } = spawnSync(process.execPath, [join(top, 'script', 'run-tests.mjs')], {
     cwd,
     env: { PATH: process.env['PATH'], ...env },
@@ -33,6 +35,18 @@ test('bad', () => { appendFileSync('runs', 'x'); expect.unreachable() })`)
   expect(closing).toMatch(
     /skipped: a.test.js: unable\n.*failed: a.test.js: bad\n1 passed, 1 failed, 1 skipped\n$/s,
   )
+})
+
+test('a skipped journey fails a run of all tests and no other run, and a skipped unit test fails none', () => {
+  const skips =
+    "test('good', () => {}); describe.skip('unable', () => { test('a', () => {}); test('b', () => {}) })"
+  const runAs = (tier: string) =>
+    runOn(skips, { EVHA_TEST_TIER: tier }, { 'test/journeys/day.test.js': skips })
+  const all = runAs('all')
+  expect(all.closing).toMatch(
+    /\n\nfailed: test\/journeys\/day.test.js: the journey was skipped\n2 passed, 1 failed, 4 skipped\n$/,
+  )
+  expect([all.status, runAs('default').status]).toEqual([1, 0])
 })
 
 /** Its hosts have no block at all. */
