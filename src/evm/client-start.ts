@@ -61,7 +61,24 @@ function poolChangesOf(value: Printed): string[] {
   ]
 }
 
-function poolFindings(starts: Readonly<Record<string, ClientStart | null>>): Finding[] {
+type Starts = Readonly<Record<string, ClientStart | null>>
+
+/** One command for every flag that any client lacks, because each restart pauses the chain. */
+function withCommand(byHand: string, starts: Starts): string {
+  const flags = Object.values(starts).flatMap((start) => [
+    ...(start?.goesBack === false ? [backFlag] : []),
+    ...(start?.poolChanges ?? []).map((change) => {
+      const [, flag, value = ''] = change.split(' ')
+      return `${flag}=${value}`
+    }),
+    ...(start?.hearsAtOnce === false ? [networkSwitches.hearsAtOnce] : []),
+    ...(start?.keepsHead === false ? memoryFlags.map((flag) => `${flag}=0`) : []),
+  ])
+  const options = [...new Set(flags)].map((flag) => `--client-flag ${flag.slice(2)}`)
+  return `${byHand}. One restart sets all missing flags: evha restart RUNBOOK ${options.join(' ')}`
+}
+
+function poolFindings(starts: Starts): Finding[] {
   const names = Object.keys(starts).filter((name) => starts[name]?.poolChanges !== undefined)
   const changes = new Set(names.flatMap((name) => starts[name]?.poolChanges ?? []))
   return names
@@ -72,7 +89,7 @@ function poolFindings(starts: Readonly<Record<string, ClientStart | null>>): Fin
         first,
         `not every transaction passes between the execution clients (${names.join(', ')})`,
         `of ${burst} that one sender gives to a follower's client, some may wait there until that member leads`,
-        `start ev-reth ${[...changes].join(', and ')}`,
+        withCommand(`start ev-reth ${[...changes].join(', and ')}`, starts),
         'the command line of the client',
       ),
     )
@@ -83,7 +100,7 @@ export const clientStartOn = async (context: CommonContext, host: Host, client: 
   clientStart(await runOk(context, host, findClients()), clientOn(host, client))
 
 /** What a crash of a client costs (node.md: ev-reth), then one note for all that lack a setting. `starts` has them by node name. */
-export function startFindings(starts: Readonly<Record<string, ClientStart | null>>): Finding[] {
+export function startFindings(starts: Starts): Finding[] {
   const without = (key: keyof ClientStart) =>
     Object.entries(starts).flatMap(([name, start]) => (start?.[key] === false ? [name] : []))
   const [short, stuck, deaf] = [without('keepsHead'), without('goesBack'), without('hearsAtOnce')]
@@ -110,7 +127,10 @@ export function startFindings(starts: Readonly<Record<string, ClientStart | null
           first,
           `an execution client that is killed comes back some blocks short (${short.join(', ')})`,
           'its node ends, starts again and replays them to it',
-          `to have it back at its head, start ev-reth with ${memoryFlags.map((flag) => `${flag} 0`).join(' ')}`,
+          withCommand(
+            `to have it back at its head, start ev-reth with ${memoryFlags.map((flag) => `${flag} 0`).join(' ')}`,
+            starts,
+          ),
           'the command line of the client: it keeps its newest blocks in memory',
         ),
       ),
@@ -122,7 +142,7 @@ export function startFindings(starts: Readonly<Record<string, ClientStart | null
           first,
           `an execution client that is ahead of its node makes no next block (${stuck.join(', ')})`,
           'that is so when a leader fails within a block; its node then halts at each start, and the cluster has one member less',
-          `start ev-reth with ${backFlag}. On a cluster: evha restart RUNBOOK --client-flag ${backFlag.slice(2)}`,
+          withCommand(`start ev-reth with ${backFlag}`, starts),
           'the command line of the client lacks that flag',
         ),
       ),
@@ -134,7 +154,7 @@ export function startFindings(starts: Readonly<Record<string, ClientStart | null
           name,
           'a restart of its node can erase all blocks of its execution client',
           'a node names block 0 as its head until it has executed a block, and this client goes back to it',
-          `start ev-reth without ${unwindFlag}. On a cluster: evha restart RUNBOOK --client-flag ${unwindFlag.slice(2)}=`,
+          `start ev-reth without ${unwindFlag}: evha restart RUNBOOK --client-flag ${unwindFlag.slice(2)}=`,
           'the command line of the client has that flag',
         ),
       ),
@@ -146,7 +166,7 @@ export function startFindings(starts: Readonly<Record<string, ClientStart | null
           first,
           `an execution client that is restarted misses the transactions that wait at its peers (${deaf.join(', ')})`,
           'beside the leader, they and later ones of the same senders wait until another node leads',
-          `start ev-reth with ${networkSwitches.hearsAtOnce}`,
+          withCommand(`start ev-reth with ${networkSwitches.hearsAtOnce}`, starts),
           'the command line of the client lacks that flag: it ignores its peers until its next block',
         ),
       ),

@@ -2,7 +2,14 @@
 
 import { reads } from '../base/command.ts'
 import { flagsMatching } from '../evnode/client-command.ts'
-import { changedKeys, flattened, lastFork, outliers, type Settings } from '../evnode/client-rules.ts'
+import {
+  changedKeys,
+  flattened,
+  lastFork,
+  outliers,
+  releaseIn,
+  type Settings,
+} from '../evnode/client-rules.ts'
 import type { ExecutionClient } from '../evnode/execution.ts'
 import { objectOr } from '../evnode/json.ts'
 import { blocks, type Finding, notes, warns } from '../step/finding.ts'
@@ -53,8 +60,7 @@ async function rulesOf(
   ])
   return {
     name,
-    // The rest names the platform.
-    version: typeof version === 'string' ? { version: version.split('/').slice(0, 2).join('/') } : null,
+    version: typeof version === 'string' ? { version: releaseIn(version) } : null,
     loaded: flattened(loaded),
     written: flattened((await writtenSpec(context, host, running))?.['config']),
     fork: lastFork(forks),

@@ -4,7 +4,7 @@ import { type UrlTarget, urlTarget, withoutLogin } from '../evnode/rpc/json-rpc.
 import type { Open } from '../evnode/rpc/rpc.ts'
 import type { NodeCommand } from '../evnode/unit/unit.ts'
 import type { SeenChain } from '../step/facts.ts'
-import type { ClientContext, CommonContext, Host } from '../step/step.ts'
+import type { ClientContext, CommonContext, Host, StepContext } from '../step/step.ts'
 
 /** A node's client, by its own entry in the runbook, or the flags of the sequencer's unit. */
 export const clientOn = ({ spec }: Host, client: ExecutionClient): ExecutionClient => ({
@@ -13,7 +13,10 @@ export const clientOn = ({ spec }: Host, client: ExecutionClient): ExecutionClie
 })
 
 /** The same from check's facts, without asking a host; null on a chain without clients. */
-export function clientOf({ facts }: Pick<ClientContext, 'facts'>, host: Host): ExecutionClient | null {
+export function clientOf(
+  { facts }: Pick<StepContext<{ check: SeenChain }>, 'facts'>,
+  host: Host,
+): ExecutionClient | null {
   const seen = facts.check?.execution
   return seen === undefined ? null : clientOn(host, seen)
 }

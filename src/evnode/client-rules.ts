@@ -46,25 +46,12 @@ export function outliers(all: readonly (readonly [name: string, settings: Settin
   })
 }
 
-/** When the first changed rule of a chain spec applies, in epoch ms; 0 for one that has no time or height of its own. */
-export function firstEffectMs(
-  before: Settings,
-  after: Settings,
-  timeOfBlock: (height: number) => number,
-): number {
-  const keys = changedKeys(before, after)
-  const isMoment = (key: string) => /(Time|Height|Block)$/.test(key)
-  const moments = keys
-    .filter(isMoment)
-    .flatMap((key) =>
-      [before[key], after[key]].flatMap((at) =>
-        at === undefined ? [] : (key.endsWith('Time') ? 1_000 * Number(at) : timeOfBlock(Number(at))) || 0,
-      ),
-    )
-  // A new fork brings its parameters.
-  const isAtOnce = keys.some((key) => !isMoment(key) && (key in before || moments.length === 0))
-  return isAtOnce ? 0 : Math.min(Number.MAX_SAFE_INTEGER, ...moments)
-}
+/** The answer to `web3_clientVersion` without the platform. */
+export const releaseIn = (version: string): string => version.split('/').slice(0, 2).join('/')
+
+/** The last error or panic in a client's log. */
+export const lastClientError = (log: string): string | undefined =>
+  log.match(/\b(?:[Ee]rror:|ERROR\b|panicked at ).{1,200}/g)?.at(-1)
 
 /** The senders in an answer to `txpool_inspect` of whom nothing is pending, with the lowest nonce that waits. */
 export function queuedSenders(answer: unknown): (readonly [sender: string, nonce: number])[] {

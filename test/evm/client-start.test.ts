@@ -51,8 +51,19 @@ test('reports for each client whether a crash loses its newest blocks, and reads
   ])
   expect(startFindings({ 'node-2': clientStart(stdout, at(61003)) })[0]).toMatchObject({
     level: 'warns',
-    cure: `start ev-reth ${slots}`,
+    cure: `start ev-reth ${slots}. One restart sets all missing flags: evha restart RUNBOOK ${[
+      back.slice(2),
+      'txpool.max-account-slots=1000',
+      'debug.startup-sync-state-idle',
+      'engine.persistence-threshold=0',
+      'engine.memory-block-buffer-target=0',
+    ]
+      .map((flag) => `--client-flag ${flag}`)
+      .join(' ')}`,
   })
+  expect(startFindings({ 'node-2': clientStart(stdout, at(61002)) })[0]?.cure).toContain(
+    ' --client-flag txpool.minimum-priority-fee= ',
+  )
 })
 
 test("a client's start is that of its process", () => {

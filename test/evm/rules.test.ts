@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { type ClientRules, ruleFindings } from '../../src/evm/compare-clients.ts'
-import { firstEffectMs, flattened, lastFork, queuedSenders } from '../../src/evnode/client-rules.ts'
+import { forecast, specRows } from '../../src/evm/upgrade/spec-rows.ts'
+import { flattened, lastFork, queuedSenders } from '../../src/evnode/client-rules.ts'
 import { withClientFlags, withService } from '../../src/evnode/unit/edit-flags.ts'
 
 const spec = { chainId: '1', pragueTime: '0' }
@@ -46,15 +47,58 @@ test('a client that is behind a fork has the same last fork', () => {
   ).toEqual([last, last])
 })
 
+const chain = { nowMs: 0, head: 0, blockTimeMs: 100 }
+const never = Number.POSITIVE_INFINITY
+const evolve = (keys: object) => flattened({ evolve: keys }) ?? {}
+const sink = { baseFeeSink: '0x1', baseFeeRedirectActivationHeight: 9 }
+const control = { proposerControlAdmin: '0x1', proposerControlActivationHeight: 9 }
+
 test.each([
   [{ osakaTime: '70', 'blobSchedule.osaka.max': '9' }, 70_000],
-  [{ 'evolve.mintActivationHeight': '9' }, 900],
+  [{ osakaTime: '70', 'blobSchedule.prague.max': '9' }, 0],
+  [{ 'blobSchedule.osaka.max': '9' }, never],
+  [{ osakaTime: '70', depositContractAddress: '0x1' }, 0],
+  [{ grayGlacierBlock: '9' }, 900],
   [{ pragueTime: '70' }, 0],
   [{ osakaTime: '70', chainId: '2' }, 0],
-  [{ 'evolve.baseFeeSink': '0x1' }, 0],
   [{ osakaTime: 'soon' }, 0],
-])('%o applies at %d ms', (change, ms) => {
-  expect(firstEffectMs(spec, { ...spec, ...change }, (height) => 100 * height)).toBe(ms)
+  [evolve({ baseFeeSink: '0x1' }), 0],
+  [{ osakaTime: '70', ...evolve({ baseFeeSink: '0x1' }) }, 0],
+  [evolve(sink), 900],
+  [evolve({ baseFeeSink: '0x1', baseFeeActivationHeight: 9 }), 0],
+  [evolve({ ...sink, mintAdmin: '0x1' }), 0],
+  [evolve({ mintAdmin: '0x1', mintPrecompileActivationHeight: 9 }), 900],
+  [evolve({ mintAdmin: '0x00' }), never],
+  [evolve({ mintPrecompileActivationHeight: 9 }), never],
+  // No version that evha knows has this key.
+  [evolve({ mintActivationHeight: 9 }), 0],
+  [evolve({ contractSizeLimit: 9, contractSizeLimitActivationHeight: 9 }), 900],
+  [evolve({ deployAllowlist: [] }), never],
+  [evolve({ deployAllowlist: ['0x1'], deployAllowlistActivationHeight: 9 }), 900],
+  [evolve(control), 900],
+  [evolve({ ...control, initialNextProposer: '0x2' }), 0],
+  [{ osakaTime: '70', ...evolve({ baseFeeElasticityMultiplier: 4 }) }, 0],
+])('%o applies in %d ms', (change, ms) => {
+  expect(forecast([spec], { ...spec, ...change }, chain).inMs).toBe(ms)
+})
+
+test.each([
+  ['another value', { ...sink, baseFeeSink: '0x2' }, 900],
+  ['another value at a later height', { baseFeeSink: '0x2', baseFeeRedirectActivationHeight: 99 }, 900],
+  ['no height any more', { baseFeeSink: '0x1' }, 0],
+  ['no rule any more', {}, 900],
+])('a rule that is scheduled already gets %s', (_, next, ms) => {
+  expect(forecast([evolve(sink)], evolve(next), chain).inMs).toBe(ms)
+})
+
+test('the gate says for each key when it applies', () => {
+  const next = { ...spec, osakaTime: '600', ...evolve({ baseFeeSink: '0x1', baseFeeActivationHeight: 9 }) }
+  expect(specRows(forecast([spec, spec], next, chain), ['full-1']).map(([, says]) => says)).toEqual([
+    'osakaTime: not set becomes 600; applies from 1970-01-01 00:10:00 UTC, in 10 min',
+    'evolve.baseFeeSink: not set becomes 0x1; applies from block 0, so at once, and also to old blocks that a client replays (evolve.baseFeeRedirectActivationHeight is not set)',
+    expect.stringMatching(/^evolve.baseFeeActivationHeight: .*does not know this key.*check its spelling/),
+    'give them the same spec yourself, at once: full-1',
+  ])
 })
 
 test('a sender is stuck only while nothing of it is pending', () => {

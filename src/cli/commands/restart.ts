@@ -128,11 +128,12 @@ async function procedureFor(
   ask: PassphraseOf | undefined,
 ): Promise<Procedure> {
   const runbook = loadRunbook(path)
-  if (together) return halt
-  if ((binary ?? image) === undefined || client !== undefined || runbook.newChain !== null) return restart
+  const ofCluster = together ? halt : restart
+  const mayBeSingle = client !== undefined || (!together && (binary ?? image) !== undefined)
+  if (!mayBeSingle || runbook.newChain !== null) return ofCluster
   return (await withoutRun(runbook, { ask }, (context) => unlessUnread(() => isSingle(context))))
     ? upgrade
-    : restart
+    : ofCluster
 }
 
 async function askedIn(options: Options): Promise<AskedRestart> {

@@ -1,10 +1,10 @@
 import { changes, reads, script } from '../../base/command.ts'
 import { heightOf } from '../../chain/head.ts'
-import { runOk } from '../../step/run-command.ts'
+import { runOk, stuck } from '../../step/run-command.ts'
 import type { ClientContext, Host } from '../../step/step.ts'
 import { clientHeadOf } from '../client-head.ts'
 import { findClientPlace } from '../client-service.ts'
-import { type Donor, findDonor, wantsCopy } from './donor.ts'
+import { findDonor, isPruned, noDonorCure, noDonorInWords, wantsCopy } from './donor.ts'
 import { type CopyPeer, chosenPath, copyPeers } from './place.ts'
 import { inspectRest, whyNotCopied } from './rest.ts'
 
@@ -26,19 +26,26 @@ export async function chosenPeers(context: ClientContext): Promise<readonly Copy
 export async function choosePeers(
   context: ClientContext,
   members: readonly Host[],
-): Promise<{ readonly peers: readonly CopyPeer[]; readonly donor: Donor | null }> {
+): Promise<readonly CopyPeer[]> {
   const flags = context.facts.check?.execution
   const peers = [...(await chosenPeers(context))]
-  const from = context.source.spec.execution?.copyFrom ?? ''
-  // The snapshot of the migration may be gone long since.
-  const hasSnapshot =
-    copyPeers(context).length > 0 &&
-    whyNotCopied(from, await inspectRest(context, context.source, from)) === ''
-  const donor = flags === undefined || hasSnapshot ? null : await findDonor(context, members, flags)
-  if (flags === undefined || donor === null) return { peers, donor }
+  if (flags === undefined || (await hasSnapshot(context))) return peers
   const head = (await heightOf(context, context.source)) ?? 0
   for (const peer of context.peers.filter((host) => !peers.some((one) => one.peer === host))) {
-    if (!(await wantsCopy(context, peer, (await clientHeadOf(context, peer)) ?? 0, head))) continue
+    const own = await clientHeadOf(context, peer)
+    const height = own ?? 0
+    if (!(await wantsCopy(context, peer, height, head))) continue
+    const search = await findDonor(context, { taker: peer, members }, flags)
+    if (search.donor === null) {
+      const why = `${peer.spec.name}: ${noDonorInWords(search)}`
+      if (own !== null && (await isPruned(context, context.source, height, head - 1)))
+        throw stuck(
+          `${why}. It cannot follow the chain either, because block ${height + 1} is pruned`,
+          `\`evha abort\`; then ${noDonorCure}`,
+        )
+      if (search.refused.length > 0) context.tell(`${why}. So its client follows the chain`)
+      continue
+    }
     const client = await findClientPlace(context, peer, context.source, flags)
     if (client === null) continue
     const note = script(
@@ -49,5 +56,14 @@ export async function choosePeers(
     await runOk(context, peer, changes("note that its client gets a donor's data", note))
     peers.push({ peer, client })
   }
-  return { peers, donor }
+  return peers
+}
+
+/** The snapshot of the migration may be gone long since. */
+export async function hasSnapshot(context: ClientContext): Promise<boolean> {
+  const from = context.source.spec.execution?.copyFrom ?? ''
+  return (
+    copyPeers(context).length > 0 &&
+    whyNotCopied(from, await inspectRest(context, context.source, from)) === ''
+  )
 }

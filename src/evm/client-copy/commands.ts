@@ -2,7 +2,7 @@ import { type Command, changes, reads, script, sh } from '../../base/command.ts'
 import { ownOfClient } from '../../evnode/execution-data.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { warmUpUnit } from '../warm-up/place.ts'
-import { type CopiedClient, holdPath, workIn } from './place.ts'
+import { type CopiedClient, failedPath, holdPath, workIn } from './place.ts'
 
 /** The progress of one peer's copy, by the files on its host. */
 export type CopyState =
@@ -14,6 +14,8 @@ export type CopyState =
   | 'swapped'
   /** The client has worked on the copy in this run. */
   | 'made'
+  /** The client crashes on the copy, which may be of an earlier run. */
+  | 'failed'
 
 /** Prints the state. */
 export const readCopyState = (client: CopiedClient, made: string) => {
@@ -22,15 +24,34 @@ export const readCopyState = (client: CopiedClient, made: string) => {
     "see how far the copy of the execution client's data has come",
     script(
       `if [ -e "$2" ]; then echo swapping
+elif [ -e "$4" ]; then echo failed
 elif [ -e "$1" ]; then echo made
 elif [ -e "$3" ]; then echo swapped
 else echo none; fi`,
       made,
       work.swapping,
       work.swapped,
+      failedPath(client),
     ),
   )
 }
+
+export const readEnds = ({ unit }: CopiedClient): Command =>
+  reads(`see whether ${unit} has crashed`, ['systemctl', 'show', unit, '--property=ActiveState,NRestarts'], {
+    often: true,
+  })
+
+/** The mark is a directory, because `mkdir` writes through no link of the client's user. */
+export const markFailed = (client: CopiedClient, made: string): Command =>
+  changes(
+    'note that the execution client crashes on its copy',
+    script(
+      'if [ -d "${1%/*}" ]; then mkdir -p -- "$1"; fi\nrm -f -- "$2" "$3"',
+      failedPath(client),
+      made,
+      workIn(client).swapped,
+    ),
+  )
 
 /** Makes the directory for the copy; prints the user id that owns the client's directory. */
 export const makeRoom = (client: CopiedClient): Command =>

@@ -7,11 +7,12 @@ import { clientIsDriven } from '../../host/files/beside.ts'
 import { unpackStore } from '../../host/transfer/store.ts'
 import type { CopiedClients } from '../../step/facts.ts'
 import { onEach, runCommand, runOk, stuck, until, whyIn } from '../../step/run-command.ts'
-import type { Host, StepContext } from '../../step/step.ts'
+import type { ClientContext, Host, StepContext } from '../../step/step.ts'
 import { tooFarBehind } from '../client-behind.ts'
 import { clientHeadOf } from '../client-head.ts'
 import { clientOf, executionOn } from '../execution.ts'
-import { choosePeers, chosenPeers } from './choose.ts'
+import { removeFullNode } from '../warm-up/end.ts'
+import { choosePeers, chosenPeers, hasSnapshot } from './choose.ts'
 import {
   type CopyState,
   clientIsUp,
@@ -21,7 +22,9 @@ import {
   readCopyState,
   settle,
 } from './commands.ts'
-import { type Donor, donorInWords } from './donor.ts'
+import { refuseCrashed } from './crashed.ts'
+import { type Donor, donorInWords, findDonor, noDonorCure, noDonorInWords } from './donor.ts'
+import { layoutOfTaker, whySnapshotUnfit } from './fit.ts'
 import { copyFromDonor } from './from-donor.ts'
 import { type CopyPeer, copyPeers, growingTree, madePath, restingTree, workIn } from './place.ts'
 import { type DirectoryState, inspectRest, whyNotCopied } from './rest.ts'
@@ -49,19 +52,32 @@ export const clientCopy = {
   },
 
   /** Makes the missing copies and puts them in place; undefined when there was nothing to do. `members` may be donors. */
-  begin: async (context: StepContext, members: readonly Host[] = []): Promise<CopiedClients | undefined> => {
-    const { peers, donor } = await choosePeers(context, members)
+  begin: async (
+    context: ClientContext,
+    members: readonly Host[] = [],
+  ): Promise<CopiedClients | undefined> => {
+    const peers = await choosePeers(context, members)
     if (peers.length === 0) return undefined
     const states = await onEachOf(peers, (one) => stateOf(context, one))
     const at = (...wanted: CopyState[]) =>
       peers.filter(({ peer }) => wanted.includes(states[peer.spec.name] ?? 'none'))
-    const fresh = await farOnes(context, at('none'))
-    const bytes = fresh.length === 0 ? 0 : await copyTo(context, fresh, donor)
+    const fresh = [...(await farOnes(context, at('none'))), ...at('failed')]
+    let bytes = 0
+    for (const { donor, takers } of await bySource(context, fresh, members))
+      bytes += await copyTo(context, takers, donor)
     const inPlace = [...fresh, ...at('swapping')]
+    // An earlier attempt may have left one. It would drive the client, and its store is older than the copy.
+    await onEachOf(inPlace, ({ peer }) => removeFullNode(context, peer))
     await onEachOf(inPlace, (one) => swap(context, one))
     const heads = await onEachOf([...inPlace, ...at('swapped')], (one) => standsOnIt(context, one))
     await onEachOf(at('made'), (one) => settled(context, one))
     return { bytes, heads }
+  },
+
+  /** Whether a copy has taken the place of a client's own data, or is about to. */
+  isInPlace: async (context: ClientContext): Promise<boolean> => {
+    const states = await onEachOf(await chosenPeers(context), (one) => stateOf(context, one))
+    return Object.values(states).some((state) => state !== 'none')
   },
 
   /** Removes copies that are not in place. A client that works on its copy keeps it. */
@@ -96,7 +112,38 @@ function onEachOf<T>(
 
 async function stateOf(context: StepContext, { peer, client }: CopyPeer): Promise<CopyState> {
   const said = await runOk(context, peer, readCopyState(client, madePath(context, peer.spec, client)))
-  return said === 'swapping' || said === 'swapped' || said === 'made' ? said : 'none'
+  return (['swapping', 'swapped', 'made', 'failed'] as const).find((state) => state === said) ?? 'none'
+}
+
+/** The peers by the source of their copy: a donor that fits, or the snapshot. Throws for a peer without one. */
+async function bySource(context: ClientContext, peers: readonly CopyPeer[], members: readonly Host[]) {
+  const groups: { readonly donor: Donor | null; readonly takers: CopyPeer[] }[] = []
+  const flags = context.facts.check?.execution
+  if (flags === undefined || peers.length === 0) return groups
+  const isAtRest = await hasSnapshot(context)
+  for (const one of peers) {
+    const { name } = one.peer.spec
+    const search = isAtRest ? null : await findDonor(context, { taker: one.peer, members }, flags)
+    // With `copyFrom`, the copy itself says what is wrong with that directory.
+    if (search?.donor === null && fromOf(context) === '')
+      throw stuck(
+        `${name}: ${noDonorInWords(search)}`,
+        `\`evha check RUNBOOK\` says how the clients stand; then \`evha resume\`. Or \`evha abort\`, and ${noDonorCure}`,
+      )
+    for (const why of search?.refused ?? []) context.tell(`no donor for ${name}: ${why}`)
+    const own = isAtRest ? await layoutOfTaker(context, one.peer, flags) : null
+    const unfit = own === null ? '' : await whySnapshotUnfit(context, context.source, fromOf(context), own)
+    if (unfit !== '')
+      throw stuck(
+        `${name} cannot run on the snapshot: ${unfit}`,
+        `give the client of ${name} the same pruning, or put another snapshot there; then \`evha resume\``,
+      )
+    const donor = search?.donor ?? null
+    const group = groups.find((other) => other.donor?.host === donor?.host)
+    if (group === undefined) groups.push({ donor, takers: [one] })
+    else group.takers.push(one)
+  }
+  return groups
 }
 
 /** A client near the head gains nothing from a copy, which is older. */
@@ -121,11 +168,6 @@ async function copyTo(
   peers: readonly CopyPeer[],
   donor: Donor | null,
 ): Promise<number> {
-  if (donor === null && fromOf(context) === '')
-    throw stuck(
-      'no follower and no full node can give the data of its execution client now',
-      '`evha check RUNBOOK` says how they stand; then `evha resume`',
-    )
   const before = donor === null ? await restNow(context) : { bytes: donor.bytes, seen: '' }
   const clients = new Map(peers.map(({ peer, client }) => [peer, client]))
   const owners = await onEach(hostsOf(peers), async (peer) => {
@@ -227,11 +269,15 @@ async function swap(context: StepContext, { peer, client }: CopyPeer): Promise<v
 }
 
 /** Waits for the client and compares its newest block with the source's client; returns its number. */
-async function standsOnIt(context: StepContext, one: CopyPeer): Promise<number> {
+async function standsOnIt(context: ClientContext, one: CopyPeer): Promise<number> {
   const { peer, client } = one
   const { name } = peer.spec
   const waits = { timeoutMs: upTimeoutMs, everyMs: pollEveryMs, dryRun: 0 }
-  const head = await until(context, waits, () => clientHeadOf(context, peer))
+  const head = await until(context, waits, async () => {
+    const height = await clientHeadOf(context, peer)
+    if (height === null) await refuseCrashed(context, one, 2)
+    return height
+  })
   const where = `its old data is in ${workIn(client).before} on ${name}`
   if (head === null)
     throw stuck(

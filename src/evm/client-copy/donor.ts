@@ -1,13 +1,16 @@
 // Which running client gives its data, and when that is better than following the chain.
 
 import { sizeInWords } from '../../base/byte-words.ts'
+import { reads, script } from '../../base/command.ts'
 import { duration } from '../../base/time-words.ts'
 import { type ExecutionClient, replayMsPerBlock } from '../../evnode/execution.ts'
-import { orNull } from '../../step/run-command.ts'
+import { orNull, runOk } from '../../step/run-command.ts'
 import type { CommonContext, Host, NodesContext } from '../../step/step.ts'
 import { pathOnHost } from '../client-service.ts'
 import { clientOn, executionOn } from '../execution.ts'
 import { runningClient } from '../install/running-client.ts'
+import { type Layout, layoutOf, layoutOfTaker, whyUnfit } from './fit.ts'
+import { pauseMaxMs, snapshotCure } from './pause-limit.ts'
 import { inspectRest } from './rest.ts'
 
 export interface Donor {
@@ -17,13 +20,21 @@ export interface Donor {
   /** On its host. */
   readonly dataDir: string
   readonly bytes: number
+  /** Of its state database, which is read whole during the pause. */
+  readonly stateBytes: number
+}
+
+export interface DonorSearch {
+  readonly donor: Donor | null
+  /** For each client that is at the head and yet was passed over: why. */
+  readonly refused: readonly string[]
 }
 
 const timeoutMs = 3_000
 /** A shorter replay is not worth a donor's pause. */
 const followMaxMs = 600_000
-/** Assumed, for the estimate. */
-const bytesPerSecond = { copied: 30e6, compared: 300e6 }
+/** Assumed, for the estimate before the first pass. */
+const bytesPerSecond = { copied: 30e6, compared: 300e6, comparedAtBest: 2e9 }
 
 /** Whether a client that ends at `height` gets a copy, if there is a donor. */
 export async function wantsCopy(
@@ -51,29 +62,47 @@ export async function isFollower(context: CommonContext, host: Host): Promise<bo
 
 /**
  * A follower that the quorum can spare, else a full node, else any follower: its node still votes while its client is paused.
- * `members` vote now. Reads only.
+ * It has the version and the pruning of the client of `taker`. `members` vote now. Reads only.
  */
 export async function findDonor(
   context: NodesContext,
-  members: readonly Host[],
+  { taker, members }: { readonly taker: Host; readonly members: readonly Host[] },
   client: ExecutionClient,
-): Promise<Donor | null> {
+): Promise<DonorSearch> {
   const fullNodes = context.others.filter(({ spec }) => context.runbook.traffic.fullNodes.includes(spec.name))
-  for (const host of members.length > context.quorum
-    ? [...members, ...fullNodes]
-    : [...fullNodes, ...members]) {
-    const donor = await orNull(context, () => asDonor(context, host, members.includes(host), client))
-    if (donor !== null) return donor
+  const hosts = members.length > context.quorum ? [...members, ...fullNodes] : [...fullNodes, ...members]
+  const own = hosts.length === 0 ? null : await layoutOfTaker(context, taker, client)
+  const refused = new Set<string>()
+  for (const host of hosts) {
+    const found = await orNull(context, () => asDonor(context, host, members.includes(host), client))
+    if (found === null) continue
+    const why =
+      own === null
+        ? `evha finds no process of ev-reth on ${taker.spec.name} to compare a donor with`
+        : whyUnfit(found.layout, own) || whyTooLarge(found.donor)
+    if (why === '') return { donor: found.donor, refused: [...refused] }
+    refused.add(why)
   }
-  return null
+  return { donor: null, refused: [...refused] }
 }
+
+/** Hours of copying would only end in the same refusal. */
+export const whyTooLarge = ({ host, stateBytes }: Pick<Donor, 'host' | 'stateBytes'>): string =>
+  (1_000 * stateBytes) / bytesPerSecond.comparedAtBest > pauseMaxMs
+    ? `the client of ${host.spec.name} has ${sizeInWords(stateBytes)} of state, which no host reads within a pause of ${duration(pauseMaxMs)}`
+    : ''
+
+export const noDonorInWords = ({ refused }: DonorSearch): string =>
+  `no follower or full node can give the data of its execution client${refused.length === 0 ? '' : `: ${refused.join('; ')}`}`
+
+export const noDonorCure = `name a full node whose client has the same version and pruning (traffic.fullNodes), or ${snapshotCure}`
 
 async function asDonor(
   context: NodesContext,
   host: Host,
   isMember: boolean,
   client: ExecutionClient,
-): Promise<Donor | null> {
+): Promise<{ readonly donor: Donor; readonly layout: Layout } | null> {
   const { source, nodes } = context
   const rpcOn = (one: Host) => executionOn(context, one, clientOn(one, client), timeoutMs)
   // A full node on a node's host may be described with that node's client.
@@ -91,19 +120,31 @@ async function asDonor(
   if (await isPruned(context, source, own.value, head.value - 1)) return null
   const running = await runningClient(context, host, clientOn(host, client))
   const dataDir = running === null ? '' : pathOnHost(running, running.dataDir)
-  // A part of its data would lie elsewhere.
-  if (running === null || dataDir === '' || running.words.some((word) => word.startsWith('--datadir.')))
-    return null
+  if (running === null || dataDir === '') return null
   const { bytes, link } = await inspectRest(context, host, dataDir)
-  return link === '' ? { host, isMember, pid: running.pid, dataDir, bytes } : null
+  if (link !== '') return null
+  const measure = script('du -s -B 1 -- "$1" | cut -f 1', `${dataDir}/db`)
+  const stateBytes = Number(await runOk(context, host, reads("measure the client's state", measure)))
+  return {
+    donor: { host, isMember, pid: running.pid, dataDir, bytes, stateBytes },
+    layout: await layoutOf(context, host, running, client),
+  }
 }
 
-export function donorInWords({ runbook }: NodesContext, { host, bytes, isMember }: Donor): string {
+export function donorInWords(
+  { runbook }: NodesContext,
+  { host, bytes, stateBytes, isMember }: Donor,
+): string {
   const rate = Math.min(
     bytesPerSecond.copied,
     1024 * (runbook.copy.bandwidthKiBps ?? Number.POSITIVE_INFINITY),
   )
-  const about = (perSecond: number, fixedSeconds: number) =>
-    duration(1_000 * Math.ceil(fixedSeconds + bytes / perSecond))
-  return `${sizeInWords(bytes)} from the running client of ${host.spec.name}, in an estimated ${about(rate, 15)}; that client pauses for about ${about(bytesPerSecond.compared, 3)}${isMember ? ', and its node keeps voting' : ''}`
+  const msFor = (size: number, perSecond: number, fixedSeconds: number) =>
+    1_000 * Math.ceil(fixedSeconds + size / perSecond)
+  const pauseMs = msFor(stateBytes, bytesPerSecond.compared, 3)
+  const limit =
+    pauseMs > pauseMaxMs
+      ? `. evha measures that first, and above ${duration(pauseMaxMs)} it stops before the pause; to be safe, ${snapshotCure}`
+      : ''
+  return `${sizeInWords(bytes)} from the running client of ${host.spec.name}, in an estimated ${duration(msFor(bytes, rate, 15))}; that client pauses for about ${duration(pauseMs)}${isMember ? ', and its node keeps voting' : ''}${limit}`
 }

@@ -15,8 +15,15 @@ import { runOk, stuck } from '../../step/run-command.ts'
 import type { Host } from '../../step/step.ts'
 import { withWalletsAway } from '../../traffic/intake.ts'
 import { type Donor, isFollower } from './donor.ts'
+import {
+  afterPasses,
+  type HotPass,
+  passesMax,
+  pauseCutOffMs,
+  pauseMaxMs,
+  snapshotCure,
+} from './pause-limit.ts'
 
-const passesMax = 4
 const renewMs = 2_000
 /** The donor's host ends a pause that nobody has renewed for this long, or twice that. */
 const pauseSeconds = 20
@@ -31,7 +38,10 @@ const busyNames = ({ manifest, seconds }: Listed): string[] =>
   })
 
 /** `context.source` is the donor's host. Returns the bytes that were moved. */
-export async function copyFromDonor(context: CopyContext, donor: Donor, tree: OtherTree): Promise<number> {
+export async function copyFromDonor(given: CopyContext, donor: Donor, tree: OtherTree): Promise<number> {
+  // A pass is of no use once its pause has ended.
+  const pauseEnd = new AbortController()
+  const context = { ...given, signal: AbortSignal.any([given.signal, pauseEnd.signal]) }
   const { source } = context
   const list = async () =>
     readListed(await runOk(context, source, listFiles(tree.on(source), { running: true })))
@@ -66,20 +76,16 @@ export async function copyFromDonor(context: CopyContext, donor: Donor, tree: Ot
     return { bytes, isEqual }
   }
 
-  return withWays(context, passTimeoutMs(context, { source: 'hot', tree }) * passesMax, async (ways) => {
-    for (let number = 1, before = Number.POSITIVE_INFINITY; number <= passesMax; number++) {
-      const { bytes } = await pass('hot', ways)
-      context.tell(`pass ${number}: ${sizeInWords(bytes)} from the execution client of ${source.spec.name}`)
-      if (bytes < 4 * chunkedBytesMin || bytes > before / 2) break
-      before = bytes
-    }
+  return withWays(given, passTimeoutMs(context, { source: 'hot', tree }) * passesMax, async (ways) => {
+    await untilShortPass(context, async () => (await pass('hot', ways)).bytes)
     const last = () =>
       whilePaused(
-        context,
+        given,
         donor,
         async () => (await pass('still', ways)).isEqual || (await pass('still', ways)).isEqual,
+        pauseEnd,
       )
-    if (await (donor.isMember ? withWalletsAway(context, source, last) : last())) return total
+    if (await (donor.isMember ? withWalletsAway(given, source, last) : last())) return total
     throw stuck(
       `the copy still differs from the paused client of ${source.spec.name}`,
       '`evha resume` copies the difference',
@@ -87,11 +93,36 @@ export async function copyFromDonor(context: CopyContext, donor: Donor, tree: Ot
   })
 }
 
-/** Throws unless the client was paused during all of `work`. */
-async function whilePaused<T>(
+const pausesNoClient = `\`evha abort\`; then ${snapshotCure}. Or \`evha resume\` when the chain is less busy`
+
+/** Repeats a pass, which returns its bytes. Throws unless the last one is short enough for the pause. */
+export async function untilShortPass(context: CopyContext, pass: () => Promise<number>): Promise<void> {
+  const { name } = context.source.spec
+  const passes: HotPass[] = []
+  for (;;) {
+    const beganMs = context.now()
+    const [bytes, ms] = [await pass(), context.now() - beganMs]
+    passes.push({ bytes, ms })
+    context.tell(
+      `pass ${passes.length}: ${sizeInWords(bytes)} from the execution client of ${name}, in ${duration(ms)}`,
+    )
+    const next = afterPasses(passes)
+    if (next === 'pause')
+      return context.tell(`pausing the execution client of ${name} for about ${duration(ms)}`)
+    if (next === 'refuse')
+      throw stuck(
+        `the execution client of ${name} would be paused for about ${duration(ms)}, as long as the last pass took; the limit is ${duration(pauseMaxMs)}, so evha has not paused it`,
+        pausesNoClient,
+      )
+  }
+}
+
+/** Throws unless the client was paused during all of `work`. `ending` is aborted when the pause is over. */
+export async function whilePaused<T>(
   context: CopyContext,
   { host, pid, isMember }: Donor,
   work: () => Promise<T>,
+  ending: AbortController,
 ): Promise<T> {
   const { name, paths } = host.spec
   const beganMs = context.now()
@@ -117,13 +148,21 @@ async function whilePaused<T>(
       () => true,
       () => true,
     )
-    while (!(await Promise.race([ended, context.sleep(renewMs)]))) await mayPause('keep')
+    while (!(await Promise.race([ended, context.sleep(renewMs)]))) {
+      if (context.now() - beganMs > pauseCutOffMs)
+        throw stuck(
+          `the copy was not complete after a pause of ${duration(pauseCutOffMs)}, so the execution client of ${name} runs again`,
+          pausesNoClient,
+        )
+      await mayPause('keep')
+    }
     await runOk(context, host, pause('keep'))
     context.tell(`the execution client of ${name} was paused for ${duration(context.now() - beganMs)}`)
     return await working
   } finally {
     // Also after Ctrl-C.
     await host.remote.run(pause('end'), AbortSignal.timeout(5_000)).catch(() => undefined)
+    ending.abort()
     await working?.catch(() => undefined)
   }
 }

@@ -49,6 +49,9 @@ export const workIn = ({ dataDir }: CopiedClient) => {
   }
 }
 
+/** Notes that the client crashes on its copy. It lies in the database's directory, so it leaves with that data. */
+export const failedPath = ({ dataDir }: CopiedClient) => `${dataDir}/db/evha-failed`
+
 /** The drop-in that makes systemd refuse the client while its files are exchanged. */
 export const holdPath = ({ paths }: NodeSpec, { unit }: CopiedClient) =>
   `${paths.units}/${unit}.d/50-evha-copy.conf`

@@ -50,6 +50,8 @@ case $task in
     beside "$node"
     beside "$follower"
     swap
+    # Its crashes on the old data must neither block this start, nor count for the copy.
+    systemctl reset-failed "$unit" 2> /dev/null || :
     systemctl start "$unit" ;;
   end)
     if [ ! -d "$work" ]; then exit 0; fi

@@ -29,6 +29,8 @@ export interface ClientChange {
 export interface NewClient {
   /** '' for a service of Compose. */
   readonly unit: string
+  /** The container of that service; absent in older journals. */
+  readonly container?: string
   /** The command that restarts it with its files. */
   readonly restart: readonly string[]
   /** Each has its new version beside it. */
@@ -109,6 +111,7 @@ export async function installNewClient(
   if (binary !== undefined) await tryProgram(context, host, `${program}.evha-new`)
   return {
     unit,
+    ...(compose === null ? {} : { container: compose.name }),
     restart: compose === null ? restartUnit(unit).argv : composeUp(compose),
     files: files.map(({ path }) => path),
     ...rules,

@@ -1,18 +1,25 @@
 #!/bin/sh
-# Restarts an execution client by the command that follows the parameters, and waits until it answers or its unit gives up.
+# Restarts an execution client by the command that follows the parameters. Then it waits up to $seconds for an answer,
+# as long as the client's process lives: a new build may convert its database first.
 # The node is stopped first, so that the lead moves; with `start` it runs again in the end, whatever has happened.
 set -eu
-node=$1 afterwards=$2 unit=$3 url=$4
-shift 4
+node=$1 afterwards=$2 unit=$3 container=$4 url=$5 seconds=$6
+shift 6
 . unit-control.sh
+. client-lives.sh
 # evha may be gone meanwhile.
 trap '' HUP PIPE
 if [ "$afterwards" = start ]; then trap 'start_unit "$node"' EXIT; fi
-systemctl stop "$node"
+[ -z "$node" ] || systemctl stop "$node"
 [ -z "$unit" ] || systemctl reset-failed "$unit" 2> /dev/null || :
-"$@" || exit 0
-for _ in $(seq 600); do
-  if curl -q -s -g -m 1 --noproxy '*' -o /dev/null -d '{}' "$url"; then break; fi
-  [ -z "$unit" ] || [ "$(systemctl show "$unit" --property=ActiveState,NRestarts | sort | xargs)" = 'ActiveState=active NRestarts=0' ] || break
-  sleep 0.2
-done
+if "$@"; then
+  began=$(date +%s)
+  while :; do
+    if curl -q -s -g -m 1 --noproxy '*' -o /dev/null -d '{}' "$url"; then exit 0; fi
+    waited=$(($(date +%s) - began))
+    if [ "$waited" -ge "$seconds" ] || ! client_lives "$unit" "$container"; then break; fi
+    if [ "$waited" -lt 10 ]; then sleep 0.2; else sleep 1; fi
+  done
+fi
+# clientIsSilent in restart-client.ts
+exit 68

@@ -1,7 +1,8 @@
 import { explainError, tooFarBack } from '../../evnode/log/errors.ts'
 import { clientIsDriven } from '../../host/files/beside.ts'
 import { onEach, runCommand, runOk, stuck } from '../../step/run-command.ts'
-import type { Host, StepContext } from '../../step/step.ts'
+import type { ClientContext, Host, StepContext } from '../../step/step.ts'
+import { blameCopy } from '../client-copy/crashed.ts'
 import { inspectFullNode, readFullNodeInspection, startFullNode } from './commands.ts'
 import { warmUpUnit } from './place.ts'
 import type { Following } from './progress.ts'
@@ -38,7 +39,7 @@ interface FullNodeStates {
  * Throws when a node ends at each start for another reason.
  */
 export async function staleOnes(
-  context: StepContext,
+  context: ClientContext,
   far: readonly Host[],
   seen: FullNodeStates,
 ): Promise<readonly Host[]> {
@@ -47,7 +48,7 @@ export async function staleOnes(
 }
 
 async function isStale(
-  context: StepContext,
+  context: ClientContext,
   peer: Host,
   { following, filled }: FullNodeStates,
 ): Promise<boolean> {
@@ -58,6 +59,8 @@ async function isStale(
   const { isUp, ends, lastFatalError } = readFullNodeInspection(
     await runOk(context, peer, inspectFullNode(peer.spec)),
   )
+  // A node ends or stands when its client has crashed.
+  if (!isUp || one.endedSince(ends) >= endsMax || stalledMs >= stalledMaxMs) await blameCopy(context, peer)
   if (!isUp) {
     await startFullNodeOn(context, peer)
     return false

@@ -11,7 +11,7 @@ import { tryVersion } from '../../steps/upgrade/trial.ts'
 import { procedure } from '../procedure.ts'
 import { runsOn } from './cluster.ts'
 
-/** `evha restart --binary` or `--image` on a single sequencer. */
+/** `evha restart` with `--binary`, `--image` or `--client-*` on a single sequencer. */
 export const upgrade = procedure<UpgradeFacts, UpgradeStep>({
   name: 'upgrade',
   noun: 'upgrade',

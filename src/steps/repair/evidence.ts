@@ -11,7 +11,7 @@ import { clientKeptAt, clientPlace } from './client-aside.ts'
 import { type ClientNeed, replayText } from './client-diagnosis.ts'
 import { examine, replayMsIn } from './examine.ts'
 import type { Cure, Diagnosis, RepairFacts } from './facts.ts'
-import { copySource, donorFor } from './led-client.ts'
+import { copySource, type DonorChoice, donorFor } from './led-client.ts'
 import { askedOf, memberOf, othersOf, type RepairContext, withoutMember } from './sides.ts'
 
 const does: Readonly<Record<Cure, string>> = {
@@ -43,7 +43,7 @@ export const collectRepairEvidence: Step<'weighRepair', RepairFacts> = {
     const found = { ...fact(context, 'check'), leader, head }
     const diagnosis = await examine(context, found)
     // Without an illness the member became healthy by itself while the gate waited.
-    const next = await withCopy(
+    const { donorRows = [], ...next } = await withCopy(
       context,
       found,
       notTried(context, diagnosis ?? { says: 'it votes now', cure: 'start' }),
@@ -69,7 +69,7 @@ export const collectRepairEvidence: Step<'weighRepair', RepairFacts> = {
           'what is done',
           `${restores ? "give it a member's unit and evnode.yaml; " : ''}${givesFiles ? `give those files to ${found.user}; ` : ''}${does[cure]}`,
         ],
-        ...clientRows(next, replayMsIn(context)),
+        ...clientRows({ ...next, donorRows }, replayMsIn(context)),
         ...room,
         ['the others', `${others.join(', ')} run on; ${leadsInWords(leader)}, block ${head}`],
         ...(cure === 'start' && !restores ? [] : [['set aside', setAsideIn(context, next)] as const]),
@@ -97,7 +97,7 @@ function notTried(context: RepairContext, diagnosis: Diagnosis): Diagnosis {
   throw stuck(`${name} was repaired and is still not healthy: ${said}`, `${cure}; then \`evha resume\``)
 }
 
-type Next = Diagnosis & { readonly copyOn?: string; readonly donor?: string }
+type Next = Diagnosis & { readonly copyOn?: string; readonly donorRows?: DonorChoice['donorRows'] }
 
 /** A copy is shorter than a long replay: the one that the runbook names, or a donor's. */
 async function withCopy(
@@ -108,12 +108,16 @@ async function withCopy(
   if (diagnosis.cure !== 'client') return diagnosis
   const from = await copySource(context, found)
   if (from !== null) return { ...diagnosis, client: 'copy', copyOn: from.spec.name }
-  const donor = await donorFor(context, found, diagnosis.client === 'fromStart' ? found.head : 0)
-  return donor === null ? diagnosis : { ...diagnosis, client: 'copy', donor }
+  const { isFound, donorRows } = await donorFor(
+    context,
+    found,
+    diagnosis.client === 'fromStart' ? found.head : 0,
+  )
+  return { ...diagnosis, ...(isFound ? { client: 'copy' } : {}), donorRows }
 }
 
 function clientRows(
-  { client, copyOn, donor, replays = 0 }: Next,
+  { client, copyOn, donorRows = [], replays = 0 }: Next,
   msPerBlock: number,
 ): (readonly [string, string])[] {
   if (replays === 0 && client === undefined) return []
@@ -121,10 +125,7 @@ function clientRows(
   const from = copyOn === undefined ? '' : ` (from ${copyOn})`
   // The end of a copy is unknown until it is in place.
   const long = client === 'copy' ? '' : `: ${replayText(replays, msPerBlock)}`
-  return [
-    ['its execution client', `${how}${from}${long}`],
-    ...(donor === undefined ? [] : [['donor', donor] as const]),
-  ]
+  return [['its execution client', `${how}${from}${long}`], ...donorRows]
 }
 
 function setAsideIn(context: RepairContext, { client }: Next): string {

@@ -4,9 +4,11 @@ import { withDonor } from '../../check/preflight/clients/client-copy-findings.ts
 import { missingClients } from '../../check/preflight/clients/missing-clients.ts'
 import { clusterOf } from '../../cluster/found.ts'
 import { isPruned } from '../../evm/client-copy/donor.ts'
+import { failedPath } from '../../evm/client-copy/place.ts'
 import { askClient, silence } from '../../evm/client-state.ts'
 import { clientOn, executionOn } from '../../evm/execution.ts'
 import type { ExecutionRpc } from '../../evnode/rpc/execution-rpc.ts'
+import { fileExists } from '../../host/files/swap.ts'
 import { unitStateOn } from '../../host/systemd/unit-state.ts'
 import { refuseBlocked } from '../../step/finding.ts'
 import { succeeds } from '../../step/run-command.ts'
@@ -41,6 +43,9 @@ export async function inspectClient(
     )
     if (missing.names.size > 0) return { silent: '', height: 0, differsAt: null, isMissing: true }
   }
+  const place = clientPlace(host.spec, found)
+  if (place !== null && (await fileExists(context, host, failedPath(place))))
+    return { silent: '', height: 0, differsAt: null, hasFailedCopy: true }
   if (latest.kind !== 'ok')
     return {
       silent: silence(latest),

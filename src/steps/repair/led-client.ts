@@ -1,17 +1,27 @@
+import { blocked } from '../../base/errors.ts'
 import { inspectPlace, placeFindings } from '../../check/preflight/clients/client-copy-findings.ts'
 import { clusterOf } from '../../cluster/found.ts'
 import { clientCopy } from '../../evm/client-copy/copy.ts'
-import { donorInWords, findDonor, wantsCopy } from '../../evm/client-copy/donor.ts'
+import {
+  donorInWords,
+  findDonor,
+  isPruned,
+  noDonorCure,
+  noDonorInWords,
+  wantsCopy,
+} from '../../evm/client-copy/donor.ts'
 import { copiedClientOf } from '../../evm/client-copy/place.ts'
 import { inspectRest, whyNotCopied } from '../../evm/client-copy/rest.ts'
 import { endFullNode } from '../../evm/warm-up/commands.ts'
+import { stopFullNode } from '../../evm/warm-up/end.ts'
 import { warmUp } from '../../evm/warm-up/warm-up.ts'
+import { fileExists } from '../../host/files/swap.ts'
 import { restartUnit, startAgain } from '../../host/systemd/systemd.ts'
 import { refuseBlocked } from '../../step/finding.ts'
 import { runOk, stuck, until } from '../../step/run-command.ts'
 import type { ClientContext } from '../../step/step.ts'
 import { fact, type Host } from '../../step/step.ts'
-import { clientPlace, knownOfClient, setClientAside } from './client-aside.ts'
+import { clientKeptAt, clientPlace, knownOfClient, setClientAside } from './client-aside.ts'
 import type { ClientNeed } from './client-diagnosis.ts'
 import type { RepairFacts } from './facts.ts'
 import { clientIn } from './inspect-client.ts'
@@ -47,25 +57,41 @@ export async function copySource(context: RepairContext, found: RepairFacts['che
 const donorsIn = (context: RepairContext, found: RepairFacts['check']) =>
   clusterOf({ nodes: othersOf(context), quorum: context.quorum }, found).members
 
-/** What the copy from a running client takes, in words; null when the member's client follows the chain instead. */
+/** What the gate says about donors. Without `isFound` the member's client follows the chain. */
+export interface DonorChoice {
+  readonly isFound: boolean
+  readonly donorRows: readonly (readonly [string, string])[]
+}
+
+/** Throws when the client can neither get a copy nor follow. */
 export async function donorFor(
   context: RepairContext,
   found: RepairFacts['check'],
   lacks: number,
-): Promise<string | null> {
+): Promise<DonorChoice> {
+  const none = { isFound: false, donorRows: [] }
   const [member, good] = [memberOf(context), withoutMember(context)]
   const { execution, head } = found
   const own = await clientIn(context, member, found)?.head()
   const height = own?.kind === 'ok' ? Math.max(0, Math.min(own.value, head - lacks)) : 0
-  if (execution === undefined || !(await wantsCopy(good, member, height, head))) return null
+  if (execution === undefined || !(await wantsCopy(good, member, height, head))) return none
   const place = clientPlace(member.spec, found)
-  const donor =
-    place === null && own?.kind === 'ok' ? null : await findDonor(good, donorsIn(context, found), execution)
+  if (place === null && own?.kind === 'ok') return none
+  const [taker = member] = clusterOf({ nodes: [member], quorum: context.quorum }, found).members
+  const search = await findDonor(good, { taker, members: donorsIn(context, found) }, execution)
+  const { donor, refused } = search
+  if (donor === null && (await isPruned(context, good.source, height, head - 1)))
+    throw blocked(
+      `${member.spec.name}: block ${height + 1} is pruned, and ${noDonorInWords(search)}`,
+      `\`evha resume\` when such a client runs. Or \`evha abort\`, and ${noDonorCure}`,
+    )
   if (donor !== null && place !== null) {
     const one = { peer: member, client: place }
     refuseBlocked(placeFindings(one, await inspectPlace(context, one), donor.bytes), true)
   }
-  return donor === null ? null : donorInWords(context, donor)
+  const rows = refused.map((why) => ['no donor', why] as const)
+  if (donor !== null) return { isFound: true, donorRows: [['donor', donorInWords(context, donor)], ...rows] }
+  return rows.length === 0 ? none : { ...none, donorRows: [...rows, ['for a copy', noDonorCure]] }
 }
 
 /** Brings the member's client near the head of a good one while no member drives it; returns its newest block. */
@@ -78,7 +104,14 @@ export async function leadClient(
   const { spec } = member
   const led = scene(context, found, good)
   const place = clientPlace(spec, found)
-  if (need !== 'lead' && place !== null) {
+  // A failed attempt leaves its full node running, and the client's data is not touched beside a node.
+  await stopFullNode(context, member)
+  // In this run's copy the client may be unable to start, until `clientCopy` has finished or replaced it.
+  const isCopied =
+    place !== null &&
+    (await fileExists(context, member, clientKeptAt(place, context.run))) &&
+    (await clientCopy.isInPlace(led))
+  if (need !== 'lead' && place !== null && !isCopied) {
     await runOk(context, member, setClientAside(spec, place, context.run))
     await clientAnswers(context, found)
   }

@@ -1,8 +1,7 @@
 import type { FoundCluster } from '../../cluster/found.ts'
 import type { AskedVersion } from '../../cluster/member/version/install-binary.ts'
+import type { AskedClient, NewClients } from '../../cluster/member/version/install-clients.ts'
 import type { Turn } from '../../cluster/turn.ts'
-import type { NewClient } from '../../evm/upgrade/new-client.ts'
-import type { Settings } from '../../evnode/client-rules.ts'
 import type { GateEvidence, KeptEdits } from '../../step/facts.ts'
 import type { SeenUsers } from '../../traffic/facts.ts'
 
@@ -19,10 +18,7 @@ export interface AskedRestart extends AskedVersion {
   /** This member is elected, and only the former leader is restarted. */
   readonly leader?: string
   /** Each execution client is restarted, with these changes. */
-  readonly client?: AskedVersion & {
-    readonly spec?: AskedVersion['binary']
-    readonly flags: readonly string[]
-  }
+  readonly client?: AskedClient
   /** All members stop at one height; with `halt` they start only after another gate. */
   readonly together?: true
   readonly halt?: true
@@ -49,16 +45,13 @@ export interface RestartedNode {
 export interface RestartFacts {
   /** `keyFiles`: by node, when the passphrase changes. */
   check: FoundCluster & { readonly keyFiles?: Readonly<Record<string, KeyFiles>> }
-  layNew: {
+  layNew: NewClients & {
     /** The nodes get new files with the restart. */
     readonly isNew: boolean
     /** Changed lines of each node's evnode.yaml; absent when nothing changes. */
     readonly diff: Readonly<Record<string, readonly string[]>>
     /** The nodes whose unit sets one of those settings by a flag. */
     readonly units?: readonly string[]
-    readonly clients?: Readonly<Record<string, NewClient>>
-    /** The `config` of a new chain spec. */
-    readonly rules?: Settings
   }
   /** `daAnswerMs`: what an answer of the slowest DA node takes. `provesBuild`: the gate has announced a trial of the present build. Both are absent in older journals. */
   weighRestart: GateEvidence & { readonly daAnswerMs?: number; readonly provesBuild?: true }

@@ -24,7 +24,7 @@ import { type NodeFiles, readNodeFiles } from '../../host/systemd/started-node.t
 import { unitPath } from '../../host/systemd/unit-files.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
 import { type CommonContext, done, fact, type Host, type Step, type StepContext } from '../../step/step.ts'
-import { installClients } from './clients.ts'
+import { installMemberClients } from './clients.ts'
 import { askedOf, type RestartFacts } from './facts.ts'
 import { newConfig, newFiles } from './new-files.ts'
 import { installPassphrase } from './new-passphrase.ts'
@@ -95,7 +95,12 @@ export const installFiles: Step<'layNew', RestartFacts> = {
     })
     if (image !== undefined) await installImages(context, contained, image)
     if (passphraseFile !== undefined) await installPassphrase(context, passphraseFile)
-    return { isNew: true, diff, ...(units.length === 0 ? {} : { units }), ...(await installClients(context)) }
+    return {
+      isNew: true,
+      diff,
+      ...(units.length === 0 ? {} : { units }),
+      ...(await installMemberClients(context)),
+    }
   },
   verify: (_context, measured) =>
     Promise.resolve(

@@ -12,7 +12,7 @@ import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { runOk } from '../../step/run-command.ts'
 import { fact, type Host, type StepContext } from '../../step/step.ts'
 import type { Stopping } from '../../traffic/intake.ts'
-import { restartClient } from './clients.ts'
+import { restartMemberClient } from './clients.ts'
 import { askedOf, type RestartFacts } from './facts.ts'
 
 export const newConfig = (spec: NodeSpec) => beside(configPath(spec))
@@ -50,7 +50,7 @@ export async function restartWith(
       ? putInPlace(spec, facts, files)
       : swapFiles(says, spec, newFiles(spec, facts), files, 'restart'),
   )
-  await restartClient(context, host, 'start')
+  await restartMemberClient(context, host, 'start')
 }
 
 export function stoppingOf(context: StepContext<RestartFacts>, who: readonly Host[]): Stopping {

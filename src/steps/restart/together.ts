@@ -38,7 +38,7 @@ import {
 } from '../../step/step.ts'
 import { holdInWords, withoutIntake } from '../../traffic/intake.ts'
 import { seenUsers } from '../../traffic/users.ts'
-import { restartClient, seeNewClient } from './clients.ts'
+import { restartMemberClient, seeMemberClient } from './clients.ts'
 import { askedOf, type RestartFacts } from './facts.ts'
 import { putInPlace, stoppingOf } from './new-files.ts'
 import { refusing } from './verify-rejoin.ts'
@@ -135,7 +135,7 @@ async function giveAll(context: Context, files: 'new' | 'old'): Promise<void> {
   )
   if (askedOf(context).client === undefined) return
   await withoutIntake(context, { ...stoppingOf(context, context.nodes), insists: true }, () =>
-    onEach(context.nodes, (host) => restartClient(context, host, 'stay')),
+    onEach(context.nodes, (host) => restartMemberClient(context, host, 'stay')),
   )
 }
 
@@ -150,7 +150,7 @@ export const swapAll: Step<'swapAll', RestartFacts> = {
   },
   apply: async (context) => {
     await giveAll(context, 'new')
-    await onEach(context.nodes, (host) => seeNewClient(context, host))
+    await onEach(context.nodes, (host) => seeMemberClient(context, host))
     // The operator halts a chain in order to change its hosts.
     if (askedOf(context).halt) await endRestoring(context, context.nodes, 'keep')
     return {}

@@ -22,7 +22,7 @@ import {
   waitFor,
 } from '../../step/step.ts'
 import { seenUsers } from '../../traffic/users.ts'
-import { seeNewClient } from './clients.ts'
+import { seeMemberClient } from './clients.ts'
 import { askedOf, type RestartFacts } from './facts.ts'
 
 export const seeBack: Step<'seeBack', RestartFacts> = {
@@ -31,7 +31,7 @@ export const seeBack: Step<'seeBack', RestartFacts> = {
     `wait until ${nodeAtTurn(context).spec.name} votes and has every block again; after a leader, until the next one submits to DA`,
   ],
   apply: async (context) => {
-    await seeNewClient(context, nodeAtTurn(context))
+    await seeMemberClient(context, nodeAtTurn(context))
     const tending = () =>
       fact(context, 'layNew').isNew ? refusing(context, nodeAtTurn(context)) : healing(context)
     const tend = tending()

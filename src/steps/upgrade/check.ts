@@ -11,6 +11,7 @@ import { configOn, readNodeFiles } from '../../host/systemd/started-node.ts'
 import { refuseBlocked } from '../../step/finding.ts'
 import { onEach, runOk, succeeds } from '../../step/run-command.ts'
 import { done, readsOnly, type Step, type StepContext } from '../../step/step.ts'
+import { peersWithClients } from './clients.ts'
 import { askedOf, type UpgradeFacts } from './facts.ts'
 
 /** A member whose configuration was overwritten has Raft off too, and is no single sequencer. */
@@ -36,7 +37,7 @@ export const check: Step<'check', UpgradeFacts> = {
     if (head === null) throw blocked(`${name}: its node has no block`, '`evha check RUNBOOK` names the cause')
     if (!(await succeeds(context, source, reads('find bash', ['test', '-x', '/bin/bash']))))
       throw blocked(`${name} has no /bin/bash, which restores the old version`, 'install bash there')
-    const { binary } = askedOf(context)
+    const { binary, client } = askedOf(context)
     const own = await binaryOn(context, source, source.spec.binary)
     if (own.sha256 === binary?.sha256)
       throw pointless(`${name} has the content of ${binary.path} already`, 'give another build')
@@ -44,9 +45,10 @@ export const check: Step<'check', UpgradeFacts> = {
       binary === undefined ? [] : peers,
       async (host) => (await binaryOn(context, host, host.spec.binary)).sha256 === own.sha256,
     )
+    const seen = { ...settingsOf(files), ...chain }
     return done({
-      ...settingsOf(files),
-      ...chain,
+      ...seen,
+      ...(client === undefined ? {} : { clientPeers: await peersWithClients(context, seen.execution) }),
       head,
       user: source.spec.user ?? files.unitState.user,
       binarySha256: own.sha256,
@@ -58,9 +60,9 @@ export const check: Step<'check', UpgradeFacts> = {
 
 function refuseOtherOptions(context: StepContext, isContained: boolean): void {
   const option = isContained ? 'image' : 'binary'
-  if (Object.keys(askedOf(context)).join() === option) return
+  if (Object.keys(askedOf(context)).every((key) => key === option || key === 'client')) return
   throw usage(
-    `${context.source.spec.name} is a single sequencer ${isContained ? 'in' : 'without'} a container, so it takes only --${option}`,
-    `type \`${upgradeCommand(isContained)}\``,
+    `${context.source.spec.name} is a single sequencer ${isContained ? 'in' : 'without'} a container, so it takes only --${option} and the options for its execution client`,
+    `leave the other options out, as in \`${upgradeCommand(isContained)}\``,
   )
 }

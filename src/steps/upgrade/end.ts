@@ -12,7 +12,15 @@ import { contradiction, onEach, runOk, stuck } from '../../step/run-command.ts'
 import { done, fact, notYet, type Step, sourceIfThere } from '../../step/step.ts'
 import { routeNote } from '../../traffic/keep-route.ts'
 import { seenUsers } from '../../traffic/users.ts'
-import { askedOf, takersIn, type UpgradeContext, type UpgradeFacts, versionFile } from './facts.ts'
+import { endClients } from './clients.ts'
+import {
+  askedOf,
+  hasNewNode,
+  takersIn,
+  type UpgradeContext,
+  type UpgradeFacts,
+  versionFile,
+} from './facts.ts'
 import { settleSwitch } from './switch.ts'
 import { removeSwitch, type Switch } from './switch-unit.ts'
 import { removeTrial } from './trial.ts'
@@ -32,10 +40,12 @@ export const endUpgrade: Step<'endUpgrade', UpgradeFacts> = {
         await runOk(context, host, swapFiles('take the new binary', host.spec, files, 'new', 'stay'))
       return runOk(context, host, removeUnused(files))
     })
+    const clients = await endClients(context, result.runs === 'new')
     const leftBehind = [
       ...Object.entries(kept).flatMap(([name, path]) =>
         path === '' ? [] : `${name}: ${path}, as it was before`,
       ),
+      ...clients.leftBehind,
       ...(result.runs === 'new' ? containerNote(context) : []),
       ...(facts.collectEvidence === undefined ? [] : routeNote(context)),
     ]
@@ -43,7 +53,10 @@ export const endUpgrade: Step<'endUpgrade', UpgradeFacts> = {
       ...result,
       ...(await endRestoring(context, sourceIfThere(context), 'remove')),
       leftBehind,
-      notes: result.runs === 'new' ? [...(result.notes ?? []), oldFullNodes] : [],
+      notes:
+        result.runs === 'new'
+          ? [...(result.notes ?? []), ...clients.notes, ...(hasNewNode(context) ? [oldFullNodes] : [])]
+          : [],
     }
   },
   verify: (_context, measured) =>

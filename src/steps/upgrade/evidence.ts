@@ -1,7 +1,10 @@
 import { duration } from '../../base/time-words.ts'
+import { heightOf } from '../../chain/head.ts'
 import { inspectSurroundings, surroundingFindings } from '../../check/preflight/as-member/surroundings.ts'
 import { listTrials, proveStarts, withStarts } from '../../check/preflight/starts/prove.ts'
+import { clientChangeInWords, specForecast } from '../../cluster/member/version/install-clients.ts'
 import { sharedBinaryRows } from '../../cluster/member/version/shared-files.ts'
+import { specRows } from '../../evm/upgrade/spec-rows.ts'
 import { oldFullNodes } from '../../evnode/version.ts'
 import { neighbourRows } from '../../host/container/neighbours.ts'
 import { boundDigest } from '../../step/approval-digest.ts'
@@ -11,7 +14,14 @@ import { runOk } from '../../step/run-command.ts'
 import { done, fact, notYet, type Step } from '../../step/step.ts'
 import { unsealedMs } from '../../traffic/intake.ts'
 import { keepRoute, routeRows } from '../../traffic/keep-route.ts'
-import { askedOf, takersIn, type UpgradeContext, type UpgradeFacts, versionFile } from './facts.ts'
+import {
+  askedOf,
+  hasNewNode,
+  takersIn,
+  type UpgradeContext,
+  type UpgradeFacts,
+  versionFile,
+} from './facts.ts'
 import { blockWithinMs, switchTakesMs } from './switch-unit.ts'
 
 type Rows = GateEvidence['evidence']
@@ -32,31 +42,57 @@ export const collectEvidence: Step<'collectEvidence', UpgradeFacts> = {
       earlier: context.facts.collectEvidence?.starts,
       fallback: sequencer,
       goal: sequencer,
-      prepare: () => Promise.resolve({ next: { [source.spec.name]: { [live]: next } } }),
+      prepare: () =>
+        Promise.resolve({ next: { [source.spec.name]: hasNewNode(context) ? { [live]: next } : {} } }),
     })
   },
   changesOnly: (context) => listTrials(context, 'restart', [context.source]),
   verify: async (context, measured) => {
     if (measured === undefined) return notYet('the starts were not tried yet')
-    const { binary, image = '' } = askedOf(context)
+    const { client } = askedOf(context)
     const { binarySha256 } = fact(context, 'check')
-    const { height } = fact(context, 'tryVersion')
     const gate: GateEvidence = {
       digest: boundDigest({ runbook: context.runbook.digest, asked: context.asked, binarySha256 }),
       evidence: [
-        ...(await (binary === undefined ? imageRows(context, image) : binaryRows(context, binary))),
-        ['trial', `it knows the unit's flags; both versions read a copy of the store, at block ${height}`],
-        ['the chain', `is down for about ${duration(switchTakesMs(context))}`],
+        ...(await nodeRows(context)),
+        ...(await clientRows(context)),
+        [
+          'the chain',
+          `is down for about ${duration(switchTakesMs(context))}${client === undefined ? '' : ', plus the restart of the execution client'}`,
+        ],
         [
           'if it fails',
           `without a block in ${duration(blockWithinMs(context))}, ${context.source.spec.name} restores the old version by itself`,
         ],
         ...userRows(context),
-        ['afterwards', oldFullNodes],
+        ...(hasNewNode(context) ? [['afterwards', oldFullNodes] as const] : []),
       ],
     }
     return done(withStarts(gate, measured))
   },
+}
+
+async function nodeRows(context: UpgradeContext): Promise<Rows> {
+  if (!hasNewNode(context)) return []
+  const { binary, image = '' } = askedOf(context)
+  const { height } = fact(context, 'tryVersion')
+  return [
+    ...(await (binary === undefined ? imageRows(context, image) : binaryRows(context, binary))),
+    ['trial', `it knows the unit's flags; both versions read a copy of the store, at block ${height}`],
+  ]
+}
+
+async function clientRows(context: UpgradeContext): Promise<Rows> {
+  const { client } = askedOf(context)
+  if (client === undefined) return []
+  const { blockTimeMs, head: checked, clientPeers = [] } = fact(context, 'check')
+  const head = (await heightOf(context, context.source)) ?? checked.height
+  const spec = specForecast(fact(context, 'installVersion'), { nowMs: context.now(), head, blockTimeMs })
+  return [
+    ['clients', clientChangeInWords(client)],
+    ['order', [context.source.spec.name, ...clientPeers].join(', ')],
+    ...specRows(spec, context.runbook.traffic.fullNodes),
+  ]
 }
 
 async function binaryRows(
@@ -90,6 +126,13 @@ async function imageRows(context: UpgradeContext, image: string): Promise<Rows> 
 function userRows(context: UpgradeContext): Rows {
   const chain = fact(context, 'check')
   if (context.runbook.traffic.route !== null) return routeRows(context)
+  if (askedOf(context).client !== undefined)
+    return [
+      [
+        'users',
+        'their calls fail while the execution client restarts; with `traffic` in the runbook they wait',
+      ],
+    ]
   if (chain.execution !== undefined)
     return [['users', 'the execution client runs on, and keeps their transactions']]
   const lost = `requests fail during the pause, and those of the last ${duration(unsealedMs(chain))} may be lost`

@@ -1,4 +1,5 @@
 import type { AskedVersion } from '../../cluster/member/version/install-binary.ts'
+import type { AskedClient, NewClients } from '../../cluster/member/version/install-clients.ts'
 import { type NewFile, newBinary, newCompose } from '../../cluster/member/version/swap.ts'
 import type { GateEvidence, Head, KeptEdits, SeenChain } from '../../step/facts.ts'
 import type { Host, StepContext } from '../../step/step.ts'
@@ -13,9 +14,13 @@ export interface UpgradeFacts {
     readonly binarySha256: string
     /** Future members that have the sequencer's binary. They get the new one, because a migration needs equal ones. */
     readonly peers: readonly string[]
+    /** Future members whose execution client gets the asked change too. */
+    readonly clientPeers?: readonly string[]
   }
   /** `image`: its pinned name, and the node's program in it. */
-  installVersion: { readonly image: { readonly pinned: string; readonly program: string } | null }
+  installVersion: NewClients & {
+    readonly image: { readonly pinned: string; readonly program: string } | null
+  }
   tryVersion: { readonly height: number; readonly openMs: number }
   collectEvidence: GateEvidence
   switchVersion: object
@@ -33,12 +38,22 @@ export interface UpgradeFacts {
 
 export type UpgradeContext = StepContext<UpgradeFacts>
 
-export const askedOf = ({ asked }: Pick<StepContext, 'asked'>) => asked as AskedVersion
+export const askedOf = ({ asked }: Pick<StepContext, 'asked'>) =>
+  asked as AskedVersion & { readonly client?: AskedClient }
+
+/** False when only the execution client changes. */
+export function hasNewNode(context: Pick<StepContext, 'asked'>): boolean {
+  const { binary, image } = askedOf(context)
+  return (binary ?? image) !== undefined
+}
 
 /** The file that decides which version a host runs. */
 export const versionFile = (context: UpgradeContext, { spec }: Host): NewFile =>
   askedOf(context).image === undefined ? newBinary(spec) : newCompose(spec)
 
-/** The hosts that get the new version. */
-export const takersIn = ({ nodes, source, facts }: UpgradeContext): Host[] =>
-  nodes.filter((host) => host === source || facts.check?.peers.includes(host.spec.name))
+/** The hosts that get a new version of the node. */
+export const takersIn = (context: UpgradeContext): Host[] =>
+  context.nodes.filter(
+    (host) =>
+      hasNewNode(context) && (host === context.source || context.facts.check?.peers.includes(host.spec.name)),
+  )

@@ -5,41 +5,69 @@ import {
   readAskedBinary,
   refuseUnfit,
 } from '../../cluster/member/version/install-binary.ts'
+import { installClients } from '../../cluster/member/version/install-clients.ts'
 import { installImage } from '../../cluster/member/version/install-image.ts'
 import { forgetOld } from '../../cluster/member/version/swap.ts'
 import { updateLauncher } from '../../cluster/single/container.ts'
+import { clientOf } from '../../evm/execution.ts'
 import { makeMember } from '../../host/container/hold.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
-import { done, notYet, type Step } from '../../step/step.ts'
-import { askedOf, takersIn, type UpgradeFacts, versionFile } from './facts.ts'
+import { done, fact, type Host, notYet, type Step } from '../../step/step.ts'
+import {
+  askedOf,
+  hasNewNode,
+  takersIn,
+  type UpgradeContext,
+  type UpgradeFacts,
+  versionFile,
+} from './facts.ts'
 
 export const installVersion: Step<'installVersion', UpgradeFacts> = {
   name: 'installVersion',
   plan: (context) => {
-    const { binary, image } = askedOf(context)
-    return [`install ${binary?.path ?? image} beside the present version, and see that it runs there`]
+    const { binary, image, client } = askedOf(context)
+    return [
+      ...(hasNewNode(context)
+        ? [`install ${binary?.path ?? image} beside the present version, and see that it runs there`]
+        : []),
+      ...(client === undefined
+        ? []
+        : ['install the new files of each execution client beside its present ones']),
+    ]
   },
   apply: async (context) => {
-    const { binary, image = '' } = askedOf(context)
-    const { source } = context
-    await onEach(takersIn(context), (host) => runOk(context, host, forgetOld([versionFile(context, host)])))
-    if (binary !== undefined) {
-      const content = await readAskedBinary(context, binary)
-      await onEach(takersIn(context), (host) => installBinary(context, host, content))
-      return { image: null }
+    const image = hasNewNode(context) ? await installNode(context) : null
+    const { clientPeers = [] } = fact(context, 'check')
+    const hosts = [context.source, ...context.peers.filter(({ spec }) => clientPeers.includes(spec.name))]
+    const clientIn = (host: Host) => {
+      const client = clientOf(context, host)
+      if (client === null) throw new Error('the check refuses a sequencer without a client')
+      return client
     }
-    await updateLauncher(context, source)
-    await runOk(context, source, makeMember(source.spec.binary))
-    const installed = await installImage(context, source, image)
-    refuseUnfit(context, source, installed, 'image')
-    if (installed.isRunning && !context.dryRun)
-      throw pointless(`${source.spec.name} runs the content of ${image} already`, again('another image'))
-    return { image: { pinned: installed.pinned, program: installed.program } }
+    return { image, ...(await installClients(context, hosts, clientIn, askedOf(context).client)) }
   },
   verify: (_context, measured) =>
     Promise.resolve(
       measured?.image === undefined
         ? notYet('evha did not see the end of the installation')
-        : done({ image: measured.image }),
+        : done({ ...measured, image: measured.image }),
     ),
+}
+
+async function installNode(context: UpgradeContext): Promise<UpgradeFacts['installVersion']['image']> {
+  const { binary, image = '' } = askedOf(context)
+  const { source } = context
+  await onEach(takersIn(context), (host) => runOk(context, host, forgetOld([versionFile(context, host)])))
+  if (binary !== undefined) {
+    const content = await readAskedBinary(context, binary)
+    await onEach(takersIn(context), (host) => installBinary(context, host, content))
+    return null
+  }
+  await updateLauncher(context, source)
+  await runOk(context, source, makeMember(source.spec.binary))
+  const installed = await installImage(context, source, image)
+  refuseUnfit(context, source, installed, 'image')
+  if (installed.isRunning && !context.dryRun)
+    throw pointless(`${source.spec.name} runs the content of ${image} already`, again('another image'))
+  return { pinned: installed.pinned, program: installed.program }
 }

@@ -3,7 +3,8 @@
 import { type Command, changes, reads, script } from '../../base/command.ts'
 import { quoteAll } from '../../base/quote.ts'
 import { shellProgram } from '../../base/shell-files.ts'
-import { swapFiles } from '../../cluster/member/version/swap.ts'
+import { type NewFile, swapFiles } from '../../cluster/member/version/swap.ts'
+import { restartClientWords } from '../../evm/upgrade/restart-client.ts'
 import { execQuote } from '../../evnode/unit/exec-start.ts'
 import { containerDir } from '../../host/container/compose-file.ts'
 import { memberContainer } from '../../host/container/launcher.ts'
@@ -11,7 +12,8 @@ import { installInOrder } from '../../host/files/install-file.ts'
 import { type Restoring, restoreTried } from '../../host/start-files/start-files.ts'
 import { runOk, stuck } from '../../step/run-command.ts'
 import { fact } from '../../step/step.ts'
-import { askedOf, type UpgradeContext, versionFile } from './facts.ts'
+import { clientFiles, restartOf } from './clients.ts'
+import { askedOf, hasNewNode, type UpgradeContext, versionFile } from './facts.ts'
 
 const stages = ['switching', 'trying', 'returning', 'restored', 'new', 'old'] as const
 
@@ -48,8 +50,15 @@ function placeOf({ source: { spec }, run }: UpgradeContext) {
   }
 }
 
+/** The files that the switch exchanges. */
+export const switchedFiles = (context: UpgradeContext): NewFile[] => [
+  ...(hasNewNode(context) ? [versionFile(context, context.source)] : []),
+  ...clientFiles(context, context.source),
+]
+
 function programText(context: UpgradeContext): string {
   const { spec } = context.source
+  const client = restartOf(context, context.source)
   // The launcher takes the image from the member's container, and makes a missing one from the compose file.
   const member = quoteAll([memberContainer(containerDir(spec))])
   const remake =
@@ -62,7 +71,7 @@ function programText(context: UpgradeContext): string {
         .argv,
     )
   const install = (files: 'new' | 'old') =>
-    `install_${files}() {\n${restore({ whileRunning: true }, swapFiles('', spec, [versionFile(context, context.source)], files, 'stay'))}${remake}\n}`
+    `install_${files}() {\n${restore({ whileRunning: true }, swapFiles('', spec, switchedFiles(context), files, 'stay'))}${remake}\n}`
   const values = [
     placeOf(context).state,
     spec.unit,
@@ -75,6 +84,7 @@ function programText(context: UpgradeContext): string {
     install('new'),
     install('old'),
     `restore_files() {\n${restore({})}\n}`,
+    `restart_client() {\n${client === null ? ':' : quoteAll(restartClientWords(client))}\n}`,
     `${shellProgram('switch-version.sh').text}\n`,
   ].join('\n')
 }

@@ -2,7 +2,8 @@
 # Restarts a single sequencer with its new version, and restores the old one unless a block comes within $seconds.
 # A unit runs this, so it ends without a workstation and continues after a power cut.
 # $state has the stage, a height before the restart, one after it, and the last invocation of the new version.
-# evha puts three functions before this code: install_new, install_old, and restore_files, which sets edited files aside.
+# evha puts four functions before this code: install_new, install_old, restore_files, which sets edited files aside,
+# and restart_client. If the execution client changes, that one stops the node, and fails unless the client answers again.
 # shellcheck disable=SC2034,SC2154 # guard-node.sh reads the address and sets $stored.
 state=$1 unit=$2 rpcHost=$3 rpcPort=$4 seconds=$5
 . atomic-write.sh
@@ -43,13 +44,15 @@ makes_block() {
 }
 
 if [ "$stage" = switching ]; then
-  if install_new && systemctl restart "$unit"; then enter trying; else enter returning; fi
+  if install_new && restart_client && systemctl restart "$unit"; then enter trying; else enter returning; fi
 fi
 if [ "$stage" = trying ]; then
   if makes_block; then enter new; else enter returning; fi
 fi
 if [ "$stage" = returning ]; then
   install_old || exit
+  # The node's start shows whether the old client works.
+  restart_client
   timeout 15 systemctl restart "$unit" || { kill_unit "$unit"; start_unit "$unit"; }
   enter restored
 fi

@@ -6,6 +6,7 @@ import { refusingLoops } from '../../cluster/crash-loop.ts'
 import { pointless } from '../../cluster/found.ts'
 import { again } from '../../cluster/member/version/install-binary.ts'
 import { readLastFatalError } from '../../cluster/members.ts'
+import { clientStartMaxMs, lastErrorOf } from '../../evm/upgrade/restart-client.ts'
 import { binaryOn } from '../../host/binary.ts'
 import { fileExists } from '../../host/files/swap.ts'
 import { refuseBlocked } from '../../step/finding.ts'
@@ -13,12 +14,21 @@ import { runOk, stuck, until } from '../../step/run-command.ts'
 import { done, fact, notYet, type Step } from '../../step/step.ts'
 import { holdInWords, holdUntil, withoutIntake } from '../../traffic/intake.ts'
 import { single } from '../../traffic/proxy-config.ts'
-import { askedOf, type UpgradeContext, type UpgradeFacts, versionFile } from './facts.ts'
-import { beginSwitch, blockWithinMs, installSwitch, readSwitch, type Switch } from './switch-unit.ts'
+import { restartOf, withWalletsHeld } from './clients.ts'
+import { askedOf, type UpgradeContext, type UpgradeFacts } from './facts.ts'
+import {
+  beginSwitch,
+  blockWithinMs,
+  installSwitch,
+  readSwitch,
+  type Switch,
+  switchedFiles,
+} from './switch-unit.ts'
 
 /** systemd's own limit for a stop. */
 const stopMaxMs = 90_000
-const switchMaxMs = (context: UpgradeContext) => stopMaxMs + 2 * blockWithinMs(context)
+const switchMaxMs = (context: UpgradeContext) =>
+  stopMaxMs + 2 * blockWithinMs(context) + (askedOf(context).client === undefined ? 0 : clientStartMaxMs)
 
 export const switchVersion: Step<'switchVersion', UpgradeFacts> = {
   name: 'switchVersion',
@@ -31,30 +41,36 @@ export const switchVersion: Step<'switchVersion', UpgradeFacts> = {
     if ((await readSwitch(context)).stage !== 'untouched') return
     refuseBlocked((await whoServes(context)).findings)
     const { source } = context
-    const { live, next } = versionFile(context, source)
     const { binary } = askedOf(context)
     const digestOf = async (path: string) => (await binaryOn(context, source, path)).sha256
-    const isAsTried =
-      (await digestOf(source.spec.binary)) === fact(context, 'check').binarySha256 &&
-      (binary === undefined
-        ? await fileExists(context, source, next)
-        : (await digestOf(next)) === binary.sha256)
-    if (!isAsTried)
-      throw pointless(
-        `${source.spec.name}: ${live} or ${next} has changed since the trial`,
-        again('the same words'),
-      )
+    const isSameNode = (await digestOf(source.spec.binary)) === fact(context, 'check').binarySha256
+    for (const { live, next } of switchedFiles(context)) {
+      const isAsTried =
+        live === source.spec.binary
+          ? (await digestOf(next)) === binary?.sha256
+          : await fileExists(context, source, next)
+      if (!isSameNode || !isAsTried)
+        throw pointless(
+          `${source.spec.name}: ${isSameNode ? live : source.spec.binary} or ${next} has changed since the trial`,
+          again('the same words'),
+        )
+    }
     await refuseChanged(context, [source])
   },
   apply: async (context) => {
     if ((await readSwitch(context)).stage !== 'untouched') return {}
     const { source } = context
     const pace = fact(context, 'check')
-    const stopping = { who: single, pace, until: 'empty' } as const
+    const stopping = {
+      who: single,
+      pace,
+      until: 'empty',
+      withClients: askedOf(context).client !== undefined,
+    } as const
     // A version that makes no block must accept no transaction. A lazy chain needs one to make its block soon.
     const held = pace.lazyIntervalMs === undefined ? ['switching', 'trying', 'returning'] : ['switching']
     await installSwitch(context)
-    await withoutIntake(context, stopping, async () => {
+    const switchOver = async () => {
       const height = await heightOf(context, source)
       if (height === null)
         throw stuck(`${source.spec.name}: its node does not answer, so evha has not restarted it`)
@@ -66,7 +82,8 @@ export const switchVersion: Step<'switchVersion', UpgradeFacts> = {
           return !held.includes((await readSwitch(context)).stage) || null
         },
       })
-    })
+    }
+    await withWalletsHeld(context, pace, () => withoutIntake(context, stopping, switchOver))
     return {}
   },
   verify: async (context) =>
@@ -108,6 +125,15 @@ export const awaitBlock: Step<'awaitBlock', UpgradeFacts> = {
     const { stage, tried } = await readSwitch(context)
     if (stage === 'new') return done({})
     if (stage !== 'old') return notYet(`${name} has made no block yet`)
+    const own = restartOf(context, context.source)?.own
+    // The node is started only after its client has answered.
+    if (own !== undefined && tried === '') {
+      const said = await lastErrorOf(context, context.source, own)
+      throw stuck(
+        `${name}: with the new files its execution client ${said === undefined ? 'did not answer' : `says: ${said}`}`,
+        `read its log on ${name}: \`${own.unit === '' ? `docker logs ${own.container}` : `journalctl -u ${own.unit}`}\`; fix the cause, then begin again`,
+      )
+    }
     const error = await readLastFatalError(context, context.source, [tried].filter(Boolean))
     throw stuck(
       `${name}: the new version made no block${error === '' ? '' : `: ${error}`}`,

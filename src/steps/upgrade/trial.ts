@@ -16,20 +16,29 @@ import { asServiceUser } from '../../host/service-user.ts'
 import { readNodeFiles } from '../../host/systemd/started-node.ts'
 import { orNull, runCommand, runOk, stuck, whyIn } from '../../step/run-command.ts'
 import { done, fact, notYet, type Step } from '../../step/step.ts'
-import type { UpgradeContext, UpgradeFacts } from './facts.ts'
+import { hasNewNode, type UpgradeContext, type UpgradeFacts } from './facts.ts'
 
 const copyMaxMs = 6 * 3_600_000
 const openMaxMs = 600_000
 /** The sequencer writes to the same disk meanwhile. */
 const spareBytes = 512 * 2 ** 20
 
+const nothingToTry = 'the node keeps its version, so its store needs no trial'
+
 export const tryVersion: Step<'tryVersion', UpgradeFacts> = {
   name: 'tryVersion',
-  plan: () => [
-    "ask the new version whether it knows the unit's flags",
-    'copy the store while the sequencer runs; the new version opens the copy, then the old one does',
-  ],
+  plan: (context) =>
+    !hasNewNode(context)
+      ? [nothingToTry]
+      : [
+          "ask the new version whether it knows the unit's flags",
+          'copy the store while the sequencer runs; the new version opens the copy, then the old one does',
+        ],
   apply: async (context) => {
+    if (!hasNewNode(context)) {
+      context.tell(nothingToTry)
+      return { height: fact(context, 'check').head.height, openMs: 0 }
+    }
     await removeTrial(context)
     try {
       await tryFlags(context)

@@ -7,6 +7,7 @@ import type { Command } from '../../../src/base/command.ts'
 import {
   clientIsUp,
   endCopy,
+  markFailed,
   putInPlace,
   readCopyState,
   settle,
@@ -98,6 +99,22 @@ test("a copy replaces the client's data, its own identity stays, and the client 
   expect(run(settle(client, made)).status).toBe(0)
   expect(existsSync(at('client/.evha'))).toBe(false)
   expect(stateOf(here)).toBe('made')
+})
+
+test('a copy on which the client crashes stays marked, also for a later run, until another one replaces it', () => {
+  const here = host()
+  const { run, spec, client, made, put } = here
+  for (const command of [
+    putInPlace(spec, client),
+    settle(client, made),
+    markFailed(client, made),
+    endCopy(spec, client),
+  ])
+    expect(run(command).status).toBe(0)
+  expect([stateOf(here), stateOf({ ...here, made: `${made}-later` })]).toEqual(['failed', 'failed'])
+  put({ 'client/.evha/tree/db/data': 'second copy' })
+  expect(run(putInPlace(spec, client)).status).toBe(0)
+  expect([stateOf(here), here.read('client/db/data')]).toEqual(['swapped', 'second copy'])
 })
 
 test.each([1, 2, 3, 4])(

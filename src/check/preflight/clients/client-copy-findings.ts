@@ -1,14 +1,29 @@
 import { sizeInWords } from '../../../base/byte-words.ts'
 import { reads, script } from '../../../base/command.ts'
 import { heightOf } from '../../../chain/head.ts'
-import { donorInWords, findDonor, wantsCopy } from '../../../evm/client-copy/donor.ts'
+import {
+  type DonorSearch,
+  donorInWords,
+  findDonor,
+  noDonorCure,
+  noDonorInWords,
+  wantsCopy,
+} from '../../../evm/client-copy/donor.ts'
 import { type CopyPeer, copiedClientOf } from '../../../evm/client-copy/place.ts'
 import { type DirectoryState, inspectRest, whyNotCopied } from '../../../evm/client-copy/rest.ts'
 import { findClientPlace } from '../../../evm/client-service.ts'
 import { clientOn, executionOn } from '../../../evm/execution.ts'
 import type { ExecutionClient } from '../../../evnode/execution.ts'
 import { labelledLines } from '../../../host/labelled-lines.ts'
-import { blocks, type Finding, notes, type RawFinding, toldOf, whereIdle } from '../../../step/finding.ts'
+import {
+  blocks,
+  type Finding,
+  notes,
+  type RawFinding,
+  toldOf,
+  warns,
+  whereIdle,
+} from '../../../step/finding.ts'
 import { orNull, runOk } from '../../../step/run-command.ts'
 import type { CommonContext, Host, NodesContext, StepContext } from '../../../step/step.ts'
 
@@ -140,12 +155,15 @@ export async function withDonor<F extends RawFinding>(
     peers.some(({ spec }) => copiedClientOf(spec) !== null)
   )
     return [...findings]
-  const [donor, head] = await Promise.all([findDonor(context, members, flags), heightOf(context, source)])
+  const head = await heightOf(context, source)
   const ofPeer = async (peer: Host): Promise<Finding[]> => {
     const { name, execution } = peer.spec
     const own = await executionOn(context, peer, clientOn(peer, flags), 3_000)?.head()
     if (!(await wantsCopy(context, peer, own?.kind === 'ok' ? own.value : 0, head ?? 0))) return []
-    if (donor === null) return execution?.warmUp === 'copy' ? [noDonor(name)] : []
+    const search = await findDonor(context, { taker: peer, members }, flags)
+    const { donor, refused } = search
+    if (donor === null && execution?.warmUp === 'copy') return [noDonor(blocks, name, search)]
+    if (donor === null) return refused.length === 0 ? [] : [noDonor(warns, name, search)]
     const client = await findClientPlace(context, peer, source, flags)
     // evha knows the place of a client that it installs.
     if (client === null && own?.kind === 'ok') return []
@@ -170,16 +188,17 @@ export async function withDonor<F extends RawFinding>(
     (one) => one ?? [],
   )
   const isCured = ({ id, host }: F) =>
-    ['client-blocks-pruned', 'client-behind'].includes(id) && found.some((one) => one.host === host)
+    ['client-blocks-pruned', 'client-behind'].includes(id) &&
+    found.some((one) => one.host === host && (one.id === 'client-from-donor' || one.level === 'blocks'))
   return [...findings.filter((one) => !isCured(one)), ...found]
 }
 
-const noDonor = (name: string) =>
-  blocks(
+const noDonor = (level: typeof blocks | typeof warns, name: string, search: DonorSearch) =>
+  level(
     'client-copy-unusable',
     name,
-    'execution.warmUp is copy, and no follower or full node can give its data',
-    "the producer's client is never paused",
-    'name a full node in the runbook (traffic.fullNodes), or a snapshot (execution.copyFrom)',
+    noDonorInWords(search),
+    "without a copy its client must replay every block; the producer's client is never paused for one",
+    noDonorCure,
     'the execution clients that the runbook names',
   )

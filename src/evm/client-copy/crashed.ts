@@ -1,0 +1,37 @@
+// A client that does not work on its copy. The next attempt makes a new one.
+
+import { lastClientError } from '../../evnode/client-rules.ts'
+import { lastLogOf } from '../../host/systemd/systemd.ts'
+import { runOk, stuck } from '../../step/run-command.ts'
+import type { ClientContext, Host } from '../../step/step.ts'
+import { chosenPeers } from './choose.ts'
+import { markFailed, readCopyState, readEnds } from './commands.ts'
+import { snapshotCure } from './pause-limit.ts'
+import { type CopyPeer, madePath } from './place.ts'
+
+/** Throws when the client's unit has failed, or has ended this often since evha started it on the copy. */
+export async function refuseCrashed(context: ClientContext, one: CopyPeer, endsMin: number): Promise<void> {
+  const { peer, client } = one
+  const { name } = peer.spec
+  const shown = await runOk(context, peer, readEnds(client))
+  const ends = Number(/^NRestarts=(\d+)$/m.exec(shown)?.[1] ?? 0)
+  if (ends < endsMin && !/^ActiveState=failed$/m.test(shown)) return
+  const error = lastClientError(await runOk(context, peer, lastLogOf(client.unit, 200)))
+  await runOk(context, peer, markFailed(client, madePath(context, peer.spec, client)))
+  throw stuck(
+    `${name}: its execution client crashes on the copied data: ${error ?? 'its journal does not say why'}`,
+    `read its log on ${name}: journalctl -u ${client.unit}; \`evha resume\` makes a new copy. If that crashes too: \`evha abort\`, and ${snapshotCure}`,
+  )
+}
+
+/** For a full node that does not get on: throws when the cause is a client that has crashed on this run's copy. */
+export async function blameCopy(context: ClientContext, host: Host): Promise<void> {
+  const one = (await chosenPeers(context)).find(({ peer }) => peer === host)
+  if (one === undefined) return
+  const state = await runOk(
+    context,
+    host,
+    readCopyState(one.client, madePath(context, host.spec, one.client)),
+  )
+  if (state === 'made') await refuseCrashed(context, one, 1)
+}

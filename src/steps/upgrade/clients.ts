@@ -1,0 +1,104 @@
+// What the upgrade of a single sequencer does with execution clients. The switch restarts the sequencer's own.
+
+import { rethrowIfStopped, usage } from '../../base/errors.ts'
+import { beside, removeUnused, swapFiles } from '../../cluster/member/version/swap.ts'
+import { clientOf, clientOn } from '../../evm/execution.ts'
+import { runningClient } from '../../evm/install/running-client.ts'
+import {
+  type ClientRestart,
+  notApplied,
+  restartClient,
+  seeNewClient,
+} from '../../evm/upgrade/restart-client.ts'
+import type { ExecutionClient } from '../../evnode/execution.ts'
+import { onEach, runOk } from '../../step/run-command.ts'
+import type { Host } from '../../step/step.ts'
+import { holdUntil, release, type Stopping } from '../../traffic/intake.ts'
+import { askedOf, type UpgradeContext } from './facts.ts'
+
+/** The future members with a running client. They get the same change, because `check` asks it of every client. */
+export async function peersWithClients(
+  context: UpgradeContext,
+  client: ExecutionClient | undefined,
+): Promise<string[]> {
+  if (client === undefined)
+    throw usage(
+      `${context.source.spec.name} has no execution client`,
+      'leave out the options that begin with --client',
+    )
+  const running = await onEach(context.peers, (host) => runningClient(context, host, clientOn(host, client)))
+  return Object.keys(running).filter((name) => running[name] !== null)
+}
+
+/** null when the host's client gets no new files. */
+export function restartOf(context: UpgradeContext, host: Host): ClientRestart | null {
+  const [own, client] = [context.facts.installVersion?.clients?.[host.spec.name], clientOf(context, host)]
+  if (own === undefined || client === null) return null
+  return { own, client, node: host === context.source ? host.spec.unit : '', afterwards: 'stay' }
+}
+
+export const clientFiles = (context: UpgradeContext, host: Host) =>
+  restartOf(context, host)?.own.files.map(beside) ?? []
+
+/** The proxy knows the sequencer's client by its host's name, and holds the wallets' calls for it during `work`. */
+export async function withWalletsHeld(
+  context: UpgradeContext,
+  pace: Stopping['pace'],
+  work: () => Promise<void>,
+): Promise<void> {
+  if (askedOf(context).client === undefined || !context.runbook.traffic.route?.forWallets) return work()
+  const stopping = { who: [context.source], pace, until: 'next', withClients: true } as const
+  let isOver = false
+  const look = async () => {
+    await context.sleep(100)
+    return isOver || null
+  }
+  const holding = holdUntil(context, stopping, { timeoutMs: 3_600_000, look }).catch(() => undefined)
+  try {
+    await work()
+  } finally {
+    isOver = true
+    await holding
+    if (!context.signal.aborted) await release(context, stopping.who)
+  }
+}
+
+/** After the switch. With `isNew` the other clients follow the sequencer's. Returns warnings, and the files that stay. */
+export async function endClients(context: UpgradeContext, isNew: boolean) {
+  const hosts = context.nodes.filter((host) => restartOf(context, host) !== null)
+  const warnings = await onEach(isNew ? hosts : [], (host) => whyNotChanged(context, host))
+  const kept = await onEach(hosts, (host) => runOk(context, host, removeUnused(clientFiles(context, host))))
+  return {
+    notes: Object.values(warnings).flatMap((why) => (why === '' ? [] : `WARNING: ${why}`)),
+    leftBehind: Object.entries(kept).flatMap(([name, paths]) =>
+      paths.split('\n').flatMap((path) => (path === '' ? [] : `${name}: ${path}, as it was before`)),
+    ),
+  }
+}
+
+/** Restarts a peer's client with its new files. Returns '' when a client runs with them. */
+async function whyNotChanged(context: UpgradeContext, host: Host): Promise<string> {
+  const [how, asked] = [restartOf(context, host), askedOf(context).client]
+  if (how === null || asked === undefined) return ''
+  if (host === context.source) {
+    const lacks = context.dryRun ? undefined : await notApplied(context, host, how.client, asked)
+    return lacks === undefined
+      ? ''
+      : `${host.spec.name}: the change ${lacks} has no effect on its execution client`
+  }
+  const restartWith = async (files: 'new' | 'old') => {
+    const says = `give the execution client its ${files} files`
+    await runOk(context, host, swapFiles(says, host.spec, clientFiles(context, host), files, 'stay'))
+    await restartClient(context, host, how)
+  }
+  await restartWith('new')
+  try {
+    await seeNewClient(context, host, how, asked)
+    return ''
+  } catch (thrown) {
+    rethrowIfStopped(thrown, context.signal)
+    if (thrown.kind !== 'failed') throw thrown
+    await restartWith('old')
+    return `${thrown.message}. It has its old files again; ${thrown.hint}`
+  }
+}
