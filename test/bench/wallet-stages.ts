@@ -1,14 +1,18 @@
 // The life of an EVM chain under wallets: `script/bench wallets`. Each stage returns what it has measured, in words.
 
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { appendFileSync, copyFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
+import { peerFlags } from '../../lab/execution/command-line.ts'
 import { labGenesis } from '../../lab/genesis.ts'
+import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
+import { withoutRaft } from '../../src/evnode/config/raft-changes.ts'
+import { writes } from '../fixes.ts'
 import { cutOffAtBlock } from '../hosts/cut-off-at-block.ts'
 import { unit } from '../hosts/found-chain.ts'
-import { ethUrlOf, type Hosts, script } from '../hosts/hosts.ts'
+import { addressOf, ethUrlOf, type Hosts, script } from '../hosts/hosts.ts'
 import { withRoute } from '../hosts/users.ts'
 import { outputOf } from '../output-of.ts'
 import { followerOf, headOf, leaderOf, makesBlocks } from '../site/blocks.ts'
@@ -19,10 +23,11 @@ import type { WalletCount } from './wallet-main.ts'
 const proxy = ethUrlOf('da')
 const program = '/usr/local/bin/client'
 
+const flags =
+  '--ws --engine.always-process-payload-attributes-on-canonical-head --debug.startup-sync-state-idle --engine.persistence-threshold 0 --engine.memory-block-buffer-target 0 --engine.cross-block-cache-size 16 --engine.disable-prewarming --log.file.max-files 0'
+
 /** Clients with a program that can be replaced, and the proxy. */
 export async function prepare(hosts: Hosts, blockTime = '250ms'): Promise<void> {
-  const flags =
-    '--ws --engine.always-process-payload-attributes-on-canonical-head --debug.startup-sync-state-idle --engine.persistence-threshold 0 --engine.memory-block-buffer-target 0 --engine.cross-block-cache-size 16 --engine.disable-prewarming --log.file.max-files 0'
   await did(
     hosts,
     'node-1',
@@ -77,6 +82,93 @@ const faults =
 
 const signal = (name: string, service: string) => `systemctl kill --kill-who=main -s ${name} ${service}`
 
+const emptyMember =
+  'systemctl stop ev-node ev-reth; rm -rf /var/lib/ev-reth/* /var/lib/ev-node/data /var/lib/ev-node/raft'
+
+/**
+ * Starts an archive full node on the host of DA, and names it `full-1` in the runbook. It begins with the data of a member,
+ * which stays stopped: the others may have pruned the first blocks. The proxy has the usual ports there.
+ */
+async function startArchiveNode(hosts: Hosts, member: string): Promise<void> {
+  const [home, ethUrl, address] = ['/root/full', 'http://127.0.0.1:18545', addressOf('da')]
+  const read = async (path: string) => (await did(hosts, member, `cat ${path}`)).stdout
+  const live = await read('/var/lib/ev-node/config/evnode.yaml')
+  const evmFlags = (await read(unit)).match(/--evm\.(genesis-hash|fee-recipient)[ =]\w+/g) ?? expect.fail()
+  await did(hosts, member, 'systemctl stop ev-node; systemctl stop ev-reth')
+  await did(
+    hosts,
+    'da',
+    `echo passphrase > /root/passphrase && evm init --home ${home} --chain_id ${hosts.chain} --evnode.node.aggregator=true --evnode.signer.passphrase_file /root/passphrase && rm -rf ${home}/data`,
+  )
+  for (const [from, to] of [
+    ['/var/lib/ev-reth', 'client'],
+    ['/var/lib/ev-node/data', 'data'],
+    ['/var/lib/ev-node/config/genesis.json', 'config/genesis.json'],
+    ['/etc/ev-reth/genesis.json', 'chain.json'],
+    ['/etc/ev-node/jwt.hex', 'jwt.hex'],
+  ])
+    execFileSync('cp', ['-aT', `${hosts.dir}/m/${member}/root${from}`, `${hosts.dir}/m/da/root${home}/${to}`])
+  const { text } = mergeConfig(live, {
+    ...withoutRaft,
+    'node.aggregator': false,
+    'node.block_time': '250ms',
+    'pruning.pruning_mode': 'disabled',
+    'signer.signer_path': `${home}/config`,
+    'rpc.address': '127.0.0.1:17331',
+    'p2p.listen_address': `/ip4/${address}/tcp/7676`,
+    'p2p.peers': readConfig(live).p2pPeers.join(','),
+  })
+  await did(hosts, 'da', `cat > ${home}/config/evnode.yaml`, text)
+  await did(
+    hosts,
+    'da',
+    `set -e; cd ${home}; rm -f client/discovery-secret client/known-peers.json client/reth.toml
+    systemd-run --unit=full-client -E RUST_LOG=warn -E HOME=/root /usr/local/bin/ev-reth node ${flags.replace('--ws ', '')} --chain ${home}/chain.json --datadir ${home}/client \\
+      --http --http.port 18545 --authrpc.port 8551 --authrpc.jwtsecret ${home}/jwt.hex --ipcpath /run/reth.ipc ${peerFlags(address, 30303)}
+    until ss -Hltn | grep -q :18545; do sleep 1; done
+    systemd-run --unit=full-node -p Restart=always -p RestartSec=2 -E HOME=/root evm start --home ${home} --evm.eth-url ${ethUrl} --evm.jwt-secret-file ${home}/jwt.hex ${evmFlags.join(' ')}`,
+  )
+  const others = hosts.names.filter((name) => name !== member)
+  const head = await headOf(hosts, others)
+  await until('the full node to follow', async () => {
+    const call = '{"jsonrpc":"2.0","id":1,"method":"eth_blockNumber","params":[]}'
+    const { stdout } = await did(hosts, 'da', `curl -s --json @- ${ethUrl}`, call)
+    return Number(JSON.parse(stdout).result) >= head || undefined
+  })
+  const ssh = {
+    host: address,
+    user: 'root',
+    identityFile: `${hosts.dir}/operator_key`,
+    knownHostsFile: `${hosts.dir}/known_hosts`,
+  }
+  await writes({
+    'traffic.fullNodes': [{ name: 'full-1', ssh, address, execution: { ethUrl } }],
+    // Following so short a chain would be quicker.
+    'execution.warmUp': 'copy',
+  })(hosts, '')
+}
+
+/** Empties a member and repairs it. Returns the donor's name, and the figures. */
+async function repairsEmptied(hosts: Hosts, node: string): Promise<[donor: string, said: string]> {
+  await did(hosts, node, emptyMember)
+  const beganMs = Date.now()
+  const { said } = await runs(hosts, 0, `repair RUNBOOK ${node}`, 'repair')
+  await makesBlocks(hosts)
+  const [, donor = '', paused] = /client of (\S+) was paused for (\S+ \w+)/.exec(said) ?? expect.fail(said)
+  const predicted = /pausing the execution client of \S+ for about (\S+ \w+)/.exec(said)?.[1]
+  const seconds = Math.round((Date.now() - beganMs) / 1_000)
+  return [donor, `${seconds} s; the donor ${donor} was paused for ${paused}, predicted ${predicted}`]
+}
+
+export const beforeMigration: typeof stages = {
+  "a flag for the single sequencer's client": async (hosts) => {
+    const line = 'restart RUNBOOK --client-flag txpool.max-account-slots=1500'
+    const { gapMs } = await runs(hosts, 0, line, 'restart')
+    await onAll(hosts, 'grep -q slots=1500 /proc/$(pidof client)/cmdline')
+    return `gap ${gapMs} ms`
+  },
+}
+
 export const stages: Readonly<Record<string, (hosts: Hosts) => Promise<string>>> = {
   migration: async (hosts) => `gap ${(await migrates(hosts)).gapMs} ms`,
   'upgrade of the clients': async (hosts) => {
@@ -121,14 +213,13 @@ export const stages: Readonly<Record<string, (hosts: Hosts) => Promise<string>>>
         'pruned blocks',
         async () => (await hosts.rpcOf(host).block(old)).kind === 'missing' || undefined,
       )
-    await did(
-      hosts,
-      node,
-      'systemctl stop ev-node ev-reth; rm -rf /var/lib/ev-reth/* /var/lib/ev-node/data /var/lib/ev-node/raft',
-    )
-    const beganMs = Date.now()
-    const { said } = await runs(hosts, 0, `repair RUNBOOK ${node}`, 'repair')
-    await makesBlocks(hosts)
-    return `${Math.round((Date.now() - beganMs) / 1_000)} s; the donor ${/was paused for \S+ \w+/.exec(said)?.[0] ?? expect.fail(said)}`
+    return (await repairsEmptied(hosts, node))[1]
+  },
+  'an archive full node as donor': async (hosts) => {
+    const node = await followerOf(hosts)
+    await startArchiveNode(hosts, node)
+    const [donor, said] = await repairsEmptied(hosts, node)
+    expect(donor, said).toBe('full-1')
+    return said
   },
 }
