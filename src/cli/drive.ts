@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { findRun } from '../journal/runs.ts'
-import type { StateView } from '../machine/decider.ts'
-import { stateRows } from '../machine/graph.ts'
+import type { RunMachine, StateView } from '../machine/decider.ts'
+import { edges, stateRow, stateRows } from '../machine/graph.ts'
 import { lookAgain } from '../operate/check/look-again.ts'
 import type { DriveOptions, Report, RunEnd } from '../run/api.ts'
 import { commandOn } from '../run/command-on.ts'
@@ -76,7 +76,7 @@ export async function driveCommand(
     const last =
       (untouched ? null : towardsWatch(report, shared.stateDir)) ??
       endLines(
-        { end, log, untouched, asks: whyNotAsked(terminal) === null, ...whereIn(narrator.state) },
+        { end, log, untouched, asks: whyNotAsked(terminal) === null, ...whereIn(narrator) },
         palette,
         widthOf(stderr),
       )
@@ -128,10 +128,18 @@ function towardsWatch({ procedure, ok, run, next }: Report, stateDir: string): s
   ]
 }
 
-function whereIn(state: StateView | null) {
+function whereIn({ state, run }: Narrator) {
   // Where two answers lead on, the operator chooses between two flags.
   const gate = state?.asks?.no?.leads === 'forward' ? null : (state?.gate ?? null)
-  return { gate, isFresh: state?.tags.has('untouched') === true }
+  const gateBefore =
+    gate === null || state === null || run?.machine === undefined ? null : gateOnResume(run.machine, state)
+  return { gate, gateBefore, isFresh: state?.tags.has('untouched') === true }
+}
+
+/** The other gate to which `evha resume` leads from a state; null without one. */
+function gateOnResume(machine: RunMachine, { path }: StateView): string | null {
+  const to = edges(machine).find(({ from, event }) => from === path && event === 'RESUME')?.to ?? path
+  return to === path ? null : (stateRow(machine, to)?.gate ?? null)
 }
 
 /** The exit code reports a signal only if the signal ended the run. */

@@ -16,6 +16,8 @@ export interface EndFacts {
   readonly asks: boolean
   /** The gate at which the run waits, if `--confirm` with its name is the way on. */
   readonly gate?: string | null
+  /** The earlier gate at which `evha resume` asks again, before it comes back to `gate`. */
+  readonly gateBefore?: string | null
   /** No host was changed yet, so the operator may as well begin again, with a corrected runbook. */
   readonly isFresh?: boolean
 }
@@ -50,7 +52,9 @@ function stillValid(failure: Failure, { outcome }: EndFacts['end']): Failure {
   return { ...failure, hint: advice.join('; ') }
 }
 
-function whyNext({ end, asks, gate, isFresh }: EndFacts): string {
+function whyNext({ end, asks, gate, gateBefore = null, isFresh }: EndFacts): string {
+  if (end.exitCode === 4 && gateBefore !== null)
+    return `waiting for your approval at the gate ${gate}. The next command inspects the hosts again, so it asks at the gate ${gateBefore} first. ${asks ? 'Type' : `A script adds --confirm ${gateBefore}=CHAIN_ID --confirm ${gate}=CHAIN_ID, and the same --lost as before`}:`
   if (end.exitCode === 4 && asks) return 'waiting for your approval at the gate. To be asked again, type:'
   if (end.exitCode === 4)
     return `waiting for your approval at the gate. At a terminal type this command; a script adds --confirm ${gate ?? 'GATE'}=CHAIN_ID, and the same for each later gate:`

@@ -68,6 +68,9 @@ day('when every copy is torn, a peer fetches the chain from DA, and keeps its to
   expect(asked.state).toBe('gate.unseen')
   const { files, spec } = today.host('node-2')
   expect(files.read(`${spec.home}/evha-old/torn-${asked.run}/testapp/000001.vlog`)).toBe('torn')
+  // A script that follows the last lines passes both gates.
+  const printed = /A script adds (.*?), and the same --lost as before: evha resume/.exec(asked.said)?.[1]
+  expect(printed?.replaceAll('CHAIN_ID', 'sim-chain')).toBe(confirm('recover', 'unseen'))
   await today.ends(0, `resume --lost node-1 ${confirm('recover', 'unseen')}`)
   expect(await today.nextBlock()).toBe('node-2 alone')
 })
