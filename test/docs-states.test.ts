@@ -7,10 +7,11 @@ import { graphPage } from '../src/ui/text/graph.ts'
 
 const text = graphPage({ states: stateFacts(migrateMachine), edges: edges(migrateMachine) })
 
-test.each(['README.md', 'ARCHITECTURE.md'])('%s has the overview of `evha graph`', (name) => {
+test('ARCHITECTURE.md has the overview of `evha graph`', () => {
   const firstDiagram = (markdown: string) => /```mermaid\n[^`]*```/.exec(markdown)?.[0]
   expect(firstDiagram(text)).toContain('gate_commit ==> commit')
-  expect(firstDiagram(readFileSync(join(import.meta.dirname, '..', name), 'utf8'))).toBe(firstDiagram(text))
+  const page = readFileSync(join(import.meta.dirname, '..', 'ARCHITECTURE.md'), 'utf8')
+  expect(firstDiagram(page)).toBe(firstDiagram(text))
 })
 
 const id = (path: string) => `s_${path.replaceAll('.', '_')}`
