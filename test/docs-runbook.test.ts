@@ -10,98 +10,131 @@ import { keysAt } from '../src/runbook/schema.ts'
 
 const page = join(import.meta.dirname, '..', 'docs', 'runbook.md')
 const required = 'required'
-const asSource = "the source's"
+const asSource = "the sequencer's"
 
 /** Meaning and default of each key. A section that has a row of its own is not unfolded. */
 const rows: Readonly<Record<string, readonly [meaning: string, absent?: string | number | boolean]>> = {
-  version: ['the format of this file: 1', required],
-  chain: ['the chain id, which you type at each gate', required],
-  'node.binary': ["the node's program", required],
-  'node.home': ['its home', defaults.home],
-  'node.unit': ['its systemd unit', defaults.unit],
-  'node.user': ['the service user', asSource],
-  'node.runs': ['`systemd` or `compose`', asSource],
-  'node.db': ['the database below `data` that holds the blocks, such as `testapp` or `evm-single`', required],
-  'node.passphraseFile': ["the file with the key's passphrase", asSource],
-  'node.rpc': ["the node's RPC, as seen on its host", `${defaults.rpc.host}:${defaults.rpc.port}`],
-  'node.paths': ['as `paths` below'],
-  'node.execution': ['as `execution` below'],
-  'node.da.address': ["the node's own [DA node](da.md)", asSource],
-  'node.da.tokenFile': ["a file on the node's host with its DA token", "the source's token"],
-  'node.da.signingAddresses': ['the accounts that pay for its submissions', asSource],
-  'nodes.name': ["the node's Raft id, and its name in messages", required],
-  'nodes.ssh': [
-    '`user@host:port`, or the keys `host`, `port`, `user`, `identityFile` and `knownHostsFile`',
+  version: ['the format of this file; always 1', required],
+  chain: ['the chain id. You type it to approve each step that cannot be undone', required],
+  'node.binary': ["the path of the node's binary", required],
+  'node.home': ["the node's home directory", defaults.home],
+  'node.unit': ["the node's systemd unit", defaults.unit],
+  'node.user': ['the user that the node runs as', asSource],
+  'node.runs': [
+    '`systemd` for a program on the host, or `compose` for [a container](docker-compose.md)',
+    asSource,
+  ],
+  'node.db': [
+    'the directory below `data` that holds the blocks, such as `testapp` or `evm-single`',
     required,
   ],
-  'nodes.address': ['the IP address at which the other nodes reach it', required],
-  'nodes.raftPort': ['for nodes that share an address', '`raft.port`'],
-  'nodes.p2pPort': ['the same', '`p2p.port`'],
-  source: ['the name of the single sequencer', 'required, except with `newChain`'],
-  'newChain.blockTimeMs': ['the block time of a [new chain](bootstrap.md)', defaults.newChain.blockTimeMs],
+  'node.passphraseFile': ['the file with the passphrase of the signing key', asSource],
+  'node.rpc': [
+    "the address of the node's RPC, as seen from its own host",
+    `${defaults.rpc.host}:${defaults.rpc.port}`,
+  ],
+  'node.paths': ['the keys of `paths` below, for a host that needs other values'],
+  'node.execution': ['the keys of `execution` below, for a host that needs other values'],
+  'node.da.address': ['the URL of the [DA node](da.md) that this node uses', asSource],
+  'node.da.tokenFile': ["a file on the node's host with the token for its DA node", "the sequencer's token"],
+  'node.da.signingAddresses': ["the accounts that pay for this node's submissions to DA", asSource],
+  'nodes.name': ["the node's Raft id, and its name in messages", required],
+  'nodes.ssh': [
+    'the login: `user@host:port`, or the keys `host`, `port`, `user`, `identityFile` and `knownHostsFile`',
+    required,
+  ],
+  'nodes.address': [
+    "the IP address at which the other nodes reach this one. It must be on one of the host's interfaces",
+    required,
+  ],
+  'nodes.raftPort': ["this node's Raft port; needed only if nodes share an address", '`raft.port`'],
+  'nodes.p2pPort': ["this node's P2P port; needed only if nodes share an address", '`p2p.port`'],
+  source: [
+    'the `name` of the node that is the single sequencer before the migration',
+    'required, except with `newChain`',
+  ],
+  'newChain.blockTimeMs': [
+    'the block time of a [new chain](bootstrap.md), in milliseconds',
+    defaults.newChain.blockTimeMs,
+  ],
   'newChain.kms': [
-    '`provider` (`aws` or `gcp`) and `key`; for AWS `region` and `profile`, for GCP `credentialsFile`',
+    'lets a new chain sign with a KMS: `provider` (`aws` or `gcp`) and `key`. AWS also takes `region` and `profile`, and GCP `credentialsFile`',
     'a key file',
   ],
-  'newChain.feeRecipient': ['who gets the fees of an EVM chain', 'nobody'],
-  'raft.port': ['the port of Raft', defaults.raft.port],
-  'raft.dir': ['the Raft directory, below the home or absolute', defaults.raft.dir],
+  'newChain.feeRecipient': ['the address that gets the fees of a new EVM chain', 'nobody'],
+  'raft.port': ['the TCP port on which the members speak Raft', defaults.raft.port],
+  'raft.dir': ["the directory of Raft's log: relative to the home, or absolute", defaults.raft.dir],
   'raft.timing': [
-    '`auto` measures the round trips; or `heartbeatMs`, `electionMs`, `leaseMs` and `sendMs`',
+    "Raft's timeouts. `auto` chooses them from the measured round trips between the hosts. To set them yourself, give all of `heartbeatMs`, `electionMs`, `leaseMs` and `sendMs`",
     defaults.raft.timing,
   ],
-  'raft.waiveSlowerBlocks': ['your name, to accept [fewer blocks](users.md#the-pace-of-blocks)'],
-  'p2p.port': ['the P2P port of new nodes', asSource],
-  'p2p.fullNodes': ['multiaddresses of full nodes to which the members connect'],
+  'raft.waiveSlowerBlocks': [
+    'write your name here to accept that the cluster makes [fewer blocks a second](users.md#the-pace-of-blocks) than the sequencer',
+  ],
+  'p2p.port': ['the P2P port of the new nodes', asSource],
+  'p2p.fullNodes': ['the multiaddresses of your full nodes; the members connect to them'],
   'traffic.port': [
-    'where the application takes [transactions](users.md); 8545 for [wallets](evm.md#one-address-for-wallets)',
+    'the port on which the application takes [transactions](users.md). On an EVM chain, 8545 gives one address to [wallets](evm.md#one-address-for-wallets)',
   ],
   'traffic.listen': ['where the proxies listen: a port, or `host:port`', '`traffic.port`'],
   'traffic.proxies': [
-    "hosts for HAProxy: `name`, and `ssh` and `paths` unless it is a node's host; `retired: true` [removes one](operate.md#chores)",
+    "the hosts that run [the proxy](how-it-works.md#the-proxy). Each has a `name`; one that is not a node's host also has `ssh`, and may have `paths`. `retired: true` [removes a proxy](operate.md#chores)",
   ],
   'traffic.fullNodes': [
-    'hosts whose execution clients join [the pool](evm.md#one-pool): `name`, `ssh`, `address`, `execution`',
+    'full nodes whose execution clients [exchange pending transactions](evm.md#one-pool) with the members. Each has `name`, `ssh`, `address` and `execution`',
   ],
-  'da.address': ['the DA node of a new chain or a rehearsal'],
-  'da.namespace': ['its namespace', 'the chain id of a new chain'],
-  'da.waiveForcedInclusion': ['your name, to [accept long failovers](da.md#forced-inclusion)'],
-  'execution.ethUrl': ['JSON-RPC of the [execution client](evm.md), as seen on its host', asSource],
-  'execution.engineUrl': ['its Engine API', asSource],
-  'execution.jwtSecretFile': ['the secret of that API', asSource],
+  'da.address': ['the URL of the DA node, for a new chain or a staging runbook'],
+  'da.namespace': ['the DA namespace, for a new chain or a staging runbook', 'the chain id of a new chain'],
+  'da.waiveForcedInclusion': [
+    'write your name here to migrate a chain with forced inclusion, and accept [very long failovers](da.md#forced-inclusion)',
+  ],
+  'execution.ethUrl': [
+    "the JSON-RPC URL of the [execution client](evm.md), as seen from the node's host",
+    asSource,
+  ],
+  'execution.engineUrl': ["the URL of the client's Engine API", asSource],
+  'execution.jwtSecretFile': ['the file with the JWT secret of the Engine API', asSource],
   'execution.dataDir': ["the client's data directory"],
-  'execution.warmUp': ['`follow`, or [`copy`](evm.md#copying-a-clients-data)', "by the chain's length"],
-  'execution.unit': ["the client's unit"],
-  'execution.copyFrom': ["a client's data at rest, on the source's host"],
-  'copy.binary': ['copy the binary to hosts that lack it', defaults.copy.binary],
-  'copy.passphrase': ['the same for the passphrase', false],
-  'copy.bandwidthKiBps': ['a limit on what leaves the source while the chain runs', 'none'],
+  'execution.warmUp': [
+    'how a new client gets the chain: `follow` executes every block, and [`copy`](evm.md#copying-a-clients-data) copies the data of another client',
+    "chosen by the chain's length",
+  ],
+  'execution.unit': ["the client's systemd unit"],
+  'execution.copyFrom': [
+    "for `warmUp: copy`, a directory on the sequencer's host with a snapshot of a client's data",
+  ],
+  'copy.binary': ["whether evha copies the node's binary to hosts that lack it", defaults.copy.binary],
+  'copy.passphrase': ["whether evha copies the signing key's passphrase to hosts that lack it", false],
+  'copy.bandwidthKiBps': [
+    "the most that the sequencer's host sends while the chain runs, in KiB a second",
+    'no limit',
+  ],
   'copy.via': [
-    '`direct` from host to host, `relay` through the workstation, or `auto`: direct from 64 MiB on',
+    "how the chain's data travels: `direct` from host to host, or `relay` through the workstation. `auto` is direct for 64 MiB or more",
     defaults.copy.via,
   ],
   'window.budgetSeconds': [
-    `the longest downtime, at most ${runbookLimits.budgetSecondsMax}`,
+    `the longest downtime before a cutover goes back to the old sequencer; at most ${runbookLimits.budgetSecondsMax}`,
     defaults.window.budgetSeconds,
   ],
   'window.soakSeconds': [
-    'how long evha watches the new cluster before the finish gate',
+    'how long evha watches the new cluster before it asks you to finish the migration',
     defaults.window.soakSeconds,
   ],
   'window.deadManSeconds': [
-    `how long the hosts wait for a silent workstation, ${runbookLimits.deadManSecondsMin} to ${runbookLimits.deadManSecondsMax}`,
+    `how long [the dead-man switch](how-it-works.md#the-dead-man-switch) waits for a silent workstation; ${runbookLimits.deadManSecondsMin} to ${runbookLimits.deadManSecondsMax}`,
     defaults.window.deadManSeconds,
   ],
-  'hooks.POINT': ['a program for each [point](automation.md#hooks)'],
+  'hooks.POINT': ['a program of yours that evha calls at [that point of a run](automation.md#hooks)'],
   'hooks.timeoutSeconds': ['how long a hook may take', defaults.hooks.timeoutSeconds],
   'paths.units': ["systemd's directory for units", defaults.paths.units],
-  'paths.evha': ["evha's files on a host", defaults.paths.evha],
-  'paths.run': ['those that a reboot removes', defaults.paths.run],
+  'paths.evha': ["the directory for evha's files on a host", defaults.paths.evha],
+  'paths.run': ["the directory for evha's files that a reboot must remove", defaults.paths.run],
   staging: [
-    'the hosts carry nothing of value: `migrate` asks for no rehearsal, and `rehearse` may use them',
+    '`true` says that the hosts carry nothing of value. `migrate` then asks for no rehearsal, and `rehearse` may use these hosts',
     defaults.staging,
   ],
-  rehearsal: ['the digest of a [rehearsal](migrate.md#4-rehearse)'],
+  rehearsal: ['the digest that a [rehearsal](migrate.md#4-rehearse) printed, in place of `--rehearsal`'],
 }
 
 /** The keys of the schema below a place, in its order. Each of `nodes` repeats those of `node`. */
@@ -123,15 +156,17 @@ ${[1, 2, 3].map((k) => `  - { name: node-${k}, ssh: root@192.0.2.1${k}, address:
 const keys = keysBelow([])
 const text = `# Runbook reference
 
-\`evha init\` writes a runbook for your hosts, and \`evha init --example\` one to fill in. The shortest one:
+A runbook is the YAML file that names your chain and its hosts. \`evha init\` writes one from your running sequencer, and \`evha init --example\` prints one to fill in by hand.
+[Terms](how-it-works.md#terms) explains the words on this page. The shortest runbook is:
 
 \`\`\`yaml
 ${shortest}
 \`\`\`
 
-An unknown key is refused. Paths on hosts are absolute.
+evha refuses a key that it does not know. Paths on hosts must be absolute, unless the table says otherwise.
 
-\`nodes\` lists 3, 5 or 7 nodes. Each key of \`node\` holds for all of them, and may also stand at a single one, where it wins.
+\`nodes\` lists 3, 5 or 7 nodes. The section \`node\` has the settings that they share. To give one node another value, repeat the key in its entry of \`nodes\`.
+Where the default is "${asSource}", evha reads the value from the running sequencer.
 
 | key | meaning | default |
 |---|---|---|
