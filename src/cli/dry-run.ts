@@ -20,7 +20,7 @@ export interface DryRunOption {
 
 /** `--dry-run`, the same for every procedure. */
 export const dryRunOption = (): Option =>
-  new Option('--dry-run', 'print what would be run on which host, and change nothing')
+  new Option('--dry-run', 'print the commands that would run on each host, and change nothing')
 
 /** Begins a procedure other than the migration, or prints its dry run. */
 export function startOrDryRun(

@@ -47,7 +47,11 @@ function exampleLines(examples: readonly Example[], width: number): string[] {
   ])
 }
 
-/** The help of evha itself: one line for each command, by group. It fits two screens. */
+/** The three words of evha's own that the help cannot do without. */
+export const terms =
+  'A runbook is the YAML file that names your chain and its hosts. A run is one migration, restart or other procedure. A gate is a point at which a run waits for your approval.'
+
+/** The help of evha itself: one line for each command, by group. */
 export function overview(program: Command, manual: string, width: number): string {
   const nameWidth = Math.max(...program.commands.map((one) => one.name().length))
   const lines = program.commands.flatMap((one, at, all) => [
@@ -59,6 +63,7 @@ export function overview(program: Command, manual: string, width: number): strin
     ...wrap('Begin with `evha init`, or try it on this machine with `evha lab up`.', width),
     ...lines,
     '',
+    ...wrap(terms, width),
     ...wrap('`evha COMMAND --help` shows examples, options and exit codes.', width),
     '`evha --version` prints the version.',
     `The manual: ${manual}\n`,

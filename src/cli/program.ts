@@ -71,13 +71,13 @@ export function buildProgram(act: (program: Command) => Act): Command {
     })
     .configureHelp({ showGlobalOptions: true, minWidthToWrap: 0 })
     .version(evhaVersion, '--version', 'print the version')
-    .helpOption('-h, --help', 'print this')
+    .helpOption('-h, --help', 'print this help')
   describe(program, sentence, [
-    ['evha lab up', 'a chain on this machine, to try evha'],
-    ['evha init', 'write a runbook for your chain'],
-    ['evha check runbook.yaml', 'what blocks a migration, and how to fix it'],
-    ['evha plan runbook.yaml', 'dry run: what a migration would do'],
-    ['evha migrate runbook.yaml --waive-rehearsal NAME', 'migrate, guided; or rehearse first'],
+    ['evha lab up', 'start a simulated chain on this machine, to try evha'],
+    ['evha init', 'write a runbook, the file that names your chain and its hosts'],
+    ['evha check runbook.yaml', 'show what blocks a migration, and how to fix it'],
+    ['evha plan runbook.yaml', 'show what a migration would do'],
+    ['evha migrate runbook.yaml --waive-rehearsal NAME', 'migrate step by step, without a rehearsal'],
     ['evha resume', 'continue after an interruption'],
   ])
   addSharedOptions(program)

@@ -34,15 +34,15 @@ export function addSharedOptions(program: Command): void {
   program
     .option('--json', 'print one JSON object on stdout, and ask nothing')
     .option('--no-color', 'print without colour')
-    .option('--state-dir <dir>', 'where runs and the lab are kept (default: ~/.local/state/evha)')
+    .option('--state-dir <dir>', 'where evha keeps its runs and the lab (default: ~/.local/state/evha)')
     .option('--no-input', 'ask nothing; at a gate, stop and print the command that continues the run')
     .option('--yes', 'answer simple questions with yes; does not approve gates')
     .option(
       '--confirm <gate=chain-id>',
-      'approve a gate in advance, if every check passes there; repeatable',
+      'approve a gate in advance; its checks must still pass; repeatable',
       collect,
     )
-    .option('-v, --verbose', 'every line at a terminal too, and the stack of an unexpected error')
+    .option('-v, --verbose', 'show all details, and the stack trace of an unexpected error')
 }
 
 /** The values of the shared options. Throws EvhaError 'usage' for a wrong one. */

@@ -29,8 +29,8 @@ interface Options {
 /** `evha attach SSH` */
 export function addAttach(program: Command, act: Act): void {
   explain(program.command('attach'), 'put a running Docker Compose sequencer under a systemd unit', [
-    ['evha attach root@a', 'shows what it will do, then asks; the chain is not stopped'],
-    ['evha attach root@a --undo', 'gives the container back to Docker, without stopping it'],
+    ['evha attach root@a', 'show the changes, ask, then make them; the chain keeps running'],
+    ['evha attach root@a --undo', 'give the container back to Docker, without stopping it'],
   ])
     .argument(
       '<ssh>',
@@ -42,7 +42,7 @@ export function addAttach(program: Command, act: Act): void {
         .default(usualName),
     )
     .option('--undo', 'give the container back to Docker')
-    .option('--identity <file>', 'the key file for the login (default: as ssh does)')
+    .option('--identity <file>', 'the SSH key for the login (default: as ssh does)')
     .option('--known-hosts <file>', 'the known_hosts file (default: as ssh does)')
     .action((host: string, options: Options) =>
       act((shared) => (options.undo === true ? undo(host, options, shared) : begin(host, options, shared))),

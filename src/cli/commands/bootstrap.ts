@@ -6,8 +6,8 @@ import type { Act } from '../result.ts'
 
 /** `evha bootstrap RUNBOOK` */
 export function addBootstrap(program: Command, act: Act): void {
-  explain(program.command('bootstrap'), 'start a new chain on 3, 5 or 7 hosts that have none', [
-    ['evha bootstrap runbook.yaml', 'prepares and tests everything, asks once, then starts every node'],
+  explain(program.command('bootstrap'), 'start a new chain as a cluster of 3, 5 or 7 hosts', [
+    ['evha bootstrap runbook.yaml', 'prepare and test the hosts, ask once, then start all nodes'],
   ])
     .argument('<runbook>', 'the runbook file, as `evha init --new` writes it')
     .addOption(dryRunOption())

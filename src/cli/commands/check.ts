@@ -34,11 +34,17 @@ interface Options {
 /** `evha check RUNBOOK` */
 export function addCheck(program: Command, act: Act): void {
   explain(program.command('check'), 'check every host, and print a fix for each problem', [
-    ['evha check runbook.yaml', 'exit code 3 when something blocks, 6 when a cluster makes no block'],
-    ['evha check runbook.yaml --watch', 'look again every 30 s, and print what is new and what is gone'],
+    [
+      'evha check runbook.yaml',
+      'exits with 3 if a finding blocks, and with 6 if a cluster makes no block; docs/findings.md explains each finding',
+    ],
+    ['evha check runbook.yaml --watch', 'repeat every 30 s, and print the findings that appear or go away'],
     ['evha check runbook.yaml --fix', 'list the safe fixes, ask, then apply them'],
-    ['evha check runbook.yaml --json', 'the same for a program'],
-    ['evha check runbook.yaml --unit-file ev-node.service', 'a sequencer without a unit: write one for it'],
+    ['evha check runbook.yaml --json', 'print the findings as JSON'],
+    [
+      'evha check runbook.yaml --unit-file ev-node.service',
+      'write a systemd unit for a sequencer that has none',
+    ],
   ])
     .argument('<runbook>', 'the runbook file')
     .option(
@@ -46,12 +52,15 @@ export function addCheck(program: Command, act: Act): void {
       'apply the fixes that are safe and can be undone; lists them and asks first (--yes: does not ask)',
     )
     .addOption(
-      new Option('--watch [every]', 'look again and again until Ctrl-C, and print changes only')
+      new Option('--watch [every]', 'repeat the check until Ctrl-C, and print only what changes')
         .argParser(everyIn)
         .preset('30s')
         .conflicts(['fix', 'unitFile']),
     )
-    .option('--unit-file <file>', 'write a unit here from the process that runs the sequencer without one')
+    .option(
+      '--unit-file <file>',
+      "write a systemd unit to this file, made from the running sequencer's process",
+    )
     .action((runbook: string, { unitFile, fix, watch: everyMs }: Options) =>
       act((shared) => {
         if (unitFile !== undefined) return writeUnit(runbook, shared, unitFile)
@@ -93,7 +102,7 @@ async function cure(runbook: string, shared: SharedOptions): Promise<Result> {
   const consent = async (planned: readonly PlannedFix[]) => {
     talk([...plannedFixLines(planned, palette, widthOf(process.stderr)), ''])
     if (shared.yes) return true
-    return (await askPlainly(settings, 'type yes to have them done')) === 'yes'
+    return (await askPlainly(settings, 'Apply these fixes? Type yes')) === 'yes'
   }
   const fixed = await fixHosts(runbook, shared.stateDir, consent, terminalPassphrase(settings), (text) =>
     talk([printable(text)]),

@@ -19,27 +19,27 @@ const roundsMax = 1_000
 
 /** `evha drill RUNBOOK` */
 export function addDrill(program: Command, act: Act): void {
-  explain(program.command('drill'), 'make nodes fail, round by round, and measure the downtime', [
-    ['evha drill runbook.yaml --by kill', 'kills the leader once'],
+  explain(program.command('drill'), 'test failovers: make a node fail, and measure the downtime', [
+    ['evha drill runbook.yaml --by kill', 'kill the leader once'],
     [
       'evha drill runbook.yaml --rounds 20 --every 5m --by cut',
-      'twenty rounds, the network of the leader cut',
+      'cut the leader off the network, twenty times',
     ],
-    ['evha drill runbook.yaml --node node-3 --by reboot', 'always this node'],
+    ['evha drill runbook.yaml --node node-3 --by reboot', 'reboot this node in place of the leader'],
   ])
     .argument('<runbook>', 'the runbook file')
-    .option('--rounds <n>', 'how many nodes fail, one after the other', roundsIn, 1)
+    .option('--rounds <n>', 'how many failures to cause, one after the other', roundsIn, 1)
     .addOption(
-      new Option('--every <time>', 'from the beginning of one round to the next, such as 30s or 5m')
+      new Option('--every <time>', 'the time from the start of one round to the next, such as 30s or 5m')
         .argParser(everyIn)
         .default(60_000, '60s'),
     )
     .addOption(
-      new Option('--by <way>', 'how they fail; cut: no network for some seconds')
+      new Option('--by <way>', 'how the node fails; cut takes its network away for 20 s')
         .choices(strikes)
         .default('kill' satisfies Strike),
     )
-    .option('--node <name>', 'this node in each round (default: the leader)')
+    .option('--node <name>', 'the node that fails in each round (default: the leader)')
     .addOption(dryRunOption())
     .action((runbook: string, { rounds, every, by, node, dryRun }: Options) =>
       act((shared) => {

@@ -11,11 +11,15 @@ import type { Act } from '../result.ts'
 
 /** `evha explain [RUN]` */
 export function addExplain(program: Command, act: Act): void {
-  explain(program.command('explain'), 'who produces now, what a lost machine would do, what to type', [
-    ['evha explain', 'the newest run now; exit code 6 when its cluster makes no block'],
-    ['evha explain --state gate.commit', 'any state; `evha graph` lists them'],
-    ['evha explain --json', 'the same for a program'],
-  ])
+  explain(
+    program.command('explain'),
+    'show the current producer, the effect of losing a host, and the next command',
+    [
+      ['evha explain', 'explain the newest run; exits with 6 if its cluster makes no block'],
+      ['evha explain --state gate.commit', 'explain any state of a migration; `evha graph` lists them'],
+      ['evha explain --json', 'the same as JSON'],
+    ],
+  )
     .argument('[run]', 'the id of a run (default: the newest)')
     .addOption(new Option('--state <state>', 'explain this state of a migration instead of a run'))
     .action((run: string | undefined, { state }: { state?: string }) =>

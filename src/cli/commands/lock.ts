@@ -13,13 +13,13 @@ import type { Act, Result } from '../result.ts'
 import type { SharedOptions } from '../shared-options.ts'
 import { terminalOf, typedName } from '../typed-name.ts'
 
-const runbookArgument = 'the runbook of the chain (default: that of the newest run here)'
+const runbookArgument = 'the runbook of the chain (default: the runbook of the newest run)'
 
 /** `evha lock [RUNBOOK]` and `evha lock release [RUNBOOK]` */
 export function addLock(program: Command, act: Act): void {
-  const lock = explain(program.command('lock'), 'who holds a run, from which workstation, since when', [
-    ['evha lock runbook.yaml', 'asked of the hosts, so from any workstation'],
-    ['evha lock release runbook.yaml', 'take it from a process that nobody can reach'],
+  const lock = explain(program.command('lock'), 'show who is running evha on the hosts, and since when', [
+    ['evha lock runbook.yaml', 'ask the hosts; this works from any workstation'],
+    ['evha lock release runbook.yaml', 'take the lock from an evha process that you cannot stop'],
   ])
   lock
     .argument('[runbook]', runbookArgument)
@@ -28,12 +28,12 @@ export function addLock(program: Command, act: Act): void {
         shown(await lockOf(shared.stateDir, runbook, passphraseOf(shared)), runbook, shared),
       ),
     )
-  explain(lock.command('release'), 'take the lease from its holder: his next command is refused', [
-    ['evha lock release runbook.yaml', 'asks for the name of the holder'],
+  explain(lock.command('release'), 'take the lock from its holder, whose next command is then refused', [
+    ['evha lock release runbook.yaml', "ask for the holder's name, then release the lock"],
     ['evha lock release runbook.yaml --holder ann@laptop', 'the same without a terminal'],
   ])
     .argument('[runbook]', runbookArgument)
-    .option('--holder <name>', 'who holds it now, as `evha lock` shows it')
+    .option('--holder <name>', 'who holds the lock now, as `evha lock` shows it')
     .action((runbook: string | undefined, { holder }: { holder?: string }) =>
       act(async (shared) => {
         const name = (report: LockReport) =>

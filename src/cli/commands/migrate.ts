@@ -18,16 +18,22 @@ interface Options extends DryRunOption {
 
 /** `evha migrate RUNBOOK` */
 export function addMigrate(program: Command, act: Act): void {
-  explain(program.command('migrate'), 'the guided migration, gate by gate', [
-    ['evha migrate runbook.yaml --rehearsal DIGEST', 'after `evha rehearse`; asks at each gate'],
+  explain(program.command('migrate'), 'turn the single sequencer into a cluster, step by step', [
+    [
+      'evha migrate runbook.yaml --rehearsal DIGEST',
+      'migrate after `evha rehearse`; asks for your approval at each gate',
+    ],
     ['evha migrate runbook.yaml --waive-rehearsal NAME', 'the same without a rehearsal'],
-    ['evha migrate runbook.yaml --dry-run', 'looks at every host, prints every command, changes nothing'],
-    ['evha migrate plan.json --waive-rehearsal NAME', 'exactly as planned, or not at all'],
+    ['evha migrate runbook.yaml --dry-run', 'inspect every host and print every command, but change nothing'],
+    [
+      'evha migrate plan.json --waive-rehearsal NAME',
+      'follow a saved plan; refuses if it no longer fits the hosts',
+    ],
   ])
     .argument('<runbook>', 'the runbook file, or a saved plan')
     .option(
       '--rehearsal <digest>',
-      'the digest of the rehearsal for this migration; needed unless `staging: true`',
+      'the digest that `evha rehearse` printed; needed unless the runbook has `staging: true`',
     )
     .option(
       '--waive-rehearsal <name>',

@@ -7,8 +7,8 @@ import type { Act } from '../result.ts'
 
 /** `evha pause [RUN]` */
 export function addPause(program: Command, act: Act): void {
-  explain(program.command('pause'), 'ask a run, from any terminal, to stop at the next safe point', [
-    ['evha pause', 'the newest run; `evha resume` continues it'],
+  explain(program.command('pause'), 'stop a run at its next safe point, from any terminal', [
+    ['evha pause', 'pause the newest run; `evha resume` continues it'],
   ])
     .argument('[run]', 'the id of a run (default: the newest)')
     .action((run: string | undefined) =>

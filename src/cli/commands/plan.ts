@@ -19,13 +19,13 @@ import { writeOwn } from '../write-own.ts'
 /** `evha plan RUNBOOK` */
 export function addPlan(program: Command, act: Act): void {
   explain(program.command('plan'), 'dry run: show what a migration would do, and change nothing', [
-    ['evha plan runbook.yaml', 'checks every host, and describes the migration'],
+    ['evha plan runbook.yaml', 'check every host, and describe the migration'],
     ['evha plan runbook.yaml --commands', 'the same with all details and every command'],
-    ['evha plan runbook.yaml --out plan.json', 'save it; `evha migrate plan.json` follows it exactly'],
+    ['evha plan runbook.yaml --out plan.json', 'save the plan; `evha migrate plan.json` follows it exactly'],
   ])
     .argument('<runbook>', 'the runbook file')
-    .option('--out <file>', 'save the plan, with a digest')
-    .option('--commands', 'print what each step does, every changed setting and every command as well')
+    .option('--out <file>', 'save the plan to this file, with a checksum')
+    .option('--commands', 'also print what each step does, every changed setting and every command')
     .action((runbook: string, options: PlanOptions) => act((shared) => dryRun(runbook, shared, options)))
 }
 

@@ -12,8 +12,11 @@ import { terminalOf, typedName } from '../typed-name.ts'
 
 /** `evha put-away RUN` */
 export function addPutAway(program: Command, act: Act): void {
-  explain(program.command('put-away'), 'set aside a run whose hosts are gone; nothing is deleted', [
-    ['evha put-away my-chain-20260131T120000-a1b2', 'asks the hosts first, then for the chain id'],
+  explain(program.command('put-away'), 'close a run whose hosts are gone; deletes nothing', [
+    [
+      'evha put-away my-chain-20260131T120000-a1b2',
+      'try to reach the hosts, then ask you to type the chain id',
+    ],
     ['evha put-away my-chain-20260131T120000-a1b2 --chain my-chain', 'the same without a terminal'],
   ])
     .argument('<run>', 'the id of the run')

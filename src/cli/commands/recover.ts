@@ -9,12 +9,15 @@ import type { Act } from '../result.ts'
 
 /** `evha recover RUNBOOK` */
 export function addRecover(program: Command, act: Act): void {
-  explain(program.command('recover'), 'go from a cluster back to one sequencer, also without a quorum', [
-    ['evha recover runbook.yaml', 'shows which hosts answer, asks, then one node continues alone'],
-    ['evha recover runbook.yaml --lost node-1,node-2', 'names the hosts that evha cannot fence'],
+  explain(program.command('recover'), 'go back to a single sequencer, even if the majority is lost', [
+    ['evha recover runbook.yaml', 'show which hosts answer, ask, then let one node continue alone'],
+    [
+      'evha recover runbook.yaml --lost node-1,node-2',
+      'name the lost hosts, which evha cannot keep from starting',
+    ],
   ])
     .argument('<runbook>', 'the runbook file')
-    .addOption(lostOption('they must stay off'))
+    .addOption(lostOption('you must keep them off'))
     .addOption(dryRunOption())
     .action((runbook: string, { lost = [], dryRun }: LostOption & DryRunOption) =>
       act((shared) => {

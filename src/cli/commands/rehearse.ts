@@ -42,25 +42,36 @@ interface Options {
 
 /** `evha rehearse [RUNBOOK]` */
 export function addRehearse(program: Command, act: Act): void {
-  explain(program.command('rehearse'), 'try the migration and each way back on a throwaway chain', [
-    ['evha rehearse runbook.yaml --on root@spare', 'with your node, on a host that the chain does not use'],
-    ['evha rehearse runbook.yaml --on root@spare --clean', 'remove what a killed rehearsal has left'],
-    ['evha rehearse staging.yaml --production runbook.yaml', 'on hosts marked `staging: true`'],
-    ['evha rehearse --on lab', 'on an embedded lab, with stand-in nodes'],
+  explain(program.command('rehearse'), 'test the migration and its ways back on a throwaway chain', [
+    ['evha rehearse runbook.yaml --on root@spare', 'rehearse with your own binary, on a spare host'],
+    [
+      'evha rehearse runbook.yaml --on root@spare --clean',
+      'remove what an interrupted rehearsal left behind',
+    ],
+    [
+      'evha rehearse staging.yaml --production runbook.yaml',
+      'rehearse on the hosts of a runbook with `staging: true`',
+    ],
+    ['evha rehearse --on lab', 'rehearse on this machine, with simulated nodes'],
   ])
-    .argument('[runbook]', "with --on production's runbook; else one with `staging: true`")
+    .argument('[runbook]', 'with --on, your production runbook; without it, a runbook with `staging: true`')
     .option(
       '--on <where>',
-      'a staging host, [user@]host[:port][=ADDRESS]; repeat it for more. Or lab, the embedded one',
+      'a spare host, as [user@]host[:port][=ADDRESS]; repeatable. Or `lab`, for simulated hosts',
       (value: string, before: readonly string[] = []) => [...before, value],
     )
     .option(
       '--production <runbook>',
       'the production runbook; evha refuses to rehearse with its key, genesis or namespace',
     )
-    .addOption(new Option('--data <size>', 'size of extra files to copy, such as 40GiB').argParser(bytes))
-    .addOption(new Option('--times <n>', 'how often, 1 to 20').argParser(times).default(1))
-    .option('--fast', 'on the lab: blocks every 100 ms; for tests, not for figures', false)
+    .addOption(
+      new Option(
+        '--data <size>',
+        'add this much data to the copy, to imitate a large store; such as 40GiB',
+      ).argParser(bytes),
+    )
+    .addOption(new Option('--times <n>', 'how often to rehearse, 1 to 20').argParser(times).default(1))
+    .option('--fast', 'on the lab: a block every 100 ms; its timings are not realistic', false)
     .option('--evm', 'on the lab: an EVM chain, with an execution client for each node', false)
     .option('--keep', 'leave the throwaway chain running at the end', false)
     .option('--clean', 'only remove the files of an earlier rehearsal', false)

@@ -15,12 +15,12 @@ const collect = (value: string, before: readonly string[] = []) => [...before, v
 
 /** `evha repair RUNBOOK NODE` */
 export function addRepair(program: Command, act: Act): void {
-  explain(program.command('repair'), 'find out what keeps a node out of the cluster, and bring it back', [
-    ['evha repair runbook.yaml node-3', 'says what is wrong, asks once, then repairs it'],
+  explain(program.command('repair'), 'find out why a node is out of the cluster, and bring it back', [
+    ['evha repair runbook.yaml node-3', 'show what is wrong, ask once, then repair it'],
   ])
     .argument('<runbook>', 'the runbook file')
     .argument('<node>', 'the node to repair, by its name in the runbook')
-    .option('--without <name>', 'another node that is away for long; repeatable', collect)
+    .option('--without <name>', 'another node that is down and will stay down; repeatable', collect)
     .addOption(dryRunOption())
     .action((runbook: string, node: string, { without = [], dryRun }: Options) =>
       act((shared) => {

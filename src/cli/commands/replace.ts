@@ -6,13 +6,13 @@ import type { Act } from '../result.ts'
 
 /** `evha replace RUNBOOK` */
 export function addReplace(program: Command, act: Act): void {
-  explain(program.command('replace'), 'give a running cluster the members that the runbook names', [
+  explain(program.command('replace'), 'add, remove or exchange members, as the runbook lists them', [
     [
       'evha replace runbook.yaml',
-      'shows who comes and who leaves, asks once, then all members switch at once',
+      'show who joins and who leaves, ask once, then switch; the chain is down for some seconds',
     ],
   ])
-    .argument('<runbook>', 'the runbook file, with the nodes as they are to be')
+    .argument('<runbook>', 'the runbook file, with the new list of nodes')
     .addOption(dryRunOption())
     .action((runbook: string, { dryRun }: DryRunOption) =>
       act((shared) => startOrDryRun(replace, runbook, { dryRun }, shared)),

@@ -18,11 +18,11 @@ interface Options {
 
 /** `evha report [RUN]` */
 export function addReport(program: Command, act: Act): void {
-  explain(program.command('report'), 'what happened in a run, as Markdown or HTML; contacts no host', [
-    ['evha report', 'the newest run on one screen; Markdown in a pipe'],
-    ['evha report --commands', 'with heights, steps, approvals, evidence and every command'],
-    ['evha report --html report.html', 'one page to send; it needs no network'],
-    ['evha report --json', 'the figures for a program'],
+  explain(program.command('report'), 'show what happened in a run; contacts no host', [
+    ['evha report', 'summarize the newest run; prints Markdown into a pipe'],
+    ['evha report --commands', 'add heights, steps, approvals, evidence and every command'],
+    ['evha report --html report.html', 'write one HTML file that you can send to others'],
+    ['evha report --json', 'print the figures as JSON'],
   ])
     .argument('[run]', 'the id of a run (default: the newest)')
     .option('--html <file>', 'write the report as one self-contained HTML page')

@@ -51,45 +51,52 @@ const ofAll = (flags: string, says: string) => new Option(flags, says).conflicts
 /** `evha restart RUNBOOK` */
 export function addRestart(program: Command, act: Act): void {
   explain(program.command('restart'), 'restart or upgrade the nodes one by one, the leader last', [
-    ['evha restart runbook.yaml', 'asks once, then goes from node to node'],
+    ['evha restart runbook.yaml', 'ask once, then restart one node after the other'],
     [
       'evha restart runbook.yaml --binary ./new-build',
-      'a new binary, also for a single sequencer; a node that fails gets the old one back',
+      'upgrade a cluster or a single sequencer; a node that fails gets its old binary back',
     ],
     ['evha restart runbook.yaml --image example/ev-node:v2', 'the same for nodes in containers'],
-    ['evha restart runbook.yaml --config raft.election_timeout=3s', 'with a changed setting of evnode.yaml'],
-    ['evha restart runbook.yaml --client-spec genesis.json', 'give each execution client a hard fork'],
+    ['evha restart runbook.yaml --config raft.election_timeout=3s', 'change a setting of evnode.yaml'],
+    ['evha restart runbook.yaml --client-spec genesis.json', 'schedule a hard fork in each execution client'],
     ['evha restart runbook.yaml --reboot', 'reboot each host in turn'],
-    ['evha restart runbook.yaml --node node-2', 'only this member; afterwards another one leads'],
+    ['evha restart runbook.yaml --node node-2', 'restart only this member; afterwards another one leads'],
   ])
     .argument('<runbook>', 'the runbook file')
     .option('--binary <file>', 'a new build of the node, for nodes without a container')
-    .option('--image <name>', 'the new image for nodes in containers; a host without it pulls it')
-    .option('--config <key=value>', 'a setting of evnode.yaml; repeatable', collect)
-    .option('--passphrase-file <file>', 'a file here with a new passphrase for the key')
+    .option('--image <name>', 'the new image for nodes in containers; hosts that lack it pull it')
+    .option('--config <key=value>', 'change a setting of evnode.yaml; repeatable', collect)
+    .option('--passphrase-file <file>', 'encrypt the key with the new passphrase in this local file')
     .addOption(ofAll('--client-binary <file>', 'a new build of the execution client'))
-    .addOption(ofAll('--client-image <name>', 'the same for clients in containers'))
-    .addOption(ofAll('--client-spec <file>', "the clients' new chain spec"))
+    .addOption(ofAll('--client-image <name>', 'the new image for execution clients in containers'))
+    .addOption(ofAll('--client-spec <file>', 'a new chain spec for the execution clients'))
     .addOption(
-      ofAll('--client-flag <name=value>', 'a flag of the clients; `name=` removes it; repeatable').argParser(
-        collect,
-      ),
+      ofAll(
+        '--client-flag <name=value>',
+        'set a flag of the execution clients; `name=` removes it; repeatable',
+      ).argParser(collect),
     )
-    .addOption(ofAll('--together', 'stop all members at one height, for a build that computes another state'))
-    .addOption(ofAll('--halt', 'the same, and leave the chain halted until `resume`'))
-    .option('--reboot', 'reboot each host in its turn')
     .addOption(
-      new Option('--node <name>', 'restart only this member, and move the lead away from it').conflicts([
+      ofAll('--together', 'stop all members at one height, for a build that computes a different state'),
+    )
+    .addOption(ofAll('--halt', 'like --together, but leave the chain halted until `evha resume`'))
+    .option('--reboot', 'reboot the hosts one by one')
+    .addOption(
+      new Option('--node <name>', 'restart only this member; if it leads, another one takes over').conflicts([
         'binary',
         'image',
         'passphraseFile',
       ]),
     )
     .addOption(
-      new Option(
-        '--leader <name>',
-        'move the lead to this member; only the former leader restarts',
-      ).conflicts(['binary', 'image', 'config', 'passphraseFile', 'reboot', 'node']),
+      new Option('--leader <name>', 'make this member the leader; only the old leader restarts').conflicts([
+        'binary',
+        'image',
+        'config',
+        'passphraseFile',
+        'reboot',
+        'node',
+      ]),
     )
     .addOption(dryRunOption())
     .action((runbook: string, { dryRun, ...written }: Options) =>

@@ -9,13 +9,13 @@ import type { Act } from '../result.ts'
 
 /** `evha resume [RUN]` */
 export function addResume(program: Command, act: Act): void {
-  explain(program.command('resume'), 'continue an interrupted run', [
-    ['evha resume', 'the newest run'],
-    ['evha resume my-chain-20260131T120000-a1b2', 'that run'],
+  explain(program.command('resume'), 'continue a run that was interrupted, or waits for approval', [
+    ['evha resume', 'continue the newest run'],
+    ['evha resume my-chain-20260131T120000-a1b2', 'continue the run with this id'],
   ])
     .argument('[run]', 'the id of a run (default: the newest)')
-    .option('--budget <seconds>', 'the longest downtime for the next attempts of a migration')
-    .addOption(lostOption('the run ends without them'))
+    .option('--budget <seconds>', "the longest downtime to allow in a migration's next attempts")
+    .addOption(lostOption('the run finishes without them'))
     .action((run: string | undefined, { lost = [], budget }: Options) =>
       act((shared) => {
         const raised = budget === undefined ? {} : { budgetSeconds: secondsIn(budget) }

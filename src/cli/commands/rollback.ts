@@ -8,8 +8,8 @@ import type { Act } from '../result.ts'
 
 /** `evha rollback [RUN]` */
 export function addRollback(program: Command, act: Act): void {
-  explain(program.command('rollback'), 'go back to one sequencer after the commit, before the finish', [
-    ['evha rollback', 'the newest run; asks at its gate'],
+  explain(program.command('rollback'), 'undo a migration whose cluster runs, until you finish it', [
+    ['evha rollback', 'ask once, then go back to the single sequencer'],
   ])
     .argument('[run]', 'the id of a run (default: the newest)')
     .addOption(dryRunOption())

@@ -9,8 +9,11 @@ import type { Act } from '../result.ts'
 
 /** `evha runs` */
 export function addRuns(program: Command, act: Act): void {
-  explain(program.command('runs'), 'every run that this workstation knows, the newest first', [
-    ['evha runs', 'the kind, state and start of each; `evha status RUN` and `evha report RUN` say more'],
+  explain(program.command('runs'), 'list the runs on this workstation, the newest first', [
+    [
+      'evha runs',
+      "show each run's kind, state and start time; `evha status RUN` and `evha report RUN` say more",
+    ],
   ]).action(() =>
     act((shared) => {
       const runs = runsIn(shared.stateDir)

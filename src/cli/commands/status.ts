@@ -10,10 +10,10 @@ import { watchStatus } from './watch-status.ts'
 
 /** `evha status [RUN]` */
 export function addStatus(program: Command, act: Act): void {
-  explain(program.command('status'), 'the state of a run, the reason, and what to type next', [
-    ['evha status', 'the newest run'],
-    ['evha status --watch', 'follow it from another terminal; ends when no process works on it'],
-    ['evha status --json', 'the same for a program'],
+  explain(program.command('status'), 'show the state of a run, and what to type next', [
+    ['evha status', 'show the newest run'],
+    ['evha status --watch', 'follow it from another terminal, until evha stops working on it'],
+    ['evha status --json', 'the same as JSON'],
   ])
     .argument('[run]', 'the id of a run (default: the newest)')
     .option('--watch', 'follow the run until its process ends or you press Ctrl-C; does not touch the run')

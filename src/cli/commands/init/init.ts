@@ -47,41 +47,40 @@ interface Options {
 /** `evha init` */
 export function addInit(program: Command, act: Act): void {
   const collect = (value: string, before: readonly string[] = []) => [...before, value]
-  explain(
-    program.command('init'),
-    'inspect the live sequencer and its peers, or a cluster, and write a runbook',
+  explain(program.command('init'), 'inspect your hosts, and write a runbook for them', [
+    ['evha init', 'ask for the hosts at a terminal'],
     [
-      ['evha init', 'asks on a terminal'],
-      [
-        'evha init --source root@a --peer root@b --peer root@c --out my-chain.yaml',
-        'asks only before it gives a running node a unit; without a terminal that needs --yes',
-      ],
-      ['evha init --new', 'asks for the settings of a new chain, for `evha bootstrap`'],
-      ['evha init --example', 'writes runbook.yaml with every key explained; contacts no host'],
+      'evha init --source root@a --peer root@b --peer root@c --out my-chain.yaml',
+      'name the hosts yourself. evha asks only if the running node needs a systemd unit; without a terminal, --yes agrees to that',
     ],
-  )
+    ['evha init --new', 'ask for the settings of a new chain, for `evha bootstrap`'],
+    ['evha init --example', 'write runbook.yaml with every key explained, without contacting a host'],
+  ])
     .option(
       '--source <ssh>',
-      'where the live sequencer runs, or any member of a cluster: [user@]host[:port]; append =ADDRESS if the other nodes use another address',
+      'the host of the running sequencer, or of any member of a cluster: [user@]host[:port]; append =ADDRESS if the other nodes use another address',
     )
     .option(
       '--peer <ssh>',
-      'a host for a new node or of another member, in the same form; repeat it for 2, 4 or 6 hosts, with --new for 3, 5 or 7',
+      'each other host of the cluster, in the same form; give 2, 4 or 6 of them, or with --new 3, 5 or 7',
       collect,
     )
     .option('--out <file>', 'the runbook to write; never overwrites a file')
     .addOption(
       new Option(
         '--proxy <ssh>',
-        'where users shall send after a migration: a host for HAProxy, or nodes, or none',
+        'where to run the proxy that sends users to the leader: a host, or `nodes`, or `none`',
       ).conflicts(['new', 'example']),
     )
     .option('--unit <name>', 'the unit of the sequencer, if several units start a node')
     .option('--db <name>', 'the database directory that holds the store, if there are several')
     .addOption(
-      new Option('--raft-port <port>', 'the port for Raft (5001); a cluster keeps its own').argParser(port),
+      new Option(
+        '--raft-port <port>',
+        'the port for Raft (default: 5001); an existing cluster keeps its port',
+      ).argParser(port),
     )
-    .option('--identity <file>', 'the key file for the login (default: as ssh does)')
+    .option('--identity <file>', 'the SSH key for the login (default: as ssh does)')
     .option('--known-hosts <file>', 'the known_hosts file (default: as ssh does)')
     .addOption(
       new Option(
@@ -98,7 +97,11 @@ export function addInit(program: Command, act: Act): void {
       ]),
     )
     .addOption(new Option('--chain <id>', 'the id of the new chain').implies({ new: true }))
-    .addOption(new Option('--da <url>', 'the DA node of the new chain').implies({ new: true }))
+    .addOption(
+      new Option('--da <url>', "the URL of the new chain's data availability (DA) node").implies({
+        new: true,
+      }),
+    )
     .addOption(new Option('--binary <path>', "the node's program for the new chain").implies({ new: true }))
     .action((options: Options) =>
       act((shared) => {

@@ -15,9 +15,9 @@ type Shell = keyof typeof shells
 
 /** `evha completion SHELL` */
 export function addCompletion(program: Command, act: Act): void {
-  explain(program.command('completion'), 'a script for your shell that completes commands and runs', [
-    ['source <(evha completion bash)', 'in ~/.bashrc'],
-    ['evha completion zsh > ~/.zfunc/_evha', 'a directory of $fpath'],
+  explain(program.command('completion'), 'print a tab completion script for your shell', [
+    ['source <(evha completion bash)', 'add this line to ~/.bashrc'],
+    ['evha completion zsh > ~/.zfunc/_evha', 'the directory must be in $fpath'],
     ['evha completion fish > ~/.config/fish/completions/evha.fish', ''],
   ])
     .addArgument(new Argument('<shell>', 'which shell').choices(Object.keys(shells)))

@@ -11,9 +11,9 @@ import { eachLine } from './log-file.ts'
 
 /** `evha explain-log FILE` */
 export function addExplainLog(program: Command, act: Act): void {
-  explain(program.command('explain-log'), "a node's log or journal in plain words, and what to do", [
-    ['evha explain-log node.log', "a node's log file"],
-    ['journalctl -u ev-node | evha explain-log -', "the node's log in systemd's journal"],
+  explain(program.command('explain-log'), "explain the errors in a node's log, and how to fix them", [
+    ['evha explain-log node.log', 'read a log file'],
+    ['journalctl -u ev-node | evha explain-log -', "read the log from systemd's journal"],
   ])
     .argument('<file>', 'a log of a node, or - for stdin')
     .action((file: string) =>

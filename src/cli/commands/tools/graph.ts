@@ -11,18 +11,18 @@ import type { Act } from '../../result.ts'
 
 /** `evha graph` */
 export function addGraph(program: Command, act: Act): void {
-  explain(program.command('graph'), 'the states of a run and their transitions, as Mermaid diagrams', [
-    ['evha graph > states.md', 'Markdown: an overview, and one diagram a phase'],
-    ['evha graph --phase window', 'the diagram of one phase alone'],
-    ['evha graph restart', 'the states of a restart'],
-    ['evha graph --json', 'states and edges for a program'],
+  explain(program.command('graph'), 'draw the states of a procedure as Mermaid diagrams', [
+    ['evha graph > states.md', 'write Markdown with an overview, and a diagram for each phase'],
+    ['evha graph --phase window', 'draw only one phase'],
+    ['evha graph restart', 'draw a restart in place of the migration'],
+    ['evha graph --json', 'print states and transitions as JSON'],
   ])
     .addArgument(
-      new Argument('[procedure]', 'whose states')
+      new Argument('[procedure]', 'the procedure to draw')
         .choices(procedures.map(({ name }) => name))
         .default(migration.name),
     )
-    .addOption(new Option('--phase <phase>', 'only this phase').choices(Object.keys(phases)))
+    .addOption(new Option('--phase <phase>', 'draw only this phase').choices(Object.keys(phases)))
     .action((procedure: string, { phase }: { phase?: Phase }) =>
       act(() => {
         const { machine } = procedureNamed(procedure)

@@ -9,14 +9,10 @@ import type { Act } from '../../result.ts'
 
 /** `evha lab up|down|status`; the lab's own modules are loaded only when needed. */
 export function addLab(program: Command, act: Act): void {
-  const lab = explain(
-    program.command('lab'),
-    'the embedded lab: hosts, SSH and stand-in nodes on this machine',
-    [
-      ['evha lab up', 'a chain with a block each second; it keeps running'],
-      ['evha lab down', 'remove it'],
-    ],
-  )
+  const lab = explain(program.command('lab'), 'run simulated hosts and nodes on this machine, to try evha', [
+    ['evha lab up', 'start a chain with a block each second; it keeps running'],
+    ['evha lab down', 'remove it'],
+  ])
   addUp(lab, act)
   addStatus(lab, act)
   addDown(lab, act)
@@ -25,19 +21,19 @@ export function addLab(program: Command, act: Act): void {
 function addUp(lab: Command, act: Act): void {
   explain(lab.command('up'), 'start a lab, and leave it running', [
     ['evha lab up --nodes 3', 'three hosts in place of five'],
-    ['evha lab up --fast', 'a block every 100 ms: for tests, not for figures'],
+    ['evha lab up --fast', 'a block every 100 ms; its timings are not realistic'],
     ['evha lab up --rtt 10', 'hosts that are 10 ms away'],
     ['evha lab up --bare', 'hosts without a chain, for `evha bootstrap`'],
   ])
     .addOption(new Option('--nodes <n>', 'how many hosts').choices(['3', '5', '7']).default('5'))
-    .option('--fast', 'blocks every 100 ms, waits in proportion', false)
+    .option('--fast', 'make a block every 100 ms, and shorten the waits to match', false)
     .option('--bare', "hosts with the node's binary and DA, and without a chain", false)
     .option('--evm', 'an EVM chain, with an execution client on each host', false)
-    .option('--no-proxy', 'users send to node-1 itself, and the runbook has no `traffic`')
+    .option('--no-proxy', 'leave the proxy out, so that users send straight to node-1')
     .addOption(
       new Option(
         '--rtt <ms>',
-        'round trip of every SSH connection, 0 to 1000 ms; nodes speak with each other without it',
+        'delay every SSH connection by this round trip, 0 to 1000 ms; the links between nodes stay fast',
       )
         .argParser(milliseconds)
         .default(0),
@@ -66,7 +62,7 @@ function milliseconds(text: string): number {
 }
 
 function addStatus(lab: Command, act: Act): void {
-  explain(lab.command('status'), 'whether a lab runs, and where its files are', [
+  explain(lab.command('status'), 'show whether a lab runs, and where its files are', [
     ['evha lab status', ''],
   ]).action(() =>
     act(async ({ stateDir }) => {

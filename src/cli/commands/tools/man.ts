@@ -2,13 +2,13 @@ import type { Command } from 'commander'
 import { evhaVersion } from '../../../run/version.ts'
 import { type CommandShape, everyCommand, type OptionShape, treeOf } from '../../command-tree.ts'
 import { exitCodes } from '../../exit-codes.ts'
-import { explain } from '../../help.ts'
+import { explain, terms } from '../../help.ts'
 import { jsonOf } from '../../json/schema.ts'
 import type { Act } from '../../result.ts'
 
 /** `evha man` */
 export function addMan(program: Command, act: Act): void {
-  explain(program.command('man'), 'the manual page, as roff', [
+  explain(program.command('man'), 'print the man page', [
     ['evha man | man -l -', 'read it'],
     ['evha man > /usr/local/share/man/man1/evha.1', 'install it'],
   ]).action(() =>
@@ -32,13 +32,18 @@ export function manPage(tree: CommandShape): string {
     '.I command',
     '[options]',
     '.SH DESCRIPTION',
-    'Guided on a terminal; off one it asks nothing and prints the command that continues the run.',
-    'What is data goes to stdout, talk to stderr.',
+    'evha turns the single sequencer of an ev\\-node chain into a Raft cluster, in which another node takes over when the leader fails.',
+    'It then monitors, upgrades and repairs that cluster. It runs on your workstation, and works on the hosts over SSH.',
+    '.PP',
+    roff(terms),
+    '.PP',
+    'At a terminal evha asks for your approval at each gate. Without a terminal it stops there, and prints the command that continues the run.',
+    'Results go to standard output. Progress and questions go to standard error.',
     ...examples(tree),
     '.SH COMMANDS',
     ...commands.filter((command) => command.commands.length === 0).flatMap(section),
     '.SH OPTIONS',
-    'Every command understands these.',
+    'Every command accepts these options.',
     ...tree.options.flatMap(optionLines),
     '.SH EXIT STATUS',
     ...Object.entries(exitCodes).flatMap(([code, meaning]) => ['.TP', `.B ${code}`, roff(meaning)]),
@@ -47,19 +52,20 @@ export function manPage(tree: CommandShape): string {
     '.SH FILES',
     '.TP',
     `.I ${roff('~/.local/state/evha')}`,
-    'Runs with journal, log and runbook, and the lab.',
+    'The state directory. It holds the journal, log and runbook of each run, and the lab.',
     '.TP',
     '.I docs',
-    'The other pages of the manual, which messages name; the end of evha \\-\\-help says where they are.',
+    'The full manual, to which messages refer. It lies beside the README that the last line of evha \\-\\-help names. docs/findings.md explains every finding of evha check.',
     '',
   ].join('\n')
 }
 
 const environment = {
-  XDG_STATE_HOME: 'where the state directory lies, unless --state-dir names one',
-  NO_COLOR: 'when set and not empty, nothing is coloured',
-  FORCE_COLOR: 'colours also what is no terminal',
-  CI: 'when set and not empty, nobody is asked',
+  XDG_STATE_HOME:
+    'if set, the state directory is evha below this directory, unless --state-dir names another',
+  NO_COLOR: 'if set and not empty, evha prints without colour',
+  FORCE_COLOR: 'if set, evha prints in colour even when the output is not a terminal',
+  CI: 'if set and not empty, evha asks no questions',
 } as const
 
 function section(command: CommandShape): string[] {

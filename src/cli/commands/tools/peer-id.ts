@@ -11,8 +11,8 @@ const bytesMax = 64 * 1024
 
 /** `evha peer-id FILE` */
 export function addPeerId(program: Command, act: Act): void {
-  explain(program.command('peer-id'), "the libp2p peer id in a node's node_key.json", [
-    ['evha peer-id config/node_key.json', 'prints the id alone'],
+  explain(program.command('peer-id'), "print the libp2p peer id of a node's node_key.json", [
+    ['evha peer-id config/node_key.json', 'print only the id'],
   ])
     .argument('<file>', 'a node_key.json')
     .action((file: string) =>

@@ -10,14 +10,14 @@ import type { Act, Result } from '../../result.ts'
 
 /** `evha prove` */
 export function addProve(program: Command, act: Act): void {
-  explain(program.command('prove'), 'search all paths of a run for an unsafe one; contacts no host', [
-    ['evha prove', 'exit code 3 and the steps, if there is an unsafe path'],
-    ['evha prove migrate', 'only the migration'],
-    ['evha prove cluster', 'only the running cluster with its guards'],
-    ['evha prove --json', 'the same for a program'],
+  explain(program.command('prove'), "search evha's procedures for an unsafe path; contacts no host", [
+    ['evha prove', 'if there is an unsafe path, print its steps and exit with 3'],
+    ['evha prove migrate', 'search only the migration'],
+    ['evha prove cluster', 'search only the model of a running cluster and its guards'],
+    ['evha prove --json', 'the same as JSON'],
   ])
     .addArgument(
-      new Argument('[procedure]', 'search only this one').choices([
+      new Argument('[procedure]', 'search only this procedure').choices([
         ...procedures.map(({ name }) => name),
         'cluster',
       ]),

@@ -11,10 +11,13 @@ const rttMsMax = 10_000
 
 /** `evha timing --rtt MS` */
 export function addTiming(program: Command, act: Act): void {
-  explain(program.command('timing'), "Raft's timeouts for the largest round trip between two nodes", [
-    ['evha timing --rtt 23', 'the settings for evnode.yaml, and why these'],
+  explain(program.command('timing'), "suggest Raft's timeouts for your network", [
+    ['evha timing --rtt 23', 'print the settings for evnode.yaml, with the reason'],
   ])
-    .requiredOption('--rtt <ms>', 'the largest average round trip of all ordered pairs of nodes, in ms')
+    .requiredOption(
+      '--rtt <ms>',
+      'the average round trip between the two nodes that are furthest apart, in ms',
+    )
     .action(({ rtt }: { rtt: string }) =>
       act(() => {
         const { because, ...timing } = timingFor(milliseconds(rtt))

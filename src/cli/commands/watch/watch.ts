@@ -37,20 +37,24 @@ interface Options {
 
 /** `evha watch RUNBOOK` */
 export function addWatch(program: Command, act: Act): void {
-  explain(program.command('watch'), 'watch a cluster: one screen, metrics, hooks, repairs if allowed', [
-    ['evha watch runbook.yaml', 'until Ctrl-C; changes nothing'],
-    ['evha watch runbook.yaml --set-up', 'prints the one command that leads to a page'],
+  explain(program.command('watch'), 'monitor a cluster, with metrics, alerts and optional repairs', [
+    ['evha watch runbook.yaml', 'show the cluster live until Ctrl-C; changes nothing'],
+    ['evha watch runbook.yaml --set-up', 'set up alerting with Prometheus and Alertmanager'],
     ['evha watch runbook.yaml --metrics 9464', 'also serve /metrics for Prometheus, on loopback'],
-    ['evha watch runbook.yaml --confirm repair=my-chain', 'also repair a member that stays out'],
-    ['evha watch runbook.yaml --metrics 9464 --print-unit', 'a systemd unit that runs this command'],
+    ['evha watch runbook.yaml --confirm repair=my-chain', 'also repair a member that has been out for 90 s'],
+    ['evha watch runbook.yaml --metrics 9464 --print-unit', 'print a systemd unit that runs this command'],
   ])
     .argument('<runbook>', 'the runbook file')
-    .option('--metrics <host:port>', 'serve /metrics there; a port alone means 127.0.0.1', addressIn)
+    .option(
+      '--metrics <host:port>',
+      'serve /metrics at this address; a port alone means 127.0.0.1',
+      addressIn,
+    )
     .option(
       '--set-up [url]',
-      "write a unit and the files of Prometheus and Alertmanager for a pager's webhook, and end",
+      'write the files that send alerts to this webhook, print the command that installs them, and exit',
     )
-    .option('--print-unit', 'print a systemd unit for this command, and end')
+    .option('--print-unit', 'print a systemd unit for this command, and exit')
     .action((path: string, options: Options) =>
       act((shared) => {
         const runbook = loadRunbook(resolve(path))
