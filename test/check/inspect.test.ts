@@ -100,9 +100,12 @@ test('a log tells how long each process lived, and a lost lead from a stop', () 
 
 test("the guard's hand-over for finality is no lost lead", () => {
   const said = /say "(.*It gives the lead.*)"/.exec(shellFile('guard-finality.sh'))?.[1]
-  const line = JSON.stringify({ MESSAGE: `evha: ${said}`, __REALTIME_TIMESTAMP: '3000000' })
+  const line = `1800000003.000000 node-1 evha-guard[7]: evha: ${said}`
   const lossesAfter = (loss: string) => summaryOf([...readLog(line), ...logged(loss)]).leadLostAgoMs
-  expect([lossesAfter('leaderLockLost@4'), lossesAfter('leaderLockLost@60')]).toEqual([[], [0]])
+  expect([lossesAfter('leaderLockLost@1800000004'), lossesAfter('leaderLockLost@1800000060')]).toEqual([
+    [],
+    [0],
+  ])
 })
 
 test.each([
