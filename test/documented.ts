@@ -86,10 +86,11 @@ export function recipe(line: string, values: Readonly<Record<string, string>> = 
   return wordsOf(line).map((word) => values[word] ?? word)
 }
 
-/** The first `sh` block below a heading of a page in docs. */
-export function blockBelow(page: string, heading: string): string {
+/** The first block in this language below a heading of a page in docs. */
+export function blockBelow(page: string, heading: string, language = 'sh'): string {
   const [, below = ''] = readFileSync(join(root, 'docs', page), 'utf8').split(`\n${heading}\n`)
-  const [, block] = /^```sh\n([\s\S]*?)^```/m.exec(below) ?? []
+  const blocks = [...below.matchAll(/^```(\w*)\n([\s\S]*?)^```/gm)]
+  const block = blocks.find(([, own]) => own === language)?.[2]
   if (block === undefined) throw new Error(`${page} has no commands below ${heading}`)
   return block
 }

@@ -6,10 +6,13 @@ shift 3
 . atomic-write.sh
 . needrestart.sh
 umask 022
+isMoved=''
+route_in() { grep -s -e ^ListenStream= -e ^ExecStart= "$1" || :; }
 while [ "$#" -gt 0 ]; do
   mkdir -p "${1%/*}"
   printf %s "$2" > "$1.evha-new"
   case $1 in *.cfg) "$haproxy" -c -q -f "$1.evha-new" ;; esac
+  [ "$(route_in "$1")" = "$(route_in "$1.evha-new")" ] || isMoved=yes
   rename_synced "$1.evha-new" "$1"
   shift 2
 done
@@ -18,6 +21,8 @@ systemctl daemon-reload
 systemctl enable --quiet "$unit"
 case $unit in
   *.socket)
+    # A restart would cut requests. Other settings can wait for the next start.
+    if [ -z "$isMoved" ] && systemctl --quiet is-active "$unit" > /dev/null; then exit 0; fi
     systemctl stop "${unit%.socket}.service"
     systemctl restart "$unit" ;;
   *) if systemctl --quiet is-active "$unit" > /dev/null; then systemctl reload "$unit"; else systemctl restart "$unit"; fi ;;

@@ -35,6 +35,7 @@ const inDryRun: ProxyStatus = {
   open: [],
   underWay: {},
   waiting: 0,
+  lanes: {},
   counters: { since: 0, held: 0, longest: 0, refused: 0 },
 }
 

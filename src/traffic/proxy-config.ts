@@ -46,6 +46,8 @@ export interface ProxyPlan {
   readonly hasIpv6: boolean
   /** The single sequencer first. */
   readonly targets: readonly Target[]
+  /** How many proxies the route has. */
+  readonly proxies: number
   /** The chain makes blocks only for transactions, and rarely without. */
   readonly isLazy: boolean
   /** Tells this configuration from another one in a running proxy. */
@@ -70,7 +72,7 @@ function riseOf({ name }: Target): Rise {
 export const counters = ['since', 'held', 'longest', 'refused'] as const
 
 /** True while a time is less than `ms` away. A step of the host's clock ends that too, in either direction. */
-const within = (variable: string, ms: number) => `date(0,ms),sub(${variable}),div(${ms}),not`
+export const within = (variable: string, ms: number) => `date(0,ms),sub(${variable}),div(${ms}),not`
 
 export const address = ({ host, port }: HostPort) => hostPort(host, port)
 
@@ -78,6 +80,7 @@ export const address = ({ host, port }: HostPort) => hostPort(host, port)
 export const configHead = (
   { chain, listen, socket, states, lua, hasIpv6, targets, digest }: ProxyPlan,
   globals = '',
+  defaults = '',
 ): string => `# Written by evha for ${chain}, from the runbook. \`evha check --fix\` writes it again.
 global
   user haproxy
@@ -105,7 +108,7 @@ defaults
   timeout client ${idleMs}
   timeout server ${waitMaxMs + 60_000}
   timeout tunnel 1h
-
+${defaults}
 frontend users
   mode http
   bind ${listen.host === '' ? `:${listen.port}` : address(listen)}${listen.host === '' && hasIpv6 ? `\n  bind :::${listen.port} v6only` : ''}

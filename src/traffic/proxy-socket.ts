@@ -6,6 +6,14 @@ import { proxyPlace } from './route-units.ts'
 /** What the requests at one proxy have met since its counters were set to zero. */
 export type ProxyCounters = Readonly<Record<(typeof counters)[number], number>>
 
+/** The calls in one lane of the wallets' proxy, or in one part of its program. */
+export interface LaneStatus {
+  readonly running: number
+  readonly queued: number
+  /** Calls that found it full, since the last reload. */
+  readonly refused: number
+}
+
 /** A running proxy. */
 export interface ProxyStatus {
   readonly digest: string
@@ -16,6 +24,8 @@ export interface ProxyStatus {
   /** Requests that wait for a producer. */
   readonly waiting: number
   readonly counters: ProxyCounters
+  /** By name; only the wallets' proxy has any. */
+  readonly lanes: Readonly<Record<string, LaneStatus>>
 }
 
 const timeoutMs = 5_000
@@ -102,16 +112,26 @@ export function readProxyStatus(printed: string): ProxyStatus | string {
     const cell = (name: string) => cells[columns.indexOf(name)] ?? ''
     return { of: cell('pxname'), name: cell('svname'), now: Number(cell('scur')), cell }
   })
-  const targets = rows.filter(
+  // The wallets' proxy passes heavy calls through a second backend.
+  const toNodes = rows.filter(({ of }) => of === 'chain' || of === 'heavy')
+  const at = (name: string) => toNodes.reduce((sum, row) => sum + (row.name === name ? row.now : 0), 0)
+  const targets = toNodes.filter(
     ({ of, name }) => of === 'chain' && !['BACKEND', '_waiting', '_newest'].includes(name),
   )
-  const all = rows.find(({ of, name }) => of === 'chain' && name === 'BACKEND')?.now ?? 0
+  const lanes = rows.flatMap(({ of, name, now, cell }) => {
+    const lane = /^(?:lane|relay)-(.+)/.exec(of)?.[1]
+    const [queued, refused] = [Number(cell('qcur')), Number(cell('dreq'))]
+    return lane === undefined || name !== 'BACKEND'
+      ? []
+      : [[lane, { running: now - queued, queued, refused }] as const]
+  })
   const count = (name: string) => Number(variable(name)) || 0
   return {
     digest: variable('digest'),
     open: targets.filter(({ cell }) => /^(UP|no check)/.test(cell('status'))).map(({ name }) => name),
-    underWay: Object.fromEntries(targets.map(({ name, now }) => [name, now])),
-    waiting: all - targets.reduce((sum, { now }) => sum + now, 0),
+    underWay: Object.fromEntries(targets.map(({ name }) => [name, at(name)])),
+    waiting: targets.reduce((rest, { name }) => rest - at(name), at('BACKEND')),
+    lanes: Object.fromEntries(lanes),
     counters: {
       since: count('since'),
       held: count('held'),

@@ -6,7 +6,7 @@ shift 2
 . ask-socket.sh
 cd "${socket%/*}"
 # The requests that it has passed on: those under way, and all so far.
-requests() { echo 'show stat -1 6 -1' | ask_socket "${socket##*/}" | grep '^chain,BACKEND,' | cut -d , -f 5,8; }
+requests() { echo 'show stat -1 6 -1' | ask_socket "${socket##*/}" | grep -e '^chain,BACKEND,' -e '^heavy,BACKEND,' | cut -d , -f 5,8; }
 if systemctl --quiet is-active "$unit"; then
   before=$(requests)
   sleep 5

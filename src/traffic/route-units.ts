@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto'
+import { posix } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { hostPort } from '../base/host-port.ts'
 import { urlTarget } from '../evnode/rpc/json-rpc.ts'
@@ -8,7 +9,7 @@ import type { Route } from '../runbook/traffic.ts'
 import type { HostPort } from '../runbook/words.ts'
 import type { Haproxy } from './haproxy.ts'
 import { proxyConfig, single, startStates, type Target, waitProgram } from './proxy-config.ts'
-import { walletConfig, walletProgram } from './wallet-config.ts'
+import { walletConfig, walletProgram } from './wallets/config.ts'
 
 /** A unit that the route needs on a host, with its files. */
 export interface RouteUnit {
@@ -35,6 +36,20 @@ export const proxyPlace = ({ paths }: NodeSpec, chain: string) => ({
   lua: `${paths.evha}-proxy/${chain}.lua`,
   socket: `${paths.run}-proxy-${chain}.sock`,
 })
+
+/** A proxy and a forwarder read what strangers send. They need the network, and change nothing on their host. */
+const sandbox = `NoNewPrivileges=yes
+ProtectSystem=strict
+ProtectHome=read-only
+PrivateDevices=yes
+ProtectKernelTunables=yes
+ProtectKernelModules=yes
+ProtectControlGroups=yes
+RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX AF_NETLINK
+RestrictNamespaces=yes
+RestrictSUIDSGID=yes
+LockPersonality=yes
+SystemCallArchitectures=native`
 
 /** A forwarder has a port of its own, so that it never stands in the way of a node that later listens everywhere. */
 const forwarded = (port: number) => (port <= 64_535 ? port + 1_000 : port - 1_000)
@@ -95,9 +110,10 @@ export function proxyUnit(
       hasIpv6,
       targets,
       digest,
+      proxies: scene.route.proxies.length,
       isLazy: scene.isLazy,
     })
-  const program = scene.route.forWallets ? walletProgram(targets) : ''
+  const program = scene.route.forWallets ? walletProgram(targets, socket) : ''
   const digest = hash('sha256', configWith('') + program).slice(0, 16)
   const text = `# Written by evha. This HAProxy runs beside any other, and reads only its own files.
 [Unit]
@@ -113,6 +129,9 @@ KillMode=mixed
 Restart=always
 RestartSec=1
 LimitNOFILE=65536
+CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_KILL CAP_NET_BIND_SERVICE CAP_SYS_RESOURCE
+ReadWritePaths=${posix.dirname(socket)}
+${sandbox}
 
 [Install]
 WantedBy=multi-user.target
@@ -136,9 +155,10 @@ export const clientForwarders = (
   spec: NodeSpec,
   eth: HostPort,
   socket: HostPort | null,
+  socketsMax?: number,
 ): RouteUnit[] => [
   ...(directClient(spec) === null ? [forwarder(scene, spec, eth, scene.route.port)] : []),
-  ...(socket === null ? [] : [forwarder(scene, spec, socket, scene.route.port + 1)]),
+  ...(socket === null ? [] : [forwarder(scene, spec, socket, scene.route.port + 1, socketsMax)]),
 ]
 
 function forwarder(
@@ -146,6 +166,7 @@ function forwarder(
   { address, paths, rpc, ssh }: NodeSpec,
   to: HostPort,
   port = to.port,
+  connectionsMax = Number.POSITIVE_INFINITY,
 ): RouteUnit {
   // The clients of one host have the same forwarded ports, each on its node's address.
   const isShared = runbook.nodes.filter((node) => isDeepStrictEqual(node.ssh, ssh)).length > 1
@@ -164,11 +185,12 @@ WantedBy=sockets.target
   const service = `${head}StartLimitIntervalSec=0
 
 [Service]
-ExecStart=/lib/systemd/systemd-socket-proxyd --connections-max=4096 ${to.host}:${to.port}
+ExecStart=/lib/systemd/systemd-socket-proxyd --connections-max=${Math.min(connectionsMax, 4_096)} ${to.host}:${to.port}
 Environment=SYSTEMD_LOG_LEVEL=crit
 User=nobody
-NoNewPrivileges=yes
 LimitNOFILE=65536
+CapabilityBoundingSet=
+${sandbox}
 `
   return {
     unit: `${name}.socket`,

@@ -9,6 +9,7 @@ import { peerFlags } from '../../lab/execution/command-line.ts'
 import { labGenesis } from '../../lab/genesis.ts'
 import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
 import { withoutRaft } from '../../src/evnode/config/raft-changes.ts'
+import { readProxyStatus } from '../../src/traffic/proxy-socket.ts'
 import { writes } from '../fixes.ts'
 import { cutOffAtBlock } from '../hosts/cut-off-at-block.ts'
 import { unit } from '../hosts/found-chain.ts'
@@ -21,6 +22,7 @@ import { did, onAll, until } from '../site/site.ts'
 import type { WalletCount } from './wallet-main.ts'
 
 const proxy = ethUrlOf('da')
+const askProxy = `perl -MIO::Socket::UNIX -e '$s = IO::Socket::UNIX->new(shift); print $s "show stat -1 6 -1\\n"; print <$s>' /run/evha-proxy-*.sock`
 const program = '/usr/local/bin/client'
 
 const flags =
@@ -160,6 +162,34 @@ async function repairsEmptied(hosts: Hosts, node: string): Promise<[donor: strin
   return [donor, `${seconds} s; the donor ${donor} was paused for ${paused}, predicted ${predicted}`]
 }
 
+/** No node may meet a full client, however many calls wait. */
+async function underCrowd(hosts: Hosts): Promise<string> {
+  const since = Math.floor(Date.now() / 1_000)
+  const crowd = spawn(script, [
+    'within',
+    process.execPath,
+    '--import',
+    'tsx',
+    'test/bench/wallet-crowd.ts',
+    proxy,
+  ])
+  const ended = outputOf(crowd, { says: 'the crowd', timeoutMs: 600_000 })
+  let most = 0
+  while (crowd.exitCode === null) {
+    const { stdout } = await did(hosts, 'da', askProxy)
+    const status = readProxyStatus(stdout)
+    const { receipts, slow } = typeof status === 'string' ? expect.fail(status) : status.lanes
+    most = Math.max(most, (receipts?.running ?? 0) + (slow?.running ?? 0) + (slow?.queued ?? 0))
+    await sleep(2_000)
+  }
+  const { stdout, stderr } = await ended
+  const logs = await onAll(hosts, `journalctl -u ev-node -o cat --since @${since}`)
+  const refusals = logs.join('').match(/Too many (connections|requests)/gi)?.length ?? 0
+  const said = `${most} calls waited at once; the nodes met ${refusals} refusals; answers ${stdout || stderr}`
+  expect([refusals, most >= 2_000], said).toEqual([0, true])
+  return said
+}
+
 export const beforeMigration: typeof stages = {
   "a flag for the single sequencer's client": async (hosts) => {
     const line = 'restart RUNBOOK --client-flag txpool.max-account-slots=1500'
@@ -171,6 +201,7 @@ export const beforeMigration: typeof stages = {
 
 export const stages: Readonly<Record<string, (hosts: Hosts) => Promise<string>>> = {
   migration: async (hosts) => `gap ${(await migrates(hosts)).gapMs} ms`,
+  'a crowd of waiting calls': underCrowd,
   'upgrade of the clients': async (hosts) => {
     const build = join(hosts.stateDir, 'client')
     copyFileSync(process.env['EVHA_EL_BIN'] ?? '', build)

@@ -13,7 +13,8 @@ import { countFor, readProxyStatus } from '../../src/traffic/proxy-socket.ts'
 import { proxyPlace } from '../../src/traffic/route-units.ts'
 import { nodeIn } from '../host/locally.ts'
 
-import { haproxy, host, proxyFor, served } from './real-proxy.ts'
+import { haproxy } from './proxy-files.ts'
+import { host, proxyFor, served } from './real-proxy.ts'
 
 describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 }, () => {
   test('a new proxy sends no request to a node that it has not checked', async () => {

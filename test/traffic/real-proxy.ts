@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { type AddressInfo, connect, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,11 +9,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished } from 'vitest'
 import { exchange } from '../../src/evnode/rpc/exchange.ts'
 import type { HostPort } from '../../src/runbook/words.ts'
-import { proxyConfig, startStates, type Target, waitProgram } from '../../src/traffic/proxy-config.ts'
-import { walletConfig, walletProgram } from '../../src/traffic/wallet-config.ts'
+import type { Target } from '../../src/traffic/proxy-config.ts'
 import { freePorts, ownAddress } from '../lab/own-address.ts'
+import { haproxy, type ProxyKind, writeProxyFiles } from './proxy-files.ts'
 
-export const haproxy = '/usr/sbin/haproxy'
 export const host = ownAddress()
 
 export async function served(server: Server): Promise<HostPort> {
@@ -24,26 +23,18 @@ export async function served(server: Server): Promise<HostPort> {
 }
 
 /** Starts a proxy, and returns what sends a request through it. */
-export async function proxyFor(targets: readonly Target[], { isLazy = false, forWallets = false } = {}) {
+export async function proxyFor(
+  targets: readonly Target[],
+  { filesMax, ...kind }: ProxyKind & { readonly filesMax?: number } = {},
+) {
   const dir = mkdtempSync(join(tmpdir(), 'evha-proxy-'))
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }))
   const [port = 0] = await freePorts(host, 1)
-  const [file, socket, states] = [join(dir, 'cfg'), join(dir, 'sock'), join(dir, 'states')]
-  const config = (forWallets ? walletConfig : proxyConfig)({
-    chain: 'c',
-    listen: { host, port },
-    socket,
-    states,
-    lua: join(dir, 'lua'),
-    hasIpv6: false,
-    targets,
-    isLazy,
-    digest: 'd',
+  const { file, socket } = writeProxyFiles(dir, { host, port }, targets, kind)
+  const limited = `${filesMax === undefined ? '' : `ulimit -n ${filesMax}; `}exec "$@"`
+  const child = spawn('sh', ['-c', limited, 'sh', haproxy, '-W', '-db', '-q', '-f', file], {
+    stdio: ['ignore', 'ignore', 'inherit'],
   })
-  writeFileSync(file, config.replaceAll(/^ {2}(user|group) haproxy\n/gm, ''))
-  writeFileSync(states, startStates(targets))
-  writeFileSync(join(dir, 'lua'), forWallets ? walletProgram(targets) : waitProgram)
-  const child = spawn(haproxy, ['-W', '-db', '-q', '-f', file], { stdio: ['ignore', 'ignore', 'inherit'] })
   onTestFinished(() => void child.kill('SIGTERM'))
   const request = { method: 'POST', path: '/', body: 'a=b', timeoutMs: 20_000 } as const
   const send = () => exchange(async () => connect({ host, port }), request)

@@ -1,7 +1,7 @@
 import { dayMs } from '../../base/time-words.ts'
 import type { ClusterView, MemberView } from '../../check/watch/view.ts'
 import type { WatchStatus } from '../../operate/watch/watcher.ts'
-import type { ProxyStatus } from '../../traffic/proxy-socket.ts'
+import type { LaneStatus, ProxyStatus } from '../../traffic/proxy-socket.ts'
 
 /** What a scrape reads. `runbook` is the path with the options that a command needs beside it. */
 export type Scraped = WatchStatus & {
@@ -26,6 +26,12 @@ const ofProxies =
   (value: (status: ProxyStatus) => Value): Samples =>
   ({ view }) =>
     view?.proxies.map(({ name, status }) => [{ proxy: name }, value(status)]) ?? []
+const ofLanes =
+  (key: keyof LaneStatus): Samples =>
+  ({ view }) =>
+    view?.proxies.flatMap(({ name, status }) =>
+      Object.entries(status.lanes).map(([lane, own]): Sample => [{ proxy: name, lane }, own[key]]),
+    ) ?? []
 const per = (unit: number, ms: number | null) => (ms === null ? null : ms / unit)
 
 /** Every metric with its help. Those that end in `_total` are counters. docs/automation.md is made from this list. */
@@ -94,6 +100,15 @@ export const metrics: Readonly<Record<string, readonly [help: string, samples: S
   evha_proxy_requests_refused_total: [
     'the requests at a `proxy` that no node has answered; a run sets it to 0',
     ofProxies(({ counters }) => counters.refused),
+  ],
+  evha_proxy_calls_running: ["the wallets' calls that run in a `lane` of a `proxy`", ofLanes('running')],
+  evha_proxy_calls_queued: [
+    "the wallets' calls that wait for a place in a `lane` of a `proxy`",
+    ofLanes('queued'),
+  ],
+  evha_proxy_calls_refused_total: [
+    "the wallets' calls that a `proxy` has refused because their `lane` was full",
+    ofLanes('refused'),
   ],
   evha_finding: [
     '1 for each finding of `check`, by `id`, `severity` (blocks, warns or notes) and `node`',

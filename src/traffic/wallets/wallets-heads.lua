@@ -1,0 +1,210 @@
+-- Follows the head of each execution client, finds out which blocks are committed, and tells HAProxy which clients may answer.
+-- A leader's client shows a block before Raft has it. Followers execute only committed blocks, and a leader builds only on those.
+-- So a block is committed when a second client has it, or when it has a child.
+
+-- An idle proxy asks each client this often. A client that has not answered after `slowMs` gets calls only if no other can.
+local restMs, slowMs = 250, 500
+-- A client is out after this long without any answer, or with a block that nobody else has. It is behind after twice that at most.
+local patienceMs = 2000
+-- A heavy call may keep its client silent, and is not repeated. So it is given up only after this time.
+local silenceMaxMs = 15000
+local backends = { "chain", "heavy" }
+
+local named = {}
+-- The highest committed block, and what that was one and two periods ago.
+local top, dueNext, due = 0, math.maxinteger, math.maxinteger
+-- The highest block that any caller may have seen. No later call meets a client without it.
+local shown, shownHash = nil, nil
+-- When a client could last take reads, and when an answer last waited.
+local servedMs, busyMs = now(), 0
+local isSingle, isCrowded, isOver = false, false, false
+
+local function is_over() return isOver end
+
+local function is_current(client) return client.head ~= nil and client.head.number >= math.min(due, top) end
+local function is_alone(client) return client.committed < client.last.number and age(client.headMs) > patienceMs end
+local function is_allowed(client) return client.head ~= nil and (not isSingle or client.name == source.name) end
+
+-- How well a client suits a read; 0 if not at all. The leader's client comes last, because the chain waits for it.
+local function rank(client)
+  if not (client.isOpen and is_allowed(client)) or client.answered < client.doubted then return 0 end
+  if client.head.number < shown or is_alone(client) then return 0 end
+  return (client.follows and 3 or 1) + (client.isSlow and 0 or 1)
+end
+
+-- HAProxy gives each call to the one of the best clients that has the fewest.
+local function steer()
+  local best = 0
+  for _, client in ipairs(clients) do
+    client.rank = rank(client)
+    best = math.max(best, client.rank)
+  end
+  if best > 0 then servedMs = now() end
+  for _, client in ipairs(clients) do
+    local weight = best > 0 and client.rank == best and "1" or "0"
+    if weight ~= client.weight then
+      client.weight = weight
+      for _, backend in ipairs(backends) do server(backend, client.name):set_weight(weight) end
+    end
+  end
+end
+
+local function show(height, hash)
+  if height <= shown then return end
+  shown, shownHash = height, hash
+  steer()
+end
+
+local function is_committed(client)
+  for _, other in ipairs(clients) do
+    local head = other ~= client and other.head
+    if head and (head.hash == client.head.hash or head.parent == client.head.hash) then return true end
+  end
+  return client.head.hash == shownHash
+end
+
+local function judge()
+  for _, client in ipairs(clients) do
+    if client.head and client.committed < client.head.number and is_committed(client) then client.committed = client.head.number end
+    top = math.max(top, client.committed)
+  end
+  -- An empty client must not count as the head because it has answered first.
+  for _, client in ipairs(clients) do if not client.isKnown then return end end
+  -- The process before a reload may have shown any committed block.
+  shown = shown or top
+  for _, client in ipairs(clients) do
+    if client.isOpen ~= is_current(client) then
+      client.isOpen = not client.isOpen
+      for _, backend in ipairs(backends) do
+        if client.isOpen then server(backend, client.name):set_ready() else server(backend, client.name):set_maint() end
+      end
+      if not client.isOpen then server("sockets", client.name):shut_sess() end
+    end
+  end
+  steer()
+end
+
+-- Since `eraMs` a client has replaced no block. An answer to an earlier call is dropped.
+local function begin_era(client) client.eraMs, client.committed = now(), -1 end
+
+-- Ends the calls of one backend at a client that has failed. Their lanes decide whether they are sent again.
+local function cut_off(client, backend)
+  client.head, client.isKnown = nil, true
+  judge()
+  server(backend, client.name):shut_sess()
+end
+
+local function block_in(body)
+  local function field(name)
+    local _, at = body:find('"' .. name .. '":', 1, true)
+    return at and body:match('^ *"(0x%x+)"', at + 1)
+  end
+  local block = { number = tonumber(field("number") or ""), hash = field("hash"), parent = field("parentHash") }
+  return block.number and block.hash and block.parent and block
+end
+
+-- A header is small also when its block is full. A client without that method is asked for the block.
+local function ask_block(client, tag)
+  local function call(method, more) return ask(client, "/", question(1, method, '["' .. tag .. '"' .. more .. "]")) end
+  if not client.lacksHeaders then
+    local body, status = call("eth_getHeaderByNumber", "")
+    if status ~= 200 or block_in(body) then return block_in(body), status end
+  end
+  local body, status = call("eth_getBlockByNumber", ",false")
+  local block = block_in(body)
+  if tag == "latest" then client.lacksHeaders = block ~= nil end
+  return block, status
+end
+
+-- A single sequencer has no second client. Its store counts instead, and is asked before its client, which may have replaced a block.
+local function stored_by_single(client)
+  if not isSingle or client.name ~= source.name or client.head and client.committed >= client.head.number then return -1 end
+  return tonumber(ask(source, "/evnode.v1.StoreService/GetState", "{}"):match('"lastBlockHeight": *"(%d+)"') or "") or -1
+end
+
+local function continues(client, old, new)
+  -- While its node did not follow, a block may have come and gone between two answers that are so far apart.
+  if age(client.seenMs) > patienceMs and client.ledMs >= client.seenMs then return false end
+  if new.number <= old.number then return new.hash == old.hash end
+  if new.number == old.number + 1 then return new.parent == old.hash end
+  return (ask_block(client, string.format("0x%x", old.number)) or {}).hash == old.hash
+end
+
+local function inspect(client)
+  local stored = stored_by_single(client)
+  client.askedMs = now()
+  local new, status = ask_block(client, "latest")
+  if new and client.last and not continues(client, client.last, new) then begin_era(client) end
+  client.napMs, client.askedMs = math.max(1, math.min(20, age(client.askedMs) // 2)), nil
+  client.isRefusing = status == 429
+  if client.isRefusing then
+    -- A full client is busy, not dead: its calls go on.
+    client.isKnown, client.isSlow, client.heardMs = true, true, now()
+  elseif not new then
+    client.last = nil
+    begin_era(client)
+    for _, backend in ipairs(backends) do cut_off(client, backend) end
+  else
+    if client.last == nil or new.hash ~= client.last.hash then client.headMs, client.committed = now(), new.number - 1 end
+    client.head, client.last, client.committed = new, new, math.max(client.committed, new.number - 1)
+    if stored >= new.number then client.committed = new.number end
+    client.answered, client.isKnown, client.seenMs = client.begun, true, now()
+  end
+  judge()
+end
+
+-- Asks at once when an answer waits or the client lacks a shown block, and else after a rest.
+local function follow(client)
+  client.begun, client.isWanted = client.begun + 1, false
+  inspect(client)
+  local beganMs = now()
+  if client.isRefusing then core.msleep(20) end
+  while not (client.isWanted and client.head) and age(beganMs) < restMs do
+    local isBusy = age(busyMs) < restMs
+    core.msleep(isBusy and 1 or 10)
+    if isBusy and client.isOpen and client.head.number < shown and age(beganMs) >= 5 then break end
+  end
+end
+
+local function is_up(name) return server("role-" .. name, "rpc"):get_stats().status:find("^UP") ~= nil end
+local function is_overdue(sinceMs, limitMs) return sinceMs ~= nil and age(sinceMs) > limitMs end
+
+local periodMs = now()
+local function keep_watch()
+  local isStopping = is(core.get_info().Stopping)
+  isSingle, isCrowded = is_up(single), core.backends["lane-quick"]:get_stats().qcur > 0
+  for _, client in ipairs(clients) do
+    client.follows = isSingle or is_up(client.name)
+    if isStopping or not client.follows then client.ledMs = now() end
+    client.isSlow = client.isRefusing or is_overdue(client.askedMs, slowMs) or is_overdue(client.deliveryMs, slowMs)
+    local isSilent = is_overdue(client.askedMs, patienceMs) and age(client.heardMs) > patienceMs
+    if isSilent and (client.head or not client.isKnown) then cut_off(client, "chain") end
+  end
+  if age(periodMs) >= patienceMs then due, dueNext, periodMs = dueNext, top, now() end
+  judge()
+  -- After a reload this process checks no role any more, and hands all new requests to the next one.
+  if isStopping then
+    for _, one in pairs(core.backends["sockets"].servers) do one:shut_sess() end
+    local open = 0
+    for name, backend in pairs(core.backends) do
+      if name ~= "newest" and not name:find("^lane%-") then open = open + backend:get_stats().scur end
+    end
+    isOver = open == 0
+  end
+  core.msleep(100)
+end
+
+repeat_until_over(is_over, keep_watch)
+repeat_until_over(is_over, wake_starving)
+
+for _, client in ipairs(clients) do
+  named[client.name], client.timeoutMs = client, silenceMaxMs
+  client.eraMs, client.heardMs, client.seenMs, client.ledMs, client.committed, client.isOpen = 0, 0, 0, 0, -1, false
+  -- These count the proxy's questions for the head.
+  client.begun, client.answered, client.doubted, client.napMs = 0, 0, 0, 1
+  repeat_until_over(is_over, function() follow(client) end, function()
+    hang_up(client)
+    if client.name == source.name then hang_up(source) end
+  end)
+end
+source.timeoutMs = patienceMs
