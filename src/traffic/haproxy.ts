@@ -80,8 +80,8 @@ export function haproxyFindings(
         'selinux-enforcing',
         host,
         'SELinux is enforcing',
-        "its usual policy keeps HAProxy from evha's files and from the nodes' ports, and the forwarders from theirs",
-        'if `ausearch -m avc -ts recent` shows denials, here: semanage permissive -a haproxy_t; on each node: setsebool -P systemd_socket_proxyd_bind_any=1 systemd_socket_proxyd_connect_any=1',
+        "its usual policy keeps HAProxy from evha's files and from the nodes' ports",
+        'if `ausearch -m avc -ts recent` shows denials: semanage permissive -a haproxy_t',
         'getenforce',
       ),
     )

@@ -1,11 +1,11 @@
-import { sh } from '../base/command.ts'
+import { reads, script, sh } from '../base/command.ts'
 import { hostPort } from '../base/host-port.ts'
 import { fileExists } from '../host/files/swap.ts'
 import { withUfw } from '../host/firewall.ts'
 import { answers, isLinked, linkTimeoutMs } from '../host/links.ts'
 import { exemptionFile } from '../host/packages/needrestart.ts'
 import { blocks, everyNode, type Finding, notes, tried, warns } from '../step/finding.ts'
-import { until } from '../step/run-command.ts'
+import { runOk, until } from '../step/run-command.ts'
 import type { Host, NodesContext } from '../step/step.ts'
 import { socketFindings } from './client-listeners.ts'
 import { haproxyFindings, haproxyOn } from './haproxy.ts'
@@ -13,7 +13,7 @@ import { type Drift, forwarderDrift, proxyDrift, sceneOf } from './inspect-route
 import { proxiesOf, tellProxy } from './proxies.ts'
 import { newestSocket } from './proxy-config.ts'
 import { askProxy } from './proxy-socket.ts'
-import { proxyPlace, type RouteScene, targetOf } from './route-units.ts'
+import { forwardedPorts, proxyPlace, type RouteScene, targetOf } from './route-units.ts'
 
 /**
  * What keeps the runbook's route from working; reads only. `isDue`: the route should run by now, as on a cluster. Before
@@ -32,6 +32,7 @@ export async function trafficFindings(context: NodesContext, isDue: boolean): Pr
       const drifts = await tried([], node, () => forwarderDrift(context, scene, node))
       return (drifts ?? []).map((one) => driftFinding(one, isDue))
     }),
+    ...context.nodes.map((node) => tried([], node, () => selinuxFindings(context, scene, node))),
     ...context.nodes.map((node) => tried([], node, () => socketFindings(context, node))),
     ...proxiesOf(context).map((proxy) =>
       tried(findings, proxy, () => proxyFindings(context, scene, proxy, isDue)),
@@ -41,6 +42,23 @@ export async function trafficFindings(context: NodesContext, isDue: boolean): Pr
       .map((host) => tried([], host, () => retiredFindings(context, host))),
   ])
   return [...findings, ...found.flatMap((one) => one ?? [])]
+}
+
+/** A proxy's own warning is among the findings of its HAProxy. */
+async function selinuxFindings(context: NodesContext, scene: RouteScene, node: Host): Promise<Finding[]> {
+  if (forwardedPorts(scene, node.spec).length === 0) return []
+  const ask = reads('look for SELinux', script('PATH=$PATH:/usr/sbin\ngetenforce 2> /dev/null || :'))
+  if ((await runOk(context, node, ask)).trim() !== 'Enforcing') return []
+  return [
+    warns(
+      'selinux-enforcing',
+      node.spec.name,
+      'SELinux is enforcing, and this node needs a forwarder',
+      'its usual policy keeps the forwarder from its ports, so the proxies would not reach this node',
+      'setsebool -P systemd_socket_proxyd_bind_any=1 systemd_socket_proxyd_connect_any=1',
+      'getenforce',
+    ),
+  ]
 }
 
 async function retiredFindings(context: NodesContext, host: Host): Promise<Finding[]> {

@@ -1,0 +1,76 @@
+import { PassThrough } from 'node:stream'
+import { expect, test } from 'vitest'
+import { runbookFromText } from '../../src/runbook/load.ts'
+import type { Host, NodesContext } from '../../src/step/step.ts'
+import { sceneOf } from '../../src/traffic/inspect-route.ts'
+import { flowFindings, trafficFindings } from '../../src/traffic/route-findings.ts'
+import { recording } from '../remote/recording.ts'
+
+const runbook = runbookFromText(
+  `version: 1
+chain: demo
+node: { binary: /bin/node, home: /home, db: evm-single }
+nodes:
+${[1, 2, 3].map((k) => `  - { name: node-${k}, ssh: root@192.0.2.${k}, address: 192.0.2.${k} }`).join('\n')}
+source: node-1
+traffic: { port: 8545, listen: 9545, proxies: [{ name: node-1 }] }
+`,
+  'test',
+)
+const route = runbook.traffic.route ?? expect.fail('the runbook has no route')
+
+/** Hosts whose links all work, in simulated time. `answer` gives the output of a command. */
+function contextWith(answer: (host: string, says: string, nowMs: number) => string): NodesContext {
+  let nowMs = 0
+  const nodes = runbook.nodes.map(
+    (spec): Host => ({
+      spec,
+      remote: {
+        ...recording(spec.name, ({ says }) => ({ stdout: answer(spec.name, says, nowMs) })),
+        tunnel: async () => new PassThrough(),
+      },
+    }),
+  )
+  const sleep = async (ms: number) => {
+    await new Promise(setImmediate)
+    nowMs += Math.min(ms, 200)
+  }
+  const { signal } = new AbortController()
+  return {
+    runbook,
+    nodes,
+    source: nodes[0],
+    others: [],
+    signal,
+    now: () => nowMs,
+    sleep,
+  } as unknown as NodesContext
+}
+
+test('SELinux is named on a node with a forwarder, also where that node is no proxy', async () => {
+  const context = contextWith((host, says) =>
+    host === 'node-2' && says === 'look for SELinux' ? 'Enforcing\n' : '',
+  )
+  const found = await trafficFindings(context, false)
+  expect(found.filter(({ id }) => id === 'selinux-enforcing')).toMatchObject([
+    { host: 'node-2', level: 'warns', cure: expect.stringContaining('systemd_socket_proxyd_bind_any=1') },
+  ])
+})
+
+/** The findings of a proxy whose health checks pass from this time on. */
+async function flowWithLeaderAt(upMs: number) {
+  const context = contextWith(
+    (_host, _says, nowMs) => `# pxname,svname,scur,status\nchain,node-2,0,${nowMs >= upMs ? 'UP' : 'DOWN'}\n`,
+  )
+  return flowFindings(context, await sceneOf(context, route), context.source)
+}
+
+test('a proxy that reaches every node and finds no leader blocks', async () => {
+  expect(await flowWithLeaderAt(Number.POSITIVE_INFINITY)).toMatchObject([
+    { id: 'proxy-without-leader', level: 'blocks', host: 'node-1' },
+  ])
+})
+
+test('a proxy gets a few seconds to find a new leader', async () => {
+  expect(await flowWithLeaderAt(3_000)).toEqual([])
+})
