@@ -20,6 +20,7 @@ export const findingIds = [
   'client-blocks-differ',
   'client-blocks-pruned',
   'client-build-differs',
+  'client-call-limit',
   'client-cannot-go-back',
   'client-chain-id',
   'client-copy-no-room',

@@ -4,13 +4,20 @@ import { reads, script } from '../base/command.ts'
 import { executionClientOf, usualClient } from '../evnode/execution.ts'
 import { urlTarget } from '../evnode/rpc/json-rpc.ts'
 import { nodeCommand } from '../evnode/unit/unit.ts'
-import { type ClientProcess, clientProcess, findClients, publishedPort } from '../host/client/process.ts'
+import {
+  type ClientProcess,
+  clientProcess,
+  findClients,
+  limitFlags,
+  publishedPort,
+} from '../host/client/process.ts'
 import { readNodeFiles } from '../host/systemd/started-node.ts'
 import type { HostPort } from '../runbook/words.ts'
-import { type Finding, warns } from '../step/finding.ts'
+import { blocks, type Finding, warns } from '../step/finding.ts'
 import { orNull, runOk, stuck } from '../step/run-command.ts'
 import type { Host, NodesContext } from '../step/step.ts'
 import { type OpenPort, readSockets } from './talkers/ports.ts'
+import { callsAtOneClient, reservedCalls } from './wallets/limits.ts'
 
 interface ClientListeners {
   readonly eth: HostPort
@@ -72,18 +79,54 @@ export async function walletPorts(context: NodesContext, host: Host): Promise<re
 const hasAdminSocket = ({ flags }: ClientProcess) =>
   /\b(all|admin|debug|miner|testing)\b/i.test(flags.get('--ws.api') ?? '')
 
-export async function socketFindings(context: NodesContext, host: Host): Promise<Finding[]> {
-  if (context.runbook.traffic.route?.forWallets !== true) return []
+const usualLimit = 500
+
+/** The value `max` means no limit. */
+function limitOf({ flags }: ClientProcess): number {
+  const value = limitFlags.map((flag) => flags.get(flag)).find((one) => one !== undefined)
+  return value === undefined ? usualLimit : Number(value) || Number.POSITIVE_INFINITY
+}
+
+const placesFor = (proxies: number) => callsAtOneClient(proxies) + reservedCalls
+
+/** WebSockets on the port of JSON-RPC take places that the node needs, so they get only the rest. */
+export const socketsMax = (process: ClientProcess, proxies: number): number =>
+  portOf(process, '--ws.port') === portOf(process, '--http.port')
+    ? Math.max(1, limitOf(process) - placesFor(proxies))
+    : Number.POSITIVE_INFINITY
+
+/** What a client's flags mean for wallets that come through so many proxies. */
+export function walletFindings(host: string, process: ClientProcess, proxies: number): Finding[] {
+  const found: Finding[] = []
+  const [limit, needed] = [limitOf(process), placesFor(proxies)]
+  if (limit < needed)
+    found.push(
+      blocks(
+        'client-call-limit',
+        host,
+        `its execution client takes ${limit} calls at once, and the proxies and its node need ${needed}`,
+        'busy wallets could fill the client, and its node would then stop taking blocks',
+        `evha restart RUNBOOK --client-flag rpc.max-connections=${Math.max(needed, usualLimit)}`,
+        `${limitFlags[0]} ${limit}`,
+      ),
+    )
+  if (hasAdminSocket(process))
+    found.push(
+      warns(
+        'client-api-exposed',
+        host,
+        'the WebSocket of its execution client takes admin calls, so evha installs no forwarder for it',
+        'the proxy cannot filter a WebSocket; a forwarder from before offers those calls to anybody',
+        'evha restart RUNBOOK --client-flag ws.api=eth,net,web3',
+        `--ws.api ${process.flags.get('--ws.api')}`,
+      ),
+    )
+  return found
+}
+
+export async function clientFindings(context: NodesContext, host: Host): Promise<Finding[]> {
+  const { route } = context.runbook.traffic
+  if (route?.forWallets !== true) return []
   const { process } = await clientListeners(context, host)
-  if (process === null || !hasAdminSocket(process)) return []
-  return [
-    warns(
-      'client-api-exposed',
-      host.spec.name,
-      'the WebSocket of its execution client takes admin calls, so evha installs no forwarder for it',
-      'the proxy cannot filter a WebSocket; a forwarder from before offers those calls to anybody',
-      'start it with --ws.api eth,net,web3; on a cluster: evha restart RUNBOOK --client-flag ws.api=eth,net,web3',
-      `--ws.api ${process.flags.get('--ws.api')}`,
-    ),
-  ]
+  return process === null ? [] : walletFindings(host.spec.name, process, route.proxies.length)
 }

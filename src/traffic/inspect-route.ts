@@ -8,7 +8,7 @@ import { isUp, readUnit, showUnit } from '../host/systemd/systemd.ts'
 import type { Route } from '../runbook/traffic.ts'
 import { orNull, runOk } from '../step/run-command.ts'
 import type { Host, NodesContext } from '../step/step.ts'
-import { clientListeners } from './client-listeners.ts'
+import { clientListeners, socketsMax } from './client-listeners.ts'
 import type { Haproxy } from './haproxy.ts'
 import { tellProxy } from './proxies.ts'
 import { askProxy } from './proxy-socket.ts'
@@ -52,7 +52,8 @@ export async function sceneOf(
 
 export async function forwarderDrift(context: NodesContext, scene: RouteScene, node: Host): Promise<Drift[]> {
   const client = scene.route.forWallets ? await clientListeners(context, node) : null
-  const ofClient = client === null ? [] : clientForwarders(scene, node.spec, client.eth, client.socket)
+  const most = client?.process ? socketsMax(client.process, scene.route.proxies.length) : undefined
+  const ofClient = client === null ? [] : clientForwarders(scene, node.spec, client.eth, client.socket, most)
   const found = await Promise.all(
     [...forwarderUnits(scene, node.spec), ...ofClient].map((one) => driftOf(context, node, one, '')),
   )

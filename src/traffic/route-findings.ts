@@ -7,13 +7,14 @@ import { exemptionFile } from '../host/packages/needrestart.ts'
 import { blocks, everyNode, type Finding, notes, tried, warns } from '../step/finding.ts'
 import { runOk, until } from '../step/run-command.ts'
 import type { Host, NodesContext } from '../step/step.ts'
-import { socketFindings } from './client-listeners.ts'
+import { clientFindings } from './client-listeners.ts'
 import { haproxyFindings, haproxyOn } from './haproxy.ts'
 import { type Drift, forwarderDrift, proxyDrift, sceneOf } from './inspect-route.ts'
 import { proxiesOf, tellProxy } from './proxies.ts'
 import { newestSocket } from './proxy-config.ts'
 import { askProxy } from './proxy-socket.ts'
 import { forwardedPorts, proxyPlace, type RouteScene, targetOf } from './route-units.ts'
+import { attemptSocket } from './wallets/config.ts'
 
 /**
  * What keeps the runbook's route from working; reads only. `isDue`: the route should run by now, as on a cluster. Before
@@ -33,7 +34,7 @@ export async function trafficFindings(context: NodesContext, isDue: boolean): Pr
       return (drifts ?? []).map((one) => driftFinding(one, isDue))
     }),
     ...context.nodes.map((node) => tried([], node, () => selinuxFindings(context, scene, node))),
-    ...context.nodes.map((node) => tried([], node, () => socketFindings(context, node))),
+    ...context.nodes.map((node) => tried([], node, () => clientFindings(context, node))),
     ...proxiesOf(context).map((proxy) =>
       tried(findings, proxy, () => proxyFindings(context, scene, proxy, isDue)),
     ),
@@ -87,6 +88,7 @@ async function retiredFindings(context: NodesContext, host: Host): Promise<Findi
       states,
       lua,
       newestSocket(socket),
+      attemptSocket(socket),
       exemptionFile(spec, unit),
     ),
   ]

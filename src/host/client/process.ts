@@ -11,7 +11,9 @@ export const backFlag = '--engine.always-process-payload-attributes-on-canonical
 /** With it ev-reth erases its blocks down to any head that its node names (node.md: ev-reth). */
 export const unwindFlag = '--engine.allow-unwind-canonical-header'
 
-const rpcFlags = ['--http.api', '--http.port', '--ws.api', '--ws.addr', '--ws.port']
+/** How many requests and WebSockets a client takes at once on one port. */
+export const limitFlags = ['--rpc.max-connections', '--rpc-max-connections'] as const
+const rpcFlags = ['--http.api', '--http.port', '--ws.api', '--ws.addr', '--ws.port', ...limitFlags]
 
 const bare = (flags: readonly string[]) => flags.map((flag) => flag.slice(2)).join(' ')
 
