@@ -6,6 +6,7 @@ import type { Finding } from '../../../step/finding.ts'
 import { orNull } from '../../../step/run-command.ts'
 import type { Host, NodesContext } from '../../../step/step.ts'
 import { lostFindings } from './client-findings.ts'
+import { platformFindings } from './client-platform.ts'
 
 /** The names of the hosts on which evha will install an execution client, and their findings. */
 export async function missingClients(
@@ -20,12 +21,21 @@ export async function missingClients(
   )
   const plans = planned.filter((plan) => plan !== null)
   const isPruned = plans.length > 0 && (await context.rpc(source).block(1)).kind === 'missing'
+  const misfits = await Promise.all(
+    plans.map((plan) =>
+      orNull(context, () => platformFindings(context, plan, plan.running.runs.kind === 'container')),
+    ),
+  )
   return {
     names: new Set(plans.map(({ host }) => host.spec.name)),
-    findings: plans.flatMap((plan) => {
+    findings: plans.flatMap((plan, k) => {
       const { spec } = plan.host
       const lost = isPruned && copiedClientOf(spec) === null ? 1 : null
-      return [...installFindings(plan), ...lostFindings({ host: spec.name, lost }, null)]
+      return [
+        ...installFindings(plan),
+        ...(misfits[k] ?? []),
+        ...lostFindings({ host: spec.name, lost }, null),
+      ]
     }),
   }
 }
