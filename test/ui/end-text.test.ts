@@ -95,9 +95,13 @@ test.each([
 
 test.each([
   ['make room; then `evha resume`', ['  next: make room']],
+  [
+    '`evha abort` ends this recovery; then `evha resume` continues the migration',
+    ['  next: `evha resume` continues the migration'],
+  ],
   ['make room, then `evha resume`', ['  next: make room']],
   ['type `evha resume` in a session that outlives its window, such as tmux', []],
-])('an aborted run no longer advises to resume: %s', (hint, advice) => {
+])('an aborted run keeps only the advice that still holds: %s', (hint, advice) => {
   const aborted = {
     outcome: 'aborted',
     exitCode: 5,

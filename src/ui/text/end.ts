@@ -48,6 +48,8 @@ export function endLines(
 /** The failure that turned a run back was worded while that run could still continue. */
 function stillValid(failure: Failure, { outcome }: EndFacts['end']): Failure {
   if (outcome !== 'aborted') return failure
+  const afterAbort = /`evha abort`[^;]*; then (.*)/.exec(failure.hint)?.[1]
+  if (afterAbort !== undefined) return { ...failure, hint: afterAbort }
   const advice = failure.hint.split(/; |, (?=then )/).filter((part) => !/`evha (resume|abort)\b/.test(part))
   return { ...failure, hint: advice.join('; ') }
 }

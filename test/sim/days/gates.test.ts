@@ -85,12 +85,16 @@ day('a runbook for an existing chain begins no new one', async (today) => {
   expect((await today.ends(2, 'bootstrap RUNBOOK')).said).toMatch(/is for an existing chain.*evha init --new/)
 })
 
-day('the abort of a run whose step has failed does not end with evha resume', async (today) => {
-  const fails = before(() =>
-    Promise.reject(stuck('node-2: its disk is full', 'make room; then `evha resume`')),
-  )
-  expect((await today.ends(1, 'migrate RUNBOOK', { preparePeers: fails })).said).toContain('evha resume')
+day('the abort of a run that has turned back does not end with evha resume', async (today) => {
+  const full = stuck('node-2: its disk is full', 'make room; then `evha resume`')
+  const finalSync = before(() => Promise.reject(full))
+  expect((await today.ends(5, `migrate RUNBOOK ${toFinishGate}`, { finalSync })).said).toContain(full.hint)
   const { said } = await today.ends(5, 'abort')
   expect(said).toContain('next: make room')
   expect(said).not.toContain('evha resume')
+})
+
+day('the abort of a run that was killed in its window does not end with evha resume', async (today) => {
+  await today.killed('after', 'finalSync', `migrate RUNBOOK ${toFinishGate}`)
+  expect((await today.ends(5, 'abort')).said).not.toContain('evha resume')
 })
