@@ -1,7 +1,7 @@
 // A runbook that does not fit the hosts, or that changes while its run is open.
 import { rmSync } from 'node:fs'
 import { expect } from 'vitest'
-import { confirm, type Day, toFinishGate, toTheEnd } from './day.ts'
+import { confirm, type Day, toFinishGate, toTheEnd, unit } from './day.ts'
 import { day } from './days.ts'
 import { before, fail } from './parts.ts'
 
@@ -142,4 +142,16 @@ day('an edit stops a restart before its approval, and not in its middle', async 
 day('with both peers off, check prints no round trip that it has not measured', async (today) => {
   today.cutOff('node-2', 'node-3')
   expect((await today.check(3)).facts).toContainEqual(['largest round trip', 'not measured'])
+})
+
+day('a clone that runs as a sequencer too blocks the migration', { breaks: /./ }, async (today) => {
+  today.host('node-2').files.copyFrom(today.host('node-1').files)
+  await today.does('node-2', `systemctl daemon-reload; systemctl start ${unit}`)
+  const { blockers } = await today.check(3)
+  expect(blockers.filter(({ host }) => host === 'node-2')).toMatchObject([
+    { id: 'second-sequencer' },
+    { id: 'node-key-shared' },
+  ])
+  expect((await today.ends(3, `migrate RUNBOOK ${toTheEnd}`)).said).toContain('it runs as a sequencer too')
+  expect([today.isUp('node-1'), today.isUp('node-2')]).toEqual([true, true])
 })
