@@ -1,9 +1,9 @@
 // Whether one execution client can run on the data of another.
 
 import { reads, script } from '../../base/command.ts'
-import { pruningInWords, pruningOf } from '../../evnode/client-pruning.ts'
 import { changedKeys, releaseIn, type Settings } from '../../evnode/client-rules.ts'
 import type { ExecutionClient } from '../../evnode/execution.ts'
+import { pruningInWords, pruningOf } from '../../evnode/reth/pruning.ts'
 import { rethFiles } from '../../evnode/reth-network.ts'
 import { orNull, runExact } from '../../step/run-command.ts'
 import type { CommonContext, Host, NodesContext } from '../../step/step.ts'

@@ -2,7 +2,7 @@
 
 import { duration, time } from '../../base/time-words.ts'
 import { type Settings, shown } from '../../evnode/client-rules.ts'
-import { type Effect, specChanges } from '../../evnode/spec-changes.ts'
+import { type Effect, specChanges } from '../../evnode/reth/spec-changes.ts'
 
 /** The chain at the moment of the gate. */
 export interface ChainNow {

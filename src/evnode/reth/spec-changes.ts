@@ -1,6 +1,6 @@
 // When ev-reth applies a change of its chain spec, key by key (node.md: ev-reth).
 
-import { changedKeys, type Settings } from './client-rules.ts'
+import { changedKeys, type Settings } from '../client-rules.ts'
 
 /** From when blocks are computed in another way. */
 export type Effect =

@@ -1,7 +1,7 @@
 // What an ev-reth prunes. A client crashes on the data of one that prunes otherwise (node.md: ev-reth).
 
-import { flagsMatching } from './client-command.ts'
-import type { Settings } from './client-rules.ts'
+import { flagsMatching } from '../client-command.ts'
+import type { Settings } from '../client-rules.ts'
 
 /** What reth's `--full` and `--minimal` stand for. */
 const [recent, newest] = ['distance 10064', 'distance 64']

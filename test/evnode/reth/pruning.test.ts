@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { pruningOf } from '../../src/evnode/client-pruning.ts'
+import { pruningOf } from '../../../src/evnode/reth/pruning.ts'
 
 // In the form that reth's own serializer gives its settings.
 const archive = `[stages.prune]
