@@ -1,6 +1,5 @@
 import { addressFindings } from '../../host/addresses.ts'
-import { withUfw } from '../../host/firewall.ts'
-import { isUnmeasured, linkTimeoutMs, whyNoLink, worksBy } from '../../host/links.ts'
+import { isUnmeasured, linkTimeoutMs, whyNoLink, withUfw, worksBy } from '../../host/links.ts'
 import { type Unmeasured, unmeasuredFindings } from '../../host/measured.ts'
 import { hostPort } from '../../runbook/address.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
