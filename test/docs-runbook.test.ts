@@ -74,7 +74,7 @@ const rows: Readonly<Record<string, readonly [meaning: string, absent?: string |
   'p2p.port': ['the P2P port of the new nodes', asSource],
   'p2p.fullNodes': ['the multiaddresses of your full nodes; the members connect to them'],
   'traffic.port': [
-    'the port on which the application takes [transactions](users.md). On an EVM chain, 8545 gives one address to [wallets](evm.md#one-address-for-wallets)',
+    'the port on which the application takes [transactions](users.md). On an EVM chain, 8545 gives one address to [wallets](wallets.md)',
   ],
   'traffic.listen': ['where the proxies listen: a port, or `host:port`', '`traffic.port`'],
   'traffic.proxies': [

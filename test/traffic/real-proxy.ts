@@ -51,6 +51,7 @@ export async function proxyFor(
     child.kill('SIGUSR2')
     await expect.poll(worker).not.toBe(old)
     await sleep(500)
+    return old.replace('Pid: ', '')
   }
   return Object.assign(sendSoon, { reload, port, socket })
 }

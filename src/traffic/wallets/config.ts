@@ -56,7 +56,7 @@ const sorting = `  http-request set-var(txn.body) req.body
   acl socket req.hdr(Upgrade) -m found
   http-request deny deny_status 403 if { req.body -m reg '${forbidden}' } || { req.hdr(Content-Encoding) -m found }
   acl asks_health method GET HEAD
-  http-request return status 200 content-type text/plain string "ok\\n" if asks_health !socket !{ stopping } { nbsrv(chain) gt 0 }
+  http-request return status 200 content-type text/plain string "ok\\n" if asks_health !socket !{ stopping } { lua.is_healthy -m int 1 }
   http-request deny deny_status 503 if asks_health !socket !{ stopping }
   use_backend newest if { stopping }
   use_backend upgrades if socket

@@ -75,7 +75,7 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
   })
 
   test('the last member answers from its committed blocks, with an uncommitted block and after a rewind', async () => {
-    const { all, a, b, c, ask, result } = await cluster()
+    const { all, a, b, c, ask, result, url } = await cluster()
     for (const one of all) one.blocks.push('0xa2')
     for (const [hash, height] of [
       ['0xf1', 1],
@@ -113,6 +113,7 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 60_000 },
       .poll(() => result(call('eth_getBlockByNumber', '0x0', false)), soon)
       .toMatchObject({ hash: '0xa0' })
     await expect.poll(() => result(call('eth_blockNumber')), soon).toBe('0x2')
+    expect((await fetch(`${url}/health`)).status).toBe(200)
     // This client would deny a receipt that a caller has got.
     const asked = a.count('eth_getTransactionReceipt')
     const denied = result(receipt('0xf2'))

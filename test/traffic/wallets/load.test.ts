@@ -190,7 +190,7 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 120_000 }
     expect(await result()).toMatch(/0xa1$/)
   })
 
-  test('a reload loses no call, and lets a slow one end', async () => {
+  test('a reload loses no call, and its old process ends with the last one', async () => {
     const { all, proxy, result } = await cluster()
     const slow = gate()
     for (const one of all) one.traces = slow.opened
@@ -200,8 +200,9 @@ describe.skipIf(!existsSync(haproxy))('with haproxy there', { timeout: 120_000 }
       for (let k = 0; !isReloaded; k++) expect(await result(next(k))).toMatch(/0x/)
     })
     await expect.poll(() => total(all, trace.method), soon).toBe(1)
-    await Promise.all([...users, proxy.reload().finally(() => (isReloaded = true))])
+    const [old] = await Promise.all([proxy.reload().finally(() => (isReloaded = true)), ...users])
     slow.open()
     expect(await answer).toMatch(/0xa1$/)
+    await expect.poll(() => existsSync(`/proc/${old}`), soon).toBe(false)
   })
 })
