@@ -123,9 +123,9 @@ local function stored_by_single(client)
 end
 
 local function continues(client, old, new)
+  if new.number <= old.number then return new.hash == old.hash end
   -- While its node did not follow, a block may have come and gone between two answers that are so far apart.
   if age(client.seenMs) > patienceMs and client.ledMs >= client.seenMs then return false end
-  if new.number <= old.number then return new.hash == old.hash end
   if new.number == old.number + 1 then return new.parent == old.hash end
   return (ask_block(client, string.format("0x%x", old.number)) or {}).hash == old.hash
 end
