@@ -45,7 +45,8 @@ observe_finality() {
   if ((!isLive || quiet > 0 || idle > rest + 5)) || is_running submit_copies; then dueAt=$now includedAt=$now
   elif ((isNewSecond && now - countedAt >= 2)) || { [ "$role" = leader ] && is_finality_stuck; }; then observe_counters; fi
   lateAge=$((included < dueHeight ? now - dueAt : 0)) finalIdle=$((now - includedAt))
-  ((lateAge <= finalWait)) || hasReadDa=0
+  # A member that has met a repeated header would be stuck as the leader too.
+  if ((lateAge > finalWait)) || [ "$cause" = repeated ]; then hasReadDa=0; fi
   ((isNewSecond)) && [ "$role" = follower ] || return 0
   if ((!isNewTerm && lateAge > 0 && finalIdle > finalWait)) && ask_raft "$raftHost/$raftPort"; then askedTerm=$itsTerm isNewTerm=$((itsTerm != settledTerm)); fi
   if is_finality_stuck || may_have_met_repeats; then observe_cause; fi

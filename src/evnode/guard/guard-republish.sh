@@ -5,6 +5,8 @@
 
 # The data of a block may lie so many DA heights below the header of the block before it. One search reads so many heights at most.
 dataAheadMax=10 searchMax=20000
+# An earlier submission is looked for among so many blocks, and so many DA heights.
+blocksBackMax=4096 heightsBackMax=200
 # The node's own limit for one submission, in base64.
 submissionMax=6500000
 
@@ -30,6 +32,17 @@ judge_copies() {
     }'
 }
 
+# The node may have noted the second copy of a repeated header, and the first copies then lie further back. They are not below the
+# place of an earlier submission. lower_to_earlier_headers BLOCK lowers $place to that.
+lower_to_earlier_headers() {
+  local own back
+  ask_counter "rhb/$1/h" && own=$number || return
+  for ((back = 1; back < $1 && back <= blocksBackMax && number >= own && number > 0; back *= 2)); do
+    ask_counter "rhb/$(($1 - back))/h" || return
+  done
+  ((number == 0 || number >= place)) || place=$((number > place - heightsBackMax ? number : place - heightsBackMax))
+}
+
 # search_da INCLUDED IS_SUSPECT: notes that judgement. It reads from the place of the last included block, and one round past the next block.
 search_da() {
   local first last place=0 kind seen='' judged=missing before=missing
@@ -39,6 +52,7 @@ search_da() {
     ask_counter "rhb/$1/$kind" || return
     ((place > 0 && place < number)) || place=$number
   done
+  lower_to_earlier_headers "$1" || return
   # A member that has included nothing has no place yet.
   ((place > 0)) || place=$((daHead - searchMax))
   begin_rounds

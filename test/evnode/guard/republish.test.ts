@@ -6,9 +6,9 @@ import { type Blob, dataOf3, FakeDa, headers } from './fake-da.ts'
 
 const counters = { d: 2, 'rhb/2/h': 151, 'rhb/2/d': 151 }
 const [third, fourth] = [headers.slice(2, 3), headers.slice(3, 4)]
-const daWith = (blobs: Readonly<Record<number, readonly Blob[]>>) =>
+const daWith = (blobs: Readonly<Record<number, readonly Blob[]>>, places = {}) =>
   new FakeDa({
-    counters,
+    counters: { ...counters, ...places },
     blobs: Object.fromEntries(Object.entries(blobs).map(([height, result]) => [height, { result }])),
   })
 
@@ -32,6 +32,14 @@ test.each<[string, Record<number, Blob[]>, string]>([
   ],
 ])('%s', async (_, blobs, cause) => {
   expect(await daWith(blobs).run('search_da 2 0; head -n 1 "$0/cause"')).toBe(`2 ${cause}`)
+})
+
+test('it finds the first copy also when the node has noted the second one for its last included block', async () => {
+  const da = daWith(
+    { 149: headers.slice(1, 3), 164: headers.slice(1, 3), 184: dataOf3 },
+    { 'rhb/1/h': 136, 'rhb/2/h': 164, 'rhb/2/d': 161 },
+  )
+  expect(await da.run('search_da 2 0; head -n 1 "$0/cause"')).toBe('2 repeated 164')
 })
 
 const republish = (tries = 0) => `search_da 2 0; submit_copies 2 ${tries}`
