@@ -17,7 +17,14 @@ import {
   verifySignature,
 } from '../../src/evnode/block.ts'
 import { clientNeeds, flagsMatching, isolatedWords, ownClientWords } from '../../src/evnode/client-command.ts'
-import { flattened, lastFork, queuedSenders, shown } from '../../src/evnode/client-rules.ts'
+import {
+  flattened,
+  lastClientError,
+  lastFork,
+  queuedSenders,
+  releaseIn,
+  shown,
+} from '../../src/evnode/client-rules.ts'
 import { mergeConfig, readConfig } from '../../src/evnode/config/config.ts'
 import { durationMs } from '../../src/evnode/config/go-duration.ts'
 import { isKmsVariable, isSameKmsKey } from '../../src/evnode/config/kms.ts'
@@ -49,6 +56,7 @@ import {
 import { readLogLine } from '../../src/evnode/log/line.ts'
 import { eventOf, readLog } from '../../src/evnode/log/logs.ts'
 import { peerIdOf } from '../../src/evnode/peer-id.ts'
+import { pruningOf } from '../../src/evnode/reth/pruning.ts'
 import { enodeOf, idOfSecret, idsIn, peersIn, portIn, selfIn } from '../../src/evnode/reth-network.ts'
 import { spliced, trustedNodesIn, withOwnNodes } from '../../src/evnode/reth-settings.ts'
 import { counterIn, namespacesIn, netInfoIn, peerAddressesIn, stateIn } from '../../src/evnode/rpc/answers.ts'
@@ -193,6 +201,11 @@ const parsers: readonly (readonly [name: string, parse: (text: string) => unknow
     "a client's answers",
     (text) => [shown(text), ...[flattened, lastFork, queuedSenders].map((read) => read(objectOr(text)))],
     '{"last":{"forkId":"0x1"},"queued":{"0x1":{"1":""}}}',
+  ],
+  [
+    "a client's version, log and pruning",
+    (text) => [releaseIn(text), lastClientError(text), pruningOf(text.split(/\s/), text)],
+    '# reth/v1 --full --prune.receipts.distance 5 ERROR x\n[prune.segments]\nreceipts = { distance = 10064 }\n',
   ],
   [
     'edited flags',
