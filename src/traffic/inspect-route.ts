@@ -5,6 +5,7 @@ import { digests, readDigests } from '../host/files/files.ts'
 import { exemptionFile } from '../host/packages/needrestart.ts'
 import { configOn } from '../host/systemd/started-node.ts'
 import { isUp, readUnit, showUnit } from '../host/systemd/systemd.ts'
+import type { NodeSpec } from '../runbook/node-spec.ts'
 import type { Route } from '../runbook/traffic.ts'
 import { orNull, runOk } from '../step/run-command.ts'
 import type { Host, NodesContext } from '../step/step.ts'
@@ -94,16 +95,27 @@ async function driftOf(
   return unit.unitFileState === 'enabled' ? [] : is('would not start after a reboot')
 }
 
-const drift = (host: Host, { unit, what, files }: RouteUnit, haproxy: string, why: string): Drift => ({
-  host,
-  unit,
-  what: `${what} ${why}`,
-  install: changes(
+/** Longer files, such as those of the wallets' proxy, would not fit into a command line. */
+const argumentBytesMax = 16_000
+
+export function installUnit(spec: NodeSpec, { unit, what, files }: RouteUnit, haproxy: string): Command {
+  const bytesOf = (some: RouteUnit['files']) =>
+    some.reduce((sum, { text }) => sum + Buffer.byteLength(text), 0)
+  const isPiped = bytesOf(files) > argumentBytesMax
+  const words = files.flatMap((file, k) => [
+    file.path,
+    isPiped ? `stdin:${bytesOf(files.slice(0, k)) + 1}:${bytesOf([file])}` : file.text,
+  ])
+  return changes(
     `install ${what}`,
-    sh(
-      'install-route-unit.sh',
-      { unit, haproxy, exemptions: exemptionFile(host.spec, unit) },
-      ...files.flatMap(({ path, text }) => [path, text]),
-    ),
-  ),
+    sh('install-route-unit.sh', { unit, haproxy, exemptions: exemptionFile(spec, unit) }, ...words),
+    isPiped ? { stdin: files.map(({ text }) => text).join('') } : {},
+  )
+}
+
+const drift = (host: Host, wanted: RouteUnit, haproxy: string, why: string): Drift => ({
+  host,
+  unit: wanted.unit,
+  what: `${wanted.what} ${why}`,
+  install: installUnit(host.spec, wanted, haproxy),
 })

@@ -127,7 +127,11 @@ function driftFinding({ host, unit, what, install }: Drift, isDue: boolean): Fin
       'evha check RUNBOOK --fix',
       `systemctl cat ${unit}`,
     ),
-    fix: { commands: [install.argv], undo: `systemctl disable --now ${unit}` },
+    fix: {
+      commands: [install.argv],
+      ...(typeof install.stdin === 'string' ? { stdin: install.stdin } : {}),
+      undo: `systemctl disable --now ${unit}`,
+    },
   }
 }
 
