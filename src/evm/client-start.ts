@@ -74,8 +74,8 @@ function withCommand(byHand: string, starts: Starts): string {
     ...(start?.hearsAtOnce === false ? [networkSwitches.hearsAtOnce] : []),
     ...(start?.keepsHead === false ? memoryFlags.map((flag) => `${flag}=0`) : []),
   ])
-  const options = [...new Set(flags)].map((flag) => `--client-flag ${flag.slice(2)}`)
-  return `${byHand}. One restart sets all missing flags: evha restart RUNBOOK ${options.join(' ')}`
+  const options = [...new Set(flags)].map((flag) => flag.slice(2))
+  return `${byHand}. One restart sets all missing flags: evha restart RUNBOOK --client-flag ${options.join(' --client-flag ')}`
 }
 
 function poolFindings(starts: Starts): Finding[] {
