@@ -36,11 +36,6 @@ else echo none; fi`,
   )
 }
 
-export const readEnds = ({ unit }: CopiedClient): Command =>
-  reads(`see whether ${unit} has crashed`, ['systemctl', 'show', unit, '--property=ActiveState,NRestarts'], {
-    often: true,
-  })
-
 /** The mark is a directory, because `mkdir` writes through no link of the client's user. */
 export const markFailed = (client: CopiedClient, made: string): Command =>
   changes(

@@ -1,11 +1,11 @@
 // A client that does not work on its copy. The next attempt makes a new one.
 
 import { lastClientError } from '../../evnode/client-rules.ts'
-import { lastLogOf } from '../../host/systemd/systemd.ts'
+import { lastLogOf, readEnds } from '../../host/systemd/systemd.ts'
 import { runOk, stuck } from '../../step/run-command.ts'
 import type { ClientContext, Host } from '../../step/step.ts'
 import { chosenPeers } from './choose.ts'
-import { markFailed, readCopyState, readEnds } from './commands.ts'
+import { markFailed, readCopyState } from './commands.ts'
 import { snapshotCure } from './pause-limit.ts'
 import { type CopyPeer, madePath } from './place.ts'
 
@@ -13,7 +13,7 @@ import { type CopyPeer, madePath } from './place.ts'
 export async function refuseCrashed(context: ClientContext, one: CopyPeer, endsMin: number): Promise<void> {
   const { peer, client } = one
   const { name } = peer.spec
-  const shown = await runOk(context, peer, readEnds(client))
+  const shown = await runOk(context, peer, readEnds(client.unit))
   const ends = Number(/^NRestarts=(\d+)$/m.exec(shown)?.[1] ?? 0)
   if (ends < endsMin && !/^ActiveState=failed$/m.test(shown)) return
   const error = lastClientError(await runOk(context, peer, lastLogOf(client.unit, 200)))

@@ -59,6 +59,11 @@ export function isUp(state: UnitState): boolean {
   return state.active !== 'inactive' && state.active !== 'failed'
 }
 
+export const readEnds = (unit: string): Command =>
+  reads(`see whether ${unit} has crashed`, ['systemctl', 'show', unit, '--property=ActiveState,NRestarts'], {
+    often: true,
+  })
+
 export const unitIsActive = (unit: string) =>
   reads(`see whether ${unit} runs`, ['systemctl', '--quiet', 'is-active', unit])
 export const startUnit = (unit: string) => changes(`start ${unit}`, ['systemctl', 'start', unit])

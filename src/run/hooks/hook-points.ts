@@ -32,7 +32,7 @@ export const hookPoints: Readonly<Record<HookName, HookPoint>> = {
   committed: told('a migration or a replacement has passed its point of no return: the cluster starts'),
   producing: told('the cluster has produced its first block'),
   migrated: told(
-    'all nodes vote, and evha has watched the new cluster for `window.soakSeconds`; the finish gate comes next',
+    "all nodes vote, and evha has watched the new cluster for the runbook's `soakSeconds`; the finish gate comes next",
   ),
   finished: told('a run of any kind has succeeded'),
   returned: told('the cutover was undone: the single sequencer makes blocks again'),
