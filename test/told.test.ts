@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { everyCommand, treeOf } from '../src/cli/command-tree.ts'
 import { buildProgram } from '../src/cli/program.ts'
 import { commandOn, verbs } from '../src/run/command-on.ts'
-import { toldOf, warns, whereIdle } from '../src/step/finding.ts'
+import { chooseCure, warns, whereIdle } from '../src/step/finding.ts'
 import { allTexts, type Told, toldAs, value } from './texts.ts'
 
 const takesAway =
@@ -34,10 +34,10 @@ test('no cure of a finding stops, moves or removes anything, except for a node t
 
 test('such a cure is only shown for an idle host', () => {
   const found = whereIdle('mv a b', warns('file-exists', 'node-2', 'what', 'why', 'name another one', 'seen'))
-  expect(toldOf(found, new Set(['node-2']))).toEqual({
+  expect(chooseCure(found, new Set(['node-2']))).toEqual({
     ...warns('file-exists', 'node-2', 'what', 'why', 'mv a b', 'seen'),
   })
-  expect(toldOf(found, new Set(['node-3']))).toEqual(
+  expect(chooseCure(found, new Set(['node-3']))).toEqual(
     warns('file-exists', 'node-2', 'what', 'why', 'name another one', 'seen'),
   )
 })

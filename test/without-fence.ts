@@ -1,11 +1,11 @@
-import { guardDir } from '../src/steps/migrate/cutover/guard.ts'
 import { handed } from '../src/steps/migrate/cutover/handovers.ts'
+import { storeLockDir } from '../src/steps/migrate/cutover/store-lock.ts'
 import type { MigrationContext, MigrationSteps } from '../src/steps/migrate/facts.ts'
 import { steps } from '../src/steps/migrate/steps.ts'
 
 /** Ends the process that holds the lock of the store, as a reboot of the host would. */
 export const unlockStore = (context: MigrationContext): Promise<void> =>
-  context.ops.killDetached(context.source.remote, guardDir(context))
+  context.ops.killDetached(context.source.remote, storeLockDir(context))
 
 const fencedFor =
   <T>(work: (context: MigrationContext) => Promise<T>) =>

@@ -19,7 +19,7 @@ export interface Command {
   /** True for a command that is repeated often: the log keeps only its first time on a host, and its failures. */
   readonly often?: boolean
   /**
-   * The hold for this command, set by a guarded connection: the host runs the command only while it has the same hold.
+   * The hold for this command, set by a lease-checked connection: the host runs the command only while it has the same hold.
    */
   readonly under?: { readonly leaseDir: string; readonly mine: string }
   /** Its purpose in a few words, for log and plan. */

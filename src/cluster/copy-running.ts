@@ -1,7 +1,7 @@
 import { sizeInWords } from '../base/byte-words.ts'
 import { highest, progressOf } from '../chain/da/progress.ts'
 import { setStartHeight, startHeightFor } from '../chain/da/start-height.ts'
-import { closeWays, withWays } from '../host/copy/direct-ways.ts'
+import { closeDirectCopy, withDirectCopy } from '../host/copy/direct-ways.ts'
 import { snapshotPass } from '../host/copy/snapshot-pass.ts'
 import { type CopyContext, passTimeoutMs } from '../host/copy/store-list.ts'
 import { storeTree } from '../host/files/tree.ts'
@@ -61,7 +61,7 @@ export async function copyRunning(context: CopyContext, good: Host, to: readonly
   await onEach(to, (host) => runOk(context, host, setStartHeight(host.spec, start)))
   let bytes = 0
   try {
-    await withWays(scene, timeoutMs * passesMax, async (ways) => {
+    await withDirectCopy(scene, timeoutMs * passesMax, async (ways) => {
       for (let pass = 1; pass <= passesMax; pass++) {
         const moved = await snapshotPass(scene, good, { tree, ways })
         context.tell(
@@ -87,6 +87,6 @@ export async function endCopies(
 ): Promise<void> {
   await onEach(good, async (host) => {
     await runOk(context, host, dropSnapshot(host.spec))
-    await closeWays(between(context, host, to))
+    await closeDirectCopy(between(context, host, to))
   })
 }

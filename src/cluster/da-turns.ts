@@ -139,7 +139,7 @@ const upWithinMs = 8_000
  * For each inspection of a wait: tells once when DA is why a running member does not answer. A node connects to DA
  * before it starts Raft (node.md: DA at a start). The question runs beside the wait, because it may take a minute.
  */
-export function tellingOfDa(context: DaContext): (seen: readonly MemberStatus[]) => void {
+export function daWaitReporter(context: DaContext): (seen: readonly MemberStatus[]) => void {
   const closedSince = new Map<Host['spec']['name'], number>()
   const asked = new Set<string>()
   const tell = async (host: Host) => {

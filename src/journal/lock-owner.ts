@@ -21,7 +21,7 @@ const ownerSchema = z.object({
 /** Who holds a chain on this workstation. */
 export type LockOwner = Readonly<z.infer<typeof ownerSchema>>
 
-/** The owner in a lock or guard file; undefined when the file does not exist. */
+/** The owner in a lock or takeover file; undefined when the file does not exist. */
 export function readOwnerFile(path: string): LockOwner | undefined {
   let text: string
   try {

@@ -89,7 +89,7 @@ function placeOf(stateDir: string, chain: string): LockLocation {
 
 /**
  * link(2) creates the lock file as a whole and for one contender only. rename(2) replaces it, and only the process with
- * the guard for the dead owner's nonce may do that. So a slow contender that still sees a dead owner cannot remove the
+ * the takeover file for the dead owner's nonce may do that. So a slow contender that still sees a dead owner cannot remove the
  * lock of a living one.
  */
 function contend(place: LockLocation, claim: string, self: LockOwner): LockOwner | undefined {
@@ -111,15 +111,15 @@ function contend(place: LockLocation, claim: string, self: LockOwner): LockOwner
 }
 
 /**
- * Guards are numbered, with one series for each dead owner. When the owner of a guard dies, the next number replaces
- * it. No guard is removed while the dead owner's lock exists, so at most one living process can pass the last line
+ * Takeover files are numbered, with one series for each dead owner. When the owner of a takeover file dies, the next number replaces
+ * it. No takeover file is removed while the dead owner's lock exists, so at most one living process can pass the last line
  * here.
  */
 function takeOver(place: LockLocation, claim: string, self: LockOwner, dead: LockOwner): boolean {
   for (let number = 0; number < attemptsMax; number += 1) {
-    const guard = join(place.directory, `${place.name}.takeover-${dead.nonce}-${number}`)
-    if (!linked(claim, guard)) {
-      const holder = readOwnerFile(guard)
+    const takeover = join(place.directory, `${place.name}.takeover-${dead.nonce}-${number}`)
+    if (!linked(claim, takeover)) {
+      const holder = readOwnerFile(takeover)
       if (holder !== undefined && livenessOf(holder, self) === 'dead') continue
       pauseMs(2)
       return false
@@ -128,13 +128,13 @@ function takeOver(place: LockLocation, claim: string, self: LockOwner, dead: Loc
     crashPoint('lock.guarded')
     if (stillDead) renameSync(claim, place.path)
     crashPoint('lock.replaced')
-    removeGuards(place, dead.nonce)
+    removeTakeoverFiles(place, dead.nonce)
     return stillDead
   }
   return false
 }
 
-function removeGuards(place: LockLocation, nonce: string): void {
+function removeTakeoverFiles(place: LockLocation, nonce: string): void {
   for (const name of readdirSync(place.directory)) {
     if (name.startsWith(`${place.name}.takeover-${nonce}-`))
       rmSync(join(place.directory, name), { force: true })
@@ -143,7 +143,7 @@ function removeGuards(place: LockLocation, nonce: string): void {
 
 /**
  * Removes the leftovers of processes that died on the way: claims older than an hour, which is far longer than any
- * contention, and guards of that age unless their lock still exists.
+ * contention, and takeover files of that age unless their lock still exists.
  */
 function sweep(place: LockLocation): void {
   const current = readOwner(place)?.nonce

@@ -1,6 +1,6 @@
 import { assign, setup } from 'xstate'
 import { abortsTo, alarms, orStays, runs, tries } from './common-edges.ts'
-import { commonActions, commonGuards, endOf, stepsNamed, typesOf } from './common-rules.ts'
+import { commonActions, commonConditions, endOf, stepsNamed, typesOf } from './common-rules.ts'
 import type { RunContext } from './context.ts'
 import { aborted, checks, ends, needsHuman, onlyGate, stateOf, table, unclear } from './skeleton.ts'
 
@@ -28,7 +28,7 @@ type Context = RunContext<BootstrapStep, 'bootstrap'>
 const rules = setup({
   types: typesOf<Context>(),
   actors: stepsNamed(bootstrapSteps),
-  guards: commonGuards,
+  guards: commonConditions,
   actions: {
     ...commonActions,
     /** The first inspection could not find the proposer, because the chain did not exist yet. */

@@ -19,9 +19,9 @@ export const approves = (gate: string, target: string, irreversible: string) => 
   meta: { irreversible },
 })
 
-/** The end of a step leads to the target; with `toIf`, only while the guard holds. */
+/** The end of a step leads to the target; with `toIf`, only while the condition holds. */
 export const to = (target: string) => ({ target, actions: 'noteFacts' as const })
-export const toIf = <G extends string>(guard: G, target: string) => ({ guard, ...to(target) })
+export const toIf = <C extends string>(condition: C, target: string) => ({ guard: condition, ...to(target) })
 
 /** After a failure the run stays where it is, and `resume` tries again. */
 export const stays = { actions: 'noteFailure' as const }

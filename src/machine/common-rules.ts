@@ -49,7 +49,7 @@ interface GuardArguments {
   readonly event: MachineEvent
 }
 
-export const commonGuards = {
+export const commonConditions = {
   /** The approval names this chain and the digest that the gate shows now. */
   approvalHolds: ({ context, event }: GuardArguments, { gate }: { gate: string }) =>
     event.type === 'APPROVE' &&

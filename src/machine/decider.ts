@@ -81,7 +81,7 @@ export function replay(from: Snapshot, events: readonly RunEvent[]): Snapshot {
   return events.reduce((snapshot, event) => advance(snapshot, event), from)
 }
 
-/** True when the event changes nothing, because the state has no edge for it or a guard refused. */
+/** True when the event changes nothing, because the state has no edge for it or a condition refused. */
 export function ignores(snapshot: Snapshot, event: RunEvent): boolean {
   return !(snapshot as AnyMachineSnapshot).can(asMachineEvent(event))
 }

@@ -10,7 +10,7 @@ import {
   tries,
   turnsBack,
 } from './common-edges.ts'
-import { commonActions, commonGuards, stepsNamed, typesOf } from './common-rules.ts'
+import { commonActions, commonConditions, stepsNamed, typesOf } from './common-rules.ts'
 import type { RunContext } from './context.ts'
 import { aborted, checks, ends, needsHuman, onlyGate, stateOf, table } from './skeleton.ts'
 
@@ -24,7 +24,7 @@ export const drillVersion = 1
 const rules = setup({
   types: typesOf<RunContext<DrillStep, 'drill'>>(),
   actors: stepsNamed(drillSteps),
-  guards: commonGuards,
+  guards: commonConditions,
   actions: commonActions,
 })
 

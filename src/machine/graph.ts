@@ -58,7 +58,7 @@ function leafOf(node: Node): Node {
   return first === undefined ? node : leafOf(first)
 }
 
-function guardName(guard: unknown): string | null {
+function conditionName(guard: unknown): string | null {
   if (guard === undefined) return null
   const named = guard as { type?: string; params?: { gate?: string } }
   if (typeof guard === 'string') return guard
@@ -120,7 +120,7 @@ export function edges(machine: RunMachine): Edge[] {
         all.map((one) => ({
           from: nameOf(leaf),
           event,
-          guard: guardName(one.guard),
+          guard: conditionName(one.guard),
           to: one.target?.[0] === undefined ? null : nameOf(leafOf(one.target[0])),
           irreversible: one.meta?.irreversible ?? null,
         })),

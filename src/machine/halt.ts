@@ -1,6 +1,6 @@
 import { setup } from 'xstate'
 import { abortsTo, approves, runs, stays, to, toIf, tries, turnsBack } from './common-edges.ts'
-import { commonActions, commonGuards, endOf, stepsNamed, typesOf } from './common-rules.ts'
+import { commonActions, commonConditions, endOf, stepsNamed, typesOf } from './common-rules.ts'
 import type { RunContext } from './context.ts'
 import { aborted, checks, ends, gate, needsHuman, onlyGate, stateOf, table } from './skeleton.ts'
 
@@ -26,7 +26,7 @@ const rules = setup({
   types: typesOf<Context>(),
   actors: stepsNamed(haltSteps),
   guards: {
-    ...commonGuards,
+    ...commonConditions,
     staysHalted: ({ event }) => (endOf(event).value as { halts?: boolean } | undefined)?.halts === true,
     wentBack: ({ context }) => context.facts.startOld !== undefined,
   },

@@ -1,6 +1,6 @@
 import { setup } from 'xstate'
 import { abortsTo, approves, because, runs, stays, to, toIf } from './common-edges.ts'
-import { commonActions, commonGuards, endOf, stepsNamed, typesOf } from './common-rules.ts'
+import { commonActions, commonConditions, endOf, stepsNamed, typesOf } from './common-rules.ts'
 import type { RunContext } from './context.ts'
 import { aborted, checks, ends, gate, stateOf, table } from './skeleton.ts'
 
@@ -30,7 +30,7 @@ const rules = setup({
   types: typesOf<RunContext<RecoverStep, 'recover' | 'unseen'>>(),
   actors: stepsNamed(recoverSteps),
   guards: {
-    ...commonGuards,
+    ...commonConditions,
     /** DA or a node out of evha's reach may have blocks that the best store can fetch. */
     mayCatchUp: ({ event }) => ranked(event).catchesUp === true,
     hasUnseen: ({ event }) => (ranked(event).unseen ?? []).length > 0,

@@ -1,6 +1,6 @@
 import { setup } from 'xstate'
 import { abortsTo, alarms, asksAgain, orStays, runs, stays, to, toIf, tries } from './common-edges.ts'
-import { commonActions, commonGuards, endOf, stepsNamed, typesOf } from './common-rules.ts'
+import { commonActions, commonConditions, endOf, stepsNamed, typesOf } from './common-rules.ts'
 import type { RunContext } from './context.ts'
 import { aborted, checks, ends, needsHuman, onlyGate, stateOf, table } from './skeleton.ts'
 
@@ -34,7 +34,7 @@ const rules = setup({
   types: typesOf<Context>(),
   actors: stepsNamed(repairSteps),
   guards: {
-    ...commonGuards,
+    ...commonConditions,
     /** Under the hold, more is damaged than was approved. */
     lacksMore: ({ context, event }) => {
       const { lacks = 'start' } = endOf(event).value as { readonly lacks?: Cure }

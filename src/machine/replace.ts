@@ -11,7 +11,7 @@ import {
   tries,
   turnsBack,
 } from './common-edges.ts'
-import { commonActions, commonGuards, endOf, nextTry, stepsNamed, typesOf } from './common-rules.ts'
+import { commonActions, commonConditions, endOf, nextTry, stepsNamed, typesOf } from './common-rules.ts'
 import type { RunContext } from './context.ts'
 import { aborted, checks, ends, needsHuman, onlyGate, stateOf, table, unclear } from './skeleton.ts'
 
@@ -44,7 +44,7 @@ const rules = setup({
   types: typesOf<RunContext<ReplaceStep, 'replace'>>(),
   actors: stepsNamed(replaceSteps),
   guards: {
-    ...commonGuards,
+    ...commonConditions,
     /** The cluster has the members of the runbook. */
     hasThem: ({ event }) => {
       const found = endOf(event).value as Partial<Record<'comes' | 'leaves', readonly string[]>> | undefined

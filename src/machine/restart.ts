@@ -12,7 +12,7 @@ import {
   tries,
   turnsBack,
 } from './common-edges.ts'
-import { commonActions, commonGuards, stepsNamed, typesOf } from './common-rules.ts'
+import { commonActions, commonConditions, stepsNamed, typesOf } from './common-rules.ts'
 import type { RunContext } from './context.ts'
 import { aborted, checks, ends, needsHuman, onlyGate, stateOf, table } from './skeleton.ts'
 
@@ -38,7 +38,7 @@ const rules = setup({
   types: typesOf<Context>(),
   actors: stepsNamed(restartSteps),
   guards: {
-    ...commonGuards,
+    ...commonConditions,
     /** The node was restarted with new files, so the old ones may bring it back. */
     hasOld: ({ context }) => (context.facts.layNew as { isNew?: boolean } | undefined)?.isNew === true,
     wasPutBack: ({ context }) => context.facts.putOldBack !== undefined,

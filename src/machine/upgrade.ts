@@ -10,7 +10,7 @@ import {
   tries,
   turnsBack,
 } from './common-edges.ts'
-import { commonActions, commonGuards, endOf, stepsNamed, typesOf } from './common-rules.ts'
+import { commonActions, commonConditions, endOf, stepsNamed, typesOf } from './common-rules.ts'
 import type { RunContext } from './context.ts'
 import { aborted, checks, ends, needsHuman, onlyGate, stateOf, table } from './skeleton.ts'
 
@@ -34,7 +34,7 @@ const rules = setup({
   types: typesOf<RunContext<UpgradeStep, 'restart'>>(),
   actors: stepsNamed(upgradeSteps),
   guards: {
-    ...commonGuards,
+    ...commonConditions,
     runsNew: ({ event }) => runsNow(event) === 'new',
     runsOld: ({ event }) => runsNow(event) === 'old',
   },

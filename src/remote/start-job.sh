@@ -12,7 +12,7 @@ if [ -e "$dir/argv" ] && [ "$(cat "$dir/argv")" != "$digest" ]; then
 fi
 if [ ! -e "$dir/job" ] && [ ! -e "$dir/exit" ]; then
   printf '%s\n' "$digest" >"$dir/argv"
-  # Neither lock is for the job to keep: not this one, nor that of the guard (guard-lease.sh). It closes descriptor 3 once its
+  # Neither lock is for the job to keep: not this one, nor that of the lease check (check-lease.sh). It closes descriptor 3 once its
   # record is on the disk, or with its end: this waits for that, and looks for nothing.
   # shellcheck disable=SC2154 # detached.ts sets $job to the text of run-job.sh.
   : "$(setsid sh -c "$job" evha "$dir" "$@" </dev/null 3>&1 >/dev/null 2>&1 8>&- 9>&- &)"

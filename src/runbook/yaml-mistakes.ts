@@ -25,7 +25,7 @@ export function yamlMistakes(mistakes: readonly Mistake[], text: string, counter
     return [problemAt(line, notAPair(lines[line - 1] ?? ''))]
   }
   return placed.flatMap(({ mistake, at }) => {
-    const [line, told] = toldOf(mistake, lines, at)
+    const [line, told] = locateMistake(mistake, lines, at)
     // One mistake often causes several errors on its line.
     if (seen.has(line)) return []
     seen.add(line)
@@ -43,7 +43,7 @@ function contentBefore(lines: readonly string[], line: number): number {
 }
 
 /** The line with the mistake, and the sentence. The parser often reports a later line. */
-function toldOf(
+function locateMistake(
   { code, message }: Mistake,
   lines: readonly string[],
   { line, col }: { line: number; col: number },

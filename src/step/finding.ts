@@ -63,7 +63,7 @@ export const notes = make('notes')
 export const whereIdle = (idleCure: string, finding: Finding): RawFinding => ({ ...finding, idleCure })
 
 /** The finding as it is shown. `idle`: hosts whose node neither produces nor votes. */
-export function toldOf({ idleCure, ...finding }: RawFinding, idle: ReadonlySet<string>): Finding {
+export function chooseCure({ idleCure, ...finding }: RawFinding, idle: ReadonlySet<string>): Finding {
   return idleCure !== undefined && idle.has(finding.host) ? { ...finding, cure: idleCure } : finding
 }
 

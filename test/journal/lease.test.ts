@@ -8,8 +8,8 @@ import { leaseDir, readLease, releaseLease, renewLease } from '../../src/journal
 import { Lease, type LeaseRequest } from '../../src/journal/lease/lease.ts'
 import { type LeaseOn, type LeasePlace, readLeases, standingOf } from '../../src/journal/lease/standing.ts'
 import { realTime, type Time } from '../../src/journal/time.ts'
-import { type Guard, guarded, newGuard } from '../../src/remote/guarded.ts'
 import type { Remote } from '../../src/remote/remote.ts'
+import { type LeaseCheck, newLeaseCheck, underLease } from '../../src/remote/under-lease.ts'
 import { realClock } from '../../src/run/clock.ts'
 import { Heartbeat } from '../../src/run/window/heartbeat.ts'
 import { type LocalHost, localHosts } from './local-host.ts'
@@ -19,11 +19,11 @@ const dirOn = ({ evha }: LocalHost) => leaseDir({ evha })
 const placesOf = (hosts: readonly LocalHost[]) =>
   hosts.map((host) => ({ remote: host.remote, dir: dirOn(host) }))
 
-/** A workstation: its lease, and its guarded connections. */
+/** A workstation: its lease, and its lease-checked connections. */
 function workstation(hosts: readonly LocalHost[]) {
-  const guard = newGuard()
-  const lease = new Lease(placesOf(hosts), Math.floor(hosts.length / 2) + 1, guard)
-  return { guard, lease, doors: hosts.map((host) => guarded(host.remote, dirOn(host), guard)) }
+  const leaseCheck = newLeaseCheck()
+  const lease = new Lease(placesOf(hosts), Math.floor(hosts.length / 2) + 1, leaseCheck)
+  return { leaseCheck, lease, doors: hosts.map((host) => underLease(host.remote, dirOn(host), leaseCheck)) }
 }
 
 /** The holder's heartbeat, as in a run. */
@@ -134,7 +134,9 @@ test('evha does not wait for a holder with a fresh heartbeat at every look, thou
       await Promise.all(hosts.map((host, i) => (one.doors[i] as Remote).run(renewLease(dirOn(host)))))
     },
   }
-  await expect(new Lease(placesOf(hosts), 2, newGuard(), time).take(wanted('b@two'))).rejects.toMatchObject({
+  await expect(
+    new Lease(placesOf(hosts), 2, newLeaseCheck(), time).take(wanted('b@two')),
+  ).rejects.toMatchObject({
     kind: 'locked',
     message: expect.stringContaining('a@one holds the run'),
   })
@@ -178,13 +180,13 @@ test('without a majority there is no lease; another run that has claimed the cha
 })
 
 /** Old commands arrive during the takeover; true when one had an effect after it. */
-async function landsLate(guardOff: boolean): Promise<boolean> {
+async function landsLate(checkOff: boolean): Promise<boolean> {
   const hosts = localHosts(3)
   const [host] = hosts as [LocalHost]
   const one = workstation(hosts)
   await one.lease.take(wanted('a@one'))
   const file = join(host.evha, 'effects')
-  const door = guardOff ? host.remote : (one.doors[0] as Remote)
+  const door = checkOff ? host.remote : (one.doors[0] as Remote)
   let over = false
   let lost: unknown = null
   const sending = (async () => {
@@ -199,12 +201,12 @@ async function landsLate(guardOff: boolean): Promise<boolean> {
   over = true
   await sending
   expect(before).toContain('old')
-  if (!guardOff)
+  if (!checkOff)
     expect(lost).toMatchObject({ kind: 'locked', message: expect.stringContaining('b@two holds the run') })
   return readFileSync(file, 'utf8') !== before
 }
 
-test('a command of an older epoch has no effect after the takeover; without the guard it has', async () => {
+test('a command of an older epoch has no effect after the takeover; without the lease check it has', async () => {
   expect(await landsLate(false)).toBe(false)
   expect(await landsLate(true)).toBe(true)
 })
@@ -263,7 +265,7 @@ test('a host that cannot store the lease gives its reason, and nobody loses the 
     kind: 'failed',
     message: expect.stringContaining('node-3: the lease could not be taken there'),
   })
-  expect(one.guard.lost).toBeNull()
+  expect(one.leaseCheck.lost).toBeNull()
 })
 
 test('a lease released by hand is lost to its holder at the next beat, and free for the next one', async () => {
@@ -273,7 +275,7 @@ test('a lease released by hand is lost to its holder at the next beat, and free 
   const beat = heartbeat(one, hosts)
   for (const host of hosts) await host.remote.run(releaseLease(dirOn(host), held))
   expect(standingOf(await readLeases(placesOf(hosts)))).toMatchObject({ released: true })
-  await expect.poll(() => one.guard.lost, { timeout: 10_000 }).toMatchObject({ kind: 'locked' })
+  await expect.poll(() => one.leaseCheck.lost, { timeout: 10_000 }).toMatchObject({ kind: 'locked' })
   await beat.stop()
   expect(await workstation(hosts).lease.take(wanted('b@two'))).toMatchObject({ epoch: 2 })
 })
@@ -298,7 +300,7 @@ test('a beat does not write while another process releases or takes the lease', 
   expect(heardAt()).not.toBe(before)
 })
 
-test('the guard leaves words, input, output and exit code unchanged', async () => {
+test('the lease check leaves words, input, output and exit code unchanged', async () => {
   const hosts = localHosts(1)
   const { lease, doors } = workstation(hosts)
   await lease.take(wanted('a@one'))
@@ -312,10 +314,10 @@ test('the guard leaves words, input, output and exit code unchanged', async () =
   })
 })
 
-const unused: Guard = newGuard()
+const unused: LeaseCheck = newLeaseCheck()
 test('before a run is held its commands are sent unchanged', async () => {
   const [host] = localHosts(1) as [LocalHost]
-  const door = guarded(host.remote, dirOn(host), unused)
+  const door = underLease(host.remote, dirOn(host), unused)
   expect(await door.run(readLease(dirOn(host)))).toMatchObject({ stdout: 'none\n-\n-\n' })
   expect(await door.run(changes('x', ['true']))).toMatchObject({ exitCode: 0 })
   expect(renewLease(dirOn(host)).mutates).toBe(true)

@@ -1,10 +1,10 @@
 import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command } from '../../src/base/command.ts'
-import { inOnePiece } from '../../src/remote/guarded.ts'
 import { runLocal } from '../../src/remote/local.ts'
 import type { Remote } from '../../src/remote/remote.ts'
 import { sendCommand } from '../../src/remote/send.ts'
+import { inOnePiece } from '../../src/remote/under-lease.ts'
 import { unreachable } from '../unreachable.ts'
 import { scratch } from './scratch.ts'
 

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSy
 import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach } from 'vitest'
-import { closeWays, directWays } from '../../src/host/copy/direct-ways.ts'
+import { closeDirectCopy, directWays } from '../../src/host/copy/direct-ways.ts'
 import { copyPass } from '../../src/host/copy/store-pass.ts'
 import { openSsh } from '../../src/remote/ssh/ssh.ts'
 import { realOps } from '../../src/run/state/remote-ops.ts'
@@ -56,7 +56,7 @@ export async function seed(nodes?: readonly Host[], more: Partial<StepContext> =
   }
   const ways = directWays(context, 60)
   const { bytes } = await copyPass(context, { source: 'hot', ways })
-  await closeWays(context)
+  await closeDirectCopy(context)
   return bytes
 }
 

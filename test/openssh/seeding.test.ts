@@ -15,7 +15,7 @@ import { dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { changes, script } from '../../src/base/command.ts'
 import { copyRunning } from '../../src/cluster/copy-running.ts'
-import { closeWays, directWays, worthBytes } from '../../src/host/copy/direct-ways.ts'
+import { closeDirectCopy, directWays, worthBytes } from '../../src/host/copy/direct-ways.ts'
 import { copyPass } from '../../src/host/copy/store-pass.ts'
 import { knockAnswer } from '../../src/host/transfer/run-key.ts'
 import { CommandRecorder, dryRun, dryRunContext } from '../../src/operate/plan/command-recorder.ts'
@@ -63,7 +63,7 @@ describe.skipIf(noSshd !== undefined)(
       expect(ground.told).toEqual(['node-1 sends straight to node-2, node-3'])
       expect(logins().map((count, k) => count - (before[k] ?? 0))).toEqual([0, 1, 1])
       expect(connections()).not.toBe('')
-      await closeWays(ground.context)
+      await closeDirectCopy(ground.context)
       await expect.poll(connections).toBe('')
     })
 
@@ -171,7 +171,7 @@ describe.skipIf(noSshd !== undefined)(
           try {
             return (await copyPass(context, { source: 'hot', ways })).bytes
           } finally {
-            await closeWays({ ...context, signal: ground.context.signal })
+            await closeDirectCopy({ ...context, signal: ground.context.signal })
           }
         }
         const stop = new AbortController()
@@ -195,7 +195,7 @@ describe.skipIf(noSshd !== undefined)(
       const source = nodes[0] as Host
       const context = dryRunContext({ ...ground.context, nodes, source, peers: nodes.slice(1) }, paper)
       await copyPass(context, { source: 'hot', ways: directWays(context, 60) })
-      await closeWays(context)
+      await closeDirectCopy(context)
       const printed = paper.take().map(({ host, says }) => `${host}: ${says}`)
       expect(printed).toEqual(
         expect.arrayContaining([
@@ -250,7 +250,7 @@ describe.skipIf(noSshd !== undefined)(
       const forwarded = await ssh(`-W127.0.0.11:${port}`, '127.0.0.11', '')
       expect(forwarded.stdout).toBe('')
       expect(forwarded.exitCode).not.toBe(0)
-      await closeWays(ground.context)
+      await closeDirectCopy(ground.context)
       expect(ground.keys('node-2')).not.toContain('evha seed')
     })
   },

@@ -47,5 +47,5 @@ test('a counter-example has numbered sentences', () => {
     '  This path leads there (node-1 is the source):',
     '   1. check is done',
   ])
-  expect(lines.at(-1)).toMatch(/^ {2}\d+\. node-1 dies: its process and its guard are gone$/)
+  expect(lines.at(-1)).toMatch(/^ {2}\d+\. node-1 dies: its process and its store lock are gone$/)
 })

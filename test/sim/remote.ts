@@ -219,7 +219,7 @@ export function execute(
   step?: () => void,
 ): () => void {
   const [argv, { under }] = [unwrapped(command.argv), command]
-  if (under !== undefined) return executeGuarded(host, { ...command, under }, stdin, ended, step)
+  if (under !== undefined) return executeUnderLease(host, { ...command, under }, stdin, ended, step)
   host.sim.meets(host, argv, stdin)
   const model = argv[1] === '-c' ? host.sim.modelled.get(argv[2] ?? '') : undefined
   if (model !== undefined) {
@@ -265,8 +265,8 @@ export function execute(
   }
 }
 
-/** The guard of src/remote/guarded.ts: it checks the lease and runs the command under one lock, as one piece. */
-function executeGuarded(
+/** The lease check of src/remote/under-lease.ts: it checks the lease and runs the command under one lock, as one piece. */
+function executeUnderLease(
   host: SimHost,
   {
     under: { leaseDir, mine },

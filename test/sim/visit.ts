@@ -1,7 +1,7 @@
 import { setup } from 'xstate'
 import { changes, reads } from '../../src/base/command.ts'
 import { approved, collectsEvidence, forgets, tries } from '../../src/machine/common-edges.ts'
-import { begun, commonActions, commonGuards, endOf, stepsNamed } from '../../src/machine/common-rules.ts'
+import { begun, commonActions, commonConditions, endOf, stepsNamed } from '../../src/machine/common-rules.ts'
 import type { MachineEvent, Meta, RunContext, RunInput, Tag } from '../../src/machine/context.ts'
 import { migrate } from '../../src/machine/proof/migrate.ts'
 import { provable } from '../../src/machine/proof/prove.ts'
@@ -23,7 +23,7 @@ const rules = setup({
   },
   actors: stepsNamed(names),
   guards: {
-    ...commonGuards,
+    ...commonConditions,
     wasEverywhere: ({ context, event }) =>
       (endOf(event).value as Facts['leaveCard']).visited.length === context.nodes,
   },

@@ -4,7 +4,7 @@ import { permitDirs } from '../../host/fence/permits.ts'
 import { fileExists } from '../../host/files/swap.ts'
 import { isUp } from '../../host/systemd/systemd.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
-import { blocks, type Finding, type RawFinding, toldOf, whereIdle } from '../../step/finding.ts'
+import { blocks, chooseCure, type Finding, type RawFinding, whereIdle } from '../../step/finding.ts'
 import type { CommonContext, Host } from '../../step/step.ts'
 import { groundFindings } from './ground-findings.ts'
 import { inspectHost, type SeenHost } from './inspect-host.ts'
@@ -30,7 +30,7 @@ export async function bareHostFindings(
     ...groundFindings(host.spec, seen.survey),
     ...takenFindings(seen),
     ...resourceFindingsOf(seen, host.spec.user ?? user),
-  ].map((one) => toldOf(one, idle))
+  ].map((one) => chooseCure(one, idle))
 }
 
 export async function inspectBare(context: CommonContext, host: Host, user = ''): Promise<BareHost> {

@@ -2,7 +2,7 @@ import { duration } from '../../base/time-words.ts'
 import { guardSilenceMaxMs } from '../../host/guard/guard-status.ts'
 import { guardFiles, installGuard } from '../../host/guard/member-guard.ts'
 import { restartUnit, startUnit } from '../../host/systemd/systemd.ts'
-import { blocks, everyNode, type Finding, toldOf, warns, whereIdle } from '../../step/finding.ts'
+import { blocks, chooseCure, everyNode, type Finding, warns, whereIdle } from '../../step/finding.ts'
 import { ifKnown, known } from '../measured.ts'
 import type { MemberSettings } from '../snapshot.ts'
 import { ofCluster, ofEachNode, type Rule } from './rule.ts'
@@ -151,7 +151,7 @@ function leak({ spec, guard }: MemberSettings, votes: boolean): Finding[] {
       `${kept}/leaked has the block's height`,
     ),
   )
-  return [toldOf(finding, new Set(votes ? [] : [spec.name]))]
+  return [chooseCure(finding, new Set(votes ? [] : [spec.name]))]
 }
 
 /** While blocks come, a member's doubt ends by itself. */

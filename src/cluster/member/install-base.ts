@@ -2,7 +2,7 @@ import { changes, script } from '../../base/command.ts'
 import { homeFiles } from '../../evnode/home.ts'
 import { permitDropIn } from '../../evnode/unit/permit.ts'
 import { type Mode, permitDirs } from '../../host/fence/permits.ts'
-import { keepBefore } from '../../host/files/before.ts'
+import { backUpOwnFiles } from '../../host/files/before.ts'
 import { makeDirs } from '../../host/files/files.ts'
 import { type InstalledFile, installInOrder } from '../../host/files/install-file.ts'
 import { type MemberFacts, serviceUser } from '../../host/service-user.ts'
@@ -16,7 +16,7 @@ export async function installBase(context: StepContext<MemberFacts>, peer: Host)
   const { spec } = peer
   const files = homeFiles(spec.home)
   const user = serviceUser(context, spec)
-  await runOk(context, peer, keepBefore(spec))
+  await runOk(context, peer, backUpOwnFiles(spec))
   await installInOrder(context, peer, [dropInFor(spec, 'raft')])
   if (user !== '') await runOk(context, peer, ensureUser(user, spec.home))
   await runOk(context, peer, makeDirs('0750', user, [spec.home, files.configDir, files.data]))

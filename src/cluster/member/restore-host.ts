@@ -1,6 +1,6 @@
 import { blocked } from '../../base/errors.ts'
 import { permitDirs } from '../../host/fence/permits.ts'
-import { bringBefore } from '../../host/files/before.ts'
+import { restorePeer } from '../../host/files/before.ts'
 import { remove } from '../../host/files/files.ts'
 import { ownDir, removeMade } from '../../host/files/made.ts'
 import { fileExists } from '../../host/files/swap.ts'
@@ -29,7 +29,7 @@ export async function bareAgain(context: StepContext<MemberFacts>, hosts: readon
 /** Brings back what was there before and removes what was not. */
 export async function restoreHost(context: StepContext<MemberFacts>, host: Host): Promise<void> {
   await runOk(context, host, removeGuard(host.spec))
-  await runOk(context, host, bringBefore(host.spec))
+  await runOk(context, host, restorePeer(host.spec))
   await runOk(context, host, removeMade(host.spec, serviceUser(context, host.spec)))
   await runOk(context, host, reloadUnits())
 }

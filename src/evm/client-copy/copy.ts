@@ -1,6 +1,6 @@
 import { sizeInWords } from '../../base/byte-words.ts'
 import { heightOf } from '../../chain/head.ts'
-import { withWays } from '../../host/copy/direct-ways.ts'
+import { withDirectCopy } from '../../host/copy/direct-ways.ts'
 import { passTimeoutMs, type StoreOptions } from '../../host/copy/store-list.ts'
 import { copyPass } from '../../host/copy/store-pass.ts'
 import { clientIsDriven } from '../../host/files/beside.ts'
@@ -221,7 +221,7 @@ async function printed(
 
 async function passes(context: StepContext, options: StoreOptions): Promise<number> {
   const startedMs = context.now()
-  return withWays(context, passTimeoutMs(context, options) * passesMax, async (ways) => {
+  return withDirectCopy(context, passTimeoutMs(context, options) * passesMax, async (ways) => {
     let bytes = 0
     for (let passed = 0; passed < passesMax; passed++) {
       const pass = await copyPass(context, { ...options, ways })

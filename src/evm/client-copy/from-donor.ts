@@ -6,7 +6,7 @@ import { changes, sh } from '../../base/command.ts'
 import { duration } from '../../base/time-words.ts'
 import { ChunkedFile } from '../../host/copy/changed-chunks.ts'
 import type { DirectWays } from '../../host/copy/direct-ways.ts'
-import { withWays } from '../../host/copy/direct-ways.ts'
+import { withDirectCopy } from '../../host/copy/direct-ways.ts'
 import { type CopyContext, type OtherTree, passTimeoutMs } from '../../host/copy/store-list.ts'
 import { copyPass, type PassOptions } from '../../host/copy/store-pass.ts'
 import { listFiles } from '../../host/listing/list-files.ts'
@@ -76,7 +76,7 @@ export async function copyFromDonor(given: CopyContext, donor: Donor, tree: Othe
     return { bytes, isEqual }
   }
 
-  return withWays(given, passTimeoutMs(context, { source: 'hot', tree }) * passesMax, async (ways) => {
+  return withDirectCopy(given, passTimeoutMs(context, { source: 'hot', tree }) * passesMax, async (ways) => {
     await untilShortPass(context, async () => (await pass('hot', ways)).bytes)
     const last = () =>
       whilePaused(

@@ -7,7 +7,7 @@ import type { MeshClient } from './survey.ts'
 const recentBlocks = 20
 const watchMs = 10_000
 /** A single transaction may be in a block before it is in every pool. */
-const telling = 3
+const transactionsMin = 3
 
 const unproved = (why: string): Gossip => ({ words: `no transaction was seen to travel: ${why}`, deaf: [] })
 
@@ -45,7 +45,7 @@ export async function watchGossip(context: CommonContext, all: readonly MeshClie
     }
   const { size } = new Set(pools.flatMap(({ seen }) => [...seen]))
   const within = `within ${watchMs / 1_000} s`
-  if (size < telling) return unproved(`${size === 0 ? 'none' : `only ${size}`} came ${within}`)
+  if (size < transactionsMin) return unproved(`${size === 0 ? 'none' : `only ${size}`} came ${within}`)
   const deaf = pools.filter(({ seen }) => seen.size === 0).map(({ client }) => client.name)
   return { words: `none of ${size} pending transactions reached every pool ${within}`, deaf }
 }

@@ -1,4 +1,4 @@
-import { withWays } from '../../host/copy/direct-ways.ts'
+import { withDirectCopy } from '../../host/copy/direct-ways.ts'
 import { PassProgress } from '../../host/copy/pass-progress.ts'
 import { snapshotPass } from '../../host/copy/snapshot-pass.ts'
 import { passTimeoutMs } from '../../host/copy/store-list.ts'
@@ -48,7 +48,7 @@ export async function fillStores(context: ClientContext, peers: readonly Host[])
     owner: (host: Host) => serviceUser(context, host.spec),
     bytes: fact(context, 'check').dataBytes,
   }
-  await withWays(scene, passTimeoutMs(scene, { source: 'resting', tree }), async (ways) => {
+  await withDirectCopy(scene, passTimeoutMs(scene, { source: 'resting', tree }), async (ways) => {
     try {
       await snapshotPass(scene, source, { tree, ways })
     } finally {

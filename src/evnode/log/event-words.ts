@@ -4,7 +4,7 @@ import type { LogMeaning } from './logs.ts'
 const errorLengthMax = 300
 
 /** One event in the operator's words; null for an event that only matters in a sequence. */
-export function saysOf(meaning: Exclude<LogMeaning, { kind: 'produced' | 'syncing' }>): string | null {
+export function describeEvent(meaning: Exclude<LogMeaning, { kind: 'produced' | 'syncing' }>): string | null {
   switch (meaning.kind) {
     case 'initialized':
       return `opened its store at height ${meaning.height}`

@@ -1,5 +1,5 @@
 import { explainError, type KnownError } from './errors.ts'
-import { saysOf } from './event-words.ts'
+import { describeEvent } from './event-words.ts'
 import { type LogLine, readLogLine } from './line.ts'
 import { type LogMeaning, meaningOf } from './logs.ts'
 import { ReplaySeen } from './replay-seen.ts'
@@ -128,7 +128,7 @@ export class LogReader {
       this.#block(meaning, atMs)
       return
     }
-    const says = saysOf(meaning)
+    const says = describeEvent(meaning)
     if (isStart(meaning) && !this.#isUp) {
       this.#isUp = true
       this.#starts += 1

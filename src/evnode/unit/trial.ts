@@ -51,7 +51,7 @@ const never: Readonly<Record<string, RegExp>> = {
 /** Only the node has its own network and an output that evha reads. */
 const neverAlone =
   /^(ExecCondition|ExecStartPre|PrivateNetwork|NetworkNamespacePath|Standard(Input|Output|Error)\w*)$/
-const telling = /^(Type|NotifyAccess)$/
+const readinessKeys = /^(Type|NotifyAccess)$/
 const isInFrame = (key: string) => !/^(Type|ExecStartPost)$/.test(key)
 const doesNothing = ['Type=oneshot', 'RemainAfterExit=yes', 'ExecStart=/bin/sh -c :']
 const commands = /^Exec(Condition|StartPre|StartPost)$/
@@ -93,7 +93,7 @@ export function addedFrameUnit(unit: Unit, name: string, added: readonly string[
 export function aloneUnit(unit: Unit, input: TrialInput): string {
   const { address, moreAddresses = [], tellsWhenUp = false, raftDir } = input
   const adds = [...moreAddresses, address].map((one) => `ip addr add ${one}/${isIPv6(one) ? 128 : 32} dev lo`)
-  const isKept = (key: string) => !neverAlone.test(key) && !(tellsWhenUp && telling.test(key))
+  const isKept = (key: string) => !neverAlone.test(key) && !(tellsWhenUp && readinessKeys.test(key))
   return trialUnitText(unit, input, isKept, [
     ...(tellsWhenUp ? ['Type=notify', 'NotifyAccess=all'] : []),
     ...(raftDir === undefined ? [] : [`Environment=${execQuote(`EVHA_RAFT_DIR=${raftDir}`)}`]),

@@ -52,22 +52,22 @@ export function directWays(context: CopyContext, secondsMax: number): DirectWays
 }
 
 /** Does `work` with such ways. Afterwards their key is gone from all hosts, or this throws. */
-export async function withWays<T>(
+export async function withDirectCopy<T>(
   context: CopyContext,
   msMax: number,
   work: (ways: DirectWays) => Promise<T>,
 ): Promise<T> {
   const result = await work(directWays(context, Math.ceil(msMax / 1_000))).catch(async (thrown: unknown) => {
     // The operator needs the error of the copy, not one of tidying up.
-    await closeWays(context).catch(() => undefined)
+    await closeDirectCopy(context).catch(() => undefined)
     throw thrown
   })
-  await closeWays(context)
+  await closeDirectCopy(context)
   return result
 }
 
 /** Removes the run's key and its lines from all hosts, also those that a crash left. */
-export async function closeWays(context: CopyContext): Promise<void> {
+export async function closeDirectCopy(context: CopyContext): Promise<void> {
   if (context.runbook.copy.via === 'relay') return
   await onEach(context.peers, (peer) => runOk(context, peer, revokeKey(peer.spec, context.run)))
   await runOk(context, context.source, removeKey(context.source.spec))

@@ -14,7 +14,7 @@ const givenBack = (spec: NodeSpec) => `${beforeDir(spec)}/given-back`
  * after this and removed last on the way back: while it stands, the files in those places are evha's and are not kept.
  * After a rollback it stands too; then the operator's changes since are kept.
  */
-export const keepBefore = (spec: NodeSpec): Command =>
+export const backUpOwnFiles = (spec: NodeSpec): Command =>
   changes(
     'keep the files of its own that are replaced',
     sh('keep-own-files.sh', {
@@ -32,7 +32,7 @@ export const keepBefore = (spec: NodeSpec): Command =>
  * Makes the peer as it was: its own unit and config, or none, and no copied data. Does nothing without the drop-in, so
  * that a repeated abort never touches what the operator has installed since.
  */
-export const bringBefore = (spec: NodeSpec): Command =>
+export const restorePeer = (spec: NodeSpec): Command =>
   changes(
     'remove unit, drop-in, config and copied data, and bring back what was there before',
     sh('restore-own-files.sh', {
@@ -50,7 +50,7 @@ export const bringBefore = (spec: NodeSpec): Command =>
  * After a rollback: brings back the peer's own unit and config, if it had any. The drop-in stays, and with it the
  * fence.
  */
-export const bringOwnFiles = (spec: NodeSpec): Command =>
+export const restoreOwnFiles = (spec: NodeSpec): Command =>
   changes(
     'bring back its own unit and config',
     script(

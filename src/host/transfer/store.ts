@@ -115,5 +115,11 @@ export const syncStore = (tree: Tree, timeoutMs = 120_000) =>
 export const storeIsFree = (spec: NodeSpec) =>
   reads('try the store lock', ['flock', '-n', lockDir(spec), 'true'])
 
-/** The guard: holds the store's lock until it is killed, at most a day, so that no other process opens the store. */
-export const guardArgv = (spec: NodeSpec): Command['argv'] => ['flock', '-n', lockDir(spec), 'sleep', '86400']
+/** Holds the store's lock until it is killed, at most a day, so that no other process opens the store. */
+export const holdStoreLockArgv = (spec: NodeSpec): Command['argv'] => [
+  'flock',
+  '-n',
+  lockDir(spec),
+  'sleep',
+  '86400',
+]

@@ -1,7 +1,7 @@
 import { type Command, changes, reads, script, sh } from '../../base/command.ts'
-import type { HeldLease } from '../../remote/guarded.ts'
+import type { HeldLease } from '../../remote/under-lease.ts'
 
-/** The host's files about the lease: the `holder`, its last sign of life (`alive`), and the guard's `lock`. */
+/** The host's files about the lease: the `holder`, its last sign of life (`alive`), and the lease check's `lock`. */
 export const leaseDir = (paths: { readonly evha: string }) => `${paths.evha}/lease`
 
 /** The holder of a run, as the hosts have it. */
@@ -59,7 +59,7 @@ export function parseLease(text: string): LeaseSeen {
 /**
  * Takes the lease on one host. Exit 3 when the host has an equal or a newer epoch, 4 when its holder is alive and is
  * not `from`. After the new epoch is written, every older command is refused. Older commands that still run get some
- * time, then they are ended, and the guard's own lock proves them gone.
+ * time, then they are ended, and the lease check's own lock proves them gone.
  */
 export function takeLease(dir: string, holder: Holder, from: string | null, ttlSeconds: number): Command {
   return changes(
@@ -80,7 +80,7 @@ export function takeLease(dir: string, holder: Holder, from: string | null, ttlS
 export const renewAnswers = { heard: 'heard', released: 'released' } as const
 
 /**
- * Records the holder's sign of life on this host; sent through the guard. It does nothing after a release by hand, or
+ * Records the holder's sign of life on this host; sent through the lease check. It does nothing after a release by hand, or
  * during one, because it could undo the release. It does not wait for a lock, because the next one follows soon.
  */
 export const renewLease = (dir: string): Command =>

@@ -1,7 +1,7 @@
 import { alreadyTaken } from '../../base/already-taken.ts'
 import { EvhaError, type Failure, failureOf } from '../../base/errors.ts'
-import type { Guard } from '../../remote/guarded.ts'
 import type { Finished } from '../../remote/remote.ts'
+import type { LeaseCheck } from '../../remote/under-lease.ts'
 import { realTime, type Time } from '../time.ts'
 import { type Holder, leaseRefused, releaseLease, renewAnswers, takeLease } from './commands.ts'
 import {
@@ -40,16 +40,16 @@ export class Lease {
   readonly #places: readonly LeasePlace[]
   #asked: readonly LeasePlace[]
   readonly #quorum: number
-  readonly #guard: Guard
+  readonly #leaseCheck: LeaseCheck
   readonly #time: Time
 
-  /** `places` are connections that bypass the guard, because taking the lease cannot wait for it. */
-  constructor(places: readonly LeasePlace[], quorum: number, guard: Guard, time: Time = realTime) {
+  /** `places` are connections that bypass the lease check, because taking the lease cannot wait for it. */
+  constructor(places: readonly LeasePlace[], quorum: number, leaseCheck: LeaseCheck, time: Time = realTime) {
     this.#time = time
     this.#places = places
     this.#asked = places
     this.#quorum = quorum
-    this.#guard = guard
+    this.#leaseCheck = leaseCheck
   }
 
   /**
@@ -71,19 +71,19 @@ export class Lease {
     const taken = await Promise.all(this.#asked.map((place) => this.#takeOn(place, holder, from, signal)))
     const whys = taken.flatMap((failure) => failure?.message ?? [])
     if (taken.length - whys.length < this.#quorum) throw notTaken(taken.length, this.#quorum, whys)
-    this.#guard.held = holder
-    this.#guard.readmit = (host) => this.#readmit(host, holder)
+    this.#leaseCheck.held = holder
+    this.#leaseCheck.readmit = (host) => this.#readmit(host, holder)
     return holder
   }
 
   /** Handles a host's answer to `renewLease`: a lease that was released by hand is lost. */
   heard(host: string, answer: string): void {
-    if (answer === renewAnswers.released) this.#guard.lose(releasedByHand(host))
+    if (answer === renewAnswers.released) this.#leaseCheck.lose(releasedByHand(host))
   }
 
   /** Gives the lease back if this process still has it; takes limited time and never fails. */
   async end(): Promise<void> {
-    const { held, lost } = this.#guard
+    const { held, lost } = this.#leaseCheck
     if (held === null || lost !== null) return
     await Promise.all(
       this.#asked.map(({ remote, dir }) => remote.run(releaseLease(dir, held)).catch(() => undefined)),

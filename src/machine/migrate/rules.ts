@@ -1,6 +1,6 @@
 import { assign, setup } from 'xstate'
 import { type Decision, type Gate, type StepName, stepNames } from '../../base/names.ts'
-import { commonActions, commonGuards, endOf, nextTry, stepsNamed, typesOf } from '../common-rules.ts'
+import { commonActions, commonConditions, endOf, nextTry, stepsNamed, typesOf } from '../common-rules.ts'
 import type { MachineEvent, RunContext } from '../context.ts'
 
 /** The preparations during the running chain. All other facts belong to one attempt, and the next one forgets them. */
@@ -31,12 +31,12 @@ const declinesRollback = (context: Context, event: MachineEvent) =>
 export const mayGoForward = ({ signedTwice, facts }: Pick<Context, 'signedTwice' | 'facts'>) =>
   signedTwice === null && facts.moveRaftDirs === undefined
 
-/** Guards, actions and steps by name, so that table.ts reads like a runbook. */
+/** Conditions, actions and steps by name, so that table.ts reads like a runbook. */
 export const rules = setup({
   types: typesOf<Context>(),
   actors: stepsNamed(stepNames),
   guards: {
-    ...commonGuards,
+    ...commonConditions,
     /** The operator declined the rollback, and every node was started before. */
     declinedBesideAll: ({ context, event }) =>
       declinesRollback(context, event) && context.facts.startRest !== undefined,

@@ -27,7 +27,7 @@ export interface Pilot {
 export interface Guided {
   readonly machine: RunMachine
   /**
-   * The parts of the context that the guards read, besides the gates' evidence; runs that differ in them are kept
+   * The parts of the context that the conditions read, besides the gates' evidence; runs that differ in them are kept
    * apart.
    */
   remembers(context: RunContext): readonly unknown[]
@@ -80,7 +80,7 @@ export class Pilots {
     return pilot
   }
 
-  /** Everything in the context that the guards read; a test compares them with this list. */
+  /** Everything in the context that the conditions read; a test compares them with this list. */
   #remembered({ context }: Snapshot): string {
     return [...this.#subject.remembers(context), ...Object.entries(context.evidence).sort()].join()
   }

@@ -30,8 +30,8 @@ export interface World {
   /** The source's permit for Raft mode. */
   readonly memberPermit: boolean
   readonly process: 'none' | 'single' | 'member'
-  /** The guard holds the source's store lock. */
-  readonly guard: boolean
+  /** A process of evha holds the source's store lock. */
+  readonly storeLocked: boolean
   /** How many peers may run Raft without a permit of this attempt: not stopped yet, or out of reach before. */
   readonly lingering: number
   /** How many peers have a permit that a reboot removes. */
@@ -76,7 +76,7 @@ export const untouched: World = {
   unit: 'single',
   memberPermit: false,
   process: 'single',
-  guard: false,
+  storeLocked: false,
   lingering: 0,
   warm: 0,
   durable: 0,
@@ -106,20 +106,20 @@ export const produces = ({ process, warm, durable }: World, { quorum }: Size): b
 export const mayRunSingle = (world: World): boolean =>
   world.process === 'single' || canStartSingle(world) || canStartPastUnit(world)
 
-/** Through its unit: neither the fence nor the guard prevents it. */
-export const canStartSingle = ({ process, unit, guard, key, asserts, permit }: World): boolean =>
-  process !== 'member' && unit === 'single' && !guard && key && (!asserts || permit)
+/** Through its unit: neither the fence nor the store lock prevents it. */
+export const canStartSingle = ({ process, unit, storeLocked, key, asserts, permit }: World): boolean =>
+  process !== 'member' && unit === 'single' && !storeLocked && key && (!asserts || permit)
 
 /** Through its unit, as a member of the cluster. */
-export const canStartMember = ({ process, unit, guard, key, memberPermit }: World): boolean =>
-  process !== 'single' && unit === 'member' && !guard && key && memberPermit
+export const canStartMember = ({ process, unit, storeLocked, key, memberPermit }: World): boolean =>
+  process !== 'single' && unit === 'member' && !storeLocked && key && memberPermit
 
 /**
  * Through a cron line, a container or a manual start: it needs no permit, but a locked store or a missing key prevents
  * it.
  */
-export const canStartPastUnit = ({ process, unit, guard, key }: World): boolean =>
-  process === 'none' && unit === 'single' && !guard && key
+export const canStartPastUnit = ({ process, unit, storeLocked, key }: World): boolean =>
+  process === 'none' && unit === 'single' && !storeLocked && key
 
 /** The source's dead-man is armed and has not begun to act, so it would undo a stop of the chain. */
 export const waits = ({ armed, returning, joining }: World) => armed && !returning && !joining

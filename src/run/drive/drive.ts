@@ -4,15 +4,15 @@ import { clearControl } from '../../journal/control.ts'
 import { isDriven } from '../../journal/lock.ts'
 import { takeUpAgain } from '../../journal/put-away.ts'
 import { begin, type StateView, viewOf } from '../../machine/decider.ts'
-import { newGuard } from '../../remote/guarded.ts'
+import { newLeaseCheck } from '../../remote/under-lease.ts'
 import { type LoadedRunbook, loadRunbook } from '../../runbook/load.ts'
 import type { SeenChain } from '../../step/facts.ts'
 import type { Host, Steps } from '../../step/step.ts'
 import type { Cure, DriveOptions, RunEnd } from '../api.ts'
 import { commandOn } from '../command-on.ts'
-import { behindGuard, type GuardedHost } from '../hold/behind-guard.ts'
 import { catchUp } from '../hold/catch-up.ts'
 import { abortElsewhere } from '../hold/from-elsewhere.ts'
+import { type LeasedHost, leasedHost } from '../hold/leased-host.ts'
 import { RunLease } from '../hold/run-lease.ts'
 import { isSuspendable, refuseSuperseded, suspend } from '../hold/suspend.ts'
 import { refuseUnusableHooks } from '../hooks/hooks.ts'
@@ -40,7 +40,7 @@ import { stayAwake } from './stay-awake.ts'
 import type { Driven } from './step-contexts.ts'
 import { tellUnanswered } from './unanswered.ts'
 
-/** Begins a procedure and drives it as far as its gates allow. Tests that remove a guard pass their own `steps`. */
+/** Begins a procedure and drives it as far as its gates allow. Tests that remove a safety check pass their own `steps`. */
 export async function startRun(
   procedure: Procedure,
   runbookPath: string,
@@ -239,10 +239,10 @@ async function withHosts(
   work: (driven: Driven) => Promise<RunEnd>,
 ): Promise<RunEnd> {
   const [resumed, isAbort] = [wants !== 'begin', wants === 'abort']
-  const guard = newGuard()
+  const leaseCheck = newLeaseCheck()
   const tell = (text: string) => options.observer.progress(text)
   let run = begun
-  let hosts: readonly GuardedHost[] = []
+  let hosts: readonly LeasedHost[] = []
   let others: readonly Host[] = []
   let runLease: RunLease | null = null
   const maySleep = stayAwake()
@@ -257,7 +257,7 @@ async function withHosts(
     )
     // Only the nodes keep the journal and the lease.
     others = opened.slice(run.runbook.nodes.length)
-    hosts = opened.slice(0, run.runbook.nodes.length).map((host) => behindGuard(host, guard))
+    hosts = opened.slice(0, run.runbook.nodes.length).map((host) => leasedHost(host, leaseCheck))
     options.observer.opened({
       id: run.files.run,
       chain: run.runbook.chain,
@@ -270,7 +270,7 @@ async function withHosts(
     let known: ReadonlyMap<string, number> = new Map()
     if (resumed && touchesHosts(run)) ({ run, known } = await catchUp(run, hosts, tell, world.clock, isAbort))
     run = withBudget(run, options)
-    runLease = new RunLease(run, hosts, guard, world, tell, known, isAbort)
+    runLease = new RunLease(run, hosts, leaseCheck, world, tell, known, isAbort)
     return await work({ run, hosts, others, runLease })
   } catch (error) {
     run.log.problem(failureOf(error).message)

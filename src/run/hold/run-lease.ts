@@ -9,7 +9,7 @@ import type { JournalRecord } from '../../journal/record.ts'
 import { replaceFile } from '../../journal/write-file.ts'
 import { type StateView, viewOf } from '../../machine/decider.ts'
 import { abortNeedsOneHost } from '../../machine/way-out.ts'
-import type { Guard } from '../../remote/guarded.ts'
+import type { LeaseCheck } from '../../remote/under-lease.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
 import type { NodeSpec } from '../../runbook/node-spec.ts'
 import { procedureIn } from '../procedures/procedure-in.ts'
@@ -17,7 +17,7 @@ import type { OpenRun } from '../state/open-run.ts'
 import { snapshotOf } from '../state/rebuild.ts'
 import { Heartbeat } from '../window/heartbeat.ts'
 import type { World } from '../world.ts'
-import type { GuardedHost } from './behind-guard.ts'
+import type { LeasedHost } from './leased-host.ts'
 
 /** The run's directory on a host. */
 export const runDirOn = ({ paths }: Pick<NodeSpec, 'paths'>, run: string) => `${paths.evha}/runs/${run}`
@@ -45,8 +45,8 @@ const holdsMax = 50
 /** This process's hold over the run on the hosts: the lease, and the copies of the journal under it. */
 export class RunLease {
   readonly #run: OpenRun
-  readonly #doors: readonly GuardedHost[]
-  readonly #guard: Guard
+  readonly #doors: readonly LeasedHost[]
+  readonly #leaseCheck: LeaseCheck
   readonly #lease: Lease
   readonly #quorum: number
   readonly #world: Pick<World, 'clock' | 'random'>
@@ -62,8 +62,8 @@ export class RunLease {
   /** `known`: how many lines of the journal each host already had. */
   constructor(
     run: OpenRun,
-    doors: readonly GuardedHost[],
-    guard: Guard,
+    doors: readonly LeasedHost[],
+    leaseCheck: LeaseCheck,
     world: Pick<World, 'clock' | 'random'>,
     tell: (text: string) => void,
     known: ReadonlyMap<string, number>,
@@ -74,10 +74,10 @@ export class RunLease {
     this.#isFound = known.size >= this.#quorum
     this.#run = run
     this.#doors = doors
-    this.#guard = guard
+    this.#leaseCheck = leaseCheck
     this.#tell = tell
     this.#world = world
-    this.#lease = new Lease(this.#places(), this.#quorum, guard, world.clock)
+    this.#lease = new Lease(this.#places(), this.#quorum, leaseCheck, world.clock)
   }
 
   /** 0 before the process holds the run. */
@@ -87,12 +87,12 @@ export class RunLease {
 
   /** Why this process may no longer change anything; null while it may. */
   get lost(): Failure | null {
-    return this.#guard.lost
+    return this.#leaseCheck.lost
   }
 
   /** Aborts once another process has taken the run. */
   get signal(): AbortSignal {
-    return this.#guard.signal
+    return this.#leaseCheck.signal
   }
 
   /**
@@ -182,7 +182,7 @@ export class RunLease {
   }
 
   /** From now on the holder sends a sign of life to every host. The steps report a host that does not answer. */
-  #keepAlive(doors: readonly GuardedHost[]): Heartbeat {
+  #keepAlive(doors: readonly LeasedHost[]): Heartbeat {
     const listeners = doors.map(({ spec, remote }) => ({
       remote,
       command: renewLease(leaseDir(spec.paths)),
@@ -196,7 +196,7 @@ export class RunLease {
   }
 
   #places() {
-    return this.#doors.map(({ spec, pastGuard }) => ({ remote: pastGuard, dir: leaseDir(spec.paths) }))
+    return this.#doors.map(({ spec, unchecked }) => ({ remote: unchecked, dir: leaseDir(spec.paths) }))
   }
 
   /**

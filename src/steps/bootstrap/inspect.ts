@@ -20,7 +20,7 @@ import { namespaceHexOf } from '../../evnode/da-namespace.ts'
 import { withoutLogin } from '../../evnode/rpc/json-rpc.ts'
 import { isUp } from '../../host/systemd/systemd.ts'
 import type { LoadedRunbook } from '../../runbook/load.ts'
-import { blocks, type Finding, type RawFinding, toldOf, tried } from '../../step/finding.ts'
+import { blocks, chooseCure, type Finding, type RawFinding, tried } from '../../step/finding.ts'
 import type { Host, NodesContext, StepContext } from '../../step/step.ts'
 import type { BootstrapFacts } from './facts.ts'
 import { inspectClients } from './inspect-clients.ts'
@@ -81,7 +81,7 @@ export async function inspectBareHosts(context: NodesContext & Pick<StepContext,
   )
   const idle = new Set(seen.filter(({ unit }) => !isUp(unit)).map(({ host }) => host.spec.name))
   return {
-    findings: findings.map((one) => toldOf(one, idle)),
+    findings: findings.map((one) => chooseCure(one, idle)),
     facts:
       here === undefined || newChain === null
         ? null

@@ -4,7 +4,7 @@ import { awaitMoment, pauseSubmissions } from '../../chain/da/before-stop.ts'
 import { usualDowntime } from '../../chain/downtime.ts'
 import { leaderAmong } from '../../chain/leader.ts'
 import { findVotingCluster } from '../../check/inspect/membership.ts'
-import { beforeLeaderLeaves, daEvidence, mustSubmit, tellingOfDa } from '../../cluster/da-turns.ts'
+import { beforeLeaderLeaves, daEvidence, daWaitReporter, mustSubmit } from '../../cluster/da-turns.ts'
 import { waitUntilHealthy } from '../../cluster/healthy.ts'
 import { clusterIn, nodeAtTurn } from '../../cluster/in-turn.ts'
 import { probeMember } from '../../cluster/members.ts'
@@ -174,7 +174,7 @@ const verifyHealthy: Step<'seeWhole', DrillFacts> = {
     await untilRestarted(context)
     const { head, leader } = await waitUntilHealthy(context, clusterIn(context), {
       timeoutMs: againTimeoutMs,
-      beside: tellingOfDa(context),
+      beside: daWaitReporter(context),
     })
     const allVotingMs = context.now() - struckAtMs
     await mustSubmit(context, { members: context.nodes, leader }, head, '`evha check RUNBOOK`')

@@ -27,7 +27,14 @@ import { passphraseFileOf } from '../../host/service-user.ts'
 import { type SourceFiles, sha256 } from '../../host/source-files.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
 import { withKeyAt } from '../../host/transfer/key-place.ts'
-import { blocks, type Finding, type RawFinding, refuseBlocked, toldOf, tried } from '../../step/finding.ts'
+import {
+  blocks,
+  chooseCure,
+  type Finding,
+  type RawFinding,
+  refuseBlocked,
+  tried,
+} from '../../step/finding.ts'
 import { orNull, runOk } from '../../step/run-command.ts'
 import { done, type Host, readsOnly } from '../../step/step.ts'
 import { closedRpc } from '../../traffic/talkers/closed-rpc.ts'
@@ -77,7 +84,7 @@ async function checkOwnChain(context: MigrationContext): Promise<CheckedHosts> {
   const { findings, facts, besideUnits } = await heldAgainstRunbook(context, serving)
   const idle = new Set([...serving.idle].filter((name) => !besideUnits.has(name)))
   return {
-    findings: [...serving.findings, ...findings.map((one) => toldOf(one, idle))],
+    findings: [...serving.findings, ...findings.map((one) => chooseCure(one, idle))],
     facts,
     isCluster: false,
   }

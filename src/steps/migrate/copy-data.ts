@@ -1,7 +1,7 @@
 import { sizeInWords } from '../../base/byte-words.ts'
 import { clientCopy } from '../../evm/client-copy/copy.ts'
 import { hasClients, warmUp } from '../../evm/warm-up/warm-up.ts'
-import { closeWays, type DirectWays, withWays } from '../../host/copy/direct-ways.ts'
+import { closeDirectCopy, type DirectWays, withDirectCopy } from '../../host/copy/direct-ways.ts'
 import { digestCacheOf, passTimeoutMs } from '../../host/copy/store-list.ts'
 import { copyPass } from '../../host/copy/store-pass.ts'
 import { endDeadMan } from '../../host/dead-man/commands.ts'
@@ -53,7 +53,7 @@ export const seedData: MigrationStep<'seedData'> = {
     const copiedClients = copied === undefined ? {} : { copiedClients: copied }
     // The clients follow while the data is copied: on a long chain they need far longer.
     if (hasClients(context)) await warmUp.begin(context)
-    const measured = await withWays(context, passesMaxMs(context), (ways) => copyPasses(context, ways))
+    const measured = await withDirectCopy(context, passesMaxMs(context), (ways) => copyPasses(context, ways))
     return hasClients(context)
       ? { ...measured, ...copiedClients, warmedUp: await warmUp.follow(context) }
       : measured
@@ -91,7 +91,7 @@ export const seedData: MigrationStep<'seedData'> = {
 
 /** Ends what the seeding left running, and removes its temporary files. Safe to repeat. */
 export async function endSeeding(context: MigrationContext): Promise<void> {
-  await closeWays(context)
+  await closeDirectCopy(context)
   if (hasClients(context)) await warmUp.undo(context)
   await clientCopy.undo(context)
 }
@@ -128,7 +128,7 @@ async function copyPasses(context: MigrationContext, ways: DirectWays): Promise<
 
 /** Copies what has changed since the last pass. */
 export const catchUp = (context: MigrationContext): Promise<LastPass> =>
-  withWays(context, passesMaxMs(context), (ways) =>
+  withDirectCopy(context, passesMaxMs(context), (ways) =>
     untilShort(context, 1, () => hotPass(context, 'pass', ways)),
   )
 

@@ -19,7 +19,7 @@ import { removeDeadMan } from '../../host/dead-man/commands.ts'
 import { deadManUnit } from '../../host/dead-man/place.ts'
 import { claimSource } from '../../host/fence/claim.ts'
 import { givePermit } from '../../host/fence/permits.ts'
-import { bringBefore } from '../../host/files/before.ts'
+import { restorePeer } from '../../host/files/before.ts'
 import { remove } from '../../host/files/files.ts'
 import { type InstalledFile, installInOrder, notAsInstalled } from '../../host/files/install-file.ts'
 import { guardFiles, installGuard, removeGuard } from '../../host/guard/member-guard.ts'
@@ -121,7 +121,7 @@ export async function bringBack(context: MigrationContext): Promise<void> {
   await onEach(context.peers, async ({ spec, remote }) => {
     const host = { spec, remote }
     await runOk(context, host, removeGuard(spec))
-    await runOk(context, host, bringBefore(spec))
+    await runOk(context, host, restorePeer(spec))
     await runOk(context, host, removeDeadMan(spec))
     await runOk(context, host, removeEnvironment(spec))
     await runOk(context, host, removeContainer(spec))

@@ -1,4 +1,4 @@
-import { mustSubmit, tellingOfDa } from '../../cluster/da-turns.ts'
+import { daWaitReporter, mustSubmit } from '../../cluster/da-turns.ts'
 import { clusterOf } from '../../cluster/found.ts'
 import { waitUntilHealthy } from '../../cluster/healthy.ts'
 import { isIn, probeMember, readLastFatalError } from '../../cluster/members.ts'
@@ -51,10 +51,10 @@ async function whyNotStaying(context: RepairContext): Promise<string> {
 async function whyNotUp(context: RepairContext): Promise<string> {
   const member = memberOf(context)
   const begun = new Set<string>()
-  const telling = tellingOfDa(context)
+  const reportDaWaits = daWaitReporter(context)
   const why = await until(context, { timeoutMs: backTimeoutMs, everyMs: 250, dryRun: '' }, async () => {
     const seen = await probeMember(context, member)
-    telling([seen])
+    reportDaWaits([seen])
     if (seen.unit === null) return null
     const { active, invocation } = seen.unit
     if (isIn(seen) && (seen.height ?? 0) > 0) {

@@ -6,7 +6,7 @@ import { missingClients } from '../../check/preflight/clients/missing-clients.ts
 import type { FoundCluster } from '../../cluster/found.ts'
 import { clientOn } from '../../evm/execution.ts'
 import { meshObstacles } from '../../evm/mesh/findings.ts'
-import { type Finding, toldOf } from '../../step/finding.ts'
+import { chooseCure, type Finding } from '../../step/finding.ts'
 import type { ClientContext } from '../../step/step.ts'
 import { fact, type Host } from '../../step/step.ts'
 import { hostsThat, type ReplaceContext } from './switch/sides.ts'
@@ -37,7 +37,7 @@ export async function newClientFindings(
   const idle = new Set(coming.map(({ spec }) => spec.name))
   const members = context.nodes.filter((host) => !coming.includes(host))
   return (await withDonor(context, { peers: coming, members }, execution, found)).map((one) =>
-    toldOf(one, idle),
+    chooseCure(one, idle),
   )
 }
 

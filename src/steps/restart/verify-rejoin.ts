@@ -1,4 +1,4 @@
-import { tellingOfDa, whyNotSubmitted } from '../../cluster/da-turns.ts'
+import { daWaitReporter, whyNotSubmitted } from '../../cluster/da-turns.ts'
 import { Healer } from '../../cluster/heal.ts'
 import { healthyWithin, waitUntilHealthy } from '../../cluster/healthy.ts'
 import { clusterIn, nodeAtTurn } from '../../cluster/in-turn.ts'
@@ -35,11 +35,11 @@ export const seeBack: Step<'seeBack', RestartFacts> = {
     const tending = () =>
       fact(context, 'layNew').isNew ? refusing(context, nodeAtTurn(context)) : healing(context)
     const tend = tending()
-    const tellOfDa = tellingOfDa(context)
+    const reportDaWaits = daWaitReporter(context)
     await waitUntilHealthy(context, clusterIn(context), {
       timeoutMs: backTimeoutMs + daWaitMs(context.facts.weighRestart?.daAnswerMs),
       beside: (seen) => {
-        tellOfDa(seen)
+        reportDaWaits(seen)
         return tend(seen)
       },
     })

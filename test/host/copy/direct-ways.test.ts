@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest'
-import { closeWays, directWays, withWays, worthBytes } from '../../../src/host/copy/direct-ways.ts'
+import {
+  closeDirectCopy,
+  directWays,
+  withDirectCopy,
+  worthBytes,
+} from '../../../src/host/copy/direct-ways.ts'
 import type { Host, StepContext } from '../../../src/step/step.ts'
 import { recording } from '../../remote/recording.ts'
 import { nodeIn } from '../locally.ts'
@@ -49,18 +54,18 @@ test("a pass that measures for the window uses the window's way: a small later p
 test('lines and key are removed even if another process made them, but only where they may exist', async () => {
   for (const via of ['auto', 'direct'] as const) {
     const { context, asked } = hosts(via)
-    await closeWays(context)
+    await closeDirectCopy(context)
     expect(asked().sort()).toEqual(["remove the run's key", "take the run's key out of authorized_keys"])
   }
   const { context, asked } = hosts('relay')
-  await closeWays(context)
+  await closeDirectCopy(context)
   expect(asked()).toEqual([])
 })
 
 test('a key that stays on a host fails a good copy, and does not hide the error of a bad one', async () => {
-  expect(await withWays(hosts('auto').context, 1, async () => 7)).toBe(7)
+  expect(await withDirectCopy(hosts('auto').context, 1, async () => 7)).toBe(7)
   const { context, asked } = hosts('auto', 1)
-  await expect(withWays(context, 1, async () => 7)).rejects.toThrow("node-2: take the run's key out")
-  await expect(withWays(context, 1, () => Promise.reject(new Error('torn')))).rejects.toThrow('torn')
+  await expect(withDirectCopy(context, 1, async () => 7)).rejects.toThrow("node-2: take the run's key out")
+  await expect(withDirectCopy(context, 1, () => Promise.reject(new Error('torn')))).rejects.toThrow('torn')
   expect(asked()).toHaveLength(2)
 })

@@ -21,14 +21,14 @@ import {
   staged,
   unitPath,
 } from '../../../src/host/systemd/unit-files.ts'
-import { guardArgv, storeIsFree } from '../../../src/host/transfer/store.ts'
+import { holdStoreLockArgv, storeIsFree } from '../../../src/host/transfer/store.ts'
 import { killCommand, startCommand } from '../../../src/remote/detached.ts'
 import { render } from '../../../src/remote/render.ts'
 import type { NodeSpec } from '../../../src/runbook/node-spec.ts'
 import type { RemoteOps } from '../../../src/step/remote-ops.ts'
 import type { Host, StepContext } from '../../../src/step/step.ts'
 import { watchScript } from '../../../src/steps/migrate/cutover/dead-man.ts'
-import { guardDir } from '../../../src/steps/migrate/cutover/guard.ts'
+import { storeLockDir } from '../../../src/steps/migrate/cutover/store-lock.ts'
 import { keeperScript } from '../../../src/steps/migrate/rollback/keeper.ts'
 import { locally, nodeIn, scratch } from '../locally.ts'
 
@@ -197,15 +197,15 @@ export class Ground {
     return existsSync(path) ? readFileSync(path, 'utf8') : null
   }
 
-  /** The guard of the window, as the step that stops the source starts it. Resolves when it has locked the store. */
-  async guard(): Promise<void> {
+  /** The holder of the store lock, as the step that stops the source starts it. Resolves when it has locked the store. */
+  async lockStore(): Promise<void> {
     mkdirSync(lockDir(this.spec), { recursive: true })
     const context = { ...this.context(true), source: this.host }
     const started = this.run(
-      startCommand({ dir: guardDir(context), argv: guardArgv(this.spec), says: 'guard' }),
+      startCommand({ dir: storeLockDir(context), argv: holdStoreLockArgv(this.spec), says: 'guard' }),
     )
     expect(started.stdout).toMatch(/^running /)
-    onTestFinished(() => void this.run(killCommand(guardDir(context))))
+    onTestFinished(() => void this.run(killCommand(storeLockDir(context))))
     // Reads the lock table, because a test of the lock itself would hold it for a moment and keep the guard out.
     const held = `:${statSync(lockDir(this.spec)).ino} `
     await expect.poll(() => readFileSync('/proc/locks', 'utf8')).toContain(held)

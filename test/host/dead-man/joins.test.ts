@@ -21,7 +21,7 @@ const startsMember = ['daemon-reload', 'enable ev-node.service', 'start ev-node.
 /** Armed and past its deadline, after the commit has won. */
 async function committed(): Promise<Ground> {
   const ground = new Ground()
-  await ground.guard()
+  await ground.lockStore()
   ground.arm('source', 0)
   expect(ground.run(changeDecision(ground.spec, ['open'], 'committed', key)).code).toBe(0)
   return ground

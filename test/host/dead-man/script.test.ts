@@ -24,7 +24,7 @@ test.each(shells)(
   '%s: past its deadline it returns the decision, ends the guard, puts the key back, unfences and starts',
   async (shell) => {
     const ground = new Ground()
-    await ground.guard()
+    await ground.lockStore()
     ground.arm('source', 0)
     const { code, said } = await ground.watch(shell)
     expect(code, said).toBe(0)
@@ -93,7 +93,7 @@ test('a deadline that is lost with the volatile directory counts as expired', as
 
 test('interrupted halfway and started again, it continues; two at once do no harm', async () => {
   const ground = new Ground()
-  await ground.guard()
+  await ground.lockStore()
   ground.arm('source', 0)
   ground.systemctlFails(true)
   expect((await ground.watch()).code).toBe(1)
@@ -120,7 +120,7 @@ test('it starts only what has passed the trial, and keeps an edited config besid
 
 test('on a disk without a free byte it still restores the chain', async () => {
   const ground = new Ground()
-  await ground.guard()
+  await ground.lockStore()
   ground.arm('source', 0)
   // Files can be created and renamed, but a write of one byte fails.
   const { code, said } = await ground.watch('dash', "trap '' XFSZ; ulimit -f 0")

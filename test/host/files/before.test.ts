@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { bringBefore, bringOwnFiles, keepBefore } from '../../../src/host/files/before.ts'
+import { backUpOwnFiles, restoreOwnFiles, restorePeer } from '../../../src/host/files/before.ts'
 import { configPath, genesisPath, permitDropInPath, unitPath } from '../../../src/host/systemd/unit-files.ts'
 import type { NodeSpec } from '../../../src/runbook/node-spec.ts'
 import { aMomentLater, locally, nodeIn, scratch } from '../locally.ts'
@@ -56,7 +56,7 @@ function filesOf({ home, paths }: NodeSpec): string {
 }
 
 function prepare(spec: NodeSpec): void {
-  expect(locally(keepBefore(spec)).code).toBe(0)
+  expect(locally(backUpOwnFiles(spec)).code).toBe(0)
   mkdirSync(dirOf(permitDropInPath(spec)), { recursive: true })
   for (const path of [permitDropInPath(spec), genesisPath(spec), configPath(spec), unitPath(spec)]) {
     mkdirSync(dirOf(path), { recursive: true })
@@ -74,18 +74,18 @@ test("an abort restores a peer's own files, with mode, owner and time", () => {
   // After an evha that was killed in between, the preparation runs again, and then finds its own files.
   prepare(spec)
   expect(filesOf(spec)).not.toBe(before)
-  expect(locally(bringBefore(spec)).code).toBe(0)
+  expect(locally(restorePeer(spec)).code).toBe(0)
   expect(filesOf(spec)).toBe(before)
 })
 
 test('a repeated abort changes no restored file', () => {
   const spec = peerWithFiles()
   prepare(spec)
-  locally(bringBefore(spec))
+  locally(restorePeer(spec))
   const back = filesOf(spec)
   // Killed while it removed its own directory.
   rmSync(spec.paths.evha, { recursive: true })
-  expect(locally(bringBefore(spec)).code).toBe(0)
+  expect(locally(restorePeer(spec)).code).toBe(0)
   expect(filesOf(spec)).toBe(back)
 })
 
@@ -93,7 +93,7 @@ test('a peer without files keeps only the genesis', () => {
   const spec = nodeIn(scratch())
   mkdirSync(spec.paths.units, { recursive: true })
   prepare(spec)
-  expect(locally(bringBefore(spec)).code).toBe(0)
+  expect(locally(restorePeer(spec)).code).toBe(0)
   for (const path of [unitPath(spec), configPath(spec), dirOf(permitDropInPath(spec)), `${spec.home}/data`])
     expect(existsSync(path), path).toBe(false)
   expect(existsSync(genesisPath(spec))).toBe(true)
@@ -102,7 +102,7 @@ test('a peer without files keeps only the genesis', () => {
 test('after a rollback the peer has its own unit again, still fenced', () => {
   const spec = peerWithFiles()
   prepare(spec)
-  expect(locally(bringOwnFiles(spec)).code).toBe(0)
+  expect(locally(restoreOwnFiles(spec)).code).toBe(0)
   expect(readFileSync(unitPath(spec), 'utf8')).toBe(ownUnit)
   expect(existsSync(permitDropInPath(spec))).toBe(true)
 })
@@ -110,13 +110,13 @@ test('after a rollback the peer has its own unit again, still fenced', () => {
 test("the abort of the next migration restores the operator's changes after a rollback", () => {
   const spec = peerWithFiles()
   prepare(spec)
-  locally(bringOwnFiles(spec))
+  locally(restoreOwnFiles(spec))
   aMomentLater()
   writeFileSync(unitPath(spec), `${ownUnit}Nice=5\n`)
   rmSync(configPath(spec))
   prepare(spec)
   prepare(spec)
-  expect(locally(bringBefore(spec)).code).toBe(0)
+  expect(locally(restorePeer(spec)).code).toBe(0)
   expect(readFileSync(unitPath(spec), 'utf8')).toBe(`${ownUnit}Nice=5\n`)
   expect(existsSync(configPath(spec))).toBe(false)
 })
@@ -125,8 +125,8 @@ test("a unit that evha left after a rollback does not count as the operator's", 
   const spec = nodeIn(scratch())
   mkdirSync(spec.paths.units, { recursive: true })
   prepare(spec)
-  locally(bringOwnFiles(spec))
+  locally(restoreOwnFiles(spec))
   prepare(spec)
-  expect(locally(bringBefore(spec)).code).toBe(0)
+  expect(locally(restorePeer(spec)).code).toBe(0)
   expect(existsSync(unitPath(spec))).toBe(false)
 })

@@ -14,7 +14,7 @@ import {
 import { dirname } from 'node:path'
 import { expect, test } from 'vitest'
 import { readSurvey, surveyHost } from '../../../src/check/preflight/survey.ts'
-import { bringBefore, keepBefore } from '../../../src/host/files/before.ts'
+import { backUpOwnFiles, restorePeer } from '../../../src/host/files/before.ts'
 import { storeTree } from '../../../src/host/files/tree.ts'
 import { listFiles } from '../../../src/host/listing/list-files.ts'
 import { takeSnapshot } from '../../../src/host/listing/snapshot.ts'
@@ -72,7 +72,7 @@ test("root neither copies nor deletes what a link of the node's user leads to, u
   expect(locally(listFiles(storeTree(spec), { running: true }))).toMatchObject(refused)
   expect(locally(takeSnapshot(spec))).toMatchObject(refused)
   write(permitDropInPath(spec), '')
-  expect(locally(bringBefore(spec)).code).toBe(0)
+  expect(locally(restorePeer(spec)).code).toBe(0)
   expect(readdirSync(`${disk}/two`)).toHaveLength(2)
   execFileSync('chown', ['4321', `${disk}/two`])
   expect(locally(listFiles(storeTree(spec), { running: true })).code).toBe(0)
@@ -80,9 +80,9 @@ test("root neither copies nor deletes what a link of the node's user leads to, u
 
 test('an abort deletes the copy behind the links, and leaves the links', () => {
   const { spec, disk } = linkedStore()
-  expect(locally(keepBefore(spec)).code).toBe(0)
+  expect(locally(backUpOwnFiles(spec)).code).toBe(0)
   write(permitDropInPath(spec), '')
-  expect(locally(bringBefore(spec))).toMatchObject({ code: 0, stderr: '' })
+  expect(locally(restorePeer(spec))).toMatchObject({ code: 0, stderr: '' })
   expect(readdirSync(`${disk}/two`)).toEqual([])
   expect([`${spec.home}/data`, `${disk}/one/testapp`].map((link) => readlinkSync(link))).toEqual([
     `${disk}/one`,

@@ -20,7 +20,7 @@ import { partOf } from '../../../src/host/transfer/read-parts.ts'
 import {
   digHoles,
   dropFromStore,
-  guardArgv,
+  holdStoreLockArgv,
   packStore,
   storeIsFree,
   storeIsLocked,
@@ -150,7 +150,7 @@ test('while the guard has the lock nobody can write, and afterwards anybody can'
   const spec = storeIn(scratch())
   const before = readFileSync(`${lockDir(spec)}/000001.sst`, 'utf8')
   expect(locally(storeIsFree(spec)).code).toBe(0)
-  const guard = spawn('setsid', [...guardArgv(spec)], { stdio: 'ignore' })
+  const guard = spawn('setsid', [...holdStoreLockArgv(spec)], { stdio: 'ignore' })
   // The guard's child process proves that it has the lock. A test of the lock itself would hold it for a moment and
   // keep the guard out.
   const child = `/proc/${guard.pid}/task/${guard.pid}/children`

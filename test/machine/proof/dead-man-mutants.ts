@@ -37,7 +37,7 @@ export const deadManMutants: readonly Mutant[] = [
       whatever(act, (world) => (world.armed ? after(world, { returning: true }) : null)),
     ),
     'returnAfterCommit',
-    'the dead-man of node-1 ends the guard and gives key and permit for single mode back',
+    'the dead-man of node-1 releases the store lock and gives key and permit for single mode back',
   ],
   [
     'the wait of the dead-man for the commit, before it goes forward,',
@@ -85,7 +85,7 @@ export const deadManMutants: readonly Mutant[] = [
     'the end of the dead-man on the way back, and every look for it',
     withEffects({ ...unwatched, seeBlock: idle(migrate.effects.seeBlock) }),
     'returnAfterCommit',
-    'the dead-man of node-1 ends the guard and gives key and permit for single mode back',
+    'the dead-man of node-1 releases the store lock and gives key and permit for single mode back',
   ],
   [
     'the end of the keepers before a single sequencer starts',

@@ -31,7 +31,7 @@ export const effectMutants: readonly Mutant[] = [
       withTable((state) => skip(state('window.arm'), 'arm', '#window.stop')),
     ),
     'returnAfterCommit',
-    'node-1 dies: its process and its guard are gone',
+    'node-1 dies: its process and its store lock are gone',
   ],
   [
     'the assertion that refuses a start without a permit',
@@ -50,12 +50,12 @@ export const effectMutants: readonly Mutant[] = [
       fence: withoutKey,
     }),
     'returnAfterCommit',
-    'node-1 dies: its process and its guard are gone',
+    'node-1 dies: its process and its store lock are gone',
   ],
   [
-    'the guard of the store beside the key, and every look for them',
+    'the store lock beside the key, and every look for them',
     withEffects({
-      ...believes((world) => ({ ...world, guard: true, key: false }), ['proveEqual', ...measuring]),
+      ...believes((world) => ({ ...world, storeLocked: true, key: false }), ['proveEqual', ...measuring]),
       fence: withoutKey,
       stopSource: {
         ...migrate.effects.stopSource,
@@ -118,11 +118,11 @@ export const effectMutants: readonly Mutant[] = [
     'rollback.rank: a rollback began and sees everything it needs, and yet no way leads to the single sequencer',
   ],
   [
-    'the end of the guard before stores are read',
+    'the release of the store lock before stores are read',
     withEffects({
       rankStores: {
         ...migrate.effects.rankStores,
-        acts: migrate.effects.rankStores.acts.filter(({ says }) => !says.includes('guard')),
+        acts: migrate.effects.rankStores.acts.filter(({ says }) => !says.includes('store lock')),
       },
     }),
     'noWayBack',

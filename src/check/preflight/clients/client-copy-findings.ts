@@ -17,10 +17,10 @@ import type { ExecutionClient } from '../../../evnode/execution.ts'
 import { labelledLines } from '../../../host/labelled-lines.ts'
 import {
   blocks,
+  chooseCure,
   type Finding,
   notes,
   type RawFinding,
-  toldOf,
   warns,
   whereIdle,
 } from '../../../step/finding.ts'
@@ -180,7 +180,7 @@ export async function withDonor<F extends RawFinding>(
         'to let it follow instead, write into the runbook: execution.warmUp: follow',
         `${donor.dataDir} on ${donor.host.spec.name}`,
       ),
-      ...room.map((one) => toldOf(one, new Set())),
+      ...room.map((one) => chooseCure(one, new Set())),
     ]
   }
   // A host that fails has a finding already.

@@ -25,10 +25,12 @@ const deadMen: Actor = {
           after(world, { unit: 'single', asserts: true }),
         ),
     ),
-    byItself('the dead-man of node-1 ends the guard and gives key and permit for single mode back', (world) =>
-      given(world.returning && world.unit === 'single' && !canStartSingle(world), () =>
-        after(world, { guard: false, key: true, permit: true }),
-      ),
+    byItself(
+      'the dead-man of node-1 releases the store lock and gives key and permit for single mode back',
+      (world) =>
+        given(world.returning && world.unit === 'single' && !canStartSingle(world), () =>
+          after(world, { storeLocked: false, key: true, permit: true }),
+        ),
     ),
     byItself('the dead-man of node-1 starts the old sequencer, and is over', (world) =>
       given(world.returning && canStartSingle(world), () => after(world, { ...idle, process: 'single' })),
@@ -57,8 +59,10 @@ const deadMen: Actor = {
         after(world, { memberPermit: true }),
       ),
     ),
-    byItself('the dead-man of node-1 ends the guard', (world) =>
-      given(world.joining && world.memberPermit && world.guard, () => after(world, { guard: false })),
+    byItself('the dead-man of node-1 releases the store lock', (world) =>
+      given(world.joining && world.memberPermit && world.storeLocked, () =>
+        after(world, { storeLocked: false }),
+      ),
     ),
     byItself('the dead-man of node-1 starts it as a member, and is over', (world) =>
       given(world.joining && canStartMember(world), () => after(world, { ...idle, process: 'member' })),
@@ -93,8 +97,10 @@ function oneRaftLess(world: World): World[] {
 const hosts: Actor = {
   name: 'a host',
   acts: [
-    act('node-1 dies: its process and its guard are gone', (world) =>
-      given(world.process !== 'none' || world.guard, () => after(world, { process: 'none', guard: false })),
+    act('node-1 dies: its process and its store lock are gone', (world) =>
+      given(world.process !== 'none' || world.storeLocked, () =>
+        after(world, { process: 'none', storeLocked: false }),
+      ),
     ),
     {
       says: 'node-1 comes back, or a hand starts its unit',

@@ -25,8 +25,8 @@ const takesPermit: Act = act('a peer loses its Raft permit', (world) => {
     .flatMap((one) => [after(world, one), after(world, { ...one, lingering: world.lingering + 1 })])
 })
 
-const endsGuard: Act = act('the guard of node-1 ends', (world) =>
-  given(world.guard, () => after(world, { guard: false })),
+const releasesStoreLock: Act = act('the store lock of node-1 is released', (world) =>
+  given(world.storeLocked, () => after(world, { storeLocked: false })),
 )
 
 const endsDeadMan: Act = act('the dead-man of node-1 is ended, whatever it was about to do', (world) =>
@@ -138,13 +138,13 @@ const abort = {
   disarm: {
     needs: null,
     acts: [
-      endsGuard,
+      releasesStoreLock,
       act('the dead-man switches of the peers are ended', (world) =>
         given(world.peersArmed, () => after(world, { peersArmed: false })),
       ),
     ],
     // The dead-man of a peer that does not answer may still be armed.
-    done: (world) => when(!world.guard),
+    done: (world) => when(!world.storeLocked),
   },
   returnDecision: {
     needs: null,
@@ -219,16 +219,16 @@ const rollback = {
   },
   rankStores: {
     needs: 'rollback',
-    acts: [...holds, endsGuard],
-    done: (world, scene) => when(isHeld(world, scene) && !world.guard),
+    acts: [...holds, releasesStoreLock],
+    done: (world, scene) => when(isHeld(world, scene) && !world.storeLocked),
     // DA may never answer again, and a host or a Raft log may be lost.
     ends: 'allIsSeen',
   },
   // The best store is installed beside the source's own, because the source may have to become a member again.
   restoreBest: {
     needs: 'rollback',
-    acts: [...holds, endsGuard],
-    done: (world, scene) => when(isHeld(world, scene) && !world.guard),
+    acts: [...holds, releasesStoreLock],
+    done: (world, scene) => when(isHeld(world, scene) && !world.storeLocked),
   },
   moveRaftDirs: {
     needs: 'rollback',
@@ -316,7 +316,7 @@ const rollback = {
         ),
       ),
       act('node-1 starts as a member', (world) =>
-        given(world.memberPermit && !world.guard && world.process === 'none', () =>
+        given(world.memberPermit && !world.storeLocked && world.process === 'none', () =>
           after(world, { process: 'member' }),
         ),
       ),

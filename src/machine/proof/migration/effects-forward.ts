@@ -12,7 +12,7 @@ export const collectsEvidence = (gate: string, holds: (world: World, scene: Scen
 /** Everything that a round before the decision measures. */
 const measured = (world: World, { quorum }: Scene) =>
   fenced(world) &&
-  world.guard &&
+  world.storeLocked &&
   world.process === 'none' &&
   world.warm + world.durable === quorum - 1 &&
   world.lingering === 0
@@ -102,11 +102,13 @@ export const forward = {
       act('node-1 is stopped', (world) =>
         given(waits(world) && world.process === 'single', () => after(world, { process: 'none' })),
       ),
-      act('the guard takes the lock of the store of node-1', (world) =>
-        given(waits(world) && world.process === 'none' && !world.guard, () => after(world, { guard: true })),
+      act('evha takes the store lock of node-1', (world) =>
+        given(waits(world) && world.process === 'none' && !world.storeLocked, () =>
+          after(world, { storeLocked: true }),
+        ),
       ),
     ],
-    done: (world) => when(world.process === 'none' && world.guard),
+    done: (world) => when(world.process === 'none' && world.storeLocked),
   },
   finalSync: {
     needs: 'cutover',
@@ -193,11 +195,11 @@ export const forward = {
       act('the key of node-1 is put back', (world) =>
         given(world.unit === 'member' && !world.key, () => after(world, { key: true })),
       ),
-      act('the guard of node-1 ends', (world) =>
-        given(world.unit === 'member' && world.guard, () => after(world, { guard: false })),
+      act('the store lock of node-1 is released', (world) =>
+        given(world.unit === 'member' && world.storeLocked, () => after(world, { storeLocked: false })),
       ),
       act('node-1 gets its Raft permit and starts as a member', (world) =>
-        given(world.unit === 'member' && world.key && !world.guard && world.process === 'none', () =>
+        given(world.unit === 'member' && world.key && !world.storeLocked && world.process === 'none', () =>
           after(world, { memberPermit: true, process: 'member' }),
         ),
       ),

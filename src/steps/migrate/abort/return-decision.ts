@@ -4,8 +4,8 @@ import { endDeadMan, keyOf } from '../../../host/dead-man/commands.ts'
 import { changeDecision, parseDecision, readDecisionFile } from '../../../host/fence/decision.ts'
 import { contradiction, runOk } from '../../../step/run-command.ts'
 import { done, notYet } from '../../../step/step.ts'
-import { guardDir } from '../cutover/guard.ts'
 import { handed } from '../cutover/handovers.ts'
+import { storeLockDir } from '../cutover/store-lock.ts'
 import type { MigrationStep } from '../facts.ts'
 import { revokeOn } from './stop-cluster.ts'
 
@@ -34,7 +34,7 @@ export const disarm: MigrationStep<'disarm'> = {
     if (unreached.length > 0) context.tell(membersLeft(unreached))
     // A start of the fenced unit may still be in progress; it must be refused before the store is free.
     await handed.refusal.peek(context)?.catch(() => undefined)
-    await context.ops.killDetached(context.source.remote, guardDir(context))
+    await context.ops.killDetached(context.source.remote, storeLockDir(context))
     return { unreached }
   },
   verify: (_context, measured) =>

@@ -11,8 +11,8 @@ import type { NodeSpec } from '../../../runbook/node-spec.ts'
 import { fact, type Host } from '../../../step/step.ts'
 import type { MigrationContext } from '../facts.ts'
 import { filesOf } from '../tried-files.ts'
-import { guardDir } from './guard.ts'
 import { joining } from './join-source.ts'
+import { storeLockDir } from './store-lock.ts'
 
 /** The script of a dead-man's unit in the window and after the commit. */
 export function watchScript(context: MigrationContext, host: Host, key: DecisionKey): string {
@@ -27,7 +27,7 @@ export function watchScript(context: MigrationContext, host: Host, key: Decision
   return watching(context, host, key, 'dead-man-source.sh', {
     decide_returned: changeDecision(spec, ['open'], 'returned', key),
     restore_files: restoreTried(context, spec, filesOf.sequencer),
-    end_guard: context.ops.endOfDetached(guardDir(context)),
+    end_guard: context.ops.endOfDetached(storeLockDir(context)),
     restore_key: putKeyBack(spec),
     permit_single: givePermit(spec, 'single', 'durable'),
     start_sequencer: startAgain(spec.unit),

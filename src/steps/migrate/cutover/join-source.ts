@@ -8,7 +8,7 @@ import { configPath, kept, permitDropInPath, staged, unitPath } from '../../../h
 import { fact } from '../../../step/step.ts'
 import type { MigrationContext } from '../facts.ts'
 import { filesOf } from '../tried-files.ts'
-import { guardDir } from './guard.ts'
+import { storeLockDir } from './store-lock.ts'
 
 /**
  * The commands that make the source a member after the commit, up to its start. Each is safe to repeat. So the run,
@@ -34,6 +34,6 @@ export function joining(context: MigrationContext): readonly Command[] {
     allowRaft(spec),
     // The guard ends last: a program that then opens the store outside the unit finds the member's config, not the
     // sequencer's.
-    context.ops.endOfDetached(guardDir(context)),
+    context.ops.endOfDetached(storeLockDir(context)),
   ]
 }

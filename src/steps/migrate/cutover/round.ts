@@ -5,7 +5,7 @@ import { onEach, stuck } from '../../../step/run-command.ts'
 import { fact, type Host } from '../../../step/step.ts'
 import type { MigrationContext } from '../facts.ts'
 import { refuseWithoutQuorum } from '../gates/startable.ts'
-import { guardDir } from './guard.ts'
+import { storeLockDir } from './store-lock.ts'
 import { notFencedIn } from './try-the-fence.ts'
 
 /** The decision rests on measurements from one round, which may not be older than this. */
@@ -77,7 +77,7 @@ export async function measureOnce(context: MigrationContext, warm: Warm): Promis
       refuseOther(context, host, look, warm)
       return look
     }),
-    context.ops.statusOfDetached(source.remote, guardDir(context)),
+    context.ops.statusOfDetached(source.remote, storeLockDir(context)),
   ])
   refuseWithoutQuorum(context, inspections, warm.warm)
   if (guard.kind !== 'running') throw stuck(`${source.spec.name}: the guard of the store is gone`)

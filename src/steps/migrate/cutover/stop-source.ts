@@ -15,7 +15,7 @@ import {
   stopLinesMax,
 } from '../../../host/systemd/stop-record.ts'
 import { askToStop, readUnit, type UnitState } from '../../../host/systemd/systemd.ts'
-import { guardArgv } from '../../../host/transfer/store.ts'
+import { holdStoreLockArgv } from '../../../host/transfer/store.ts'
 import { holdsForNodes } from '../../../runbook/traffic.ts'
 import type { Head } from '../../../step/facts.ts'
 import { runOk, until } from '../../../step/run-command.ts'
@@ -23,10 +23,10 @@ import { done, fact, notYet } from '../../../step/step.ts'
 import { holdAndSeal, holdInWords } from '../../../traffic/intake.ts'
 import { single } from '../../../traffic/proxy-config.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
-import { guardDir } from './guard.ts'
 import { handed } from './handovers.ts'
 import { lastBlock, type Witnesses } from './last-block.ts'
 import { listAhead, listAll } from './listed-ahead.ts'
+import { storeLockDir } from './store-lock.ts'
 import { tryTheFence } from './try-the-fence.ts'
 
 /** One host gets up to this many at the same time while the chain is down. */
@@ -71,7 +71,7 @@ export const stopSource: MigrationStep<'stopSource'> = {
         inspected: text,
         answeredMs: context.now(),
       })),
-      context.ops.statusOfDetached(source.remote, guardDir(context)),
+      context.ops.statusOfDetached(source.remote, storeLockDir(context)),
     ])
     const { name, unit } = source.spec
     const [hostTime = '', shown = '', recorded = '', log = ''] = parts(inspected, 4)
@@ -140,8 +140,8 @@ function stopAndLock(context: MigrationContext, question: readonly string[]): Pr
       says: `stop ${source.spec.unit}`,
       timeoutMs: stopTimeoutMs,
     },
-    dir: guardDir(context),
-    argv: guardArgv(source.spec),
+    dir: storeLockDir(context),
+    argv: holdStoreLockArgv(source.spec),
     says: `hold the store of ${source.spec.name}`,
   })
 }

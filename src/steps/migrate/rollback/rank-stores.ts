@@ -2,7 +2,7 @@ import { askStore } from '../../../chain/offline-height.ts'
 import { onReachable } from '../../../cluster/reach.ts'
 import { onEach } from '../../../step/run-command.ts'
 import { done, notYet } from '../../../step/step.ts'
-import { guardDir } from '../cutover/guard.ts'
+import { storeLockDir } from '../cutover/store-lock.ts'
 import type { MigrationContext, MigrationFacts, MigrationStep } from '../facts.ts'
 import { membersOf } from '../members.ts'
 import { mustBeHeld } from './forbid-raft.ts'
@@ -53,5 +53,5 @@ async function assumeRanking(context: MigrationContext): Promise<MigrationFacts[
 export async function freeStores(context: MigrationContext, stores?: 'ranked'): Promise<void> {
   await keepDown(context, stores)
   await mustBeHeld(context)
-  await onEach([context.source], ({ remote }) => context.ops.killDetached(remote, guardDir(context)))
+  await onEach([context.source], ({ remote }) => context.ops.killDetached(remote, storeLockDir(context)))
 }

@@ -23,7 +23,7 @@ export const restoreBest: MigrationStep<'restoreBest'> = {
     await runOk(context, context.source, dropBest(context.source.spec))
     if (best === context.source) return context.dryRun ? {} : { height: await offlineHeight(context, best) }
     await refuseGrown(context)
-    await stageBestStore(context, best, saysOf(context))
+    await stageBestStore(context, best, copyNote(context))
     return undefined
   },
   verify: async (context, measured) => {
@@ -32,7 +32,7 @@ export const restoreBest: MigrationStep<'restoreBest'> = {
     const { name } = source.spec
     if (best !== name) {
       const says = await runOk(context, source, readWhole(source.spec))
-      return says === saysOf(context)
+      return says === copyNote(context)
         ? done({ from: best, height: target })
         : notYet(`${name}: the store of ${best} is not there yet`)
     }
@@ -46,7 +46,7 @@ export const restoreBest: MigrationStep<'restoreBest'> = {
 }
 
 /** The note beside a complete copy. */
-function saysOf(context: MigrationContext): string {
+function copyNote(context: MigrationContext): string {
   const { target, best } = fact(context, 'rankStores')
   return `${best} ${target}`
 }

@@ -14,7 +14,7 @@ import { endDeadMan, keyOf, removeDeadMan } from '../../../host/dead-man/command
 import { claimLeft, endClaim } from '../../../host/fence/claim.ts'
 import { changeDecision } from '../../../host/fence/decision.ts'
 import { removeMemberFence } from '../../../host/fence/member-fence.ts'
-import { beforeDir, bringOwnFiles } from '../../../host/files/before.ts'
+import { beforeDir, restoreOwnFiles } from '../../../host/files/before.ts'
 import { installInOrder } from '../../../host/files/install-file.ts'
 import { fileExists } from '../../../host/files/swap.ts'
 import { removeGuard } from '../../../host/guard/member-guard.ts'
@@ -78,7 +78,7 @@ async function ownFilesAgain(context: MigrationContext, peer: Host): Promise<voi
     await runOk(context, peer, removeMemberFence(peer.spec))
     await runOk(context, peer, removeGuard(peer.spec))
     await keepPeerEdits(context, peer, 'replaced')
-    await runOk(context, peer, bringOwnFiles(peer.spec))
+    await runOk(context, peer, restoreOwnFiles(peer.spec))
     await runOk(context, peer, reloadUnits())
   } catch (thrown) {
     rethrowUnless(thrown)

@@ -6,8 +6,8 @@ import type { Outcome, Remote, Running } from './remote.ts'
 import { sendCommand } from './send.ts'
 import { untouched } from './untouched.ts'
 
-/** Exit code of a command that the host's guard refused; no part of it ran. */
-const refusedByGuard = 79
+/** Exit code of a command that the host's lease check refused; no part of it ran. */
+const refusedByLease = 79
 
 /** The hold under which this process sends every changing command. */
 export interface HeldLease {
@@ -16,9 +16,9 @@ export interface HeldLease {
   readonly holder: string
 }
 
-/** Shared by all guarded connections of one process. */
-export interface Guard {
-  /** null before this process holds the run; commands are then sent without a guard. */
+/** Shared by all lease-checked connections of one process. */
+export interface LeaseCheck {
+  /** null before this process holds the run; commands are then sent without a lease check. */
   held: HeldLease | null
   /** Why this process may no longer change anything; null while it may. */
   readonly lost: Failure | null
@@ -32,8 +32,8 @@ export interface Guard {
   readmit: (host: string) => Promise<boolean>
 }
 
-/** A guard without a hold. */
-export function newGuard(): Guard {
+/** A lease check without a hold. */
+export function newLeaseCheck(): LeaseCheck {
   let lost: Failure | null = null
   const over = new AbortController()
   setMaxListeners(0, over.signal)
@@ -51,19 +51,19 @@ export function newGuard(): Guard {
   }
 }
 
-/** The command as the host gets it: under a hold, together with the guard. */
+/** The command as the host gets it: under a hold, together with the lease check. */
 export function inOnePiece(command: Command): Command {
   const { under, ...rest } = command
   if (under === undefined) return command
-  const { text } = shellProgram('guard-lease.sh')
+  const { text } = shellProgram('check-lease.sh')
   return { ...rest, argv: ['sh', '-c', text, 'evha', under.leaseDir, under.mine, ...command.argv] }
 }
 
 /**
- * The same host, but changing commands go through the guard once this process holds the run. Throws EvhaError 'locked'
+ * The same host, but changing commands go through the lease check once this process holds the run. Throws EvhaError 'locked'
  * when another process holds it by now; the command did not run, and no later one will.
  */
-export function guarded(remote: Remote, leaseDir: string, guard: Guard): Remote {
+export function underLease(remote: Remote, leaseDir: string, leaseCheck: LeaseCheck): Remote {
   const admitted = new Set<HeldLease>()
   const sentUnder = (command: Command, { epoch, holder }: HeldLease): Command => ({
     ...command,
@@ -71,8 +71,8 @@ export function guarded(remote: Remote, leaseDir: string, guard: Guard): Remote 
   })
   const run = async (command: Command, signal?: AbortSignal): Promise<Outcome> => {
     for (;;) {
-      refuseLost(guard)
-      const { held } = guard
+      refuseLost(leaseCheck)
+      const { held } = leaseCheck
       if (!command.mutates || held === null) return remote.run(command, signal)
       const outcome = await remote.run(sentUnder(command, held), signal)
       const stands = standsIn(outcome)
@@ -80,23 +80,23 @@ export function guarded(remote: Remote, leaseDir: string, guard: Guard): Remote 
         if (outcome.kind === 'finished') admitted.add(held)
         return outcome
       }
-      if (epochIn(stands) >= held.epoch || !(await guard.readmit(remote.name)))
-        lose(guard, remote.name, stands)
+      if (epochIn(stands) >= held.epoch || !(await leaseCheck.readmit(remote.name)))
+        lose(leaseCheck, remote.name, stands)
     }
   }
   return {
     ...untouched(remote),
     run,
     async stream(command, signal): Promise<Running> {
-      refuseLost(guard)
-      const { held } = guard
+      refuseLost(leaseCheck)
+      const { held } = leaseCheck
       if (!command.mutates || held === null) return remote.stream(command, signal)
       // The command's input cannot be sent twice, so a host without this hold gets it before.
       if (!admitted.has(held)) await run({ ...command, argv: ['true'] }, signal)
       const running = await remote.stream(sentUnder(command, held), signal)
       const done = running.done.then((outcome) => {
         const stands = standsIn(outcome)
-        if (stands !== null) lose(guard, remote.name, stands)
+        if (stands !== null) lose(leaseCheck, remote.name, stands)
         return outcome
       })
       done.catch(() => {
@@ -110,20 +110,20 @@ export function guarded(remote: Remote, leaseDir: string, guard: Guard): Remote 
 
 /** The host's hold after a refusal: `EPOCH HOLDER RUN BY SINCE`, or `none`; null when the command was not refused. */
 function standsIn(outcome: Outcome): string | null {
-  if (outcome.kind === 'unknown' || outcome.exitCode !== refusedByGuard) return null
+  if (outcome.kind === 'unknown' || outcome.exitCode !== refusedByLease) return null
   return /^evha-lease (.*)$/m.exec(outcome.stderr)?.[1] ?? null
 }
 
 const epochIn = (stands: string) => Number.parseInt(stands, 10) || 0
 
-function refuseLost({ lost }: Guard): void {
+function refuseLost({ lost }: LeaseCheck): void {
   if (lost !== null) throw new EvhaError(lost)
 }
 
-function lose(guard: Guard, host: string, stands: string): never {
+function lose(leaseCheck: LeaseCheck, host: string, stands: string): never {
   const failure = lostFailure(host, stands)
-  guard.lose(failure)
-  throw new EvhaError(guard.lost ?? failure)
+  leaseCheck.lose(failure)
+  throw new EvhaError(leaseCheck.lost ?? failure)
 }
 
 function lostFailure(host: string, stands: string): Failure {

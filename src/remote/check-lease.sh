@@ -11,7 +11,7 @@ if [ -e "$lease/lock" ]; then
 fi
 case $stands in
   "$mine "*) ;;
-  # refusedByGuard in guarded.ts
+  # refusedByLease in under-lease.ts
   *) printf 'evha-lease %s\n' "$stands" >&2; exit 79 ;;
 esac
 . become-command.sh
