@@ -59,7 +59,11 @@ export const unsealedMs = ({ scrapeIntervalMs = defaultScrapeIntervalMs, blockTi
 const holds = ({ runbook: { traffic } }: NodesContext, { withClients }: Stopping) =>
   withClients === true ? traffic.route !== null : holdsForNodes(traffic)
 
-const namesOf = (who: Stopping['who']) => (who === single ? [single] : who.map(({ spec }) => spec.name))
+/** The wallets' proxy knows the single sequencer's client by the name of its host. */
+function namesOf({ runbook, source }: NodesContext, who: Stopping['who'], withClients = false): string[] {
+  if (who !== single) return who.map(({ spec }) => spec.name)
+  return withClients && runbook.traffic.route?.forWallets ? [single, source.spec.name] : [single]
+}
 
 /**
  * Holds new requests for the nodes that are about to stop, and returns right after the block with the last transaction
@@ -89,7 +93,9 @@ export async function holdAndSeal(context: NodesContext, stopping: Stopping): Pr
     await queued(context, hold, stopping.pace)
     // The other clients have its transactions by now, and keep taking more.
     const isShared =
-      context.runbook.traffic.route?.forWallets && stopping.who.length < context.runbook.nodes.length
+      context.runbook.traffic.route?.forWallets &&
+      stopping.who !== single &&
+      stopping.who.length < context.runbook.nodes.length
     if (!isShared) await sealed(context, hold, producer, stopping)
   }
   if (lastly !== undefined) await awaitMoment(context, lastly, () => hold.keep())
@@ -126,10 +132,14 @@ export const holdInWords = ({ traffic }: NodesContext['runbook']): string[] =>
       ]
 
 /** Ends a hold before its time. Never fails, because the hold ends anyway. */
-export async function release(context: NodesContext, who: Stopping['who']): Promise<void> {
+export async function release(
+  context: NodesContext,
+  who: Stopping['who'],
+  withClients?: boolean,
+): Promise<void> {
   await tellProxies(
     context,
-    (spec, chain) => releaseAt(spec, chain, namesOf(who)),
+    (spec, chain) => releaseAt(spec, chain, namesOf(context, who, withClients)),
     (why) => context.tell(`${why}; a hold there ends by itself within ${duration(holdMs)}`),
   )
 }
@@ -144,7 +154,7 @@ export async function withoutIntake<T>(
     await holdAndSeal(context, stopping)
     return await work()
   } finally {
-    if (!context.signal.aborted) await release(context, stopping.who)
+    if (!context.signal.aborted) await release(context, stopping.who, stopping.withClients)
   }
 }
 
@@ -207,7 +217,7 @@ async function sealed(
     height = next
   }
   context.tell(
-    `${producer.spec.name} still gets transactions while the proxies hold theirs; those that it has not sealed at its stop are lost`,
+    `${producer.spec.name} still gets transactions while the proxies hold theirs; those that are not in a block when it stops are lost`,
   )
 }
 
@@ -223,7 +233,7 @@ class Hold {
   constructor(context: NodesContext, stopping: Stopping) {
     this.#context = context
     this.#stopping = stopping
-    this.#names = namesOf(stopping.who)
+    this.#names = namesOf(context, stopping.who, stopping.withClients)
   }
 
   tell(command: Parameters<typeof tellProxies>[1]): Promise<ProxyStatus[]> {
@@ -255,7 +265,7 @@ class Hold {
     const ageMs = this.#context.now() - this.#renewedMs
     if (ageMs >= holdMs && this.#stopping.insists !== true)
       throw stuck(
-        `the hold at the proxies ended after ${duration(holdMs)}, before the last transactions were sealed; evha has stopped no node`,
+        `the hold at the proxies ended after ${duration(holdMs)}, before the last transactions were in a block; evha has stopped no node`,
         '`evha resume` tries again',
       )
     if (ageMs >= holdMs / 4) await this.begin()

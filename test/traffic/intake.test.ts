@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import type { NodesContext } from '../../src/step/step.ts'
-import { holdAndSeal, type Pace } from '../../src/traffic/intake.ts'
+import { holdAndSeal, type Pace, withoutIntake } from '../../src/traffic/intake.ts'
+import { holdVariable, single } from '../../src/traffic/proxy-config.ts'
 import { nodeIn } from '../host/locally.ts'
 import { recording } from '../remote/recording.ts'
 
@@ -21,4 +22,27 @@ test('the last wait before a stop also takes place when none of the stopping nod
   await holdAndSeal(context, { who: [host], pace: { blockTimeMs: 1_000 } as Pace, until: 'empty', lastly })
   expect(looks).toEqual([])
   expect(host.remote.commands.at(-1)?.says).toBe('hold new requests at the proxy')
+})
+
+test("wallets are held at the single sequencer's client before that stops, and released afterwards", async () => {
+  const stdout = '# pxname,svname,scur,status\nchain,node-1,0,UP\nchain,BACKEND,0,UP\n'
+  const host = { spec: nodeIn('/d'), remote: recording('node-1', () => ({ stdout })) }
+  let nowMs = 0
+  const context = {
+    runbook: { chain: 'c', nodes: [], traffic: { route: { proxies: [host.spec.name], forWallets: true } } },
+    source: host,
+    nodes: [host],
+    others: [],
+    rpc: () => ({ state: async () => ({ kind: 'down' }), counter: async () => ({ kind: 'down' }) }),
+    signal: new AbortController().signal,
+    now: () => nowMs,
+    sleep: async (ms: number) => {
+      nowMs += ms
+    },
+  } as unknown as NodesContext
+  const lastOrder = () => host.remote.commands.at(-1)?.argv.join(' ')
+  const stopping = { who: single, pace: { blockTimeMs: 1_000 }, until: 'empty', withClients: true } as const
+  const held = await withoutIntake(context, { ...stopping, daPause: { atMs: 0 } }, async () => lastOrder())
+  expect(held).toContain(`${holdVariable(host.spec.name)} date(0,ms)`)
+  expect(lastOrder()).toContain(`${holdVariable(host.spec.name)} int(0)`)
 })

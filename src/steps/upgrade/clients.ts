@@ -13,7 +13,6 @@ import {
 import type { ExecutionClient } from '../../evnode/execution.ts'
 import { onEach, runOk } from '../../step/run-command.ts'
 import type { Host } from '../../step/step.ts'
-import { holdUntil, release, type Stopping } from '../../traffic/intake.ts'
 import { askedOf, type UpgradeContext } from './facts.ts'
 
 /** The future members with a running client. They get the same change, because `check` asks it of every client. */
@@ -39,29 +38,6 @@ export function restartOf(context: UpgradeContext, host: Host): ClientRestart | 
 
 export const clientFiles = (context: UpgradeContext, host: Host) =>
   restartOf(context, host)?.own.files.map(beside) ?? []
-
-/** The proxy knows the sequencer's client by its host's name, and holds the wallets' calls for it during `work`. */
-export async function withWalletsHeld(
-  context: UpgradeContext,
-  pace: Stopping['pace'],
-  work: () => Promise<void>,
-): Promise<void> {
-  if (askedOf(context).client === undefined || !context.runbook.traffic.route?.forWallets) return work()
-  const stopping = { who: [context.source], pace, until: 'next', withClients: true } as const
-  let isOver = false
-  const look = async () => {
-    await context.sleep(100)
-    return isOver || null
-  }
-  const holding = holdUntil(context, stopping, { timeoutMs: 3_600_000, look }).catch(() => undefined)
-  try {
-    await work()
-  } finally {
-    isOver = true
-    await holding
-    if (!context.signal.aborted) await release(context, stopping.who)
-  }
-}
 
 /** After the switch. With `isNew` the other clients follow the sequencer's. Returns warnings, and the files that stay. */
 export async function endClients(context: UpgradeContext, isNew: boolean) {

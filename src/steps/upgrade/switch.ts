@@ -14,7 +14,7 @@ import { runOk, stuck, until } from '../../step/run-command.ts'
 import { done, fact, notYet, type Step } from '../../step/step.ts'
 import { holdInWords, holdUntil, withoutIntake } from '../../traffic/intake.ts'
 import { single } from '../../traffic/proxy-config.ts'
-import { restartOf, withWalletsHeld } from './clients.ts'
+import { restartOf } from './clients.ts'
 import { askedOf, type UpgradeContext, type UpgradeFacts } from './facts.ts'
 import {
   beginSwitch,
@@ -83,7 +83,7 @@ export const switchVersion: Step<'switchVersion', UpgradeFacts> = {
         },
       })
     }
-    await withWalletsHeld(context, pace, () => withoutIntake(context, stopping, switchOver))
+    await withoutIntake(context, stopping, switchOver)
     return {}
   },
   verify: async (context) =>
