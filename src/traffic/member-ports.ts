@@ -138,11 +138,12 @@ export async function portFindings(context: NodesContext): Promise<Finding[]> {
 }
 
 export async function limitPorts(context: NodesContext): Promise<void> {
-  if (context.dryRun) return
   const written = (await wantedLists(context)).map(async ([host, wanted]) => {
-    const { admitted, shutOut } = await besideConnections(context, host, wanted)
+    const { admitted, shutOut } = context.dryRun
+      ? { admitted: wanted, shutOut: '' }
+      : await besideConnections(context, host, wanted)
     await runOk(context, host, admit(host, admitted))
-    if (shutOut !== '') context.tell(`${host.spec.name} shuts out ${shutOut}: that is no member and no proxy`)
+    if (shutOut !== '') context.tell(`${host.spec.name} shuts out ${shutOut}: that is neither a member nor a proxy`)
   })
   await Promise.all(written)
 }
