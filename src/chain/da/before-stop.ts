@@ -3,7 +3,7 @@
 // a producer only while none of its headers is under way (docs/dev/decisions/0015).
 
 import { duration } from '../../base/time-words.ts'
-import type { NodeConfig } from '../../evnode/config/config.ts'
+import { type NodeConfig, readConfig } from '../../evnode/config/config.ts'
 import { counterKeys } from '../../evnode/rpc/rpc.ts'
 import { pauseDa } from '../../host/guard/member-guard.ts'
 import { configOn } from '../../host/systemd/started-node.ts'
@@ -29,11 +29,8 @@ export interface DaPause {
 
 type Pace = Pick<NodeConfig, 'daBatchMs' | 'daBlockTimeMs' | 'blockTimeMs' | 'lazyMode'>
 
-/** The node's defaults, for a producer whose configuration evha cannot read. */
-const usualPace: Pace = { daBatchMs: 6_000, daBlockTimeMs: 6_000, blockTimeMs: 1_000, lazyMode: false }
-
 /** The host ends a pause after 60 s (guard-pause-da.sh). The node must have got its signal by then. */
-const pauseLastsMs = 55_000
+export const pauseLastsMs = 55_000
 /** From the last look to the pause or the stop. */
 const actsMs = 1_500
 /** A follower that polls DA has read it after one DA block, and this time. */
@@ -110,12 +107,13 @@ class Submissions {
   }
 }
 
+/** A producer whose configuration evha cannot read is taken to have the node's defaults. */
 const paceOf = async (context: CommonContext, producer: Host): Promise<Pace> =>
-  (await orNull(context, () => configOn(context, producer))) ?? usualPace
+  (await orNull(context, () => configOn(context, producer))) ?? readConfig('')
 
 const withoutRest = (context: CommonContext, producer: Host, timeoutMs: number) =>
   context.tell(
-    `${producer.spec.name} has had headers on their way to DA for ${duration(timeoutMs)}, and evha waits no longer. Its successor may publish them a second time, which can stop finality on full nodes; run \`evha check RUNBOOK\` afterwards`,
+    `${producer.spec.name} has had headers on their way to DA for ${duration(timeoutMs)}, and evha waits no longer. The next leader may publish them a second time, which can stop finality on full nodes; run \`evha check RUNBOOK\` afterwards`,
   )
 
 /**

@@ -1,6 +1,7 @@
 // The moment at which evha stops a producer, against a model of the node's submissions in virtual time.
 import { expect, test } from 'vitest'
-import { awaitMoment, type DaPause, pauseAtRest } from '../../../src/chain/da/before-stop.ts'
+import { withLibraries } from '../../../src/base/shell-files.ts'
+import { awaitMoment, type DaPause, pauseAtRest, pauseLastsMs } from '../../../src/chain/da/before-stop.ts'
 import { counterKeys } from '../../../src/evnode/rpc/rpc.ts'
 import type { CommonContext } from '../../../src/step/step.ts'
 import { nodeIn } from '../../host/locally.ts'
@@ -105,4 +106,9 @@ test.each([{}, { exitCode: 1 }])('when no rest comes, the operator is told once 
   const node = producer(1_010_000, 6_000, 3, answer, 194_000)
   await awaitMoment(node.context, (await node.pause()).lastly)
   expect(node.told).toEqual([expect.stringContaining('may publish them a second time')])
+})
+
+test('evha relies on a pause for less time than the host keeps it', () => {
+  const [, seconds] = /^daPauseMax=(\d+)$/m.exec(withLibraries('. guard-pause-da.sh')) ?? expect.fail()
+  expect(pauseLastsMs).toBeLessThan(1_000 * Number(seconds) - 2_000)
 })

@@ -78,3 +78,14 @@ test("the node's account signs, and its fee granter pays", async () => {
   await da.run(`sleep 60 > /dev/null 2>&1 & pid=$!; ${republish()}; kill $pid`)
   expect(da.submitted[0]?.[1]).toEqual({ signer_address: signer, fee_granter_address: granter })
 })
+
+test.each([
+  ['unread', '1'],
+  ['repeated', '0'],
+])('a member whose next block is %s on DA tells the other guards hasReadDa=%s', async (cause, told) => {
+  const observes = `. guard-finality.sh
+lasts() { :; }
+now=1 pauser=none isLive=0 included=2 dueHeight=2 finalWait=20 isNewSecond=0 hasReadDa=1 cause=${cause}
+observe_finality; echo "$hasReadDa"`
+  expect(await daWith({}).run(observes)).toBe(told)
+})
