@@ -1,19 +1,12 @@
 // Calls that wait at the proxy of its argument: transactions behind a gap in their nonces, by eth_sendRawTransactionSync.
-// The proxy waits for 2,000 of them itself. It cannot read the other 1,000, which lack their `0x`, so those wait in the clients.
+// It takes 2,000 of the 3,000. Every third lacks its `0x`: the proxy cannot read it, so it waits in a client or in the slow lane.
 // Prints how often each answer came.
 
 import { request } from 'node:http'
 import { text } from 'node:stream/consumers'
-import { toBeHex, Wallet } from 'ethers'
-import { labGenesis } from '../../lab/genesis.ts'
+import { behindGap } from './behind-gap.ts'
 
-const wallet = new Wallet(toBeHex(1, 32))
-const transfer = { chainId: labGenesis.config.chainId, to: wallet.address, gasLimit: 21_000, gasPrice: 2e9 }
-const raws = await Promise.all(
-  Array.from({ length: 3_000 }, async (_, k) =>
-    (await wallet.signTransaction({ ...transfer, nonce: 1_000_000 + k })).slice(k % 3 === 0 ? 2 : 0),
-  ),
-)
+const raws = (await behindGap(1_000_000, 3_000)).map((raw, k) => raw.slice(k % 3 === 0 ? 2 : 0))
 
 const ask = (raw: string) =>
   new Promise<string>((resolve, reject) =>

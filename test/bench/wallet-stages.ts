@@ -19,6 +19,7 @@ import { outputOf } from '../output-of.ts'
 import { followerOf, headOf, leaderOf, makesBlocks } from '../site/blocks.ts'
 import { migrates, runs } from '../site/operator.ts'
 import { did, onAll, until } from '../site/site.ts'
+import { behindGap, funding, rich } from './behind-gap.ts'
 import type { WalletCount } from './wallet-main.ts'
 
 const proxy = ethUrlOf('da')
@@ -27,6 +28,17 @@ const program = '/usr/local/bin/client'
 
 const flags =
   '--ws --engine.always-process-payload-attributes-on-canonical-head --debug.startup-sync-state-idle --engine.persistence-threshold 0 --engine.memory-block-buffer-target 0 --engine.cross-block-cache-size 16 --engine.disable-prewarming --log.file.max-files 0'
+
+interface Answer {
+  readonly result?: unknown
+  readonly error?: { readonly message: string }
+}
+
+const call = (method: string, ...params: unknown[]) => ({ jsonrpc: '2.0', id: 1, method, params })
+
+async function ask<T = Answer>(hosts: Hosts, body: unknown, url = proxy): Promise<T> {
+  return JSON.parse((await did(hosts, 'da', `curl -s --json @- ${url}`, JSON.stringify(body))).stdout) as T
+}
 
 /** Clients with a program that can be replaced, and the proxy. */
 export async function prepare(hosts: Hosts, blockTime = '250ms'): Promise<void> {
@@ -44,6 +56,9 @@ export async function prepare(hosts: Hosts, blockTime = '250ms'): Promise<void> 
   await makesBlocks(hosts, 'node-1')
   appendFileSync(hosts.runbook, 'raft: { waiveSlowerBlocks: bench }\n')
   await withRoute(hosts)
+  const nonce = await ask(hosts, call('eth_getTransactionCount', rich.address, 'pending'))
+  const funded = await ask(hosts, call('eth_sendRawTransactionSync', await funding(Number(nonce.result))))
+  expect(funded).toMatchObject({ result: { status: '0x1' } })
 }
 
 export async function underWallets(
@@ -67,8 +82,7 @@ async function restarts(hosts: Hosts, options: string): Promise<string> {
 
 /** Osaka brings the opcode CLZ. */
 async function hasOsaka(hosts: Hosts): Promise<boolean> {
-  const call = '{"jsonrpc":"2.0","id":1,"method":"eth_call","params":[{"data":"0x5f1e00"},"latest"]}'
-  return (await did(hosts, 'da', `curl -s --json @- ${proxy}`, call)).stdout.includes('"result"')
+  return 'result' in (await ask(hosts, call('eth_call', { data: '0x5f1e00' }, 'latest')))
 }
 
 /** `count` times: strikes the leader, and waits until every member follows again. */
@@ -133,9 +147,8 @@ async function startArchiveNode(hosts: Hosts, member: string): Promise<void> {
   const others = hosts.names.filter((name) => name !== member)
   const head = await headOf(hosts, others)
   await until('the full node to follow', async () => {
-    const call = '{"jsonrpc":"2.0","id":1,"method":"eth_blockNumber","params":[]}'
-    const { stdout } = await did(hosts, 'da', `curl -s --json @- ${ethUrl}`, call)
-    return Number(JSON.parse(stdout).result) >= head || undefined
+    const { result } = await ask(hosts, call('eth_blockNumber'), ethUrl)
+    return Number(result) >= head || undefined
   })
   const ssh = {
     host: address,
@@ -178,8 +191,8 @@ async function underCrowd(hosts: Hosts): Promise<string> {
   while (crowd.exitCode === null) {
     const { stdout } = await did(hosts, 'da', askProxy)
     const status = readProxyStatus(stdout)
-    const { receipts, slow } = typeof status === 'string' ? expect.fail(status) : status.lanes
-    most = Math.max(most, (receipts?.running ?? 0) + (slow?.running ?? 0) + (slow?.queued ?? 0))
+    const { receipts } = typeof status === 'string' ? expect.fail(status) : status.lanes
+    most = Math.max(most, receipts?.running ?? 0)
     await sleep(2_000)
   }
   const { stdout, stderr } = await ended
@@ -188,6 +201,13 @@ async function underCrowd(hosts: Hosts): Promise<string> {
   const said = `${most} calls waited at once; the nodes met ${refusals} refusals; answers ${stdout || stderr}`
   expect([refusals, most >= 2_000], said).toEqual([0, true])
   return said
+}
+
+/** Sends transactions of one sender, behind a gap in their nonces. Returns how many the pool took, and its last error. */
+async function fillsPool(hosts: Hosts, count: number): Promise<[taken: number, error: string]> {
+  const calls = (await behindGap(2_000_000, count)).map((raw) => call('eth_sendRawTransaction', raw))
+  const errors = (await ask<Answer[]>(hosts, calls)).flatMap(({ error }) => error ?? [])
+  return [count - errors.length, errors.at(-1)?.message ?? '']
 }
 
 export const beforeMigration: typeof stages = {
@@ -206,12 +226,15 @@ export const stages: Readonly<Record<string, (hosts: Hosts) => Promise<string>>>
     const build = join(hosts.stateDir, 'client')
     copyFileSync(process.env['EVHA_EL_BIN'] ?? '', build)
     appendFileSync(build, 'newer')
-    const said = await restarts(hosts, `--client-binary ${build} --client-flag txpool.max-account-slots=2000`)
+    const more = '--client-flag txpool.max-account-slots=300 --client-flag txpool.nolocals'
+    const said = await restarts(hosts, `--client-binary ${build} ${more}`)
     await onAll(
       hosts,
-      'cd /proc/$(pidof client) && tail -c 5 exe | grep -q newer && grep -q slots=2000 cmdline',
+      'cd /proc/$(pidof client) && tail -c 5 exe | grep -q newer && grep -q slots=300 cmdline',
     )
-    return said
+    const [taken, error] = await fillsPool(hosts, 400)
+    expect(taken, error).toBeLessThanOrEqual(300)
+    return `${said}; with txpool.nolocals the pool took ${taken} of 400 from one sender: ${error}`
   },
   'hard fork': async (hosts) => {
     const [spec, osakaTime] = [join(hosts.stateDir, 'spec.json'), Math.floor(Date.now() / 1_000) + 660]
