@@ -48,13 +48,13 @@ const undoes = stateOf('abort', 'noChain', ['reversible', 'insist', 'leaves-host
 
 /** A new chain, state by state: everything is installed and tried before the gate, and started after it. */
 const states = table('bootstrap', {
-  check: checks('noChain', 'looking at every host; nothing is changed', tries('check', '#layGround')),
+  check: checks('noChain', 'inspecting every host; nothing is changed', tries('check', '#layGround')),
   layGround: prepares(
-    'creating user, directories and binary on every host',
+    'creating the user and the directories, and installing the binary on every host',
     tries('layGround', '#initChain'),
   ),
   initChain: prepares(
-    'making key and genesis on {source}',
+    'creating the signing key and the genesis on {source}',
     runs('initChain', { target: '#shareChain', actions: ['noteFacts', 'noteProposer'] }, orStays()),
   ),
   shareChain: prepares(
@@ -62,7 +62,7 @@ const states = table('bootstrap', {
     tries('shareChain', '#layMembers'),
   ),
   layMembers: prepares(
-    'writing config and unit of every node; no node can start yet',
+    'installing the config and the unit of every node; no node can start yet',
     tries('layMembers', '#smoke'),
   ),
   smoke: prepares(
@@ -84,7 +84,7 @@ const states = table('bootstrap', {
     states: {
       start: starts('starting every node', tries('startNodes', '#chain.blocks', '#unclear')),
       blocks: starts(
-        'waiting until every node votes, and comparing their blocks one by one',
+        'waiting until every node is healthy, and comparing their blocks one by one',
         tries('seeBlocks', '#chain.tidy', '#unclear'),
         { tags: ['irreversible', 'watched'] },
       ),
@@ -94,7 +94,7 @@ const states = table('bootstrap', {
       }),
       // The run may have come here before every node was started.
       unclear: unclear(
-        'the evidence contradicts itself: the nodes keep running, and `evha resume` checks them again',
+        'evha found contradictory evidence: the nodes keep running, and `evha resume` checks them again',
         '#chain.start',
       ),
     },
@@ -111,7 +111,7 @@ const states = table('bootstrap', {
     tells: '{chain} was not started: the run was aborted, and the hosts are as they were.',
   }),
   needsHuman: needsHuman(
-    'the files on the hosts contradict each other: nothing was started, and evha starts nothing until a person has looked',
+    'the files on the hosts contradict each other: nothing was started, and evha starts nothing until you have investigated',
     callable,
   ),
 })

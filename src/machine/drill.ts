@@ -38,17 +38,17 @@ const states = table('drill', {
   check: {
     ...checks(
       'cluster',
-      'looking at every node of the cluster; nothing is changed',
+      'inspecting every node of the cluster; nothing is changed',
       tries('check', '#gate.drill'),
     ),
     on: callable,
   },
   gate: onlyGate('drill', 'weighDrill', {
     standing: 'cluster',
-    says: 'ready to drill: nodes of the running chain will fail',
+    says: 'ready to drill: evha will make nodes of the running chain fail',
     title: 'Ready to drill',
     typing: 'Type the chain id to make the first node fail, or press Enter to decide later.',
-    givesUp: 'in each round a node fails; if it is the leader, the chain pauses until another node leads',
+    givesUp: 'evha makes one node fail in each round; if it is the leader, the chain pauses for the failover',
     opens: '#round',
     irreversible: 'nodes of the running chain fail, one in each round',
     on: callable,
@@ -58,22 +58,22 @@ const states = table('drill', {
     on: alarms(),
     states: {
       next: allIn(
-        'checking that every node votes and has every block, then choosing the one to fail',
+        'checking that every node is healthy, then choosing the one to fail',
         choosesNode('#round.strike', '#done'),
       ),
-      strike: oneAway('making that node fail', tries('strikeNode', '#round.whole'), {
+      strike: oneAway('making the chosen node fail', tries('strikeNode', '#round.whole'), {
         hook: 'nodeLeaves',
         on: { ...callable, ...asksAgain('drill') },
       }),
       whole: oneAway(
-        'waiting until every node votes and has every block',
+        'waiting until every node is healthy and has every block',
         runs('seeWhole', to('#round.rest'), [contradiction(), turnsBack('#notWhole')]),
       ),
-      rest: allIn('every node votes; waiting for the next round', tries('rest', '#round.next')),
+      rest: allIn('every node is healthy; waiting for the next round', tries('rest', '#round.next')),
     },
   },
   done: ends('finished', 'cluster', 'reversible', {
-    says: 'every node was back after every round',
+    says: 'the drill has passed: every node was back after every round',
     name: 'drilled',
     went: 'well',
     tells: 'Every node of {chain} was back after every round.',
@@ -89,7 +89,7 @@ const states = table('drill', {
     tells: 'The drill of {chain} was cancelled. A node that it made fail comes back by itself.',
   }),
   needsHuman: needsHuman(
-    'the evidence contradicts itself: evha makes no further node fail until a person has looked',
+    'evha found contradictory evidence, and makes no further node fail until you have investigated',
     callable,
   ),
 })

@@ -58,7 +58,7 @@ const start = gate('start', 'weighStart', {
     of: 'after',
     title: 'The chain is halted',
     typing: 'Type the chain id to start all members, or press Enter to leave the chain halted.',
-    givesUp: 'after the next block the members keep their new files',
+    givesUp: 'once the chain has made a block, evha cannot restore the old files',
   },
   tags: ['reversible', 'waiting', 'chain-stopped'],
   on: { ...goesBack, APPROVE: approves('start', '#all.start', 'the chain continues with the new files') },
@@ -72,7 +72,7 @@ const states = table('halt', {
     tries('check', '#layNew'),
   ),
   layNew: prepares(
-    'putting the new files beside the old ones on every host',
+    'installing the new files beside the old ones on every host',
     tries('layNew', '#gate.restart'),
   ),
   gate: { ...first, states: { ...first.states, start } },
@@ -89,7 +89,7 @@ const states = table('halt', {
       ),
       start: allDown('starting all members', runs('startAll', to('#clearUp'), orBack)),
       old: returns(
-        'starting all members, with their old files unless the chain has continued',
+        'starting all members, with their old files unless the chain has made a new block',
         runs('startOld', to('#clearUp'), stays),
       ),
     },
@@ -99,23 +99,23 @@ const states = table('halt', {
     runs('clearUp', [toIf('byOperator', '#aborted'), toIf('wentBack', '#putBack'), to('#done')], stays),
   ),
   done: ends('finished', 'cluster', 'reversible', {
-    says: 'the restart is complete, and every node votes',
+    says: 'the restart is complete, and every node is healthy',
     name: 'restarted',
     went: 'well',
-    tells: 'The restart of {chain} is complete, and every node votes.',
+    tells: 'The restart of {chain} is complete, and every node is healthy.',
   }),
   putBack: ends('returned', 'cluster', 'reversible', {
     says: 'the restart has failed, and evha has started the members again',
     name: 'putBack',
     went: 'back',
-    tells: 'The restart of {chain} has failed, and its members are started again.',
+    tells: 'The restart of {chain} has failed, and evha has started its members again.',
   }),
   aborted: aborted('cluster', {
-    says: 'cancelled: the members run',
-    tells: 'The restart of {chain} was cancelled, and its members are started.',
+    says: 'cancelled: the members are running',
+    tells: 'The restart of {chain} was cancelled, and its members are running.',
   }),
   needsHuman: needsHuman(
-    'the evidence contradicts itself: evha stops no node until a person has looked',
+    'evha found contradictory evidence, and stops no node until you have investigated',
     callable,
   ),
 })

@@ -54,23 +54,20 @@ const undoes = stateOf('abort', 'held', ['reversible', 'insist'])
 
 /** From any cluster to one sequencer, state by state. The steps use only the hosts that answered at the gate. */
 const states = table('recover', {
-  check: checks(
-    'asFound',
-    'looking for the hosts that answer; nothing is changed',
-    step('check', '#gate.recover'),
-  ),
+  check: checks('asFound', 'checking which hosts answer; nothing is changed', step('check', '#gate.recover')),
   gate: {
     initial: 'recover',
     states: {
       recover: gate('recover', 'weighRecover', {
         standing: 'asFound',
-        says: 'ready to recover: this ends the cluster, and one node continues alone',
+        says: 'ready to recover: this ends the cluster, and one node becomes the single sequencer',
         hook: 'prepared',
         asks: {
           of: 'window',
           title: 'Ready to recover',
           typing: 'Type the chain id to end the cluster, or press Enter to decide later.',
-          givesUp: 'the cluster stops for good; one node continues alone from the highest store',
+          givesUp:
+            'the cluster stops permanently; one node becomes the single sequencer, on the store with the most blocks',
         },
         tags: ['reversible', 'waiting', 'preflight'],
         on: {
@@ -80,13 +77,14 @@ const states = table('recover', {
       }),
       unseen: gate('unseen', 'weighUnseen', {
         standing: 'held',
-        says: 'a higher block than the best store may exist: wait, abort, or continue without it',
+        says: 'a block may exist that no store has: wait, abort, or continue without that block',
         hook: 'needsHuman',
         asks: {
           of: 'window',
           title: 'A higher block may exist',
-          typing: 'Press Enter to wait, or type the chain id to continue without it.',
-          givesUp: 'one node continues alone; if a later block exists, that height is signed twice',
+          typing: 'Press Enter to wait, or type the chain id to continue without that block.',
+          givesUp:
+            'one node becomes the single sequencer; if a later block exists, that height is signed twice: a fork',
         },
         tags: ['reversible', 'waiting', 'chain-stopped'],
         on: {
@@ -118,7 +116,7 @@ const states = table('recover', {
         step('catchUp', '#members.rank'),
       ),
       copy: holds(
-        'copying the highest store to the node that continues, unless it is its own',
+        'copying the highest store to the new sequencer, unless it has that store already',
         step('copyBest', '#alone.retire'),
       ),
     },
@@ -127,7 +125,7 @@ const states = table('recover', {
     initial: 'retire',
     states: {
       retire: goesAlone(
-        'taking the permits of the members, and moving their Raft directories aside',
+        'removing the permits of the members, and moving their Raft directories aside',
         step('retireMembers', '#alone.start'),
       ),
       start: goesAlone('starting one node as the single sequencer', step('startSingle', '#alone.block')),

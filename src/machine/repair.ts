@@ -58,7 +58,7 @@ const cleans = stateOf('after', 'cluster', ['reversible', 'insist'])
 const states = table('repair', {
   check: checks(
     'oneOut',
-    'looking for what keeps the node out of the cluster; nothing is changed',
+    'finding out why the node is out of the cluster; nothing is changed',
     tries('check', '#gate.repair'),
   ),
   gate: onlyGate('repair', 'weighRepair', {
@@ -66,7 +66,8 @@ const states = table('repair', {
     says: 'the cause is found: ready to repair the node',
     title: 'Ready to repair',
     typing: 'Type the chain id to repair the node, or press Enter to decide later.',
-    givesUp: 'the node is started; evha keeps the files that it replaces there, and deletes nothing',
+    givesUp:
+      'evha repairs and starts the node; it keeps the files that it replaces there, and deletes nothing',
     opens: '#member.hold',
     irreversible: 'the node is stopped, and its bad files are set aside',
     on: callable,
@@ -90,21 +91,24 @@ const states = table('repair', {
         { on: asksAgain('repair') },
       ),
       store: repairs(
-        'setting its store aside and copying the store of a good node, which keeps running',
+        'setting the store aside, and copying that of a healthy node, which keeps running',
         runs('copyStore', [toIf('needsClient', '#member.client'), to('#member.raft')], orStays()),
       ),
       client: repairs(
-        'bringing its execution client to the head, then its store',
+        'syncing the execution client to the head, then the store',
         tries('healClient', '#member.raft'),
       ),
       raft: repairs(
-        'setting its Raft directory aside and making a new one in an isolated network',
+        'setting the Raft directory aside, and creating a new one in an isolated network',
         tries('layRaft', '#member.start'),
         { tags: ['reversible'] },
       ),
-      start: rejoins('starting the node beside the others', tries('startMember', '#member.back')),
+      start: rejoins(
+        'starting the node, so that it rejoins the cluster',
+        tries('startMember', '#member.back'),
+      ),
       back: rejoins(
-        'waiting until it votes and has every block',
+        'waiting until that node is healthy and has every block',
         // A member that is not back lacks more than before, so the gate asks again.
         runs('seeBack', [toIf('isBack', '#letGo'), to('#gate.repair')], orStays()),
         { tags: ['reversible', 'watched'] },
@@ -116,17 +120,17 @@ const states = table('repair', {
     runs('letGo', [toIf('byOperator', '#aborted'), to('#done')], stays),
   ),
   done: ends('finished', 'cluster', 'reversible', {
-    says: 'the node votes again, and so do all others',
+    says: 'the node is healthy again, and so are all others',
     name: 'repaired',
     went: 'well',
-    tells: 'The node is back in the cluster of {chain}: it votes and has every block.',
+    tells: 'The node is back in the cluster of {chain}: it is healthy and has every block.',
   }),
   aborted: aborted('oneOut', {
-    says: 'cancelled: a node that was out stays out until it is repaired',
-    tells: 'The repair in {chain} was cancelled; a node that was out stays out.',
+    says: 'cancelled: if the node was out of the cluster, it stays out until you repair it',
+    tells: 'The repair in {chain} was cancelled. If the node was out of the cluster, it stays out.',
   }),
   needsHuman: needsHuman(
-    'the evidence contradicts itself: evha does nothing more until a person has looked',
+    'evha found contradictory evidence, and does nothing more until you have investigated',
     callable,
   ),
 })

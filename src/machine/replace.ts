@@ -93,7 +93,7 @@ const states = table('replace', {
         tries('copyStore', '#prepare.members'),
       ),
       members: prepares(
-        'making a new Raft directory beside that of each member that stays, in a network of its own',
+        'preparing a new Raft directory for each member that stays, in an isolated network',
         tries('stageMembers', '#gate.replace'),
       ),
     },
@@ -102,8 +102,8 @@ const states = table('replace', {
     standing: 'cluster',
     says: 'ready to replace members; the chain runs until you approve',
     title: 'Ready to replace members',
-    typing: 'Type the chain id to replace the members, or press Enter to leave it waiting.',
-    givesUp: 'the chain stops for some seconds while the members switch',
+    typing: 'Type the chain id to replace the members, or press Enter to decide later.',
+    givesUp: 'the chain stops for some seconds while the members restart with the new member list',
     opens: '#switch',
     irreversible: 'the chain stops for some seconds',
     on: callable,
@@ -123,19 +123,19 @@ const states = table('replace', {
         { hook: 'nodeLeaves' },
       ),
       wait: switches(
-        'starting one less than a quorum with a new Raft directory: they wait for {source}',
+        'starting one member fewer than a majority with the new member list; they wait for {source}',
         orReturns('startWaiting', '#switch.over'),
         { standing: 'newWaiting' },
       ),
       over: switches(
-        'deciding for the new list on {source}, and starting it there',
+        'committing to the new member list on {source}, and starting its node',
         orReturns('goOver', '#cluster.see'),
         { standing: 'goingOver' },
       ),
     },
   },
   halfway: switches(
-    'reading the decision on {source}: if it is not made, all members start again as they were',
+    'reading the decision file on {source}: unless it says "committed", all members start again as they were',
     runs(
       'settle',
       [
@@ -157,13 +157,16 @@ const states = table('replace', {
         { standing: 'startingNew', hook: 'committed', tags: ['irreversible', 'chain-stopped', 'insist'] },
       ),
       join: finishes(
-        'the cluster produces; the new members get the last blocks and join',
+        'the cluster produces blocks; the new members catch up and join',
         tries('joinRest', '#cluster.tidy', '#unclear'),
         { standing: 'joining', hook: 'producing', tags: ['irreversible', 'insist', 'watched'] },
       ),
-      tidy: finishes('taking away what only the replacement needed', tries('tidy', '#done', '#unclear')),
+      tidy: finishes(
+        'removing the files that only the replacement needed',
+        tries('tidy', '#done', '#unclear'),
+      ),
       unclear: unclear(
-        'the evidence contradicts itself: the members run on, and a resume looks at them once more',
+        'evha found contradictory evidence: the members keep running, and `evha resume` checks them again',
         '#cluster.see',
       ),
     },
@@ -172,24 +175,24 @@ const states = table('replace', {
     says: 'the cluster has the members that the runbook names',
     name: 'replaced',
     went: 'well',
-    tells: '{chain} goes on with the members that the runbook names.',
+    tells: '{chain} now runs with the members that the runbook names.',
   }),
   unchanged: ends('finished', 'cluster', 'reversible', {
-    says: 'the cluster has the members of the runbook already: nothing was changed',
+    says: 'the cluster already has the members that the runbook names: nothing was changed',
     name: 'unchanged',
     went: 'well',
-    tells: '{chain} has the members that the runbook names already. Nothing was changed.',
+    tells: '{chain} already has the members that the runbook names. Nothing was changed.',
   }),
   takeAway: undoes(
-    'taking away what was prepared; the cluster keeps its members',
+    'removing the prepared files; the cluster keeps its members',
     tries('takeAway', '#aborted'),
   ),
   aborted: aborted('cluster', {
-    says: 'called off: the cluster keeps the members that it had',
-    tells: '{chain} keeps the members that it had. The replacement was called off.',
+    says: 'cancelled: the cluster keeps the members that it had',
+    tells: '{chain} keeps the members that it had. The replacement was cancelled.',
   }),
   needsHuman: needsHuman(
-    'the evidence contradicts itself: nothing further is done until a human has looked',
+    'evha found contradictory evidence, and does nothing more until you have investigated',
     callable,
   ),
 })

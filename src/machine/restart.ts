@@ -58,11 +58,11 @@ const cleans = stateOf('after', 'cluster', ['reversible', 'insist'])
 const states = table('restart', {
   check: checks(
     'cluster',
-    'looking at every node of the cluster; nothing is changed',
+    'inspecting every node of the cluster; nothing is changed',
     tries('check', '#layNew'),
   ),
   layNew: prepares(
-    'putting the new files beside the old ones on every host',
+    'installing the new files beside the old ones on every host',
     tries('layNew', '#gate.restart'),
   ),
   gate: onlyGate('restart', 'weighRestart', {
@@ -80,16 +80,16 @@ const states = table('restart', {
     on: alarms(),
     states: {
       next: allIn(
-        'waiting until every node votes and has every block, then choosing the next one',
+        'waiting until every node is healthy and has every block, then choosing the next one',
         choosesNode('#node.restart', '#clearUp'),
       ),
       restart: changesNode(
-        'restarting that node; the others keep running',
+        'restarting one node; the others keep running',
         tries('restartNode', '#node.back'),
         { hook: 'nodeLeaves', on: { ...callable, ...asksAgain('restart') } },
       ),
       back: waitsForNode(
-        'waiting until it votes and has every block',
+        'waiting until that node is healthy and has every block',
         runs('seeBack', to('#node.next'), [
           contradiction(),
           { guard: 'hasOld', ...turnsBack('#node.old') },
@@ -97,7 +97,7 @@ const states = table('restart', {
         ]),
       ),
       old: changesNode(
-        'the node does not come back with the new files: restoring the old ones',
+        'the node did not come back with the new files: restoring the old ones',
         tries('putOldBack', '#clearUp'),
       ),
     },
@@ -107,24 +107,24 @@ const states = table('restart', {
     runs('clearUp', [toIf('wasPutBack', '#putBack'), toIf('byOperator', '#aborted'), to('#done')], stays),
   ),
   done: ends('finished', 'cluster', 'reversible', {
-    says: 'the restart is complete, and every node votes',
+    says: 'the restart is complete, and every node is healthy',
     name: 'restarted',
     went: 'well',
-    tells: 'The restart of {chain} is complete, and every node votes.',
+    tells: 'The restart of {chain} is complete, and every node is healthy.',
   }),
   putBack: ends('returned', 'cluster', 'reversible', {
     says: 'one node did not come back with the new files and has the old ones again; the cluster runs',
     name: 'putBack',
     went: 'back',
     tells:
-      '{chain} is running. One node did not come back with the new version or setting. It has the old one again, and evha left the nodes after it as they were.',
+      '{chain} is running. One node did not come back with the new version or setting. It has the old one again, and evha did not restart the remaining nodes.',
   }),
   aborted: aborted('cluster', {
     says: 'cancelled: evha restarts no further node',
     tells: 'The restart of {chain} was cancelled; nodes that were already restarted stay as they are.',
   }),
   needsHuman: needsHuman(
-    'the evidence contradicts itself: evha restarts no further node until a person has looked',
+    'evha found contradictory evidence, and restarts no further node until you have investigated',
     callable,
   ),
 })

@@ -91,7 +91,7 @@ export const aborted = (standing: StandingName, words: Pick<End, 'says' | 'tells
 const undecided: Outcome = {
   name: 'needsHuman',
   went: 'nowhere',
-  tells: '{chain} needs a person: the evidence contradicts itself, and evha starts nothing more.',
+  tells: '{chain} needs your attention: evha found contradictory evidence, and starts nothing more.',
 }
 
 /** The evidence contradicts itself, and only a person can decide how to continue. */

@@ -95,7 +95,7 @@ const states = table('upgrade', {
     says: 'cancelled: evha does not restart the sequencer',
     tells: 'The upgrade of {chain} was cancelled.',
   }),
-  needsHuman: needsHuman('the evidence contradicts itself: evha changes nothing more', callable),
+  needsHuman: needsHuman('evha found contradictory evidence, and changes nothing more', callable),
 })
 
 export const upgradeMachine = rules.createMachine(states)

@@ -148,7 +148,7 @@ export class StruckLab {
       this.#isHeard && !isFirst ? this.#workstation(verb, standing) : this.#evha(verb, this.#at, standing)
     const said = await type()
     // A switch with too many faults must be aborted, as evha says, and begins again.
-    this.#isStuck = /the switch went back \d+ times/.test(said)
+    this.#isStuck = /the switch to the new members failed \d+ times/.test(said)
     // The earlier command did nothing.
     const isEarlier = isLater(goal) && this.#standing === null
     if (verb === 'adopt' && (isEarlier || /no host of .* keeps a run/.test(said))) this.#isElsewhere = false

@@ -86,7 +86,7 @@ journey('evm', { setUps: { three: onLab(3, '--evm', withProxy) } }, (stage) => {
         })
       }),
     }).finally(() => other?.close())
-    expect(end.failure?.message).toMatch(/node-2: its execution client has another block \d+/)
+    expect(end.failure?.message).toMatch(/node-2: its execution client has a different block \d+/)
     expect(end.outcome).toBe('returned')
     await did(lab, 'node-2', `systemctl start ${clientUnit}`)
     await clientAnswers(lab, 'node-2')
@@ -156,7 +156,7 @@ journey('evm', { setUps: { three: onLab(3, '--evm', withProxy) } }, (stage) => {
       expect(said).toMatch(/the execution client of \S+ was paused for/)
       expect(repair).toMatchObject({
         done: 'client',
-        found: expect.stringMatching(/of its execution client is another one/),
+        found: expect.stringMatching(/of its execution client differs from/),
       })
       const [, kept = ''] =
         /the data that its execution client had, in ([^;]+);/.exec(leftBehind.join('\n')) ?? []

@@ -32,7 +32,7 @@ test('explains a run where it stands, with its own commands', () => {
   const told = explainRun(stateDir)
   expect(told).toMatchObject({ state: 'gate.cutover', source: 'node-1', reversible: true })
   expect(told.runningNow).toMatch(
-    /^the hosts were not asked; as of \d{4}-\d\d-\d\d [\d:]{8} UTC: node-1 produces alone; no node runs Raft\. Since then: the chain keeps running/,
+    /^the hosts were not asked; as of \d{4}-\d\d-\d\d [\d:]{8} UTC: node-1 is the single sequencer; no node runs Raft\. Since then: the chain keeps running/,
   )
   expect(told.choices.map(({ command }) => command.replace(told.run ?? '', 'RUN'))).toEqual([
     `evha resume RUN --state-dir ${stateDir}`,
@@ -71,7 +71,7 @@ test('stopped in the window, it says what the hosts answer now, or without an an
   const silent = explainRun(stateDir)
   expect(silent.state).toBe('window.sync')
   expect(silent.runningNow).toMatch(
-    /^the hosts were not asked; as of .* UTC: nobody produces: node-1 is stopped.*\. Since then: .* dead-man switch of node-1 starts it again as the single sequencer$/,
+    /^the hosts were not asked; as of .* UTC: the chain is down: node-1 is fenced, and stopped.*\. Since then: .* dead-man switch of node-1 starts it again as the single sequencer$/,
   )
   const seen: Producing = {
     at: '2026-01-31T03:12:07.000Z',
@@ -85,7 +85,7 @@ test('stopped in the window, it says what the hosts answer now, or without an an
   expect(back.says).toContain('the hosts have gone back')
   expect(back.choices[0]?.does).toContain('begins the next attempt')
   // No host waits for a heartbeat any more.
-  expect(back.ifLost.workstation).toBe('the chain keeps running; no host waits for the workstation')
+  expect(back.ifLost.workstation).toBe('the chain keeps running; no host needs the workstation')
   const unknown = {
     ...seen,
     by: 'unknown' as const,
@@ -109,7 +109,7 @@ test('every state can be explained, and none without a sentence', () => {
   for (const { path } of stateFacts(migrateMachine)) {
     const text = explainText(explainState(path))
     expect(text).not.toMatch(/\{|undefined/)
-    expect(text).toContain('If a machine is lost this second:')
+    expect(text).toContain('If one of these machines fails right now:')
   }
 })
 

@@ -71,7 +71,7 @@ test('only from journal and log: steps, heights, and each command in its step', 
   const page = reportPage(full)
   elementsOf(page)
   expect(page).toContain('This run is not finished.')
-  expect(page).toContain('<summary>check: looking at every host; nothing is changed (1)</summary>')
+  expect(page).toContain('<summary>check: inspecting every host; nothing is changed (1)</summary>')
 })
 
 const secrets = [
@@ -108,5 +108,5 @@ test('a missing log is reported, and the rest is shown', () => {
   createRun(stateDir, header, runbookOn(22, stateDir)).journal.close()
   const full = fullReportOf(stateDir)
   expect(full.ran.missing).toMatch(/evha\.log no longer exists$/)
-  expect(reportPage(full)).toContain('Not all of them: the log ')
+  expect(reportPage(full)).toContain('This list is incomplete: the log ')
 })

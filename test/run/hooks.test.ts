@@ -166,7 +166,7 @@ test('a hook gets exactly the variables on the page', async () => {
     EVHA_ATTEMPT: '1',
     EVHA_STATE: 'check',
     EVHA_PHASE: 'prepare',
-    EVHA_SAYS: 'looking at every host; nothing is changed',
+    EVHA_SAYS: 'inspecting every host; nothing is changed',
     EVHA_CHAIN_STOPPED: 'no',
     EVHA_SOURCE: 'node-1',
     EVHA_NODES: 'node-1 node-2 node-3',

@@ -43,7 +43,7 @@ test('a counter-example has numbered sentences', () => {
   if (finding === undefined) throw new Error('there is no finding')
   const lines = findingLines(finding)
   expect(lines.slice(1, 4)).toEqual([
-    'returnAfterCommit: the old sequencer may sign again although the commit fell and no rollback has forbidden a quorum',
+    'returnAfterCommit: the old sequencer may sign again after the commit, although no rollback has fenced a majority',
     '  This path leads there (node-1 is the source):',
     '   1. check is done',
   ])

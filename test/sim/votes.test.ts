@@ -24,7 +24,7 @@ test('a runbook that names three of five members blocks a restart and a drill, a
         await sim.timeline.wait(2_000)
       }
       laptop.cutFrom.add(sim.hosts[2] as SimHost)
-      expect(await type('recover', { lost: ['node-3'] })).toMatchObject(failed('are a quorum'))
+      expect(await type('recover', { lost: ['node-3'] })).toMatchObject(failed('are a majority'))
       await type('abort')
       laptop.cutFrom.clear()
       await sim.timeline.wait(2_000)
@@ -49,7 +49,7 @@ test('a restart stops no node while Raft does not reach another one', () =>
         files.write(path, old)
       }
       await sim.timeline.wait(5_000)
-      expect(await type('resume')).toMatchObject(failed(`${follower.name} is away`))
+      expect(await type('resume')).toMatchObject(failed(`${follower.name} is out of the cluster, so`))
       ;[sim.tell, files.write] = [tell, write]
     },
   }))

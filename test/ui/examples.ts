@@ -59,7 +59,7 @@ export const migrated: Report = {
   steps: [
     {
       state: 'check',
-      says: 'looking at every host; nothing is changed',
+      says: 'inspecting every host; nothing is changed',
       attempt: 1,
       startedAt: '2026-01-31T12:00:00.200Z',
       durationMs: 1_234,

@@ -43,7 +43,7 @@ test('a run in plain lines', () => {
   })
   expect(told).toBe(`beginning run lab-chain-20260131T120000-a1b2
 journal and log: /var/evha/r
-prepare   looking at every host; nothing is changed
+prepare   inspecting every host; nothing is changed
           asking node-2
           ok 1.2 s
 window    stopping node-1: the chain is down from here

@@ -7,7 +7,7 @@ const at = (events: Parameters<typeof play>[0]) => viewOf(play(events))
 
 test('before the window Ctrl-C finishes the step and stops there', () => {
   expect(pressLines('soon', 'Ctrl-C', at([]))).toEqual([
-    'Ctrl-C: finishing "looking at every host; nothing is changed", then stopping there; press Ctrl-C again to stop now',
+    'Ctrl-C: finishing "inspecting every host; nothing is changed", then stopping there; press Ctrl-C again to stop now',
   ])
   expect(pressLines('now', 'Ctrl-C', at([]))).toHaveLength(1)
 })
@@ -25,7 +25,7 @@ test.each([
     'the point of no return',
     committed,
     'does not stop here; it goes on until the cluster has made its first blocks',
-    'joins in its place',
+    'if the majority still lacks a node, node-1 joins',
   ],
 ])('with %s it says what each choice means for the chain', (_name, events, goesOnTo, ifStopped) => {
   const [soon = '', again = ''] = pressLines('soon', 'Ctrl-C', at(events))

@@ -24,20 +24,20 @@ lab-chain was migrated from a single sequencer to a cluster. Seen 2026-01-31 12:
 | --- | --- |
 | last old height | 48213 |
 | first cluster height | 48214 |
-| gap | 5.1 s |
+| downtime | 5.1 s |
 | evha's own part | 312 ms |
-| gap predicted | 4.9 s |
-| voting | 5 of 5 |
+| predicted downtime | 4.9 s |
+| voting members | 5 of 5 |
 | hash link | unbroken |
 | heights signed twice | none |
 | copied while the chain ran | 1.4 GiB (1503238553 bytes) |
-| copied in the window | 912 bytes |
+| copied during the downtime | 912 bytes |
 
 ## When the chain was down
 
 | when | how long |
 | --- | --- |
-| downtime, attempt 1 | 5.1 s from 2026-01-31 12:02:00 UTC, after block 48213; then the cluster produced |
+| downtime, attempt 1 | 5.1 s from 2026-01-31 12:02:00 UTC, after block 48213; then the cluster made blocks |
 
 ## Block heights
 
@@ -48,7 +48,7 @@ lab-chain was migrated from a single sequencer to a cluster. Seen 2026-01-31 12:
 
 ## Approvals
 
-| gate | approved by | at | after | bound to |
+| gate | approved by | at | after | evidence digest |
 | --- | --- | --- | --- | --- |
 | cutover | operator at the terminal | 2026-01-31 12:01:00 UTC | 4.0 s | \`0123456789abcdef\` |
 
@@ -62,7 +62,7 @@ Shown at cutover:
 
 | begun (UTC) | state | what | took | end |
 | --- | --- | --- | --- | --- |
-| 12:00:00.200 | check | looking at every host; nothing is changed | 1.2 s | ok |
+| 12:00:00.200 | check | inspecting every host; nothing is changed | 1.2 s | ok |
 | 12:00:01.500 | preparePeers | preparing the peers of node-1; the chain runs | 88 ms | failed |
 
 ## Evidence
@@ -81,7 +81,7 @@ Shown at cutover:
 
 1 command; secrets are replaced by [redacted].
 
-### check: looking at every host; nothing is changed
+### check: inspecting every host; nothing is changed
 
 read the head (reads; node-1 exit 0)
 
@@ -114,7 +114,7 @@ test('a missing measurement gets no value', () => {
 test.each([
   ['a broken hash link', { hashContinuity: false }, '| hash link | BROKEN |'],
   ['heights signed twice', { forks: [7, 9] }, '| heights signed twice | 7, 9 |'],
-  ['stand-ins', { standIn: true }, 'The nodes were stand-ins of the embedded lab'],
+  ['stand-ins', { standIn: true }, 'The nodes were simulated by the lab'],
   [
     'a failure',
     {

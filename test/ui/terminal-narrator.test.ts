@@ -21,7 +21,7 @@ test('running work is below finished work, and disappears at its end', () => {
   narrator.heights({ 'node-2': 6, 'node-1': 7 })
   vi.advanceTimersByTime(200)
   expect(linesOf(screen).slice(3)).toEqual([
-    '• looking at every host; nothing is changed 200 ms',
+    '• inspecting every host; nothing is changed 200 ms',
     ' now 3 of 5 hosts',
     ' steps left 17',
     ' heights node-1 7 node-2 6',
@@ -29,7 +29,7 @@ test('running work is below finished work, and disappears at its end', () => {
   narrator.left(checkState, 1_234)
   expect(linesOf(screen).slice(2)).toEqual([
     ' node-3 is restarted',
-    '✓ looking at every host; nothing is changed 1.2 s',
+    '✓ inspecting every host; nothing is changed 1.2 s',
   ])
   narrator.end()
 })
@@ -89,5 +89,5 @@ test('a narrow terminal that becomes narrower keeps its lines', () => {
   for (const line of screen.text.split('\n').slice(1)) expect(line.length).toBeLessThanOrEqual(60)
   narrator.left(checkState, 1)
   narrator.end()
-  expect(screen.text).toContain('✓ looking at every host ')
+  expect(screen.text).toContain('✓ inspecting every host ')
 })

@@ -9,7 +9,7 @@ const nowMs = Date.parse('2026-01-31T12:02:03.400Z')
 const inWindow: WatchedStatus = {
   ...status,
   state: 'window.prove',
-  says: 'proving that every node to be started has the same content',
+  says: 'proving that every node to be started has the same data',
   phase: 'window',
   running: true,
   stateDir: '/s',
@@ -29,15 +29,15 @@ const inWindow: WatchedStatus = {
 
 test('the running work, how long the chain has been down, and the possible keys', () => {
   expect(watchLines(inWindow, nowMs)).toEqual([
-    'lab-chain: proving that every node to be started has the same content',
+    'lab-chain: proving that every node to be started has the same data',
     '  state          window.prove',
     '  chain is down  for 3.4 s',
     '  budget         24.0 s left, then back to the old sequencer',
     '  now            node-2: 3 of 8 files',
     '  heights        node-1 48213  node-2 48213',
-    '  done           ok 1.2 s  looking at every host; nothing is changed',
+    '  done           ok 1.2 s  inspecting every host; nothing is changed',
     '                 failed 88 ms  preparing the peers of node-1; the chain runs',
-    '  from here:',
+    '  you can type:',
     `  evha pause ${status.run} --state-dir /s`,
     `  evha abort ${status.run} --state-dir /s`,
   ])
@@ -59,7 +59,7 @@ test('older heights are shown with their age, because the chain keeps running at
 
 test('a finished step has one line, however narrow the terminal', () => {
   const lines = watchLines(inWindow, nowMs, 50)
-  expect(lines).toContainEqual(expect.stringMatching(/^ {2}done +ok 1.2 s {2}looking at .*…$/))
+  expect(lines).toContainEqual(expect.stringMatching(/^ {2}done +ok 1.2 s {2}inspecting .*…$/))
   for (const line of lines.filter((one) => !one.startsWith('  evha ')))
     expect(line.length).toBeLessThanOrEqual(50)
 })

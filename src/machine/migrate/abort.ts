@@ -9,7 +9,7 @@ export const abort = rules.createStateConfig({
   initial: 'copies',
   states: {
     copies: undoes('stopping copies that still run', tries('killCopies', '#abort.permits')),
-    permits: undoes('taking the Raft permits from every node', tries('revokePermits', '#abort.raft')),
+    permits: undoes('removing the Raft permit of every node', tries('revokePermits', '#abort.raft')),
     raft: undoes(
       'stopping every Raft process, and checking that it is gone',
       tries('stopRaft', '#abort.disarm'),
@@ -20,7 +20,7 @@ export const abort = rules.createStateConfig({
       runs('returnDecision', [toIf('isCommitted', '#commit.start'), to('#abort.configs')], orStays()),
     ),
     configs: undoes(
-      'restoring the files of {source} that have passed their trial',
+      'restoring the files with which {source} passed its trial start',
       tries('checkConfigs', '#abort.unfence'),
     ),
     unfence: undoes('restoring the permit of {source}', tries('unfence', '#abort.start')),

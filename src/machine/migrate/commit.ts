@@ -12,7 +12,7 @@ export const commit = rules.createStateConfig({
   initial: 'decide',
   states: {
     decide: decides(
-      'measuring everything once more, then writing the decision on {source}',
+      'checking everything once more, then writing "committed" on {source}',
       runs('decide', [committed, to('#commit.settle')], { target: '#commit.settle', actions: 'noteFailure' }),
       {
         spends: ['decision'],
@@ -21,7 +21,7 @@ export const commit = rules.createStateConfig({
       },
     ),
     settle: decides(
-      'reading the decision on {source}, which alone says how to continue',
+      'reading the decision file on {source}, which says how to continue',
       runs(
         'readDecision',
         [
@@ -35,12 +35,12 @@ export const commit = rules.createStateConfig({
       ),
       { tags: ['reversible', 'chain-stopped', 'insist', 'watched'] },
     ),
-    start: starts('starting the node that makes the quorum', tries('startQuorum', '#commit.rest'), {
+    start: starts('starting the node that completes the majority', tries('startQuorum', '#commit.rest'), {
       hook: 'committed',
       spends: ['replay', 'produce'],
     }),
     rest: starts(
-      'the cluster produces; starting the other nodes and {source} as members',
+      'the cluster produces blocks; starting the other nodes and {source} as members',
       tries('startRest', '#verifyElection'),
       { standing: 'joining', hook: 'producing', tags: ['irreversible', 'insist', 'watched'] },
     ),

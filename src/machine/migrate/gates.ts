@@ -40,14 +40,14 @@ export const gates = rules.createStateConfig({
     commit: {
       ...gate('commit', 'weighCommit', {
         standing: 'warm',
-        says: 'the waiting nodes are ready; one more is the point of no return',
+        says: 'the waiting nodes are ready; starting one more is the point of no return',
         spends: ['decision'],
         asks: {
           of: 'window',
           title: 'Point of no return',
           typing:
-            'Type the chain id to start the cluster, or `back` to return to the old sequencer. Without an answer in time evha goes back.',
-          givesUp: 'the cluster may produce a block; after that only a rollback leads back',
+            'Type the chain id to start the cluster, or `back` to return to the old sequencer. If you do not answer in time, evha goes back.',
+          givesUp: 'the cluster may produce a block; after that you can return only by a rollback',
           no: { typed: 'back', leads: 'back' },
         },
         tags: ['reversible', 'waiting', 'chain-stopped', 'budgeted', 'armed', 'watched'],
@@ -69,15 +69,15 @@ export const gates = rules.createStateConfig({
     },
     finish: gate('finish', 'weighFinish', {
       standing: 'cluster',
-      says: 'the cluster runs; finish removes the way back',
+      says: 'the cluster runs; once you finish the migration, `evha rollback` no longer works',
       outcome: migrated,
       hook: 'migrated',
       asks: {
         of: 'after',
         title: 'Ready to finish',
         typing:
-          'Type the chain id to remove the way back, or press Enter to decide later; the cluster keeps running.',
-        givesUp: 'the old unit is put away; `evha rollback` no longer works',
+          'Type the chain id to finish the migration, or press Enter to decide later; the cluster keeps running.',
+        givesUp: 'the old unit is archived; `evha rollback` no longer works',
       },
       tags: ['irreversible', 'waiting', 'watched'],
       on: {
@@ -91,13 +91,14 @@ export const gates = rules.createStateConfig({
     }),
     rollback: gate('rollback', 'weighRollback', {
       standing: 'asked',
-      says: 'ready to roll back: this stops the cluster, and one node continues alone',
+      says: 'ready to roll back: this stops the cluster, and returns to a single sequencer',
       asks: {
         of: 'rollback',
         title: 'Ready to roll back',
         typing:
           'Type the chain id to roll back, `no` to stay with the cluster, or press Enter to decide later.',
-        givesUp: 'the cluster stops for good; one node continues alone from the most advanced store',
+        givesUp:
+          'the cluster stops permanently; one node becomes the single sequencer, on the store with the most blocks',
         no: { typed: 'no', leads: 'forward' },
       },
       tags: ['irreversible', 'waiting'],
@@ -116,15 +117,15 @@ export const gates = rules.createStateConfig({
     }),
     unseen: gate('unseen', 'weighUnseen', {
       standing: 'halfSeen',
-      says: 'the rollback cannot see everything it needs: wait, start the cluster again, or continue without it',
+      says: 'the rollback cannot rule out a higher block: wait, start the cluster again, or continue anyway',
       hook: 'needsHuman',
       asks: {
         of: 'rollback',
-        title: 'The rollback cannot see everything',
+        title: 'The rollback cannot rule out a higher block',
         typing:
           'Press Enter to wait, type `forward` to start the cluster again, or type the chain id to continue without the missing evidence.',
         givesUp:
-          'one node continues alone; if the missing evidence has a later block, that height is signed twice',
+          'one node becomes the single sequencer; if a later block exists, that height is signed twice: a fork',
         no: { typed: 'forward', leads: 'forward' },
       },
       tags: ['irreversible', 'waiting', 'chain-stopped'],

@@ -20,7 +20,7 @@ export const rollback = rules.createStateConfig({
   states: {
     stop: needsAll('stopping every node of the cluster', tries('stopAll', '#rollback.forbid')),
     forbid: needsAll(
-      'disabling Raft on enough members that no quorum can form',
+      'disabling Raft on enough members that no majority can form',
       tries('forbidRaft', '#rollback.rank'),
     ),
     rank: needsAll(
@@ -28,11 +28,11 @@ export const rollback = rules.createStateConfig({
       tries('rankStores', '#rollback.restore'),
     ),
     restore: needsAll(
-      'copying the best store to a place beside that of {source}',
+      'copying the store with the most blocks to {source}, beside its own',
       tries('restoreBest', '#rollback.raftDirs'),
     ),
     raftDirs: rollsBack(
-      'taking the commit back, and moving the Raft directories aside',
+      'reverting the commit, and moving the Raft directories aside',
       tries('moveRaftDirs', '#rollback.start'),
       { on: mayBeOvertaken },
     ),

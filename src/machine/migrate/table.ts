@@ -21,7 +21,7 @@ const halts = stateOf('end', 'halting', ['unsafe', 'insist'])
  * table knows no host, no command and no clock.
  */
 const states = table('migrate', {
-  check: checks('alone', 'looking at every host; nothing is changed', tries('check', '#preparePeers')),
+  check: checks('alone', 'inspecting every host; nothing is changed', tries('check', '#preparePeers')),
   preparePeers: prepares(
     'preparing the peers of {source}; the chain runs',
     tries('preparePeers', '#copySigner'),
@@ -44,7 +44,7 @@ const states = table('migrate', {
     { tags: ['irreversible', 'insist', 'watched'] },
   ),
   soak: watches('watching every node for a height signed twice', tries('soak', '#gate.finish')),
-  finish: finishes('making the new units permanent and putting the old one away', tries('finish', '#done'), {
+  finish: finishes('making the new units permanent and archiving the old one', tries('finish', '#done'), {
     outcome: migrated,
     // Until the step is done, a rollback finds everything that it needs.
     on: { ROLLBACK: rollable.ROLLBACK },
@@ -70,10 +70,13 @@ const states = table('migrate', {
     // A human is asked only after every writer was stopped, whatever the failure.
     runs('stopWriters', to('#needsHuman'), stays),
   ),
-  needsHuman: needsHuman('the evidence contradicts itself: nothing starts until a person has looked', {
-    ABORT: { target: '#abort', guard: 'neverCommitted', actions: because('operator') },
-    ROLLBACK: { target: '#gate.rollback', guard: 'wasCommitted' },
-  }),
+  needsHuman: needsHuman(
+    'evha found contradictory evidence, and starts nothing until you have investigated',
+    {
+      ABORT: { target: '#abort', guard: 'neverCommitted', actions: because('operator') },
+      ROLLBACK: { target: '#gate.rollback', guard: 'wasCommitted' },
+    },
+  ),
 })
 
 export const migrateMachine = rules.createMachine(states)

@@ -23,17 +23,21 @@ export const window = rules.createStateConfig({
     stop: stopped('stopping {source}: the chain is down from here', orReturns('stopSource', '#window.sync'), {
       spends: ['block', 'stop', 'height'],
     }),
-    sync: stopped('copying what changed since the last pass', orReturns('finalSync', '#window.prove'), {
-      hook: 'chainStopped',
-      spends: ['sync'],
-    }),
+    sync: stopped(
+      'copying the data that changed since the last copy',
+      orReturns('finalSync', '#window.prove'),
+      {
+        hook: 'chainStopped',
+        spends: ['sync'],
+      },
+    ),
     prove: stopped(
-      'proving that every node to be started has the same content',
+      'proving that every node to be started has the same data',
       orReturns('proveEqual', '#window.warm'),
       { spends: ['proof'] },
     ),
     warm: stopped(
-      'starting one node less than a quorum; these nodes wait and produce nothing',
+      'starting one node fewer than a majority; these nodes wait and make no block',
       orReturns('warmPeers', '#gate.commit'),
       { standing: 'warm', spends: ['warm'] },
     ),
@@ -41,7 +45,7 @@ export const window = rules.createStateConfig({
       meta: {
         phase: 'end',
         standing: 'backAlone',
-        says: '{source} produces again as the single sequencer; the next attempt begins with copying the data',
+        says: '{source} is the single sequencer again; the next attempt begins with copying the data',
         outcome: {
           name: 'returned',
           went: 'back',

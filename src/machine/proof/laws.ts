@@ -21,13 +21,12 @@ export const ungatedEffect = {
 export const laws: readonly Law[] = [
   {
     name: 'twoWriters',
-    broken: 'the old sequencer and a quorum of the cluster may both sign now',
+    broken: 'the old sequencer and a majority of the cluster may both sign now',
     breaks: (_, { to: { world } }, { quorum }) => mayRunSingle(world) && mayRunRaft(world) >= quorum,
   },
   {
     name: 'returnAfterCommit',
-    broken:
-      'the old sequencer may sign again although the commit fell and no rollback has forbidden a quorum',
+    broken: 'the old sequencer may sign again after the commit, although no rollback has fenced a majority',
     breaks: ({ world: before }, { to: { world }, by }, size) =>
       (world.committed && (mayRunSingle(world) || world.decision !== 'committed')) ||
       (before.committed &&
@@ -36,13 +35,13 @@ export const laws: readonly Law[] = [
   },
   {
     name: 'quorumBeforeCommit',
-    broken: 'a quorum of Raft processes may run although nothing was committed',
+    broken: 'a majority of Raft processes may run although nothing was committed',
     breaks: (_, { to: { world } }, { quorum }) =>
       world.decision !== 'committed' && !world.committed && mayRunRaft(world) >= quorum,
   },
   {
     name: 'deadManAfterCommit',
-    broken: 'the commit fell, and the dead-man of a peer may still end a member of the cluster',
+    broken: 'the run has committed, and the dead-man switch of a peer may still end a member of the cluster',
     breaks: (_, { to: { world } }) => world.committed && world.peersArmed,
   },
   {
@@ -56,7 +55,8 @@ export const laws: readonly Law[] = [
   ungatedEffect,
   {
     name: 'unprovedContent',
-    broken: 'the commit fell although the content of the stores was not proved equal after the last block',
+    broken:
+      'the run has committed although the content of the stores was not proved equal after the last block',
     breaks: ({ world: before }, { to: { world } }) => !world.proved && world.committed && !before.committed,
   },
 ]

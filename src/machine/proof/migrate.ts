@@ -41,7 +41,7 @@ export const migrate = {
   laws,
   goal: 'migrated',
   owes: {
-    says: 'the commit fell and no rollback began, and yet no way leads forward to the cluster',
+    says: 'the run has committed and no rollback began, and yet no way leads forward to the cluster',
     goal: ({ world }: Moment) => world.committed,
   },
   produces,

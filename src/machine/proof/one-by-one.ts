@@ -48,7 +48,7 @@ export const chooses = (turns: (size: Size) => number): Effect<OneByOne> => ({
 /** The run itself must never take a node that the quorum needs. */
 const quorumTaken: Law<OneByOne> = {
   name: 'quorumTaken',
-  broken: 'the run itself takes a node down that the quorum needs',
+  broken: 'the run itself takes a node down that the majority needs',
   breaks: ({ world }, { to, by }, size) =>
     by !== null && up(world, size) >= size.quorum && up(to.world, size) < size.quorum,
 }

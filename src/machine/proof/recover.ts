@@ -30,7 +30,7 @@ const mayRun = ({ members, lost, isNamed }: Recovered, { quorum }: Size) =>
 const laws: readonly Law<Recovered>[] = [
   {
     name: 'twoWriters',
-    broken: 'the single sequencer and a quorum of the cluster may both sign now',
+    broken: 'the single sequencer and a majority of the cluster may both sign now',
     breaks: (_, { to: { world } }, size) => world.single && mayRun(world, size) >= size.quorum,
   },
   {

@@ -44,7 +44,10 @@ export const collectBootstrapEvidence: Step<'weighBootstrap', BootstrapFacts> = 
               ] as const,
             ]),
         ['Raft timing', fact(context, 'layMembers').timing],
-        ['tried', 'every unit, in an isolated network; each Raft directory names all members'],
+        [
+          'trial start',
+          'passed by every unit, in an isolated network; each Raft directory names all members',
+        ],
       ],
     })
   },

@@ -20,7 +20,7 @@ export const initChain: Step<'initChain', BootstrapFacts> = {
   name: 'initChain',
   plan: ({ source, facts }) => [
     ...(facts.check?.makesPassphrase === true ? [`make a passphrase on ${source.spec.name}`] : []),
-    `let the node on ${source.spec.name} make the key and the genesis, once, with DA's present height as da_start_height; the other hosts get copies`,
+    `let the node on ${source.spec.name} create the key and the genesis, once, with DA's current height as da_start_height; the other hosts get copies`,
   ],
   apply: async (context) => {
     const { source } = context

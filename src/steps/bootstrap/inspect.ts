@@ -113,7 +113,7 @@ function contained(nodes: readonly Host[]): RawFinding[] {
       one.spec.name,
       'evha cannot start a new chain in containers yet',
       'its node would need an image and a Compose file',
-      "take out `runs: compose`; or start the chain on one host by ev-node's own guide, then `evha migrate` makes the cluster",
+      "remove `runs: compose` from the runbook; or start the chain on one host by ev-node's own guide, then turn it into a cluster with `evha migrate`",
       'the runbook has runs: compose',
     ),
   ]
@@ -128,7 +128,7 @@ function binaries({ host, survey }: BareHost, here: BareHost, runbook: LoadedRun
       'binary-missing',
       spec.name,
       `${spec.binary} is missing`,
-      'the node itself makes the key and the genesis there',
+      'evha runs that binary to create the key and the genesis',
       `copy the node's binary there${runbook.copy.binary ? '; evha copies it to the others' : ''}`,
       `there is no file ${spec.binary}`,
     ),

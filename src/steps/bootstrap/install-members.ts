@@ -51,7 +51,7 @@ export const installMembers: Step<'layMembers', BootstrapFacts> = {
     for (const host of context.nodes) {
       const { name, unit: unitName } = host.spec
       const wrong = await notAsInstalled(context, host, files[name] ?? [])
-      if (wrong !== null) return notYet(`${name}: ${wrong} is not as it should be`)
+      if (wrong !== null) return notYet(`${name}: ${wrong} does not have the planned content`)
       const unit = await unitStateOn(context, host, unitName)
       if (!unit.dropIns.includes(permitDropInPath(host.spec)) || unit.needsReload)
         return notYet(`${name}: systemd has not read the permit's drop-in`)

@@ -35,7 +35,7 @@ export async function proveBuild(context: StepContext<BootstrapFacts>): Promise<
     await leader()
     return {
       notes: [
-        `this build is not proved: ${thrown.message}. Before users come, type \`evha restart RUNBOOK\` to repeat the trial, or add --binary FILE for another build`,
+        `evha could not prove that the guard can stop this build from signing: ${thrown.message}. Before you let users in, type \`evha restart RUNBOOK\` to repeat the test, or add --binary FILE for another build`,
       ],
     }
   }

@@ -36,7 +36,7 @@ export const shareChain: Step<'shareChain', BootstrapFacts> = {
       const sha256 = await digestOn(context, source, file)
       for (const peer of peers)
         if (sha256 === undefined || (await digestOn(context, peer, file)) !== sha256)
-          return notYet(`${peer.spec.name}: ${file.name} is not the one of ${source.spec.name}`)
+          return notYet(`${peer.spec.name}: ${file.name} differs from that of ${source.spec.name}`)
     }
     return done({ copiedTo: peers.map(({ spec }) => spec.name) })
   },

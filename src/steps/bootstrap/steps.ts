@@ -16,7 +16,7 @@ import { seeBlocks } from './verify-blocks.ts'
 
 const check: Step<'check', BootstrapFacts> = {
   name: 'check',
-  plan: ({ nodes }) => [`look at ${nodes.length} hosts: none may hold a chain; nothing is changed`],
+  plan: ({ nodes }) => [`inspect ${nodes.length} hosts: none may hold a chain; nothing is changed`],
   ...readsOnly,
   verify: async (context) => {
     await refuseOtherRun(context)

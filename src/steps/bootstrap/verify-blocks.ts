@@ -32,8 +32,8 @@ export const seeBlocks: Step<'seeBlocks', BootstrapFacts> = {
   name: 'seeBlocks',
   withoutLost: 'any',
   plan: ({ nodes }) => [
-    `on each of ${nodes.length} nodes: process up, RPC open, one leader, heights advance; one that stays away is restarted, at most twice`,
-    'elect one member, to show that its guard can hold this build back',
+    `on each of ${nodes.length} nodes: process up, RPC open, one leader, heights advance; a node that does not join is restarted, at most twice`,
+    'make one member the leader once, to test that its guard can stop this build from signing',
     `compare every block from the first one on: the same hash on all nodes, each linked to the one before; ${blocksMin} blocks at least`,
     ...(nodes.some(({ spec }) => drivesClient(spec)) ? [meshPlan] : []),
   ],
@@ -57,7 +57,7 @@ export const seeBlocks: Step<'seeBlocks', BootstrapFacts> = {
     if (measured === undefined && fact(context, 'check').execution !== undefined)
       return notYet('the execution clients may not be peers yet')
     if (measured === undefined && (await unprovedAmong(context, context.nodes)).length > 0)
-      return notYet('no guard has held this build back yet')
+      return notYet('evha has not yet tested that a guard can stop this build from signing')
     let why = ''
     const timeoutMs = waitFor(measured, blocksTimeoutMs + blocksMin * fact(context, 'check').blockTimeMs)
     const seen = await until(context, { timeoutMs, everyMs: 250 }, async () => {

@@ -29,7 +29,7 @@ const askedOf = ({ asked }: Pick<StepContext, 'asked'>) => asked as AskedDrill
 const check: Step<'check', DrillFacts> = {
   name: 'check',
   plan: ({ nodes }) => [
-    `check that all ${nodes.length} nodes vote, and that each comes back by itself after such a failure`,
+    `check that all ${nodes.length} nodes are healthy, and that each comes back by itself after such a failure`,
   ],
   ...readsOnly,
   verify: async (context) => {
@@ -48,12 +48,12 @@ const ways: Readonly<Record<Strike, string>> = {
   stop: 'its unit is stopped and started again',
   kill: 'its process is killed; systemd starts it again',
   reboot: 'its host reboots',
-  cut: `its host is cut off for ${cutSeconds} s`,
+  cut: `its host is cut off from the network for ${cutSeconds} s`,
 }
 
 const collectDrillEvidence: Step<'weighDrill', DrillFacts> = {
   name: 'weighDrill',
-  plan: () => ['check once more that every node votes, and show which node will fail how often'],
+  plan: () => ['check once more that every node is healthy, and show which node will fail how often'],
   ...readsOnly,
   verify: async (context) => {
     const { leader, head, voting } = await waitUntilHealthy(context, clusterIn(context), {
@@ -75,8 +75,8 @@ const collectDrillEvidence: Step<'weighDrill', DrillFacts> = {
           `${voting.length} of ${context.nodes.length} nodes vote, ${leadsInWords(leader)}, block ${head}`,
         ],
         ...da.rows,
-        ['rounds', `${rounds}, one every ${everyMs / 1_000} s at most`],
-        ['fails', node ?? 'the leader of that moment'],
+        ['rounds', `${rounds}, at least ${everyMs / 1_000} s apart`],
+        ['node to fail', node ?? 'whichever node leads at the time'],
         ['how', ways[by]],
         [
           'users notice',
@@ -92,7 +92,7 @@ const collectDrillEvidence: Step<'weighDrill', DrillFacts> = {
 function crashCost(context: StepContext<DrillFacts>): string {
   const check = fact(context, 'check')
   if (check.clients !== undefined)
-    return 'a failed node loses no transaction: they wait in its execution client, and in every client that is peered with it'
+    return 'a failed node loses no transaction: transactions wait in its execution client, and in every client that is peered with it'
   const lost = `a leader that fails loses the transactions that it accepted in its last ${duration(unsealedMs(check))}, at most`
   return context.runbook.traffic.route === null
     ? `${lost}; without \`traffic\` in the runbook, later ones wait in that node until it leads again`
@@ -101,7 +101,9 @@ function crashCost(context: StepContext<DrillFacts>): string {
 
 const chooseNode: Step<'chooseNode', DrillFacts> = {
   name: 'chooseNode',
-  plan: () => ['check that every node votes and has every block; then choose the leader, or the named node'],
+  plan: () => [
+    'check that every node is healthy and has every block; then choose the leader, or the named node',
+  ],
   ...readsOnly,
   verify: async (context) => {
     const { rounds, node } = askedOf(context)
@@ -111,7 +113,7 @@ const chooseNode: Step<'chooseNode', DrillFacts> = {
     const { source } = context
     if (over >= rounds) return done({ ...(await turnOf(context, null, leader, source)), atMs })
     const next = context.nodes.find(({ spec }) => spec.name === (node ?? leader))
-    if (next === undefined) return notYet('the nodes do not say who leads')
+    if (next === undefined) return notYet('the nodes report no leader')
     if (next.spec.name === leader) await beforeLeaderLeaves(context, { members: context.nodes, leader })
     return done({ ...(await turnOf(context, next, leader, source)), atMs })
   },
@@ -166,7 +168,7 @@ async function hasFailed(context: StepContext<DrillFacts>): Promise<boolean> {
 const verifyHealthy: Step<'seeWhole', DrillFacts> = {
   name: 'seeWhole',
   plan: () => [
-    'wait until every node votes and has every block, and the leader submits to DA; measure the gap',
+    'wait until every node is healthy and has every block, and the leader submits to DA; measure the downtime',
   ],
   ...readsOnly,
   verify: async (context) => {

@@ -62,7 +62,7 @@ export function whyStaysAway(
     return [`a reboot does not start ${unit}`, `systemctl enable ${unit}`]
   if (by === 'cut' && value('unmeasured') !== '')
     return [
-      `evha could not measure its routing rules: ${value('unmeasured')}`,
+      `evha could not read its routing rules: ${value('unmeasured')}`,
       'install iproute2 if `ip` is missing; or use --by stop, kill or reboot',
     ]
   if (by === 'cut' && Number(value('rules')) === 0)

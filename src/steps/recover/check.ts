@@ -37,7 +37,7 @@ export const check: Step<'check', RecoverFacts> = {
     const { chainId, proposerAddress } = readGenesis(genesisText)
     if (chainId !== context.runbook.chain)
       throw blocked(
-        `${spec.name} has the chain ${chainId}, the runbook says ${context.runbook.chain}`,
+        `${spec.name} has the chain ${chainId}, but the runbook says ${context.runbook.chain}`,
         'give the runbook of the chain that you mean',
       )
     const binary = readBinary(about)
@@ -71,7 +71,7 @@ export async function refuseUnfit(context: RecoverContext, seen: Survey): Promis
   )
     throw pointless(
       `${first.spec.name} is a single sequencer and has no Raft directory: there is no cluster to recover`,
-      `\`evha check RUNBOOK\` says what it lacks; \`systemctl start ${first.spec.unit}\` there starts it`,
+      `\`evha check RUNBOOK\` shows what is wrong with it; \`systemctl start ${first.spec.unit}\` there starts it`,
     )
   const [single, second] = having(context, seen, 'single')
   if (single !== undefined && second !== undefined)
@@ -87,7 +87,7 @@ export async function refuseUnfit(context: RecoverContext, seen: Survey): Promis
   if (isAlone && (await keepsRunning(context, first)))
     throw pointless(
       `${first.spec.name} runs as the single sequencer, and no host that answers can run Raft: there is nothing to recover`,
-      '`evha migrate RUNBOOK` leads to a cluster',
+      '`evha migrate RUNBOOK` turns it into a cluster',
     )
   return first
 }

@@ -22,8 +22,8 @@ const roleInWords: Readonly<Record<Role, string>> = {
   member: 'a member',
   single: 'the single sequencer',
   signer: 'has no Raft and no fence, so its store may hold blocks that it has signed alone',
-  incomplete: 'a member whose store does not count',
-  copy: 'has the key, and a copy of the store that nobody has proved',
+  incomplete: 'a member with incomplete files, whose store is not used',
+  copy: 'has the key, and a copy of the store that evha has not verified',
   retired: 'fenced already',
   bare: 'has no node that could sign',
 }
@@ -32,7 +32,7 @@ export const collectRecoverEvidence: Step<'weighRecover', RecoverFacts> = {
   name: 'weighRecover',
   plan: () => [
     'show the hosts that answer and their heads, the hosts that cannot be fenced, and the head of DA',
-    'try that the node which continues can start, and the members too',
+    'test that the new sequencer can start, and the members too',
   ],
   apply: async (context) => {
     const seen = await survey(context)
@@ -41,7 +41,7 @@ export const collectRecoverEvidence: Step<'weighRecover', RecoverFacts> = {
   },
   changesOnly: async (context) => listTrials(context, 'recover', storesIn(context, await survey(context))),
   verify: async (context, measured) => {
-    if (measured === undefined) return notYet('the starts were not tried yet')
+    if (measured === undefined) return notYet('the trial starts have not run yet')
     const seen = await survey(context)
     await refuseUnfit(context, seen)
     const reached = Object.keys(seen.roles).map((name) => hostNamed(context, name))
@@ -107,7 +107,7 @@ const unlistedRows = (unlisted: readonly string[]): Rows =>
     : [
         [
           'not listed',
-          `${unlisted.join(', ')}: members that the runbook lacks. evha neither fences them nor reads their stores; a quorum of such hosts FORKS the chain`,
+          `${unlisted.join(', ')}: members that the runbook lacks. evha neither fences them nor reads their stores; if they are a majority, they FORK the chain`,
         ],
       ]
 
@@ -124,11 +124,11 @@ function lostRows(
       ? [`${source.spec.name} may start as the single sequencer, and then FORKS the chain`]
       : []),
     ...(lost.length >= quorum ? [`any ${quorum} of them elect a leader and FORK the chain`] : []),
-    ...(unlisted > 0 ? ['they may be a quorum with the members that are not listed'] : []),
+    ...(unlisted > 0 ? ['they may form a majority with the members that are not listed'] : []),
   ]
   const comesBack =
     forks.length === 0
-      ? 'they are no quorum, so they wait and sign nothing'
+      ? 'they are not a majority, so they wait and sign nothing'
       : `${forks.join('; ')}. Keep them off, or wipe their disks`
   return [
     [
@@ -139,7 +139,10 @@ function lostRows(
       'if they return',
       `${comesBack}. Another \`evha recover\` fences a member that is back, and leaves the sequencer running`,
     ],
-    ['their last block', 'if only they have it, and neither DA nor a full node, that height is signed again'],
+    [
+      'their last block',
+      'if it has reached no other member, no full node and not DA, that height is signed twice',
+    ],
     ['in a script', `--lost ${lost.join(',')}`],
   ]
 }
@@ -154,11 +157,11 @@ async function lostSourceMaySign(context: RecoverContext, seen: Survey): Promise
 function planRows(context: RecoverContext, seen: Survey): Rows {
   const [single] = having(context, seen, 'single')
   if (single !== undefined)
-    return [['goes on', `${single.spec.name}; evha fences the others and discards their later blocks`]]
+    return [['sequencer', `${single.spec.name}; evha fences the others and discards their later blocks`]]
   const { name } = context.source.spec
   return [
     [
-      'goes on',
+      'sequencer',
       seen.roles[name] === 'member'
         ? `${name} alone, from the highest store`
         : 'the node with the highest store, alone; evha writes its name into the runbook as source',
@@ -173,7 +176,7 @@ function planRows(context: RecoverContext, seen: Survey): Rows {
 
 export const collectUnseenEvidence: Step<'weighUnseen', RecoverFacts> = {
   name: 'weighUnseen',
-  plan: () => ['show what may know a higher block, and the risk of each choice'],
+  plan: () => ['show where a higher block may exist, and the risk of each choice'],
   ...readsOnly,
   verify: (context) => {
     // The ranking is this process's own, because a resume leads back to the first gate.

@@ -41,7 +41,7 @@ export async function mustHold(context: RecoverContext, host: Host): Promise<voi
   if (await isHeld(context, host)) return
   throw new EvhaError({
     kind: 'locked',
-    message: `${host.spec.name} is not held by this run any more, and may have run since`,
+    message: `${host.spec.name} is no longer fenced by this run, and may have run since`,
     changedAnything: 'no',
     retryable: false,
     hint: '`evha recover RUNBOOK` begins again',
@@ -114,7 +114,7 @@ async function letReadDa(context: RecoverContext, hosts: readonly Host[]) {
 export const startAgain: Step<'startAgain', RecoverFacts> = {
   name: 'startAgain',
   withoutLost: 'any',
-  plan: () => ['on each host that this run holds: let its unit start again, and start the member'],
+  plan: () => ['on each host that this run has fenced: let its unit start again, and start the member'],
   apply: async (context) => {
     const seen = context.facts.weighRecover
     if (seen === undefined) return { started: [] }
@@ -144,7 +144,7 @@ export const startAgain: Step<'startAgain', RecoverFacts> = {
     const left = Object.keys(held).filter((name) => held[name] === true)
     return left.length === 0
       ? done({ started: [], ...measured })
-      : notYet(`${left.join(', ')}: the node is still held`)
+      : notYet(`${left.join(', ')}: the node is still fenced`)
   },
 }
 

@@ -35,7 +35,7 @@ export async function stillRunning(context: RecoverContext, seen: Survey): Promi
     )
   if (running.length < context.quorum) return running
   throw blocked(
-    `${running.join(', ')} do not answer over SSH, but their members run and are a quorum; a single sequencer beside them would fork the chain`,
+    `${running.join(', ')} do not answer over SSH, but their members run and are a majority; a single sequencer beside them would fork the chain`,
     'restore SSH to these hosts, or power them off; then type the command again',
   )
 }
@@ -65,7 +65,7 @@ export async function unlistedIn(
     named.find(({ members: all }) => unlisted.every((one) => all.includes(one)))?.members.length ?? 0
   if (up.length < quorumOf(size)) return unlisted
   throw blocked(
-    `${up.join(', ')} run as members that evha cannot fence, and are a quorum; a single sequencer beside them would fork the chain`,
+    `${up.join(', ')} run as members that evha cannot fence, and are a majority; a single sequencer beside them would fork the chain`,
     'write all members into the runbook, or power their hosts off; then type the command again',
   )
 }

@@ -152,7 +152,7 @@ const noteOf = ({ best, target }: Ranking) => `${best} ${target}`
 export const copyBest: Step<'copyBest', RecoverFacts> = {
   name: 'copyBest',
   plan: () => [
-    'copy the files in which the best store differs to a place beside the store of the node that continues',
+    'copy the best store to the new sequencer, beside its own; only the files that differ are sent',
   ],
   apply: async (context) => {
     const ranking = fact(context, 'rankStores')

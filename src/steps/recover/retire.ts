@@ -31,7 +31,7 @@ const othersOf = (context: RecoverContext) =>
 export const retireMembers: Step<'retireMembers', RecoverFacts> = {
   name: 'retireMembers',
   plan: () => [
-    'on each other host that answers: take the permits, disable the unit, and move the Raft directory aside',
+    'on each other host that answers: remove the permits, disable the unit, and move the Raft directory aside',
   ],
   precheck: async (context) => {
     await stillRunning(context, fact(context, 'weighRecover'))

@@ -84,7 +84,7 @@ export const startSingle: Step<'startSingle', RecoverFacts> = {
 
 export const seeSingleBlock: Step<'seeSingleBlock', RecoverFacts> = {
   name: 'seeSingleBlock',
-  plan: () => ["wait for a new block, and lead users' requests to the sequencer"],
+  plan: () => ["wait for a new block, and route users' requests to the sequencer"],
   apply: async (context) => {
     const source = sequencerOf(context)
     const { lost } = fact(context, 'weighRecover')
@@ -123,6 +123,6 @@ export const seeSingleBlock: Step<'seeSingleBlock', RecoverFacts> = {
     const helpers = await helpersLeft(context, fencedIn(context))
     return done({ ...measured, node: name, height, helpers, ...(standstill === null ? {} : { standstill }) })
   },
-  irreversible: 'the single sequencer produces',
+  irreversible: 'the single sequencer produces blocks',
   keepsJournal: 'first',
 }

@@ -25,7 +25,7 @@ const othersInMs = 20_000
 export const check: Step<'check', RepairFacts> = {
   name: 'check',
   plan: (context) => [
-    `see that the others run and go on; find out what keeps ${askedOf(context).node} out; nothing is changed`,
+    `check that the other members make blocks; find out why ${askedOf(context).node} is out of the cluster; nothing is changed`,
   ],
   ...readsOnly,
   verify: async (context) => {
@@ -50,8 +50,8 @@ export const check: Step<'check', RepairFacts> = {
     }
     if ((await examine(context, found)) === null)
       throw pointless(
-        `${name} needs no repair: it votes, has every block, and a reboot starts it`,
-        '`evha check RUNBOOK` says how the whole cluster stands',
+        `${name} needs no repair: it is healthy, has every block, and a reboot starts it`,
+        '`evha check RUNBOOK` shows the state of the whole cluster',
       )
     return done(found)
   },
@@ -73,7 +73,7 @@ async function ownUnit(context: RepairContext): Promise<OwnUnit> {
   if (silence !== undefined)
     throw blocked(
       `${name}: its host does not answer`,
-      'bring the host up, or a new one at its address that takes the same login; then type the command again',
+      'bring the host up, or a new one at its address that accepts the same login; then type the command again',
     )
   if (member === context.source) await refuseClaimedCluster(context, member)
   const state = await unitStateOn(context, member, unit)
@@ -114,8 +114,8 @@ async function refuseOtherMembers(context: RepairContext, good: Host | undefined
   const voters = votersIn((await configOn(context, good)).raft)
   if (voters === wanted) return
   throw blocked(
-    `${good.spec.name} runs with the members ${voters}, the runbook has ${wanted}`,
-    '`evha replace RUNBOOK` gives the cluster the members of the runbook; to keep those it has, write names, addresses and Raft ports into the runbook as raft.peers has them',
+    `${good.spec.name} runs with the members ${voters}, but the runbook has ${wanted}`,
+    '`evha replace RUNBOOK` gives the cluster the members of the runbook; to keep the current members, write names, addresses and Raft ports into the runbook as raft.peers has them',
   )
 }
 
@@ -135,17 +135,17 @@ async function othersMustBeIn(context: RepairContext): Promise<void> {
   const up = seen.filter(({ unit }) => unit?.active === 'active').length
   if (Math.min(up, others.length) < context.quorum)
     throw blocked(
-      `${up} of ${context.nodes.length} nodes run, and ${context.quorum} have to vote: the chain is down, and no node can be repaired beside it`,
+      `${up} of ${context.nodes.length} nodes run, but a majority is ${context.quorum}: the chain is down, and a repair needs a running chain`,
       [
         // A node whose old files have come back would sign alone, so no start is advised unseen.
         'first start what is only stopped, with the commands that `evha check RUNBOOK` prints',
         'then bring back the hosts that do not answer, with their disks',
-        'only where the disks of a quorum are lost for good, or no quorum can start: `evha recover RUNBOOK`',
+        'only if the disks of a majority are lost permanently, or no majority can start: `evha recover RUNBOOK`',
       ].join('; '),
     )
   const { node } = askedOf(context)
   throw blocked(
     `${names} is out of the cluster as well as ${node}`,
-    `bring ${names} back first; where it stays away for long: \`evha repair RUNBOOK ${node} --without ${out[0]?.name ?? ''}\``,
+    `bring ${names} back first; if that takes long: \`evha repair RUNBOOK ${node} --without ${out[0]?.name ?? ''}\``,
   )
 }

@@ -53,7 +53,7 @@ export function ofClient(
   if (look.isMissing) return { says: 'it has no execution client, and evha installs one', need: 'lead' }
   if (differsAt !== null && (hasRefused || height - differsAt >= takenBackMax))
     return {
-      says: `block ${differsAt} of its execution client is another one than that of the other nodes`,
+      says: `block ${differsAt} of its execution client differs from that of the other nodes`,
       need: 'fromStart',
     }
   const lacks = to - height

@@ -110,7 +110,7 @@ function withConfig({ damage }: RepairInspection, other: Diagnosis | null): Diag
 const rejecting: ClientDiagnosis = { says: 'its execution client rejects the next block', need: 'start' }
 
 const brokenOff: ClientDiagnosis = {
-  says: 'its execution client was not brought to the head',
+  says: 'its execution client was not synced to the head',
   need: 'lead',
 }
 
@@ -121,23 +121,25 @@ function ofStore(look: RepairInspection, { head, blocks, blockTimeMs }: Reach): 
   const store = (says: string): Diagnosis => ({ says, cure: 'store' })
   if (look.unit.load !== '' && look.unit.load !== 'loaded')
     return store('its host is a new machine without a node')
-  if (look.isHalf) return store('the copy of its store was broken off')
+  if (look.isHalf) return store('the copy of its store was interrupted')
   if (!hasStore)
     return store(
       `its store is gone${lacks.length === 0 ? '' : `, and so ${areIn(lacks)} ${lacks.join(', ')}`}`,
     )
   if (lacks.length > 0) return store(`${lacks.join(', ')} ${areIn(lacks)} gone`)
   if (look.ranAlone) return store('its store may hold blocks that it has signed alone')
-  if (differsAt !== null) return store(`its block ${differsAt} is another one than that of the other nodes`)
+  if (differsAt !== null) return store(`its block ${differsAt} differs from that of the other nodes`)
   if (storeIsOther(words))
-    return store(`it has another state or other blocks than the other nodes; it said: ${words}`)
+    return store(`its state or its blocks differ from those of the other nodes; it said: ${words}`)
   if (look.client !== null && tooFarBack.test(words))
     return store(
-      `its store is older than its execution client, which does not go back so far; it said: ${words}`,
+      `its store is older than its execution client, which cannot roll back that far; it said: ${words}`,
     )
   if (storeIsBroken(words)) return store(`its store cannot be opened; it said: ${words}`)
   if (look.hasLostDa)
-    return store('its DA-included height cannot rise any more, because DA has pruned the next blocks')
+    return store(
+      'its finality is stuck: the DA-included height cannot rise, because DA has pruned the next blocks',
+    )
   // Raft updates its log at once but the store block by block; a member elected in between would sign heights again.
   if (height !== null && head - height > blocks)
     return store(
@@ -150,14 +152,15 @@ function ofRaft({ hasRaft, foreign, words }: RepairInspection): Diagnosis | null
   const raft = (says: string): Diagnosis => ({ says, cure: 'raft' })
   if (!hasRaft) return raft('its Raft directory is gone')
   if (foreign.length > 0) return raft(`its Raft directory names other members: ${foreign.join(', ')}`)
-  if (memberNeverIn(words)) return raft('it ends at every start, because its Raft directory names no members')
+  if (memberNeverIn(words))
+    return raft('it exits at every start, because its Raft directory names no members')
   return null
 }
 
 const stands: Readonly<Record<string, string>> = {
   inactive: 'is stopped',
   failed: 'has failed',
-  activating: 'is started again and again',
+  activating: 'keeps restarting',
 }
 
 function ofUnit({ unit, words, isIn }: RepairInspection): Diagnosis | null {
@@ -165,7 +168,7 @@ function ofUnit({ unit, words, isIn }: RepairInspection): Diagnosis | null {
   const out = (says: string): Diagnosis =>
     words === '' ? start(says) : { ...start(`${says}; it said: ${words}`), hasError: true }
   if (unit.active !== 'active') return out(`its unit ${stands[unit.active] ?? `is ${unit.active}`}`)
-  if (!isIn) return out('its unit runs, and it does not become healthy')
+  if (!isIn) return out('its unit runs, but the node does not become healthy')
   if (unit.unitFileState === 'disabled') return start('its unit is disabled: a reboot would not start it')
   return null
 }

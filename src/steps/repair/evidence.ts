@@ -16,25 +16,27 @@ import { askedOf, memberOf, othersOf, type RepairContext, withoutMember } from '
 
 const does: Readonly<Record<Cure, string>> = {
   start: 'enable its unit and start it',
-  raft: 'set its Raft directory aside, make a new one in a network of its own, and start it',
+  raft: 'set its Raft directory aside, create a new one in an isolated network, and start the node',
   store:
-    'set its store and its Raft directory aside, copy the store of a good node while that runs, and start it',
+    'set its store and its Raft directory aside, copy the store of a healthy node, which keeps running, and start the node',
   client:
-    'the same for its store and its Raft directory, and bring its execution client to the head before it is started',
+    'replace its store and its Raft directory, sync its execution client to the head, and start the node',
 }
 
 /** What happens to its execution client, unless that stays as it is. */
 const leads: Readonly<Record<ClientNeed, string>> = {
   start: 'start or restart it before the node',
-  lead: 'a full node without a key or a vote leads it to the head',
+  lead: 'a temporary full node, without key or vote, syncs it to the head',
   fromStart:
-    'set its data aside; a full node without a key or a vote leads it from the first block to the head',
-  copy: 'set its data aside, and copy that of another client; a full node without a key or a vote leads it on from there',
+    'set its data aside; a temporary full node, without key or vote, syncs it from the first block to the head',
+  copy: 'set its data aside, and copy that of another client; a temporary full node, without key or vote, syncs the rest',
 }
 
 export const collectRepairEvidence: Step<'weighRepair', RepairFacts> = {
   name: 'weighRepair',
-  plan: (context) => [`look at ${askedOf(context).node} once more, and show what is wrong and what heals it`],
+  plan: (context) => [
+    `inspect ${askedOf(context).node} once more, and show what is wrong and how evha repairs it`,
+  ],
   ...readsOnly,
   verify: async (context) => {
     const member = memberOf(context)
@@ -46,7 +48,7 @@ export const collectRepairEvidence: Step<'weighRepair', RepairFacts> = {
     const { donorRows = [], ...next } = await withCopy(
       context,
       found,
-      notTried(context, diagnosis ?? { says: 'it votes now', cure: 'start' }),
+      notTried(context, diagnosis ?? { says: 'it is healthy now', cure: 'start' }),
     )
     const { says, cure, client, copyOn, restores, givesFiles } = next
     const room = cure === 'store' || cure === 'client' ? await roomFor(context, cure) : []
@@ -66,12 +68,12 @@ export const collectRepairEvidence: Step<'weighRepair', RepairFacts> = {
       evidence: [
         [spec.name, says],
         [
-          'what is done',
-          `${restores ? "give it a member's unit and evnode.yaml; " : ''}${givesFiles ? `give those files to ${found.user}; ` : ''}${does[cure]}`,
+          'the repair',
+          `${restores ? "give it a member's unit and evnode.yaml; " : ''}${givesFiles ? `make ${found.user} the owner of those files; ` : ''}${does[cure]}`,
         ],
         ...clientRows({ ...next, donorRows }, replayMsIn(context)),
         ...room,
-        ['the others', `${others.join(', ')} run on; ${leadsInWords(leader)}, block ${head}`],
+        ['the others', `${others.join(', ')} keep running; ${leadsInWords(leader)}, block ${head}`],
         ...(cure === 'start' && !restores ? [] : [['set aside', setAsideIn(context, next)] as const]),
       ],
     })
@@ -93,7 +95,7 @@ function notTried(context: RepairContext, diagnosis: Diagnosis): Diagnosis {
   const said = why || diagnosis.says
   const cure =
     explainError(said)?.cure ??
-    `evha knows no cure for this; read more on ${name}: \`journalctl -u ${unit} -n 50\``
+    `evha knows no fix for this; read more on ${name}: \`journalctl -u ${unit} -n 50\``
   throw stuck(`${name} was repaired and is still not healthy: ${said}`, `${cure}; then \`evha resume\``)
 }
 

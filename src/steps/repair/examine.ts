@@ -35,7 +35,7 @@ export async function examine(
   ])
   const { node, isUnattended } = askedOf(context)
   const why = isUnattended ? whyNeedsPerson(damage) : null
-  if (why !== null) throw pointless(`${node} needs a person: ${why}`, `evha repair RUNBOOK ${node}`)
+  if (why !== null) throw pointless(`${node} needs your attention: ${why}`, `evha repair RUNBOOK ${node}`)
   const { head, blockTimeMs } = found
   const diagnosis = diagnose(damage, {
     head,

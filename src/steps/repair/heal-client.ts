@@ -18,8 +18,8 @@ export const healClient: Step<'healClient', RepairFacts> = {
   plan: (context) => {
     const { name } = memberOf(context).spec
     return [
-      `${name}: where its execution client has other blocks, set its data aside; lead it to the head by a full node without a key`,
-      `copy to the store of ${name} what came meanwhile`,
+      `${name}: if its execution client has different blocks, set the client's data aside; sync the client to the head with a temporary full node`,
+      `copy the blocks that were made meanwhile to the store of ${name}`,
     ]
   },
   precheck: mustHold,

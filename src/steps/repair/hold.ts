@@ -25,7 +25,7 @@ import { memberOf, type RepairContext, withoutMember } from './sides.ts'
 export const holdMember: Step<'holdMember', RepairFacts> = {
   name: 'holdMember',
   plan: (context) => [
-    `${memberOf(context).spec.name}: where files are replaced, stop it and refuse every start until they are whole`,
+    `${memberOf(context).spec.name}: if files must be replaced, stop the node and block its starts until they are complete`,
   ],
   apply: async (context) => {
     const member = memberOf(context)
@@ -98,7 +98,7 @@ const heldByOther = ({ spec: { name } }: Host, holder: string) =>
     message: `${name} is ${holder === '' ? 'not held by this run any more' : `held by the repair ${holder}`}`,
     changedAnything: 'no',
     retryable: false,
-    hint: `\`evha abort\` ends this run; \`evha repair RUNBOOK ${name}\` looks at the node once more`,
+    hint: `\`evha abort\` ends this run; \`evha repair RUNBOOK ${name}\` inspects the node again`,
   })
 
 /** Refuses every start from now on, then ends the node. The stamp of its Raft directory is no longer valid. */

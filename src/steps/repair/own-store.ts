@@ -103,7 +103,7 @@ export interface StoreMark {
 export function markIn(printed: string, what: ReplacedPart, run: string): StoreMark {
   const lines = printed.split('\n')
   const keptAt = everyLabelled(printed)('kept').join(', ')
-  if (lines.includes('half')) return { lacks: 'the copy of the store is not whole', keptAt }
+  if (lines.includes('half')) return { lacks: 'the copy of the store is incomplete', keptAt }
   const isThrough = lines.includes(throughLine(what, run))
   return { lacks: isThrough ? '' : `its ${what} was not replaced yet`, keptAt }
 }

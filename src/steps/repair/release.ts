@@ -17,7 +17,7 @@ import { askedOf, memberOf, othersOf, type RepairContext } from './sides.ts'
 export const letGo: Step<'letGo', RepairFacts> = {
   name: 'letGo',
   withoutLost: 'any',
-  plan: () => ['take away what only the repair needed; what was set aside stays'],
+  plan: () => ['remove the files that only the repair needed; what was set aside stays'],
   apply: async (context) => {
     if (!hasMember(context)) {
       if (wasTouched(context)) await endCopies(context, othersOf(context), [])

@@ -12,7 +12,7 @@ import { memberOf, othersOf, type RepairContext } from './sides.ts'
 export const seeBack: Step<'seeBack', RepairFacts> = {
   name: 'seeBack',
   plan: (context) => [
-    `wait until ${memberOf(context).spec.name} votes and has every block, and the leader submits to DA`,
+    `wait until ${memberOf(context).spec.name} is healthy and has every block, and the leader submits to DA`,
   ],
   ...readsOnly,
   verify: async (context) => {
@@ -44,7 +44,9 @@ async function whyNotStaying(context: RepairContext): Promise<string> {
   await context.sleep(stayMs)
   const after = await probeMember(context, member)
   if (after.unit?.active === 'active' && after.unit.invocation === unit.invocation) return ''
-  return (await readLastFatalError(context, member, [unit.invocation])) || 'it was healthy, and ended again'
+  return (
+    (await readLastFatalError(context, member, [unit.invocation])) || 'it was healthy, and then exited again'
+  )
 }
 
 /** Waits until the member serves the chain of the others; returns '' or the reason why it does not. */
@@ -59,11 +61,11 @@ async function whyNotUp(context: RepairContext): Promise<string> {
     const { active, invocation } = seen.unit
     if (isIn(seen) && (seen.height ?? 0) > 0) {
       const at = await differsAt(context, member, seen.height ?? 0)
-      return at === null ? '' : `its block ${at} is another one than that of the other nodes`
+      return at === null ? '' : `its block ${at} differs from that of the other nodes`
     }
     if (active !== 'active') begun.add(invocation)
     if (active !== 'failed' && begun.size < failedStartsMax) return null
-    return (await readLastFatalError(context, member, begun)) || `it ended ${begun.size} times`
+    return (await readLastFatalError(context, member, begun)) || `it exited ${begun.size} times`
   })
   return why ?? 'its RPC does not answer'
 }

@@ -30,8 +30,8 @@ function refuseImpossible(
 ): void {
   if (!stays.includes(source.spec.name))
     throw blocked(
-      `${source.spec.name} is no member yet, and the runbook has it as \`source\``,
-      'name a member there that stays: `source: NODE`',
+      `${source.spec.name} is not a member yet, but the runbook has it as \`source\``,
+      'set `source: NODE` in the runbook to a member that stays in the cluster',
     )
   const moved = comes.find((name) => leaves.some((one) => one.startsWith(`${name}@`)))
   if (moved !== undefined)
@@ -42,8 +42,8 @@ function refuseImpossible(
   const oldQuorum = quorumOf(before.length)
   if (leaves.length >= oldQuorum)
     throw blocked(
-      `${leaves.length} of ${before.length} members would leave at once: they could go on as a cluster of their own`,
-      `let fewer than ${oldQuorum} leave, and type the command again for the rest`,
+      `you are removing a majority of the members, ${leaves.length} of ${before.length}: they could continue as a cluster of their own, and fork the chain`,
+      `remove fewer than ${oldQuorum} members at once, and type the command again for the rest`,
     )
   if (stays.length < quorum)
     throw blocked(
@@ -72,9 +72,9 @@ export async function refuseLeaversUp(context: ReplaceContext, { leaves }: Chang
   const first =
     leader === undefined || context.runbook.traffic.route?.forWallets
       ? ''
-      : `${leader.name} leads and has users' transactions: \`evha restart --node ${leader.name}\` with the old runbook hands the lead over without a loss. When this message no longer says so, `
+      : `${leader.name} is the leader and holds users' transactions: \`evha restart --node ${leader.name}\` with the old runbook hands the leadership over without losing any. Once it is a follower, `
   throw blocked(
-    `${up.map(({ name }) => name).join(' and ')} ${isOne ? 'leaves and still runs: it' : 'leave and still run: they'} may sign a block that the others do not hear of`,
-    `${first}on ${up.map(({ host }) => host).join(' and on ')}: systemctl disable --now ${source.spec.unit}; the chain goes on with the others. Then type the command again`,
+    `${up.map(({ name }) => name).join(' and ')} ${isOne ? 'is being removed but still runs: it' : 'are being removed but still run: they'} may sign a block that the other members never get`,
+    `${first}on ${up.map(({ host }) => host).join(' and on ')}: systemctl disable --now ${source.spec.unit}; the chain continues with the others. Then type the command again`,
   )
 }

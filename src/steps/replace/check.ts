@@ -25,7 +25,7 @@ import type { ReplaceContext } from './switch/sides.ts'
 export const check: Step<'check', ReplaceFacts> = {
   name: 'check',
   plan: ({ nodes }) => [
-    `compare the members of the cluster with the ${nodes.length} nodes of the runbook, and look at the hosts of those that are new; nothing is changed`,
+    `compare the members of the cluster with the ${nodes.length} nodes of the runbook, and inspect the hosts of the new ones; nothing is changed`,
   ],
   ...readsOnly,
   verify: async (context) => {
@@ -71,8 +71,8 @@ async function membersNow(context: ReplaceContext): Promise<readonly string[]> {
   const state = await unitStateOn(context, source, unit)
   if (!isUp(state))
     throw blocked(
-      `${name} does not run, and the runbook has it as \`source\``,
-      'name a member there that runs and stays: `source: NODE`',
+      `${name} is not running, but the runbook has it as \`source\``,
+      'set `source: NODE` in the runbook to a member that is running and stays in the cluster',
     )
   const { raft } = await configOn(context, source)
   return membersIn(raft)
@@ -95,7 +95,7 @@ async function inspectNew(
       spec.name,
       `the passphrase file ${path} is missing`,
       'all nodes sign with one key, and need its passphrase',
-      `copy the one of ${context.source.spec.name} there, mode 0600, or set copy.passphrase: true in the runbook`,
+      `copy the passphrase file of ${context.source.spec.name} there, mode 0600, or set copy.passphrase: true in the runbook`,
       `test -e ${path} fails`,
     ),
   ]

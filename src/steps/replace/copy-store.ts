@@ -36,9 +36,7 @@ export const copyStore: Step<'copyStore', ReplaceFacts> = {
   },
   verify: (_context, measured) =>
     Promise.resolve(
-      measured?.bytes === undefined
-        ? notYet('the copy did not come to its end')
-        : done({ bytes: measured.bytes }),
+      measured?.bytes === undefined ? notYet('the copy did not finish') : done({ bytes: measured.bytes }),
     ),
   keepsJournal: 'first',
 }

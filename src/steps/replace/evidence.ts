@@ -24,7 +24,7 @@ const timesMax = 3
 export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
   name: 'weighReplace',
   plan: () => [
-    'see once more that every member that stays votes and can start, and show who comes and who leaves',
+    'check once more that every member that stays is healthy and can start, and show who joins and who leaves',
   ],
   apply: async (context) => {
     await keepPortsLimited(context)
@@ -41,12 +41,12 @@ export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
   },
   changesOnly: (context) => listTrials(context, 'replace', hostsThat(context, 'stays')),
   verify: async (context, measured) => {
-    if (measured === undefined) return notYet('the starts were not tried yet')
+    if (measured === undefined) return notYet('the trial starts have not run yet')
     const { comes, leaves, stays } = fact(context, 'check')
     const { times = 0 } = context.facts.settle ?? {}
     if (times >= timesMax)
       throw stuck(
-        `the switch went back ${times} times; the members run as before`,
+        `the switch to the new members failed ${times} times; the members run as before`,
         '`evha report` says why each time; fix that, then `evha abort` and begin again',
       )
     const cluster = clusterOf(
@@ -62,18 +62,16 @@ export const collectReplaceEvidence: Step<'weighReplace', ReplaceFacts> = {
       }),
       evidence: [
         ['stay', `${stays.join(', ')}; ${leadsInWords(leader)}, block ${head}`],
-        ['come', comes.length === 0 ? 'none' : comes.join(', ')],
+        ['join', comes.length === 0 ? 'none' : comes.join(', ')],
         ['leave', leaves.length === 0 ? 'none' : leaves.join(', ')],
         [
           'the chain',
-          `stops for ${usualDowntime('restartOfAll', fact(context, 'check'))}, while the members that stay are started with the new list`,
+          `stops for ${usualDowntime('restartOfAll', fact(context, 'check'))}, while the members that stay restart with the new member list`,
         ],
         ...daRows(fact(context, 'check').daAnswerMs),
         ...routeRows(context),
-        ['if it fails', 'the members start again as they were, also without this workstation'],
-        ...(comes.length === 0
-          ? []
-          : [['then', `${comes.join(', ')} get the last blocks and join`] as const]),
+        ['if it fails', 'the members start again as they were, even if this workstation is lost'],
+        ...(comes.length === 0 ? [] : [['then', `${comes.join(', ')} catch up and join`] as const]),
       ],
     }
     return done(withStarts(gate, measured))

@@ -14,7 +14,7 @@ export const installMembers: Step<'layNew', ReplaceFacts> = {
   name: 'layNew',
   plan: ({ source }) => [
     `claim ${source.spec.name} for this run`,
-    `on each new node: the drop-in without whose permit it does not start, then directories, binary, key, genesis, evnode.yaml and unit as ${source.spec.name} has them`,
+    `on each new node: install the drop-in that blocks its unit until it has a permit, then directories, binary, key, genesis, evnode.yaml and unit as ${source.spec.name} has them`,
   ],
   apply: async (context) => {
     await claimSource(context, context.source)

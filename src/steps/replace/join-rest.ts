@@ -35,8 +35,8 @@ export const joinRest: Step<'joinRest', ReplaceFacts> = {
   name: 'joinRest',
   withoutLost: 'peers',
   plan: () => [
-    'copy what the chain made since to each new node, start it in a private network until its Raft directory names the members, then start it beside the others',
-    'where the cluster gets smaller: give those that waited their new list, one after the other',
+    'copy the newest blocks to each new node, start it in a private network until its Raft directory names the members, then start it beside the others',
+    'if the cluster gets smaller: give the members that waited the new member list, one after the other',
     'restart a leader that was elected before it had read DA',
   ],
   apply: async (context) => {
@@ -72,7 +72,7 @@ export const joinRest: Step<'joinRest', ReplaceFacts> = {
       height,
       Math.min(head, height + 2),
     )
-    if (blocks === null) throw stuck(`no member gives the blocks after ${height}`)
+    if (blocks === null) throw stuck(`no member serves the blocks after ${height}`)
     return done({
       leader,
       voting,

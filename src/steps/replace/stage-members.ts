@@ -65,7 +65,7 @@ const beside = (context: ReplaceContext, { remote }: Host, { place, runbook }: W
 export const stageMembers: Step<'stageMembers', ReplaceFacts> = {
   name: 'stageMembers',
   plan: (context) => [
-    `on ${context.nodes.length} nodes but the new ones: start a second node on an empty home in a private network until a Raft directory names the members of the runbook; put it beside the live one`,
+    `on ${context.nodes.length} nodes, except the new ones: start a second node on an empty home in a private network until a Raft directory names the members of the runbook; put it beside the live one`,
   ],
   apply: async (context) => {
     await onEach(hostsThat(context, 'stays'), async (host) => {

@@ -21,7 +21,7 @@ export const takeAway: Step<'takeAway', ReplaceFacts> = {
   name: 'takeAway',
   withoutLost: 'any',
   plan: () => [
-    'on each new node: remove what was installed, and bring back what was there before; on the others: remove what was staged',
+    'on each new node: remove what was installed, and restore what was there before; on the others: remove what was staged',
   ],
   apply: async (context) => {
     if (!(await mayClean(context))) return undefined

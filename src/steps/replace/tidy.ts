@@ -21,7 +21,7 @@ export const tidy: Step<'tidy', ReplaceFacts> = {
   name: 'tidy',
   withoutLost: 'any',
   plan: () => [
-    'take away the dead-man switches and what only the replacement needed; write the permit of each new node into its unit',
+    'remove the dead-man switches and the files that only the replacement needed; write the permit of each new node into its unit',
   ],
   apply: async (context) => {
     await onEach(hostsThat(context, 'stays'), async (host) => {
@@ -61,7 +61,7 @@ export const tidy: Step<'tidy', ReplaceFacts> = {
       leftBehind: [
         ...leaves.map(
           (one) =>
-            `${one} is no member any more: stop and disable its unit there, and ${kms === undefined ? "delete its signer.json: the chain's key is in it" : 'take away its access to the KMS'}`,
+            `${one} is no longer a member: stop and disable its unit there, and ${kms === undefined ? "delete its signer.json: the chain's key is in it" : 'revoke its access to the KMS'}`,
         ),
         ...(await helpersLeft(context, hostsThat(context, 'comes'))),
       ],

@@ -20,7 +20,7 @@ export const seeNew: Step<'seeNew', ReplaceFacts> = {
   withoutLost: 'peers',
   // A new member lacks the last blocks, so it joins only after the first new one.
   quorumAmong: ({ check }) => check?.stays ?? [],
-  plan: () => ['wait until a quorum of the members has a block above the last one of the old list'],
+  plan: () => ['wait until a majority of the members has a block that the new cluster made'],
   apply: async (context) => {
     await sourceGoesOver(context)
     await onReachable(context, overMembers(context), async (host) => {
@@ -36,7 +36,7 @@ export const seeNew: Step<'seeNew', ReplaceFacts> = {
   verify: async (context) => {
     const wait = firstBlockOf(context)
     const producing = await quorumAbove(context, { ...wait, timeoutMs: soonMs })
-    return producing === null ? notYet(`no quorum has block ${wait.above + 1} yet`) : done({ producing })
+    return producing === null ? notYet(`no majority has block ${wait.above + 1} yet`) : done({ producing })
   },
   irreversible: 'the new members may have made a block',
   keepsJournal: 'first',

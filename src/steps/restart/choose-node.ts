@@ -15,7 +15,7 @@ const turnsMax = 5
 /** Followers come first, in runbook order, and the leader last, so that the chain pauses only once. */
 export const chooseNode: Step<'chooseNode', RestartFacts> = {
   name: 'chooseNode',
-  plan: () => ['wait until every node votes and has every block; then the next follower, the leader last'],
+  plan: () => ['wait until every node is healthy; then choose the next follower, and the leader last'],
   ...readsOnly,
   verify: async (context) => {
     const { leader, head } = await waitUntilHealthy(context, clusterIn(context), {
@@ -25,7 +25,7 @@ export const chooseNode: Step<'chooseNode', RestartFacts> = {
     if (context.facts.seeBack?.nodes.at(-1)?.ok === false) await mustSubmit(context, cluster, head)
     const over = (context.facts.seeBack?.nodes ?? []).map(({ node }) => node)
     const { node, reboot, leader: wanted = leader } = askedOf(context)
-    if (leader === '' && wanted !== '') return notYet('the nodes do not say who leads')
+    if (leader === '' && wanted !== '') return notYet('the nodes report no leader')
     // Raft may elect another member than the wanted one, and that member gets another turn.
     const mustMove = node === leader || wanted !== leader
     if (mustMove && over.length >= turnsMax)

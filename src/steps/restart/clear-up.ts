@@ -27,7 +27,7 @@ export const clearUp: Step<'clearUp', RestartFacts> = {
   verify: (_context, measured) =>
     Promise.resolve(
       measured?.leftBehind === undefined
-        ? { done: false, why: 'not every host was looked at' }
+        ? { done: false, why: 'not every host was inspected' }
         : done({ ...measured, leftBehind: measured.leftBehind }),
     ),
 }

@@ -19,7 +19,7 @@ const wholeTimeoutMs = 60_000
 
 export const collectRestartEvidence: Step<'weighRestart', RestartFacts> = {
   name: 'weighRestart',
-  plan: () => ['check once more that every node votes, and show the order of the restarts'],
+  plan: () => ['check once more that every node is healthy, and show the order of the restarts'],
   apply: async (context) => {
     await keepRoute(context)
     // A restart one by one stops no chain.
@@ -79,7 +79,7 @@ function downtimeRows(context: StepContext<RestartFacts>, hasLeader: boolean): (
   const { together, halt } = askedOf(context)
   if (!together)
     return [
-      ['meanwhile', 'one node at a time is down; the next follows when all vote again'],
+      ['meanwhile', 'one node at a time is down; the next follows when all are healthy again'],
       [
         'the chain',
         hasLeader
@@ -109,13 +109,13 @@ function rebootRows(
   if (askedOf(context).reboot !== true) return []
   const proxies = order.filter((name) => context.runbook.traffic.route?.proxies.includes(name))
   const away = proxies.length === 0 ? '' : `; the proxy on ${proxies.join(', ')} takes no request meanwhile`
-  return [['reboot', `each of these hosts reboots, with all else that runs on it${away}`]]
+  return [['reboot', `each of these hosts reboots, with everything else that runs on it${away}`]]
 }
 
 const trialRow = (which: string) =>
   [
     'guard',
-    `the first member's guard shows that it holds the ${which} build back; that costs two more failovers`,
+    `evha makes the first restarted node the leader once, to test that the guard can stop the ${which} build from signing; that costs two more failovers`,
   ] as const
 
 function whatIsNew(context: StepContext<RestartFacts>): (readonly [string, string])[] {
@@ -127,7 +127,7 @@ function whatIsNew(context: StepContext<RestartFacts>): (readonly [string, strin
     ...(binary === undefined ? [] : [['binary', newBinaryWords(binary, context)] as const]),
     ...(image === undefined ? [] : [['image', image] as const]),
     ...[...secrets].map(
-      (path) => ['passphrase', `${path} gets the new one; the key stays the same`] as const,
+      (path) => ['passphrase', `${path} gets the new passphrase; the key stays the same`] as const,
     ),
     ...lines.map((line) => ['evnode.yaml', line] as const),
     ...((binary ?? image) === undefined || askedOf(context).together
@@ -136,7 +136,7 @@ function whatIsNew(context: StepContext<RestartFacts>): (readonly [string, strin
           trialRow('new'),
           [
             'if it fails',
-            'a node that does not come back gets the old one again, and a repair if its state has changed',
+            'a node that does not come back gets the old version back, and is repaired if its state has changed',
           ],
         ] as const)),
   ]

@@ -50,12 +50,12 @@ export const installFiles: Step<'layNew', RestartFacts> = {
       ...(binary === undefined
         ? []
         : [
-            `install ${binary.path} beside each node's binary${image === undefined ? '' : ' outside a container'}, and see that it runs there`,
+            `install ${binary.path} beside each node's binary${image === undefined ? '' : ' outside a container'}, and check that it runs there`,
           ]),
       ...(image === undefined
         ? []
         : [
-            `have ${image} on every host${binary === undefined ? '' : ' of a container'}, see that it runs there, and write it into a copy of each compose file`,
+            `make ${image} available on every host${binary === undefined ? '' : ' of a container'}, check that it runs there, and write it into a copy of each compose file`,
           ]),
       ...(config === undefined
         ? []
@@ -63,13 +63,13 @@ export const installFiles: Step<'layNew', RestartFacts> = {
       ...(passphraseFile === undefined
         ? []
         : [
-            `seal each node's key with the passphrase in ${passphraseFile}, and install both beside the present files`,
+            `encrypt each node's key with the passphrase in ${passphraseFile}, and install both beside the present files`,
           ]),
       ...(client === undefined
         ? []
         : ['install the new files of each execution client beside its present ones']),
       ...(hasOwnDa
-        ? ["write the runbook's way to DA into a copy of evnode.yaml, where a node has another one"]
+        ? ["write the runbook's DA settings into a copy of evnode.yaml, where a node has different ones"]
         : []),
       ...((binary ?? image ?? config ?? passphraseFile ?? client) === undefined && !hasOwnDa
         ? ['no new files: the nodes are only restarted']
@@ -160,7 +160,7 @@ async function installImages(
       again('an image that every host has with the same content, or with its @sha256: digest'),
     )
   if (all.every(([, { isRunning }]) => isRunning))
-    context.tell(`every member in a container runs the content of ${image} already`)
+    context.tell(`every member in a container already runs ${image}`)
 }
 
 /** The hosts that get the image. None of them gets the binary, because the launcher has its place there. */
@@ -206,7 +206,10 @@ async function installConfig(
     ])
   }
   return {
-    lines: [...diff, ...moved.map((key) => `${key} is ${config[key]}; its flag leaves ${host.spec.unit}`)],
+    lines: [
+      ...diff,
+      ...moved.map((key) => `${key} is ${config[key]}; evha removes its flag from ${host.spec.unit}`),
+    ],
     hasUnit: moved.length > 0,
   }
 }

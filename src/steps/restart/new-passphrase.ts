@@ -37,7 +37,7 @@ export const findKeyFiles = (context: NodesContext): Promise<Record<string, KeyF
     if (sharers === '') return [signerFile(files), passphraseFile]
     throw pointless(
       `${host.spec.name}: ${sharers} reads ${passphraseFile} too, and would not start with a new passphrase`,
-      `name a copy of that file in ${sharers}, then: systemctl daemon-reload`,
+      `point ${sharers} to a copy of that file, then: systemctl daemon-reload`,
     )
   })
 
@@ -56,7 +56,7 @@ export async function installPassphrase(context: StepContext<RestartFacts>, path
     const key = openKey(await read(keyPath), passphraseIn(await read(passphrasePath)))
     if (key === null)
       throw pointless(
-        `${name}: ${passphrasePath} does not open ${keyPath}, so the node would not start again`,
+        `${name}: ${passphrasePath} does not decrypt ${keyPath}, so the node would not start again`,
         `no node was restarted; \`evha abort\` ends this restart. Write the present passphrase into that file, then type the command again`,
       )
     const publicKey = key.subarray(-32).toString('hex')

@@ -30,6 +30,6 @@ export async function hasRebooted(
   if (now !== null) return now !== before
   throw stuck(
     `${name} is not back ${duration(bootMaxMs)} after its reboot; the other members keep running`,
-    `look at the console of ${name}, then \`evha resume\``,
+    `check the console of ${name}, then \`evha resume\``,
   )
 }

@@ -26,7 +26,7 @@ export const restartNode: Step<'restartNode', RestartFacts> = {
     const away = seen.find((one) => one.host !== host && (one.height === null || one.reason === 'cutOff'))
     if (away === undefined) return
     throw stuck(
-      `${away.host.spec.name} is away, so evha does not restart ${host.spec.name}`,
+      `${away.host.spec.name} is out of the cluster, so evha does not restart ${host.spec.name}`,
       `bring ${away.host.spec.name} back, then \`evha resume\``,
     )
   },
@@ -49,7 +49,7 @@ export const restartNode: Step<'restartNode', RestartFacts> = {
       bootId === undefined
         ? (await unitStateOn(context, host)).invocation !== invocation
         : await hasRebooted(context, host, bootId, measured !== undefined)
-    if (!isRestarted) return notYet(`${host.spec.name}: ${host.spec.unit} still runs as before`)
+    if (!isRestarted) return notYet(`${host.spec.name}: ${host.spec.unit} has not restarted yet`)
     return done({ node: host.spec.name, askedAtMs: measured?.askedAtMs ?? null })
   },
   keepsJournal: 'first',
@@ -77,7 +77,7 @@ async function reboot(context: StepContext<RestartFacts>, host: Host): Promise<v
   if ((await orNull(context, () => isUnitUp(context, host))) !== true) return
   if (await hasRebooted(context, host, fact(context, 'chooseNode').bootId ?? '', false)) return
   throw stuck(
-    `${name} does not reboot, and its node runs: ${whyIn(ended.stderr) || 'systemd refuses'}`,
+    `${name} did not reboot, and its node is still running: ${whyIn(ended.stderr) || 'systemd refuses'}`,
     `see why on ${name}: systemd-inhibit --list; journalctl -n 20; then \`evha resume\``,
   )
 }

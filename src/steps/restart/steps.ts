@@ -16,7 +16,9 @@ import { seeBack } from './verify-rejoin.ts'
 
 const check: Step<'check', RestartFacts> = {
   name: 'check',
-  plan: ({ nodes }) => [`look at ${nodes.length} nodes and see that all of them vote; nothing is changed`],
+  plan: ({ nodes }) => [
+    `inspect ${nodes.length} nodes and check that all of them are healthy; nothing is changed`,
+  ],
   ...readsOnly,
   verify: async (context) => {
     const { reboot, passphraseFile, leader } = askedOf(context)

@@ -70,7 +70,7 @@ async function isOwner(context: Context): Promise<boolean> {
 
 async function mustOwn(context: Context): Promise<void> {
   if (!(await isOwner(context)))
-    throw stuck('another run has stopped the members since', '`evha check RUNBOOK` says how they stand')
+    throw stuck('another run has stopped the members since', '`evha check RUNBOOK` shows their state')
 }
 
 export const haltAll: Step<'haltAll', RestartFacts> = {
@@ -88,7 +88,7 @@ export const haltAll: Step<'haltAll', RestartFacts> = {
       if (leader === undefined || !seen.every(isIn))
         throw stuck(
           'not every member runs, so evha cannot stop them at one height',
-          'type the command again when all vote',
+          'type the command again when all members are healthy',
         )
       await onEach(context.nodes, (host) =>
         runOk(
@@ -115,7 +115,7 @@ export const haltAll: Step<'haltAll', RestartFacts> = {
     if (logged > height && (binary ?? image ?? client) !== undefined)
       throw stuck(
         `the leader made block ${logged} while the members stopped at ${height}`,
-        '`evha check RUNBOOK --fix` installs the guards that hold it; then type the command again',
+        '`evha check RUNBOOK --fix` installs the guards, which prevent that; then type the command again',
       )
     return done({ height: Math.max(height, logged), leader })
   },
@@ -146,7 +146,10 @@ export const swapAll: Step<'swapAll', RestartFacts> = {
     await mustOwn(context)
     for (const host of context.nodes)
       if (await isUnitUp(context, host))
-        throw stuck(`somebody has started ${host.spec.name}`, 'type the command again when all vote')
+        throw stuck(
+          `somebody has started ${host.spec.name}`,
+          'type the command again when all members are healthy',
+        )
   },
   apply: async (context) => {
     await giveAll(context, 'new')
@@ -158,7 +161,7 @@ export const swapAll: Step<'swapAll', RestartFacts> = {
   verify: (context, measured) =>
     Promise.resolve(
       measured === undefined
-        ? notYet('not every member may have its new files')
+        ? notYet('some members may not have their new files yet')
         : done({ halts: askedOf(context).halt === true }),
     ),
   keepsJournal: 'first',
@@ -174,7 +177,10 @@ export const weighStart: Step<'weighStart', RestartFacts> = {
       done({
         digest: boundDigest({ run: context.run, height }),
         evidence: [
-          ['the chain', `is halted after block ${height}; no member starts by itself, after a reboot either`],
+          [
+            'the chain',
+            `is halted after block ${height}; no member starts by itself, not even after a reboot`,
+          ],
           ['to go back', '`evha abort` starts the members with their old files'],
         ],
       }),
@@ -204,7 +210,7 @@ async function asStarted(context: Context): Promise<[RunningCluster, { timeoutMs
 
 export const startAll: Step<'startAll', RestartFacts> = {
   name: 'startAll',
-  plan: () => ['start all members, and wait until each votes'],
+  plan: () => ['start all members, and wait until each is healthy'],
   precheck: mustOwn,
   apply: async (context) => {
     await startEach(context, 'next')
@@ -243,7 +249,7 @@ export const startAll: Step<'startAll', RestartFacts> = {
   verify: (_context, measured) =>
     Promise.resolve(
       measured?.nodes === undefined
-        ? notYet('evha has not seen every member vote')
+        ? notYet('evha has not seen every member healthy yet')
         : done({ ...measured, nodes: measured.nodes }),
     ),
 }
@@ -288,7 +294,7 @@ export const startOld: Step<'startOld', RestartFacts> = {
       leftBehind: [
         ...(why === ''
           ? []
-          : [`the members keep the new files, because ${why}; \`evha check RUNBOOK\` says how they stand`]),
+          : [`the members keep the new files, because ${why}; \`evha check RUNBOOK\` shows their state`]),
         ...lost.map(
           (name) => `${name} did not answer, and may stay stopped: \`evha repair RUNBOOK ${name}\``,
         ),
@@ -296,7 +302,7 @@ export const startOld: Step<'startOld', RestartFacts> = {
     }
   },
   verify: async (context, { leftBehind } = {}) => {
-    if (leftBehind === undefined) return notYet('not every member may be started')
+    if (leftBehind === undefined) return notYet('some members may not have been started yet')
     // A member that stays out needs `repair`, and that needs this run to be over.
     const healthy =
       leftBehind.length === 0 ? await healthyWithin(context, ...(await asStarted(context))) : null

@@ -28,7 +28,7 @@ import { askedOf, type RestartFacts } from './facts.ts'
 export const seeBack: Step<'seeBack', RestartFacts> = {
   name: 'seeBack',
   plan: (context) => [
-    `wait until ${nodeAtTurn(context).spec.name} votes and has every block again; after a leader, until the next one submits to DA`,
+    `wait until ${nodeAtTurn(context).spec.name} is healthy and has every block again; if it was the leader, also until the new leader submits to DA`,
   ],
   apply: async (context) => {
     await seeMemberClient(context, nodeAtTurn(context))
@@ -65,7 +65,9 @@ export const seeBack: Step<'seeBack', RestartFacts> = {
     const healthy = await healthyWithin(context, clusterIn(context), { timeoutMs })
     if (typeof healthy === 'string') return notYet(healthy)
     if (await isUnproved(context))
-      return notYet(`the guard of ${host.spec.name} has not held its build back yet`)
+      return notYet(
+        `evha has not yet tested that the guard of ${host.spec.name} can stop its build from signing`,
+      )
     const { head, leader } = healthy
     const { image } = askedOf(context)
     if (image !== undefined) await seeImageRuns(context, host, image)
@@ -106,7 +108,7 @@ function healing(context: StepContext<RestartFacts>): (seen: readonly MemberStat
     bootstrapAgain: ({ spec }) =>
       Promise.reject(
         stuck(
-          `${spec.name} ends at every start`,
+          `${spec.name} exits at every start`,
           `read why: \`journalctl -u ${spec.unit}\` on ${spec.name}, then \`evha resume\``,
         ),
       ),
@@ -129,7 +131,7 @@ export function refusing(
     const { unit } = one
     if (!askedOf(context).together && (await hasOtherState(context, one.host)))
       throw stuck(
-        `with the new files ${name} computes another state than the other members`,
+        `with the new files ${name} computes a different state from the other members`,
         'all members must make such a change at one height: type the command again with --together',
       )
     begun.add(unit.invocation)

@@ -101,7 +101,7 @@ export const tableMutants: readonly Mutant[] = [
       state('gate.rollback')['on'] = { ...(state('gate.rollback')['on'] as object), DECLINE: declined }
     }),
     'noWayForward',
-    'gate.rollback: the commit fell and no rollback began, and yet no way leads forward',
+    'gate.rollback: the run has committed and no rollback began, and yet no way leads forward',
   ],
   [
     "the operator's choice where a rollback cannot see everything",

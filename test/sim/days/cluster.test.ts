@@ -65,7 +65,7 @@ day(
     const before = invocations(today)
     const { failure } = await today.run(1, restart, { restartNode: leaderStops(today) })
     expect(invocations(today)).toEqual(before)
-    expect(failure?.message).toContain('is away, so evha does not restart')
+    expect(failure?.message).toContain('is out of the cluster, so evha does not restart')
   },
 )
 
@@ -127,9 +127,9 @@ day('a repair without a quorum says what can still be done, with the safest way 
   await today.migrated()
   for (const node of ['node-2', 'node-3']) await today.does(node, `systemctl stop ${unit}`)
   const { failure } = await today.run(3, repair('node-3'))
-  expect(failure?.message).toMatch(/^\d of 3 nodes run, and 2 have to vote/)
+  expect(failure?.message).toMatch(/^\d of 3 nodes run, but a majority is 2/)
   expect(failure?.hint).toMatch(
-    /^first start what is only stopped.*then bring back the hosts.*only where the disks/,
+    /^first start what is only stopped.*then bring back the hosts.*only if the disks/,
   )
 })
 
@@ -154,9 +154,9 @@ day(
       approvals: [],
     })
     for (const [numbers, message, hint] of [
-      [[4, 1, 2], /^node-4 does not run/, /source: NODE/],
-      [[1, 4, 5], /leave at once/, /fewer than 2/],
-      [[1, 2, 4], /^node-3 leaves and still runs/, /systemctl disable --now ev-node.service/],
+      [[4, 1, 2], /^node-4 is not running/, /source: NODE/],
+      [[1, 4, 5], /removing a majority of the members/, /fewer than 2/],
+      [[1, 2, 4], /^node-3 is being removed but still runs/, /systemctl disable --now ev-node.service/],
     ] as const) {
       today.names(...numbers)
       const { failure } = await today.run(3, replace)
@@ -198,7 +198,7 @@ day(
     const starts = atStart(() => today.does('node-3', `systemctl start ${unit}; sleep 2`))
     const { said } = await today.type(replace, { arm: starts })
     expect(['node-1', 'node-2'].map((name) => today.invocationOn(name))).toEqual(before)
-    expect(said).toContain('node-3 leaves and still runs')
+    expect(said).toContain('node-3 is being removed but still runs')
   },
 )
 
@@ -221,7 +221,7 @@ day(
     const degraded = await today.check(3)
     expect(degraded).toMatchObject({ state: 'degraded', spare: 0 })
     expect(JSON.parse((await today.ends(0, 'explain --json')).stdout)).toMatchObject({
-      runningNow: expect.stringContaining('out: node-3; no more may fail'),
+      runningNow: expect.stringContaining('not voting: node-3; failures tolerated: none'),
       producing: { state: 'degraded', spare: 0 },
     })
     await repairedBy(today, degraded.blockers[0]?.cure)
@@ -327,7 +327,9 @@ day('a member cannot start while a repair copies its store', async (today) => {
 day('five become three, once the leaving members are down', { hosts: 5 }, async (today) => {
   await today.migrated()
   today.names(1, 2, 4)
-  expect((await today.run(3, replace)).failure?.message).toMatch(/^node-3 and node-5 leave and still run/)
+  expect((await today.run(3, replace)).failure?.message).toMatch(
+    /^node-3 and node-5 are being removed but still run/,
+  )
   for (const name of ['node-3', 'node-5'])
     await today.does(name, `systemctl disable ${unit}; systemctl stop ${unit}`)
   expect(await today.run(0, replace)).toMatchObject({ outcome: 'replaced', nodesVoting: 3, nodesTotal: 3 })

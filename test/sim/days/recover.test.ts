@@ -88,7 +88,9 @@ async function leavesThirdBehind(today: Day): Promise<void> {
 
 day('no sequencer starts beside a quorum that evha cannot reach', async (today) => {
   await leavesThirdBehind(today)
-  expect((await today.run(3, withoutOthers)).failure?.message).toContain('their members run and are a quorum')
+  expect((await today.run(3, withoutOthers)).failure?.message).toContain(
+    'their members run and are a majority',
+  )
   expect(await today.nextBlock()).toBe('the cluster')
 })
 

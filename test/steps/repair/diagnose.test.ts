@@ -46,23 +46,23 @@ const ills: readonly (readonly [Partial<RepairInspection>, 'start' | 'raft' | 's
   [{ unit: unit('active', 'disabled') }, 'start', /a reboot would not start it/],
   [{ isIn: false }, 'start', /does not become healthy/],
   [{ damage: 'raft' }, 'start', /^its configuration is not a member's: Raft is off$/],
-  [{ damage: 'permit' }, 'start', /no longer asks for the permit/],
+  [{ damage: 'permit' }, 'start', /no longer requires evha's permit file/],
   [{ ...out, damage: 'raft', ranAlone: true }, 'store', /Raft is off; .*signed alone/],
   [{ ...out, hasRaft: false }, 'raft', /Raft directory is gone/],
   [{ ...out, foreign: ['node-1@10.9.9.1:5001'] }, 'raft', /other members: node-1@10.9.9.1:5001/],
   [
     { ...out, words: 'bootstrap cluster: bootstrap only works on new clusters' },
     'raft',
-    /ends at every start/,
+    /exits at every start/,
   ],
   [{ ...out, hasStore: false, hasRaft: false, lacks: ['signer.json'] }, 'store', /gone, and so is signer/],
   [{ ...out, lacks: ['signer.json'] }, 'store', /^signer.json is gone/],
-  [{ ...out, isHalf: true }, 'store', /copy of its store was broken off/],
-  [{ differsAt: 4_711 }, 'store', /block 4711 is another one/],
+  [{ ...out, isHalf: true }, 'store', /copy of its store was interrupted/],
+  [{ differsAt: 4_711 }, 'store', /block 4711 differs from/],
   [
     { ...out, words: 'local state diverged from raft at height 7: local hash a != raft hash b' },
     'store',
-    /other blocks/,
+    /its blocks differ/,
   ],
   [{ ...out, words: 'During db.vlog.open: Value log truncate' }, 'store', /cannot be opened/],
   [{ ...out, height: 3_999 }, 'store', /ends at block 3999, 6001 behind/],
@@ -98,7 +98,7 @@ const clients: readonly (readonly [Partial<RepairInspection>, Partial<Diagnosis>
   [
     { ...out, client: { ...good, differsAt: 9_000 } },
     { cure: 'client', client: 'fromStart' },
-    /^block 9000 of its execution client is another one/,
+    /^block 9000 of its execution client differs from/,
   ],
   [
     { ...out, words: 'invalid payload status', client: { ...good, differsAt: 9_990 } },
@@ -118,7 +118,7 @@ const clients: readonly (readonly [Partial<RepairInspection>, Partial<Diagnosis>
     { cure: 'start', client: 'start' },
     /^its execution client does not answer/,
   ],
-  [{ ...out, isHalfLed: true, client: good }, { cure: 'client', client: 'lead' }, /was not brought to/],
+  [{ ...out, isHalfLed: true, client: good }, { cure: 'client', client: 'lead' }, /was not synced to/],
   [
     { ...out, isHalfLed: true, client: { silent: 'does not answer', height: null, differsAt: null } },
     { cure: 'client', client: 'fromStart' },
@@ -138,7 +138,7 @@ test('a step is done when its own run has recorded it, and the store is complete
   expect(markIn(printed, 'store', 'r1')).toEqual({ lacks: '', keptAt: '/var/lib/evha/old/store-r1' })
   expect(markIn(printed, 'client', 'r1').lacks).toMatch(/client was not replaced/)
   expect(markIn(printed, 'store', 'r2').lacks).toMatch(/store was not replaced/)
-  expect(markIn(`half\n${printed}`, 'store', 'r1').lacks).toMatch(/not whole/)
+  expect(markIn(`half\n${printed}`, 'store', 'r1').lacks).toMatch(/is incomplete/)
   expect(markIn('', 'store', 'r1').lacks).not.toBe('')
 })
 

@@ -72,6 +72,6 @@ export function proveCluster(guard: Guard = theGuard): ClusterProof {
     }
   // No law is broken, so a member that may sign has every committed block.
   const stuck = moments.firstStuck(producing)
-  const says = 'a quorum of hosts is up, and the chain stands until somebody types a command'
+  const says = 'a majority of the hosts is up, and the chain is down until somebody types a command'
   return stuck === -1 ? result() : result({ law: 'noComeback', says, path: moments.pathTo(stuck) })
 }

@@ -36,7 +36,7 @@ const hasWindow = ({ facts }: MigrationContext) => facts.arm !== undefined
 export const checkConfigs: MigrationStep<'checkConfigs'> = {
   name: 'checkConfigs',
   plan: ({ source }) => [
-    `restore the files of ${source.spec.name} that have passed their trial, and keep edited ones beside them`,
+    `restore the files with which ${source.spec.name} passed its trial start, and keep edited ones beside them`,
   ],
   apply: async (context) => {
     if (hasWindow(context))

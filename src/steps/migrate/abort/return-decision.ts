@@ -17,7 +17,7 @@ export const disarm: MigrationStep<'disarm'> = {
   name: 'disarm',
   plan: ({ source, peers }) => [
     `end the dead-man switches of ${peers.length} peers, each after its member`,
-    `end the guard that holds the store of ${source.spec.name}; its dead-man switch stays until the node has started`,
+    `end the process that locks the store of ${source.spec.name}; its dead-man switch stays until the node has started`,
   ],
   apply: async (context) => {
     const { revokePermits, stopRaft } = context.facts
@@ -39,7 +39,9 @@ export const disarm: MigrationStep<'disarm'> = {
   },
   verify: (_context, measured) =>
     Promise.resolve(
-      measured === undefined ? notYet('the dead-man switches and the guard still run') : done(measured),
+      measured === undefined
+        ? notYet('the dead-man switches and the process that locks the store still run')
+        : done(measured),
     ),
 }
 

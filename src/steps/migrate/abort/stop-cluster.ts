@@ -57,9 +57,7 @@ export const killCopies: MigrationStep<'killCopies'> = {
     return {}
   },
   verify: (_context, measured) =>
-    Promise.resolve(
-      measured === undefined ? notYet('the end of the copies was not waited for yet') : done({}),
-    ),
+    Promise.resolve(measured === undefined ? notYet('evha has not seen the copies end yet') : done({})),
 }
 
 /** Prevents every later start of this peer's member; a running one continues. */
@@ -71,14 +69,14 @@ export async function revokeOn(context: MigrationContext, peer: Host): Promise<v
 
 export const revokePermits: MigrationStep<'revokePermits'> = {
   name: 'revokePermits',
-  plan: ({ peers }) => [`take the Raft permits from ${peers.length} peers and disable their units`],
+  plan: ({ peers }) => [`remove the Raft permits from ${peers.length} peers and disable their units`],
   apply: (context) => onReachable(context, context.peers, (peer) => revokeOn(context, peer)),
   verify: async (context) => {
     const left: string[] = []
     const reached = await onReachable(context, context.peers, async (peer) => {
       if ((await runOk(context, peer, listPermits(peer.spec))).includes('raft')) left.push(peer.spec.name)
     })
-    return left.length === 0 ? done(reached) : notYet(`${left.join(', ')}: the Raft permit still stands`)
+    return left.length === 0 ? done(reached) : notYet(`${left.join(', ')}: the Raft permit is still there`)
   },
 }
 

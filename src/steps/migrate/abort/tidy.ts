@@ -15,7 +15,7 @@ import { endSeeding } from '../copy-data.ts'
 import { removeCopies } from '../copy-signer.ts'
 import type { MigrationContext, MigrationStep } from '../facts.ts'
 import { keepPeerEdits } from '../prepare-again.ts'
-import { bringBack } from '../prepare-peers.ts'
+import { undoPreparation } from '../prepare/undo.ts'
 
 /** After the operator's abort: removes the key copies, then drop-ins and units, then evha's own directory. */
 export const tidy: MigrationStep<'tidy'> = {
@@ -32,7 +32,7 @@ export const tidy: MigrationStep<'tidy'> = {
     await removeTrials(context)
     await onEach(context.peers, (peer) => keepPeerEdits(context, peer, 'removed'))
     const edits = await endRestoring(context, context.peers, 'remove')
-    await bringBack(context)
+    await undoPreparation(context)
     const client = context.facts.check?.execution
     if (client !== undefined) await undoMesh(context, client)
     const removeAll = (host: Host) =>
@@ -97,10 +97,10 @@ async function left(context: MigrationContext, peer: Host): Promise<string> {
   const { number, hash } = latest.value
   const { asked } = await askClient(context, executionOf(context, source, timeoutMs), number)
   if (asked.kind === 'missing')
-    return `is at block ${number}, ahead of the chain; the next node that starts there takes it back by itself`
+    return `is at block ${number}, ahead of the chain; the next node that starts there rolls the client back by itself`
   if (asked.kind !== 'ok')
     return `keeps its blocks up to ${number}; the client of ${source.spec.name} ${silence(asked)}, so evha did not compare them`
   return asked.value.hash === hash
     ? `keeps the chain up to block ${number}; a later run continues from there`
-    : `has another block ${number} than that of ${source.spec.name}: before a later run remove its data, and let it sync the chain from the beginning`
+    : `has a different block ${number} from ${source.spec.name}: before a later run remove its data, and let it sync the chain from the beginning`
 }

@@ -38,7 +38,7 @@ async function untouchedOn(context: MigrationContext, host: Host): Promise<Execu
   const rpc = executionOn(context, host, client, timeoutMs)
   const [head, genesis] = await Promise.all([rpc?.head(), rpc?.block(0)])
   if (head?.kind !== 'ok' || genesis?.kind !== 'ok') {
-    const said = head === undefined || head.kind === 'ok' ? 'tells no block 0' : silence(head)
+    const said = head === undefined || head.kind === 'ok' ? 'does not return block 0' : silence(head)
     throw blocked(
       `${name}: its execution client at ${url} ${said}`,
       'start it there, with an empty data directory; or name it in the staging runbook: nodes[].execution.ethUrl',

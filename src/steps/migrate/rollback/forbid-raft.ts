@@ -53,7 +53,7 @@ export const forbidRaft: MigrationStep<'forbidRaft'> = {
   name: 'forbidRaft',
   plan: (context) => [
     `set the key of ${context.source.spec.name} aside, so that a node started by hand signs nothing while evha reads the stores`,
-    `take the permits of at least ${membersToForbid(context)} members, disable their units, and stop nodes that came up again`,
+    `remove the permits of at least ${membersToForbid(context)} members, disable their units, and stop nodes that came up again`,
   ],
   apply: async (context) => {
     // A rollback needs the source, which continues alone at the end.

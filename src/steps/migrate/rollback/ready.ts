@@ -86,12 +86,12 @@ export async function inspectAhead(context: MigrationContext, stopped: MuteStore
 }
 
 const sourceSilent = ({ spec: { name } }: Host): Unseen => ({
-  what: `${name} does not answer, but it is the node that has to continue alone`,
+  what: `${name} does not answer, but it is the node that must become the single sequencer`,
   cure: `bring ${name} back`,
 })
 
 const halfRepaired = ({ spec: { name } }: Host): Unseen => ({
-  what: `${name} has to continue alone, but its repair was not finished`,
+  what: `${name} must become the single sequencer, but its repair was not finished`,
   cure: `finish it with \`evha repair RUNBOOK ${name}\`, or let another node continue with \`evha recover RUNBOOK\``,
 })
 

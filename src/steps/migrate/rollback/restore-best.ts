@@ -14,7 +14,7 @@ import { askOperator, mustAnswer } from './unseen.ts'
 export const restoreBest: MigrationStep<'restoreBest'> = {
   name: 'restoreBest',
   plan: ({ source }) => [
-    `copy the best store to a place beside that of ${source.spec.name}, unless it is its own; it replaces the old store once there is no way back to the cluster`,
+    `copy the store with the most blocks to ${source.spec.name}, unless it has that store already; the copy replaces the old store once there is no way back to the cluster`,
   ],
   apply: async (context) => {
     const best = bestHost(context)
@@ -76,8 +76,8 @@ function bestHost(context: MigrationContext): Host {
 export const moveRaftDirs: MigrationStep<'moveRaftDirs'> = {
   name: 'moveRaftDirs',
   plan: ({ nodes, quorum, source }) => [
-    `stop the dead-man switches of ${nodes.length - quorum} peers: from then on no quorum forms without ${source.spec.name}`,
-    `take the commit back in the decision file on ${source.spec.name}: from then on it continues alone, with or without evha`,
+    `stop the dead-man switches of ${nodes.length - quorum} peers: from then on no majority forms without ${source.spec.name}`,
+    `revert the commit in the decision file on ${source.spec.name}: from then on it is the single sequencer, with or without evha`,
     `move the Raft directories of ${nodes.length} nodes aside; nothing is deleted`,
   ],
   apply: async (context) => {
@@ -92,7 +92,7 @@ export const moveRaftDirs: MigrationStep<'moveRaftDirs'> = {
   },
   verify: async (context) => {
     if (!(await isTakenBack(context)))
-      return notYet(`${context.source.spec.name}: the commit is not taken back yet`)
+      return notYet(`${context.source.spec.name}: the commit is not reverted yet`)
     const left: string[] = []
     const moved: string[] = []
     await onReachable(context, context.nodes, async (host) => {

@@ -19,7 +19,7 @@ export const collectRollbackEvidence: MigrationStep<'weighRollback'> = {
   name: 'weighRollback',
   plan: () => [
     'check everything that the rollback will need on every host and on DA, while the cluster still runs',
-    'try that the single sequencer can start, and the members too',
+    'test that the single sequencer can start, and the members too',
     'show the heads of all nodes that answer',
   ],
   apply: async (context) => {
@@ -59,12 +59,12 @@ export const collectRollbackEvidence: MigrationStep<'weighRollback'> = {
           : [
               [
                 '',
-                `the DA-included height of ${name} does not catch up, and may stay there on the single sequencer`,
+                `finality on ${name} is behind and does not catch up; it may stay stuck after the rollback`,
               ] as const,
             ]),
         ['the chain', `is down for about ${predictedDowntime(context, inspectedMs)}`],
         ...routeRows(context),
-        ['goes on', `${name} alone, from the store with the highest height that may have been signed`],
+        ['sequencer', `${name} alone, from the store with the highest height that may have been signed`],
         ...(ready.needsSpare ? [['container', spareInWords] as const] : []),
         ['the others', 'stay stopped; evha moves their Raft directories aside and deletes none'],
         ...editRows(single),
@@ -80,7 +80,7 @@ function predictedDowntime(context: MigrationContext, inspectedMs: number): stri
   const hereMs = (context.facts.weighCutover?.predictedMs ?? 0) + inspectedMs
   return seen?.rollbackMs !== undefined && seen.rollbackMs > hereMs
     ? `${duration(seen.rollbackMs)} (${seen.from})`
-    : `${duration(hereMs)} (by the cutover, and the hosts' answers now)`
+    : `${duration(hereMs)} (estimated from the cutover, and from how fast the hosts answer now)`
 }
 
 const spareInWords =

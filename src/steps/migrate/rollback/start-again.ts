@@ -29,7 +29,7 @@ export const startAgain: MigrationStep<'startAgain'> = {
   precheck: async (context) => {
     if (await isTakenBack(context))
       throw stuck(
-        `${context.source.spec.name}: the commit was taken back, or may have been, so this node may have produced alone since`,
+        `${context.source.spec.name}: the commit was reverted, or may have been, so this node may have made blocks as the single sequencer since`,
         '`evha rollback` continues with the single sequencer',
       )
   },
@@ -57,12 +57,12 @@ export const startAgain: MigrationStep<'startAgain'> = {
       const heights = await heightsOf(context)
       return heights.size >= context.quorum ? heights : refuseLoops().then(() => null)
     })
-    if (open === null) return notYet('no quorum of the members follows a leader yet')
+    if (open === null) return notYet('no majority of the members follows a leader yet')
     if (!(await makesBlock(context, Math.max(...open.values()), timeoutMs)))
       return notYet('the cluster has a leader, but no new block yet')
     return done({ started: [...open.keys()] })
   },
-  irreversible: 'the cluster produces again',
+  irreversible: 'the cluster produces blocks again',
   keepsJournal: 'first',
 }
 

@@ -128,6 +128,6 @@ export const seeSingleBlock: MigrationStep<'seeSingleBlock'> = {
       ...(await clientsBack(context, context.nodes, height)),
     })
   },
-  irreversible: 'the single sequencer produces',
+  irreversible: 'the single sequencer produces blocks',
   keepsJournal: 'first',
 }

@@ -81,7 +81,7 @@ async function endKeepers(context: MigrationContext): Promise<void> {
       rethrowUnless(thrown, 'unreachable')
     }
   }
-  if (left > 0) throw stuck('too few peers answer; the others could be a running quorum')
+  if (left > 0) throw stuck('too few peers answer; the others could still be running as a majority')
 }
 
 /** After the commit is taken back no peer may run again. One that does not answer finds no quorum. */

@@ -70,7 +70,7 @@ function waysOn(
       'to go forward',
       facts.moveRaftDirs === undefined
         ? `start the cluster again as it was (\`--confirm forward=CHAIN_ID\`). Risk: ${again}`
-        : 'no longer possible: the commit was taken back',
+        : 'no longer possible: the commit was reverted',
     ],
     [
       'to continue',

@@ -19,7 +19,7 @@ import type { MigrationContext, MigrationStep } from '../facts.ts'
 export const stopWriters: MigrationStep<'stopWriters'> = {
   name: 'stopWriters',
   plan: ({ nodes, source }) => [
-    `take all permits of ${nodes.length} nodes and kill the nodes, all at once`,
+    `remove all permits of ${nodes.length} nodes and kill the nodes, all at once`,
     `stop the dead-man switches, and set the key of ${source.spec.name} aside, so that nothing starts by itself`,
   ],
   apply: async (context) => {

@@ -11,7 +11,7 @@ export const arm: Step<'arm', ReplaceFacts> = {
   name: 'arm',
   plan: ({ runbook, source }) => [
     `write "open" into a decision file on ${source.spec.name}`,
-    `arm the dead-man on each member that stays: ${runbook.window.deadManSeconds} s without a heartbeat of this workstation, and it starts its member again as it was`,
+    `arm the dead-man switch on each member that stays: after ${runbook.window.deadManSeconds} s without a heartbeat of this workstation it starts its member again as it was`,
   ],
   precheck: async (context) => {
     await refuseLeaversUp(context, fact(context, 'check'))
@@ -32,7 +32,7 @@ export const arm: Step<'arm', ReplaceFacts> = {
     const key = keyOf(context)
     for (const host of hostsThat(context, 'stays')) {
       if (!(await succeeds(context, host, readArmed(host.spec, key))))
-        return notYet(`${host.spec.name}: its dead-man is not armed`)
+        return notYet(`${host.spec.name}: its dead-man switch is not armed`)
     }
     return done({ epoch: key.epoch })
   },

@@ -38,7 +38,9 @@ export async function decideForNew(context: ReplaceContext): Promise<void> {
     whileArmed(source.spec, key, decideFor(source, 'committed', key)),
   )
   if (decided.exitCode !== 0)
-    throw stuck(`${source.spec.name} was started again as it was, before it could go over`)
+    throw stuck(
+      `${source.spec.name} was started again as it was, before it could switch to the new member list`,
+    )
 }
 
 /** Decides for the old list, unless the new one was chosen already; then it returns true. */

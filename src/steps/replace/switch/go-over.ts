@@ -15,8 +15,8 @@ import { spareMembers, stayDown } from './start-waiting.ts'
 export const goOver: Step<'goOver', ReplaceFacts> = {
   name: 'goOver',
   plan: ({ source }) => [
-    'disarm the dead-man switches of the members that are not needed to begin: they stay down until the cluster goes on',
-    `change the decision file on ${source.spec.name} from open to committed; put the new Raft directory and the new list in place there, and start the node`,
+    'disarm the dead-man switches of the members that the first majority does not need: they stay down until the chain continues',
+    `change the decision file on ${source.spec.name} from open to committed; install the new Raft directory and the new member list there, and start the node`,
   ],
   apply: async (context) => {
     await Promise.all([context.journalKept(), stayDown(context, spareMembers(context))])
@@ -29,7 +29,7 @@ export const goOver: Step<'goOver', ReplaceFacts> = {
     const { run, attempt } = keyOf(context)
     const stands = parseDecision(await runOk(context, source, readDecisionFile(nextPlace(source.spec))))
     if (stands?.decision !== 'committed' || stands.run !== run || stands.attempt !== attempt)
-      return notYet(`${source.spec.name}: it is not decided for the new list`)
+      return notYet(`${source.spec.name}: the decision file does not say "committed" yet`)
     return done({ over: [source.spec.name, ...fact(context, 'startWaiting').waits] })
   },
   irreversible: 'the new members may make a block from here on',

@@ -21,7 +21,7 @@ export const settle: Step<'settle', ReplaceFacts> = {
   name: 'settle',
   withoutLost: 'peers',
   plan: ({ source }) => [
-    `read the decision file on ${source.spec.name}; where it is not decided for the new list, start all members as they were`,
+    `read the decision file on ${source.spec.name}; unless it says "committed", start all members as they were`,
   ],
   apply: async (context) => {
     if (await closeDecision(context)) return undefined

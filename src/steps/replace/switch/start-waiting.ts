@@ -13,7 +13,7 @@ import { takeNew } from './swap.ts'
 export const startWaiting: Step<'startWaiting', ReplaceFacts> = {
   name: 'startWaiting',
   plan: (context) => [
-    `on one less than a quorum of the members that stay: put a new Raft directory and the new list in place, and start the node; without ${context.source.spec.name} they make no block`,
+    `on one member fewer than a majority: install a new Raft directory and the new member list, and start the node; without ${context.source.spec.name} they make no block`,
   ],
   apply: async (context) => {
     const { full } = fact(context, 'stopMembers')

@@ -27,8 +27,8 @@ export const stopMembers: Step<'stopMembers', ReplaceFacts> = {
   name: 'stopMembers',
   plan: ({ runbook }) => [
     ...holdInWords(runbook),
-    'right after a block stop all members that stay, see that they have stopped, and read the last block of each store and each Raft log',
-    'set their Raft directories aside: none of them can start until the cluster goes on with one list or the other',
+    'right after a block stop all members that stay, check that they have stopped, and read the last block of each store and each Raft log',
+    'set their Raft directories aside: none of them can start until the old or the new member list is chosen',
   ],
   apply: async (context) => {
     const staying = hostsThat(context, 'stays')
@@ -50,16 +50,16 @@ export const stopMembers: Step<'stopMembers', ReplaceFacts> = {
     const needed = waitingIn(context).count + 1
     if (full.length < needed || !full.includes(context.source.spec.name))
       throw stuck(
-        `only ${full.join(', ')} had block ${height}; ${needed} have to begin with it, ${context.source.spec.name} among them`,
+        `only ${full.join(', ')} had block ${height}; the new cluster needs ${needed} members with that block, ${context.source.spec.name} among them`,
       )
     await onEach(staying, async (host) => {
       const { spec } = host
       const { exitCode, stderr } = await runCommand(context, host, whileArmed(spec, key, setAside(spec)))
       if (exitCode === deadManWasFirst || exitCode === runsAgain)
-        throw stuck(`${spec.name} was started again as it was, before it could go over`)
+        throw stuck(`${spec.name} was started again as it was, before it could switch to the new member list`)
       if (exitCode !== 0)
         throw stuck(
-          `${spec.name}: its Raft directory stays where it is: ${stderr.trim().split('\n').at(-1) ?? ''}`,
+          `${spec.name}: its Raft directory could not be set aside: ${stderr.trim().split('\n').at(-1) ?? ''}`,
         )
     })
     return { height, full }

@@ -13,8 +13,8 @@ test("reports what each peer's client has after an abort, compared with the clie
   const said = await clientsLeft(context)
   expect(said.slice(0, 3)).toEqual([
     'node-2: its execution client keeps the chain up to block 104; a later run continues from there',
-    'node-3: its execution client is at block 109, ahead of the chain; the next node that starts there takes it back by itself',
-    'node-4: its execution client has another block 104 than that of node-1: before a later run remove its data, and let it sync the chain from the beginning',
+    'node-3: its execution client is at block 109, ahead of the chain; the next node that starts there rolls the client back by itself',
+    'node-4: its execution client has a different block 104 from node-1: before a later run remove its data, and let it sync the chain from the beginning',
   ])
   expect(said[3]).toMatch(/^node-5: its execution client does not answer.*; evha could not see its blocks$/)
   expect(new Set(opened)).toEqual(new Set(['node-1', 'node-2', 'node-3', 'node-4', 'node-5']))
