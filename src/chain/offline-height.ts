@@ -17,7 +17,7 @@ export async function offlineHeight(context: StepContext<MemberFacts>, host: Hos
   const read = await askStore(context, host)
   if (context.dryRun) return Number.NaN
   if (read.kind === 'height') return read.height
-  throw stuck(`${host.spec.name}: the stopped store does not tell its height: ${whyNot(read)}`)
+  throw stuck(`${host.spec.name}: the height of the stopped node's store cannot be read: ${whyNot(read)}`)
 }
 
 /**
@@ -62,4 +62,4 @@ async function answerTo(context: CommonContext, host: Host, question: Command): 
 }
 
 export const whyNot = (read: Exclude<OfflineHeight, { kind: 'height' }>) =>
-  read.kind === 'locked' ? 'somebody holds its lock' : read.said
+  read.kind === 'locked' ? 'another process holds its lock' : read.said

@@ -45,16 +45,16 @@ function ofCluster({ seats, voting, quorum, leader, head, hasRisen }: Roster): s
   // A new block proves a quorum, even when evha has counted fewer members.
   const mayFail =
     spare >= 0 && unknown.length === 0
-      ? [`${spare === 0 ? 'no' : spare} more may fail`]
+      ? [`failures tolerated: ${spare || 'none'}`]
       : hasRisen || voting.length + unknown.length >= quorum
-        ? ['how many more may fail is not known']
-        : [`a quorum needs ${quorum}`]
+        ? ['failures tolerated: not known']
+        : [`a majority needs ${quorum}`]
   const rest = [
-    ...(out.length === 0 ? [] : [`out: ${named(out)}`]),
+    ...(out.length === 0 ? [] : [`not voting: ${named(out)}`]),
     ...(unknown.length === 0 ? [] : [`not checked: ${named(unknown)}`]),
     ...(voting.length === seats.length ? [] : mayFail),
   ].map((part) => `; ${part}`)
-  const led = leader === null ? 'who leads is not clear' : `${leader} leads`
+  const led = leader === null ? 'the leader is not known' : `${leader} leads`
   const of = `${voting.length} of ${seats.length} nodes answer as members, ${led}`
   return hasRisen
     ? `the cluster produces, block ${head}: ${of}${rest.join('')}`

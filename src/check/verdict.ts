@@ -118,10 +118,10 @@ function notChecked({ host, missing, rules: left }: Unchecked, isBlocked: boolea
     'not-checked',
     host,
     `not checked: ${missing.unknown.replace(`${host}: `, '')}`,
-    'evha concludes nothing from what it could not measure',
+    'evha could not measure this, and does not assume that it is fine',
     missing.cure ??
       `see what keeps ${host === everyNode ? 'the hosts' : host} from answering: uptime; df -h; journalctl -p err -n 20`,
-    `without it evha cannot check ${left.map(({ checks }) => checks).join('; ')}`,
+    `evha therefore could not check ${left.map(({ checks }) => checks).join('; ')}`,
   )
 }
 
@@ -149,7 +149,7 @@ function withCauses(findings: readonly Finding[], { voting, quorum }: Roster): F
     if (!absences.includes(one.id)) return [one]
     if (has(one.host, hostCauses)) return []
     if (voting.length >= quorum || !has(one.host, ['raft-off'])) return [one]
-    const cure = `do not start it, because its files have Raft off. Bring the other nodes back, then: evha repair RUNBOOK ${one.host}; if they are lost: evha recover RUNBOOK`
+    const cure = `do not start it, because Raft is switched off in its files. Bring the other nodes back, then: evha repair RUNBOOK ${one.host}; if they are lost: evha recover RUNBOOK`
     return [{ ...one, id: 'member-waits' as const, cure }]
   })
 }

@@ -62,7 +62,7 @@ function besideItsNode(stand: ClientStand, head: number | null): ClientStand {
   if (why !== '' || height === null || head === null || height >= head) return stand
   return {
     ...stand,
-    why: `its execution client stands at block ${height} and its node at ${head}: does the node use another client?`,
+    why: `its execution client is at block ${height} and its node at ${head}: does the node use another client?`,
   }
 }
 
@@ -77,7 +77,7 @@ export function sinceThen(now: ClientStands, before: ClientStands): ClientStands
       return [
         name,
         stays
-          ? { ...stand, why: `its execution client stayed at block ${stand.height} during the watch` }
+          ? { ...stand, why: `its execution client stayed at block ${stand.height} while evha watched` }
           : stand,
       ]
     }),

@@ -100,7 +100,7 @@ export async function convergedIn(
   expected: Expected,
 ): Promise<ConvergedCluster | string> {
   const { quorum, last, lazyMs, client } = expected
-  if (seen.length < quorum) return `only ${seen.length} members vote; a quorum needs ${quorum}`
+  if (seen.length < quorum) return `only ${seen.length} members vote; a majority needs ${quorum}`
   // A member without a head counts as one at block 0 below.
   const absent = seen.find((one) => !isIn(one) && one.reason !== 'noHead')
   if (absent !== undefined) return `${absent.host.spec.name}: ${explainStatus(absent, 'wait')}`
@@ -192,7 +192,7 @@ export function checkChain(name: string, chain: Linked, reference: Linked, noted
   for (const [i, block] of chain.entries()) {
     const { height } = block.header
     if (block.hash !== reference[i]?.hash)
-      throw contradiction(`${name}: block ${height} has another hash than on the other nodes`)
+      throw contradiction(`${name}: block ${height} has a different hash than on the other nodes`)
     if (height === noted.height && block.hash !== noted.hash)
       throw contradiction(`${name}: block ${height} is not the one that was served before the stop`)
     const before = chain[i - 1]

@@ -80,7 +80,7 @@ export class Ends {
     const { what, cure } = await causeOf(this.#context, this.#host, this.lastError)
     return new EvhaError({
       kind: 'failed',
-      message: `${this.#host.spec.name}: the node has ended ${endsMax} times with one error: ${what}`,
+      message: `${this.#host.spec.name}: the node has exited ${endsMax} times with the same error: ${what}`,
       changedAnything: 'yes',
       retryable: false,
       hint: cure.includes('`evha recover') ? cure : `${cure}; then \`evha resume\``,
@@ -103,7 +103,7 @@ export async function systemdsReason(
       context,
       host,
       host.spec.unit,
-      `its process ended with status ${execMainStatus} (${result})`,
+      `its process exited with status ${execMainStatus} (${result})`,
     )
   ).why
 }
@@ -128,7 +128,7 @@ export async function causeOf(context: CommonContext, host: Host, error: string)
     return { ...usual, what: usual.what + more }
   return {
     what: `${error.slice(0, 400)} (its execution client has block ${ahead.height}, and its store ends at ${ahead.target})${more}`,
-    cure: `\`evha recover RUNBOOK\` compares the store with DA and the full nodes, and takes the client back. Wallets may lose the receipts of the blocks above ${ahead.target}`,
+    cure: `\`evha recover RUNBOOK\` compares the store with DA and the full nodes, and rolls the execution client back. That may be a reorg: wallets may lose the receipts of the blocks above ${ahead.target}`,
   }
 }
 

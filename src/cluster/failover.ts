@@ -60,9 +60,11 @@ export async function failOver(
   })
   await runOk(context, leader, startUnit(leader.spec.unit))
   if (after === null)
-    throw stuck(`no other node led within ${healTimeoutMs / 1_000} s after ${leader.spec.name} was killed`)
+    throw stuck(
+      `no other node became the leader within ${healTimeoutMs / 1_000} s after ${leader.spec.name} was killed`,
+    )
   const blocks = await blocksOfAny(context, [after.next, ...members], head, after.height)
-  if (blocks === null) throw stuck('no member gives the blocks around the failover')
+  if (blocks === null) throw stuck('no member serves the blocks around the failover')
   const healed = await until(context, { timeoutMs: healTimeoutMs, everyMs: 250 }, async () => {
     const look = await inspectCluster(context, members, expected)
     return typeof look === 'string' ? null : look

@@ -73,7 +73,7 @@ export class Healer {
         .filter(([, one]) => one.why !== '' && nowMs - one.roseMs > downMs)
         .map(([name, { why, cures, words }]) => {
           const tried = cures === 0 ? '' : `; restarted ${cures === 1 ? 'once' : `${cures} times`}`
-          return [name, `${why}${tried}${words === '' ? '' : `; it said: ${words}`}`]
+          return [name, `${why}${tried}${words === '' ? '' : `; the node logged: ${words}`}`]
         }),
     )
   }

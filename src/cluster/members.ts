@@ -115,10 +115,10 @@ export function explainStatus(
 ): string {
   if (unit === null) return silence?.cure === undefined ? 'its host does not answer' : silence.why
   if (reason === 'unitNotRunning') return `${host.spec.unit} is ${unit.active}`
-  if (reason === 'cutOff') return "the leader's Raft does not reach it: its Raft log lacks the newest blocks"
+  if (reason === 'cutOff') return 'the leader cannot reach it over Raft: its Raft log lacks the newest blocks'
   if (to === 'heal') return height === null ? 'its RPC does not answer' : `its head stays at ${height}`
   if (to === 'wait') return `its RPC is not open yet (${reason})`
-  return `its unit runs, but its RPC does not answer as a member's${reason === 'noHead' ? '' : ` (${reason})`}`
+  return `its unit runs, but its RPC does not answer like a cluster member${reason === 'noHead' ? '' : ` (${reason})`}`
 }
 
 /**

@@ -45,7 +45,7 @@ export async function stopAtOneHeight(context: NodesContext, leader: Host): Prom
     await context.sleep(4 * settlesMs)
   }
   throw stuck(
-    `the members did not come to one height in ${attemptsMax} attempts`,
+    `the members did not reach the same height in ${attemptsMax} attempts`,
     '`evha check RUNBOOK` says which one is behind',
   )
 }

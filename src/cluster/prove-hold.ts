@@ -60,18 +60,21 @@ export async function unprovedAmong(context: NodesContext, hosts: readonly Host[
 /** The member is elected, held back by its guard, and ended before it signs. Throws EvhaError unless the guard has held it. */
 export async function proveHold(context: NodesContext, trial: Trial): Promise<void> {
   const { name, unit } = trial.host.spec
-  context.tell(`${name} is elected once, to show that its guard can hold this build back`, 'detail')
+  context.tell(
+    `making ${name} the leader once, to test that its guard can stop this build from signing`,
+    'detail',
+  )
   let proof = ''
   for (let attempt = 0; attempt < attemptsMax && proof === ''; attempt++) proof = await elect(context, trial)
   if (proof !== 'held')
     throw stuck(
       proof === 'leaked'
-        ? `the guard of ${name} cannot hold this build back, so a stale leader would sign heights twice`
-        : `the guard of ${name} has not shown in ${attemptsMax} elections that it holds this build back`,
-      `read on ${name}: \`journalctl -u ${unit} | grep evha:\`. Keep the former build; if there is none, type \`evha abort\`, then \`evha restart RUNBOOK --binary FILE\` with ev-node ${knownVersion}`,
+        ? `the guard of ${name} cannot stop this build from signing, so a leader with an outdated store would sign heights twice`
+        : `the guard of ${name} has not shown in ${attemptsMax} elections that it can stop this build from signing`,
+      `read on ${name}: \`journalctl -u ${unit} | grep evha:\`. Keep the previous build; if there is none, type \`evha abort\`, then \`evha restart RUNBOOK --binary FILE\` with ev-node ${knownVersion}`,
     )
   await recordProved(context, await buildOn(context, trial.host))
-  context.tell(`the guard of ${name} has held it back`, 'detail')
+  context.tell(`the guard of ${name} passed the test: it stopped this build from signing`, 'detail')
   await trial.leader()
 }
 

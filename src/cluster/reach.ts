@@ -24,7 +24,7 @@ export async function onReachable(
   )
   if (unreached.length >= quorum)
     throw stuck(
-      `${unreached.join(', ')} do not answer, and could be a running quorum`,
+      `${unreached.join(', ')} do not answer, and could be a majority that still makes blocks`,
       'bring the hosts back, then `evha resume`',
     )
   return { unreached: unreached.sort() }

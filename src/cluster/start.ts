@@ -64,7 +64,7 @@ export async function begin(context: CommonContext, host: Host, how: Starting): 
     throw stuck(`${name}: its Raft directory is not the one that was bootstrapped for this run`)
   if (asked.exitCode === clientIsDriven)
     throw stuck(
-      `${name}: ${how.beside} still drives its execution client; two nodes would lead it to two different heads`,
+      `${name}: ${how.beside} still drives its execution client; two nodes would drive one client to two different heads`,
     )
   if (asked.exitCode !== 0)
     throw stuck(

@@ -44,6 +44,6 @@ export async function gapSince(
     noted.height,
     head,
   )
-  if (blocks === null) throw stuck(`no member gives the blocks ${noted.height} to ${head}`)
+  if (blocks === null) throw stuck(`no member serves the blocks ${noted.height} to ${head}`)
   return longestGapMs(blocks)
 }

@@ -35,5 +35,5 @@ async function causeOn(context: CommonContext, { host, unit }: MemberStatus): Pr
   if (full !== undefined) return `the disk of ${name} is full: ${sizeInWords(bytes ?? 0)} are free at ${full}`
   if (readOnly[0] !== undefined) return `${readOnly[0]} cannot be written on ${name}`
   const error = await readLastFatalError(context, host, [unit?.invocation ?? ''])
-  return error === '' ? '' : `${name} said: ${error.slice(0, 300)}`
+  return error === '' ? '' : `${name} logged: ${error.slice(0, 300)}`
 }

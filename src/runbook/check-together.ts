@@ -128,7 +128,7 @@ function shared(nodes: readonly NodeSpec[]): Problem[] {
       return [
         {
           path: ['nodes', index, claim.key],
-          message: `${both} have one ${claim.what}, ${value}`,
+          message: `${both} have the same ${claim.what}, ${value}`,
           hint: claim.cure,
         },
       ]
@@ -171,7 +171,7 @@ function raftDirectories(nodes: readonly NodeSpec[]): Problem[] {
   return [
     {
       path: ['raft', 'dir'],
-      message: `the Raft directory of ${bad.name}, ${bad.raftDir}, lies where its store or its configuration lies`,
+      message: `the Raft directory of ${bad.name}, ${bad.raftDir}, overlaps its store or its configuration`,
       hint: 'write a directory of its own, such as raft',
     },
   ]

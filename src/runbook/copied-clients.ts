@@ -29,7 +29,7 @@ function fromWhere({ name, execution }: NodeSpec): Problem[] {
   if (dataDir === undefined || !holds(copyFrom, dataDir)) return []
   return [
     problem(
-      `execution.copyFrom is ${copyFrom}, and the client of ${name} writes to ${dataDir}: a copy of that is torn`,
+      `execution.copyFrom is ${copyFrom}, and the client of ${name} writes to ${dataDir}: a copy of a directory in use would be inconsistent`,
       'write the path of a snapshot of it, or of another directory that nobody writes to',
     ),
   ]

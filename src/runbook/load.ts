@@ -220,7 +220,7 @@ function hooksOf(written: WrittenRunbook['hooks']): Hooks {
 
 function roles(nodes: readonly NodeSpec[], name: string): Pick<LoadedRunbook, 'source' | 'peers' | 'quorum'> {
   const source = nodes.find((node) => node.name === name)
-  if (source === undefined) throw usage(`source ${name} is no node`, 'name a node')
+  if (source === undefined) throw usage(`source ${name} is not a node of the runbook`, 'name a node')
   return {
     source,
     peers: nodes.filter((node) => node !== source),

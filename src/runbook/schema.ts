@@ -34,7 +34,7 @@ const paths = z.strictObject({
 
 const warmUp = z.enum(['follow', 'copy'], {
   error:
-    'must be follow (a full node leads the client from where it stands) or copy (its data is copied first)',
+    'must be follow (a full node syncs the client from its current block) or copy (its data is copied first)',
 })
 
 /**
@@ -52,7 +52,7 @@ const execution = z.strictObject({
 })
 
 const supervisor = z.enum(['systemd', 'compose'], {
-  error: 'must be systemd (a program of the host) or compose (a container that a unit holds)',
+  error: 'must be systemd (a program of the host) or compose (a container under a systemd unit)',
 })
 
 const daAddress = text('the address of the DA node').min(1, { error: 'is empty' }).max(2048)

@@ -26,7 +26,7 @@ const toldMax = 20
 export function parseSource(text: string, file: string): SourceText {
   const lines = new LineCounter()
   if (Buffer.byteLength(text) > runbookLimits.textBytesMax) {
-    throw usage(`${file} is larger than 1 MiB: this is no runbook`, 'give the path of a runbook')
+    throw usage(`${file} is larger than 1 MiB: this is not a runbook`, 'give the path of a runbook')
   }
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, merge: true })
   const refuse = (problems: readonly [Problem, ...Problem[]]): EvhaError => {

@@ -36,6 +36,6 @@ test('check --fix does not answer for what only the restart after it cures', () 
 })
 
 test('check --fix answers for an included height that it has given to a new guard', () => {
-  const healing = found('wait 3 min: its guard heals that')
+  const healing = found('wait 3 min: its guard fixes this by itself')
   expect(standingAfterFix([found('evha check /a.yaml --fix')], [healing])).toEqual([healing])
 })

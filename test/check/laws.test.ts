@@ -81,7 +81,7 @@ test('whatever is wrong with the members: one cause, whose fix is neither refuse
     // A gate and the last lines say what check says.
     expect(judgeChain(snapshot).state, name).toBe(state)
     const { says } = producingIn(snapshot)
-    expect(says.startsWith('the cluster produces') && says.includes('a quorum needs'), name).toBe(false)
+    expect(says.startsWith('the cluster produces') && says.includes('a majority needs'), name).toBe(false)
     if (says.startsWith('the cluster produces')) expect(state, name).not.toBe('down')
   }
 })

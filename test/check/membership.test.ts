@@ -20,7 +20,7 @@ test('the Raft state of every node agrees with the runbook', () => {
 test('a member that was restored from before a replacement is repaired', () => {
   expect(told([1, 2, 3], [1, 2, 4], [1, 2, 3])).toEqual([
     expect.stringMatching(
-      /^blocks node-2: its Raft directory names other members.*evha repair RUNBOOK node-2$/,
+      /^blocks node-2: its Raft directory lists different members.*evha repair RUNBOOK node-2$/,
     ),
   ])
 })

@@ -362,12 +362,12 @@ test.each<[readonly Changes[], string, string]>([
   [
     [is(1, 'stopped')],
     'cluster',
-    'the cluster produces, block 54: 2 of 3 nodes answer as members, node-3 leads; out: node-1; no more may fail',
+    'the cluster produces, block 54: 2 of 3 nodes answer as members, node-3 leads; not voting: node-1; failures tolerated: none',
   ],
   [
     [is(1, 'slow'), is(2, 'slow')],
     'cluster',
-    'the cluster produces, block 54: 1 of 3 nodes answer as members, node-3 leads; not checked: node-1, node-2; how many more may fail is not known',
+    'the cluster produces, block 54: 1 of 3 nodes answer as members, node-3 leads; not checked: node-1, node-2; failures tolerated: not known',
   ],
   [
     [

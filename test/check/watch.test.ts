@@ -137,8 +137,8 @@ test.each<[string, Changes, RegExp]>([
   ],
   ['DA has had another block', { 'onDa.earlier': [9] }, /signed twice/],
   ['a member signs alone', is(1, 'alone'), /signed twice/],
-  ['a second member is out', is(1, 'cutOff'), /healthy quorum/],
-  ['no block comes', noBlock, /healthy quorum/],
+  ['a second member is out', is(1, 'cutOff'), /healthy majority/],
+  ['no block comes', noBlock, /healthy majority/],
   ['DA cannot be read', { onDa: { unknown: 'no answer' } }, /could not be compared/],
   ['leaders do not last', on(1, { 'log.leadLostAgoMs': [1, 2, 3] }), /leaders-lost/],
   ['its Raft port is closed', closed, /raft-port-closed/],
@@ -160,7 +160,7 @@ test('the screen fits 80 x 24, and has the first fix on one line', () => {
     79,
     plain,
   )
-  expect(lines[0]).toBe('c  degraded  2 of 3 vote, no more may fail')
+  expect(lines[0]).toBe('c  degraded  2 of 3 vote, failures tolerated: none')
   expect(lines).toContain('  evha repair RUNBOOK node-2')
   expect(lines.filter((line, k) => k >= 23 || line.length > 79 || line.includes('\u001b'))).toEqual([])
 })

@@ -23,7 +23,7 @@ test("names each client with another first block than the leader's", async () =>
   const { why } = await seen([105, 105, 105], {}, {}, { genesis: 'other' })
   expect(why.slice(0, 2)).toEqual(['', ''])
   expect(why[2]).toMatch(
-    /^its execution client has another block 105 \(0x\S+\) than that of node-2 \(0x\S+\)$/,
+    /^its execution client has a different block 105 \(0x\S+\) from the client of node-2 \(0x\S+\)$/,
   )
 })
 
@@ -38,7 +38,7 @@ test('names a client that ends below it, is below its own node, or does not answ
   expect(why).toEqual([
     'its execution client ends at block 104 and does not have block 105 of the cluster',
     '',
-    'its execution client stands at block 106 and its node at 108: does the node use another client?',
+    'its execution client is at block 106 and its node at 108: does the node use another client?',
     expect.stringMatching(/^its execution client does not answer \(/),
   ])
 })
@@ -48,7 +48,7 @@ test("if the leader's client does not answer, the others are compared with each 
   expect(why[0]).toBe('')
   expect(why[1]).toMatch(/does not answer/)
   expect(why[2]).toBe('')
-  expect(why[3]).toMatch(/than that of node-1/)
+  expect(why[3]).toMatch(/from the client of node-1/)
 })
 
 test('names a client that did not move during the watch, but not one that was silent before', () => {
@@ -60,7 +60,7 @@ test('names a client that did not move during the watch, but not one that was si
     ),
   ).toEqual({
     a: at(108),
-    b: at(105, 'its execution client stayed at block 105 during the watch'),
+    b: at(105, 'its execution client stayed at block 105 while evha watched'),
     c: at(108),
     d: at(105, 'wrong'),
   })

@@ -94,7 +94,7 @@ test.each<readonly [why: string, third: Member]>([
 test('a member with another chain is a contradiction, even as the leader', async () => {
   await expect(
     look({ height: 103 }, { height: 103, leads: true }, { height: 103, forksAt: 101 }),
-  ).rejects.toThrow('node-3: block 101 has another hash than on the other nodes')
+  ).rejects.toThrow('node-3: block 101 has a different hash than on the other nodes')
   const other = { height: 103, forksAt: 99 }
   await expect(look(other, { ...other, leads: true }, other)).rejects.toThrow(
     'node-1: block 99 is not the one that was served before the stop',

@@ -73,7 +73,7 @@ test.each(['closed', 'timeout', 'refused', 'garbled', 'noRaft'] as const)(
     expect(status).toMatchObject({ reason: role, height: 100, isLeader: false })
     expect(isIn(status)).toBe(false)
     expect(explainStatus(status, 'check')).toBe(
-      `its unit runs, but its RPC does not answer as a member's (${role})`,
+      `its unit runs, but its RPC does not answer like a cluster member (${role})`,
     )
     expect(explainStatus(status, 'wait')).toBe(`its RPC is not open yet (${role})`)
     expect(explainStatus(status, 'heal')).toBe('its head stays at 100')
@@ -85,7 +85,9 @@ test('noHead: the node gives its role, and may lead', async () => {
   const status = await member({ height: null }).probe()
   expect(status).toMatchObject({ reason: 'noHead', isLeader: true })
   expect(isIn(status)).toBe(false)
-  expect(explainStatus(status, 'check')).toBe("its unit runs, but its RPC does not answer as a member's")
+  expect(explainStatus(status, 'check')).toBe(
+    'its unit runs, but its RPC does not answer like a cluster member',
+  )
   expect(explainStatus(status, 'heal')).toBe('its RPC does not answer')
 })
 

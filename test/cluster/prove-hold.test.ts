@@ -46,7 +46,7 @@ test('every member records a build that was held back', async () => {
 })
 
 test.each([
-  ['passes the filter', 'leaked', 'cannot hold this build back'],
+  ['passes the filter', 'leaked', 'cannot stop this build from signing'],
   ['is never held', '', 'has not shown in 4 elections'],
 ])('a build that %s is refused, and stays unproved', async (_name, proof, says) => {
   const { ended, unproved } = trialWith(proof)

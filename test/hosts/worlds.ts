@@ -112,7 +112,7 @@ const ground: readonly World[] = [
     breaks: 'mount --bind /bin/true /usr/local/bin/testapp',
     mends: 'umount /usr/local/bin/testapp',
     level: 'blocks',
-    says: /testapp is another binary than on node-1$/,
+    says: /testapp differs from the binary on node-1$/,
     cure: /copy the binary of node-1 there \(sha256/,
   },
   {
@@ -311,7 +311,7 @@ const warnings: readonly World[] = [
     mends: 'rm /usr/local/bin/timedatectl',
     mayStay: true,
     level: 'warns',
-    says: /^NTP does not keep its clock$/,
+    says: /^its clock is not synchronized by NTP$/,
     cure: /timedatectl set-ntp true/,
   },
   {
@@ -321,7 +321,7 @@ const warnings: readonly World[] = [
       'printf "#!/bin/sh\\nexit 1\\n" > /usr/local/bin/timedatectl && chmod 755 /usr/local/bin/timedatectl',
     mends: 'rm /usr/local/bin/timedatectl',
     level: 'warns',
-    says: /^it is unknown whether NTP keeps its clock$/,
+    says: /^it is unknown whether its clock is synchronized by NTP$/,
     cure: /^check that a time service runs/,
   },
   {
@@ -378,7 +378,7 @@ const evmBehind: readonly World[] = [
     breaks: 'true',
     mends: 'true',
     level: 'warns',
-    says: /^its process \d+ was started with another command line than ev-node\.service has now$/,
+    says: /^its process \d+ was started with a different command line than ev-node\.service has now$/,
     cure: /systemctl cat ev-node\.service; ps -ww -fp \d+/,
   },
 ]

@@ -123,7 +123,7 @@ journey('compose', { setUps: { compose: three, 'compose-v1': three } }, (stage, 
       recipe('evha restart runbook.yaml --image example/ev-node:v2', { 'example/ev-node:v2': tag }),
       'restart',
     )
-    expect(said).toContain('has held it back')
+    expect(said).toMatch(/the guard of \S+ passed the test/)
     await expectRelease(hosts, 2)
   })
 

@@ -178,7 +178,7 @@ journey('da and kms', { setUps: { kms: three, 'key-file': three } }, (stage, set
         await did(lab, away, 'systemctl start ev-node.service')
         // A follower's height holds up nothing of the chain, so the finding only warns.
         const stuck = async () =>
-          (await check(lab)).findings.find(({ what }) => what.includes('DA has pruned what follows'))
+          (await check(lab)).findings.find(({ what }) => what.includes('DA has pruned the next blocks'))
         await expect.poll(stuck, patient).toMatchObject({ id: 'da-inclusion-stuck', level: 'warns' })
         await types(lab, (await stuck())?.cure ?? expect.fail('the finding is gone'))
         await includesHead(lab)

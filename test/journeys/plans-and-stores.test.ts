@@ -116,7 +116,7 @@ journey('plans and stores', { setUps: { three: onLab(3), seven: onLab(7) } }, (s
 
   stage("a member's state does not fit its store: check names that, and its cure works", async (lab) => {
     await did(lab, 'node-3', `${losesState}; systemctl start ev-node.service`)
-    await types(lab, (await blocker(lab, /does not fit its state/)).cure)
+    await types(lab, (await blocker(lab, /does not match its application's state/)).cure)
     await makesBlocks(lab)
     const log = join(lab.stateDir, 'node.log')
     await did(lab, 'node-3', `journalctl -u ev-node.service > ${log}`)

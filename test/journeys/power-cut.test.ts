@@ -116,7 +116,12 @@ journey(
         )
         await did(hosts, 'node-1', 'tar -xmf /root/git.tar -C /; systemctl daemon-reload')
         const { blockers } = await check(hosts)
-        expect(blockers).toMatchObject([{ host: 'node-1', why: 'the fence refuses its next start' }])
+        expect(blockers).toMatchObject([
+          {
+            host: 'node-1',
+            why: "the node will not start again, because evha's fence refuses a start without Raft",
+          },
+        ])
         expect((await hosts.on('node-1', 'systemctl restart ev-node')).code).toBe(1)
         const log = async () => (await did(hosts, 'node-1', 'journalctl -u ev-node -n 40')).stdout
         await expect.poll(log).toContain('it would sign blocks beside its cluster')
@@ -141,7 +146,7 @@ journey(
         await makesBlocks(hosts)
         await onAll(hosts, `systemctl kill -s CONT ${guardUnit} || :`)
         await did(hosts, second, 'until [ -e /var/lib/evha/guard/leaked ]; do sleep 0.5; done')
-        const { host, cure } = await blocker(hosts, /signed a block while its guard forbade/)
+        const { host, cure } = await blocker(hosts, /signed a block although its guard had forbidden/)
         expect([host, await heightOf(hosts, second)]).toEqual([second, undefined])
         await did(hosts, second, /rm -f .*/.exec(cure)?.[0] ?? 'false')
         await makesBlocks(hosts)
@@ -241,9 +246,10 @@ journey(
         await restore(hosts, 'old', 'homes')
         await onAll(hosts, 'until grep -qs gone-back /run/evha/guard/status; do sleep 0.5; done')
         await restore(hosts, 'old', 'machines')
-        expect((await blocker(hosts, /gone back in time, and DA is \d+ blocks ahead/)).cure).toMatch(
-          /^evha recover/,
-        )
+        expect(
+          (await blocker(hosts, /gone back in time, as after a restore from backups: DA is \d+ blocks ahead/))
+            .cure,
+        ).toMatch(/^evha recover/)
         // With a backup that has lost nothing the cluster starts by itself.
         await restore(hosts, 'new', 'homes')
         await makesBlocks(hosts)

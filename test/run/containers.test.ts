@@ -80,7 +80,7 @@ test.each([
     /permission denied/,
   ],
   ['a Swarm', engine('active'), /Docker Swarm/],
-  ['a Docker without root', engine('inactive', '["name=rootless"]'), /without root/],
+  ['a Docker without root', engine('inactive', '["name=rootless"]'), /runs rootless/],
 ])('%s is refused by name', (_what, text, says) => {
   expect(() => containersIn(text)).toThrow(says)
 })

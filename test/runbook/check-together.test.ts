@@ -32,37 +32,37 @@ test.each([
   [
     'one name',
     ['name: node-2', 'name: Node-1'],
-    'chain.yaml:10: node-1 and Node-1 have one name, node-1',
+    'chain.yaml:10: node-1 and Node-1 have the same name, node-1',
     'give each node its own name',
   ],
   [
     'one Raft address',
     ['address: 192.0.2.2', 'address: 192.0.2.1\n    p2pPort: 7677'],
-    'chain.yaml:12: node-1 and node-2 have one Raft address, 192.0.2.1:5001',
+    'chain.yaml:12: node-1 and node-2 have the same Raft address, 192.0.2.1:5001',
     'give each node its own address, or nodes that share an address their own raftPort',
   ],
   [
     'one P2P address',
     ['address: 192.0.2.2', 'address: 192.0.2.1\n    raftPort: 5002'],
-    "chain.yaml:12: node-1 and node-2 have one P2P address, 192.0.2.1 with the port of the source's configuration",
+    "chain.yaml:12: node-1 and node-2 have the same P2P address, 192.0.2.1 with the port of the source's configuration",
     'give each node its own address, or nodes that share an address their own p2pPort',
   ],
   [
     'one home on one host',
     ['root@192.0.2.2', 'ops@192.0.2.1\n    unit: two\n    rpc: 127.0.0.1:7332'],
-    'chain.yaml:10: node-1 and node-2 have one home on one host, 192.0.2.1:22 /var/lib/ev-node',
+    'chain.yaml:10: node-1 and node-2 have the same home on one host, 192.0.2.1:22 /var/lib/ev-node',
     'nodes on one host need a home, unit, rpc and address or ports of their own; otherwise fix ssh',
   ],
   [
     'one unit on one host',
     ['root@192.0.2.2', 'root@192.0.2.1\n    home: /srv/two\n    rpc: 127.0.0.1:7332'],
-    'chain.yaml:10: node-1 and node-2 have one unit on one host, 192.0.2.1:22 ev-node.service',
+    'chain.yaml:10: node-1 and node-2 have the same unit on one host, 192.0.2.1:22 ev-node.service',
     'nodes on one host need a home, unit, rpc and address or ports of their own; otherwise fix ssh',
   ],
   [
     'one RPC address on one host',
     ['root@192.0.2.2', 'root@192.0.2.1\n    home: /srv/two\n    unit: two'],
-    'chain.yaml:10: node-1 and node-2 have one RPC address on one host, 192.0.2.1:22 127.0.0.1:7331',
+    'chain.yaml:10: node-1 and node-2 have the same RPC address on one host, 192.0.2.1:22 127.0.0.1:7331',
     'nodes on one host need a home, unit, rpc and address or ports of their own; otherwise fix ssh',
   ],
 ] as const)('two nodes with %s are refused', (_, [from, to], message, hint) => {
@@ -74,7 +74,7 @@ test('one IPv6 address in two forms is one address', () => {
     .replace('address: 192.0.2.1', 'address: "2001:db8::1"')
     .replace('address: 192.0.2.2', 'address: "2001:0DB8:0:0:0:0:0:1"')
   expect(refusalOf(text).message).toBe(
-    'chain.yaml:12: node-1 and node-2 have one Raft address, [2001:db8::1]:5001',
+    'chain.yaml:12: node-1 and node-2 have the same Raft address, [2001:db8::1]:5001',
   )
 })
 
@@ -84,7 +84,7 @@ test('two nodes with one absolute Raft directory on one host are refused', () =>
     'root@192.0.2.1\n    home: /srv/two\n    unit: two\n    rpc: 127.0.0.1:7332',
   )
   expect(refusalOf(text).message).toBe(
-    'chain.yaml:12: node-1 and node-2 have one Raft directory on one host, 192.0.2.1:22 /srv/raft',
+    'chain.yaml:12: node-1 and node-2 have the same Raft directory on one host, 192.0.2.1:22 /srv/raft',
   )
 })
 
@@ -127,7 +127,7 @@ test.each(['data', 'data/raft', 'config', '/var/lib/ev-node'])(
   'the Raft directory may not be %s',
   (directory) => {
     expect(refusalOf(runbookText({ more: `raft:\n  dir: ${directory}` })).message).toMatch(
-      /^chain\.yaml:18: the Raft directory of node-1, \/var\/lib\/ev-node.*, lies where its store or its configuration lies$/,
+      /^chain\.yaml:18: the Raft directory of node-1, \/var\/lib\/ev-node.*, overlaps its store or its configuration$/,
     )
   },
 )

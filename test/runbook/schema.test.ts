@@ -47,13 +47,13 @@ const wrong: readonly (readonly [name: string, text: string, message: string, hi
   [
     'a way to warm a client that there is none of',
     runbookText({ more: 'execution: { warmUp: rsync }' }),
-    'chain.yaml:17: execution.warmUp must be follow (a full node leads the client from where it stands) or copy (its data is copied first)',
+    'chain.yaml:17: execution.warmUp must be follow (a full node syncs the client from its current block) or copy (its data is copied first)',
     helps,
   ],
   [
     'a copy of clients from where one writes',
     runbookText({ more: 'execution: { warmUp: copy, dataDir: /el, unit: el, copyFrom: /el }' }),
-    'chain.yaml:17: execution.copyFrom is /el, and the client of node-1 writes to /el: a copy of that is torn',
+    'chain.yaml:17: execution.copyFrom is /el, and the client of node-1 writes to /el: a copy of a directory in use would be inconsistent',
     'write the path of a snapshot of it, or of another directory that nobody writes to',
   ],
   [
@@ -167,7 +167,7 @@ test.each(wrong)('%s is refused in one sentence', (_, text, message, hint) => {
 
 test('a file of a megabyte is refused before it is parsed', () => {
   expect(refusalOf(`#${'x'.repeat(1024 * 1024)}`).message).toBe(
-    'chain.yaml is larger than 1 MiB: this is no runbook',
+    'chain.yaml is larger than 1 MiB: this is not a runbook',
   )
 })
 

@@ -173,8 +173,8 @@ test('all mistakes are reported at once, by line, each with its cure', () => {
     message: 'chain.yaml:2: unknown key `Chain` at the top of the runbook: it is written `chain`',
     hint: 'write `chain`: keys are case-sensitive',
     also: [
-      'chain.yaml:12: node-1 and node-2 have one Raft address, 192.0.2.1:5001; give each node its own address, or nodes that share an address their own raftPort',
-      "chain.yaml:12: node-1 and node-2 have one P2P address, 192.0.2.1 with the port of the source's configuration; give each node its own address, or nodes that share an address their own p2pPort",
+      'chain.yaml:12: node-1 and node-2 have the same Raft address, 192.0.2.1:5001; give each node its own address, or nodes that share an address their own raftPort',
+      "chain.yaml:12: node-1 and node-2 have the same P2P address, 192.0.2.1 with the port of the source's configuration; give each node its own address, or nodes that share an address their own p2pPort",
       'chain.yaml:16: source is `nod-1`, which is not the name of a node (node-1, node-2, node-3); write `node-1`, if that is the live one',
       'chain.yaml:18: window.budgetSeconds must be a whole number from 1 to 600; write 45: the value is in seconds',
       'chain.yaml:19: staging must be true or false; write true',

@@ -68,7 +68,7 @@ export function ownFindings(answers: DaAnswers, change: Change): Finding[] {
             'not-checked',
             spec.name,
             'not checked: whether its DA node keeps a subscription',
-            'a follower reads DA through one',
+            'followers read DA through a subscription',
             'evha check RUNBOOK',
             'a WebSocket to its DA node got no answer',
           ),
@@ -89,9 +89,9 @@ const unfollowed = ({ spec, route }: DaAnswers): Finding =>
     'da-ends-subscriptions',
     spec.name,
     `DA on ${placeOf(route)} ends every subscription, as the local DA does before v1.0.0`,
-    'a follower then reads nothing from DA, so its included height stops',
+    'a follower then reads nothing from DA, so its blocks never become final',
     `run the local DA of ${knownVersion} in its place, with its new image in Compose; it starts without the old blobs, so do that before you migrate`,
-    'blob.Subscribe, asked from there',
+    'blob.Subscribe, called from that host',
   )
 
 type Refusal = Exclude<Answer<unknown>, { readonly kind: 'ok' }>
@@ -106,11 +106,11 @@ function unread({ spec, route, token }: DaAnswers, head: Refusal, change: Change
       what,
       cannotSubmit,
       cure,
-      `header.LocalHead, asked from there: ${wordsOf(head)}`,
+      `header.LocalHead, called from that host: ${wordsOf(head)}`,
     )
   if (isDenied(head))
     return found(
-      token === null ? `DA on ${place} demands a token` : `DA on ${place} refuses its token`,
+      token === null ? `DA on ${place} requires a token` : `DA on ${place} refuses its token`,
       `each DA node makes its own tokens: write one of this DA node into a file on ${spec.name}, and ${change(spec)}`,
     )
   if (isUntrusted(head))
@@ -119,28 +119,31 @@ function unread({ spec, route, token }: DaAnswers, head: Refusal, change: Change
       `if that certificate is right, copy its authority to /usr/local/share/ca-certificates/da.crt on ${spec.name}, then: update-ca-certificates`,
     )
   if (isSyncing(head))
-    return found(`DA on ${place} still syncs`, 'wait until that DA node has reached the head of its network')
+    return found(
+      `DA on ${place} is still syncing`,
+      'wait until that DA node has reached the head of its network',
+    )
   if (head.kind === 'timeout' && head.afterMs === route.daTimeoutMs)
     return found(
       `DA on ${place} does not answer within ${duration(head.afterMs)}, the node's own limit`,
-      `read the log of that DA node, and restart it; or take another one, and ${change(spec)}`,
+      `read the log of that DA node, and restart it; or use another DA node, and ${change(spec)}`,
     )
   if (head.kind === 'refused' || head.kind === 'garbled')
     return found(
-      `DA on ${place} does not tell its height`,
+      `DA on ${place} does not report its height`,
       `read the log of that DA node; if the address is wrong, ${change(spec)}`,
     )
   return found(
     `it gets no answer from DA on ${place}`,
     isLoopback(host)
-      ? `every host needs its own DA node there; or take another one, and ${change(spec)}`
+      ? `every host needs its own DA node there; or use another DA node, and ${change(spec)}`
       : `open TCP ${port} to ${host} for this host, and check that DA runs`,
   )
 }
 
 function unwritten(spec: NodeSpec, route: DaAnswers['route'], submit: Refusal, change: Change): Finding {
   const place = placeOf(route)
-  const seen = `blob.Submit without blobs, asked from there: ${wordsOf(submit)}`
+  const seen = `blob.Submit without blobs, called from that host: ${wordsOf(submit)}`
   if (isDenied(submit))
     return blocks(
       'da-token-reads-only',
@@ -154,7 +157,7 @@ function unwritten(spec: NodeSpec, route: DaAnswers['route'], submit: Refusal, c
     return blocks(
       'da-read-only',
       spec.name,
-      `DA on ${place} can only read`,
+      `DA on ${place} is read-only`,
       cannotSubmit,
       'start that DA node with --core.ip of a consensus node',
       seen,
@@ -162,8 +165,8 @@ function unwritten(spec: NodeSpec, route: DaAnswers['route'], submit: Refusal, c
   return warns(
     'da-submit-unclear',
     spec.name,
-    `DA on ${place} does not show that it would take blobs`,
-    'only a submission will tell',
+    `DA on ${place} gave an unexpected answer to an empty test submission`,
+    'only a real submission will show whether it works',
     'read the log of that DA node',
     seen,
   )
@@ -184,7 +187,7 @@ const nodeOf = ({ spec, route }: DaAnswers) =>
 
 function singlePoints(all: readonly DaAnswers[]): Finding[] {
   const cure = "give each member a DA node of its own, and name it in the runbook under the member's `da`"
-  const why = 'while it is down no block reaches DA, and no other leader can change that'
+  const why = 'while it is down no block reaches DA, whichever member leads'
   const hosted = all.flatMap(({ spec }) => {
     const users = all.filter(({ spec: user, route }) => {
       const at = daTarget(route.daAddress).host
@@ -232,7 +235,7 @@ function copiedAccounts(all: readonly DaAnswers[]): Finding[] {
     return warns(
       'da-signer-copied',
       spec.name,
-      `it has the signing addresses of ${other.spec.name}, but another DA node`,
+      `it has the signing addresses of ${other.spec.name}, but a different DA node`,
       'a DA node submits only with the accounts in its own keyring',
       `write the accounts of its own DA node into the runbook: da.signingAddresses of ${spec.name}`,
       `da.signing_addresses is ${own.join(', ')}`,
@@ -251,7 +254,7 @@ function slowness(all: readonly DaAnswers[]): Finding[] {
       `DA is slow: it answers after ${duration(ms)}`,
       `a node needs ${duration(daTripsToLead * ms)} longer from its start to its first block`,
       'a DA node near each host shortens every downtime',
-      'the faster of two header.LocalHead, asked from there',
+      'the faster of two header.LocalHead calls from that host',
     ),
   ]
 }

@@ -29,7 +29,7 @@ export function forcedFindings(name: string, chain: Chain, { da }: Pick<LoadedRu
         blocks(
           'forced-inclusion',
           name,
-          'the chain has forced inclusion, which a cluster cannot keep safely',
+          'the chain has forced inclusion, which is not safe in a cluster',
           why,
           'keep the single sequencer; or accept this, and write your name into the runbook: da.waiveForcedInclusion',
           seen,
@@ -39,9 +39,9 @@ export function forcedFindings(name: string, chain: Chain, { da }: Pick<LoadedRu
         warns(
           'forced-inclusion-waived',
           name,
-          `the chain has forced inclusion; ${by} has waived that`,
+          `the chain has forced inclusion; ${by} has accepted the risk`,
           why,
-          'none with this node: see docs/dev/known-problems.md',
+          "today's ev-node has no fix: see docs/dev/known-problems.md",
           seen,
         ),
       ]

@@ -71,7 +71,7 @@ export function fundFindings(answers: DaAnswers): Finding[] {
         `${named(account)} has no funds for a submission`,
         cannotSubmit,
         send(account),
-        `state.Balance, asked from there: ${utia} utia; the smallest blob costs ${feeMin}`,
+        `state.Balance, called from that host: ${utia} utia; the smallest blob costs ${feeMin}`,
       ),
     )
   const [lastMs, [poorest]] = [fundsLastMs(answers), balances.toSorted((a, b) => a.utia - b.utia)]
@@ -83,7 +83,7 @@ export function fundFindings(answers: DaAnswers): Finding[] {
       `${named(poorest.account)} has funds for about ${daysInWords(lastMs)}`,
       'after that no block reaches DA while this node leads',
       send(poorest.account),
-      `state.Balance, asked from there: ${poorest.utia} utia; the headers alone cost ${Math.round(headerFeesADay(pays))} a day at the lowest gas price`,
+      `state.Balance, called from that host: ${poorest.utia} utia; the headers alone cost ${Math.round(headerFeesADay(pays))} a day at the lowest gas price`,
     ),
   ]
 }
@@ -104,8 +104,8 @@ export function frozenFindings({ spec, route, tip, funds, atMs }: DaAnswers): Fi
       cannotSubmit,
       'check that the consensus node at its --core.ip runs and is synced, then restart that DA node',
       refusal === undefined || refusal.kind === 'ok'
-        ? 'header.time of header.LocalHead, asked from there'
-        : `state.Balance, asked from there: ${wordsOf(refusal)}`,
+        ? 'header.time of header.LocalHead, called from that host'
+        : `state.Balance, called from that host: ${wordsOf(refusal)}`,
     ),
   ]
 }
@@ -122,7 +122,7 @@ export function keyFindings({ spec, route, ownAccount }: DaAnswers): Finding[] {
       `DA on ${placeOf(route)} may have no key for the signing address ${others.join(', ')}`,
       'a DA node submits only with the accounts in its own keyring',
       `look for it in \`cel-key list\` on that DA node; if it is missing, write ${ownAccount.value} into the runbook: da.signingAddresses of ${spec.name}`,
-      `state.AccountAddress, asked from there: ${ownAccount.value}`,
+      `state.AccountAddress, called from that host: ${ownAccount.value}`,
     ),
   ]
 }
@@ -150,7 +150,7 @@ export function networkFindings(all: readonly DaAnswers[], first?: string): Find
         `its DA node on ${placeOf(route)} is on the network ${network}, and that of ${usual?.name} on ${usual?.network}`,
         'as leader it would send the blocks to a network that no full node reads',
         `start that DA node with --p2p.network for ${usual?.network}, or name another one in the runbook under \`da\` of ${name}`,
-        'header.chain_id of header.LocalHead, asked from each host',
+        'header.chain_id of header.LocalHead, called from each host',
       ),
     )
 }

@@ -140,7 +140,7 @@ export async function untilFollowersRead(
     if (!isTold && context.now() - beganMs > tellsAfterMs) {
       isTold = true
       context.tell(
-        `waiting until ${followers.map(({ spec }) => spec.name).join(', ')} can lead: a node that has not read DA up to its head would stop including blocks`,
+        `waiting until ${followers.map(({ spec }) => spec.name).join(', ')} can lead: a node that has not read DA up to its head would stall finality as leader`,
         'detail',
       )
     }

@@ -51,10 +51,10 @@ export async function clientFindings(
         name,
         why,
         height === null
-          ? 'if this node led, the chain would make no block'
-          : `if this node led, the chain would be down for about ${duration((head - height) * replayMsPerBlock)}`,
+          ? 'if this node became the leader, the chain would make no block'
+          : `if this node became the leader, the chain would be down for about ${duration((head - height) * replayMsPerBlock)}`,
         `evha repair RUNBOOK ${name}`,
-        `asked over its JSON-RPC; the chain is at block ${head}`,
+        `the answer of its JSON-RPC; the chain is at block ${head}`,
       ),
     )
   const starts = await onEach(
@@ -94,7 +94,7 @@ function silentClients(
           `its execution client ${silent}`,
           'its node cannot start without it',
           `on ${name}: ${unit === undefined ? 'start its execution client' : `systemctl start ${unit}`}`,
-          'asked over its JSON-RPC',
+          'the answer of its JSON-RPC',
         )
       }),
   )

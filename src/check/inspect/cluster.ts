@@ -61,7 +61,7 @@ export async function inspectCluster(
   })
   const configOf = (host: Host) => known(of(settings, host)).config
   const asking = onReached((host) =>
-    measure('its DA node cannot be asked', () => askDa(context, host, configOf(host))),
+    measure('its DA node cannot be queried', () => askDa(context, host, configOf(host))),
   )
   const daMembers = asking.then((answers) =>
     voting.flatMap((host) => {
@@ -102,7 +102,7 @@ export async function inspectCluster(
     measure('the heights on DA cannot be read', async () => inspectDaHeights(context, await daMembers)),
     onReached((host) => measure('its DA start height cannot be read', () => inspectDaStart(context, host))),
     onReached((host) =>
-      measure("its guard's way to DA cannot be tried", async () =>
+      measure("its guard's access to DA cannot be tested", async () =>
         voting.includes(host) ? tryGuardOnDa(context, host) : '',
       ),
     ),
@@ -116,7 +116,7 @@ export async function inspectCluster(
         readUnmounted(await runOk(context, host, findUnmounted(host.spec))),
       ),
     ),
-    measure('the Raft ports cannot be tried', () => closedRaftLinks(context, reached)),
+    measure('the Raft ports cannot be tested', () => closedRaftLinks(context, reached)),
     measure('the proposer cannot be read', () => proposerOf(context, voting)),
     measure('forced inclusion cannot be inspected', async () =>
       voting[0] === undefined ? [] : forcedDowntimes(context, voting, configOf(voting[0])),
@@ -233,6 +233,6 @@ async function proposerOf(context: NodesContext, voting: readonly Host[]): Promi
   const [newest] = states
     .flatMap((state) => (state.kind === 'ok' ? [state.value] : []))
     .sort((a, b) => b.lastBlockHeight - a.lastBlockHeight)
-  if (newest === undefined) throw new NotChecked({ unknown: 'no member names the proposer' })
+  if (newest === undefined) throw new NotChecked({ unknown: 'no member reports the proposer' })
   return newest.nextProposerAddress
 }

@@ -16,12 +16,12 @@ export interface DaMember {
 /** The submitted and included heights of the members, and which of them are late. Throws NotChecked. */
 export async function inspectDaHeights(context: DaContext, members: readonly DaMember[]): Promise<DaHeights> {
   const [first] = members
-  if (first === undefined) throw new NotChecked({ unknown: 'no member tells its heights on DA' })
+  if (first === undefined) throw new NotChecked({ unknown: 'no member reports its heights on DA' })
   const hosts = members.map(({ host }) => host)
   const inspect = () => inspectStalls(context, hosts, first.config)
   const once = await inspect()
   const { progress, submitted, included, isComplete } = once.isComplete ? once : await inspect()
-  if (!isComplete) throw new NotChecked({ unknown: 'a member does not tell its heights on DA' })
+  if (!isComplete) throw new NotChecked({ unknown: 'a member does not report its heights on DA' })
   const late = included.map(async ({ host, ...one }) => {
     const member = members.find((other) => other.host === host)
     const isPruned =

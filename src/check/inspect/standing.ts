@@ -53,7 +53,7 @@ export async function inspectStanding(
       status: statusOf(one),
       log: (await logs[k]) ?? notAsked,
       later: isSilentNow
-        ? { unknown: 'it answered once, and then no more' }
+        ? { unknown: 'it answered once, and then stopped answering' }
         : 'value' in hasStayedUp
           ? { value: { height, hasStayedUp: hasStayedUp.value } }
           : hasStayedUp,

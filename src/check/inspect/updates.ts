@@ -59,7 +59,7 @@ function exposed(spec: NodeSpec, all: readonly Listed[]): Finding[] {
     'updates-restart',
     spec.name,
     `after a package update needrestart may restart ${namesOf(all)}`,
-    'hosts update at about the same time, so the cluster can lose its quorum, and users their transactions',
+    'hosts update at about the same time, so the cluster can lose its majority, and users their transactions',
     'evha check RUNBOOK --fix',
     `no file of evha in ${exemptionsDir(spec)} names them`,
   )

@@ -48,7 +48,7 @@ async function hiddenFullNodes(context: NodesContext): Promise<Finding[]> {
     warns(
       'full-node-in-docker',
       source.spec.name,
-      `only its own Docker network knows the full node ${peer}`,
+      `the full node ${peer} can be reached only inside this host's Docker network`,
       'the other members wait for it in vain when they are elected',
       `publish that P2P port, and write it with ${source.spec.address} into p2p.fullNodes; or take the line out`,
       'ip route get',

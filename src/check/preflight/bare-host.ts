@@ -49,7 +49,7 @@ export function takenFindings({ host: { spec }, survey, unit, isKept }: BareHost
       blocks(
         'unit-running',
         name,
-        `${spec.unit} runs already`,
+        `${spec.unit} is already running`,
         'evha installs a node only where none runs',
         'name another unit and another home for this node in the runbook: node.unit, node.home',
         `systemctl show: ActiveState=${unit.active}, MainPID=${unit.mainPid}`,
@@ -85,7 +85,7 @@ export function takenFindings({ host: { spec }, survey, unit, isKept }: BareHost
         blocks(
           'permits-of-other-node',
           name,
-          `${spec.paths.evha} has the permits of another node`,
+          `${spec.paths.evha} already holds evha's start permits for another node`,
           'each node on a host needs its own directory for evha',
           'name other directories for this node in the runbook: paths.evha, paths.run',
           `test -e ${permitDirs(spec).durable} holds`,

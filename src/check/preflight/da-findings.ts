@@ -55,8 +55,8 @@ async function stallFindings(context: StepContext, config: NodeConfig): Promise<
       warns(
         'da-inclusion-stuck',
         name,
-        `its DA-included height stays at ${stuck.height}`,
-        'a sequencer that crashed never includes a block again; as members, the nodes catch up if DA still has those blocks',
+        `finality is stuck: its DA-included height stays at ${stuck.height}`,
+        'after a crash, a single sequencer makes no further block final; after the migration the members catch up, if DA still has those blocks',
         'if DA has pruned them, name an archival DA node in the runbook: node.da.address',
         seen,
       ),

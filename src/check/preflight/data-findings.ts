@@ -61,7 +61,7 @@ export function dataRoom(
       'copy-no-room',
       name,
       `${sizeInWords(survey.freeBytes)} are free below ${home}, but ${sizeInWords(needed)} are needed`,
-      `the copy of the data takes ${copy}${isEvm ? `, the store of the full node that leads the execution client to the head ${copy}` : ''}, new blocks up to ${sizeInWords(growth)}`,
+      `the copy of the data takes ${copy}${isEvm ? `, the store of the full node that syncs the execution client ${copy}` : ''}, new blocks up to ${sizeInWords(growth)}`,
       'make room',
       `df ${home} there, du ${homeFiles(runbook.source.home).data} on ${runbook.source.name}`,
     ),

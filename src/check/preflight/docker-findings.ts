@@ -20,8 +20,8 @@ const problems: Readonly<Record<string, readonly [what: string, cure: string]>> 
     'name a host outside of the Swarm; a Swarm may start the container on another host',
   ],
   rootless: [
-    'Docker runs without root there',
-    "install Docker as a service of the host: a systemd unit cannot hold a user's container",
+    'Docker runs rootless there',
+    'install Docker as a service of the host: a systemd unit cannot control a rootless container',
   ],
 }
 

@@ -47,7 +47,7 @@ export function hostFindings(spec: NodeSpec, survey: Survey, skewMs: number): Ra
         'bad-link',
         spec.name,
         survey.badLink,
-        'evha copies what the links of a store lead to, but only if root has made the link, or its owner owns that too',
+        "evha follows a symbolic link in a store only if root made the link, or if the link's owner also owns its target",
         'mount its volume; or, if the link is right, give it to root: chown -h root LINK. In a container, use a mount in its place',
         `find ${homeFiles(spec.home).data} -type l -ls`,
       ),
@@ -60,7 +60,7 @@ export function hostFindings(spec: NodeSpec, survey: Survey, skewMs: number): Ra
         `its clock is ${Math.round(skewMs)} ms off the source's`,
         'a leader whose clock is behind makes no block',
         'let NTP set the clock: timedatectl set-ntp true',
-        'date on both hosts at once; a round trip is the error',
+        '`date`, run on both hosts at once; accurate to one round trip',
       ),
     )
   return found
@@ -83,7 +83,7 @@ export function peerFindings(
         blocks(
           'unit-running',
           spec.name,
-          `${spec.unit} runs already`,
+          `${spec.unit} is already running`,
           'a peer must not run before the cutover',
           `find out why it runs there: systemctl status ${spec.unit}`,
           `systemctl show: ActiveState=${unit.active}, MainPID=${unit.mainPid}`,
@@ -98,7 +98,7 @@ export function peerFindings(
           'unit-enabled',
           spec.name,
           `${spec.unit} is enabled`,
-          'a reboot would start it before the commit; evha enables it once the cluster produces',
+          'a reboot would start it in the middle of the migration; evha enables it once the cluster makes blocks',
           `find out what enabled it: systemctl status ${spec.unit}`,
           `systemctl show: ActiveState=${unit.active}, UnitFileState=${unit.unitFileState}`,
         ),
@@ -179,7 +179,7 @@ export function binaryFindings(
     blocks(
       'binary-differs',
       spec.name,
-      `${spec.binary} is another binary than on ${runbook.source.name}`,
+      `${spec.binary} differs from the binary on ${runbook.source.name}`,
       'members of a cluster must run the same binary',
       `copy the binary of ${runbook.source.name} there (sha256 ${source.binarySha256.slice(0, 12)}…)`,
       sums(binarySha256, source.binarySha256),

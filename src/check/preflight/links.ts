@@ -122,7 +122,7 @@ export function closedLinkFindings(links: readonly ClosedLink[], members: readon
       'raft-port-closed',
       host,
       what(from, to),
-      'it follows the chain by P2P, but after the next election its vote does not count',
+      'the member still follows the chain by P2P, but after the next election its vote does not count',
       `open TCP ${list(to, 'raftPort')} from ${list(from, 'address')} to ${list(to, 'address')} in the firewalls between them${to.map((one) => withUfw(one, [one.raftPort], from)).join('')}`,
       `connections from ${list(from, 'name')} to ${to.map(({ address, raftPort }) => hostPort(address, raftPort)).join(', ')}: ${[...new Set(closed.map(({ why }) => why))].join(', ')}`,
     )

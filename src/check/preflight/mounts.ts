@@ -40,7 +40,7 @@ export const unmountedFindings = (
       'volume-unmounted',
       name,
       `the volume at ${at} is not mounted`,
-      "the node's files belong on it, and new ones would land on the disk below",
+      "the node's files belong on it, and new ones would be written to the disk under the mount point",
       `${hasStore ? `a mount hides what lies at ${at} now: if the node needs that, take the volume out of ${file}; otherwise ` : ''}attach the volume, then on ${name}: ${file.endsWith('mount') ? 'systemctl start' : 'mount'} ${at}`,
       `${file} names ${at}, and /proc/self/mounts does not`,
     ),

@@ -50,7 +50,7 @@ export function needFindings(
         spec.name,
         `${words[kind].what} ${name} is missing, but the unit of ${source.name} has ${written}`,
         isSource
-          ? 'its unit could not start again, not even to go back'
+          ? "the sequencer's unit could not start again, not even after an abort or a rollback"
           : "the members get the sequencer's unit, and would not start while the chain is down",
         cureOf(need, source, user, isSource),
         `${words[kind].seen} ${name} finds nothing`,
@@ -138,7 +138,7 @@ export function commandFindings(source: NodeSpec, unit: Unit): Finding[] {
     ),
     ...found(
       listed(['ExecStop', 'ExecStopPost']),
-      'when the unit stops; evha does not test that before the window',
+      'when the unit stops; evha does not test that before the cutover',
     ),
   ]
 }

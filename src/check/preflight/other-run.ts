@@ -55,7 +55,7 @@ export async function otherChainFindings(context: NodesContext): Promise<Finding
       'paths-of-other-chain',
       name,
       `${other.dir} belongs to the chain of ${other.unit}`,
-      'each chain on a host needs its own directories for its permits, its decision and its lease',
+      "each chain on a host needs its own directories for evha's files",
       `write into the runbook: paths: { evha: ${evha}, run: ${run} }; if that unit is this chain's, correct node.unit`,
       `${other.unit} looks for its permit there`,
     )

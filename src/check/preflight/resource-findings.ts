@@ -28,7 +28,7 @@ export function roomFindings(spec: NodeSpec, resources: HostResources): RawFindi
         'bad-link',
         spec.name,
         link,
-        "evha works there as root, and the node's user could lead it to any file of the host",
+        "evha works there as root, and the node's user could point the link at any file of the host",
         'find out who made the link, and put the file itself in its place. If the link is right, give it to root: chown -h root LINK. In a container, use a mount in its place',
         `find ${spec.home} -maxdepth 2 -type l -ls`,
       ),
@@ -71,11 +71,13 @@ export function unkeptClock({ name }: NodeSpec, { ntp }: HostResources): RawFind
     warns(
       'no-ntp',
       name,
-      ntp === 'no' ? 'NTP does not keep its clock' : 'it is unknown whether NTP keeps its clock',
+      ntp === 'no'
+        ? 'its clock is not synchronized by NTP'
+        : 'it is unknown whether its clock is synchronized by NTP',
       'if the clocks drift apart, the leader or its followers stop',
       ntp === 'no'
         ? 'timedatectl set-ntp true; then check that it reaches a time server'
-        : 'check that a time service runs: timedatectl; if that does not say: systemctl status systemd-timesyncd chrony ntp',
+        : 'check that a time service runs: timedatectl; if that does not show it: systemctl status systemd-timesyncd chrony ntp',
       `timedatectl show: ${ntp === '' ? 'no answer' : `NTPSynchronized=${ntp}`}`,
     ),
   ]
@@ -234,7 +236,7 @@ export function sameHost(
             'same-host',
             spec.name,
             `it is the same host as ${other.name}, with the same ${what} (${path})`,
-            "one host must not count twice for a quorum, and the two nodes would overwrite each other's files",
+            "one host must not count twice towards a majority, and the two nodes would overwrite each other's files",
             'name another host; or, if the nodes must share a host, give each its own home, unit, rpc, ports and paths',
             `the boot id is ${bootId} on both`,
           ),

@@ -13,8 +13,8 @@ export function timingFindings(
       'lease-too-short',
       source,
       `raft.timing.leaseMs in the runbook is ${timing.leaseMs} ms, and another node is ${Math.ceil(rttMaxMs)} ms away`,
-      'a leader would give up the lead before the others can answer: the cluster would make no block',
-      'write `timing: auto` under `raft` in the runbook; evha then chooses by the distance',
+      'a leader would step down before the others can answer: the cluster would make no block',
+      'write `timing: auto` under `raft` in the runbook; evha then chooses timeouts that fit the measured round trips',
       'the largest round trip between two nodes',
     ),
   ]

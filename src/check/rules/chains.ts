@@ -19,7 +19,7 @@ const inWords = ({ hashes }: Difference) =>
     .join(', ')
 
 const chooseBranch =
-  'evha recover RUNBOOK; it compares the stores with DA and your full nodes, shows the branches, and asks'
+  'evha recover RUNBOOK; it compares the stores with DA and your full nodes, shows the branches, and asks before it continues one'
 
 export const sameChain = ofCluster<ChainSnapshot>("the members' blocks", 'canBlock', ({ chains }, roster) => {
   const firstOf = new Map<string, Difference>()
@@ -32,11 +32,11 @@ export const sameChain = ofCluster<ChainSnapshot>("the members' blocks", 'canBlo
         blocks(
           'chain-forked',
           everyNode,
-          `the members have different blocks at height ${difference.height}, and no quorum has the same one`,
+          `the members have different blocks at height ${difference.height}, and no majority agrees on one of them`,
           'at least one of them serves a fork',
           isComplete
             ? chooseBranch
-            : `bring back the members that are out; if they are lost: ${chooseBranch}`,
+            : `bring back the members that are down; if they are lost: ${chooseBranch}`,
           inWords(difference),
         ),
       ]
@@ -47,8 +47,8 @@ export const sameChain = ofCluster<ChainSnapshot>("the members' blocks", 'canBlo
     blocks(
       'member-forked',
       name,
-      `from block ${difference.height} on it has other blocks than most nodes`,
-      'what it serves is not the chain, and if it led, it would sign heights again',
+      `its blocks differ from the majority's, starting at block ${difference.height}`,
+      'this member serves a fork, and as leader it would sign those heights a second time',
       repairOf(name, roster) ?? chooseBranch,
       `at block ${difference.height}, ${inWords(difference)}`,
     ),
@@ -65,7 +65,7 @@ export function contradictionFindings(host: string, { contradicted, earlier, fro
     (contradicted.length > 0 ? blocks : warns)(
       'da-contradicts',
       host,
-      `DA has another signed block at height ${heights[0]}${more}`,
+      `DA has a signed block that differs from the chain's at height ${heights[0]}${more}`,
       'the height was signed twice; a full node that took that block from DA is on another branch, and stops',
       `compare block ${heights[0]} of your full nodes with this chain's, and give those that differ a copy of this chain's store`,
       contradicted.length > 0

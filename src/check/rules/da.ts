@@ -38,7 +38,7 @@ export const daRules: readonly Rule[] = [
   ofCluster('repeated headers on DA', 'onlyWarns', ({ nodes }) =>
     repeatedHeader(nodes.flatMap(({ settings }) => ifKnown(settings)?.guard.repeated ?? [])),
   ),
-  ofEachNode('its way to DA', 'canBlock', (node) =>
+  ofEachNode('its access to DA', 'canBlock', (node) =>
     hasRaftOff(node) ? [] : ownFindings(known(node.da), byRestart),
   ),
   ofCluster("the members' DA nodes", 'canBlock', ({ nodes }) =>
@@ -54,10 +54,10 @@ export const daRules: readonly Rule[] = [
           warns(
             'forced-inclusion-lag',
             everyNode,
-            'forced inclusion makes a failover long',
+            'the next failover would be slow, because the chain uses forced inclusion',
             downtimesInWords(known(forced)),
             'change the leader only when you must; `evha recover RUNBOOK` goes back to one sequencer',
-            "each member's place on DA, against the leader's",
+            'how far each member has read DA, compared with the leader',
           ),
         ],
   ),
@@ -78,7 +78,7 @@ function notSubmitted(submitted: Late, leader: NodeSnapshot): Finding {
     return warns(
       'da-catching-up',
       name,
-      'it leads and catches up with DA',
+      'the leader is late in submitting blocks to DA, but is catching up',
       why,
       'wait, and check again',
       seen,
@@ -87,7 +87,7 @@ function notSubmitted(submitted: Late, leader: NodeSnapshot): Finding {
   return blocks(
     'da-not-submitted',
     name,
-    `it leads, and no block after ${submitted.height} reaches DA`,
+    `it is the leader, and no block after ${submitted.height} reaches DA`,
     why,
     cure,
     seen,
@@ -99,19 +99,20 @@ function notIncluded(
   { nodes }: Snapshot,
   { voting: { length: running }, leader, quorum }: Roster,
 ): Finding[] {
-  const why = 'its pruning and its final blocks stop there; as leader it would not catch up'
+  const why =
+    'later blocks do not become final on this member, and it cannot prune them; as leader it would not catch up'
   const areAllLost = late.filter(({ isPruned }) => isPruned).length === running
   return late.flatMap((one): Finding | [] => {
     const { name } = one
     const node = nodes.find(({ spec }) => spec.name === name)
     if (node === undefined) return []
-    const seen = `${lateness(one)} and is submitted, but it has not seen that block on DA`
+    const seen = `${lateness(one)} and is submitted, but this member has not seen that block on DA`
     if (one.rises)
       return warns(
         'da-catching-up',
         name,
-        'it catches up with DA',
-        'if it is elected before that, its DA-included height stops',
+        'it is late in reading blocks back from DA, but is catching up',
+        'if it becomes the leader before it has caught up, finality stalls on it',
         'wait, and check again',
         seen,
       )
@@ -120,25 +121,31 @@ function notIncluded(
       (name === leader || areAllLost ? blocks : warns)(
         'da-inclusion-stuck',
         name,
-        `its DA-included height stays at ${one.height}${what}`,
+        `finality is stuck: its DA-included height stays at ${one.height}${what}`,
         why,
         cure,
         seen,
       )
     if (known(node.da).head.kind !== 'ok' || known(node.da).endsSubscriptions === true)
-      return found('', 'fix its way to DA first: see the other finding of this node')
+      return found('', 'fix its access to DA first: see the other finding of this node')
     if (areAllLost)
       return found(
-        ', and DA has pruned what follows',
-        `take an archival DA node for the members, and ${byRestart(node.spec)}`,
+        ', and DA has pruned the next blocks',
+        `use an archival DA node for the members, and ${byRestart(node.spec)}`,
       )
-    if (one.isPruned) return found(', and DA has pruned what follows', `evha repair RUNBOOK ${name}`)
+    if (one.isPruned) return found(', and DA has pruned the next blocks', `evha repair RUNBOOK ${name}`)
     const { hasKeeper, guard, guardDrift } = known(node.settings)
     if (guardDrift !== null) return found('', hasKeeper ? 'evha check RUNBOOK --fix' : fixAndRestart)
     if (guard.healsFinality && running > quorum)
-      return { ...found('', `wait ${duration(healsWithinMs)}: its guard heals that`), level: 'warns' }
+      return {
+        ...found('', `wait ${duration(healsWithinMs)}: its guard fixes this by itself`),
+        level: 'warns',
+      }
     if (running === quorum && running < nodes.length)
-      return found('', 'bring the missing members back; its guard then heals that without risking the quorum')
+      return found(
+        '',
+        'bring the missing members back; its guard can then fix this without risking the majority',
+      )
     return found('', hasKeeper ? 'evha restart RUNBOOK' : fixAndRestart)
   })
 }
@@ -155,8 +162,8 @@ function repeatedHeader(all: readonly RepeatedHeader[]): Finding[] {
     warns(
       'da-header-repeated',
       everyNode,
-      `the header of block ${block} is on DA twice before its data${isRepublished ? '; a guard has published both again, which frees full nodes' : ''}`,
-      'a full node that has read only those two copies makes no later block final',
+      `the header of block ${block} reached DA twice before the block's data did${isRepublished ? '; a guard has published both again, so that full nodes can continue' : ''}`,
+      'finality stalls on a full node that has read only those two copies',
       `if the DA-included height of a full node stays at ${block - 1}, its operator stops it cleanly, and starts it once with ${daStartFlag}=${daHeight}`,
       `a guard found the second copy at DA height ${daHeight}, ${duration(agoMs)} ago`,
     ),
@@ -191,12 +198,12 @@ function startFindings(
     'da-start-stale',
     spec.name,
     hasKeeper
-      ? 'its DA start height is not renewed'
+      ? 'the height from which it reads DA after a restart is no longer updated'
       : "at every start it reads DA from the chain's first height",
-    'once DA has pruned that height, its DA-included height stops at its next start',
+    'once DA has pruned that height, finality stalls on this member at its next start',
     fixAndRestart,
     hasKeeper
-      ? `it would start at DA height ${kept}, and has included a block of ${at}`
+      ? `it would start at DA height ${kept}, but has already included a block from DA height ${at}`
       : `${unit} does not run ${keeper.path}`,
   )
   return [

@@ -13,7 +13,7 @@ const withoutGuard =
 /** The evidence that a guard lacks, by its words in guard-compare.sh. */
 const lacks: Readonly<Record<string, string>> = {
   'no-answer': 'curl gets no answer from its DA node',
-  'not-synced': "its DA node does not show that it has its network's newest block",
+  'not-synced': 'its DA node does not report that it is synced',
   'header-not-found': 'the answers of its DA node lack a header that the member has seen there',
 }
 const cureOfLack: Readonly<Record<string, string>> = {
@@ -34,7 +34,7 @@ export const guardRules: readonly Rule[] = [
       ...(produces === true ? [] : doubts(own)),
     ]
   }),
-  ofEachNode("its guard's way to DA", 'onlyWarns', ({ spec, guardOnDa, da }) => {
+  ofEachNode("its guard's access to DA", 'onlyWarns', ({ spec, guardOnDa, da }) => {
     const lack = known(guardOnDa)
     // A DA node that fails evha too has a finding of its own.
     if (['', 'ok', 'node-silent'].includes(lack) || ifKnown(da)?.head.kind !== 'ok') return []
@@ -44,40 +44,44 @@ export const guardRules: readonly Rule[] = [
         spec.name,
         `its guard could not compare the chain with DA: ${lackInWords(lack)}`,
         'after a reboot of all hosts this member could not lead',
-        `${cureOfLack[lack] ?? 'read its journal'}. To try again, on ${spec.name}: bash ${guardFiles(spec).program} try_da`,
+        `${cureOfLack[lack] ?? 'read the log of its guard'}. To try again, on ${spec.name}: bash ${guardFiles(spec).program} try_da`,
         `the guard says ${lack}`,
       ),
     ]
   }),
   // The first rule names a member whose guard cannot be read.
-  ofCluster('whether it has gone back in time', 'canBlock', ({ nodes }, { produces, quorum }) => {
-    const guards = nodes.flatMap(({ settings }) => ifKnown(settings)?.guard ?? [])
-    const top = (key: 'logged' | 'highest' | 'onDa') => Math.max(...guards.map((guard) => guard[key]))
-    const [logged, highest, onDa] = [top('logged'), top('highest'), top('onDa')]
-    // One log of every quorum has each committed block.
-    const isQuorum = guards.filter((guard) => guard.logged > 0).length >= quorum
-    if (
-      produces === true ||
-      !isQuorum ||
-      highest <= logged ||
-      !guards.some(({ absent }) => absent === 'gone-back')
-    )
-      return []
-    const ahead =
-      onDa > logged
-        ? `DA is ${onDa - logged} blocks ahead`
-        : `its hosts have seen ${highest - logged} more blocks`
-    return [
-      blocks(
-        'chain-gone-back',
-        everyNode,
-        `the cluster has gone back in time, and ${ahead}`,
-        'a leader would sign those heights again, so the guards let no member lead',
-        'evha recover RUNBOOK; it takes the blocks from DA and your full nodes, and continues above them',
-        `the Raft logs end at block ${logged}; the guards know of block ${highest}`,
-      ),
-    ]
-  }),
+  ofCluster(
+    'whether the cluster was restored from backups',
+    'canBlock',
+    ({ nodes }, { produces, quorum }) => {
+      const guards = nodes.flatMap(({ settings }) => ifKnown(settings)?.guard ?? [])
+      const top = (key: 'logged' | 'highest' | 'onDa') => Math.max(...guards.map((guard) => guard[key]))
+      const [logged, highest, onDa] = [top('logged'), top('highest'), top('onDa')]
+      // One log of every quorum has each committed block.
+      const isQuorum = guards.filter((guard) => guard.logged > 0).length >= quorum
+      if (
+        produces === true ||
+        !isQuorum ||
+        highest <= logged ||
+        !guards.some(({ absent }) => absent === 'gone-back')
+      )
+        return []
+      const ahead =
+        onDa > logged
+          ? `DA is ${onDa - logged} blocks ahead`
+          : `its hosts have seen ${highest - logged} more blocks`
+      return [
+        blocks(
+          'chain-gone-back',
+          everyNode,
+          `the cluster has gone back in time, as after a restore from backups: ${ahead}`,
+          'a leader would sign those heights a second time, so the guards let no member lead',
+          'evha recover RUNBOOK; it fetches the missing blocks from DA and your full nodes, and continues above them',
+          `the Raft logs end at block ${logged}; the guards know of block ${highest}`,
+        ),
+      ]
+    },
+  ),
 ]
 
 /** A member with the files of a single sequencer gets its guard from `repair`. */
@@ -90,8 +94,10 @@ function guardFindings({ spec, guardDrift, damage }: MemberSettings): Finding[] 
       ...(guardDrift === dropIn ? blocks : warns)(
         'guard-missing',
         spec.name,
-        guardDrift === dropIn ? 'it has no guard' : 'its guard is not the one that this evha installs',
-        'a member may sign heights twice after a power cut or a restore, and the chain may stay down while a member is away',
+        guardDrift === dropIn
+          ? 'it has no guard'
+          : 'its guard differs from the one that this version of evha installs',
+        'a member may sign heights twice after a power cut or a restore, and the chain may stay down while one member is missing',
         'evha check RUNBOOK --fix',
         `${guardDrift} is missing or differs`,
       ),
@@ -132,7 +138,7 @@ function frozenGuard({ spec, guard: { silentMs }, guardDrift, isGuardStopped }: 
     'its guard hangs',
     withoutGuard,
     'evha check RUNBOOK --fix',
-    `its last round was ${duration(silentMs)} ago`,
+    `the guard was last active ${duration(silentMs)} ago`,
   )
   return [{ ...finding, fix: { commands: [restartUnit(guard).argv], undo: `systemctl stop ${guard}` } }]
 }
@@ -141,12 +147,12 @@ function leak({ spec, guard }: MemberSettings, votes: boolean): Finding[] {
   if (!guard.hasLeaked) return []
   const { kept, volatile } = guardFiles(spec)
   const finding = whereIdle(
-    `put the former build back, or stop what flushes iptables. Then on ${spec.name}: rm -f ${kept}/leaked ${volatile}/leaked`,
+    `put the previous build back, or stop what flushes iptables. Then on ${spec.name}: rm -f ${kept}/leaked ${volatile}/leaked`,
     blocks(
       'guard-leaked',
       spec.name,
-      'it has signed a block while its guard forbade that, and the guard keeps it stopped',
-      "the guard's filter does not hold this build, or something has removed its rules; a stale leader can fork the chain",
+      'this member signed a block although its guard had forbidden that, so the guard keeps it stopped',
+      "the guard's packet filter does not work with this build, or something removed its rules; a leader with an outdated store can fork the chain",
       `read on ${spec.name}: journalctl -u ${spec.unit} | grep evha:`,
       `${kept}/leaked has the block's height`,
     ),
@@ -163,19 +169,19 @@ function doubts({ spec, guard }: MemberSettings): Finding[] {
       `its guard does not let it lead: ${what}`,
       why,
       cure,
-      `its status is ${guard.absent}`,
+      `the guard's status is ${guard.absent}`,
     ),
   ]
   if (guard.absent === 'da-unread')
     return held(
-      `it has not read DA since the boot${guard.daLack === '' ? '' : `; ${lackInWords(guard.daLack)}`}`,
+      `the guard has not read DA since the host booted${guard.daLack === '' ? '' : `; ${lackInWords(guard.daLack)}`}`,
       'only DA can show that the hosts were not restored from backups',
       `wait, or bring its DA node back. If you know that no host was restored, on ${spec.name}: touch ${guardFiles(spec).volatile}/compared`,
     )
   if (guard.absent !== 'state-in-doubt') return []
   return held(
     "its application's state could not be checked",
-    'after a power cut that state may not fit the store',
-    'bring back a member that can lead; without one: evha recover RUNBOOK',
+    'after a power cut that state may not match the blocks in the store',
+    'bring back a member that can lead; if there is none: evha recover RUNBOOK',
   )
 }

@@ -27,32 +27,36 @@ export function repairOf(name: string, { seats, voting, quorum }: Roster): strin
 const needsRecovery = (roster: Roster) =>
   roster.seats.length - among(roster, 'refuses').length < roster.quorum
 
-export const blocksCome = ofCluster<ChainSnapshot>('whether blocks come', 'canBlock', (snapshot, roster) => {
-  const { produces, voting, quorum, seats } = roster
-  if (produces === true) return []
-  if (produces === null && among(roster, 'unknown').length > 0)
-    throw new NotChecked({ unknown: 'too few hosts answer to see a block' })
-  const withoutQuorum = needsRecovery(roster)
-    ? computeAgain
-    : 'bring back the nodes that are named here; the chain continues when a quorum runs. If their disks are lost for good: evha recover RUNBOOK'
-  const leader = seats.find(({ spec }) => spec.name === roster.leader) ?? voting[0]
-  const hasQuorum = voting.length >= quorum && leader !== undefined
-  return [
-    blocks(
-      'chain-down',
-      everyNode,
-      produces === null ? 'evha sees no block of the cluster' : 'the cluster makes no block',
-      hasQuorum
-        ? `${voting.length} of ${seats.length} nodes answer, but no leader makes a block`
-        : `${quorum} of ${seats.length} nodes must vote, but only ${voting.length} do`,
-      hasQuorum ? `read the log on ${leader.spec.name}: ${readLog(leader.spec.unit)}` : withoutQuorum,
-      producingIn(snapshot, roster).says,
-    ),
-  ]
-})
+export const blocksCome = ofCluster<ChainSnapshot>(
+  'whether the chain makes blocks',
+  'canBlock',
+  (snapshot, roster) => {
+    const { produces, voting, quorum, seats } = roster
+    if (produces === true) return []
+    if (produces === null && among(roster, 'unknown').length > 0)
+      throw new NotChecked({ unknown: 'too few hosts answer to tell whether the chain makes blocks' })
+    const withoutQuorum = needsRecovery(roster)
+      ? computeAgain
+      : 'bring back the members that the other findings name; the chain continues when a majority runs. If their disks are lost for good: evha recover RUNBOOK'
+    const leader = seats.find(({ spec }) => spec.name === roster.leader) ?? voting[0]
+    const hasQuorum = voting.length >= quorum && leader !== undefined
+    return [
+      blocks(
+        'chain-down',
+        everyNode,
+        produces === null ? 'evha sees no new block from the cluster' : 'the cluster makes no block',
+        hasQuorum
+          ? `${voting.length} of ${seats.length} nodes answer, but no leader makes a block`
+          : `${quorum} of ${seats.length} nodes must vote, but only ${voting.length} do`,
+        hasQuorum ? `read the log on ${leader.spec.name}: ${readLog(leader.spec.unit)}` : withoutQuorum,
+        producingIn(snapshot, roster).says,
+      ),
+    ]
+  },
+)
 
 export const membersAreIn: Rule<ChainSnapshot> = {
-  checks: 'whether it is in the cluster',
+  checks: 'whether this member votes',
   canBlock: true,
   cases: (snapshot, roster) =>
     roster.seats.map((seat) => ({
@@ -72,9 +76,9 @@ function behind({ spec, height }: Seat, { voting }: Roster, { pace }: ChainSnaps
       'member-behind',
       spec.name,
       `it is ${head - (height ?? 0)} blocks behind the others`,
-      'it cannot lead while it lacks blocks',
+      'it cannot become the leader until it has caught up',
       `check whether it catches up, and read its log: ${readLog(spec.unit)}`,
-      `its head rises, and is ${height}; the highest is ${head}`,
+      `it is at block ${height} and rising; the highest member is at ${head}`,
     ),
   ]
 }
@@ -84,8 +88,12 @@ function absence(seat: Seat, roster: Roster): Finding {
   const { name, unit } = spec
   const repair = repairOf(name, roster)
   const why = withoutIt(roster)
-  const out = (id: Finding['id'], cure: string, evidence: string, what = 'it is not in the cluster now') =>
-    blocks(id, name, what, why, cure, evidence)
+  const out = (
+    id: Finding['id'],
+    cure: string,
+    evidence: string,
+    what = 'this member is down or does not vote',
+  ) => blocks(id, name, what, why, cure, evidence)
   const seen = status === undefined ? '' : explainStatus({ ...status, host: { spec } }, 'check')
   switch (is) {
     case 'alone':
@@ -93,9 +101,9 @@ function absence(seat: Seat, roster: Roster): Finding {
         'signs-alone',
         name,
         'EMERGENCY: it runs without Raft beside the cluster',
-        "it has the chain's key and signs other blocks than the cluster; full nodes and DA may take them",
+        "it has the chain's key and signs its own blocks, which forks the chain; full nodes and DA may accept them",
         `at once, on ${name}: systemctl stop ${unit}; then: ${repair ?? 'evha check RUNBOOK'}`,
-        `its RPC answers as a single node's, at block ${height}`,
+        `its RPC answers like a single sequencer, at block ${height}`,
       )
     case 'hostLost':
       return out(
@@ -106,13 +114,13 @@ function absence(seat: Seat, roster: Roster): Finding {
         `${seen}: ${status?.refusal ?? 'no login'}`,
       )
     case 'refuses': {
-      const what = `it ends at every start: block ${log?.refuses?.height} does not fit its state`
+      const what = `the node exits at every start: block ${log?.refuses?.height} does not match its application's state`
       const cure = repair ?? (needsRecovery(roster) ? computeAgain : null)
       const later = `${othersFirst(seat, roster)}, then: evha repair RUNBOOK ${name}`
       return out(
         cure === null ? 'member-waits' : 'member-state-broken',
         cure ?? later,
-        `it said: ${log?.refuses?.error}`,
+        `the node logged: ${log?.refuses?.error}`,
         what,
       )
     }
@@ -120,18 +128,18 @@ function absence(seat: Seat, roster: Roster): Finding {
       const error = explainError(log?.error ?? '')
       const own = error?.cure.replace(/\bNODE\b/, name)
       const said = log?.error
-        ? `it said: ${log.error}`
+        ? `the node logged: ${log.error}`
         : `it logged no error, and systemd says: ${status?.unit?.result}`
-      const alone = `on ${name}: ${own ?? readLog(unit)}. If no quorum can start again: evha recover RUNBOOK`
+      const alone = `on ${name}: ${own ?? readLog(unit)}. If no majority can start any more: evha recover RUNBOOK`
       const evidence = `systemd has restarted ${unit} ${status?.unit?.restarts ?? 0} times; ${said}`
       if (error === undefined) return out('member-restarts', repair ?? alone, evidence)
       const finding = out(
         'member-restarts',
         repair ?? alone,
         evidence,
-        `it ends at every start: ${error.cause}`,
+        `the node exits at every start: ${error.cause}`,
       )
-      return repair === null ? finding : { ...finding, why: `${why}. The cure for this error: ${own}` }
+      return repair === null ? finding : { ...finding, why: `${why}. To fix this error: ${own}` }
     }
     case 'stopped':
       return out('member-stopped', repair ?? `on ${name}: systemctl start ${unit}`, seen)
@@ -149,7 +157,7 @@ function absence(seat: Seat, roster: Roster): Finding {
       if (repair !== null) return out('member-silent', repair, evidence)
       // The RPC of a member stays closed while there is no leader.
       if (causesAmong(seat, roster).length > 0)
-        return out('member-waits', `it waits for a quorum: ${othersFirst(seat, roster)}`, evidence)
+        return out('member-waits', `it waits for a majority: ${othersFirst(seat, roster)}`, evidence)
       return out('member-silent', `find out why no leader is elected, on ${name}: ${readLog(unit)}`, evidence)
     }
   }
@@ -171,7 +179,7 @@ function withoutIt({ voting, quorum, produces }: Roster): string {
   const spare = voting.length - quorum
   if (spare < 0)
     return produces === false
-      ? 'the chain is down until a quorum is back'
+      ? 'the chain is down until a majority of the members is back'
       : 'the chain may stop when one more node fails'
   if (spare === 0) return 'the chain stops when one more node fails'
   return `the chain keeps running, and survives the loss of ${spare} more ${spare === 1 ? 'node' : 'nodes'}`
@@ -181,7 +189,7 @@ function withoutIt({ voting, quorum, produces }: Roster): string {
 const [lossesMin, lossesWithinMs, lastsMs] = [3, 300_000, 60_000]
 
 export const leadersLast = ofCluster<ChainSnapshot>(
-  'whether leaders last',
+  'how often the leader changes',
   'canBlock',
   ({ nodes }, { seats }) => {
     const losses = nodes
@@ -195,7 +203,7 @@ export const leadersLast = ofCluster<ChainSnapshot>(
         everyNode,
         `the cluster has lost its leader ${losses.length} times in ${duration(lossesWithinMs)}`,
         'the chain pauses each time, and the transactions that the leader has just accepted are lost',
-        'look for lost packets or a busy host among the members: ping, uptime. For longer Raft timeouts: evha restart RUNBOOK --config raft.heartbeat_timeout=5s --config raft.election_timeout=5s --config raft.leader_lease_timeout=5s',
+        'look for packet loss between the members, or an overloaded host: ping, uptime. For longer Raft timeouts: evha restart RUNBOOK --config raft.heartbeat_timeout=5s --config raft.election_timeout=5s --config raft.leader_lease_timeout=5s',
         `the members' logs; the last time was ${duration(lastMs)} ago`,
       ),
     ]

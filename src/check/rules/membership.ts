@@ -23,9 +23,9 @@ export function strangerFindings({ nodes }: Snapshot, { seats, voting }: Roster)
         blocks(
           'not-a-member',
           spec.name,
-          'it is no member of the cluster, but the runbook names it',
+          'the runbook lists this node, but it is not a member of the cluster',
           'the members do not count its vote; do not start it',
-          '`evha replace RUNBOOK` makes it a member; if it is not to be one, take it out of the runbook',
+          '`evha replace RUNBOOK` makes it a member; if it should not be one, take it out of the runbook',
           `${node.spec.name} lists ${members.join(', ')}`,
         ),
       )
@@ -77,8 +77,8 @@ export function membershipFindings(runbook: Listed, named: readonly Named[]): Fi
       blocks(
         'raft-members-differ',
         by,
-        'its Raft directory names other members than those of most nodes',
-        'it counts the votes of another cluster',
+        'its Raft directory lists different members than the rest of the cluster does',
+        'in an election it counts the votes of the wrong members',
         `evha repair RUNBOOK ${by}`,
         `${members.join(', ')} here, ${usual.members.join(', ')} on ${usual.by}`,
       ),
@@ -90,8 +90,8 @@ export function membershipFindings(runbook: Listed, named: readonly Named[]): Fi
       'members-unlisted',
       everyNode,
       `the cluster has members that the runbook does not name: ${unlisted.join(', ')}`,
-      'evha would count votes and the quorum wrongly',
-      'write these members into the runbook; or `evha replace RUNBOOK` gives the cluster the members of the runbook',
+      'evha would count the majority wrongly',
+      'write these members into the runbook; or `evha replace RUNBOOK` changes the cluster to match the runbook',
       `the Raft state of ${usual.by} names ${usual.members.join(', ')}`,
     ),
   ]

@@ -77,7 +77,7 @@ function otherPeers(members: readonly MemberSettings[]): Finding[] {
       warns(
         'peers-differ',
         spec.name,
-        `its evnode.yaml names other members than the one on ${first.spec.name}`,
+        `its evnode.yaml lists different members than the one on ${first.spec.name}`,
         'a new Raft directory takes its members from this list; two different lists make two clusters',
         'write the same members into raft.peers of every node; this needs no restart',
         `${votersIn(config.raft)} here, ${voters} there`,
@@ -95,7 +95,7 @@ function otherBinaries(members: readonly MemberSettings[]): Finding[] {
       warns(
         'binary-differs',
         spec.name,
-        `it has another binary than ${first.spec.name}`,
+        `it has a different binary than ${first.spec.name}`,
         'members with different binaries may compute different blocks',
         '`evha restart RUNBOOK --binary FILE` gives every node the same binary, one after the other',
         `sha256 ${binary.sha256.slice(0, 12)}… here, ${sha256.slice(0, 12)}… there`,
@@ -130,9 +130,9 @@ function unprovedBuild(
     warns(
       'build-unproved',
       spec.name,
-      'no trial has shown that a guard can hold its build back',
-      "the guard's filter relies on how the node uses Raft; if it does not hold, a stale leader can sign heights twice",
-      'evha restart RUNBOOK; it tries the build, which pauses the chain for two more failovers',
+      'evha has not yet tested that the guard can stop this build from signing',
+      "the guard's packet filter depends on how the node uses Raft; if the filter fails, a leader with an outdated store can sign heights twice",
+      'evha restart RUNBOOK; it tests the build, which costs two extra failovers',
       `no member has sha256 ${sha256.slice(0, 12)}… in ${provedDir(spec)}`,
     ),
   ]
@@ -152,7 +152,7 @@ function otherClocks(members: readonly MemberSettings[], tookMs: number): Findin
         `its clock is ${duration(Math.abs(offMs))} ${offMs > 0 ? 'ahead of' : 'behind'} that of ${first.spec.name}`,
         'a leader whose clock is behind makes no block, and followers refuse blocks from the future',
         'let NTP set the clock in small steps: timedatectl set-ntp true',
-        'date on both hosts at once',
+        '`date`, run on both hosts at once',
       ),
     ]
   })
@@ -181,7 +181,7 @@ function shortTimeouts(
         'timeouts-too-short',
         spec.name,
         `its Raft timeouts are too short for the network: heartbeat ${heartbeatMs} ms, election ${electionMs} ms, lease ${leaseMs} ms`,
-        `leaders lose the lead without a fault, and an election may take minutes${far.length === 0 ? '' : `; ${far.join(' and ')} is far from the others`}`,
+        `leaders step down although nothing has failed, and an election may take minutes${far.length === 0 ? '' : `; ${far.join(' and ')} is far from the others`}`,
         cure,
         because,
       ),
@@ -192,8 +192,8 @@ function shortTimeouts(
     notes(
       'lease-short',
       spec.name,
-      `its leader's lease is ${leaseMs} ms`,
-      'a leader exits when its network is away for a second, and loses the transactions that it has just accepted',
+      `Raft's leader lease is only ${leaseMs} ms`,
+      'a leader exits after a second without network, and loses the transactions that it has just accepted',
       cure,
       because,
     ),
@@ -217,8 +217,8 @@ function shortLog(member: MemberSettings): Finding[] {
     warns(
       'trailing-logs-few',
       spec.name,
-      `its Raft log reaches back ${duration(reachMs)}`,
-      'a member that was down for longer gets a snapshot, and needs another source for the blocks before it',
+      `its Raft log holds only the last ${duration(reachMs)} of blocks`,
+      'a member that is down for longer cannot catch up from the log, and needs another source for the missing blocks',
       `\`evha restart RUNBOOK --config raft.trailing_logs=${wanted}\` keeps ${duration(logMinMs)}`,
       `raft.trailing_logs is ${trailingLogs}, with ${entriesPerBlock} entries a block of ${config.blockTimeMs} ms`,
     ),

@@ -18,12 +18,12 @@ export interface WatchEvent {
 export const absenceInWords: Readonly<Record<Absence, string>> = {
   hostLost: 'its host does not answer',
   alone: 'it runs without Raft',
-  refuses: 'a block does not fit its state',
+  refuses: 'a block does not match its state',
   stopped: 'its unit is stopped',
-  restarts: 'its process has ended',
+  restarts: 'its process has exited',
   silent: 'it does not answer',
-  cutOff: "the leader's Raft does not reach it",
-  stuck: 'its head does not rise',
+  cutOff: 'the leader cannot reach it over Raft',
+  stuck: 'its height does not rise',
 }
 
 export const forks: readonly Finding['id'][] = [
@@ -81,7 +81,11 @@ export class EventTracker {
       if (isOut(is) === this.#out.has(name) || (is === 'unknown' && !isRising)) return []
       if (!this.#out.delete(name)) this.#out.add(name)
       const says =
-        is === 'in' ? 'votes again' : is === 'unknown' ? 'follows again' : `is out: ${absenceInWords[is]}`
+        is === 'in'
+          ? 'votes again'
+          : is === 'unknown'
+            ? 'follows again'
+            : `does not vote: ${absenceInWords[is]}`
       return { event: 'member', node: name, says: `${name} ${says}` } as const
     })
   }
@@ -101,7 +105,12 @@ export class EventTracker {
     const pauseMs = this.#pauseMs
     this.#pauseMs = produces === true ? 0 : Math.max(pauseMs, blockAgeMs ?? 0)
     if (produces !== true || pauseMs < (blockAgeMs ?? pauseMs) + pauseMinMs) return []
-    return [{ event: 'note', says: `blocks come again, after at least ${duration(pauseMs)} without one` }]
+    return [
+      {
+        event: 'note',
+        says: `the chain makes blocks again, after at least ${duration(pauseMs)} of downtime`,
+      },
+    ]
   }
 
   #ofLeader({ leader: node }: ClusterView): WatchEvent[] {
@@ -110,7 +119,7 @@ export class EventTracker {
     this.#leader = node
     if (oldLeader === null) return [{ event: 'leader', node, says: `${node} leads` }]
     this.leaderChanges += 1
-    return [{ event: 'leader', node, oldLeader, says: `${node} leads in place of ${oldLeader}` }]
+    return [{ event: 'leader', node, oldLeader, says: `failover: ${node} leads in place of ${oldLeader}` }]
   }
 
   /** After each change the state is unknown for the moment that an inspection takes. */
@@ -150,7 +159,7 @@ export class EventTracker {
       this.#findings.delete(key)
       const { host, what } = finding
       return isAnnounced
-        ? ({ event: 'gone', node: host, finding, says: `gone: ${host}: ${what}` } as const)
+        ? ({ event: 'gone', node: host, finding, says: `resolved: ${host}: ${what}` } as const)
         : []
     })
   }

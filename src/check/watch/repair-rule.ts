@@ -14,7 +14,7 @@ const unsteady: readonly Finding['id'][] = ['leaders-lost', 'not-a-member', 'mem
 export function whyNoRepair(view: ClusterView, name: string, outSinceMs: number): string | null {
   const { verdict, findings, members, signedTwice } = view
   if ((signedTwice ?? 0) > 0 || findings.some(({ id }) => forks.includes(id)))
-    return 'a height may have been signed twice, and that needs a person'
+    return 'a height may have been signed twice, so an operator must decide'
   const others = members.filter((one) => one.name !== name && one.is === 'in')
   if (
     verdict === null ||
@@ -22,15 +22,17 @@ export function whyNoRepair(view: ClusterView, name: string, outSinceMs: number)
     view.voting === null ||
     others.length < verdict.roster.quorum
   )
-    return 'the other members are not known to be a healthy quorum'
+    return 'the other members are not known to be a healthy majority'
   const cause = findings.find(
     ({ id, host, level }) =>
       level === 'blocks' && (unsteady.includes(id) || (host === name && hostCauses.includes(id))),
   )
-  if (cause !== undefined) return `the finding ${cause.id} needs a person`
+  if (cause !== undefined) return `the finding ${cause.id} needs an operator`
   if (signedTwice === null || view.inspectedMs.snapshot < outSinceMs)
     return "the members' blocks could not be compared with each other and with DA"
   const unit = verdict.roster.seats.find(({ spec }) => spec.name === name)?.status?.unit
   // `replace` asks the operator to disable a member that is to leave.
-  return unit?.unitFileState === 'enabled' ? null : 'its unit is not enabled, so somebody may want it off'
+  return unit?.unitFileState === 'enabled'
+    ? null
+    : 'its unit is not enabled, so somebody may have switched it off on purpose'
 }

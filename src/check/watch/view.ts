@@ -47,7 +47,7 @@ export const isOut = (is: Seat['is']): boolean => is !== 'in' && is !== 'unknown
 export function judgeReadings(standing: Standing, snapshot: Snapshot | undefined): Verdict {
   const verdict =
     snapshot === undefined
-      ? judgeChain({ ...standing, chains: { unknown: 'no complete inspection has ended lately' } })
+      ? judgeChain({ ...standing, chains: { unknown: 'there is no recent complete inspection' } })
       : judge({
           ...snapshot,
           ...standing,

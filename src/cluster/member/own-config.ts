@@ -27,7 +27,7 @@ export type ConfigDamage = 'raft' | 'permit'
 
 export const damageInWords: Readonly<Record<ConfigDamage, string>> = {
   raft: "its configuration is not a member's: Raft is off",
-  permit: 'its unit was overwritten and no longer asks for the permit',
+  permit: "its unit was overwritten and no longer requires evha's permit file to start",
 }
 
 export async function configDamageOf(

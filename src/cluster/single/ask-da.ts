@@ -35,7 +35,7 @@ export async function firstThatAnswers(
     return await Promise.any(asked)
   } catch (all) {
     for (const thrown of (all as AggregateError).errors) rethrowIfStopped(thrown, context.signal)
-    return whys.find(Boolean) ?? 'no host answers to ask it'
+    return whys.find(Boolean) ?? 'evha reaches no host from which to ask DA'
   }
 }
 

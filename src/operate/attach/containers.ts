@@ -132,5 +132,5 @@ function refuseEngine(value: (label: string) => string): void {
   if (engine.swarm === 'active')
     throw blocked('the host is part of a Docker Swarm, which may start the container on another host', other)
   if (engine.security?.some((one) => one.includes('rootless')) === true)
-    throw blocked('Docker runs without root there, so a systemd unit cannot hold its containers', other)
+    throw blocked('Docker runs rootless there, so a systemd unit cannot control its containers', other)
 }

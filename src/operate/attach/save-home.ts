@@ -133,7 +133,7 @@ function obstacleIn(value: (label: string) => string, container: Container): str
   if (Number(value('free')) < 2 * Number(value('kilobytes')))
     return `the disk of ${folder} has too little room`
   if (value('tagged') !== imageId)
-    return `${image} names another image by now, which would upgrade the node; \`docker tag ${imageId} ${quote(image)}\` takes that back`
+    return `${image} now points to a different image, which would upgrade the node; \`docker tag ${imageId} ${quote(image)}\` restores the tag`
   if (value('compose') === '')
     return 'the compose file or its variables differ from those with which the container was made'
   return null

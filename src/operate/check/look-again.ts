@@ -110,12 +110,17 @@ export function cureOf({ standing, unknown }: Concerns, { runbook, changed }: Do
   if (first === undefined && unknown.length > 0)
     return unknownCure(unknown.map(named), unknown.map(lineOf).join('; '), runbook, stateDir)
   if (first === undefined)
-    return { state: 'cured', findings: [], says: 'no finding stands that this command cures', next: null }
+    return {
+      state: 'cured',
+      findings: [],
+      says: 'no finding remains that this command should fix',
+      next: null,
+    }
   const others = more.length === 0 ? '' : ` (and ${more.length} more)`
   return {
     state: 'stands',
     findings: standing.map(named),
-    says: `${changed}, but the finding ${first.id} stands${others}. ${lineOf(first)}; seen: ${first.evidence}`,
+    says: `${changed}, but the finding ${first.id} remains${others}. ${lineOf(first)}; seen: ${first.evidence}`,
     next: insteadOf(first, runbook),
   }
 }
@@ -128,7 +133,7 @@ const unknownCure = (
 ): Cure => ({
   state: 'unknown',
   findings,
-  says: `evha does not know whether a finding stands that this command cures: ${why}`,
+  says: `evha does not know whether this command has fixed its findings: ${why}`,
   next: withRunbook('evha check RUNBOOK', path, stateDir),
 })
 
@@ -139,6 +144,6 @@ function insteadOf({ host, cure }: Finding, { nodes, source }: LoadedRunbook): s
   const read = `read the log on ${node?.name ?? host}: ${log}`
   const own = /^(?!evha )(.+)[;,] then: evha /.exec(cure)?.[1]
   return own === undefined
-    ? `the same command again will not help; ${read}`
-    : `see that this was done: ${own}. Otherwise ${read}`
+    ? `repeating the command will not help; ${read}`
+    : `make sure that you did this: ${own}. Otherwise ${read}`
 }

@@ -101,12 +101,12 @@ export function assumptions({ wishes, found, peers, rttMaxMs }: InitFindings, dr
     `the new nodes have the layout of the sequencer: binary ${draft.binary}, home ${draft.home}, unit ${draft.unit}${draft.user === '' ? '' : `, user ${draft.user}`}`,
     ...(peers.some(({ binarySha256 }) => binarySha256 === '')
       ? [
-          `evha may copy the binary to ${names(peers.filter(({ binarySha256 }) => binarySha256 === ''))} (copy.binary), where it is not`,
+          `evha may copy the binary to ${names(peers.filter(({ binarySha256 }) => binarySha256 === ''))} (copy.binary), where it is missing`,
         ]
       : []),
     ...(noPass.length === 0
       ? []
-      : [`evha may copy the passphrase to ${names(noPass)} (copy.passphrase), where it is not`]),
+      : [`evha may copy the passphrase to ${names(noPass)} (copy.passphrase), where it is missing`]),
     ...(found.ethUrl === null
       ? []
       : [

@@ -52,7 +52,7 @@ async function memberOf(at: NamedHost, found: FoundSource, first: FoundSource): 
   const listed = first.config.raft
   const notOfIt = (why: string) =>
     usage(
-      `${at.name} is no member of the cluster of ${listed.nodeId}: ${why}`,
+      `${at.name} is not a member of the cluster of ${listed.nodeId}: ${why}`,
       `give --peer for the hosts of ${listed.peers.join(', ')}`,
     )
   if (found.chain !== first.chain) throw notOfIt(`its chain is ${found.chain}, not ${first.chain}`)

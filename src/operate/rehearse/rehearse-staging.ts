@@ -139,7 +139,7 @@ export async function installChain(wishes: StagingOptions): Promise<string> {
     const held = source.spec.runs === 'compose' ? inContainer(unit, source.spec) : unit
     await runOk(context, source, overwrite('install its unit', unitPath(source.spec), held))
     if (wishes.ballastBytes > 0) {
-      tell(`writing ${sizeInWords(wishes.ballastBytes)} to copy; no node opens them`)
+      tell(`writing ${sizeInWords(wishes.ballastBytes)} of filler data for the copy; no node reads it`)
       await runOk(context, source, installBallast(source.spec, wishes.ballastBytes, user))
     }
     // Checks the new chain once more: only a copy could give it production's key, and such a key must not sign.
@@ -178,7 +178,7 @@ async function seeBlocks(context: StepContext, wanted: number, { blockTimeMs }: 
   })
   if (height !== null) return
   throw blocked(
-    `${source.spec.name}: the throwaway chain made no ${wanted} blocks within ${Math.round(timeoutMs / 1_000)} s; its log ends: ${await runOk(context, source, lastLogOf(source.spec.unit, 5))}`,
+    `${source.spec.name}: the throwaway chain did not make ${wanted} blocks within ${Math.round(timeoutMs / 1_000)} s; its log ends: ${await runOk(context, source, lastLogOf(source.spec.unit, 5))}`,
     `on ${source.spec.name}: journalctl -u ${source.spec.unit}; then evha rehearse ${runbook.path} --clean`,
   )
 }

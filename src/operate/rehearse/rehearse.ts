@@ -159,8 +159,8 @@ async function once(
     approver: { ask: () => Promise.resolve('later') },
   })
 
-  tell('a cutover that overruns, and turns back')
-  await runs('returned', 'the cutover with an overrun did not end as planned', () =>
+  tell('a cutover that exceeds its downtime budget, and returns to the old sequencer')
+  await runs('returned', 'the cutover that exceeds its budget did not end as planned', () =>
     startRun(migration, runbookPath, confirmed('cutover', 'commit'), overrunning),
   )
   seen.overrunMs = returnedAfter(seen.records, runbook.window.budgetSeconds)
@@ -183,7 +183,7 @@ const overrunning: MigrationSteps = {
   finalSync: {
     ...realSteps.finalSync,
     apply: async (context) => {
-      context.tell('rehearsal: the run waits in this window until its budget is spent')
+      context.tell('rehearsal: this cutover waits on purpose until its downtime budget is used up')
       const deadlineMs = context.windowDeadlineMs
       if (deadlineMs === null) throw new Error('the window has no deadline')
       await context.sleep(Math.max(0, deadlineMs - context.now()) + 60_000)

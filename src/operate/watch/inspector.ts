@@ -219,7 +219,7 @@ const withoutSudo = (host: string): Finding =>
     'no-sudo',
     host,
     'the login has no sudo, so evha sees only its unit and its RPC',
-    'its vote, its disks, its settings and its way to DA are unknown',
+    'its vote, its disks, its settings and its access to DA are unknown',
     'give the login sudo, or type `evha check RUNBOOK` from time to time with one that has it',
     'sudo refused a command',
   )

@@ -36,8 +36,8 @@ const [tickMs, againMs] = [1_000, 30_000]
 const apartSeconds = 300
 
 const unclaimed: Readonly<Record<string, string>> = {
-  recent: `a watcher has begun a repair of it in the last ${apartSeconds / 60} minutes`,
-  spent: 'watchers have begun two repairs of it in the last 24 hours',
+  recent: `a watcher already began to repair it in the last ${apartSeconds / 60} minutes`,
+  spent: 'watchers already began to repair it twice in the last 24 hours',
 }
 
 /** Starts the ordinary `repair` for members that stay out, one at a time. */
@@ -105,7 +105,7 @@ export class Repairs {
   async #otherRun(): Promise<string | null> {
     const { runbook, nodes } = this.#context
     const { stateDir } = this.#options
-    if (this.#isLocked()) return 'another evha works on the chain'
+    if (this.#isLocked()) return 'another evha process is working on the chain'
     const [here] = this.#openRuns()
     if (here !== undefined) return `the run ${here.files.run} is not finished`
     const there = await openRunOn(runbook, nodes)

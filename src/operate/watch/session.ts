@@ -69,7 +69,9 @@ async function untilEdited(
     } catch (thrown) {
       rethrowUnless(thrown)
       if (thrown.message !== mistake)
-        options.tell(`the runbook stays as it was: ${thrown.message}; ${thrown.hint}`)
+        options.tell(
+          `evha cannot use the edited runbook, and keeps the previous one: ${thrown.message}; ${thrown.hint}`,
+        )
       mistake = thrown.message
     }
     if (next.digest === runbook.digest) return

@@ -85,8 +85,8 @@ test.each<[string, Partial<DaClient>, string, RegExp]>([
     'blocks',
     /does not answer within 1 min/,
   ],
-  ['401', { head: refused('', 401) }, 'blocks', /demands a token/],
-  ['a bad gateway', { head: refused('Bad Gateway', 502) }, 'blocks', /does not tell its height/],
+  ['401', { head: refused('', 401) }, 'blocks', /requires a token/],
+  ['a bad gateway', { head: refused('Bad Gateway', 502) }, 'blocks', /does not report its height/],
   [
     'a token to read',
     { maySubmit: refused("missing permission to invoke 'Submit' (need 'write')") },
@@ -97,7 +97,7 @@ test.each<[string, Partial<DaClient>, string, RegExp]>([
     'no consensus node',
     { maySubmit: refused('node is running without state access.') },
     'blocks',
-    /can only read/,
+    /is read-only/,
   ],
   [
     'an old local DA',
@@ -109,7 +109,7 @@ test.each<[string, Partial<DaClient>, string, RegExp]>([
     'another refusal',
     { maySubmit: refused('rate limited', 429) },
     'warns',
-    /does not show that it would take blobs/,
+    /gave an unexpected answer to an empty test submission/,
   ],
 ])('%s is a finding of that host', async (_, faults, level, what) => {
   expect(await findings(own, faults)).toMatchObject([
@@ -134,7 +134,7 @@ test("signing addresses that were copied to another DA node's member are named",
     found.filter(({ id }) => id === 'da-signer-copied').map(({ host, what }) => `${host}: ${what}`),
   ).toEqual(
     ['node-2', 'node-3'].map(
-      (name) => `${name}: it has the signing addresses of node-1, but another DA node`,
+      (name) => `${name}: it has the signing addresses of node-1, but a different DA node`,
     ),
   )
 })

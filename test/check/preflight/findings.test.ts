@@ -87,7 +87,7 @@ test.each([1_500, -1_500])('a clock %i ms off blocks; a tenth of that does not',
 
 test.each<[string, Partial<Survey>, RegExp]>([
   ['no binary', { binarySha256: '' }, /is missing/],
-  ['another binary', { binarySha256: 'zz' }, /another binary/],
+  ['another binary', { binarySha256: 'zz' }, /differs from the binary on/],
   ['data of its own', { anyDataThere: true }, /data below/],
   ['a key of its own', { signerSha256: 'zz' }, /already has a signer.json/],
   ['another genesis', { genesisSha256: 'zz' }, /another chain/],
@@ -101,7 +101,7 @@ test.each<[string, Partial<Survey>, RegExp]>([
 
 test('a peer that runs already blocks, and so does one that a reboot would start', () => {
   expect(whats(peerFindings(spec, fresh, up, healthy, runbook))).toEqual([
-    expect.stringMatching(/^blocks: .* runs already/),
+    expect.stringMatching(/^blocks: .* is already running/),
   ])
   const enabled = readUnit('LoadState=loaded\nActiveState=inactive\nUnitFileState=enabled\n')
   expect(peerFindings(spec, fresh, enabled, healthy, runbook)).toMatchObject([

@@ -109,8 +109,8 @@ test.each<[string, Partial<HostResources>, RegExp]>([
   ],
   ['an open passphrase', { modes: { '/p': '640' } }, /^warns: \/p has mode 640/],
   ['a key the user cannot read', { unreadable: ['/k'] }, /^blocks: ev-node cannot read \/k/],
-  ['no time server', { ntp: 'no' }, /^warns: NTP does not keep its clock/],
-  ['nobody who tells of one', { ntp: '' }, /^warns: it is unknown whether NTP keeps its clock/],
+  ['no time server', { ntp: 'no' }, /^warns: its clock is not synchronized by NTP/],
+  ['nobody who tells of one', { ntp: '' }, /^warns: it is unknown whether its clock is synchronized by NTP/],
 ])('%s is found, with a cure', (_name, change, what) => {
   const found = resourceFindings(nodeIn('/d'), { ...healthy, ...change }, 'ev-node', false)
   expect(whats(found)).toEqual([expect.stringMatching(what)])

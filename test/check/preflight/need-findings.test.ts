@@ -79,7 +79,7 @@ test('without them even the sequencer could not start again', () => {
   expect(first).toMatchObject({
     level: 'blocks',
     host: 'node-1',
-    why: expect.stringMatching(/not even to go back$/),
+    why: expect.stringMatching(/not even after an abort or a rollback$/),
   })
 })
 

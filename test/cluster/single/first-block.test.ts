@@ -37,7 +37,7 @@ async function waitInVain(active: string, log: string, start: Answer = {}) {
 
 const readLog = 'read its log on node-1: journalctl -u seq.service'
 
-const ended = 'node-1: the node has ended 3 times with one error'
+const ended = 'node-1: the node has exited 3 times with the same error'
 
 test('a node that exits every time is started again until its third end', async () => {
   expect(await waitInVain('failed', 'Error: disk full\n')).toEqual({

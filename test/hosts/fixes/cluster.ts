@@ -15,7 +15,7 @@ export const upkeep: readonly Fault[] = [
   },
   {
     breaks: configures('node-3', { 'raft.peers': peers('node-1') }),
-    says: /its evnode\.yaml names other members/,
+    says: /its evnode\.yaml lists different members/,
     fix: [
       'write the same members into raft.peers',
       configures('node-3', { 'raft.peers': peers('node-1', 'node-2') }),

@@ -88,17 +88,17 @@ export const peerRounds: Readonly<Record<string, readonly Fault[]>> = {
   'the future members': ground,
   'their keys and addresses': moreGround,
   'DA nodes that refuse': [
-    daNode(0, refuses('blob.Submit', 'node is running without state access'), /can only read/, '--core.ip'),
+    daNode(0, refuses('blob.Submit', 'node is running without state access'), /is read-only/, '--core.ip'),
     daNode(
       1,
       refuses('blob.Submit', 'keyring is locked'),
-      /does not show that it would take blobs/,
+      /gave an unexpected answer to an empty test submission/,
       'read the log of that DA node',
     ),
     daNode(
       2,
       refuses('header.LocalHead', 'store is closed'),
-      /does not tell its height/,
+      /does not report its height/,
       'read the log of that DA node',
     ),
   ],

@@ -81,7 +81,7 @@ const settings: readonly Fault[] = [
   {
     // These flags would win over the last two settings.
     breaks: editsUnit('node-1', '/rollkit.da.address/d; s/--evnode.node.block_time 1s//'),
-    says: /was started with another command line/,
+    says: /was started with a different command line/,
     fix: ['restart the sequencer once', restart],
   },
 ]

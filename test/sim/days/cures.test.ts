@@ -37,7 +37,9 @@ day('a restart fails while the finding stands for which check has printed it', a
   })
   expect(report.failure?.hint).not.toContain('evha restart')
   const { said } = await today.ends(1, 'resume')
-  expect(said).toMatch(/has not cured its finding.*is done, but the finding trailing-logs-few stands/)
+  expect(said).toMatch(
+    /the problem that it should fix is still there.*is done, but the finding trailing-logs-few remains/,
+  )
   expect(await today.run(0, restart)).toMatchObject({ ok: true, cure: { state: 'cured' }, failure: null })
 })
 
@@ -82,7 +84,7 @@ day('a repair says that it does not know, when its host no longer answers', asyn
   await today.migrated()
   await stop(today)
   const { said } = await today.ends(0, repair, { letGo: atEnd(() => today.cutOff('node-3')) })
-  expect(said).toMatch(/does not know whether a finding stands.*node-3.*Type: evha check/)
+  expect(said).toMatch(/does not know whether this command has fixed its findings.*node-3.*Type: evha check/)
 })
 
 day('check --fix fails while a warning stands that it has fixed', async (today) => {

@@ -168,7 +168,9 @@ day('three ends with one error end the wait; check names it, and the cure stays'
     today.host('node-1').files.remove(key)
   })
   const { failure } = await today.run(1, rollback, { startSingle: removes })
-  expect(failure?.message).toContain('node-1: the node has ended 3 times with one error: key file not found')
+  expect(failure?.message).toContain(
+    'node-1: the node has exited 3 times with the same error: key file not found',
+  )
   expect(today.sim.timeline.now - struckMs).toBeLessThan(30_000)
   expect((await today.check(3)).blockers[0]).toMatchObject({
     id: 'sequencer-down',

@@ -47,10 +47,10 @@ day(
       await today.wait(minutes(1))
     })
     expect(said).toMatch(
-      new RegExp(`^${leader} leads\nthe cluster is healthy\n${leader} is out: its unit is stopped`),
+      new RegExp(`^${leader} leads\nthe cluster is healthy\n${leader} does not vote: its unit is stopped`),
     )
-    expect(said).toContain(`${today.writer} leads in place of ${leader}`)
-    expect(said.match(/^(blocks|gone): [^:]+/gm)).toEqual([`blocks: ${leader}`, `gone: ${leader}`])
+    expect(said).toContain(`failover: ${today.writer} leads in place of ${leader}`)
+    expect(said.match(/^(blocks|resolved): [^:]+/gm)).toEqual([`blocks: ${leader}`, `resolved: ${leader}`])
     expect(said).toContain(`fix: evha repair ${today.runbook} ${leader} --state-dir`)
     expect(said.match(/^the cluster.*/gm)?.at(-1)).toBe('the cluster is healthy')
   },
@@ -74,7 +74,7 @@ day(
       "the cluster's state is unknown",
       'the cluster is degraded',
     ])
-    expect(said).not.toContain(`gone: ${out}`)
+    expect(said).not.toContain(`resolved: ${out}`)
     expect(said).not.toContain('repairing')
   },
 )
@@ -97,7 +97,7 @@ day(
     expect(await today.run(0, 'report')).toMatchObject({ procedure: 'repair', outcome: 'repaired' })
     today.movesOn()
     expect(await night(minutes(3), true)).toMatch(/in the last 5 minutes.* is repaired/s)
-    expect(await night(minutes(6), false)).toContain('two repairs of it in the last 24 hours')
+    expect(await night(minutes(6), false)).toContain('repair it twice in the last 24 hours')
   },
 )
 
@@ -142,7 +142,7 @@ day('after a recovery the watcher does not tell the operator to stop the only se
   await today.ends(0, `recover RUNBOOK ${confirm('recover')}`)
   const said = await watched(today, mayRepair, () => today.wait(minutes(2)))
   expect(said).toContain('a single sequencer runs')
-  expect(said).not.toMatch(/systemctl stop|repairing|is down|is out/)
+  expect(said).not.toMatch(/systemctl stop|repairing|is down|does not vote/)
 })
 
 day('a watcher follows an edit of the runbook, and keeps the last good one', async (today) => {
@@ -155,17 +155,17 @@ day('a watcher follows an edit of the runbook, and keeps the last good one', asy
     await stop(today, followers(today)[0] ?? '')
     await today.wait(10_000)
   })
-  expect(said.match(/the runbook (stays|has changed)|is out/g)).toEqual([
-    'the runbook stays',
+  expect(said.match(/keeps the previous one|the runbook has changed|does not vote:/g)).toEqual([
+    'keeps the previous one',
     'the runbook has changed',
-    'is out',
+    'does not vote:',
   ])
 })
 
 day('a watcher takes no approval but that of repairs on its own chain', async (today) => {
   expect((await today.ends(2, 'watch RUNBOOK --confirm repair=other')).said).toContain('names another chain')
   expect((await today.ends(2, `watch RUNBOOK ${confirm('recover')}`)).said).toContain(
-    'never passes the gate recover',
+    'cannot approve the gate recover',
   )
   expect((await today.ends(2, 'watch RUNBOOK --metrics localhost')).said).toContain('HOST:PORT')
 })

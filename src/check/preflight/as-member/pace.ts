@@ -76,9 +76,9 @@ export function paceFindings(
       'blocks-slower',
       everyNode,
       `the cluster would make about ${rateInWords(everyMs)} blocks a second, and the sequencer makes ${rateInWords(blockTimeMs)}`,
-      'each block waits three times for the network and the disks of a quorum',
+      'each block waits three times for the network and the disks of a majority',
       by === undefined
-        ? 'take hosts that are nearer to each other, or faster disks; or accept this, and write your name into the runbook: raft.waiveSlowerBlocks'
+        ? 'use hosts that are closer together, or faster disks; or accept this, and write your name into the runbook: raft.waiveSlowerBlocks'
         : `nothing: ${by} has accepted this`,
       seen,
     ),

@@ -64,7 +64,7 @@ export function surroundingFindings(host: string, printed: string): Finding[] {
     warns(
       'secret-volatile',
       host,
-      `${path} would lie in memory, and a reboot removes evha's copy`,
+      `${path} would be on a tmpfs, so a reboot would remove evha's copy`,
       'after that the member does not start, unless something writes the file again',
       'let your secrets agent write it on this host too; or name a path on a disk for this node in the runbook, such as passphraseFile',
       'its directory is on a tmpfs, and the file is not there yet',
@@ -117,7 +117,7 @@ function closedPortFindings(host: string, all: (label: string) => readonly strin
       'ports-only-by-docker',
       host,
       `its firewall has no rule for the published ports ${closed.join(', ')}`,
-      'Docker opens them past the firewall, and a member does not: the cutover would close them',
+      "Docker's published ports bypass the firewall, but a member's ports do not, so the cutover would close them",
       cure,
       isUfw ? 'ufw status verbose' : 'firewall-cmd --list-ports',
     ),

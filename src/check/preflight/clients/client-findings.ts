@@ -76,7 +76,7 @@ function chainFindings(look: ExecutionInspection, here: ExecutionInspection | nu
       blocks(
         'client-genesis',
         host,
-        `its execution client has another genesis (${genesis.value.hash}) than that of ${here.host}`,
+        `its execution client has a different genesis (${genesis.value.hash}) than that of ${here.host}`,
         'its states differ from the first block on: the node stops with `prevStateRoot mismatch at height 0`',
         cure,
         evidence,
@@ -95,7 +95,7 @@ function versionFindings(
       'client-version',
       host,
       `its execution client is ${version.value}, the client of ${here.host} is ${here.version.value}`,
-      'another version may compute another state from the same block, or lack a method that the node needs',
+      'a different version may compute a different state from the same block, or lack a method that the node needs',
       `install the version of ${here.host}`,
       `web3_clientVersion of ${withoutLogin(client.ethUrl)}`,
     ),
@@ -114,7 +114,7 @@ function stateFindings({ host, client, shared }: ExecutionInspection): RawFindin
         host,
         stateRoot === ''
           ? `its execution client does not have block ${number}`
-          : `its execution client has another state after block ${number} than the chain`,
+          : `its execution client has a different state after block ${number} than the chain`,
         'the node continues from this state and stops with `app hash mismatch`; if it leads, the chain is down',
         'name the client of this node in the runbook: nodes[].execution.ethUrl',
         `stateRoot of block ${number} of ${withoutLogin(client.ethUrl)}: ${stateRoot || 'no such block'}; appHash of the header at ${number + 1}: ${chainStateRoot}`,
@@ -146,7 +146,7 @@ function blockFindings(
         host,
         isFee
           ? `the blocks of its execution client pay their fees to ${own.feeRecipient || 'nobody'}, the blocks on ${here.host} to ${source.feeRecipient || 'nobody'}`
-          : `its execution client has another block ${number} than that of ${here.host}`,
+          : `its execution client has a different block ${number} than that of ${here.host}`,
         isFee
           ? 'the fee recipient is part of each block: the first transaction that pays a fee causes `app hash mismatch`'
           : 'the state is the same, but the block differs: the client has another version, or its node had another setting',
@@ -185,7 +185,7 @@ export function lostFindings(
       'client-blocks-pruned',
       host,
       `the store of ${source} no longer has block ${lost}, the first block that its execution client lacks`,
-      'the node replays missing blocks from its own store, a copy of that one; it cannot replay a pruned block',
+      'the node replays missing blocks from its own store, which is a copy of that store; it cannot replay a pruned block',
       `let evha copy the data of a client there: name a full node (traffic.fullNodes), or a snapshot (execution.copyFrom with execution.warmUp: copy); or first let a full node follow the chain from DA there`,
       `block ${lost} asked of ${source}: not found`,
     ),

@@ -83,7 +83,7 @@ export function oneClientTwice(nodes: readonly Host[], client: ExecutionClient):
           'client-shared',
           host.spec.name,
           `it has the same execution client as ${other.spec.name}: ${what} at ${withoutLogin(clientOn(host, client)[key])}`,
-          'two nodes would lead it to two different heads',
+          'two nodes would drive one client to two different heads',
           `give each node its own client, and name it in the runbook: nodes[].execution.${key}`,
           'the flags of the unit and the runbook',
         ),

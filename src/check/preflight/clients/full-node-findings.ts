@@ -18,7 +18,7 @@ export async function fullNodeFindings(
   const { spec } = fullNodeOf(peer)
   const resources = await runOk(context, peer, inspectFullNode(spec.unit))
   if (/^up$/m.test(resources)) return []
-  const whose = "of the full node that leads this host's execution client to the head"
+  const whose = "of the full node that syncs this host's execution client"
   return takenPorts(spec.name, readResources(resources), [
     [`RPC ${whose}`, spec.rpc.host, spec.rpc.port],
     [`P2P ${whose}`, spec.address, spec.p2pPort ?? away(p2pPort)],

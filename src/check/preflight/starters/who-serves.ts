@@ -82,7 +82,7 @@ const notFenced = ({ spec }: Host, source: Host): Finding =>
     'member-not-fenced',
     spec.name,
     `it runs as a member of the old cluster, and ${source.spec.name} makes the blocks alone since the recovery`,
-    'a quorum of the old members would sign blocks beside the sequencer',
+    'a majority of the old members would sign blocks beside the sequencer',
     'evha recover RUNBOOK; it fences the hosts that are back, and the sequencer keeps running',
     `${spec.unit} runs with Raft on, and lists ${source.spec.name} as a member`,
   )
@@ -113,7 +113,7 @@ async function otherRun(context: StepContext): Promise<Finding | null> {
       thrown.message.replace(`${name}: `, ''),
       'the files on the hosts belong to that run, and the chain may need them',
       thrown.hint,
-      `claim and decision of evha on ${name}`,
+      `evha's claim and decision files on ${name}`,
     )
   }
 }
@@ -156,7 +156,7 @@ const votesElsewhere = ({ spec }: Host, source: Host): Finding =>
     'member-of-other-cluster',
     spec.name,
     `it runs as a member of a cluster, but ${source.spec.name} makes the blocks of this chain alone`,
-    'evha cannot see which cluster that is; without this node it may lose its quorum',
+    'evha cannot see which cluster that is; without this node it may lose its majority',
     'look up its cluster under raft.peers in its evnode.yaml; name another host in the runbook',
     `${spec.unit} runs, and its configuration has Raft on`,
   )

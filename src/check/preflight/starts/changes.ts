@@ -138,7 +138,7 @@ export async function changedSinceTrial(context: CommonContext, hosts: readonly 
   if (context.dryRun) return ''
   const edited = await onEach(hosts, async (host) => editedIn(await listStartFiles(context, host)))
   return Object.entries(edited)
-    .flatMap(([name, paths]) => paths.map((path) => `${name}: ${path} has changed since its trial`))
+    .flatMap(([name, paths]) => paths.map((path) => `${name}: ${path} has changed since its trial start`))
     .join('; ')
 }
 
@@ -150,5 +150,5 @@ export async function refuseChanged(
 ): Promise<void> {
   const changed = await changedSinceTrial(context, hosts)
   if (changed !== '')
-    throw blocked(`${changed}, so evha has not stopped the chain`, `${again} tries the files as they are now`)
+    throw blocked(`${changed}, so evha has not stopped the chain`, `${again} tests the files as they are now`)
 }

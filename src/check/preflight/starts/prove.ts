@@ -249,7 +249,7 @@ async function tryNode(
   const binary = next[spec.binary]
   // The launcher runs the image that the host has now.
   if (next[containerFiles(containerDir(spec)).compose])
-    untried.add(`${spec.name}: the new image runs there, but the trial start had the present one`)
+    untried.add(`${spec.name}: the new image runs there, but the trial start used the current image`)
   const others = (await addressesOn(context, host)).filter(
     (own) => !/^(127\.|::1$|fe80:)/.test(own.ip) && !hasAddress([own], spec.address),
   )
@@ -271,7 +271,7 @@ async function tryNode(
     // Without Raft a sequencer on an empty home would sign block 1 again.
     if (!refusesRaft.test(thrown.message) || effectiveConfig({ unit, configText }).raft.enable) throw thrown
     untried.add(
-      `${spec.name}: ${binary ?? spec.binary} does not run with Raft, and only Raft keeps a node on trial from signing`,
+      `${spec.name}: ${binary ?? spec.binary} does not run with Raft, and only Raft keeps a node from signing during a trial start`,
     )
   }
 }
@@ -316,7 +316,7 @@ function refuseEditedMeanwhile({ spec }: Host, before: FileListing, { files }: P
   const edited = files.find(({ path, now }) => before.live.has(path) && versionIn(before, path) !== now)
   if (edited !== undefined)
     throw blocked(
-      `${spec.name}: ${edited.path} has changed during its trial`,
+      `${spec.name}: ${edited.path} has changed during its trial start`,
       'when nobody edits it any more: `evha resume`',
     )
 }

@@ -90,7 +90,7 @@ async function untilSigned(context: TrialContext, host: Host, made: string, sign
   const refused = (why: string) =>
     stuck(
       `${name}: ${unit} cannot sign with the KMS: ${why}`,
-      `give ${name} credentials that may get the key's public part and sign with it, and a way to the KMS; then \`evha resume\``,
+      `give ${name} credentials that may get the key's public part and sign with it, and network access to the KMS; then \`evha resume\``,
     )
   const genesis = await until(context, { timeoutMs: signedMs, everyMs: 250 }, async () => {
     const state = await unitStateOn(context, host, trialUnit(host.spec, 'smoke'))

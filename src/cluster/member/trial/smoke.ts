@@ -197,7 +197,7 @@ async function tryKms(context: TrialContext, host: Host, { unit }: OnTrial): Pro
   const filled = await withVariables((command) => runOk(context, host, command), named, user)
   const { kms } = effectiveConfig({ unit: filled, configText })
   if (kms === null)
-    throw stuck(`${spec.name}: its signer.signer_type is not kms, as that of the other nodes is`)
+    throw stuck(`${spec.name}: its signer.signer_type is not kms, but the other nodes use a KMS`)
   return trySigning(context, host, filled, kms)
 }
 

@@ -166,6 +166,6 @@ function notStartable(
 ) {
   return stuck(
     `${spec.name}: ${spec.unit} cannot be started there: ${why}`,
-    `${runbook.newChain === null || besideLive !== undefined ? 'the chain runs on' : 'no chain runs yet'}. On ${spec.name} ${cure}, or change ${unitPath(spec)}, which is its own file; then \`evha resume\``,
+    `${runbook.newChain === null || besideLive !== undefined ? 'the chain keeps running' : 'no chain runs yet'}. On ${spec.name} ${cure}, or change ${unitPath(spec)}, which is its own file; then \`evha resume\``,
   )
 }

@@ -46,7 +46,7 @@ export function refuseUnfit(
   const problem = binaryProblem(version, knownFlags)
   if (knownFlags === null || problem?.blocks === true)
     throw pointless(
-      `${host.spec.name}: ${problem?.blocks === true ? problem.problem : `the new ${what} does not run there: ${version || 'it says nothing'}`}`,
+      `${host.spec.name}: ${problem?.blocks === true ? problem.problem : `the new ${what} does not run there: ${version || 'it prints nothing'}`}`,
       again('a build for the architecture of that host'),
     )
 }

@@ -103,12 +103,12 @@ test.each<[string, Partial<ExecutionInspection>, string]>([
         blocks: { own: blockOf('8'), source: blockOf('7') },
       },
     },
-    'blocks: its execution client has another state after block 41 than the chain',
+    'blocks: its execution client has a different state after block 41 than the chain',
   ],
   [
     'has another block of the same state',
     { shared: sameState(blockOf('8')) },
-    'blocks: its execution client has another block 41 than that of node-1',
+    'blocks: its execution client has a different block 41 than that of node-1',
   ],
   [
     'pays its fees to somebody else',
@@ -167,7 +167,7 @@ test.each<[string, Partial<ExecutionInspection>, string]>([
 test("another genesis is compared with the flag and with the source's client", () => {
   expect(found({ genesis: block('b') }).map(({ what }) => what)).toEqual([
     `its execution client has the genesis ${hash('b')}, but the node's flags say ${hash('a')}`,
-    `its execution client has another genesis (${hash('b')}) than that of node-1`,
+    `its execution client has a different genesis (${hash('b')}) than that of node-1`,
   ])
 })
 

@@ -167,7 +167,7 @@ test("reports a process whose command line differs from the unit's present one",
   expect(found([...one.argv, '--evnode.da.namespace=other'])).toMatchObject([
     {
       level: 'warns',
-      what: `its process ${running.pid} was started with another command line than ev-node.service has now`,
+      what: `its process ${running.pid} was started with a different command line than ev-node.service has now`,
     },
   ])
 })
