@@ -86,7 +86,7 @@ function usageOf(error: CommanderError, command: Command): EvhaError {
 function howToType(command: Command): string {
   const [example] = examplesOf(command)
   if (command.parent === null || example === undefined) return '`evha --help` shows the commands'
-  return `${example[0]}; \`${fullName(command)} --help\` shows all of it`
+  return `${example[0]}; \`${fullName(command)} --help\` shows all options`
 }
 
 const lowerFirst = (text: string) => text.charAt(0).toLowerCase() + text.slice(1)

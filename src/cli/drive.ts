@@ -47,7 +47,8 @@ export async function driveCommand(
     },
     () => needsAnswer(narrator, confirms),
   )
-  if (shared.yes) talk(['--yes approves no gate: type the chain id there, or give --confirm GATE=CHAIN_ID'])
+  if (shared.yes)
+    talk(['--yes does not approve gates: type the chain id there, or give --confirm GATE=CHAIN_ID'])
   const terminal = { ...shared, stdin, stderr, env, closing: interrupts.closing }
   const asker = new TerminalApprover(terminal)
   const approver: Approver = {
@@ -121,7 +122,7 @@ function towardsWatch({ procedure, ok, run, next }: Report, stateDir: string): s
   if (!ok || !isOnlyTold(next ?? '') || !['migrate', 'bootstrap'].includes(procedure)) return null
   const { path } = readRun(findRun(stateDir, run)).runbook
   const says =
-    'Put the new unit and evnode.yaml into your configuration management; `evha report` has the rest. To be paged when the cluster needs you:'
+    'Put the new unit and evnode.yaml into your configuration management; `evha report` lists what else is on the hosts. To set up alerting:'
   return [
     ...wrap(says, widthOf(process.stderr)),
     `  ${withRunbook('evha watch RUNBOOK --set-up', path, stateDir)}`,
@@ -148,7 +149,10 @@ function codeOf(end: RunEnd, interrupts: Interrupts): ExitCode {
   return stopped ? (interrupts.exitCode() ?? end.exitCode) : end.exitCode
 }
 
-const spoken: Partial<Record<NodeJS.Signals, string>> = { SIGINT: 'Ctrl-C', SIGHUP: 'the terminal went away' }
+const spoken: Partial<Record<NodeJS.Signals, string>> = {
+  SIGINT: 'Ctrl-C',
+  SIGHUP: 'the terminal was closed',
+}
 
 export function tellPress(
   press: Press,

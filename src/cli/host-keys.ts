@@ -21,9 +21,9 @@ export async function withHostKeys<T>(terminal: TerminalSettings, work: () => Pr
       talk([
         'These host keys are not known yet:',
         ...keys.map(({ host, fingerprint }) => `  ${printable(host)}  ${fingerprint}`),
-        'On a host, this shows its own: cat /etc/ssh/*.pub | ssh-keygen -lf -',
+        'To compare, type on each host: cat /etc/ssh/*.pub | ssh-keygen -lf -',
       ])
-      if ((await askPlainly(terminal, 'type yes if they are the same')) !== 'yes') throw thrown
+      if ((await askPlainly(terminal, 'Do the fingerprints match? Type yes')) !== 'yes') throw thrown
       for (const { file, line } of keys) {
         remember(file, line)
         accepted.add(line)

@@ -31,7 +31,7 @@ export async function askClient(
   }
 }
 
-const noUrl = { kind: 'garbled', why: 'its address is no URL' } as const
+const noUrl = { kind: 'garbled', why: 'its address is not a URL' } as const
 
 /** The client with which the others are compared. */
 export interface Reference {
@@ -65,7 +65,7 @@ export function standOf(
     return {
       height,
       hash: null,
-      why: `its execution client stands at block ${number} and does not have block ${last}`,
+      why: `its execution client is at block ${number} and does not have block ${last}`,
     }
   return { height, hash, why: below(number) || otherBlock(number, hash, reference) }
 }
@@ -73,9 +73,9 @@ export function standOf(
 function otherBlock(number: number, hash: string, { of, hashes }: Reference): string {
   const there = hashes.get(number)
   if (there === undefined)
-    return `block ${number} of its execution client cannot be compared: that of ${of} does not give its own`
+    return `block ${number} of its execution client cannot be compared: the client of ${of} does not return that block`
   if (there === hash) return ''
-  return `its execution client has another block ${number} (${short(hash)}) than that of ${of} (${short(there)})`
+  return `its execution client has a different block ${number} (${short(hash)}) from the client of ${of} (${short(there)})`
 }
 
 const short = (hash: string) => `${hash.slice(0, 6)}…${hash.slice(-2)}`

@@ -28,7 +28,7 @@ export async function clientsBack(
   const takenBack = takenBackIn(events)
   if (takenBack !== null)
     context.tell(
-      `${name}: its execution client was at block ${takenBack.from}, ahead of its store; the node took it back to ${takenBack.to} by itself`,
+      `${name}: its execution client was at block ${takenBack.from}, ahead of its store; the node rolled it back to ${takenBack.to} by itself`,
     )
   for (const [of, { why }] of Object.entries(clients)) if (why !== '') context.tell(`${of}: ${why}`)
   return { clients, ...(takenBack === null ? {} : { takenBack }) }
@@ -46,6 +46,6 @@ async function standNow(context: StepContext, host: Host, height: number): Promi
   return {
     height: number,
     hash,
-    why: `its execution client stands at block ${number} and its node at ${height}: is it the client that the node drives?`,
+    why: `its execution client is at block ${number} and its node at ${height}: is it the client that the node drives?`,
   }
 }

@@ -87,7 +87,7 @@ export function ruleFindings(all: readonly ClientRules[]): Finding[] {
     all.map(({ name, loaded: own }) => [name, own && Object.fromEntries(Object.entries(own).filter(counts))]),
   )
   const rules = loaded.length > 0 ? loaded : differing('fork')
-  const upgrade = (command: string) => `${command}; a full node's client you restart yourself`
+  const upgrade = (command: string) => `${command}; restart the clients of full nodes yourself`
   const unloaded = all.flatMap(({ name, loaded: own, written }) => {
     const [key] = own && written ? changedKeys(own, written).filter((one) => /^evolve\.|Time$/.test(one)) : []
     return key === undefined ? [] : { name, says: `the process has another ${key}` }

@@ -65,7 +65,7 @@ export class InNoVolume extends EvhaError {
   constructor(container: Container, home: string) {
     super({
       kind: 'blocked',
-      message: `${container.name}: ${home} lies in no volume: chain and key would be gone with the container`,
+      message: `${container.name}: ${home} is not in a volume: chain and key would be deleted with the container`,
       changedAnything: 'no',
       retryable: true,
       hint: `${notYetUp}; ${intoVolume(container, home)}; ${recreate(container)}`,
@@ -84,8 +84,8 @@ export function homeIn(container: Container): HeldHome {
   const inside = homeOfStart(argv, container.workingDirectory) || (homes.length === 1 ? (homes[0] ?? '') : '')
   if (inside === '')
     throw blocked(
-      `${name}: its node is started without --home, and evha cannot tell where the chain lies`,
-      `first keep everything in it: ${quoteAll(['docker', 'commit', name, savedImage(name)])}; see that the home lies in a volume; only then add --home DIR to the command of the service`,
+      `${name}: its node is started without --home, and evha cannot tell where its data is`,
+      `first keep everything in it: ${quoteAll(['docker', 'commit', name, savedImage(name)])}; make sure that the home is in a volume; only then add --home DIR to the command of the service`,
     )
   const mount = mountOf(inside, mounts)
   if (mount === undefined) throw new InNoVolume(container, inside)

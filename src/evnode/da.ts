@@ -97,7 +97,7 @@ export function daTarget(address: string): UrlTarget {
   const target = urlTarget(address)
   if (target !== undefined) return target
   throw usage(
-    `da.address ${JSON.stringify(address)} is no address`,
+    `da.address ${JSON.stringify(address)} is not an address`,
     'write it as http://host:port, in the evnode.yaml of the sequencer',
   )
 }

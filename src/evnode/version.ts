@@ -93,7 +93,7 @@ export function versionProblem(said: string): ConfigProblem | null {
   if (version.kind === 'unstamped')
     return {
       blocks: false,
-      problem: 'the binary does not tell its version, nor its flags',
+      problem: 'the binary reports neither its version nor its flags',
       why: `evha knows the node as of ${knownVersion}; before ${oldestVersion} it cannot be a cluster member`,
       cure: 'see which version it was built from; evha compares the binaries by their sha256',
     }

@@ -22,7 +22,7 @@ export async function installBinary(
   if (found === wanted) return
   if (found !== undefined && found !== replaces)
     throw stuck(
-      `${peer.spec.name}: ${binary} is another binary than on the source`,
+      `${peer.spec.name}: ${binary} differs from the binary on the source`,
       `install the binary of ${from.spec.name} there, then \`evha resume\``,
     )
   const relayed = await context.ops.relay(

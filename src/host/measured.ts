@@ -23,7 +23,7 @@ export const unmeasuredFindings = (name: string, all: readonly Unmeasured[] = []
       'not-checked',
       name,
       `evha could not measure ${what}: ${why}`,
-      'evha concludes nothing from a probe that failed',
+      'without this measurement evha cannot tell whether the host is ready',
       'fix what the message names; then type the command again',
       why,
     ),

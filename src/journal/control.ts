@@ -32,7 +32,7 @@ export function writeControl(runDir: string, control: Control): void {
         message: `the run could not be asked to ${control}: ${cause instanceof Error ? cause.message : String(cause)}`,
         changedAnything: 'no',
         retryable: true,
-        hint: 'make room on the disk and type it again; or press Ctrl-C where the run is driven',
+        hint: 'make room on the disk and type it again; or press Ctrl-C in the terminal of the run',
       },
       { cause },
     )

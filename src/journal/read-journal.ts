@@ -111,6 +111,6 @@ function damaged(path: string, index: number, why: string): EvhaError {
     message: `line ${index + 1} of the journal ${path} is damaged: ${why}`,
     changedAnything: 'unknown',
     retryable: false,
-    hint: 'do not start or stop a node; keep the file as it is, compare it with a backup or the copies on the hosts, and look at the hosts with `evha check`',
+    hint: 'do not start or stop a node; keep the file as it is, compare it with a backup or the copies on the hosts, and inspect the hosts with `evha check`',
   })
 }

@@ -130,8 +130,8 @@ function lostFailure(host: string, stands: string): Failure {
   const [epoch, , , by, since] = stands.split(' ')
   const who =
     by === undefined
-      ? `${host} knows no lease of this run any more`
-      : `${by} holds the run since ${since}, epoch ${epoch}, as ${host} knows`
+      ? `${host} no longer has the lock of this run`
+      : `${by} holds the run since ${since}, epoch ${epoch}, according to ${host}`
   return {
     kind: 'locked',
     message: `${who}: this process no longer changes anything`,

@@ -20,7 +20,7 @@ export function evidenceOf(facts: Partial<MigrationFacts>): Evidence[] {
     ['the chain as it was found', found(facts)],
     ['the trial start', trial(facts)],
     ['the stop of the single sequencer', stopped(facts)],
-    ['the same content everywhere', equal(facts)],
+    ['the comparison of the stores', equal(facts)],
     ['the execution clients at the last block', clientsAtStop(facts)],
     ['the decision', decided(facts)],
     ['the cluster', cluster(facts)],
@@ -46,7 +46,7 @@ function trial({ smoke, preparePeers }: Partial<MigrationFacts>): EvidenceRow[] 
   if (smoke === undefined) return []
   const starts = Object.entries(smoke.startMs).map(([name, ms]) => `${name} ${ms} ms`)
   const rows: EvidenceRow[] = [
-    ['start to bootstrapped', starts.join(', ')],
+    ['time until Raft was bootstrapped', starts.join(', ')],
     ['stamp of the Raft directories', smoke.stamp],
   ]
   return preparePeers === undefined ? rows : [...rows, ['Raft timing', preparePeers.timing]]
@@ -60,8 +60,8 @@ function stopped({ fence, stopSource }: Partial<MigrationFacts>): EvidenceRow[] 
   return [
     ...rows,
     ['last block', String(stopSource.height)],
-    ['stop asked', new Date(stopSource.stopAtMs).toISOString()],
-    ['exit 0 seen', new Date(stopSource.exitAtMs).toISOString()],
+    ['stop requested', new Date(stopSource.stopAtMs).toISOString()],
+    ['clean exit seen', new Date(stopSource.exitAtMs).toISOString()],
   ]
 }
 
@@ -85,7 +85,7 @@ const clientRows = (clients: ClientStands | undefined): EvidenceRow[] =>
   Object.entries(clients ?? {}).map(([name, stand]) => [`execution client of ${name}`, standing(stand)])
 
 function standing({ height, hash, why }: ClientStand): string {
-  const block = height === null ? 'not told' : `block ${height}${hash === null ? '' : `, ${hash}`}`
+  const block = height === null ? 'not known' : `block ${height}${hash === null ? '' : `, ${hash}`}`
   return why === '' ? block : `${block}: ${why}`
 }
 
@@ -93,8 +93,8 @@ function decided({ decide, readDecision, warmPeers, startQuorum }: Partial<Migra
   const rows: EvidenceRow[] = []
   const fell = readDecision ?? decide
   if (fell !== undefined) rows.push(['decision file', fell.decision])
-  if (warmPeers !== undefined) rows.push(['warm before it', warmPeers.warm.join(', ')])
-  if (startQuorum !== undefined) rows.push(['made the quorum', startQuorum.last])
+  if (warmPeers !== undefined) rows.push(['started before the decision', warmPeers.warm.join(', ')])
+  if (startQuorum !== undefined) rows.push(['completed the majority', startQuorum.last])
   return rows
 }
 
@@ -102,7 +102,7 @@ function cluster({ proveEqual, soak, verifyElection }: Partial<MigrationFacts>):
   const seen = soak ?? verifyElection
   if (seen === undefined) return []
   const rows: EvidenceRow[] = [
-    ['leader', seen.leader || 'not told by the nodes yet'],
+    ['leader', seen.leader || 'not reported by the nodes yet'],
     ['voting', seen.voting.join(', ')],
     ['not voting', named(seen.notVoting)],
     ['first cluster block', String(seen.firstClusterHeight)],
@@ -142,7 +142,7 @@ export function evidenceOfTwice(
   if (stopped !== undefined) {
     const { unreached } = stopped
     const without = unreached.length === 0 ? '' : `; not reached, stop it by hand: ${unreached.join(', ')}`
-    rows.push(['every node was stopped', `its permits are taken${without}`])
+    rows.push(['every node was stopped', `none has a permit to start${without}`])
   }
   return [{ title: 'a height was signed twice', rows }]
 }
@@ -175,7 +175,10 @@ function rolledBack({
   if (seeSingleBlock !== undefined) rows.push(['block after the rollback', String(seeSingleBlock.height)])
   const { clients, takenBack } = seeSingleBlock ?? seeBlock ?? {}
   if (takenBack !== undefined)
-    rows.push(['execution client, taken back by its node', `from block ${takenBack.from} to ${takenBack.to}`])
+    rows.push([
+      'execution client, rolled back by its node',
+      `from block ${takenBack.from} to ${takenBack.to}`,
+    ])
   rows.push(...clientRows(clients))
   return rows
 }

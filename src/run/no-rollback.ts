@@ -11,10 +11,10 @@ function wayBackFrom(view: StateView, { noun, hasRollback, worksOn }: Procedure)
   if (!hasRollback && worksOn === 'single')
     return `\`evha abort\` cancels an open ${noun}; \`evha restart RUNBOOK --binary FILE\` or \`--image NAME\` changes the version again`
   if (!hasRollback)
-    return `a ${noun} has no rollback; \`evha recover RUNBOOK\` leads from a cluster to one sequencer`
+    return `a ${noun} has no rollback; \`evha recover RUNBOOK\` turns a cluster back into a single sequencer`
   if (view.final && view.outcome?.went === 'back')
-    return 'the single sequencer has the chain already; `evha migrate RUNBOOK` begins again'
+    return 'the chain is back on the single sequencer already; `evha migrate RUNBOOK` begins again'
   return view.tags.has('irreversible')
-    ? 'after finish `evha recover RUNBOOK` leads back to one sequencer'
-    : 'before the point of no return `evha abort` goes back'
+    ? 'after the finish gate only `evha recover RUNBOOK` turns the cluster back into a single sequencer'
+    : 'the run has not reached its point of no return, so `evha abort` undoes it'
 }

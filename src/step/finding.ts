@@ -80,7 +80,7 @@ export async function tried<T>(
     const what = thrown.message.replace(`${spec.name}: `, '')
     const why = 'evha does not touch a host that it cannot check'
     findings.push(
-      blocks('not-checked', spec.name, what, why, thrown.hint, 'the answer when evha looked at it'),
+      blocks('not-checked', spec.name, what, why, thrown.hint, 'the answer when evha inspected it'),
     )
     return null
   }

@@ -113,7 +113,7 @@ export function contradiction(message: string): EvhaError {
     message,
     changedAnything: 'unknown',
     retryable: false,
-    hint: 'start no node; read `evha report`, compare the named hosts, then choose between `evha abort` and `evha recover RUNBOOK`',
+    hint: 'do not start a node; read `evha report`, compare the named hosts, then choose between `evha abort` and `evha recover RUNBOOK`',
   })
 }
 

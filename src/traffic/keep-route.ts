@@ -144,6 +144,6 @@ export function routeRows(context: NodesContext): GateEvidence['evidence'] {
   if (route === null) return []
   if (route.forWallets)
     return [['wallets', `${routeInWords(context, route)} answers while any client is at the head`]]
-  const says = `requests to ${routeInWords(context, route)} wait, for ${duration(waitMaxMs)} at most; the producer seals what it has before it stops`
+  const says = `requests to ${routeInWords(context, route)} wait, for ${duration(waitMaxMs)} at most; accepted transactions go into a block before the producer stops`
   return [['users', says]]
 }

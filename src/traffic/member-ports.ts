@@ -143,7 +143,8 @@ export async function limitPorts(context: NodesContext): Promise<void> {
       ? { admitted: wanted, shutOut: '' }
       : await besideConnections(context, host, wanted)
     await runOk(context, host, admit(host, admitted))
-    if (shutOut !== '') context.tell(`${host.spec.name} shuts out ${shutOut}: that is neither a member nor a proxy`)
+    if (shutOut !== '')
+      context.tell(`${host.spec.name} shuts out ${shutOut}: that is neither a member nor a proxy`)
   })
   await Promise.all(written)
 }

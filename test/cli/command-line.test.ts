@@ -179,7 +179,7 @@ test('unreachable hosts block the check, with nothing changed', async () => {
   const text = await evha(['check', runbook, '--state-dir', stateDir])
   expect(text.exitCode).toBe(3)
   expect(text.stdout).toContain(
-    'the state of lab-chain is not known: no host lets evha in; 3 problems to fix',
+    'the state of lab-chain is not known: evha cannot log in to any host; 3 problems to fix',
   )
   const json = await evha(['check', runbook, '--state-dir', stateDir, '--json'])
   expect(json.exitCode).toBe(3)
@@ -200,7 +200,7 @@ test('a migrate without a reachable host ends with 3, a report, and the next com
   expect(ended.exitCode).toBe(3)
   const report = JSON.parse(ended.stdout)
   expect(report).toMatchObject({ chain: 'lab-chain', outcome: 'failed', state: 'check', nodesTotal: 3 })
-  expect(ended.stderr).toContain('--yes approves no gate')
+  expect(ended.stderr).toContain('--yes does not approve gates')
   expect(ended.stderr).toContain(`journal and log: ${join(own, 'runs', report.run)}`)
   expect(ended.stderr).toContain(`log: ${join(own, 'runs', report.run, 'evha.log')}`)
   // The state directory has a space and quotes in its name, and a shell must be able to read the printed command.

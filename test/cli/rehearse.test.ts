@@ -38,7 +38,7 @@ test.each<[string, () => readonly string[], number, RegExp]>([
     'a host and the lab',
     () => [file('p.yaml', production), '--on', 'a@b@c', '--on', 'lab'],
     2,
-    /nor with lab/,
+    /cannot be combined with .*--on lab/,
   ],
 ])('%s is a usage error, and nothing is done', async (_what, args, code, says) => {
   const ended = await evha(['rehearse', ...args(), '--state-dir', dir])

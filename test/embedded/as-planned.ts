@@ -8,7 +8,7 @@ import { filesOf, type Lab } from './lab.ts'
 
 /** What no dry run lists: work that depends on the live store, and the lease and journal that every run keeps. */
 const unplanned =
-  /: (dig holes|remove \d+ files the source|(take|renew|give) the lease|(keep|install) the journal)/
+  /: (make the files of .* sparse|remove \d+ files the source|(take|renew|give) the lease|(keep|install) the journal)/
 
 /** Which command does what on which host, without the run's id. */
 export const purposes = (run: string, commands: readonly PlannedCommand[]): string[] =>

@@ -98,7 +98,7 @@ test('each client that lacks a setting gets one note, and an unseen client gets 
     'node-2': { keepsHead: false, goesBack: false, hearsAtOnce: false },
   })
   expect(found.slice(1).map(({ level, host, what }) => [level, host, what])).toEqual([
-    ['notes', 'node-1', 'an execution client that is killed comes back some blocks short (node-1, node-2)'],
+    ['notes', 'node-1', 'an execution client that is killed loses its newest blocks (node-1, node-2)'],
     ['warns', 'node-2', 'an execution client that is ahead of its node makes no next block (node-2)'],
     ['notes', 'node-2', expect.stringMatching(/misses the transactions that wait at its peers \(node-2\)/)],
   ])

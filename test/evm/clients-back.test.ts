@@ -61,7 +61,7 @@ test('reports a client that its node rolled back, and the head of every client',
     },
   })
   expect(told[0]).toBe(
-    'node-1: its execution client was at block 107, ahead of its store; the node took it back to 105 by itself',
+    'node-1: its execution client was at block 107, ahead of its store; the node rolled it back to 105 by itself',
   )
   expect(told[1]).toMatch(/^node-3: its execution client does not answer/)
 })
@@ -71,7 +71,7 @@ test('names a client below the head of the sequencer that drives it', async () =
   expect(await look()).toEqual({
     clients: {
       'node-1': expect.objectContaining({
-        why: 'its execution client stands at block 104 and its node at 106: is it the client that the node drives?',
+        why: 'its execution client is at block 104 and its node at 106: is it the client that the node drives?',
       }),
     },
   })

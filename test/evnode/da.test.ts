@@ -90,7 +90,7 @@ test.each([
 })
 
 test('an invalid address is refused as usage', () => {
-  expect(() => daTarget('http://:x')).toThrow(/is no address/)
+  expect(() => daTarget('http://:x')).toThrow(/is not an address/)
 })
 
 test.each([

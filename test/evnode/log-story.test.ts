@@ -22,7 +22,7 @@ test('a single sequencer from its start to a clean stop', () => {
     'was told to stop',
     'stopped cleanly',
   ])
-  expect(story.next).toBe('the node was stopped cleanly: start it when it shall run')
+  expect(story.next).toBe('the node was stopped cleanly: start it if it should run')
 })
 
 test('the third node of a cluster that becomes its leader', () => {
@@ -80,7 +80,7 @@ test('a leader that replays to its execution client: how long there will be no b
 test('a client that begins no block: the node halts at every start, and no data should be removed', () => {
   const story = storyOf(fixture('logs/client-begins-no-block.log'))
   expect(says(story)).toContain(
-    'found its execution client at block 91318, ahead of its store, and takes it back to 91317',
+    'found its execution client at block 91318, ahead of its store, and rolls it back to 91317',
   )
   expect(story.errors).toHaveLength(1)
   expect(story.unexplained).toEqual([])

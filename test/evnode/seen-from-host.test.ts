@@ -113,7 +113,7 @@ test('a setting without an equivalent on a host is refused with its cure', () =>
     /opens it on no public address such as 192.0.2.11/,
   )
   const stray = { ...sequencer, argv: [...sequencer.argv, '--evm.genesis', '/etc/genesis.json'] }
-  expect(() => view(stray)).toThrow(/names \/etc\/genesis.json, which lies in no volume/)
+  expect(() => view(stray)).toThrow(/names \/etc\/genesis.json, which is not in a volume/)
 })
 
 test('no P2P port that only Compose knows opens on a public address', () => {
@@ -124,7 +124,7 @@ test('no P2P port that only Compose knows opens on a public address', () => {
 
 test('a key that would disappear with its container is refused', () => {
   const without = { ...sequencer, mounts: [] }
-  expect(() => homeIn(without)).toThrow(/chain and key would be gone with the container/)
+  expect(() => homeIn(without)).toThrow(/chain and key would be deleted with the container/)
   const apart = {
     ...sequencer,
     mounts: [volume, { source: '/k', destination: '/root/.evm/config/signer.json' }],

@@ -47,9 +47,7 @@ test("with two versions of one epoch the majority's counts; without a majority n
   ]) {
     const refusal = refusedBy(() => chooseCopy(copies, 3))
     expect(refusal.kind).toBe('contradiction')
-    expect(refusal.message).toMatch(
-      /(this workstation|node-1) and the one on node-\d went different ways after line 3/,
-    )
+    expect(refusal.message).toMatch(/(this workstation|node-1) and the one on node-\d differ after line 3/)
   }
 })
 

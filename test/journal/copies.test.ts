@@ -153,5 +153,7 @@ test('a copy with a flipped byte, of another run, or without any complete line i
     kind: 'contradiction',
     message: expect.stringContaining('node-4 does not answer'),
   })
-  expect(refusedBy(() => mustBeMajority(read, 1, ['node-1'])).message).toContain('node-1 must tell')
+  expect(refusedBy(() => mustBeMajority(read, 1, ['node-1'])).message).toContain(
+    'must read the journal on node-1',
+  )
 })

@@ -109,7 +109,7 @@ test('a living holder is not replaced; a dead one of the same workstation is at 
   const two = workstation(hosts)
   await expect(two.lease.take(wanted('b@two'))).rejects.toMatchObject({
     kind: 'locked',
-    message: expect.stringMatching(/a@one holds the run lab-chain-.* since 20.*epoch 1, and is at work/),
+    message: expect.stringMatching(/a@one holds the run lab-chain-.* since 20.*epoch 1, and is still active/),
   })
   await beat.stop()
   expect(await two.lease.take(wanted('a@one', { holder: 'again', dead: ['of-a@one'] }))).toMatchObject({
@@ -247,7 +247,7 @@ test('a host that was away when the lease was taken gets it with its first comma
   for (const { evha } of hosts) rmSync(evha, { recursive: true })
   await expect(door.run(write(file, 'y'))).rejects.toMatchObject({
     kind: 'locked',
-    message: expect.stringContaining('node-3 knows no lease of this run any more'),
+    message: expect.stringContaining('node-3 no longer has the lock of this run'),
   })
   expect(existsSync(file)).toBe(false)
 })
@@ -263,7 +263,7 @@ test('a host that cannot store the lease gives its reason, and nobody loses the 
   writeFileSync(third.evha, '')
   await expect((one.doors[2] as Remote).run(write('/dev/null', 'x'))).rejects.toMatchObject({
     kind: 'failed',
-    message: expect.stringContaining('node-3: the lease could not be taken there'),
+    message: expect.stringContaining('node-3: the lock could not be taken there'),
   })
   expect(one.leaseCheck.lost).toBeNull()
 })

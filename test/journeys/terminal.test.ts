@@ -107,8 +107,8 @@ journey('terminal', { setUps: { tarball: onLab(3), 'git-url': onLab(3) } }, (sta
         ['another one (at least one more', logins[2]],
         ['another one (enter', ''],
         ['passphrase of', phrase],
-        ['type yes if they are the same', 'yes'],
-        ['where shall users send', ''],
+        ['Do the fingerprints match? Type yes', 'yes'],
+        ['where should the proxy run', ''],
       ] as const) {
         await run.shows(question)
         run.type(`${answer}${enter}`)

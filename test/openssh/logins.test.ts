@@ -93,7 +93,7 @@ describe.skipIf(noSshd !== undefined)(`logins${noSshd === undefined ? '' : ` (${
     appendFileSync(known, `@revoked * ${key}\n`)
     await expect(door(target).run(hello)).rejects.toMatchObject({
       kind: 'hostKey',
-      message: expect.stringMatching(/host key of door, the way to node-1 .* is revoked/),
+      message: expect.stringMatching(/host key of door, the jump host for node-1 .* is revoked/),
     })
   })
 
@@ -180,7 +180,7 @@ describe.skipIf(noSshd !== undefined)(`logins${noSshd === undefined ? '' : ` (${
     remote.login?.quiet(true)
     await lose()
     await expect(remote.run(hello)).rejects.toMatchObject({
-      message: expect.stringContaining('asks for nothing'),
+      message: expect.stringContaining('does not wait for input'),
     })
     remote.login?.quiet(false)
     expect(await remote.run(hello)).toMatchObject({ stdout: 'hello\n' })

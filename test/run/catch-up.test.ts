@@ -80,9 +80,9 @@ test('takes over what the hosts have beyond this journal', async () => {
   expect(readFileSync(run.files.journal, 'utf8')).toBe(longer.map((line) => `${line}\n`).join(''))
   expect(aside(one)).toEqual([])
   expect([...known.values()].sort()).toEqual([...all.slice(1).map(() => longer.length - 1), longer.length])
-  expect(one.said.join('\n')).toMatch(/1 records that are not here .*: they are taken over/)
+  expect(one.said.join('\n')).toMatch(/1 records that are not here .*: evha adds them here/)
   expect(one.said.at(-1)).toMatch(
-    /^known after \d+\.\d s from the journal and \d copies on the hosts: preparing the peers/,
+    /^read the journal and \d copies on the hosts in \d+\.\d s\. The run is at: preparing the peers/,
   )
   closeRun(run)
 })
@@ -144,7 +144,9 @@ test('a tail that no host acknowledged is set aside if the run was held in a hig
   expect(run.journal.lines).toEqual(there)
   const [kept = ''] = aside(one)
   expect(readFileSync(join(run.files.dir, kept))).toEqual(ours)
-  expect(one.said.join('\n')).toMatch(/epoch 2 is newer than 1.*1 records of this one are set aside/)
+  expect(one.said.join('\n')).toMatch(
+    /epoch 2 is newer than 1.*evha uses that journal, and moves 1 local records to/,
+  )
   // The run can continue with it.
   run.journal.append(note('next'))
   closeRun(run)
@@ -182,7 +184,7 @@ test('two versions without a majority: both are named, and nothing is changed', 
   const before = readFileSync(one.run.files.journal)
   await expect(caughtUp(one)).rejects.toMatchObject({
     kind: 'contradiction',
-    message: expect.stringMatching(/node-1 and the one on node-3 went different ways after line 4/),
+    message: expect.stringMatching(/node-1 and the one on node-3 differ after line 4/),
   })
   expect(readFileSync(one.run.files.journal).equals(before)).toBe(true)
   expect(one.local.flatMap(({ says }) => says)).toEqual(all.map(() => 'read the copy of the journal'))
@@ -196,7 +198,7 @@ test('node-1 must answer before the commit; without a majority no run continues'
   source.down = true
   await expect(caughtUp(one)).rejects.toMatchObject({
     kind: 'unreachable',
-    message: expect.stringContaining('node-1 must tell'),
+    message: expect.stringContaining('must read the journal on node-1'),
   })
   source.down = false
   second.down = true

@@ -46,7 +46,7 @@ test('each second of the window shows its predicted end, beside the budget', () 
   second()
   second()
   expect(told.at(-1)).toBe(
-    'window: 3.0 s of 6.5 s; first cluster block predicted at 7.0 s, too late: the run goes back by itself when the budget is spent',
+    'window: 3.0 s of 6.5 s; first cluster block predicted at 7.0 s, too late: the run goes back by itself when the downtime budget is used up',
   )
   forecast.entered(view('commit.start'), window)
   second()

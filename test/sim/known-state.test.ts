@@ -23,7 +23,7 @@ async function knownAfterSeconds(state: string, elsewhere: boolean): Promise<num
       }
     }
     sim.hears = (text) => {
-      if (!text.startsWith('known after ')) return
+      if (!text.startsWith('read the journal and ')) return
       const typed = sim.story.findLast((line) => line.includes(' $ evha ')) ?? ''
       known.push((sim.timeline.now - startMs) / 1_000 - Number.parseFloat(typed))
     }

@@ -100,7 +100,7 @@ test.each([
     ['  next: `evha resume` continues the migration'],
   ],
   ['make room, then `evha resume`', ['  next: make room']],
-  ['type `evha resume` in a session that outlives its window, such as tmux', []],
+  ['type `evha resume` in a session that survives a closed terminal, such as tmux', []],
 ])('an aborted run keeps only the advice that still holds: %s', (hint, advice) => {
   const aborted = {
     outcome: 'aborted',
@@ -128,6 +128,6 @@ test('a run that has changed nothing may begin again with a corrected runbook', 
   const stopped = { ...end, outcome: 'failed' as const, exitCode: 3 as const }
   const lines = endLines({ end: stopped, log: null, untouched: false, asks: true, isFresh: true })
   expect(lines.join('\n')).toMatch(
-    /after a change of the runbook type your first command again instead:\n {2}evha resume r$/,
+    /if you change the runbook, repeat your first command\. Otherwise continue with:\n {2}evha resume r$/,
   )
 })

@@ -61,5 +61,5 @@ test("the operator's entries stay, and a second set-up adds nothing twice", () =
     route: { receiver: 'mail', routes: [{ receiver: 'evha' }] },
     receivers: [{ name: 'mail' }, { name: 'evha', webhook_configs: [{ url: 'http://a/#: b' }] }],
   })
-  expect(() => prometheusConfig(`${own}rule_files: []`, 'a:1')).toThrow('no valid configuration')
+  expect(() => prometheusConfig(`${own}rule_files: []`, 'a:1')).toThrow('not a valid configuration')
 })

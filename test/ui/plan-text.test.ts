@@ -61,7 +61,14 @@ test('the gates and a diff come first; the details have each command once with a
   ])
   expect(planText(plan, 80)).not.toContain('read the head')
   const text = planText(plan, 80) + planDetails(plan, 80) + commandsText(plan)
-  const order = ['my-chain', 'evnode.yaml', 'In words', 'Not known yet', 'Step by step', '1 script']
+  const order = [
+    'my-chain',
+    'evnode.yaml',
+    'What each step does',
+    'Not known yet',
+    'Step by step',
+    '1 script',
+  ]
   expect(order.map((words) => text.indexOf(words)).every((at, i, all) => at > (all[i - 1] ?? -1))).toBe(true)
   expect(text).toContain('asks you: ready to cut over')
   expect(text).toContain('if you approve: the chain stops')

@@ -100,12 +100,12 @@ test.each<[string, Partial<Report>, string]>([
   [
     'rolled back',
     { ...back, outcome: 'rolledBack' },
-    'The chain lab-chain was rolled back and was down for 5.1 s: node-1 produces alone again.',
+    'The chain lab-chain was rolled back and was down for 5.1 s: node-1 is the single sequencer again.',
   ],
   [
     'returned',
     { ...back, outcome: 'returned' },
-    'The chain lab-chain was not migrated yet; it was down for 5.1 s, and node-1 produces alone again.',
+    'The chain lab-chain was not migrated yet; it was down for 5.1 s, and node-1 is the single sequencer again.',
   ],
   [
     'aborted in time',

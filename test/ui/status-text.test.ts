@@ -7,7 +7,7 @@ test('the state of a waiting run, and the command to type', () => {
   run        lab-chain-20260131T120000-a1b2
   state      gate.cutover: ready to cut over; the chain runs on node-1 until you approve
   attempt    1
-  driven     no evha process is working on it
+  active     no evha process is working on it
   directory  /var/evha/runs/lab-chain-20260131T120000-a1b2
 
 continue with:
@@ -42,7 +42,7 @@ test('a state whose sentence has its name is not named twice', () => {
 
 test('a run in progress offers no resume', () => {
   const text = statusText({ ...status, running: true })
-  expect(text).toContain('driven     yes')
+  expect(text).toContain('active     yes')
   expect(text).not.toContain('continue with')
 })
 

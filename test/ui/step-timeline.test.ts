@@ -24,7 +24,7 @@ test('the steps are in groups, and each gate is in the group that it opens or en
   expect(
     headings('check', 'gate.cutover', 'window.arm', 'gate.commit', 'commit.rest', 'soak', 'gate.finish'),
   ).toEqual([
-    'Before the window: the chain runs',
+    'Preparation, while the chain runs',
     'The window',
     'After the point of no return: the cluster runs',
   ])
@@ -32,7 +32,7 @@ test('the steps are in groups, and each gate is in the group that it opens or en
     'The rollback',
   ])
   expect(headings('halt', 'abort.copies')).toEqual([
-    'Everything is stopped until a person has looked',
+    'Everything is stopped until an operator decides',
     'The way back to the single sequencer',
   ])
   const gates = stateRows(migrateMachine).filter(({ gate }) => gate !== null)

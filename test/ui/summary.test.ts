@@ -8,19 +8,17 @@ test('a migrated chain in a few lines', () => {
 Seen 2026-01-31 12:03:04 UTC: the cluster produces, block 48300: 5 of 5 nodes answer as members, node-2 leads.
   last old height       48213
   first cluster height  48214
-  gap                   5.1 s
+  downtime              5.1 s
   evha's own part       312 ms
-  gap predicted         4.9 s
-  voting                5 of 5
+  predicted downtime    4.9 s
+  voting members        5 of 5
   hash link             unbroken
   heights signed twice  none
 `)
 })
 
 test('figures from stand-ins are labelled as such', () => {
-  expect(summaryText({ ...migrated, standIn: true })).toContain(
-    'The nodes were stand-ins of the embedded lab',
-  )
+  expect(summaryText({ ...migrated, standIn: true })).toContain('The nodes were simulated by the lab')
 })
 
 test('on a terminal no line is wider than it', () => {

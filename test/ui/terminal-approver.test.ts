@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { whyNotAsked } from '../../src/ui/terminal/approver.ts'
+import { bundled } from '../bundled.ts'
 import { askOnTerminal } from './terminal.ts'
 
 const terminal = { isTTY: true }
@@ -14,8 +15,8 @@ const ctrlC = '\u0003'
 
 test.each([
   ['two terminals', { env: {}, input: true, stdin: terminal, stderr: terminal }, null],
-  ['a piped stdin', { env: {}, input: true, stdin: pipe, stderr: terminal }, 'stdin is no terminal'],
-  ['a piped stderr', { env: {}, input: true, stdin: terminal, stderr: pipe }, 'stderr is no terminal'],
+  ['a piped stdin', { env: {}, input: true, stdin: pipe, stderr: terminal }, 'stdin is not a terminal'],
+  ['a piped stderr', { env: {}, input: true, stdin: terminal, stderr: pipe }, 'stderr is not a terminal'],
   [
     'CI',
     { env: { CI: 'true' }, input: true, stdin: terminal, stderr: terminal },
@@ -33,8 +34,8 @@ test.each([
 test.each(['y\n', 'lab-chain\n', ''])('piped input %j approves nothing', async (piped) => {
   const dir = mkdtempSync(join(tmpdir(), 'evha-piped-'))
   const answer = join(dir, 'answer')
-  const fixture = join(import.meta.dirname, 'ask-gate.ts')
-  const child = spawn(process.execPath, ['--import', 'tsx', fixture, answer, 'cutover'], {
+  const fixture = bundled(join(import.meta.dirname, 'ask-gate.ts'))
+  const child = spawn(process.execPath, [fixture, answer, 'cutover'], {
     stdio: ['pipe', 'ignore', 'pipe'],
     timeout: 30_000,
   })

@@ -77,7 +77,7 @@ async function consentToPause(shown: HomeSaving, shared: SharedOptions): Promise
   const waiting = (why: string | null) =>
     new EvhaError({
       kind: 'waiting',
-      message: `${container}: ${home} lies in no volume, and saving it pauses the chain; nothing was changed${why === null ? '' : `: ${why}`}`,
+      message: `${container}: ${home} is not in a volume, and saving it pauses the chain; nothing was changed${why === null ? '' : `: ${why}`}`,
       changedAnything: 'no',
       retryable: true,
       hint: `${notYetUp}. Type the same command at a terminal, or add --confirm save=CHAIN_ID`,
@@ -92,7 +92,7 @@ async function consentToPause(shown: HomeSaving, shared: SharedOptions): Promise
 
 export async function consentTo(plan: readonly string[], shared: SharedOptions): Promise<boolean> {
   talk([...refolded(plan, widthOf(process.stderr)), ''])
-  return shared.yes || (await askPlainly(terminalOf(shared), 'type yes to do it')) === 'yes'
+  return shared.yes || (await askPlainly(terminalOf(shared), 'Make these changes? Type yes')) === 'yes'
 }
 
 async function begin(host: string, options: Options, shared: SharedOptions): Promise<Result> {
@@ -123,6 +123,6 @@ async function undo(host: string, options: Options, shared: SharedOptions): Prom
   return {
     exitCode: 0,
     json: jsonOf('detached', { host: name, unit, container }),
-    text: `${unit} is gone; Docker has the container ${container} again, which was not stopped\n`,
+    text: `${unit} was removed. Docker manages the container ${container} again, and it was not stopped\n`,
   }
 }

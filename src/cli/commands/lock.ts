@@ -68,7 +68,7 @@ const typedHolder = (
     what: 'holder',
     says: [
       ...lockText(report).trimEnd().split('\n'),
-      '  his next command is refused, also when his workstation only sleeps',
+      "  the holder's next command will be refused, even if that workstation is only asleep",
     ],
     notNamed: (why) =>
       notNamed(why === null ? 'nothing was released' : `the holder was not named: ${why}`, report, runbook),

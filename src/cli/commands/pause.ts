@@ -15,7 +15,7 @@ export function addPause(program: Command, act: Act): void {
       act((shared) => {
         const paused = pauseRun(shared.stateDir, run)
         const when = paused.later
-          ? 'the chain is down, so the run first continues until it produces again'
+          ? 'the chain is down, so the run continues until the chain makes blocks again'
           : 'it stops after the current step'
         const text = `asked ${paused.run} to stop: ${when}\nnow: ${printable(paused.says)}\n`
         return {

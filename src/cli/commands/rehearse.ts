@@ -200,7 +200,7 @@ function withStage<T>(
     )
   if (production !== undefined || on.includes('lab') || (keep && options.times > 1))
     throw usage(
-      'hosts in --on go neither with --production, nor with lab, nor with both --keep and --times',
+      '--on HOST cannot be combined with --production, with --on lab, or with both --keep and --times',
       'evha rehearse RUNBOOK --on USER@HOST',
     )
   const da = { host: '127.0.0.1', port: 0, blockTimeMs: 1_000, logFile: devNull }
@@ -215,11 +215,11 @@ function nextAfter(
 ): string[] {
   if (isOnLab(options))
     return [
-      'this does not count for production, because the lab has other nodes; rehearse on staging hosts for that',
+      'this does not count for production, because the lab does not run your binary; rehearse on staging hosts for that',
     ]
   const production = (options.on === undefined ? options.production : runbook) ?? 'RUNBOOK'
   return [
-    'migrate with it:',
+    'to migrate with this rehearsal, type:',
     `  evha migrate ${quote(production)} --rehearsal ${digest.slice(0, 16)}${stateDirOption(shared.stateDir)}`,
   ]
 }

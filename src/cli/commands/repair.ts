@@ -40,7 +40,7 @@ function askedIn(path: string, node: string, without: readonly string[]): AskedR
   refuseUnknownNodes(path, [node, ...without])
   if (without.includes(node))
     throw usage(
-      `${node} cannot be repaired and stay away at the same time`,
+      `${node} is the node to repair, so --without cannot name it`,
       'name another node with --without, or none',
     )
   return { node, without }

@@ -158,7 +158,7 @@ async function askedIn(options: Options): Promise<AskedRestart> {
   const settings = config?.map(settingIn)
   const pace = settings?.find(([key]) => changedTogether.includes(key))?.[0]
   if (pace !== undefined && (rest.node ?? rest.reboot) !== undefined)
-    throw usage(`all members change ${pace} at once`, 'leave --node and --reboot out')
+    throw usage(`${pace} can only be changed on all members at once`, 'leave --node and --reboot out')
   return {
     ...rest,
     ...((pace ?? rest.halt) === undefined ? {} : { together: true }),
@@ -185,11 +185,11 @@ async function clientIn({
       !isObject(objectOr(readFileSync(spec.path, 'utf8'))?.['config']))
   )
     throw usage(
-      `--client-spec ${clientSpec} is no chain spec`,
+      `--client-spec ${clientSpec} is not a chain spec`,
       'give the genesis file of the clients: JSON with `config`, in UTF-8 without a byte order mark, of 16 MiB at most',
     )
   if (image !== undefined && !(/^\w/.test(image) && isPlainValue(image)))
-    throw usage(`--client-image ${image} is no image`, 'write it as NAME:TAG')
+    throw usage(`--client-image ${image} is not an image name`, 'write it as NAME:TAG')
   return {
     flags: clientFlag.map(clientFlagIn),
     ...(clientBinary === undefined ? {} : { binary: await fileIn('--client-binary', clientBinary) }),
@@ -203,13 +203,13 @@ function clientFlagIn(written: string): string {
   const name = flag.replace(/=.*/s, '')
   if (!/^[a-z][\w.-]*$/.test(name) || !isPlainValue(flag))
     throw usage(
-      `--client-flag ${name} is no flag with a plain value`,
+      `--client-flag ${name} is not a flag with a plain value`,
       'write NAME, NAME=VALUE or NAME=, without spaces, quotes or wildcards',
     )
   if (/^(authrpc\.|datadir|chain$|http(\.addr|\.port)?$|p2p-secret)/.test(name))
     throw usage(
-      `--${name} belongs to each host, or its node depends on it`,
-      "change it in the client's unit; a chain spec with --client-spec",
+      `--${name} cannot be set for all clients: it differs by host, or the node depends on it`,
+      "change it in the client's unit; for a chain spec use --client-spec",
     )
   return flag
 }
@@ -247,7 +247,7 @@ function settingIn(written: string): readonly [string, string] {
   if (why !== null)
     throw usage(
       `${key} cannot be changed node by node: ${why}`,
-      `members may differ in ${mayDiffer.join(', ')}; all at once they change ${changedTogether.join(', ')}`,
+      `evha changes these one member at a time: ${mayDiffer.join(', ')}; and these on all members at once: ${changedTogether.join(', ')}`,
     )
   return [key, value]
 }

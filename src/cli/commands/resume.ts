@@ -32,5 +32,8 @@ function secondsIn(text: string): number {
   const { budgetSecondsMax } = runbookLimits
   const seconds = Number(text)
   if (/^\d+$/.test(text) && seconds >= 1 && seconds <= budgetSecondsMax) return seconds
-  throw usage(`--budget ${text} is no budget`, `give whole seconds from 1 to ${budgetSecondsMax}`)
+  throw usage(
+    `--budget ${text} is not a valid downtime budget`,
+    `give whole seconds from 1 to ${budgetSecondsMax}`,
+  )
 }

@@ -13,7 +13,7 @@ export function installFindings(plan: ClientPlan): Finding[] {
       'client-to-install',
       name,
       `it has no execution client; evha installs ${runs.kind === 'host' ? running.program : runs.image} as ${unit}, with its data in ${dataDir}`,
-      `the client gets the flags and the genesis of that of ${from.spec.name}, and its own JWT secret and identity`,
+      `the client gets the flags and the genesis of the client on ${from.spec.name}, and its own JWT secret and identity`,
       'nothing to do; execution.dataDir in the runbook names another directory',
       `nothing listens at ${plan.client.engineUrl}, and there is no ${plan.client.jwtSecretFile}`,
     ),
@@ -34,7 +34,7 @@ export function installFindings(plan: ClientPlan): Finding[] {
       blocks(
         'port-taken',
         name,
-        `the port ${p2pPort} is taken, at which the execution client waits for its peers`,
+        `the port ${p2pPort} is taken, and the execution client needs it for its peers`,
         why,
         `free the port, or install a client there yourself; ss -ltnp 'sport = :${p2pPort}' shows who has it`,
         '/proc/net/tcp',

@@ -175,7 +175,7 @@ async function untilItAnswers(
   )
   if (first === null || first === 'ends')
     throw stuck(
-      `${name}: the execution client that evha has installed ${first === null ? 'does not answer' : 'ends at each start'}; its log:\n${await runOk(context, host, lastLogOf(unit, 8))}`,
+      `${name}: the execution client that evha has installed ${first === null ? 'does not answer' : 'exits at each start'}; its log:\n${await runOk(context, host, lastLogOf(unit, 8))}`,
       `install what it lacks on ${name} (systemctl cat ${unit}), then \`evha resume\``,
     )
   if (client.genesisHash !== '' && first !== client.genesisHash)

@@ -122,7 +122,7 @@ function mendable(
       ? levelOf(context)(
           'mesh-gap',
           name,
-          `its execution client is no peer of that of ${namesOf(missed)}`,
+          `its execution client is not connected to the client of ${namesOf(missed)}`,
           loss,
           `${cure}; if they stay apart for a minute, open TCP ${missed.map(portOf).join(', ')} for ${one.host.spec.address}`,
           evidence,
@@ -130,7 +130,7 @@ function mendable(
       : warns(
           'mesh-not-kept',
           name,
-          `the ${rethFiles.settings} of its execution client does not name that of ${namesOf(unkept)}`,
+          `the ${rethFiles.settings} of its execution client does not name the client of ${namesOf(unkept)}`,
           'after a restart the client does not dial them, and misses their transactions',
           cure,
           evidence,

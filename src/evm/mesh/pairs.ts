@@ -85,7 +85,7 @@ export function obstacleOf(pair: Pair): Obstacle | null {
   if (one.genesis !== other.genesis)
     return {
       host: other.name,
-      cause: `the execution client of ${other.name} has another genesis than that of ${one.name}`,
+      cause: `the execution client of ${other.name} has a different genesis from the client of ${one.name}`,
       cure: `name the client of this chain in execution.ethUrl of ${other.name}`,
     }
   if (arePeers(pair) || dialsOf(pair).length > 0) return null
@@ -131,7 +131,7 @@ export async function closedPorts(context: CommonContext, pair: Pair): Promise<O
 }
 
 export const openPorts = (pair: Pair) =>
-  `let one reach the other on TCP ${pair.map(portOf).join(' or ')}: see to the firewall, the client's --addr, and the published ports of its container`
+  `let one reach the other on TCP ${pair.map(portOf).join(' or ')}: check the firewall, the client's --addr, and the published ports of its container`
 
 /** What the gaps mean for users, in one sentence. */
 export function lossInWords(all: readonly MeshClient[], gaps: readonly Pick<Gap, 'pair'>[]): string {
@@ -181,8 +181,8 @@ export function strangersInWords(all: readonly MeshClient[]): { what: string; cu
   const addresses = [...new Set(strangers.values())]
   const what =
     strangers.size === 0
-      ? 'the runbook names no full node; one whose client knows only one member loses its way to the chain with that host'
-      : `clients that the runbook does not name are peers of only some members (${addresses.slice(0, 5).join(', ')}${addresses.length > 5 ? ', …' : ''}); they lose their way to the chain with those hosts`
+      ? 'the runbook names no full node; one whose client knows only one member is cut off from the chain when that host fails'
+      : `clients that the runbook does not name are peers of only some members (${addresses.slice(0, 5).join(', ')}${addresses.length > 5 ? ', …' : ''}); they are cut off from the chain when those hosts fail`
   return {
     what,
     cure: `name each full node in traffic.fullNodes, or start its client with ${trustFlag(members)}`,

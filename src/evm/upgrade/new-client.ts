@@ -87,7 +87,7 @@ export async function installNewClient(
   if (started === null)
     throw refusal(
       host,
-      'a script or a variable has the command line of its execution client',
+      'the command line of its execution client comes from a script or a variable',
       'change it there, and restart the clients with --client-spec and their present file',
     )
   const program = programOf(running, written)
@@ -171,7 +171,7 @@ async function newSpec(
   if (path === '' || present === null)
     throw refusal(
       host,
-      'its execution client reads its chain spec from no file of the host',
+      'its execution client does not read its chain spec from a file on the host',
       'let --chain name such a file',
     )
   const next = objectOr(content.toString('utf8')) ?? {}

@@ -99,7 +99,7 @@ const linesMax = 300
  */
 export const inspectFullNode = (spec: NodeSpec): Command =>
   reads(
-    `see how ${warmUpUnit(spec)} gets on`,
+    `read the progress of ${warmUpUnit(spec)}`,
     script(
       `systemctl show "$1" --property=ActiveState,NRestarts
 echo --

@@ -40,7 +40,7 @@ export function distancesInWords(all: Readonly<Record<string, Distance>>): strin
   const names = Object.entries(all)
   const far = names.filter(([, distance]) => behind(distance) > 0)
   return [
-    `${names.length - far.length} of ${names.length} stand at the head`,
+    `${names.length - far.length} of ${names.length} are at the head`,
     ...far.map(([name, distance]) => `${name} ${behind(distance)} behind`),
   ].join('; ')
 }

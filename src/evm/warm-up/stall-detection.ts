@@ -69,13 +69,13 @@ async function isStale(
   if (one.endedSince(ends) >= endsMax) {
     if (tooFarBack.test(lastFatalError) && !filled.has(peer)) return true
     throw stuck(
-      `${name}: the full node that leads its execution client ends at each start: ${lastFatalError || 'its journal does not say why'}`,
+      `${name}: the full node that syncs its execution client exits at each start: ${lastFatalError || 'its journal does not say why'}`,
       `${explainError(lastFatalError)?.cure ?? `fix what it says on ${name}: ${see}`}; then \`evha resume\``,
     )
   }
   if (stalledMs < stalledMaxMs) return false
   throw stuck(
-    `${name}: its execution client has not come further for ${Math.round(stalledMs / 60_000)} min (block ${one.last?.client ?? 'unknown'}, the chain is at ${one.last?.head ?? 'unknown'})`,
-    `see on ${name} what keeps it: ${see}, and the client's own log; then \`evha resume\``,
+    `${name}: its execution client has made no progress for ${Math.round(stalledMs / 60_000)} min (block ${one.last?.client ?? 'unknown'}, the chain is at ${one.last?.head ?? 'unknown'})`,
+    `find the cause on ${name}: ${see}, and the client's own log; then \`evha resume\``,
   )
 }

@@ -34,7 +34,7 @@ export const hasClients = (context: WarmUpContext) => clientOf(context, context.
  */
 export const warmUp = {
   plan: ({ peers, source }: WarmUpContext): readonly string[] => [
-    `on ${peers.map(({ spec }) => spec.name).join(', ')}: start a plain full node (no key, no Raft, a home and a unit of its own) that follows ${source.spec.name} and drives the execution client there, until all clients stand at the head`,
+    `on ${peers.map(({ spec }) => spec.name).join(', ')}: start a plain full node (no key, no Raft, a home and a unit of its own) that follows ${source.spec.name} and drives the execution client there, until all clients are at the head`,
   ],
 
   /** Installs what is missing and starts the full nodes that need no seed, while the data is still being copied. */
@@ -114,7 +114,7 @@ export async function keepWarm(context: WarmUpContext): Promise<WarmedUp> {
   const before = context.facts.weighCutover?.warmedUp ?? fact(context, 'seedData').warmedUp
   const isWarm = async () => context.dryRun || (await farOnes(context, followingAll(context))).length === 0
   if (before !== undefined && (await isWarm())) return before
-  context.tell('waiting until the execution clients stand at the head again; the chain runs')
+  context.tell('waiting until the execution clients are at the head again; the chain runs')
   await warmUp.begin(context)
   const again = await warmUp.follow(context)
   const pace = again.msPerBlock === null ? before : again

@@ -24,7 +24,7 @@ const own = [
 const reasons: readonly (readonly [pattern: RegExp, why: string])[] = [
   [/^raft\.(enable|node_id|raft_addr|raft_dir|peers|bootstrap)$/, 'it decides who is a member'],
   [/^raft\./, 'evha does not know that members may differ in it'],
-  [/^node\.(block_time|lazy_)/, 'the pace of the chain would change with its leader'],
+  [/^node\.(block_time|lazy_)/, 'the block timing would change at each failover'],
   [/^node\./, 'members that differ in it would not run as one sequencer'],
   [/^da\./, 'members that differ in it would publish to different places'],
   [/^signer\./, 'every member signs with the same key'],

@@ -12,7 +12,7 @@ export type ConfigProblem = Problem & { readonly blocks: boolean }
 
 type Rule = readonly [holds: (config: NodeConfig) => boolean, problem: Problem]
 
-const then = 'in evnode.yaml of the sequencer, and restart it once when a moment without blocks suits you'
+const then = 'in evnode.yaml of the sequencer, and restart it once when a short downtime is acceptable'
 
 /** Settings that the node refuses or handles wrongly (node.md: Configuration and flags, Clocks). */
 const blockers: readonly Rule[] = [
@@ -21,7 +21,7 @@ const blockers: readonly Rule[] = [
     {
       problem: 'raft.enable is already true',
       why: 'this node is a cluster member, not a single sequencer',
-      cure: 'take the node that signs alone as source of the runbook',
+      cure: 'name the single sequencer as `source` in the runbook',
     },
   ],
   [
@@ -29,7 +29,7 @@ const blockers: readonly Rule[] = [
     {
       problem: 'node.aggregator is not true',
       why: 'only a sequencer may run in Raft mode: the node exits with "raft config must be used in sequencer setup only"',
-      cure: 'take the node that signs as source of the runbook',
+      cure: 'name the node that signs the blocks as `source` in the runbook',
     },
   ],
   [
@@ -61,7 +61,7 @@ const blockers: readonly Rule[] = [
     {
       problem: 'node.light is true',
       why: 'a light node does not sign blocks',
-      cure: 'take the node that signs as source of the runbook',
+      cure: 'name the node that signs the blocks as `source` in the runbook',
     },
   ],
   [
@@ -91,7 +91,7 @@ const blockers: readonly Rule[] = [
   [
     ({ blockTimeMs }) => !(blockTimeMs > 0),
     {
-      problem: 'node.block_time is no duration',
+      problem: 'node.block_time is not a duration',
       why: 'every wait of the migration is counted in block times',
       cure: `write node.block_time as 1s or 100ms ${then}`,
     },
@@ -112,7 +112,7 @@ const warnings: readonly Rule[] = [
     {
       problem: 'node.lazy_mode is true',
       why: 'without a transaction the first cluster block comes only after node.lazy_block_interval',
-      cure: 'give the window a budget above that interval, or send a transaction after the start',
+      cure: 'set the downtime budget above that interval, or send a transaction after the start',
     },
   ],
   [
@@ -128,7 +128,7 @@ const warnings: readonly Rule[] = [
     {
       problem: 'pruning is on',
       why: 'hashes of old blocks cannot be compared',
-      cure: 'nothing: the last blocks are what counts',
+      cure: 'nothing to do: evha only needs the newest blocks',
     },
   ],
 ]

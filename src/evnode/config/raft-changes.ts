@@ -171,13 +171,14 @@ function checkMembers(members: readonly Member[], node: string): Member {
     if (!/^[^\s,@]+$/.test(nodeId)) throw refused(`${JSON.stringify(nodeId)} cannot be a node id`)
     if (!concrete(address)) {
       throw refused(
-        `${nodeId}: ${JSON.stringify(address)} is no address that other nodes can reach, and the node refuses to advertise it`,
+        `${nodeId}: ${JSON.stringify(address)} is not an address that other nodes can reach, and the node refuses to advertise it`,
       )
     }
     for (const port of [raftPort, p2pPort]) {
-      if (!Number.isInteger(port) || port < 1 || port > 65535) throw refused(`${nodeId}: ${port} is no port`)
+      if (!Number.isInteger(port) || port < 1 || port > 65535)
+        throw refused(`${nodeId}: ${port} is not a port`)
     }
-    if (!/^[1-9A-HJ-NP-Za-km-z]{40,60}$/.test(peerId)) throw refused(`${nodeId}: ${peerId} is no peer id`)
+    if (!/^[1-9A-HJ-NP-Za-km-z]{40,60}$/.test(peerId)) throw refused(`${nodeId}: ${peerId} is not a peer id`)
   }
   const distinct = (what: string, keys: readonly string[]) => {
     const twice = keys.find((key, index) => keys.indexOf(key) !== index)

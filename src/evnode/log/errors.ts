@@ -168,7 +168,7 @@ export const knownErrors: readonly Entry[] = [
   ),
   entry(
     /panic: close of closed channel/,
-    'a node that follows could not begin, and this line hides the reason: most often its execution client refuses to go back to the newest block of the store, or does not take its secret',
+    'a follower could not start, and this line hides the reason: most often its execution client refuses to go back to the newest block of the store, or does not take its secret',
     "see what `evha check` says of this host's execution client; where it says nothing, give the node a newer copy of the store",
     false,
   ),
@@ -187,7 +187,7 @@ export const knownErrors: readonly Entry[] = [
   entry(
     /invalid last app hash/,
     "the application's state does not fit the node's store: the host lost power, or the node executed a block that Raft never committed. Every start ends this way",
-    '`evha check RUNBOOK` prints the command: `evha repair RUNBOOK NODE` while a quorum of the others runs, otherwise `evha recover RUNBOOK`',
+    '`evha check RUNBOOK` prints the command: `evha repair RUNBOOK NODE` while a majority of the members runs, otherwise `evha recover RUNBOOK`',
     false,
   ),
   entry(
@@ -227,7 +227,7 @@ export const knownErrors: readonly Entry[] = [
   ),
   entry(
     /raft config must be used in sequencer setup only/,
-    'raft.enable is true on a node that is no sequencer',
+    'raft.enable is true on a node that is not a sequencer',
     'set node.aggregator to true',
   ),
   entry(
@@ -277,7 +277,7 @@ export const knownErrors: readonly Entry[] = [
   ),
   entry(
     /Cannot acquire directory lock/,
-    'another process holds this database: a second node on one home, or the guard that evha keeps during a cutover',
+    'another process holds this database: a second node on one home, or the lock that evha holds during a cutover',
     'find the holder with `fuser -v DIRECTORY`; start nothing while a cutover is open',
   ),
   entry(
@@ -311,7 +311,7 @@ export const knownErrors: readonly Entry[] = [
   ),
   entry(
     /leader lock lost/,
-    'a leader was stopped, or lost its quorum or its link: it exits 1 by design',
+    'a leader was stopped, or lost its majority or its network: it exits 1 by design',
     "nothing, if the service restarts it. If it happens often, the Raft timeouts are too short for the hosts. If there is no block at all, signer.json is not the sequencer's",
     false,
   ),

@@ -39,15 +39,15 @@ export function describeEvent(meaning: Exclude<LogMeaning, { kind: 'produced' | 
     case 'handingOver':
       return 'was made by its guard to hand over the lead'
     case 'quorumLost':
-      return 'heard too few members for a quorum'
+      return 'could not reach a majority of the members'
     case 'waitingForPeers':
       return 'waited for headers of its peers before it produces (30 s at most)'
     case 'daFailed':
       return 'DA did not take what it submitted'
     case 'clientAhead':
-      return `found its execution client at block ${meaning.height}, ahead of its store, and takes it back to ${meaning.target}`
+      return `found its execution client at block ${meaning.height}, ahead of its store, and rolls it back to ${meaning.target}`
     case 'clientTakenBack':
-      return `took its execution client back to block ${meaning.target}`
+      return `rolled its execution client back to block ${meaning.target}`
     case 'clientBehind':
       return `found its execution client at block ${meaning.height}, behind its store, and replays up to ${meaning.target}`
     case 'clientCaughtUp':

@@ -41,7 +41,7 @@ export class ReplaySeen {
   get waits(): string | null {
     const left = this.#target - this.#last.height
     if (!this.#isOpen || left <= fewBlocks) return null
-    return `this node replays blocks to its execution client and makes none meanwhile: ${left} are left, ${this.#pace(left)}. It goes on by itself; where another member's client stands at the head already, a restart of this node's service lets that one lead`
+    return `this node replays blocks to its execution client and makes none meanwhile: ${left} are left, ${this.#pace(left)}. It continues by itself; if another member's client is at the head already, a restart of this node's service lets that one lead`
   }
 
   #pace(left: number): string {

@@ -210,7 +210,8 @@ export class LogReader {
       return 'the node printed its flags because it ended with an error: the line `Error: …` stands above them; give more of the log'
     if (last === undefined)
       return (
-        errors[0]?.cure ?? 'nothing of a node was found: give its log, or the output of `journalctl -u UNIT`'
+        errors[0]?.cure ??
+        'no line is from a node: give the log of a node, or the output of `journalctl -u UNIT`'
       )
     const { waits } = this.#replay
     if (waits !== null) return waits
@@ -221,13 +222,13 @@ export class LogReader {
       return 'the node ended with an error that is not known here: read the last lines, and compare the binaries and the config of the nodes'
     }
     if (this.#halted !== undefined) return `the node has halted block production: ${this.#halted}`
-    if (last.kind === 'halted') return 'the node was stopped cleanly: start it when it shall run'
+    if (last.kind === 'halted') return 'the node was stopped cleanly: start it if it should run'
     if (last.kind === 'leaderLockLost')
       return 'a leader that stops exits 1 by design: systemd starts it again. If the chain is down, start the other nodes; `evha check RUNBOOK` names them'
     if (last.kind === 'produced' || last.kind === 'syncing')
       return worst === undefined
         ? 'it works at the end of this log: nothing to do'
-        : `it works at the end of this log; what it met before: ${worst.cure}`
+        : `it works at the end of this log; for its earlier errors: ${worst.cure}`
     return worst?.cure ?? 'no error is known in this log: see whether later lines tell more'
   }
 }

@@ -53,7 +53,7 @@ export function seenFromHost(view: HostView): SeenFromHost {
     const mount = mountOf(inside, container.mounts)
     if (mount === undefined)
       throw new WrongMounts(
-        `${container.name}: ${flag} names ${inside}, which lies in no volume`,
+        `${container.name}: ${flag} names ${inside}, which is not in a volume`,
         `first copy it out: \`${quoteAll(['docker', 'cp', `${container.name}:${inside}`, container.folder])}\`; mount that copy under volumes: of ${container.service}; ${recreate(container)}`,
       )
     return `${mount === home.mount ? place : mount.source}${inside.slice(mount.destination.length)}`

@@ -64,9 +64,9 @@ const lostContainer = ({ name }: NodeSpec, container: string): Finding => ({
     'container-left',
     name,
     `the container ${container} still runs beside the member`,
-    "it is a node that evha left; while it drives the member's execution client, a stopped member cannot come back",
+    "evha left that node behind; while it drives the member's execution client, a stopped member cannot rejoin",
     fix,
-    `docker ps lists ${container}, and no unit holds it`,
+    `docker ps lists ${container}, and no unit manages it`,
   ),
   fix: { commands: [['docker', 'kill', container]], undo: 'true' },
 })
@@ -75,8 +75,8 @@ const oldLauncher = (spec: NodeSpec): Finding => ({
   ...warns(
     'launcher-old',
     spec.name,
-    `${spec.binary} is the launcher of another evha`,
-    "it may lack this evha's fixes",
+    `${spec.binary} is the launcher of another version of evha`,
+    'it may lack the fixes of this version',
     fix,
     'its sha256 differs',
   ),

@@ -79,7 +79,7 @@ async function openWays(context: CopyContext, secondsMax: number): Promise<Map<H
   if (made.exitCode !== 0) {
     const why = made.exitCode === noWay.noClient ? 'it has no ssh client' : whyIn(made.stderr)
     context.tell(
-      `${source.spec.name}: no copies from host to host (${why}); the data passes through this workstation`,
+      `${source.spec.name}: cannot copy from host to host (${why}); the data passes through this workstation`,
     )
     return new Map()
   }

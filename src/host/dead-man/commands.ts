@@ -12,7 +12,7 @@ import { deadManFiles, deadManUnit, deadManUnitPath, deadManUnitText } from './p
 export function armDeadMan(spec: NodeSpec, key: DecisionKey, seconds: number, watch: string): Command {
   const { dir, lock, armed, disarmed, wentOn, deadline, watch: path } = deadManFiles(spec)
   return changes(
-    'arm the dead-man',
+    'arm the dead-man switch',
     sh('arm-dead-man.sh', {
       dir,
       lock,
@@ -34,7 +34,7 @@ export function armDeadMan(spec: NodeSpec, key: DecisionKey, seconds: number, wa
 /** Exit 0 when the dead-man is armed under this key, in this boot, and runs. */
 export function readArmed(spec: NodeSpec, key: DecisionKey): Command {
   return reads(
-    'see that the dead-man is armed',
+    'check that the dead-man switch is armed',
     script(
       `. boot-id.sh
 [ "$(cat "$1")" = "$2 $(boot_id)" ]\nsystemctl --quiet is-active "$3" >/dev/null 2>&1`,
@@ -56,7 +56,7 @@ export const beatAnswers = { putOff: 'ok', gone: 'gone' } as const
 export function extendDeadline(spec: NodeSpec, key: DecisionKey, seconds: number): Command {
   const { armed, deadline } = deadManFiles(spec)
   return changes(
-    'put the dead-man off',
+    'send a heartbeat to the dead-man switch',
     script(
       `line=
 { read -r line < "$1"; } 2>/dev/null || true
@@ -95,7 +95,9 @@ export function disarmDeadMan(spec: NodeSpec, key: DecisionKey, runs: 'member' |
   const { dir, lock, armed, disarmed } = deadManFiles(spec)
   const permits = runs === 'member' ? permitDirs(spec).durable : ''
   return changes(
-    runs === 'member' ? 'disarm the dead-man, and make the Raft permit durable' : 'disarm the dead-man',
+    runs === 'member'
+      ? 'disarm the dead-man switch, and make the Raft permit durable'
+      : 'disarm the dead-man switch',
     sh('disarm-dead-man.sh', { dir, lock, armed, disarmed, key: textOf(key), permits }),
   )
 }
@@ -104,7 +106,7 @@ export function disarmDeadMan(spec: NodeSpec, key: DecisionKey, runs: 'member' |
 export function endDeadMan(spec: NodeSpec): Command {
   const { dir, armed, disarmed } = deadManFiles(spec)
   return changes(
-    'end the dead-man',
+    'end the dead-man switch',
     script(
       `. unit-control.sh
 end_unit "$1"
@@ -123,7 +125,7 @@ if [ -d "$4" ]; then sync "$4"; fi`,
 export function removeDeadMan(spec: NodeSpec): Command {
   const { dir, deadline } = deadManFiles(spec)
   return changes(
-    'remove the dead-man',
+    'remove the dead-man switch',
     script(
       `systemctl stop "$1" 2>/dev/null || true
 systemctl disable "$1" 2>/dev/null || true

@@ -38,7 +38,7 @@ for links in "$3"/*.wants; do [ ! -d "$links" ] || sync "$links"; done`,
 export function takePermit(spec: NodeSpec, mode: Mode): Command {
   const dirs = permitDirs(spec)
   return changes(
-    `take the permit for ${mode} mode`,
+    `remove the permit for ${mode} mode`,
     script(
       `for dir in "$1" "$2"; do
   if [ -d "$dir" ]; then rm -f "$dir/$3"; sync "$dir"; fi

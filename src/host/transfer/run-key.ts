@@ -134,7 +134,7 @@ export const wordsOf = ({ name, user, port, address }: Way) => [name, user, Stri
 /** Checks that the source reaches the key's forced command on a peer, and nothing else there. */
 export function knock(spec: NodeSpec, way: Way): Command {
   return reads(
-    `knock at ${way.name} with the run's key`,
+    `test the login to ${way.name} with the run's key`,
     script(
       '. reach-peer.sh\ncd "$1"\nshift\nreach "$@" knock < /dev/null',
       keyDir(spec),

@@ -94,7 +94,7 @@ export function dropFromStore(tree: Tree, paths: readonly string[]): Command {
 /** Turns every zero block into a hole, so that equal content has equal holes. */
 export const digHoles = (tree: Tree, timeoutMs: number) =>
   changes(
-    `dig holes in ${tree.what}`,
+    `make the files of ${tree.what} sparse`,
     script(
       'cd "$1"\nfind -L "$2" -type f -size +2048 -exec fallocate --dig-holes -- {} \\;',
       tree.root,
@@ -106,7 +106,7 @@ export const digHoles = (tree: Tree, timeoutMs: number) =>
 /** Syncs the copied files to the disk; a node that opens the store meanwhile is not disturbed. */
 export const syncStore = (tree: Tree, timeoutMs = 120_000) =>
   changes(
-    `bring ${tree.what} to the disk`,
+    `flush ${tree.what} to the disk`,
     script('. sync-store.sh\nsync_store "$1"', `${tree.root}/${tree.dir}`),
     { timeoutMs },
   )

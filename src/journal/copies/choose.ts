@@ -72,9 +72,9 @@ function goneTwoWays(one: Copy, other: Copy): EvhaError {
   const fork = sharedLines(one, other)
   return new EvhaError({
     kind: 'contradiction',
-    message: `the journal on ${where(one)} and the one on ${where(other)} went different ways after line ${fork}, and no majority of the hosts stands behind either`,
+    message: `the journal on ${where(one)} and the one on ${where(other)} differ after line ${fork}, and neither version is on a majority of the hosts`,
     changedAnything: 'unknown',
     retryable: false,
-    hint: 'start and stop nothing; compare the two files line by line, and look at the hosts with `evha check`',
+    hint: 'do not start or stop a node; compare the two files line by line, and inspect the hosts with `evha check`',
   })
 }

@@ -62,15 +62,15 @@ export function mustBeMajority(copies: readonly ReadCopy[], quorum: number, must
   const damaged = copies.some((copy) => copy.kind === 'damaged')
   const needed =
     missed.length === 0
-      ? `${quorum} of ${copies.length} hosts must tell what they keep of the journal, ${answered.length} do`
-      : `${missed.join(', ')} must tell what it keeps of the journal, and does not`
+      ? `evha must read the journal on ${quorum} of ${copies.length} hosts, but could on only ${answered.length}`
+      : `evha must read the journal on ${missed.join(', ')}, but could not`
   throw new EvhaError({
     kind: damaged ? 'contradiction' : 'unreachable',
     message: `${needed}: ${whys.join('; ')}`,
     changedAnything: 'unknown',
     retryable: !damaged,
     hint: damaged
-      ? 'start and stop nothing; keep the named files as they are, and compare them with those of the other hosts'
+      ? 'do not start or stop a node; keep the named files as they are, and compare them with those of the other hosts'
       : 'bring the named hosts back, then type the command again',
   })
 }

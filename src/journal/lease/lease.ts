@@ -148,9 +148,9 @@ export class Lease {
 }
 
 function whyNotTaken({ exitCode, stderr }: Finished): string {
-  if (exitCode === leaseRefused.newer) return 'another process has just taken the lease'
-  if (exitCode === leaseRefused.alive) return 'the holder of the lease answers again'
-  return `the lease could not be taken there: ${stderr.trim().split('\n').at(-1) || 'older commands did not end'}`
+  if (exitCode === leaseRefused.newer) return 'another process has just taken the lock'
+  if (exitCode === leaseRefused.alive) return 'the holder of the lock is active again'
+  return `the lock could not be taken there: ${stderr.trim().split('\n').at(-1) || 'older commands did not end'}`
 }
 
 const notInstalled = (kind: 'unreachable' | 'failed', message: string): Failure => ({
@@ -193,7 +193,7 @@ function refuseTakenChain(
 
 const releasedByHand = (host: string): Failure => ({
   kind: 'locked',
-  message: `the run was taken from this process by hand (\`evha lock release\`), as ${host} knows`,
+  message: `the run was taken from this process by hand (\`evha lock release\`), according to ${host}`,
   changedAnything: 'no',
   retryable: false,
   hint: '`evha lock` shows who holds it now',
@@ -202,17 +202,17 @@ const releasedByHand = (host: string): Failure => ({
 function heldBy({ holder }: LeaseStatus): EvhaError {
   return new EvhaError({
     kind: 'locked',
-    message: `${holder.by} holds the run ${holder.run} since ${holder.since}, epoch ${holder.epoch}, and is at work`,
+    message: `${holder.by} holds the run ${holder.run} since ${holder.since}, epoch ${holder.epoch}, and is still active`,
     changedAnything: 'no',
     retryable: true,
-    hint: 'wait for it, or stop it there with `evha pause`; `evha lock release RUNBOOK` takes the run from a process that nobody can reach',
+    hint: 'wait for it, or stop it there with `evha pause`; `evha lock release RUNBOOK` takes the lock from a process that you cannot stop',
   })
 }
 
 function notTaken(hosts: number, quorum: number, whys: readonly string[]): EvhaError {
   return new EvhaError({
     kind: 'unreachable',
-    message: `the lease of the run could not be taken on ${quorum} of ${hosts} hosts: ${whys.join('; ')}`,
+    message: `the lock of the run could not be taken on ${quorum} of ${hosts} hosts: ${whys.join('; ')}`,
     changedAnything: 'no',
     retryable: true,
     hint: 'bring the named hosts back, then type the command again',

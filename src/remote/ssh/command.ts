@@ -94,7 +94,7 @@ function feed(channel: Channel, stdin: Command['stdin'], close: boolean): void {
 }
 
 function linkLost(place: CommandChannel, command: Command): Omit<Unknown, 'durationMs'> {
-  const message = `the link to ${place.target.name} was lost while it ran: ${command.says}`
+  const message = `the connection to ${place.target.name} was lost during this command: ${command.says}`
   return { kind: 'unknown', why: 'linkLost', message }
 }
 

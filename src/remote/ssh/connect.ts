@@ -53,7 +53,10 @@ async function logIn(
   const withOwn = async (waitsForTouch = false): Promise<LoggedIn> => {
     const asks = before === undefined || (before.own?.needsPerson === true && mayAsk())
     if (!asks && before?.own?.needsPerson === true)
-      throw unreachable(target, 'its login needs you, and evha asks for nothing while the chain is stopped')
+      throw unreachable(
+        target,
+        'its login asks for your input, and evha does not wait for input while the chain is down',
+      )
     const { link, ...own } = await dialOwn(target, limits, asks)
     return {
       link,
@@ -121,7 +124,7 @@ async function needsSudo(
   } catch (error) {
     if (error instanceof EvhaError) throw error
     if (error instanceof ChannelRefused) throw commandRefused(target, false, error.message)
-    throw unreachable(target, 'the link was lost right after the login', error)
+    throw unreachable(target, 'the connection was lost right after the login', error)
   }
 }
 

@@ -90,7 +90,7 @@ async function throughHops(
   for (const jump of jumps) {
     const hop = await targetOf(
       jump,
-      { ...route, name: `${jump.host}, the way to ${route.name}` },
+      { ...route, name: `${jump.host}, the jump host for ${route.name}` },
       hopsLeft - 1,
     )
     through = through === undefined ? hop : { ...hop, through }

@@ -106,7 +106,7 @@ function agentOf(written: string, path: (written: string) => string): string | u
 function jumpOf(written: string): AskedLogin {
   const found = /^(?:ssh:\/\/)?(?:([^@]+)@)?(\[[^\]]+\]|[^:]+)(?::(\d{1,5}))?$/.exec(written.trim())
   const host = found?.[2]?.replace(/^\[|\]$/g, '')
-  if (host === undefined) throw usage(`${written} is no host to jump over`, 'write ProxyJump USER@HOST:PORT')
+  if (host === undefined) throw usage(`${written} is not a valid jump host`, 'write ProxyJump USER@HOST:PORT')
   return {
     host,
     ...(found?.[1] === undefined ? {} : { user: found[1] }),

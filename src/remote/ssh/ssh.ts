@@ -200,14 +200,14 @@ async function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefine
 }
 
 function lostAtStart(target: SshTarget, command: Command, durationMs: number): Unknown {
-  const message = `the link to ${target.name} was lost as it started: ${command.says}`
+  const message = `the connection to ${target.name} was lost at the start of this command: ${command.says}`
   return { kind: 'unknown', why: 'linkLost', message, durationMs }
 }
 
 function noSession(target: SshTarget, cause: Error): EvhaError {
   return refused(
     target,
-    `it opens no further session (${cause.message})`,
+    `its sshd refuses another session (${cause.message})`,
     'set MaxSessions to 2 or more in its sshd_config, and check who else is logged in as this user',
     cause,
   )
@@ -215,7 +215,7 @@ function noSession(target: SshTarget, cause: Error): EvhaError {
 
 function notStarted(target: SshTarget, command: Command, signal: AbortSignal | undefined): Unknown {
   const aborted = signal?.aborted === true
-  const why = aborted ? 'it was stopped before' : 'no session was free in time'
+  const why = aborted ? 'it was cancelled first' : 'no SSH session was free in time'
   return {
     kind: 'unknown',
     why: aborted ? 'aborted' : 'timeout',
@@ -229,6 +229,6 @@ function refuseTooLong(target: SshTarget, command: Command): void {
   if (bytes <= commandBytesMax) return
   throw usage(
     `a command for ${target.name} is ${bytes} bytes long ("${command.says}"); hosts take ${commandBytesMax}`,
-    'this is a bug in evha: the content belongs into stdin',
+    'this is a bug in evha: the content belongs in stdin',
   )
 }

@@ -51,7 +51,7 @@ export async function sudoPassword(target: SshTarget, link: Link, timeoutMs: num
   throw new SudoRefusal(
     refused(
       target,
-      `sudo runs no command for ${target.user} with that password`,
+      `sudo refuses to run commands for ${target.user} with that password`,
       `try on the host: sudo -k true; then type the command again`,
     ),
   )

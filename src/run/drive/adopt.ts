@@ -68,7 +68,7 @@ async function runOnHosts(
   if (silent.length > hosts.length - runbook.quorum)
     throw new EvhaError({
       kind: 'unreachable',
-      message: `no majority of the hosts answers: ${silent.join('; ')}`,
+      message: `evha cannot reach a majority of the hosts: ${silent.join('; ')}`,
       changedAnything: 'no',
       retryable: true,
       hint: 'bring the named hosts back, then type the command again',
@@ -114,7 +114,7 @@ async function bringHere(
   const header = chosen.content.records[0] as RecordOf<'header'>
   if (header.chain !== runbook.chain)
     throw noSuchRun(
-      `the run ${run} is of the chain ${header.chain}, the runbook ${runbook.path} of ${runbook.chain}`,
+      `the run ${run} is for the chain ${header.chain}, but the runbook ${runbook.path} is for ${runbook.chain}`,
     )
   const runbookText = await runbookOf(header, chosen, hosts)
   refuseOtherNodes(runbook, runbookFromText(runbookText, `the runbook of ${run}`))

@@ -141,7 +141,7 @@ export async function abortRun(
   if (isDriven(options.stateDir, files)) {
     const end = await abortElsewhere(files, options)
     if (end !== null) return end
-    options.observer.progress('the other process ended early; this one takes the run back')
+    options.observer.progress('the other process ended early; this process continues the abort')
   }
   const found = reopenRun(options.stateDir, wanted, options.world)
   return withHosts(found, options, 'abort', async (driven) => {
@@ -305,7 +305,7 @@ function withBudget(run: OpenRun, { budgetSeconds }: DriveOptions): OpenRun {
   const { tags, final, says } = viewOf(snapshotOf({ records: journal.records, runbook }))
   if (!procedure.hasRollback || final || !tags.has('reversible'))
     throw usage(
-      `--budget is for the next window of a migration, and this run has none: ${says}`,
+      `--budget limits the downtime of a migration's next cutover, and this run has no cutover ahead: ${says}`,
       'leave it out',
     )
   return { ...run, runbook: { ...runbook, window: { ...runbook.window, budgetSeconds } } }

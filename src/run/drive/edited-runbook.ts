@@ -45,7 +45,7 @@ export async function compareRunbook(run: OpenRun, options: DriveOptions): Promi
   const view = viewOf(snapshotOf({ records: run.journal.records, runbook: run.runbook }))
   if (path === undefined || view.final) return { run }
   const compared = await compareWith(path, run, view, options).catch((thrown: unknown): Compared => {
-    const message = `this run cannot take ${path}: ${failureOf(thrown).message}`
+    const message = `this run cannot use ${path}: ${failureOf(thrown).message}`
     return { run, refusal: blocked(message, `correct that, then \`evha resume\`. ${copyIn(run)}`) }
   })
   if (compared.refusal !== undefined) options.observer.progress(compared.refusal.message)
@@ -65,7 +65,7 @@ async function compareWith(
   const own = statSync(path, { throwIfNoEntry: false })?.isFile() === true ? loadRunbook(path) : null
   if (own?.chain !== run.runbook.chain) {
     tell(
-      `${path} ${own === null ? 'is gone' : 'is of another chain now'}; the run continues with its own copy`,
+      `${path} ${own === null ? 'is gone' : 'is for another chain now'}; the run continues with its own copy`,
     )
     return { run }
   }
@@ -79,9 +79,10 @@ async function compareWith(
   // `check --fix` writes these, and a cluster works without them.
   const later = left.filter(({ key }) => key === 'p2p.fullNodes')
   const outdated = left.filter((one) => !isBudget(one) && !later.includes(one))
-  if (later.length > 0) tell(`this run does not take ${inWords(later)}. For that: ${newRun(run, own, view)}`)
+  if (later.length > 0)
+    tell(`this run ignores the change of ${inWords(later)}. To apply it: ${newRun(run, own, view)}`)
   const refusal = blocked(
-    `${path} has changes that this run cannot take: ${inWords(outdated)}`,
+    `${path} has changes that this run cannot apply: ${inWords(outdated)}`,
     `${newRun(run, own, view)}. Or undo these changes, then \`evha resume\`. ${copyIn(run)}`,
   )
   const verdict = outdated.length === 0 ? {} : ({ refusal, isOutdated: true } as const)
@@ -93,12 +94,12 @@ async function compareWith(
   // The chain does not wait while evha tries a new login.
   if (view.tags.has('chain-stopped') || ['window', 'commit', 'abort', 'rollback'].includes(view.phase)) {
     const message = `${path} has changes that wait until this downtime is over: ${inWords(all)}`
-    return { run, refusal: blocked(message, '`evha resume` takes them now'), ...verdict }
+    return { run, refusal: blocked(message, '`evha resume` applies them now'), ...verdict }
   }
   refuseUnusableHooks(next)
   await proveLogins(run, next, !view.tags.has('untouched'), options)
   keepReach(run.files, own)
-  tell(`taken from ${path}: ${inWords(all)}`)
+  tell(`changes applied from ${path}: ${inWords(all)}`)
   return { run: { ...run, runbook: next }, ...verdict, ...(all.some(isBudget) ? { budgetSeconds } : {}) }
 }
 

@@ -199,7 +199,7 @@ export class Gates {
     const { chain } = this.#run.runbook
     const event = { type: 'APPROVE', gate, chain, digest, by } as const
     if (state.refuses(event)) {
-      this.#options.observer.progress('the evidence changed after you approved; please look again')
+      this.#options.observer.progress('the evidence changed after you approved; read it again')
       return
     }
     // On the disk together with its event for the machine.

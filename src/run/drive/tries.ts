@@ -48,4 +48,4 @@ export class Tries {
 }
 
 export const waitingFor = (host: string) =>
-  `${host} does not answer, maybe because it reboots. evha waits up to ${awayMaxMs / 60_000} min for it. Ctrl-C ends the waiting`
+  `${host} does not answer, maybe because it reboots. evha waits up to ${awayMaxMs / 60_000} min for it. Ctrl-C ends the wait`

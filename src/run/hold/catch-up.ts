@@ -45,13 +45,13 @@ export async function catchUp(
   await refuseForgotten(run, hosts, read)
   for (const copy of read)
     if (copy.kind === 'damaged')
-      tell(`${copy.why}; evha replaces it by a copy of the others, and keeps the damaged file beside it`)
+      tell(`${copy.why}; evha replaces it with an intact copy, and keeps the damaged file beside it`)
   const next =
     chosen.content.lines.at(-1) === here.content.lines.at(-1) ? run : supersede(run, chosen, tell, clock)
   const { says } = viewOf(snapshotOf({ records: next.journal.records, runbook: next.runbook }))
   const seconds = ((clock.now() - startedMs) / 1_000).toFixed(1)
   const told = read.filter(({ kind }) => kind === 'whole').length
-  tell(`known after ${seconds} s from the journal and ${told} copies on the hosts: ${says}`)
+  tell(`read the journal and ${told} copies on the hosts in ${seconds} s. The run is at: ${says}`)
   return { run: next, known: knownOf(read, next.journal.lines) }
 }
 
@@ -177,7 +177,9 @@ function supersede(run: OpenRun, chosen: Copy, tell: (text: string) => void, { n
       ? `epoch ${theirs} is newer than ${ours}`
       : 'it is longer than this one, or a majority has it'
   const what =
-    kept === null ? 'they are taken over' : `it counts; ${aside} records of this one are set aside in ${kept}`
+    kept === null
+      ? 'evha adds them here'
+      : `evha uses that journal, and moves ${aside} local records to ${kept}`
   tell(`the journal on ${chosen.host} has ${more} records that are not here (${why}): ${what}`)
   const journal = openJournal(run.files.dir, { now })
   refuseForeignJournal(run.files, journal.header, run.runbook)

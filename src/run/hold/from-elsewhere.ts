@@ -28,7 +28,7 @@ export async function abortElsewhere(files: RunFiles, options: DriveOptions): Pr
   const before = viewNow(files)
   if (before.tags.has('irreversible')) return endOf(files, options, { why: 'tooLateToAbort' })
   writeControl(files.dir, 'abort')
-  options.observer.progress('another evha process works on this run; waiting until it has gone back')
+  options.observer.progress('another evha process works on this run; waiting until it has aborted the run')
   const deadlineMs = clock.now() + abortElsewhereMs
   let shown = before.path
   while (isDriven(options.stateDir, files)) {
@@ -60,7 +60,7 @@ function endOf(files: RunFiles, options: DriveOptions, stop: Stop): RunEnd {
 function stillGoing(files: RunFiles, options: DriveOptions): EvhaError {
   return new EvhaError({
     kind: 'timeout',
-    message: `the other process is still going back: ${viewNow(files).says}`,
+    message: `the other process is still aborting the run: ${viewNow(files).says}`,
     changedAnything: 'yes',
     retryable: true,
     hint: `it continues by itself; watch it with \`${commandOn('status --watch', files.run, options.stateDir)}\``,

@@ -54,7 +54,7 @@ export async function releaseLock(
     if (after.state === 'released') return after
     throw new EvhaError({
       kind: 'unreachable',
-      message: 'evha could not release the lease on a majority of the hosts',
+      message: 'evha could not release the lock on a majority of the hosts',
       changedAnything: 'unknown',
       retryable: true,
       hint: '`evha lock` shows the answer of each host; bring the hosts back, then type the command again',

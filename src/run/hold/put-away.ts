@@ -110,7 +110,7 @@ function refuseHeld(
   if (runLease.length === 0) return
   const isCommitted = runLease.some(({ holds }) => holds?.includes('its decision: committed'))
   const properly = isCommitted
-    ? `\`${commandOn('resume', run, stateDir)}\` completes it, \`${commandOn('rollback', run, stateDir)}\` back`
+    ? `\`${commandOn('resume', run, stateDir)}\` completes it, \`${commandOn('rollback', run, stateDir)}\` undoes it`
     : `\`${commandOn('abort', run, stateDir)}\` ends it there`
   const isSourceGone = hosts.some(({ host, holds }) => host === source.name && holds === null)
   const byHand = `; it needs ${source.name}, which does not answer. If that host is gone for good, remove the unit, signer.json and ${source.paths.evha} on ${runLease.map(({ host }) => host).join(', ')}, and type this again`

@@ -64,7 +64,7 @@ export async function refuseSuperseded(
     markPutAway(files, mark)
     throw blocked(
       `the later run ${run} has taken the chain over, so the run ${files.run} stays ended`,
-      withRunbook('`evha check RUNBOOK` says what each host needs now', runbook.path),
+      withRunbook('`evha check RUNBOOK` shows what each host needs now', runbook.path),
     )
   }
   for (const here of listRuns(stateDir))

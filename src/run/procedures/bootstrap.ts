@@ -36,7 +36,7 @@ function evidence({
         ? []
         : [
             ['voting', seeBlocks.voting.join(', ')],
-            ['leader', seeBlocks.leader || 'not told by the nodes yet'],
+            ['leader', seeBlocks.leader || 'not reported by the nodes yet'],
             ['compared on every node', `blocks 1 to ${seeBlocks.head}: the same hashes, each linked`],
           ],
     ],

@@ -24,7 +24,7 @@ function roundsIn(
 
 const row = ({ node, led, by, gapMs, allVotingMs }: DrillRound, i: number): EvidenceRow => [
   `${i + 1}. ${node}${led ? ', the leader' : ''}`,
-  `${by}: ${gapMs} ms between two blocks at most, all voted again after ${allVotingMs} ms`,
+  `${by}: at most ${gapMs} ms between two blocks, all members voted again after ${allVotingMs} ms`,
 ]
 
 /** A dry run shows one round, because all rounds are alike. */
@@ -48,7 +48,7 @@ export const drill = procedure<DrillFacts, DrillStep>({
   releasedGraphs: ['ce8aa39ff51b3663bf072a1987f123d63464c172bcd9962bbfba026f60dd4723'],
   worksOn: 'cluster',
   isRehearsed: false,
-  abortDoes: 'makes no further node fail; the cluster keeps running',
+  abortDoes: 'ends the drill without another failure; the cluster keeps running',
   whenSignedTwice: runsOn,
   gates: ['drill'],
   steps: drillSteps,

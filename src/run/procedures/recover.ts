@@ -63,7 +63,7 @@ function afterwards({ startSingle, weighRecover }: Partial<RecoverFacts>, asked:
     ...(lost.length === 0
       ? []
       : [
-          `not fenced: ${lost.join(', ')}. Keep them off: a quorum of the old members would fork the chain. To use one again, start it alone and fence it with \`evha recover ${quote(runbook)}\`; otherwise write a new host into the runbook`,
+          `not fenced: ${lost.join(', ')}. Keep them off: a majority of the old members would fork the chain. To use one again, start it alone and fence it with \`evha recover ${quote(runbook)}\`; otherwise write a new host into the runbook`,
         ]),
     `back to a cluster: ${migrateAgain(runbook, loaded)}`,
   ]

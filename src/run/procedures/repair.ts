@@ -38,7 +38,7 @@ export const repair = procedure<RepairFacts, RepairStep>({
   releasedGraphs: ['34895f0cbf9c3074077fcc2ac50ee4f88757cb2a2d9523e05b2a3fea4966631e'],
   worksOn: 'cluster',
   isRehearsed: false,
-  abortDoes: 'does nothing more to the node; it stays out, and the others keep running',
+  abortDoes: 'does nothing more to the node; it stays out of the cluster, and the others keep running',
   whenSignedTwice: runsOn,
   gates: ['repair'],
   steps: repairSteps,

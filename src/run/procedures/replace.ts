@@ -46,7 +46,7 @@ export const replace = procedure<ReplaceFacts, ReplaceStep>({
   releasedGraphs: ['7fc331ad28b60b1d4831da165ce30a35b36b8ada3d013c8f9738ddacd56e54dd'],
   worksOn: 'cluster',
   isRehearsed: false,
-  abortDoes: 'takes away what was prepared; the members run on as they were',
+  abortDoes: 'removes what was prepared; the members keep running as they were',
   whenSignedTwice: runsOn,
   gates: ['replace'],
   steps: replaceSteps,

@@ -13,7 +13,7 @@ import { clusterProducer, runsOn } from './cluster.ts'
 
 const row = ({ node, led, gapMs, allVotingMs }: RestartedNode): EvidenceRow => [
   node,
-  `${led ? 'led until then; ' : ''}longest time between two blocks ${gapMs} ms${allVotingMs === null ? '' : `, all voted again after ${allVotingMs} ms`}`,
+  `${led ? 'was the leader; ' : ''}longest time between two blocks ${gapMs} ms${allVotingMs === null ? '' : `, all members voted again after ${allVotingMs} ms`}`,
 ]
 
 /** In a dry run every node comes back, in runbook order, the leader last. */
@@ -83,7 +83,7 @@ export const restart = procedure<RestartFacts, RestartStep>({
       ...(clearUp?.leftBehind ?? []),
       ...(putOldBack?.needsRepair
         ? [
-            `${putOldBack.node}: a state that the new files have computed, until \`evha repair RUNBOOK ${putOldBack.node}\` has run`,
+            `${putOldBack.node}: application state that the new version computed; \`evha repair RUNBOOK ${putOldBack.node}\` replaces it`,
           ]
         : []),
     ],

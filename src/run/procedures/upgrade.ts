@@ -20,7 +20,7 @@ export const upgrade = procedure<UpgradeFacts, UpgradeStep>({
   releasedGraphs: [],
   worksOn: 'single',
   isRehearsed: false,
-  abortDoes: 'removes the new version; a restart that has begun ends first',
+  abortDoes: 'removes the new version; a restart that has already begun is completed first',
   whenSignedTwice: runsOn,
   gates: ['restart'],
   steps: { check, installVersion, tryVersion, collectEvidence, switchVersion, awaitBlock, endUpgrade },

@@ -63,13 +63,13 @@ export function explainRun(stateDir: string, run?: string, seen: Producing | nul
         : choice,
   )
   const says = isBack
-    ? 'the run was left here, and since then the hosts have gone back to the single sequencer'
+    ? 'the run was interrupted in this state, and since then the hosts have gone back to the single sequencer'
     : view.says
   const driven: Choice[] = isAtWork
     ? [
         {
           command: commandOn('pause', header.run, stateDir),
-          does: 'asks the process at work to stop at the next safe point',
+          does: 'asks the running evha process to stop at the next safe point',
           irreversible: null,
         },
       ]
@@ -81,7 +81,7 @@ export function explainRun(stateDir: string, run?: string, seen: Producing | nul
       ? [
           {
             command: withRunbook('evha check RUNBOOK', stored.runbook.path, stateDir),
-            does: 'says what each node lacks, and what to type for it',
+            does: 'shows what is wrong with each node, and the command that fixes it',
             irreversible: null,
           },
         ]
@@ -105,7 +105,7 @@ export function explainRun(stateDir: string, run?: string, seen: Producing | nul
 }
 
 const resumesAfterReturn =
-  'records that the hosts went back, then begins the next attempt with seeding; every gate asks again'
+  'records that the hosts went back, then begins the next attempt by copying the data; every gate asks again'
 
 /**
  * Without a driving process the hosts may have continued by themselves, so their present state counts, not the earlier
@@ -222,7 +222,8 @@ function choicesIn(
 function whatResumeDoes(state: Pick<StateView, 'gate' | 'says' | 'final' | 'outcome'>): string {
   const { gate, says, outcome } = state
   if (isOver(state)) return 'shows the whole run, with its evidence'
-  if (outcome?.name === 'returned') return 'begins the next attempt with seeding; every gate asks again'
+  if (outcome?.name === 'returned')
+    return 'begins the next attempt by copying the data; every gate asks again'
   if (gate !== null) return `measures again, shows the evidence for the gate "${gate}", and asks you`
   return `first checks how far "${says}" got, then continues from there; every gate asks again`
 }

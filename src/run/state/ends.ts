@@ -29,7 +29,7 @@ function closedTerminalIn(records: readonly JournalRecord[]): Failure | null {
     (one) => one.type === 'resumed' || (one.type === 'note' && one.text === terminalClosed),
   )
   if (last?.type !== 'note') return null
-  const hint = 'type `evha resume` in a session that outlives its window, such as tmux'
+  const hint = 'type `evha resume` in a session that survives a closed terminal, such as tmux'
   return { kind: 'interrupted', message: terminalClosed, changedAnything: 'yes', retryable: true, hint }
 }
 

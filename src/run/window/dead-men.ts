@@ -86,7 +86,7 @@ export class DeadMen {
     return failureOf(
       new EvhaError({
         kind: 'interrupted',
-        message: `${source.name} has gone back by itself: its dead-man switch heard nothing from this workstation for ${window.deadManSeconds} s, or the host rebooted`,
+        message: `${source.name} has gone back to the single sequencer by itself: its dead-man switch got no heartbeat from this workstation for ${window.deadManSeconds} s, or the host rebooted`,
         changedAnything: 'yes',
         retryable: true,
         hint: `\`evha resume ${this.#run}\` makes the next attempt`,
@@ -135,7 +135,7 @@ export class DeadMen {
 
 function silence(host: string, silentMs: number | null, deadManSeconds: number, as: Armament): string {
   if (silentMs === null) return `${host} answers the heartbeat again`
-  return `${host} has not answered the heartbeat for ${Math.round(silentMs / 1_000)} s; ${deadManSeconds} s after the last one ${as === 'window' ? 'its dead-man goes back by itself' : 'it goes on by itself'}`
+  return `${host} has not answered the heartbeat for ${Math.round(silentMs / 1_000)} s; ${deadManSeconds} s after the last one ${as === 'window' ? 'its dead-man switch undoes the cutover' : 'it continues without evha'}`
 }
 
 /** From the end of arm to the decision while the run goes forward, and during a rollback. */

@@ -77,7 +77,9 @@ export class Forecast {
     const beganMs = deadlineMs - budgetMs
     const committed = view.tags.has('irreversible')
     const over =
-      !committed && end > deadlineMs ? ', too late: the run goes back by itself when the budget is spent' : ''
+      !committed && end > deadlineMs
+        ? ', too late: the run goes back by itself when the downtime budget is used up'
+        : ''
     return `window: ${seconds(nowMs - beganMs)} of ${seconds(budgetMs)}; first cluster block predicted at ${seconds(end - beganMs)}${over}`
   }
 }

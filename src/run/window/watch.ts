@@ -103,7 +103,7 @@ export class Watch {
         if (over.aborted || this.#hasFailed) return
         this.#hasFailed = true
         context.tell(
-          `the watch for heights signed twice could not read the nodes: ${failureOf(thrown).message}`,
+          `evha could not read the nodes to check for heights signed twice: ${failureOf(thrown).message}`,
         )
       })
       if (this.#look.signatures.twice().length > 0) {

@@ -45,7 +45,7 @@ export class WindowBudget {
     const seconds = this.#run.runbook.window.budgetSeconds
     return {
       ...budgetSpent(seconds),
-      message: `nobody answered at the gate before the window's budget of ${seconds} s was spent`,
+      message: `nobody answered at the gate before the downtime budget of ${seconds} s was used up`,
       hint: 'stay at the terminal in the next attempt: this gate comes seconds after the chain has stopped',
     }
   }
@@ -74,7 +74,7 @@ export const budgetCounts = ({ tags }: StateView) => tags.has('budgeted')
 
 const budgetSpent = (seconds: number): Failure => ({
   kind: 'budget',
-  message: `the window's budget of ${seconds} s is spent`,
+  message: `the downtime budget of ${seconds} s is used up`,
   changedAnything: 'yes',
   retryable: true,
   hint: '`evha report --commands` shows the slow step. `evha resume --budget SECONDS` tries again with a higher budget, and keeps the copies',

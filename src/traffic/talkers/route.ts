@@ -144,7 +144,7 @@ async function directWallets(context: NodesContext, host: Host): Promise<Finding
       'client-asked-directly',
       name,
       `the execution client of ${name} is asked directly, by ${direct}`,
-      `while ${name} leads a cluster they may get a receipt that is taken back, and they are down with its host`,
+      `while ${name} leads a cluster a reorg may undo a receipt that they got, and they lose service when its host fails`,
       route?.forWallets
         ? `point them at port ${route.listen.port} of ${route.proxies.join(' or ')}`
         : 'point them at a proxy; write into the runbook: traffic: { port: 8545, proxies: [{ name: proxy-1, ssh: root@HOST }] }',

@@ -7,10 +7,10 @@ import { type Html, html, nothing } from './html.ts'
 export function commandsSection({ groups, scripts }: Commands, ran: RanCommands): Html {
   const mutating = ran.commands.filter((command) => command.mutates).length
   return html`<h2>Commands on the hosts</h2>
-<p>${counted(ran.commands.length, 'command')}, ${mutating} of them changed something. What went in by stdin and what came out is not kept; secrets are replaced by [redacted].</p>
-${ran.missing === null ? nothing : html`<p class="banner bad">Not all of them: ${ran.missing}.</p>`}
+<p>${counted(ran.commands.length, 'command')}, ${mutating} of them changed something. Their input and output are not recorded; secrets are replaced by [redacted].</p>
+${ran.missing === null ? nothing : html`<p class="banner bad">This list is incomplete: ${ran.missing}.</p>`}
 ${groups.map(group)}
-${scripts.length === 0 ? nothing : html`<h3>The scripts in them</h3>${scripts.map(script)}`}`
+${scripts.length === 0 ? nothing : html`<h3>The scripts that these commands run</h3>${scripts.map(script)}`}`
 }
 
 function group({ step, commands }: CommandGroup): Html {

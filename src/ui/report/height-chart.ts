@@ -40,7 +40,7 @@ export function heightChart(full: Drawn): Html {
 <figcaption>${caption(full, gaps)} Heights ${least} to ${most}.</figcaption>
 ${within.map((one) => lane(one, scale, gaps))}
 <div class="axis">${ticks(span, zeroMs).map((tick) => tickOf(tick, scale, zeroMs))}</div>
-<p class="note">Seconds ${full.window?.lastBlockTimeMs === null || full.window === null ? 'since the first point' : 'from the last block of the single sequencer'}. The gap is drawn from the times in the blocks, heights from when this workstation read them; for a node that it did not read, from the first block of the cluster.</p>
+<p class="note">Seconds ${full.window?.lastBlockTimeMs === null || full.window === null ? 'since the first point' : 'from the last block of the single sequencer'}. The downtime is drawn from the timestamps in the blocks. Each height is drawn at the time when this workstation read it. For a node that it did not read, the line begins at the cluster's first block.</p>
 </figure>`
 }
 

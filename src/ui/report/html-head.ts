@@ -35,14 +35,14 @@ const voting = ({ nodesVoting, nodesTotal }: Report): string =>
 /** The last downtime, because the result depends on it. */
 function reportedDowntime({ standstills }: Report): string {
   const last = standstills.at(-1)?.durationMs ?? null
-  if (last === null) return 'was down, for how long was not measured'
+  if (last === null) return 'was down for an unknown time'
   if (standstills.length === 1) return `was down for ${duration(last)}`
   return `was down ${standstills.length} times, the last time for ${duration(last)}`
 }
 
 function alone({ report: { producing }, source }: Pick<FullReport, 'report' | 'source'>): string {
   if (producing !== null && producing.by !== 'single') return producing.says
-  return `${producing?.node ?? source} produces alone again`
+  return `${producing?.node ?? source} is the single sequencer again`
 }
 
 /** The run and the people behind it. */

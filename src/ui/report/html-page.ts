@@ -91,13 +91,13 @@ function approvals({ approvals: given }: FullReport): Html {
   if (given.length === 0) return html`<p>None was given.</p>`
   return html`${given.map(
     (one) => html`<h3>${one.gate}: ${one.by}</h3>
-<p class="note">${time(one.at)}${one.waitedMs === 0 ? '' : `, after ${duration(one.waitedMs)}`}; bound to <code>${one.digest.slice(0, 16)}</code></p>
+<p class="note">${time(one.at)}${one.waitedMs === 0 ? '' : `, after ${duration(one.waitedMs)}`}; evidence digest <code>${one.digest.slice(0, 16)}</code></p>
 ${rows(one.rows)}`,
   )}`
 }
 
 function evidence({ evidence: parts }: FullReport): Html {
-  if (parts.length === 0) return html`<p>Nothing was seen yet.</p>`
+  if (parts.length === 0) return html`<p>No evidence has been collected yet.</p>`
   return html`${parts.map((part) => html`<h3>${part.title}</h3>${rows(part.rows)}`)}`
 }
 
@@ -117,7 +117,7 @@ function thisRun(full: FullReport): Html {
       : [
           ['single sequencer before', full.source] as const,
           ['copied while the chain ran', bytes(report.bytesSeeded)] as const,
-          ['copied in the window', bytes(report.bytesFinal)] as const,
+          ['copied during the downtime', bytes(report.bytesFinal)] as const,
         ]),
     ['runbook, sha256', full.runbookDigest],
     ['command', `evha ${full.command.join(' ')}`],

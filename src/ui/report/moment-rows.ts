@@ -13,7 +13,7 @@ export function downtimeRows({ stoppedSinceMs, deadlineMs }: OpenWindow, nowMs: 
 }
 
 const left = (ms: number) =>
-  ms > 0 ? `${duration(ms)} left, then back to the old sequencer` : 'spent: going back'
+  ms > 0 ? `${duration(ms)} left, then back to the old sequencer` : 'used up: going back to the old sequencer'
 
 /** Older heights are shown with their age, so that a running chain does not seem to be down. */
 const freshMs = 5_000

@@ -31,14 +31,17 @@ function chainRows(report: Report): Row[] {
   if (report.repair !== undefined) return repairRows(report, report.repair)
   if (report.procedure === 'upgrade')
     return [
-      ['gap', span(report.gapMs)],
+      ['downtime', span(report.gapMs)],
       [linkLabel, link(report.hashContinuity)],
     ]
   if (isAloneAgain(report)) return rollbackRows(report)
   return [
     // A chain that begins as a cluster has no old blocks, so there is no gap.
     ...(procedureNamed(report.procedure).worksOn === 'nothing' ? [] : gapRows(report)),
-    ['voting', report.nodesVoting === null ? unknown : `${report.nodesVoting} of ${report.nodesTotal}`],
+    [
+      'voting members',
+      report.nodesVoting === null ? unknown : `${report.nodesVoting} of ${report.nodesTotal}`,
+    ],
     [linkLabel, link(report.hashContinuity)],
     [forksLabel, forks(report)],
     ...clients(report),
@@ -48,12 +51,12 @@ function chainRows(report: Report): Row[] {
 const gapRows = (report: Report): Row[] => [
   ['last old height', number(report.lastOldHeight)],
   ['first cluster height', number(report.firstClusterHeight)],
-  ['gap', span(report.gapMs)],
+  ['downtime', span(report.gapMs)],
   ["evha's own part", span(report.ownOverheadMs)],
   ...(report.operatorWaitMs === 0
     ? []
     : ([['waited for you', `${duration(report.operatorWaitMs)} at the commit gate`]] satisfies Row[])),
-  ['gap predicted', span(report.predictedGapMs)],
+  ['predicted downtime', span(report.predictedGapMs)],
   ...(report.pace === undefined ? [] : [['blocks', ratesInWords(report.pace)] satisfies Row]),
 ]
 
@@ -65,7 +68,7 @@ function nodeRows(report: Report, nodes: NonNullable<Report['nodes']>): Row[] {
       ({ node, led, gapMs, allVotingMs, ok }): Row => [
         led ? `${node}, the leader` : node,
         ok
-          ? `${duration(gapMs)} between two blocks at most; all voted again after ${span(allVotingMs)}`
+          ? `at most ${duration(gapMs)} between two blocks; all members voted again after ${span(allVotingMs)}`
           : 'did not come back with the new files; it runs with the old ones again',
       ],
     ),
@@ -78,21 +81,21 @@ function roundRows(report: Report, rounds: NonNullable<Report['rounds']>): Row[]
   const { gap = null, allVoting = null, earlier = null } = report.drill ?? {}
   return [
     ['rounds', `${rounds.filter(({ ok }) => ok).length} after which every node voted again`],
-    ['gap', spreadText(gap)],
-    ['until all voted', spreadText(allVoting)],
+    ['downtime', spreadText(gap)],
+    ['until all voted again', spreadText(allVoting)],
     ...(earlier === null
       ? []
       : ([
           [
             'the last drill',
-            `gap ${spreadText(earlier.gap)}; until all voted ${spreadText(earlier.allVoting)}`,
+            `downtime ${spreadText(earlier.gap)}; until all voted again ${spreadText(earlier.allVoting)}`,
           ],
         ] satisfies Row[])),
     ...rounds.map(
       ({ node, by, led, gapMs, allVotingMs, ok }, i): Row => [
         `${i + 1}. ${led ? `${node}, the leader` : node}`,
         ok
-          ? `${by}: gap ${span(gapMs)}; all voted again after ${span(allVotingMs)}`
+          ? `${by}: downtime ${span(gapMs)}; all members voted again after ${span(allVotingMs)}`
           : `${by}: not every node came back`,
       ],
     ),
@@ -104,7 +107,7 @@ const repairs = {
   start: 'it was started',
   raft: 'it got a new Raft directory and was started',
   store: 'it got the store of another node and was started',
-  client: 'its execution client was brought to the head, it got the store of another node and was started',
+  client: 'its execution client was synced; then the node got the store of another node and was started',
 } as const
 
 function repairRows(report: Report, { found, done }: NonNullable<Report['repair']>): Row[] {
@@ -112,9 +115,16 @@ function repairRows(report: Report, { found, done }: NonNullable<Report['repair'
     ['what was wrong', found],
     [
       'what was done',
-      done === null ? 'nothing yet' : report.ok ? repairs[done] : 'not all of it: the node is not back',
+      done === null
+        ? 'nothing yet'
+        : report.ok
+          ? repairs[done]
+          : 'the repair is incomplete: the node has not rejoined',
     ],
-    ['voting', report.nodesVoting === null ? unknown : `${report.nodesVoting} of ${report.nodesTotal}`],
+    [
+      'voting members',
+      report.nodesVoting === null ? unknown : `${report.nodesVoting} of ${report.nodesTotal}`,
+    ],
     [forksLabel, report.forks.length === 0 ? 'none' : report.forks.join(', ')],
   ]
 }
@@ -129,8 +139,8 @@ function rollbackRows(report: Report): Row[] {
   const height = last?.lastHeight ?? null
   return [
     [report.outcome === 'recovered' ? 'last height before' : 'last cluster height', number(height)],
-    ['next height, alone', number(height === null ? null : height + 1)],
-    [report.outcome === 'recovered' ? 'downtime' : 'gap of the rollback', span(last?.durationMs ?? null)],
+    ['first height after', number(height === null ? null : height + 1)],
+    [report.outcome === 'recovered' ? 'downtime' : 'rollback downtime', span(last?.durationMs ?? null)],
     // A recovery does not watch the hosts that it cannot reach.
     ...(report.outcome === 'recovered' ? [] : [[forksLabel, forks(report)] satisfies Row]),
     ...clients(report),
@@ -138,8 +148,8 @@ function rollbackRows(report: Report): Row[] {
 }
 
 const enders = {
-  cluster: 'then the cluster produced',
-  return: 'then the single sequencer produced again',
+  cluster: 'then the cluster made blocks',
+  return: 'then the single sequencer made blocks again',
   rollback: 'then one sequencer continued alone',
 } as const
 
@@ -191,7 +201,7 @@ function clients({ clients: seen }: Report): Row[] {
   return [
     [
       'execution clients',
-      [`${seen.length - wrong.length} of ${seen.length} have the chain`, ...wrong].join('; '),
+      [`${seen.length - wrong.length} of ${seen.length} are in sync`, ...wrong].join('; '),
     ],
   ]
 }
@@ -204,4 +214,4 @@ function forks({ forks: heights, firstClusterHeight }: Report): string {
 
 /** Shown with all figures of a lab. */
 export const standInNote =
-  'The nodes were stand-ins of the embedded lab, so these figures do not apply to the real node.'
+  'The nodes were simulated by the lab, so these figures do not apply to the real node.'

@@ -12,13 +12,13 @@ interface Stretch {
 }
 
 const titles: Readonly<Record<Meaning['within'], string>> = {
-  prepare: 'Before the window: the chain runs',
+  prepare: 'Preparation, while the chain runs',
   window: 'The window',
   commit: 'The window',
   after: 'After the point of no return: the cluster runs',
   abort: 'The way back to the single sequencer',
   rollback: 'The rollback',
-  end: 'Everything is stopped until a person has looked',
+  end: 'Everything is stopped until an operator decides',
 }
 
 /** The steps in order, each as a bar on the scale of its part. */

@@ -94,14 +94,14 @@ function transferred(report: Report): Row[] {
   if (isOfCluster(report)) return []
   return [
     ['copied while the chain ran', bytes(report.bytesSeeded)],
-    ['copied in the window', bytes(report.bytesFinal)],
+    ['copied during the downtime', bytes(report.bytesFinal)],
   ]
 }
 
 function approvals({ approvals: given }: FullReport): string {
   if (given.length === 0) return 'None was given.'
   const head = table(
-    ['gate', 'approved by', 'at', 'after', 'bound to'],
+    ['gate', 'approved by', 'at', 'after', 'evidence digest'],
     given.map(({ gate, by, at, waitedMs, digest }) => [
       gate,
       by,
@@ -145,7 +145,7 @@ function commands({ report, ran }: FullReport): string[] {
       return `${inline(says)} (${mutates ? 'changes' : 'reads'}; ${inline(ended.join(', '))})\n\n${code(text)}`
     }),
   ])
-  const missing = ran.missing === null ? [] : [`Not all of them: ${inline(ran.missing)}.`]
+  const missing = ran.missing === null ? [] : [`This list is incomplete: ${inline(ran.missing)}.`]
   return [
     '## Commands on the hosts',
     `${counted(ran.commands.length, 'command')}; secrets are replaced by [redacted].`,

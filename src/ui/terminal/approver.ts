@@ -32,8 +32,8 @@ export function whyNotAsked(
 ): string | null {
   if (!settings.input) return 'questions are switched off (--no-input or --json)'
   if ((settings.env['CI'] ?? '') !== '') return 'CI is set, so evha asks nothing'
-  if (settings.stdin.isTTY !== true) return 'stdin is no terminal'
-  if (settings.stderr.isTTY !== true) return 'stderr is no terminal'
+  if (settings.stdin.isTTY !== true) return 'stdin is not a terminal'
+  if (settings.stderr.isTTY !== true) return 'stderr is not a terminal'
   return null
 }
 
@@ -61,7 +61,7 @@ export class TerminalApprover implements Approver {
       return 'later'
     }
     if (signal.aborted || this.#settings.closing.aborted) {
-      this.#say(['  not asked: the run is to stop'])
+      this.#say(['  not asked: the run is stopping'])
       return 'later'
     }
     // A closed terminal reports several errors, even after the question; they must not end the process in the window.

@@ -10,7 +10,7 @@ export type Press = 'soon' | 'now' | 'leave'
 export function pressLines(press: Press, signal: string, state: StateView | null): string[] {
   const what = state === null ? 'the current step' : `"${state.says}"`
   const open = state?.tags.has('chain-stopped') === true || state?.phase === 'window'
-  if (press === 'leave') return [`${signal}: leaving at once`]
+  if (press === 'leave') return [`${signal}: exiting at once`]
   if (press === 'now') {
     return [
       `${signal}: stopping now; \`evha resume\` checks how far the current step got`,
@@ -33,7 +33,7 @@ const ifStopped = (state: StateView | null) =>
 /** The next point at which the run stops by itself and the chain produces. */
 function safePoint(state: StateView | null): string {
   if (state?.phase === 'abort') return 'the single sequencer makes a new block'
-  if (state?.phase === 'rollback') return 'the sequencer that goes on alone makes a new block'
+  if (state?.phase === 'rollback') return 'the new single sequencer makes a new block'
   if (state?.tags.has('irreversible') === true) return 'the cluster has made its first blocks'
   return 'the chain produces again'
 }

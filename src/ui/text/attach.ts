@@ -17,14 +17,14 @@ export function attachLines(shown: Attachment): string[] {
     ...(shown.notKept.length === 0
       ? []
       : [`  members    keep the service's log, limits and variables, except ${shown.notKept.join(', ')}`]),
-    `  back with  evha attach ${host} --undo`,
+    `  undo with  evha attach ${host} --undo`,
   ].map(printable)
 }
 
 /** The plan for a home that lies in no volume, shown before its gate. */
 export function savingLines({ host, chain, container, home, copy, file, ...shown }: HomeSaving): string[] {
   return [
-    `${host}: chain and key of ${chain} lie in no volume, and would be deleted with the container ${container}`,
+    `${host}: chain and key of ${chain} are not in a volume, and would be deleted with the container ${container}`,
     '',
     'evha saves them first. The chain is down for the copy and for one start of the container.',
     `  copies     ${home} (${bytes(shown.bytes)}) to ${copy}`,
@@ -35,7 +35,7 @@ export function savingLines({ host, chain, container, home, copy, file, ...shown
 
 /** The result of `evha attach`. */
 export function attachedText({ unit, container, rpc, directory }: Attachment): string {
-  return `${printable(unit)} holds the container ${printable(container)}
+  return `${printable(unit)} now manages the container ${printable(container)}
   log      journalctl -u ${printable(unit)}
   RPC      ${printable(rpc)}
   files    ${printable(directory)}
@@ -55,17 +55,17 @@ export function processLines({
   undo,
 }: ProcessAttachment): string[] {
   return [
-    `${host}: the sequencer is process ${pid}, and no unit names its command with all its paths`,
+    `${host}: the sequencer is process ${pid}, and no systemd unit has its full command line`,
     '',
     `evha ${isOwn ? `writes that command into a drop-in of ${unit}` : `puts this process under a new unit, ${unit}`}. The chain keeps running: evha stops and restarts nothing.`,
     `  program    ${program}`,
     `  home       ${home}`,
     ...(variables.length === 0 ? [] : [`  variables  ${variables.join(', ')}`]),
-    '  starts     systemd runs this command from now on, and no wrapper script if there was one',
+    '  starts     systemd runs this command from now on; a wrapper script is no longer used',
     ...(isOwn
       ? [`  flags      change them in that drop-in from now on: it overrides ExecStart of ${unit}`]
       : []),
     ...(oldStarter === '' ? [] : [`  fenced     ${oldStarter} cannot start it again`]),
-    `  back with  ${undo}`,
+    `  undo with  ${undo}`,
   ].map(printable)
 }

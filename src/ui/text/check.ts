@@ -119,7 +119,7 @@ function verdict({ chain, findings, ok, isCluster, isNew, state }: CheckReport, 
     )
   if (state === 'unknown')
     return palette.bad(
-      `the state of ${chain} is not known: ${isCluster ? 'evha could not check every rule' : 'no host lets evha in'}; ${counted(count('blocks'), 'problem')} to fix`,
+      `the state of ${chain} is not known: ${isCluster ? 'evha could not check every rule' : 'evha cannot log in to any host'}; ${counted(count('blocks'), 'problem')} to fix`,
     )
   if (isCluster)
     return ok

@@ -63,6 +63,6 @@ function whyNext({ end, asks, gate, gateBefore = null, isFresh }: EndFacts): str
   if (end.outcome === 'returned') return 'the next attempt begins with:'
   if (end.outcome === 'suspended') return 'to finish its work on the hosts later, type:'
   if (isFresh === true)
-    return 'continue with this; after a change of the runbook type your first command again instead:'
+    return 'if you change the runbook, repeat your first command. Otherwise continue with:'
   return 'continue with:'
 }

@@ -19,7 +19,7 @@ export function explainText(told: Explanation, palette: Palette = plain, width =
       ['can be undone', canBeUndone(told)],
     ]),
     '',
-    'If a machine is lost this second:',
+    'If one of these machines fails right now:',
     ...rows([
       ['workstation', told.ifLost.workstation],
       [told.source, told.ifLost.source],

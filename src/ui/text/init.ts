@@ -30,7 +30,7 @@ export function initText(
     palette.strong('found'),
     ...twoColumns(rows, width),
     ...(isBrief
-      ? [palette.dim('(the runbook has the evidence, and marks what is assumed)')]
+      ? [palette.dim('(the runbook says where each value comes from, and marks the assumed ones)')]
       : list(palette.strong('assumed: please check'), assumed)),
     ...list(palette.warn(isCluster ? 'warnings' : 'blocks a migration'), warnings),
     '',

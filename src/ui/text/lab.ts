@@ -25,7 +25,7 @@ export function labText(lab: ShownLab, stateDir: string | null): string {
   const where = stateDir === null ? '' : ` --state-dir ${quote(stateDir)}`
   const rows: Row[] = [
     ['chain', printable(lab.chain)],
-    ['hosts', `${lab.hosts.length}, with ${lab.standIn ? 'stand-in' : 'real'} nodes`],
+    ['hosts', `${lab.hosts.length}, with ${lab.standIn ? 'simulated' : 'real'} nodes`],
     ['runbook', lab.runbook],
     ['files', lab.root],
   ]

@@ -26,7 +26,7 @@ export function storyText(story: LogStory, width: number, palette: Palette = pla
 
 function summary({ lines, foreign, fromMs, toMs, starts, produced }: LogStory): string {
   const span = fromMs === undefined || toMs === undefined ? '' : `, ${stamp(fromMs)} to ${stamp(toMs)}`
-  const others = foreign === 0 ? '' : ` (${foreign} not of a node)`
+  const others = foreign === 0 ? '' : ` (${foreign} not from a node)`
   const blocks =
     produced === null
       ? 'no block produced'

@@ -24,7 +24,8 @@ export function outcomeSentence({
   const { noun } = procedureNamed(procedure)
   if (outcome === 'failed' && isPointless(failure))
     return `The ${noun} of ${chain} did not begin, and nothing was changed.`
-  if (cure?.state === 'stands') return `The ${noun} of ${chain} has run, but has not cured its finding.`
+  if (cure?.state === 'stands')
+    return `The ${noun} of ${chain} has run, but the problem that it should fix is still there.`
   const sentence =
     resultOf({ outcome, procedure })?.tells ??
     `The ${noun} of {chain} ${unfinished[outcome] ?? `is not done: ${outcome}`}.`
@@ -65,7 +66,7 @@ export function leftInWindow({ procedure, state }: Pick<Status, 'procedure' | 's
   const row = rowOf(procedure, state)
   if (row?.tags.has('armed') !== true) return null
   const { workstation } = standingIn(row.standing, 'the source')
-  return `The run was interrupted while the chain was down. Without evha ${workstation}. \`evha explain\` asks the hosts who produces now.`
+  return `The run was interrupted while the chain was down. Without evha ${workstation}. \`evha explain\` asks the hosts which node makes blocks now.`
 }
 
 /** Who produced at the run's last inspection. */
@@ -75,7 +76,9 @@ export const seenText = ({ at, says }: Producing): string => `${time(at)}: ${say
 export const seenAtEnd = (report: Pick<Report, 'procedure' | 'state' | 'producing'>): string[] =>
   leftInWindow(report) === null
     ? seenSentences(report.producing)
-    : ['The chain was down when the run was interrupted. `evha explain` asks the hosts who produces now.']
+    : [
+        'The chain was down when the run was interrupted. `evha explain` asks the hosts which node makes blocks now.',
+      ]
 
 /** The same as a sentence; empty before the first inspection. */
 export const seenSentences = (producing: Producing | null): string[] =>

@@ -43,7 +43,7 @@ function diffLines({ diff, source }: Plan, width: number): string[] {
 /** Each step in words, and every changed line in the configs. */
 export function planDetails(plan: Plan, width: number, palette: Palette = plain): string {
   const lines = [
-    palette.strong('In words'),
+    palette.strong('What each step does'),
     ...plan.states.flatMap((state) => wordLines(state, width, palette)),
     '',
     palette.strong('Not known yet'),
@@ -80,7 +80,7 @@ export function dryRunText(
   const lines = [
     palette.strong(`Plan: ${procedure} of ${printable(chain)}`),
     '',
-    palette.strong('In words'),
+    palette.strong('What each step does'),
     ...states.flatMap((state) => wordLines(state, width, palette)),
   ]
   return `${lines.join('\n')}\n`
@@ -134,7 +134,7 @@ function scriptLines(scripts: readonly string[], palette: Palette): string[] {
   if (scripts.length === 0) return []
   return [
     '',
-    palette.strong(`The ${counted(scripts.length, 'script')} in them`),
+    palette.strong(`The ${counted(scripts.length, 'script')} that these commands run`),
     ...scripts.flatMap((script, i) => [
       '',
       `  SCRIPT_${i + 1}`,

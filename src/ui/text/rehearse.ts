@@ -22,18 +22,16 @@ export function rehearsalText(
   const rows: Row[] = [
     [
       'on',
-      record.on === 'lab'
-        ? `an embedded lab${record.standIn ? ', with stand-in nodes' : ''}`
-        : 'staging hosts',
+      record.on === 'lab' ? `the lab${record.standIn ? ', with simulated nodes' : ''}` : 'staging hosts',
     ],
     ['nodes', String(record.subject.nodes)],
     ['copied', `${sizeInWords(record.seededBytes)}`],
-    ...measured('gap', record.gap),
+    ...measured('downtime', record.gap),
     ...Object.entries(isBrief ? {} : record.parts).flatMap(([name, spread]) =>
       measured(`  ${words[name] ?? name}`, spread),
     ),
-    ...measured('back after overrun', record.overrun),
-    ...measured('failover gap', record.failover),
+    ...measured('undoing a cutover', record.overrun),
+    ...measured('failover downtime', record.failover),
     ...measured('all voting again', record.allVoting),
     ...measured('rollback', record.rollback),
     ...(record.replayMsPerBlock === undefined
@@ -54,7 +52,7 @@ export function rehearsalText(
   ]
   const verdict =
     users !== undefined && users.lost + users.refused > 0
-      ? palette.warn('the rehearsal passed, but not every transaction came through')
+      ? palette.warn('the rehearsal passed, but some transactions were refused or lost')
       : palette.good('the rehearsal was successful')
   return `${[verdict, ...twoColumns(rows, width, '  ', palette.dim)].join('\n')}\n`
 }

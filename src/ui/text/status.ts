@@ -24,7 +24,7 @@ export function statusText(
     ['run', status.run],
     ['state', stateSentence(status.state, printable(status.says))],
     ['attempt', String(status.attempt)],
-    ['driven', status.running ? 'yes, an evha process is working on it' : 'no evha process is working on it'],
+    ['active', status.running ? 'yes, an evha process is working on it' : 'no evha process is working on it'],
     ...(status.producing === null
       ? []
       : ([['last seen', printable(seenText(status.producing))]] satisfies Row[])),

@@ -27,7 +27,7 @@ export function watchLines(
   return [
     ...wrap(headline(seen), width).map((line) => paint(line)),
     ...twoColumns(rows, width, '  ', palette.dim),
-    `  ${palette.dim('from here:')}`,
+    `  ${palette.dim('you can type:')}`,
     ...commands(seen).map((command) => `  ${command}`),
   ]
 }

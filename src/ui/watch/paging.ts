@@ -8,7 +8,10 @@ export const prometheusDir = '/etc/prometheus'
 function edited(name: string, text: string, edit: (document: Document) => void): string {
   const document = parseDocument(text)
   if (document.errors.length > 0 || !(document.contents === null || isMap(document.contents)))
-    throw usage(`${prometheusDir}/${name} is no valid configuration`, 'mend it, then type the command again')
+    throw usage(
+      `${prometheusDir}/${name} is not a valid configuration`,
+      'fix it, then type the command again',
+    )
   edit(document)
   return document.toString({ lineWidth: 0 })
 }

@@ -32,7 +32,7 @@ export function screenLines(
   const votes =
     voting === null
       ? 'how many members vote is not known'
-      : `${voting} of ${members.length} vote, ${spare || 'no'} more may fail`
+      : `${voting} of ${members.length} vote, failures tolerated: ${spare || 'none'}`
   const cut = (line: string) => (line.length <= width ? line : `${line.slice(0, width - 1)}…`)
   const [heading = '', ...rows] = memberTable(members).map(cut)
   return [

@@ -132,9 +132,14 @@ test('check finds a cluster without a mesh, prints the flag for full nodes, and 
   const found = await meshFindings(context, usualClient)
   const why = 'transactions sent to one are included only while one leads'
   expect(found).toMatchObject([
-    { level: 'warns', host: 'one', what: 'its execution client is no peer of that of two, three', why },
+    {
+      level: 'warns',
+      host: 'one',
+      what: 'its execution client is not connected to the client of two, three',
+      why,
+    },
     { level: 'warns', host: 'two', why },
-    { level: 'warns', host: 'three', what: expect.stringContaining('does not name that of one, two') },
+    { level: 'warns', host: 'three', what: expect.stringContaining('does not name the client of one, two') },
     {
       level: 'notes',
       cure: expect.stringMatching(/--trusted-peers (enode:\/\/[0-9a-f]{128}@127[\d.]+:\d+,?){3}$/),

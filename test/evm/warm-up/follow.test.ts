@@ -91,7 +91,7 @@ test('a client without progress ends the wait after ten minutes, with the things
   const { context, elapsedMs } = await following({ client: () => 7, node: atPace(10) })
   await expect(warmUp.follow(context)).rejects.toMatchObject({
     message: expect.stringMatching(
-      /^node-2: its execution client has not come further for 10 min \(block 7, /,
+      /^node-2: its execution client has made no progress for 10 min \(block 7, /,
     ),
     hint: expect.stringContaining('journalctl -u evha-warm-up-ev-node.service'),
   })
@@ -105,7 +105,7 @@ test('a full node that exits at each start is found within seconds, with its las
   const { context, elapsedMs } = await following({ client: () => 0, node: () => null, unit })
   await expect(warmUp.follow(context)).rejects.toMatchObject({
     message:
-      'node-2: the full node that leads its execution client ends at each start: prevStateRoot mismatch at height 0',
+      'node-2: the full node that syncs its execution client exits at each start: prevStateRoot mismatch at height 0',
     hint: expect.stringMatching(/^initialize the client with the chain's genesis file .*`evha resume`$/),
   })
   expect(elapsedMs()).toBeLessThan(15_000)

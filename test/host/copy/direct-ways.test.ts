@@ -37,7 +37,7 @@ test.each([
   expect(told).toEqual(
     made
       ? [
-          'node-1: no copies from host to host (it has no ssh client); the data passes through this workstation',
+          'node-1: cannot copy from host to host (it has no ssh client); the data passes through this workstation',
         ]
       : [],
   )

@@ -144,7 +144,7 @@ test('a client that is just ahead of the store, and one that lacks many blocks',
     const empty = await client('empty')
     const replaying = scratch.start(home, [...flags, ...(await empty.flags())], later)
     await produces(replaying)
-    advises('It goes on by itself', replaying.stderr.split('successfully replayed block')[0] ?? '')
+    advises('It continues by itself', replaying.stderr.split('successfully replayed block')[0] ?? '')
   }))
 
 test("a flag of another application, and the node's own commands on a stopped home", () =>

@@ -25,7 +25,9 @@ day('nothing continues without its approval, and a command at the wrong time is 
   expect((await today.run(4, 'rollback')).state).toBe('gate.rollback')
   expect(await today.nextBlock()).toBe('the cluster')
   await today.ends(5, `rollback ${confirm('rollback')}`)
-  expect((await today.ends(2, 'rollback')).said).toContain('the single sequencer has the chain already')
+  expect((await today.ends(2, 'rollback')).said).toContain(
+    'the chain is back on the single sequencer already',
+  )
 })
 
 day('a second workstation is refused by the claim on the sequencer', async (today) => {

@@ -82,7 +82,7 @@ for (const key of ['raft.port', 'unknown'])
   day(`past the commit an edit of ${key} holds up neither the cluster nor a rollback`, async (today) => {
     await today.killed('before', 'startQuorum', migrate)
     today.set(key, 5002)
-    expect((await today.ends(4, 'resume')).said).toContain('cannot take')
+    expect((await today.ends(4, 'resume')).said).toContain('this run cannot')
     expect(await today.nextBlock()).toBe('the cluster')
     await today.ends(5, `rollback ${confirm('rollback')}`)
   })
@@ -91,8 +91,10 @@ day('resume takes a login and a budget once, and continues without the file', as
   await today.ends(4, 'migrate RUNBOOK')
   today.set('nodes.1.ssh', 'ops@10.0.0.2')
   today.set('window.budgetSeconds', 77)
-  expect((await today.ends(4, 'resume')).said).toMatch(/taken from .*ssh.user \(root, now ops\).*now 77/)
-  expect((await today.ends(4, 'resume')).said).not.toContain('taken from')
+  expect((await today.ends(4, 'resume')).said).toMatch(
+    /changes applied from .*ssh.user \(root, now ops\).*now 77/,
+  )
+  expect((await today.ends(4, 'resume')).said).not.toContain('changes applied from')
   rmSync(today.runbook)
   await today.resumedToTheEnd()
 })
@@ -136,7 +138,7 @@ day('an edit stops a restart before its approval, and not in its middle', async 
   await today.ends(5, printed(said, 'abort'))
   await today.killed('before', 'restartNode', `${printed(said, 'restart')} ${confirm('restart')}`)
   today.set('window.deadManSeconds', 22)
-  expect((await today.ends(0, `resume ${confirm('restart')}`)).said).toContain('cannot take')
+  expect((await today.ends(0, `resume ${confirm('restart')}`)).said).toContain('this run cannot')
 })
 
 day('with both peers off, check prints no round trip that it has not measured', async (today) => {

@@ -227,7 +227,7 @@ day(
 
     const adopted = await today.run(0, `adopt RUNBOOK ${toTheEnd}`)
     expect(adopted).toMatchObject({ run: lock.run, outcome: 'migrated', nodesVoting: 3 })
-    expect(adopted.said).toMatch(/known after \d+\.\d s from the journal and 3 copies on the hosts/)
+    expect(adopted.said).toMatch(/read the journal and 3 copies on the hosts in \d+\.\d s/)
     expect(adopted.said).toContain('the last process ended during decide, which cannot be undone')
 
     today.at = laptop
@@ -252,7 +252,7 @@ for (const [when, step, away] of [
       today.movesOn()
       today.cutOff(...away)
       const { said } = await today.type(`adopt RUNBOOK ${toFinishGate}`)
-      expect(Number(/known after (\d+\.\d) s/.exec(said)?.[1]), said).toBeLessThan(10)
+      expect(Number(/copies on the hosts in (\d+\.\d) s/.exec(said)?.[1]), said).toBeLessThan(10)
       await today.nextBlock()
       today.reconnect()
       expect(await today.run(0, `adopt RUNBOOK ${toTheEnd}`)).toMatchObject({

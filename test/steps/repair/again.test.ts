@@ -88,7 +88,7 @@ test.each(['copy', 'fromStart'] as const)(
 
 test('a client that crashes on its copy is named, and neither `resume` nor a new repair keeps that copy', async () => {
   const { context, found, host, put, judge } = await afterCopy()
-  await expect(judge()).rejects.toThrow(/the full node .* ends at each start/)
+  await expect(judge()).rejects.toThrow(/the full node .* exits at each start/)
   put({ 'el.service.ends': '3', journal: 'Error: UnexpectedStaticFileBlockNumber(Receipts, 0, 9)' })
   await expect(judge()).rejects.toThrow(/client crashes on the copied data: Error: UnexpectedStaticFile/)
   // The client answers at the head, and still evha looks for a donor.

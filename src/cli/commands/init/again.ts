@@ -48,7 +48,7 @@ export async function inspectedHosts(
 async function anotherKey(refusal: EvhaError, terminal: TerminalSettings): Promise<string | null> {
   const { message, hint } = failureOf(refusal)
   talk([`  ${message}`, `  ${hint}`])
-  const typed = await askPlainly(terminal, 'the key file to log in with (enter: end here)')
+  const typed = await askPlainly(terminal, 'the key file to log in with (Enter quits)')
   if (typed === null || typed === '') return null
   return typed.startsWith('~/') ? join(homedir(), typed.slice(2)) : resolve(typed)
 }

@@ -168,7 +168,7 @@ async function init(options: Options, shared: SharedOptions): Promise<Result> {
               passphraseOf,
             )
           : ((await attachAsked(asked, shared))?.unit ?? null)
-      if (holder !== null) changed.push(`${holder} now holds the node on ${host.split('=')[0]}`)
+      if (holder !== null) changed.push(`${holder} now manages the node on ${host.split('=')[0]}`)
       return holder
     },
   )
@@ -194,7 +194,7 @@ async function init(options: Options, shared: SharedOptions): Promise<Result> {
         widthOf(process.stderr),
       ),
       result.isCluster
-        ? 'the hosts are a cluster already, so there is nothing to migrate. Read the runbook, then see how the cluster stands:'
+        ? 'the hosts are a cluster already, so there is nothing to migrate. Read the runbook, then check the cluster:'
         : 'continue with:',
       `  evha check ${quote(file.startsWith('-') ? path : file)}${stateDirOption(shared.stateDir)}`,
     ],
@@ -257,7 +257,7 @@ async function askProxy(terminal: Terminal, port: number): Promise<string> {
     `Name a host for it, or type none. Enter puts one on each node, at port ${besideNode(port)}.`,
     'A proxy listens on every address of its host.',
   ])
-  return asked(terminal, '--proxy', 'where shall users send', 'nodes')
+  return asked(terminal, '--proxy', 'where should the proxy run', 'nodes')
 }
 
 async function askOut(terminal: Terminal): Promise<string> {

@@ -24,9 +24,14 @@ export async function writePaging(
   shared: SharedOptions,
 ): Promise<string[]> {
   const url =
-    given === true ? await askPlainly(terminalOf(shared), "your pager's webhook for Alertmanager") : given
+    given === true
+      ? await askPlainly(terminalOf(shared), 'the webhook URL to which Alertmanager should send alerts')
+      : given
   if (url === null || !/^https?:\/\/\S+$/.test(url) || !URL.canParse(url))
-    throw usage('no URL of a pager is given', `type the command again with yours: --set-up ${examplePager}`)
+    throw usage(
+      'no webhook URL for the alerts is given',
+      `type the command again with yours: --set-up ${examplePager}`,
+    )
   const listens = hostPort(metrics.host, metrics.port)
   const files = {
     [unit.name]: unit.text,
@@ -41,7 +46,7 @@ export async function writePaging(
   const dir = join(shared.stateDir, unit.name.replace(/^evha-|\.service$/g, ''))
   makePrivateDirectory(dir)
   for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), text, { mode: 0o600 })
-  const says = `evha has written the watcher's unit, and this machine's files for Prometheus and Alertmanager with its own entries added. The watcher needs a machine that stays on, and a key without a passphrase. To install them here and get a test page:`
+  const says = `evha has written the watcher's unit, and copies of this machine's Prometheus and Alertmanager configuration with evha's entries added. The watcher needs a machine that stays on, and an SSH key without a passphrase. To install the files here and get a test alert:`
   return [...wrap(says, widthOf(process.stderr)), `  sudo sh ${quote(join(dir, 'install.sh'))}`]
 }
 
@@ -52,7 +57,7 @@ function existing(name: string): string {
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return ''
     throw usage(
-      `${path} cannot be read, and evha would lose what it has`,
+      `${path} cannot be read, so evha cannot keep the settings in it`,
       `join its group, and log in again: sudo usermod -aG prometheus "$USER"`,
       { cause },
     )

@@ -61,7 +61,7 @@ export function addWatch(program: Command, act: Act): void {
         const gate = [...shared.confirms.keys()].find((name) => name !== 'repair')
         if (gate !== undefined)
           throw usage(
-            `a watcher never passes the gate ${gate}`,
+            `a watcher cannot approve the gate ${gate}`,
             'leave it out; only --confirm repair=CHAIN_ID counts',
           )
         refuseOtherChain(runbook, shared)
@@ -156,7 +156,7 @@ async function printUnit(
     return { exitCode: 0, json, text: '', last: await writePaging({ name, text }, metrics, setUp, shared) }
   const last = [
     `save it as /etc/systemd/system/${name}, then: systemctl enable --now ${name}`,
-    'a unit has no ssh-agent and no terminal, so its key and its sudo must ask for nothing',
+    'a unit has no ssh-agent and no terminal, so its SSH key must need no passphrase, and sudo no password',
     `alert rules and dashboard: ${join(installedIn, 'monitoring')}`,
   ]
   return { exitCode: 0, json, text, last }

@@ -49,11 +49,11 @@ test('a member that could not be reached with the others is stopped before its d
   expect(await disarm.apply(context)).toEqual({ unreached: [] })
   expect([...up]).toEqual([])
   const there = did.filter((one) => one.startsWith('node-2: '))
-  expect(there.at(-1)).toBe('node-2: end the dead-man')
+  expect(there.at(-1)).toBe('node-2: end the dead-man switch')
   expect(there.findIndex((one) => /: stop /.test(one))).toBeGreaterThan(0)
   expect(there[0]).toMatch(/permit/)
   // The others were proved stopped before.
-  expect(did.filter((one) => one.startsWith('node-3: '))).toEqual(['node-3: end the dead-man'])
+  expect(did.filter((one) => one.startsWith('node-3: '))).toEqual(['node-3: end the dead-man switch'])
 })
 
 test('a peer that stays out of reach keeps its dead-man, and is reported', async () => {

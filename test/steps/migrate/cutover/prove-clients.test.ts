@@ -32,9 +32,9 @@ test('names a client with another block N, or another block at its lower end, wi
   const { why } = await proved({}, { genesis: 'other' }, {}, { genesis: 'other', head: () => 103 }, {})
   expect(why).toMatchObject({ 'node-1': '', 'node-3': '', 'node-5': '' })
   expect(why['node-2']).toMatch(
-    /^its execution client has another block 105 \(0x\w{4}…\w\w\) than that of node-1 \(0x\w{4}…\w\w\)$/,
+    /^its execution client has a different block 105 \(0x\w{4}…\w\w\) from the client of node-1 \(0x\w{4}…\w\w\)$/,
   )
-  expect(why['node-4']).toMatch(/^its execution client has another block 103 /)
+  expect(why['node-4']).toMatch(/^its execution client has a different block 103 /)
 })
 
 test('names a client that is down, hangs, or lost the block', async () => {
@@ -47,7 +47,7 @@ test('names a client that is down, hangs, or lost the block', async () => {
   )
   expect(why['node-2']).toMatch(/^its execution client does not answer \(.*ECONNREFUSED/)
   expect(why['node-3']).toBe('its execution client does not answer within 1.5 s')
-  expect(why['node-4']).toBe('its execution client stands at block 106 and does not have block 105')
+  expect(why['node-4']).toBe('its execution client is at block 106 and does not have block 105')
   expect([why['node-1'], why['node-5']]).toEqual(['', ''])
 })
 
@@ -59,7 +59,7 @@ test('a client ahead of N is good, because its node rolls it back at the start',
 test('a client cannot be compared if the source has lost its last block', async () => {
   const { why } = await proved({ lost: (number) => number < 100 }, { head: () => 90 }, {})
   expect(why['node-2']).toBe(
-    'block 90 of its execution client cannot be compared: that of node-1 does not give its own',
+    'block 90 of its execution client cannot be compared: the client of node-1 does not return that block',
   )
 })
 
@@ -70,7 +70,7 @@ test('without an answer of the source, enough others that agree are the referenc
   expect(agreed.why['node-5']).toMatch(/cannot be compared/)
   const spoilt = await proved('down', {}, {}, {}, { genesis: 'other' })
   for (const name of ['node-2', 'node-3', 'node-4', 'node-5'])
-    expect(spoilt.why[name]).toMatch(/that of node-1 does not give its own$/)
+    expect(spoilt.why[name]).toMatch(/the client of node-1 does not return that block$/)
   const tooFew = await proved('down', {}, {}, 'down', 'down')
   expect(tooFew.why['node-2']).not.toBe('')
 })
@@ -81,7 +81,7 @@ test('a node with another chain in its client is not started, however equal its 
   expect(withClients(stores, stands)).toEqual({
     manifestSha256: 'm',
     equal: ['node-3'],
-    different: { 'node-2': expect.stringMatching(/^its execution client has another block 105/) },
+    different: { 'node-2': expect.stringMatching(/^its execution client has a different block 105/) },
   })
   expect(withClients(stores, {}).equal).toEqual([])
 })
@@ -106,7 +106,7 @@ test('the step continues without a node whose client differs, but stops without 
     done: true,
     output: {
       equal: ['node-3', 'node-4', 'node-5'],
-      different: { 'node-2': expect.stringMatching(/another block 105/) },
+      different: { 'node-2': expect.stringMatching(/a different block 105/) },
       clients: { 'node-2': { height: 105 } },
     },
   })
