@@ -113,7 +113,7 @@ function contained(nodes: readonly Host[]): RawFinding[] {
       one.spec.name,
       'evha cannot start a new chain in containers yet',
       'its node would need an image and a Compose file',
-      "remove `runs: compose` from the runbook; or start the chain on one host by ev-node's own guide, then turn it into a cluster with `evha migrate`",
+      "take `runs: compose` out of the runbook; or start the chain on one host by ev-node's own guide, then turn it into a cluster with `evha migrate`",
       'the runbook has runs: compose',
     ),
   ]
