@@ -19,7 +19,7 @@ test.each([unstamped, '', 'exec format error', 'glibc 2.36.1 not found', 'evolve
   (said) => {
     expect(versionProblem(said)).toMatchObject({
       blocks: false,
-      problem: expect.stringContaining('not tell'),
+      problem: expect.stringContaining('neither its version nor its flags'),
     })
   },
 )

@@ -100,8 +100,8 @@ test('a missing measurement gets no value', () => {
   for (const label of [
     'last old height',
     'first cluster height',
-    'gap',
-    'voting',
+    'downtime',
+    'voting members',
     'hash link',
     'heights signed twice',
   ])

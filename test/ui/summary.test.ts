@@ -24,7 +24,7 @@ test('figures from stand-ins are labelled as such', () => {
 test('on a terminal no line is wider than it', () => {
   const lines = summaryText({ ...migrated, standIn: true }, plain, 60).split('\n')
   expect(lines.filter((line) => line.length > 60)).toEqual([])
-  expect(lines).toContain('figures do not apply to the real node.')
+  expect(lines).toContain('apply to the real node.')
 })
 
 test('a run without measurements shows no figures', () => {

@@ -215,7 +215,7 @@ function nextAfter(
 ): string[] {
   if (isOnLab(options))
     return [
-      'this does not count for production, because the lab does not run your binary; rehearse on staging hosts for that',
+      'this does not count for production, because it ran on the lab; rehearse on staging hosts for that',
     ]
   const production = (options.on === undefined ? options.production : runbook) ?? 'RUNBOOK'
   return [
