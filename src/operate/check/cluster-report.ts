@@ -39,10 +39,10 @@ export function clusterReport(chain: string, snapshot: Snapshot, verdict: Verdic
       ['head', String(roster.head || 'not known')],
       ['leader', roster.leader ?? 'not known'],
       [
-        'nodes in',
+        'voting members',
         `${roster.voting.length} of ${nodes.length}${unknown === 0 ? '' : `; ${unknown} not checked`}`,
       ],
-      ['more may fail', unknown === 0 ? String(spare) : 'not known'],
+      ['failures tolerated', unknown === 0 ? String(spare) : 'not known'],
       ...nodes
         .filter(({ included }) => included !== null)
         .map(

@@ -12,8 +12,8 @@ const mainFacts = [
   'blocks',
   'data on disk',
   'leader',
-  'nodes in',
-  'more may fail',
+  'voting members',
+  'failures tolerated',
   'users send to',
   'passphrase',
 ]
