@@ -11,7 +11,8 @@ const oldPromtool = `case $* in
   'check config /'*) [ -e "$(dirname "$3")/evha.rules.yml" ] && ! grep -q broken "$3" ;;
 esac`
 
-function install({ isThere = false, args = '', config = '' }) {
+/** `deaf` names a unit that never gets its port. The host has no curl. */
+function install({ isThere = false, hasPromtool = false, args = '', config = '', deaf = '' }) {
   const dir = scratch()
   for (const name of ['bin', 'packages', 'etc/default', 'etc/prometheus', 'etc/systemd/system'])
     mkdirSync(`${dir}/${name}`, { recursive: true })
@@ -19,11 +20,20 @@ function install({ isThere = false, args = '', config = '' }) {
     writeFileSync(`${dir}/${path}`, `#!/bin/sh\n${text}\n`, { mode: 0o755 })
   const tools = 'command -v sh dirname grep sed rm cp install | while read -r one; do ln -s "$one" bin; done'
   spawnSync('bash', ['-c', tools], { cwd: dir })
-  program(`${isThere ? 'bin' : 'packages'}/promtool`, oldPromtool)
-  program(`${isThere ? 'bin' : 'packages'}/amtool`, '')
-  program('bin/curl', '')
+  program(`${isThere || hasPromtool ? 'bin' : 'packages'}/promtool`, oldPromtool)
+  program(`${isThere ? 'bin' : 'packages'}/amtool`, `[ "$2" != alert ] || echo alert >> ${dir}/calls`)
+  program('bin/sleep', '')
+  program('bin/ss', `echo 'LISTEN 0 4096 127.0.0.1:9090 0.0.0.0:* users:(("other",pid=70,fd=3))'`)
   program('bin/apt-get', `echo "apt-get $1" >> ${dir}/calls; cp ${dir}/packages/* ${dir}/bin`)
-  program('bin/systemctl', `case $* in *is-active*) ${isThere} ;; *) echo "$*" >> ${dir}/calls ;; esac`)
+  program(
+    'bin/systemctl',
+    `case $* in
+  *is-active* | cat*) ${isThere} ;;
+  show*' ${deaf}') echo 7 ;;
+  show*) echo 70 ;;
+  *) echo "$*" >> ${dir}/calls ;;
+esac`,
+  )
   const services = ['prometheus', 'prometheus-alertmanager']
   for (const name of services) writeFileSync(`${dir}/etc/default/${name}`, `ARGS="${args}"\n`)
   for (const name of ['prometheus.yml', 'alertmanager.yml', 'evha.rules.yml', 'evha-watch-c.service'])
@@ -53,7 +63,23 @@ test('what it installs listens on loopback, and does not start before that', () 
     'unmask --quiet --runtime prometheus prometheus-alertmanager',
   ])
   expect(installed).toEqual(['alertmanager.yml', 'evha.rules.yml', 'prometheus.yml'])
+  expect(calls().at(-1)).toBe('alert')
 })
+
+test('Prometheus is installed on a host that has only promtool', () => {
+  expect(install({ hasPromtool: true }).calls()[0]).toBe(
+    'mask --quiet --runtime prometheus prometheus-alertmanager',
+  )
+})
+
+test.each(['evha-watch-c.service', 'prometheus', 'prometheus-alertmanager'])(
+  'no test alert is sent while %s does not listen',
+  (deaf) => {
+    const { status, stderr, calls } = install({ deaf })
+    expect([status, stderr]).toEqual([1, expect.stringContaining(`journalctl -u ${deaf}\n`)])
+    expect(calls()).not.toContain('alert')
+  },
+)
 
 test('services that run already keep their addresses, and the operator learns how to change them', () => {
   const { status, stdout, settings } = install({ isThere: true })

@@ -16,8 +16,22 @@ on_loopback() {
   sed -i --follow-symlinks "s/^ARGS=[\"']/&$2 /" "$settings"
 }
 
+# systemd calls a service started before it has its port. The test alert would arrive even while Prometheus is dead.
+await_port() {
+  triesLeft=60
+  until ss -Hltnp | grep -q "pid=$(systemctl show --property=MainPID --value "$1"),"; do
+    if [ "$triesLeft" -eq 0 ]; then
+      echo "$1 does not listen, so you would get no alert. Another program may have its port. Mend what this shows, then repeat the command: journalctl -u $1" >&2
+      exit 1
+    fi
+    triesLeft=$((triesLeft - 1))
+    sleep 1
+  done
+}
+
 missing=
-command -v promtool > /dev/null || missing=prometheus
+# In Debian 13 promtool is a package of its own.
+{ command -v promtool && systemctl cat prometheus; } > /dev/null 2>&1 || missing=prometheus
 command -v amtool > /dev/null || missing="$missing prometheus-alertmanager"
 # shellcheck disable=SC2086 # Each name is a word.
 if [ -n "$missing" ]; then
@@ -48,6 +62,6 @@ install -m 644 evha-watch-*.service /etc/systemd/system
 systemctl daemon-reload
 systemctl enable --quiet evha-watch-*.service prometheus prometheus-alertmanager
 systemctl restart evha-watch-*.service prometheus prometheus-alertmanager
-curl -s -o /dev/null --retry 30 --retry-delay 1 --retry-connrefused http://localhost:9093/-/ready
+for unit in evha-watch-*.service prometheus prometheus-alertmanager; do await_port "$unit"; done
 amtool --alertmanager.url=http://localhost:9093 alert add EvhaTest severity=critical
 echo 'The watcher is started. Your pager gets the alert EvhaTest within a minute.'
